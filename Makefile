@@ -2,12 +2,15 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-.PHONY: deps deps-test build dist advisories run test test-quick test-programs test-unit test-e2e test-vm lab picture bench lint generate golden clean help
+.PHONY: deps deps-test build dist advisories run test test-quick test-programs test-unit test-e2e test-vm lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
-# SQLite extensions, so that the binary is static.
-TAGS := netgo,osusergo,sqlite_omit_load_extension
-export GOFLAGS := -trimpath -buildvcs=false -tags=$(TAGS)
+# SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
+# programs a third larger. No program needs debug information, and compiling takes a tenth less time
+# without it. For a debugger, run make with DWARF=true.
+TAGS := netgo,osusergo,sqlite_omit_load_extension,grpcnotrace
+DWARF ?= false
+export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=$(DWARF) -tags=$(TAGS) '-toolexec="$(CURDIR)/scripts/gotool"'
 
 # scripts/toolchain downloads Go to this directory if the machine has none, or an old version.
 export PATH := $(CURDIR)/.build/go/bin:$(PATH)
@@ -44,7 +47,7 @@ test-quick: deps-test build ## run lint, test-unit, and a failover test with thr
 
 # Without vet, because scripts/lint runs it and it takes minutes.
 test-unit: ## run the unit tests, which need no root and no network
-	nice -n 19 go test -vet=off -ldflags='-s -w' ./cmd/... ./packaging/... ./pkg/... ./scripts/... ./tests/bench/...
+	nice -n 19 go test -vet=off -ldflags='-s -w' ./cmd/... ./packaging/... ./pkg/... ./scripts/... ./tests/bench/... ./tests/conformance/... ./tests/results/...
 
 # go test shows the output of the tests, such as the slowest tests, only for the current
 # directory.
@@ -67,6 +70,24 @@ lab: deps-test build ## run a cluster on test hosts until Ctrl-C; .build/lab/HOS
 picture: build ## draw docs/status.svg from the output of a cluster
 	go run ./tests/picture
 
+gateway-conformance: deps-test build ## run the official tests of the Gateway API, and write docs/gateway-api-conformance.yaml; for one of them: TEST=name
+	go test -C tests/gatewayconformance -tags=$(TAGS),conformance -vet=off -ldflags='-s -w' -count=1 -timeout=3h $(if $(TEST),-run='Conformance/$(TEST)$$')
+
+# Datastore of "make conformance": sqlite or etcd.
+DATASTORE ?= sqlite
+
+conformance: deps-test build ## run the official conformance tests of Kubernetes, and write docs/conformance.md; set DATASTORE=etcd; for a part: FOCUS=regexp
+	@scripts/deps conformance
+	@scripts/conformance
+	@go build -o .build/run-conformance ./tests/conformance
+	@exec .build/run-conformance -datastore=$(DATASTORE) -focus='$(FOCUS)'
+
+critest: deps-test build ## run the official tests of container runtimes, and write docs/conformance.md; for a part: FOCUS=regexp
+	@scripts/deps conformance
+	@scripts/conformance
+	@go build -o .build/run-conformance ./tests/conformance
+	@exec .build/run-conformance -runtime -focus='$(FOCUS)'
+
 dist: build ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
 	@scripts/deps dist
 	@scripts/dist
@@ -74,8 +95,17 @@ dist: build ## build the release files for install.sh in dist/; for ARCHS and DI
 advisories: build ## list known vulnerabilities in kelp that have no VEX statement
 	@scripts/advisories
 
-bench: deps-test build ## compare kelp with the same components as separate processes
-	go run ./tests/bench
+bench: deps-test build ## compare kelp with the same components as separate processes, and write the results to the docs
+	@scripts/deps bench
+	@go build -o .build/run-bench ./tests/bench
+	@exec .build/run-bench
+
+# Numbers of nodes of "make bench-scale".
+NODES ?= 100,500,1000
+
+bench-scale: deps-test build ## measure one server with 100, 500 and 1,000 fake nodes, and write the results to the docs; for a short run: NODES=20
+	@go build -o .build/run-bench ./tests/bench
+	@exec .build/run-bench -nodes=$(NODES) -o=.build/bench-scale.json
 
 lint: ## run vet, staticcheck, shellcheck and the rules in tests/rules
 	@scripts/deps build lint
@@ -89,6 +119,7 @@ golden: ## update golden files; the run fails, so that you review them
 
 clean: ## delete build output, but not the cluster's data
 	rm -rf bin dist .build
+	rm -rf scripts/modules/cni/*/
 	find pkg/node/payload/embedded pkg/node/images/embedded -type f ! -name README.md ! -name .gitignore -delete
 
 help: ## list the targets

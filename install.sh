@@ -11,7 +11,8 @@
 # HTTP_PROXY and NO_PROXY are written to /etc/kelp/kelp.env, for the service.
 #
 #	INSTALL_KELP_URL          URL of a directory made with "make dist"
-#	INSTALL_KELP_BIN          install this file instead; FILE.sha256 and FILE.sig are used if they exist
+#	INSTALL_KELP_BIN          install this file instead, also if it is compressed (.gz or .zst); the
+#	                          .sha256 and .sig files next to it are used if they exist
 #	INSTALL_KELP_VERSION      install from URL/VERSION/ instead of URL/
 #	INSTALL_KELP_CHANNEL      install the version in the file URL/channels/CHANNEL
 #	INSTALL_KELP_SHA256       expected checksum of the program, instead of the one at URL
@@ -92,10 +93,10 @@ fetch() {
 	fi
 }
 
-# sum FILE prints its SHA-256 checksum. openssl uses processor instructions for it, and is about
+# sum [FILE] prints the SHA-256 checksum of a file or of its input. openssl uses processor instructions for it, and is about
 # eight times as fast as sha256sum.
 sum() {
-	{ openssl dgst -sha256 -r "$1" 2>/dev/null || sha256sum "$1"; } | cut -d' ' -f1
+	{ openssl dgst -sha256 -r "$@" 2>/dev/null || sha256sum "$@"; } | cut -d' ' -f1
 }
 
 # read_k3s reads the variables of the installer of k3s, unless those of kelp are set. kelp reads the
@@ -187,40 +188,55 @@ choose_source() {
 	from=$from/$(echo "$version" | sed 's/+/%2B/g')
 }
 
+# unpack FILE prints a program, which can be compressed with gzip or zstd.
+unpack() {
+	case $1 in
+	*.gz) gzip -dc "$1" ;;
+	*.zst) zstd -dqc "$1" ;;
+	*) cat "$1" ;;
+	esac
+}
+
 # get_program sets kelp to the path of the requested version: the installed program, or a new one
-# in the same directory.
+# in the same directory. Checksums and signatures are those of the unpacked program.
 get_program() {
 	kelp=$bin/kelp
 	file=${INSTALL_KELP_BIN:-}
+	program=$from/kelp-$arch
 	checksum=$work/sha256
 	if [ -n "$file" ]; then
 		[ -f "$file" ] || die "INSTALL_KELP_BIN: $file does not exist"
-		if [ -f "$file.sha256" ]; then cp "$file.sha256" "$checksum"; else sum "$file" >"$checksum"; fi
+		program=${file%.gz}
+		program=${program%.zst}
+		if [ -f "$program.sha256" ]; then cp "$program.sha256" "$checksum"; else unpack "$file" | sum >"$checksum"; fi
 	elif [ -z "${INSTALL_KELP_SHA256:-}" ]; then
-		fetch "$from/kelp-$arch.sha256" "$checksum"
+		fetch "$program.sha256" "$checksum"
 	fi
 	[ -z "${INSTALL_KELP_SHA256:-}" ] || echo "$INSTALL_KELP_SHA256" >"$checksum"
 	read -r want _ <"$checksum" || true
 	case $want in
-	*[!0-9a-f]* | '') die "${file:-$from/kelp-$arch}.sha256 does not contain a SHA-256 checksum" ;;
+	*[!0-9a-f]* | '') die "$program.sha256 does not contain a SHA-256 checksum" ;;
 	esac
 	if [ ! -f "$kelp" ] || [ "$(sum "$kelp")" != "$want" ]; then
 		make_dir "$bin"
 		kelp=$(next "$kelp")
-		if [ -n "$file" ]; then
-			cp "$file" "$kelp" || die "cannot copy $file to $bin"
-		else
-			fetch "$from/kelp-$arch" "$kelp"
+		packed=$file
+		if [ -z "$file" ]; then
+			packed=$kelp.gz # every machine has gzip, but the file for zstd is smaller
+			if command -v zstd >/dev/null; then packed=$kelp.zst; fi
+			fetch "$program.${packed##*.}" "$packed"
 		fi
+		unpack "$packed" >"$kelp" || die "cannot unpack $packed to $bin"
+		[ -n "$file" ] || rm "$packed"
 		got=$(sum "$kelp")
-		[ "$got" = "$want" ] || die "${file:-$from/kelp-$arch} has the SHA-256 checksum $got, want $want: the file is damaged, or its .sha256 file is from another build"
+		[ "$got" = "$want" ] || die "$program has the SHA-256 checksum $got, want $want: the file is damaged, or its .sha256 file is from another build"
 		chmod 755 "$kelp"
 		staged="$staged $bin/kelp"
 		sync "$kelp" 2>/dev/null & # slow; install_files waits for it
 	fi
 	check_signature
 	mkdir "$work/files"
-	"$kelp" packaging "$work/files" 2>"$work/error" || die "${file:-$from/kelp-$arch} does not run on this machine: $(cat "$work/error")"
+	"$kelp" packaging "$work/files" 2>"$work/error" || die "$program does not run on this machine: $(cat "$work/error")"
 	read -r version <"$work/files/version"
 }
 
@@ -230,12 +246,12 @@ check_signature() {
 	command -v openssl >/dev/null || die "openssl is required to verify the signature: install it"
 	signature=$work/sig
 	if [ -n "$file" ]; then
-		cp "$file.sig" "$signature" || die "$file.sig does not exist"
+		cp "$program.sig" "$signature" || die "$program.sig does not exist"
 	else
-		fetch "$from/kelp-$arch.sig" "$signature"
+		fetch "$program.sig" "$signature"
 	fi
 	openssl dgst -sha256 -verify "$key" -signature "$signature" "$kelp" >/dev/null 2>&1 ||
-		die "${file:-$from/kelp-$arch} is not signed by the key in $key"
+		die "$program is not signed by the key in $key"
 }
 
 # next FILE and old FILE print the names of its new version and its backup.
@@ -414,7 +430,7 @@ clean_up() {
 		for dir in $created; do rmdir "$dir" 2>/dev/null || true; done
 		[ $status = 0 ] || [ $reran = yes ] || info "nothing was changed"
 	fi
-	rm -rf "$work"
+	rm -rf "$work" "$(next $bin/kelp)".*
 	exit $status
 }
 

@@ -139,6 +139,9 @@ spec:
           livenessProbe:
             httpGet: {path: /health, port: 8080}
             periodSeconds: 10
+            # The values of kubeadm. With the defaults, a busy node would restart its DNS server.
+            timeoutSeconds: 5
+            failureThreshold: 5
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

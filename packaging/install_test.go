@@ -65,6 +65,42 @@ func TestInstallOverPlainHTTPRequiresChecksumOrKey(t *testing.T) {
 	}
 }
 
+// install.sh downloads the smallest file that the machine can unpack, and verifies what is in it.
+func TestInstallUnpacksPrograms(t *testing.T) {
+	t.Parallel()
+	// The functions stand for a web server and for the command zstd.
+	const run = `cd "$1"; from=. arch=amd64 staged='' created=''
+printf '#!/bin/sh\necho v2 >"$2/version"\n' >new
+sum new >kelp-amd64.sha256; gzip -c new >kelp-amd64.gz; { echo zstd; cat new; } >kelp-amd64.zst
+fetch() { printf '%s ' "${1##*/}"; cp "$1" "$2"; }
+zstd() { [ "$1" = -dqc ]; tail -n +2 "$2"; }
+`
+	const check = `; get_program; wait; cmp new .kelp.new; [ ! -e .kelp.new.gz ]; [ ! -e .kelp.new.zst ]; echo "$version"`
+	for name, c := range map[string]struct{ settings, want string }{
+		"zstd":             {":", "kelp-amd64.sha256 kelp-amd64.zst v2\n"},
+		"gzip":             {"command() { return 1; }", "kelp-amd64.sha256 kelp-amd64.gz v2\n"},
+		"own file":         {"INSTALL_KELP_BIN=./kelp-amd64.gz", "v2\n"},
+		"without checksum": {"INSTALL_KELP_BIN=./kelp-amd64.zst; rm kelp-amd64.sha256", "v2\n"},
+		"not compressed":   {"INSTALL_KELP_BIN=./new", "v2\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if out, err := runInstall(t, run+c.settings+check); err != nil || out != c.want {
+				t.Errorf("%v, got\n%s\nwant\n%s", err, out, c.want)
+			}
+		})
+	}
+	for want, damage := range map[string]string{
+		"is damaged":      "echo >>new; gzip -c new >kelp-amd64.gz",
+		"cannot unpack":   "echo nothing >kelp-amd64.gz",
+		"does not run on": "echo nothing >new; sum new >kelp-amd64.sha256; gzip -c new >kelp-amd64.gz",
+	} {
+		if out, err := runInstall(t, run+"command() { return 1; }; "+damage+check); err == nil || !strings.Contains(out, want) {
+			t.Errorf("%s: %v, %s", want, err, out)
+		}
+	}
+}
+
 // install.sh takes the proxy over for the service, and keeps the other variables there.
 func TestInstallWritesProxyForTheService(t *testing.T) {
 	t.Parallel()

@@ -60,7 +60,7 @@ wipe() {
 
 # wipe_data deletes kelp's files in the data directory, and the directory if it is empty then.
 wipe_data() {
-	for part in server agent images bin storage upgrade; do wipe "$data/$part"; done
+	for part in server agent images charts bin storage upgrade; do wipe "$data/$part"; done
 	rm -f "$data/version.json"
 	if ! rmdir "$data" 2>/dev/null && [ -n "$(ls -A "$data" 2>/dev/null)" ]; then
 		say "kept $data, because it contains other files: $(ls -A "$data")"

@@ -66,14 +66,28 @@ version_of() {
 	sed -n "s|^\(require \)\{0,1\}[[:space:]]*$2 \(v[^ ]*\).*|\2|p" "$modules/$1/go.mod" | head -n 1
 }
 
+# as_package MODULE PACKAGE DIRECTORY copies a package that scripts/modules/MODULE requires. A main
+# package gets the name of the directory, and its function main the name Main, so that it can be
+# imported: that is how several programs are linked into one.
+as_package() {
+	local files file
+	mkdir -p "$3"
+	files=$(cd "$modules/$1" && go list -f '{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}' "$2")
+	for file in $files; do
+		sed -e "s/^package main$/package ${3##*/}/" -e 's/^func main()/func Main()/' "$file" >"$3/${file##*/}"
+	done
+}
+
 current=() # programs that this run built or found unchanged
 
 # program OUTPUT MODULE PACKAGE [LDFLAGS [ARGUMENT…]] builds a static program from a module
 # directory, with C if cgo=1 is set. For a program of kelp's own module, the array sources must
-# contain the directories of its packages. With INSPECT=COMMAND, it runs this command on the source
-# instead of building it, for scripts/advisories.
+# contain the directories of its packages. With tests=1, the program runs the tests of the package.
+# With INSPECT=COMMAND, it runs this command on the source instead of building it, for
+# scripts/advisories.
 program() {
-	local output=$programs/$1 module=$2 package=$3 ldflags="-s -w ${4:-}" print
+	local output=$programs/$1 module=$2 package=$3 ldflags="-s -w ${4:-}" command=(build) print
+	[[ ! ${tests:-} ]] || command=(test -c -vet=off)
 	shift $(($# < 4 ? $# : 4))
 	current+=("$output")
 	if [[ ${INSPECT:-} ]]; then
@@ -89,7 +103,7 @@ program() {
 	echo "build ${output#"$programs/"} from $package"
 	mkdir -p "$(dirname "$output")"
 	rm -f "$output" # go does not notice a changed C library
-	(cd "$modules/$module" && CGO_ENABLED=${cgo:-0} go build -mod=readonly -ldflags "$ldflags" "$@" -o "$output" "$package")
+	(cd "$modules/$module" && CGO_ENABLED=${cgo:-0} go "${command[@]}" -mod=readonly -ldflags "$ldflags" "$@" -o "$output" "$package")
 	done_with "$stamp" "$print"
 }
 

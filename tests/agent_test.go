@@ -86,7 +86,7 @@ func checkConnectivity(t *testing.T, s *server, namespace string, all ...*server
 	for _, h := range all {
 		pods = append(pods, s.awaitPod(t, namespace, "host="+h.Name, podUp))
 	}
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	for i, to := range all {
 		service := s.kubectl(t, "-n", namespace, "get", "service", "on-"+to.Name, "-o", "jsonpath={.spec.clusterIP}")
 		direct, through := "http://"+pods[i].Status.PodIP+":8080/", "http://"+service+"/"

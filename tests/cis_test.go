@@ -20,10 +20,11 @@ func TestCISBenchmark(t *testing.T) {
 	agent := ownHost(t, specNamed("cis-agent"), "agent", agentConfig(s, secret))
 	agent.start(t)
 	s.awaitNode(t, agent.Name, joined)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 
 	t.Run("server", func(t *testing.T) { checkControls(t, collectEvidence(t, s, s), false) })
 	t.Run("agent", func(t *testing.T) { checkControls(t, collectEvidence(t, agent, s), false) })
+	t.Run("firewalld and ufw", func(t *testing.T) { checkFirewalls(t, s, agent) })
 }
 
 // With the profile hardened on the first server, a server with etcd and an agent pass every
@@ -31,14 +32,16 @@ func TestCISBenchmark(t *testing.T) {
 func TestHardened(t *testing.T) {
 	needHosts(t, 2)
 	const secret = "a-secret-that-both-were-given"
-	s := ownServer(t, specNamed("hardened"), "datastore: {kind: etcd}\ntoken: "+secret+"\nprofile: hardened\n")
+	s := ownServer(t, specNamed("hardened"), "datastore: {kind: etcd}\ntoken: "+secret+"\nprofile: hardened\n"+withGateway)
 	s.harden(t)
 	s.start(t)
 	agent := ownHost(t, specNamed("hard-agent"), "agent", agentConfig(s, secret))
 	agent.harden(t)
+	agent.checkNoExec(t)
 	agent.start(t)
 	s.awaitNode(t, agent.Name, joined)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
+	s.awaitGateway(t) // the profile restricts its pods
 	t.Run("server", func(t *testing.T) { checkControls(t, collectEvidence(t, s, s), true) })
 	t.Run("agent", func(t *testing.T) { checkControls(t, collectEvidence(t, agent, s), true) })
 
@@ -64,6 +67,22 @@ func (s *server) harden(t *testing.T) {
 	network := placeholders{"10.0.0.0/24", hosts.Gateway + "/24"}
 	s.write(t, "/etc/nftables.conf", network.replaceIn(t, block(t, "hardened-hosts.md", "nftables")))
 	s.run(t, "systemctl daemon-reload; sysctl -p /etc/sysctl.d/60-hardening.conf; nft -f /etc/nftables.conf")
+}
+
+// checkNoExec mounts the data directory with noexec. kelp check reports that, until the command of
+// hardened-hosts.md has removed the option.
+func (s *server) checkNoExec(t *testing.T) {
+	t.Helper()
+	s.run(t, "mount -t tmpfs -o noexec tmpfs "+dataDir)
+	defer s.run(t, "umount "+dataDir)
+	const check, problem = "kelp check 2>&1 || true", "mounted with noexec"
+	if out := s.run(t, check); !strings.Contains(out, problem) {
+		t.Errorf("kelp check does not report noexec:\n%s", out)
+	}
+	s.runBlock(t, "hardened-hosts.md", "remount", placeholders{"/var", dataDir})
+	if out := s.run(t, check); strings.Contains(out, problem) {
+		t.Errorf("kelp check still reports noexec:\n%s", out)
+	}
 }
 
 // collectEvidence reads the configuration of a host.

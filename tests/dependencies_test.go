@@ -47,8 +47,7 @@ END
 chmod +x /root/tools/*
 `
 
-// The first command of the README installs no databases, and the services of what the tests need do
-// not run.
+// make run installs no databases, and the services of what the tests need do not run.
 func TestDependenciesStartNoServices(t *testing.T) {
 	needHosts(t, 1)
 	s := bareHost(t, "deps")

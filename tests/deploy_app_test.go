@@ -69,7 +69,7 @@ func TestDeployApplicationFromManifestsDirectory(t *testing.T) {
 	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":8088/")
 	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":"+nodePort+"/")
 
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	for _, name := range []string{"web", "web.shop", "web.shop.svc.cluster.local"} {
 		hosts.Eventually(t, soon, "a pod reaches the application as "+name, func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, "-n", "shop", "exec", pod.Name, "--", "web", "get", "http://"+name+":8088/")

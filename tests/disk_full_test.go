@@ -36,7 +36,7 @@ func TestDiskFull(t *testing.T) {
 	s.kubectl(t, "create", "configmap", "before")
 	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8089))
 	s.awaitDeployments(t, "shop", 1, podUp)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	pid := s.pid(t)
 
 	// The kubelet deletes unknown directories next to those of pods.

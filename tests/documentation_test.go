@@ -33,6 +33,8 @@ func TestPages(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"quick start", p.quickStart},
+		{"Ingress", p.ingress},
+		{"Gateway API", p.gatewayAPI},
 		{"README", p.tour},
 		{"other pages", p.otherPages},
 		{"monitoring", p.monitoring},
@@ -81,15 +83,66 @@ func (p *pagesTest) quickStart(t *testing.T) {
 	two.runBlock(t, "quick-start.md", "quick-agent", p.withURL("10.0.0.1", one.Address, "KELP_TOKEN=…", "KELP_TOKEN="+token))
 	one.awaitNode(t, two.Name, soon)
 	one.runBlock(t, "quick-start.md", "quick-settings", nil)
-	one.run(t, hosts.KelpPath+" kubectl delete --ignore-not-found deployment/web service/web")
+	one.run(t, deleteSite)
 }
+
+// createSite runs commands that create a site, and repeats the last one until its output starts with
+// want.
+func (s *server) createSite(t *testing.T, commands, want string) {
+	t.Helper()
+	last := strings.LastIndex(strings.TrimSpace(commands), "\n")
+	s.run(t, "cd /root\n"+commands[:last])
+	hosts.Eventually(t, podUp, commands[last+1:], func(ctx context.Context) error {
+		out, err := s.Shell(ctx, commands[last+1:])
+		if err == nil && !strings.HasPrefix(out, want) {
+			err = errors.New(out)
+		}
+		return err
+	})
+}
+
+// ingress runs the commands that create an HTTPS site.
+func (p *pagesTest) ingress(t *testing.T) {
+	one := p.one
+	text := p.withURL("10.0.0.1", one.Address).replaceIn(t, strings.TrimSpace(block(t, "ingress.md", "site")))
+	commands := strings.Split(text, "\n")
+	if len(commands) != 5 {
+		t.Errorf("an HTTPS site needs %d commands, want 5", len(commands))
+	}
+	if block(t, "../README.md", "site") != block(t, "ingress.md", "site") {
+		t.Error("README.md and ingress.md have different commands for an HTTPS site")
+	}
+	if !strings.HasPrefix(block(t, "helm.md", "helm-install"), lines(t, "ingress.md", "site")[0]+"\n") {
+		t.Error("helm.md and ingress.md have different commands to install kelp")
+	}
+	one.createSite(t, text, "web-")
+	if out := p.runLines(t, "ingress.md", "ingress-debug", nil); !strings.Contains(out, "www.example.com") || !strings.Contains(out, one.Address) {
+		t.Errorf("the commands for troubleshooting show neither the host nor the address of the Ingress: %s", out)
+	}
+	one.run(t, deleteSite)
+}
+
+// gatewayAPI is like ingress, for a Gateway.
+func (p *pagesTest) gatewayAPI(t *testing.T) {
+	one := p.one
+	text := p.withURL("10.0.0.1", one.Address).replaceIn(t, strings.TrimSpace(block(t, "gateway-api.md", "gateway-site")))
+	one.createSite(t, text, "web-")
+	if out := p.runLines(t, "gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
+		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
+	}
+	one.run(t, hosts.KelpPath+" kubectl delete gateway/web httproute/web")
+	one.run(t, deleteSite)
+}
+
+// deleteSite deletes the application that several pages create.
+const deleteSite = hosts.KelpPath + " kubectl delete --ignore-not-found deployment/web service/web ingress/web"
 
 // tour runs the commands of the README, with files that they need.
 func (p *pagesTest) tour(t *testing.T) {
 	one := p.one
 	one.write(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
 	p.copyImage(t, one, "/root/my-images.tar.zst")
-	one.awaitDeployments(t, "kube-system", 2, ready)
+	one.awaitDeployments(t, "kube-system", 1, ready)
 	if out := p.runLines(t, "../README.md", "tour", nil); !strings.Contains(out, "server-ca") {
 		t.Errorf("the commands printed no list of certificates: %s", out)
 	}
@@ -97,7 +150,6 @@ func (p *pagesTest) tour(t *testing.T) {
 		_, err := one.Kubectl(ctx, "get", "configmap", "my-app")
 		return errors.Join(err, one.hasImage(ctx))
 	})
-	one.run(t, hosts.KelpPath+" kubectl delete --ignore-not-found deployment/web service/web")
 }
 
 // copyImage copies an archive with the image of the test application to a host.
@@ -121,10 +173,10 @@ func (s *server) hasImage(ctx context.Context) error {
 // otherPages runs the code blocks that have one command per line.
 func (p *pagesTest) otherPages(t *testing.T) {
 	for _, b := range []struct{ page, name string }{
-		{"manifests.md", "manifests"}, {"manifests.md", "packaged"}, {"metrics.md", "metrics"}, {"backup.md", "look"}, {"encryption.md", "keys"}, {"encryption.md", "disable-encryption"},
+		{"manifests.md", "manifests"}, {"manifests.md", "packaged"}, {"metrics.md", "metrics"}, {"metrics.md", "top"}, {"backup.md", "look"}, {"encryption.md", "keys"}, {"encryption.md", "disable-encryption"},
 		{"troubleshooting.md", "first"}, {"troubleshooting.md", "start"}, {"troubleshooting.md", "api"}, {"troubleshooting.md", "nodes"},
 		{"troubleshooting.md", "pods"}, {"troubleshooting.md", "etcd"}, {"troubleshooting.md", "controllers"}, {"troubleshooting.md", "dns"},
-		{"troubleshooting.md", "bundle"}, {"hardened-hosts.md", "hardened-hosts"},
+		{"troubleshooting.md", "bundle"}, {"hardened-hosts.md", "hardened-hosts"}, {"https.md", "https-debug"},
 	} {
 		for _, command := range lines(t, b.page, b.name) {
 			if !p.done[command] {
@@ -221,13 +273,7 @@ func kelpFlags(t *testing.T) []string {
 // settings changes settings with a second run of install.sh.
 func (p *pagesTest) settings(t *testing.T) {
 	p.one.runBlock(t, "install.md", "settings", p.withURL())
-	hosts.Eventually(t, soon, "metrics-server is deleted", func(ctx context.Context) error {
-		out, err := p.one.Kubectl(ctx, "-n", "kube-system", "get", "deployment", "metrics-server", "--ignore-not-found")
-		if err == nil && out != "" {
-			return errors.New(out)
-		}
-		return err
-	})
+	p.one.awaitMetricsAPI(t, false)
 }
 
 // caRotation provides a CA of its own for the second rotation.
@@ -255,7 +301,7 @@ func (p *pagesTest) airGap(t *testing.T) {
 	p.copyImage(t, two, "/root/shop.tar.zst")
 	two.runBlock(t, "airgap.md", "airgap-image", nil)
 	hosts.Eventually(t, soon, "the archive has been imported", two.hasImage)
-	two.awaitDeployments(t, "kube-system", 2, ready)
+	two.awaitDeployments(t, "kube-system", 1, ready)
 	if more := p.web.downloads(two) - before; more > 0 {
 		t.Errorf("the installation downloaded %d files", more)
 	}

@@ -43,7 +43,7 @@ func TestDualStack(t *testing.T) {
 	for _, ip := range []string{s.Address, s.Address6} {
 		awaitPage(t, soon, env.lab.Dial, "http://"+net.JoinHostPort(ip, "8088")+"/")
 	}
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	hosts.Eventually(t, soon, "DNS returns addresses of both families", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "-n", "both", "exec", pod.Name, "--", "nslookup", "web.both.svc.cluster.local")
 		for _, ip := range clusterIPs {

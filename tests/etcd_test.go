@@ -3,6 +3,7 @@
 package tests
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ func TestServerOnEtcd(t *testing.T) {
 	s := ownServer(t, specNamed("etcd"), "datastore: {kind: etcd}\n")
 	disk := s.mountDisk(t, dataDir+"/server/db", "400M")
 	s.start(t)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8088))
 	s.awaitDeployments(t, "shop", 1, podUp)
 	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":8088/")
@@ -33,12 +34,29 @@ func TestServerOnEtcd(t *testing.T) {
 			t.Errorf("port %s of etcd accepts requests without TLS: %+v, %v", port, r, err)
 		}
 	}
+	t.Run("etcdctl", func(t *testing.T) { s.checkEtcdctl(t, block(t, "datastore.md", "etcdctl")) })
 	t.Run("on a stalled disk", func(t *testing.T) { s.checkStalledDisk(t, disk) })
 	s.stopKelp(t)
 	s.start(t)
 	s.awaitNoProblem(t, soon, "datastore", "warning") // other tests may slow down the disk
 	s.awaitDeployments(t, "shop", 1, podUp)
 	t.Run("on a full disk", func(t *testing.T) { checkFullEtcdDisk(t, s) })
+}
+
+func TestEtcdctlReadsSQLite(t *testing.T) {
+	sharedServer(t).checkEtcdctl(t, block(t, "datastore.md", "etcdctl-kine"))
+}
+
+// checkEtcdctl runs commands that list the keys of all pods.
+func (s *server) checkEtcdctl(t *testing.T, commands string) {
+	s.installPackage(t, "etcd-client")
+	hosts.Eventually(t, soon, "etcdctl lists the pod of CoreDNS", func(ctx context.Context) error {
+		out, err := s.Shell(ctx, commands)
+		if err == nil && !strings.Contains(out, "/registry/pods/kube-system/coredns-") {
+			err = fmt.Errorf("it printed %q", out)
+		}
+		return err
+	})
 }
 
 // checkFullEtcdDisk fills the disk faster than kelp checks it, so that etcd exits. The error says

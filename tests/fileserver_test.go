@@ -53,7 +53,7 @@ func (s *fileServer) programDownloads(h *server) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, path := range s.fetched[h.Address] {
-		if filepath.Base(path) == "kelp-"+runtime.GOARCH {
+		if suffix := filepath.Ext(path); suffix == ".zst" || suffix == ".gz" {
 			n++
 		}
 	}
@@ -104,7 +104,7 @@ func newFileServer(ctx context.Context) (*fileServer, error) {
 	} {
 		command := exec.CommandContext(ctx, args[0], args[1:]...)
 		command.Dir = ".."
-		command.Env = append(os.Environ(), "ARCHS="+runtime.GOARCH, "DIST="+s.dir, "DIST_URL="+s.url, "SIGNING_KEY="+key)
+		command.Env = append(os.Environ(), "ARCHS="+runtime.GOARCH, "DIST="+s.dir, "DIST_URL="+s.url, "SIGNING_KEY="+key, "LEVEL=1")
 		if out, err := command.CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
 		}

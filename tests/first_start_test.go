@@ -22,12 +22,16 @@ func TestFirstStart(t *testing.T) {
 	if err := nodeReady(s.node(t)); err != nil {
 		t.Errorf("systemctl start returned, but the %v", err)
 	}
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	classes := s.kubectl(t, "get", "storageclass", "-o", `jsonpath={range .items[*]}{.metadata.name}={.metadata.annotations.storageclass\.kubernetes\.io/is-default-class}{end}`)
 	if classes != "local-path=true" {
 		t.Errorf("storage classes: %q, want local-path as the default", classes)
 	}
 	s.kubectl(t, "get", "runtimeclasses")
+	s.awaitGateway(t)
+	if classes := s.kubectl(t, "get", "ingressclass", "-o", "name"); classes != "ingressclass.networking.k8s.io/kelp" {
+		t.Errorf("ingress classes: %q, want kelp", classes)
+	}
 }
 
 // checkOpenAPI returns nil if the API server describes these group versions.
@@ -58,7 +62,7 @@ func (s *server) checkOpenAPI(ctx context.Context, versions ...string) error {
 // versions of OpenAPI.
 func TestOpenAPIDescribesAllResources(t *testing.T) {
 	s := sharedServer(t)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	// The API server retries aggregated APIs after a minute.
 	hosts.Eventually(t, 3*soon, "all groups have a description", func(ctx context.Context) error {
 		return s.checkOpenAPI(ctx, "api/v1", "apis/apps/v1", "apis/apiextensions.k8s.io/v1", "apis/apiregistration.k8s.io/v1", "apis/kelp.io/v1", "apis/metrics.k8s.io/v1beta1")

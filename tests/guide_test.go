@@ -168,7 +168,7 @@ func (s *server) guideKubelet(t *testing.T) {
 	if node.Spec.PodCIDR != "10.244.0.0/24" || node.Labels["kubernetes.io/hostname"] != s.Name || node.Labels["kubernetes.io/os"] != "linux" {
 		t.Errorf("the node has the pod CIDR %s and the labels %v", node.Spec.PodCIDR, node.Labels)
 	}
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 }
 
 // configz returns the configuration that a component of the control plane reports on its port.

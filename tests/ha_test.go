@@ -121,6 +121,7 @@ func TestThreeServers(t *testing.T) {
 	}{
 		{"leader with manifests restarts", c.leaderHasManifests},
 		{"every server provides volumes", c.everyServerHasVolumes},
+		{"every server provides metrics", c.everyServerHasMetrics},
 		{"leader is killed", c.leaderIsKilled},
 		{"server is disconnected", c.serverIsCutOff},
 		{"server is disconnected in one direction", c.serverIsCutOffOneWay},

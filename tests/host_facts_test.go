@@ -61,7 +61,7 @@ func TestHostChanges(t *testing.T) {
 			return err
 		})
 		s.runBlock(t, "hosts.md", "coredns", nil)
-		s.awaitDeployments(t, "kube-system", 2, ready)
+		s.awaitDeployments(t, "kube-system", 1, ready)
 	})
 	t.Run("name", func(t *testing.T) {
 		s.stopKelp(t)

@@ -226,8 +226,8 @@ func installAgent(t *testing.T, s, agent *server, web *fileServer, printed strin
 		t.Errorf("install an agent with an invalid token: %+v, %v; want the reason why it does not start", r, err)
 	}
 	// As a user without root, through sudo, which removes environment variables. The signature is
-	// verified.
-	agent.run(t, "curl -sf "+web.url+"/key.pub >/run/key.pub"+asSudoUser+strings.Replace(strings.TrimSpace(command), "KELP_URL=", "INSTALL_KELP_PUBLIC_KEY=/run/key.pub KELP_URL=", 1)+"; rm -r /run/key.pub /run/user-bin")
+	// verified. Without zstd, the script uses gzip.
+	agent.run(t, "mount --bind /dev/null /usr/bin/zstd; curl -sf "+web.url+"/key.pub >/run/key.pub"+asSudoUser+strings.Replace(strings.TrimSpace(command), "KELP_URL=", "INSTALL_KELP_PUBLIC_KEY=/run/key.pub KELP_URL=", 1)+"; rm -r /run/key.pub /run/user-bin; umount /usr/bin/zstd")
 	s.awaitNode(t, agent.Name, soon)
 	if out := agent.run(t, "grep -qF "+token+" /etc/kelp/token; grep -rlF -f /etc/kelp/token /etc; stat -c %a /etc/kelp/token; systemctl is-enabled kelp-agent"); out != "/etc/kelp/token\n600\nenabled" {
 		t.Errorf("want the token only in /etc/kelp/token with mode 600 and the service enabled, got %s", out)

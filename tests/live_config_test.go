@@ -214,7 +214,7 @@ func (s *server) checkRetention(t *testing.T, original string) {
 
 // checkDisabledComponents disables three components while kelp runs, and enables them again.
 func (s *server) checkDisabledComponents(t *testing.T, original string) {
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	namespace := s.namespace(t, "live-policies")
 	s.apply(t, `{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: any, namespace: `+namespace+`}, spec: {podSelector: {}}}`)
 	s.awaitPolicyTable(t, true)
@@ -232,7 +232,7 @@ func (s *server) checkDisabledComponents(t *testing.T, original string) {
 	}
 	s.write(t, configFile, original)
 	s.awaitPolicyTable(t, true)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 }
 
 // A configuration that is applied with --try is reverted unless it is confirmed, also if kelp is

@@ -17,6 +17,7 @@ import (
 // otherMetrics are on the dashboard, but not provided by a single server with SQLite.
 var otherMetrics = []string{
 	"kelp_etcd_has_leader", "kelp_etcd_members", "kelp_datastore_quota_bytes", "kelp_datastore_in_use_bytes", "kelp_datastore_fragmentation_ratio", "kelp_balancer_server_healthy", "kelp_balancer_connections",
+	"kelp_gateway_requests_total", "kelp_gateway_request_duration_seconds_bucket", "kelp_gateway_requests_in_flight", "kelp_gateway_invalid_routes",
 }
 
 // curlAPI sends a request to the API port with these curl arguments, and returns the status and the
@@ -52,31 +53,37 @@ func TestMetricsAndHealth(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	hosts.Eventually(t, soon, "the API server applies the permission", func(context.Context) error {
-		if code, _ := s.curlAPI(t, "/v1-kelp/metrics", "-H @/root/bearer"); code != "200" {
-			return fmt.Errorf("the status is %s", code)
-		}
-		return nil
-	})
 	for _, path := range paths {
-		if code, body := s.curlAPI(t, path, "-H @/root/bearer"); code != "200" {
-			t.Errorf("a request for %s returned status %s:\n%s", path, code, body)
-		}
+		s.awaitResponse(t, path, "")
 	}
+	t.Run("metrics of the dashboard", s.checkDashboardMetrics)
+	t.Run("health of components", s.checkComponentHealth)
+	t.Run("metrics of one component", s.checkComponentMetrics)
 	t.Run("many requests at the same time", func(t *testing.T) {
-		// 5 resets the peak, VmHWM.
+		// 5 resets the peak, VmHWM. One curl sends 40 requests: 40 processes would leave kelp no CPU time.
 		out := s.run(t, `pid=$(systemctl show --property=MainPID --value kelp); echo 5 >/proc/$pid/clear_refs; grep VmRSS /proc/$pid/status >/root/rss
 for path in '/v1-kelp/metrics?component=apiserver' /metrics; do
-	seq 40 | xargs -P40 -I{} curl -sk -o /dev/null -w '%{http_code}\n' -H @/root/bearer "https://127.0.0.1:6443$path"
+	curl -k --no-progress-meter --parallel --parallel-immediate -o /dev/null -w '%{http_code}\n' -H @/root/bearer "https://127.0.0.1:6443$path#[1-40]"
 done | sort | uniq -c; cat /root/rss; grep VmHWM /proc/$pid/status`)
 		if fields := strings.Fields(out); len(fields) < 3 || fields[0] != "80" || fields[1] != "200" {
 			t.Errorf("of 80 requests, these have each status:\n%s", out)
 		}
 		t.Log(out)
 	})
-	t.Run("metrics of the dashboard", s.checkDashboardMetrics)
-	t.Run("health of components", s.checkComponentHealth)
-	t.Run("metrics of one component", s.checkComponentMetrics)
+}
+
+// awaitResponse waits until a request with the token in /root/bearer returns status 200 and a body
+// with this text, which it returns. A component can be unready for a moment on a busy machine.
+func (s *server) awaitResponse(t *testing.T, path, want string) (body string) {
+	t.Helper()
+	hosts.Eventually(t, soon, "GET "+path, func(context.Context) error {
+		var code string
+		if code, body = s.curlAPI(t, path, "-H @/root/bearer"); code != "200" || !strings.Contains(body, want) {
+			return fmt.Errorf("status %s, want 200 and %q in the body:\n%.4000s", code, want, body)
+		}
+		return nil
+	})
+	return body
 }
 
 // checkDashboardMetrics checks that all metrics of the Grafana dashboard exist.
@@ -85,7 +92,7 @@ func (s *server) checkDashboardMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, text := s.curlAPI(t, "/v1-kelp/metrics", "-H @/root/bearer")
+	text := s.awaitResponse(t, "/v1-kelp/metrics", "\nkelp_ready_after_seconds")
 	for _, name := range regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(string(dashboard), -1) {
 		if !strings.Contains(text, "\n"+name) && !slices.Contains(otherMetrics, name) {
 			t.Errorf("there is no metric %s, which the dashboard uses", name)
@@ -109,16 +116,16 @@ func (s *server) checkDashboardMetrics(t *testing.T) {
 }
 
 func (s *server) checkComponentHealth(t *testing.T) {
-	for path, want := range map[string]struct{ code, part string }{
-		"/v1-kelp/readyz?verbose":                         {"200", "[+]kubelet ready"},
-		"/v1-kelp/livez/apiserver?verbose":                {"200", "livez check passed"},
-		"/v1-kelp/readyz/missing":                         {"404", "missing"},
-		"/v1-kelp/nodes/" + s.Name + "/readyz/containerd": {"200", "ok"},
-		"/v1-kelp/nodes/missing/readyz":                   {"404", "no tunnel"},
-		"/v1-kelp/nodes/" + s.Name + "/config":            {"404", ""},
+	s.awaitResponse(t, "/v1-kelp/readyz?verbose", "[+]kubelet ready")
+	s.awaitResponse(t, "/v1-kelp/livez/apiserver?verbose", "livez check passed")
+	s.awaitResponse(t, "/v1-kelp/nodes/"+s.Name+"/readyz/containerd", "ok")
+	for path, want := range map[string]string{
+		"/v1-kelp/readyz/missing":              "missing",
+		"/v1-kelp/nodes/missing/readyz":        "no tunnel",
+		"/v1-kelp/nodes/" + s.Name + "/config": "",
 	} {
-		if code, body := s.curlAPI(t, path, "--path-as-is -H @/root/bearer"); code != want.code && !(want.code == "404" && code == "403") || !strings.Contains(body, want.part) {
-			t.Errorf("GET %s returned status %s, want %s and %q in the body:\n%s", path, code, want.code, want.part, body)
+		if code, body := s.curlAPI(t, path, "--path-as-is -H @/root/bearer"); code != "404" && code != "403" || !strings.Contains(body, want) {
+			t.Errorf("GET %s returned status %s, want 403 or 404, and %q in the body:\n%s", path, code, want, body)
 		}
 	}
 	if code, body := s.curlAPI(t, "/readyz", ""); code != "200" || body != "ok" {
@@ -133,10 +140,7 @@ func (s *server) checkComponentMetrics(t *testing.T) {
 		"apiserver": "apiserver_request_total", "controller-manager": "node_collector_zone_size", "scheduler": "scheduler_pending_pods",
 		"kubelet": "kubelet_running_pods", "kube-proxy": "kubeproxy_sync_proxy_rules_duration_seconds_count", "shared": "process_resident_memory_bytes",
 	} {
-		code, text := s.curlAPI(t, "/v1-kelp/metrics?component="+component, "-H @/root/bearer")
-		if code != "200" || !strings.Contains(text, "\n"+metric) {
-			t.Errorf("metrics of %s: status %s, want %s among them", component, code, metric)
-		}
+		s.awaitResponse(t, "/v1-kelp/metrics?component="+component, "\n"+metric)
 	}
 	_, text := s.curlAPI(t, "/v1-kelp/metrics?component=shared", "-H @/root/bearer")
 	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+)`).FindAllStringSubmatch(text, -1) {

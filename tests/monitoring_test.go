@@ -4,138 +4,139 @@ package tests
 
 import (
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
-	"maps"
+	"net/url"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
-// scrapeJob is a job in the configuration of Prometheus.
-type scrapeJob struct {
-	Name    string              `json:"job_name"`
-	Scheme  string              `json:"scheme"`
-	Params  map[string][]string `json:"params"`
-	Relabel []relabelRule       `json:"relabel_configs"`
-}
-
-// relabelRule changes the labels of a target, like Prometheus does.
-type relabelRule struct {
-	Source      []string `json:"source_labels"`
-	Regex       string   `json:"regex"`
-	Target      string   `json:"target_label"`
-	Replacement string   `json:"replacement"`
-	Action      string   `json:"action"`
-}
-
-// apply changes labels, and reports whether the target stays.
-func (r relabelRule) apply(labels map[string]string) (keep bool) {
-	values := make([]string, len(r.Source))
-	for i, name := range r.Source {
-		values[i] = labels[name]
-	}
-	value, pattern, replacement := strings.Join(values, ";"), r.Regex, r.Replacement
-	if pattern == "" {
-		pattern = "(.*)"
-	}
-	if replacement == "" {
-		replacement = "$1"
-	}
-	regex := regexp.MustCompile("^(?:" + pattern + ")$")
-	match := regex.FindStringSubmatchIndex(value)
-	switch {
-	case r.Action == "keep":
-		return match != nil
-	case match != nil:
-		labels[r.Target] = string(regex.ExpandString(nil, replacement, value, match))
-	}
-	return true
-}
-
-// urls returns what Prometheus requests for the job, by node.
-func (j scrapeJob) urls(nodes []corev1.Node) map[string]string {
-	found := map[string]string{}
-	for _, n := range nodes {
-		labels := map[string]string{"__metrics_path__": "/metrics", "__meta_kubernetes_node_name": n.Name}
-		for _, a := range n.Status.Addresses {
-			if name := "__meta_kubernetes_node_address_" + string(a.Type); labels[name] == "" {
-				labels[name] = a.Address
-			}
-		}
-		for name := range n.Labels {
-			labels["__meta_kubernetes_node_labelpresent_"+regexp.MustCompile(`[^a-zA-Z0-9_]`).ReplaceAllString(name, "_")] = "true"
-		}
-		if slices.ContainsFunc(j.Relabel, func(r relabelRule) bool { return !r.apply(labels) }) {
-			continue
-		}
-		query := ""
-		for name, values := range j.Params {
-			query = "?" + name + "=" + values[0]
-		}
-		found[n.Name] = j.Scheme + "://" + labels["__address__"] + labels["__metrics_path__"] + query
-	}
-	return found
-}
-
-// monitoring follows monitoring.md on a server with an agent, except that the image of Prometheus
-// cannot be pulled: the test requests what Prometheus would.
+// monitoring follows monitoring.md on a server with an agent. Prometheus reads all targets.
 func (p *pagesTest) monitoring(t *testing.T) {
 	one := p.one
+	deployment := block(t, "monitoring.md", "deployment")
+	image := regexp.MustCompile(`image: (\S+)`).FindStringSubmatch(deployment)[1]
+	archive := prometheusArchive(t, image)
+	for _, s := range []*server{one, p.two} {
+		if err := s.CopyIn(t.Context(), archive, imagesDir+"/prometheus.tar"); err != nil {
+			t.Fatal(err)
+		}
+		defer s.run(t, "rm "+imagesDir+"/prometheus.tar")
+		hosts.Eventually(t, podUp, s.Name+" has imported "+image, func(ctx context.Context) error {
+			_, err := s.Run(ctx, hosts.KelpPath, "crictl", "inspecti", image)
+			return err
+		})
+	}
 	one.runBlock(t, "monitoring.md", "account", nil)
 	one.write(t, "/root/alerts.yml", block(t, "monitoring.md", "alerts"))
-	one.write(t, "/root/prometheus.yaml", block(t, "monitoring.md", "deployment"))
-	jobs := block(t, "monitoring.md", "jobs")
-	one.write(t, "/root/prometheus.yml", jobs)
+	one.write(t, "/root/prometheus.yaml", deployment)
+	// Debian builds Prometheus without the discovery of Kubernetes objects.
+	values := placeholders{"kubernetes_sd_configs", "static_configs", "[{role: node}]", one.nodeTargets(t), "interval: 30s", "interval: 10s"}
+	one.write(t, "/root/prometheus.yml", values.replaceIn(t, block(t, "monitoring.md", "jobs")))
 	one.runBlock(t, "monitoring.md", "run", nil)
-	defer one.kubectl(t, "delete", "namespace/monitoring", "clusterrolebinding/prometheus", "--wait=false")
+	defer one.kubectl(t, "delete", "namespace/monitoring", "clusterrolebinding/prometheus")
+	one.awaitDeployments(t, "monitoring", 1, podUp)
+	// kubectl exits if Prometheus does not listen yet.
+	one.run(t, "systemd-run --quiet --collect --unit=forward -p Restart=always -p RestartSec=3 "+block(t, "monitoring.md", "forward"))
+	defer one.run(t, "systemctl stop forward")
 
-	var config struct {
-		Jobs []scrapeJob `json:"scrape_configs"`
+	for metric, targets := range map[string]int{
+		`kelp_build_info{job="kelp"}`:                        2,
+		`kubelet_running_pods{job="kubelet"}`:                2,
+		`container_memory_working_set_bytes{job="cadvisor"}`: 2,
+		`apiserver_request_total{job="apiserver"}`:           1,
+		`kelp_gateway_invalid_routes{job="gateway"}`:         2,
+	} {
+		one.awaitSeries(t, "count by (instance) ("+metric+")", targets)
 	}
-	if err := yaml.Unmarshal([]byte(jobs), &config); err != nil {
+	one.awaitSeries(t, "up == 0", 0)
+	// The service account can discover nodes, and read nothing else.
+	for verb, want := range map[string]bool{"list nodes": true, "watch nodes": true, "list pods": false, "list secrets": false, "get nodes --subresource=proxy": false} {
+		r, err := one.Exec(t.Context(), "", append([]string{hosts.KelpPath, "kubectl", "auth", "can-i", "--as=system:serviceaccount:monitoring:prometheus"}, strings.Fields(verb)...)...)
+		if err != nil || (r.Code == 0) != want {
+			t.Errorf("Prometheus may %s: %q, want %t; %v", verb, r.Stdout, want, err)
+		}
+	}
+}
+
+// nodeTargets returns the Nodes as static targets in JSON, with the labels that Prometheus discovers.
+func (s *server) nodeTargets(t *testing.T) string {
+	t.Helper()
+	var nodes corev1.NodeList
+	if err := json.Unmarshal([]byte(s.kubectl(t, "get", "nodes", "-o", "json")), &nodes); err != nil {
 		t.Fatal(err)
 	}
-	nodes, err := one.client(t).CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
-	if err != nil || len(nodes.Items) != 2 {
-		t.Fatalf("%d nodes, %v", len(nodes.Items), err)
-	}
-	one.write(t, "/root/bearer", "Authorization: Bearer "+one.kubectl(t, "-n", "monitoring", "create", "token", "prometheus")+"\n")
-	one.write(t, "/root/api-ca.crt", one.kubectl(t, "-n", "monitoring", "get", "configmap", "kube-root-ca.crt", "-o", `jsonpath={.data.ca\.crt}`)+"\n")
-	want := map[string]string{
-		"kelp": "kelp_build_info", "kubelet": "kubelet_running_pods", "cadvisor": "container_memory_working_set_bytes", "apiserver": "apiserver_request_total",
-	}
-	for _, job := range config.Jobs {
-		urls := job.urls(nodes.Items)
-		if targets := map[bool]int{true: 1, false: 2}[job.Name == "apiserver"]; len(urls) != targets || want[job.Name] == "" {
-			t.Errorf("job %s has the targets %v", job.Name, urls)
+	const prefix = "__meta_kubernetes_node_"
+	var targets []any
+	for _, n := range nodes.Items {
+		labels := map[string]string{prefix + "name": n.Name}
+		for _, a := range slices.Backward(n.Status.Addresses) { // the first of each type counts
+			labels[prefix+"address_"+string(a.Type)] = a.Address
 		}
-		for _, node := range slices.Sorted(maps.Keys(urls)) {
-			hosts.Eventually(t, podUp, "job "+job.Name+" reads the metrics of "+node, func(ctx context.Context) error {
-				text, err := one.Run(ctx, "curl", "-sSf", "--compressed", "--max-time", "15", "--cacert", "/root/api-ca.crt", "-H", "@/root/bearer",
-					"--connect-to", "kubernetes.default.svc:443:127.0.0.1:6443", urls[node])
-				if err == nil && !strings.Contains(text, "\n"+want[job.Name]) {
-					err = errors.New(want[job.Name] + " is missing")
-				}
-				if err != nil {
-					return fmt.Errorf("%s: %w", urls[node], err)
-				}
-				return nil
-			})
+		for name := range n.Labels {
+			labels[prefix+"labelpresent_"+regexp.MustCompile(`\W`).ReplaceAllString(name, "_")] = "true"
 		}
+		targets = append(targets, map[string]any{"targets": []string{labels[prefix+"address_InternalIP"] + ":10250"}, "labels": labels})
 	}
-	// The service account can read nothing else.
-	for _, verb := range []string{"list pods", "list secrets", "get nodes --subresource=proxy"} {
-		r, err := one.Exec(t.Context(), "", append([]string{hosts.KelpPath, "kubectl", "auth", "can-i", "--as=system:serviceaccount:monitoring:prometheus"}, strings.Fields(verb)...)...)
-		if err != nil || r.Code == 0 {
-			t.Errorf("Prometheus may %s: %v", verb, err)
+	text, err := json.Marshal(targets)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// awaitSeries waits until a query to Prometheus returns this number of series.
+func (s *server) awaitSeries(t *testing.T, query string, want int) {
+	t.Helper()
+	hosts.Eventually(t, podUp, "query "+query, func(ctx context.Context) error {
+		body, err := s.Run(ctx, "curl", "-sSf", "--max-time", "15", "http://localhost:9090/api/v1/query?query="+url.QueryEscape(query))
+		if err != nil {
+			return err
 		}
+		var response struct{ Data struct{ Result []any } }
+		if err := json.Unmarshal([]byte(body), &response); err != nil || len(response.Data.Result) != want {
+			return fmt.Errorf("want %d series, got %s", want, body)
+		}
+		return nil
+	})
+}
+
+// prometheusArchive returns the path of an image archive with Debian's Prometheus, because test hosts
+// cannot pull the official image.
+func prometheusArchive(t *testing.T, reference string) string {
+	t.Helper()
+	const pack = `dpkg-deb --fsys-tarfile "$1"/prometheus_*.deb | tar -x ./usr/bin/prometheus
+tar -ch usr/bin/prometheus $(ldd usr/bin/prometheus | grep -o '/[^ ]*') | gzip -1 >layer.tar.gz`
+	command := exec.CommandContext(t.Context(), "sh", "-euc", pack, "sh", downloadPackage(t, "prometheus"))
+	command.Dir = t.TempDir()
+	if out, err := command.CombinedOutput(); err != nil {
+		t.Fatalf("pack Prometheus: %v: %s", err, out)
 	}
+	layer, err := tarball.LayerFromFile(filepath.Join(command.Dir, "layer.tar.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	image, err := mutate.AppendLayers(env.image, layer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if image, err = mutate.Config(image, v1.Config{Entrypoint: []string{"/usr/bin/prometheus"}}); err != nil {
+		t.Fatal(err)
+	}
+	archive := filepath.Join(command.Dir, "prometheus.tar")
+	if err := hosts.WriteArchive(archive, reference, image); err != nil {
+		t.Fatal(err)
+	}
+	return archive
 }

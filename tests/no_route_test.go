@@ -15,7 +15,7 @@ func TestHostWithoutDefaultRoute(t *testing.T) {
 	s := ownServer(t, hosts.Spec{Name: "noroute", NoRoute: true, IPv4Only: true}, "")
 	s.write(t, "/etc/kelp/config.yaml", fmt.Sprintf("node: {ips: [%s]}\n", s.Address))
 	s.start(t)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8088))
 	s.awaitDeployments(t, "shop", 1, podUp)
 	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":8088/")

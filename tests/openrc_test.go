@@ -4,7 +4,6 @@ package tests
 
 import (
 	"context"
-	"os/exec"
 	"strings"
 	"testing"
 )
@@ -54,13 +53,7 @@ what_is_left() {` + listRuntimeState + `find /etc /usr/local /var/lib /var/log -
 func TestOpenRC(t *testing.T) {
 	needHosts(t, 1)
 	web, s := startFileServer(t), bareHost(t, "openrc")
-	fetch := exec.CommandContext(t.Context(), "../scripts/openrc")
-	fetch.Stderr = t.Output()
-	debs, err := fetch.Output()
-	if err != nil {
-		t.Fatalf("fetch OpenRC: %v", err)
-	}
-	if err := s.CopyIn(t.Context(), strings.TrimSpace(string(debs)), "/var/lib/kubelet/openrc"); err != nil {
+	if err := s.CopyIn(t.Context(), downloadPackage(t, "openrc"), "/var/lib/kubelet/openrc"); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 6*ready)

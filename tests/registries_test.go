@@ -99,6 +99,10 @@ func TestRegistryMirrorWithCredentials(t *testing.T) {
 	// The back-off of the first pod may be minutes long.
 	s.kubectl(t, "run", "web2", "--image=docker.io/team/web:3", "--labels=app=web2")
 	s.awaitPod(t, "default", "app=web2", podUp)
+	// Helm charts come from the mirror, too.
+	pushChart(t, address, "store", "1.0.0")
+	s.apply(t, "{apiVersion: helm.cattle.io/v1, kind: HelmChart, metadata: {name: store, namespace: kube-system}, spec: {chart: 'oci://docker.io/charts/store'}}")
+	s.awaitChart(t, "store", "1.0.0")
 	// The mirror has another name for the repository.
 	s.write(t, "/etc/kelp/registries.yaml", strings.Replace(registriesYAML(t, address, registryPassword), "configs:", "    rewrite: {\"^library/(.*)\": \"team/$1\"}\nconfigs:", 1))
 	s.kubectl(t, "run", "web3", "--image=docker.io/library/web:3", "--labels=app=web3")

@@ -27,6 +27,8 @@ var listeners = []struct {
 
 func TestNoUnexpectedPorts(t *testing.T) {
 	s := sharedServer(t)
+	// kube-proxy serves the health check of the gateway's Service for load balancers.
+	health := s.kubectl(t, "-n", "kelp-gateway", "get", "service", "gateway", "-o", "jsonpath={.spec.healthCheckNodePort}")
 	for _, line := range strings.Split(s.run(t, "ss -ltnpH"), "\n") {
 		fields := strings.Fields(line)
 		if len(fields) < 4 || !strings.Contains(line, "kelp") {
@@ -44,7 +46,7 @@ func TestNoUnexpectedPorts(t *testing.T) {
 		}) bool {
 			return l.port == port && (onLoopback || !l.loopback)
 		})
-		if known < 0 && !onLoopback {
+		if known < 0 && !onLoopback && port != health {
 			t.Errorf("an unexpected port is open to other machines: %s", line)
 		}
 	}

@@ -65,6 +65,18 @@ func ownServer(t *testing.T, spec hosts.Spec, config string) *server {
 	return ownHost(t, spec, "server", config)
 }
 
+// withGateway is a configuration for scenarios that need the gateway.
+const withGateway = "gateway: {accessLog: true}\n"
+
+// withoutGateway disables the gateway on a server that creates a cluster, unless its configuration has
+// settings for it. Most scenarios do not need it, and its pods cost time.
+func (s *server) withoutGateway(t *testing.T, command, config string) {
+	t.Helper()
+	if command == "server" && !strings.Contains(config, "server: ") && !strings.Contains(config, "gateway: ") {
+		s.write(t, "/etc/kelp/config.yaml.d/test.yaml", "disable+: [gateway]\n")
+	}
+}
+
 // ownHost is like ownServer for the command server or agent.
 func ownHost(t *testing.T, spec hosts.Spec, command, config string) *server {
 	t.Helper()
@@ -75,6 +87,7 @@ func ownHost(t *testing.T, spec hosts.Spec, command, config string) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.withoutGateway(t, command, config)
 	if err := s.CopyIn(t.Context(), env.archive, imagesDir+"/web.tar"); err != nil {
 		t.Fatal(err)
 	}

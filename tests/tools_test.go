@@ -15,7 +15,7 @@ import (
 // The kelp binary contains all tools that an administrator needs.
 func TestEmbeddedTools(t *testing.T) {
 	s := sharedServer(t)
-	s.awaitDeployments(t, "kube-system", 2, ready)
+	s.awaitDeployments(t, "kube-system", 1, ready)
 	s.run(t, "ln -sf "+hosts.KelpPath+" /usr/local/bin/kubectl")
 	for script, want := range map[string]string{
 		"kelp kubectl get nodes -o name": "node/" + s.Name,

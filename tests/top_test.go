@@ -7,22 +7,67 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
-func TestKubectlTop(t *testing.T) {
+const autoscaler = `
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: dns, namespace: kube-system}
+spec:
+  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: coredns}
+  minReplicas: 1
+  maxReplicas: 10
+  metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 1000}}}]
+`
+
+func TestMetricsAPI(t *testing.T) {
 	s := sharedServer(t)
-	s.awaitDeployments(t, "kube-system", 2, ready)
-	// metrics-server needs two measurements, which it takes every 15 s.
-	for _, args := range [][]string{{"top", "node", "--no-headers"}, {"top", "pod", "-n", "kube-system", "--no-headers"}} {
-		hosts.Eventually(t, 75*time.Second, "kubectl "+strings.Join(args, " "), func(ctx context.Context) error {
-			out, err := s.Kubectl(ctx, args...)
+	s.awaitDeployments(t, "kube-system", 1, ready)
+	for _, args := range []string{"top node --no-headers", "top pod -n kube-system --no-headers"} {
+		hosts.Eventually(t, podUp, "kubectl "+args, func(ctx context.Context) error {
+			out, err := s.Kubectl(ctx, strings.Fields(args)...)
 			if err != nil {
 				return err
 			}
 			if fields := strings.Fields(out); len(fields) < 3 || !strings.HasSuffix(fields[1], "m") {
+				return fmt.Errorf("it printed %q", out)
+			}
+			return nil
+		})
+	}
+	for args, want := range map[string]string{
+		"get --raw /apis/metrics.k8s.io/v1beta1":                       `"kind":"PodMetrics"`,
+		"get nodes.metrics.k8s.io " + s.Name:                           s.Name,
+		"explain pods.containers --api-version=metrics.k8s.io/v1beta1": "usage",
+		"get clusterrole view -o yaml":                                 "metrics.k8s.io",
+	} {
+		if out := s.kubectl(t, strings.Fields(args)...); !strings.Contains(out, want) {
+			t.Errorf("kubectl %s did not print %s:\n%s", args, want, out)
+		}
+	}
+
+	s.apply(t, autoscaler)
+	defer s.kubectl(t, "-n", "kube-system", "delete", "hpa", "dns")
+	hosts.Eventually(t, podUp, "the HorizontalPodAutoscaler has metrics", func(ctx context.Context) error {
+		out, err := s.Kubectl(ctx, "-n", "kube-system", "get", "hpa", "dns", "-o", "jsonpath={.status.conditions}")
+		if err == nil && !strings.Contains(out, "ValidMetricFound") {
+			err = fmt.Errorf("its conditions are %s", out)
+		}
+		return err
+	})
+}
+
+// everyServerHasMetrics reads the metrics of all nodes from each server.
+func (c *haCluster) everyServerHasMetrics(t *testing.T) {
+	for name, s := range c.servers {
+		hosts.Eventually(t, joined, "kubectl top on server "+name, func(ctx context.Context) error {
+			out, err := s.Kubectl(ctx, "top", "node", "--no-headers")
+			if err != nil {
+				return err
+			}
+			if n := len(strings.Split(strings.TrimSpace(out), "\n")); n != len(c.servers)+1 || strings.Contains(out, "<unknown>") {
 				return fmt.Errorf("it printed %q", out)
 			}
 			return nil

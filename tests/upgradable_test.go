@@ -82,6 +82,7 @@ func bootUpgradable(t *testing.T, name, command, config string) upgradable {
 	if err := h.InstallKelp(t.Context(), command, config); err != nil {
 		t.Fatal(err)
 	}
+	u.withoutGateway(t, command, config)
 	if err := u.CopyIn(t.Context(), env.archive, imagesDir+"/web.tar"); err != nil {
 		t.Fatal(err)
 	}
@@ -129,9 +130,13 @@ func serveProgram(t *testing.T, path string) (url, sum string) {
 		t.Fatal(err)
 	}
 	sum, _, _ = strings.Cut(string(out), " ")
+	packed := filepath.Join(t.TempDir(), "kelp.zst")
+	if out, err := exec.CommandContext(t.Context(), "zstd", "--quiet", "-1", "-o", packed, path).CombinedOutput(); err != nil {
+		t.Fatalf("compress %s: %v, %s", path, err, out)
+	}
 	name := "/kelp-" + runtime.GOARCH
 	mux := http.NewServeMux()
-	mux.HandleFunc(name, func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, path) })
+	mux.HandleFunc(name+".zst", func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, packed) })
 	mux.HandleFunc(name+".sha256", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, sum) })
 	listener, err := env.lab.Listen(t.Context(), "tcp", hosts.Gateway+":0")
 	if err != nil {

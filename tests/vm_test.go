@@ -77,6 +77,7 @@ say "boot $boot"
 say "cgroup $(stat -fc %T /sys/fs/cgroup)"
 modprobe -a overlay nf_tables vxlan veth virtio_net
 ip link set eth0 up && ip addr add 10.0.2.15/24 dev eth0 && ip route add default via 10.0.2.2
+mkdir -p /etc/kelp && echo "disable: [gateway]" >/etc/kelp/config.yaml # the machine is slow
 systemctl start kelp || fail "kelp did not start"
 say "ready $(cut -d' ' -f1 /proc/uptime)"
 if [ "$boot" = 0 ]; then

@@ -147,8 +147,8 @@ func checkNoPodIsAdmin(t *testing.T, s *server) {
 	for _, p := range pods.Items {
 		accounts["system:serviceaccount:"+p.Namespace+":"+p.Spec.ServiceAccountName] = true
 	}
-	if !accounts["system:serviceaccount:kube-system:coredns"] || !accounts["system:serviceaccount:kube-system:metrics-server"] {
-		t.Errorf("the ServiceAccounts of the packaged components are not among %v", accounts)
+	if !accounts["system:serviceaccount:kube-system:coredns"] {
+		t.Errorf("the ServiceAccount of CoreDNS is not among %v", accounts)
 	}
 	groups := map[string]string{"deployments": "apps", "daemonsets": "apps", "jobs": "batch"}
 	for account := range accounts {

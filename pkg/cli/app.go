@@ -43,7 +43,7 @@ func App() *cli.App {
 			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), snapshotCommand(), etcdCommand(), addonCommand(), upgradeCommand()),
 			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), checkCommand(), configCommand(), argsCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
-			group("Other Commands", completionCommand(), completeCommand(), packagingCommand(), versionCommand()),
+			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), packagingCommand(), versionCommand()),
 			[]*cli.Command{helpCommand()},
 		),
 		Action:                root,

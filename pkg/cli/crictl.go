@@ -2,14 +2,12 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
-	"syscall"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/node/payload"
+	"github.com/kelp-project/kelp/pkg/cli/crictl"
 )
 
 // crictlFile is crictl's configuration file. crictl prints a warning if it does not exist.
@@ -22,27 +20,17 @@ func crictlCommand() *cli.Command {
 		SkipFlagParsing: true,
 		HideHelp:        true,
 		Action: func(c *cli.Context) error {
-			p := toolConfig(c).Paths()
-			path, err := payload.Tool(c.Context, payload.Dirs{Bin: p.Bin, CNIBin: p.CNIBin}, "crictl")
-			if errors.Is(err, fs.ErrPermission) {
-				return hinted{err, "use sudo"}
-			}
-			if err != nil {
-				return err
-			}
-			defaults := map[string]string{
-				"CONTAINER_RUNTIME_ENDPOINT": "unix://" + p.ContainerdSocket,
-				"IMAGE_SERVICE_ENDPOINT":     "unix://" + p.ContainerdSocket,
-			}
+			socket := "unix://" + toolConfig(c).Paths().ContainerdSocket
+			defaults := map[string]string{"CONTAINER_RUNTIME_ENDPOINT": socket, "IMAGE_SERVICE_ENDPOINT": socket}
 			if _, err := os.Stat(crictlFile); errors.Is(err, fs.ErrNotExist) {
 				defaults["CRI_CONFIG_FILE"] = os.DevNull
 			}
 			if err := setDefaults(defaults); err != nil {
 				return err
 			}
-			// crictl replaces this process, so that it gets signals and sets the exit status.
-			args := append([]string{"crictl"}, c.Args().Slice()...)
-			return fmt.Errorf("run %s: %w", path, syscall.Exec(path, args, os.Environ()))
+			os.Args = append([]string{"crictl"}, c.Args().Slice()...)
+			crictl.Main()
+			return nil
 		},
 	}
 }

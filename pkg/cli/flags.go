@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,6 +19,18 @@ import (
 
 const configFlag = "config"
 
+// Dozens of commands have the flags of all settings, so their data is computed once.
+var (
+	k3sSwitches  = sync.OnceValue(config.K3sFlags)
+	defaultTexts = sync.OnceValue(func() map[string]string {
+		defaults, texts := config.Default(), map[string]string{}
+		for _, f := range config.Fields() {
+			texts[f.Flag] = strings.Join(f.Strings(defaults), ",")
+		}
+		return texts
+	})
+)
+
 // ServerFlags returns --config and one flag for each setting. Each call returns new ones, because
 // urfave/cli stores parsed values in them.
 func ServerFlags() []cli.Flag {
@@ -26,9 +39,8 @@ func ServerFlags() []cli.Flag {
 		Usage:       "Read the configuration from `FILE` and the files in FILE.d",
 		DefaultText: config.DefaultFile,
 	}}
-	defaults := config.Default()
 	for _, f := range config.Fields() {
-		text := strings.Join(f.Strings(defaults), ",")
+		text := defaultTexts()[f.Flag]
 		usage, group := strings.TrimSuffix(f.Help, "."), category(f.Path)
 		switch {
 		case f.Kind == config.KindBool:
@@ -45,7 +57,7 @@ func ServerFlags() []cli.Flag {
 // k3sFlags returns hidden flags for the settings of k3s that have no effect or another name in kelp.
 func k3sFlags() []cli.Flag {
 	var flags []cli.Flag
-	for name, isSwitch := range config.K3sFlags() {
+	for name, isSwitch := range k3sSwitches() {
 		if isSwitch {
 			flags = append(flags, &cli.BoolFlag{Name: name, Hidden: true})
 		} else {
@@ -191,7 +203,7 @@ func givenFlags(c *cli.Context) map[string][]string {
 				settings[f.Flag] = []string{at.String(f.Flag)}
 			}
 		}
-		for name, isSwitch := range config.K3sFlags() {
+		for name, isSwitch := range k3sSwitches() {
 			switch {
 			case !slices.Contains(local, name):
 			case isSwitch:

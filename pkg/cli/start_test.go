@@ -105,7 +105,7 @@ func TestFlagsOfK3sAreAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for setting, want := range map[string]string{"components.disable": "servicelb", "args.kubelet": "resolv-conf=/etc/dns"} {
+	for setting, want := range map[string]string{"components.disable": "gateway,servicelb", "args.kubelet": "resolv-conf=/etc/dns"} {
 		if got := row(t, out, setting)[1]; got != want {
 			t.Errorf("%s: %s, want %s", setting, got, want)
 		}

@@ -30,14 +30,14 @@ Pods keep running. If the new version does not become ready in time, the old one
 A server saves a snapshot first.
 
 A URL is that of a program, or of a directory made with "make dist". A .sha256 file or SHA256SUMS
-must be next to the program.
+must be next to the program. The program can be compressed (.zst or .gz).
 
 Examples:
   # Upgrade this machine
   kelp upgrade https://kelp.example/
 
   # Upgrade all nodes, servers first, and drain each node before
-  kelp upgrade --cluster --drain ./kelp-amd64
+  kelp upgrade --cluster --drain ./kelp-amd64.zst
 
   # Return to the previous version
   kelp upgrade --rollback`,
@@ -89,7 +89,7 @@ func checkUpgradeFlags(c *cli.Context) error {
 	case rollback && c.NArg() > 0:
 		return errors.New("kelp upgrade --rollback takes no file: it returns to the previous version")
 	case !rollback && c.NArg() != 1:
-		return hinted{errors.New("kelp upgrade takes one file or URL"), "kelp upgrade ./kelp-amd64, or kelp upgrade https://kelp.example/"}
+		return hinted{errors.New("kelp upgrade takes one file or URL"), "kelp upgrade ./kelp-amd64.zst, or kelp upgrade https://kelp.example/"}
 	case rollback && c.Bool("cluster"):
 		return errors.New("--rollback cannot be used with --cluster: run it on each machine, or run kelp upgrade --cluster with the previous version")
 	case !c.Bool("cluster") && (c.Bool("cordon") || c.Bool("drain")):

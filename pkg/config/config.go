@@ -65,6 +65,9 @@ type Config struct {
 	// Packaged components.
 	Components Components `yaml:"components"`
 
+	// Gateway pods, which serve Ingresses and Gateways.
+	Gateway Gateway `yaml:"gateway"`
+
 	// Kubeconfig of the administrator.
 	Kubeconfig Kubeconfig `yaml:"kubeconfig"`
 
@@ -145,6 +148,9 @@ type Network struct {
 
 	// Send packets between nodes to their external IP addresses, if they have some.
 	UseExternalIPs bool `yaml:"useExternalIPs" flag:"network-external-ip" alias:"flannel-external-ip" scope:"cluster" change:"restart"`
+
+	// IP addresses and CIDRs that your router sends to the nodes, for Services and Gateways.
+	LoadBalancerAddresses []AddressRange `yaml:"loadBalancerAddresses" flag:"load-balancer-addresses" scope:"cluster" change:"restart"`
 }
 
 // Datastore selects the database of the Kubernetes API.
@@ -245,12 +251,38 @@ type S3 struct {
 
 // Components selects which components run.
 type Components struct {
-	// Disable coredns, kube-proxy, local-storage, metrics-server, network-policy, runtimes or
-	// servicelb.
+	// Names of packaged components to disable, such as gateway or metrics-server.
 	Disable []string `yaml:"disable" flag:"disable" scope:"cluster" change:"live"`
 
 	// Run no kubelet and no pods on this server.
 	DisableAgent bool `yaml:"disableAgent" flag:"disable-agent" scope:"node" change:"restart"`
+}
+
+// Gateway configures the pods that serve Ingresses and Gateways.
+type Gateway struct {
+	// Log each request in the gateway pods.
+	AccessLog bool `yaml:"accessLog" flag:"gateway-access-log" scope:"cluster" change:"live"`
+
+	// CIDRs of proxies in front of the nodes, from which the gateway accepts X-Forwarded-For.
+	TrustedProxies []netip.Prefix `yaml:"trustedProxies" flag:"gateway-trusted-proxies" scope:"cluster" change:"live"`
+
+	// HTTPS certificates from an ACME server. They are enabled by setting gateway.acme.email.
+	ACME ACME `yaml:"acme"`
+}
+
+// ACME configures where the gateway gets certificates for host names.
+type ACME struct {
+	// Email address for the ACME account. By setting it, you accept the terms of the ACME server.
+	Email string `yaml:"email" flag:"acme-email" scope:"cluster" change:"live"`
+
+	// Directory URL of the ACME server.
+	Server string `yaml:"server" flag:"acme-server" scope:"cluster" change:"live"`
+
+	// CA certificate of a private ACME server (default: the system's CAs).
+	CAFile string `yaml:"caFile" flag:"acme-ca-file" scope:"node" change:"live"`
+
+	// Secret in kube-system with an external account binding: keyID and hmacKey.
+	AuthFrom string `yaml:"authFrom" flag:"acme-auth-from" scope:"cluster" change:"live"`
 }
 
 // Kubeconfig describes the administrator's kubeconfig.

@@ -28,16 +28,17 @@ type Kind string
 
 // The kinds of settings.
 const (
-	KindString  Kind = "string"
-	KindBool    Kind = "boolean"
-	KindCount   Kind = "number"
-	KindPort    Kind = "port"
-	KindAddress Kind = "IP address"
-	KindPrefix  Kind = "CIDR"
-	KindRange   Kind = "port range"
-	KindMode    Kind = "file mode"
-	KindTime    Kind = "duration"
-	KindEnum    Kind = "enumeration"
+	KindString    Kind = "string"
+	KindBool      Kind = "boolean"
+	KindCount     Kind = "number"
+	KindPort      Kind = "port"
+	KindAddress   Kind = "IP address"
+	KindPrefix    Kind = "CIDR"
+	KindAddresses Kind = "IP address or CIDR"
+	KindRange     Kind = "port range"
+	KindMode      Kind = "file mode"
+	KindTime      Kind = "duration"
+	KindEnum      Kind = "enumeration"
 )
 
 // Section is a group of settings.

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // k3sSetting is a setting of k3s that is not a setting of kelp.
@@ -86,13 +88,23 @@ func replaces(flag string) k3sSetting {
 	}}
 }
 
-// k3sDisabled are values of the setting disable in k3s that kelp does not need, with the reason.
-var k3sDisabled = map[string]string{
-	"traefik":      "kelp does not include an ingress controller",
-	"traefik-crd":  "kelp does not include an ingress controller",
-	"ccm":          "kelp does not include a cloud controller manager",
-	"rolebindings": "kelp does not include this component",
+// k3sDisabled are values of the setting disable in k3s and RKE2 that kelp does not have.
+var k3sDisabled = map[string]struct {
+	component string // of kelp that is disabled instead, or "" if there is none
+	notice    string
+}{
+	"traefik":             {names.Gateway, readAsGateway},
+	"rke2-traefik":        {names.Gateway, readAsGateway},
+	"rke2-ingress-nginx":  {names.Gateway, readAsGateway},
+	"rke2-coredns":        {"coredns", "read as coredns"},
+	"rke2-metrics-server": {"metrics-server", "read as metrics-server"},
+	"traefik-crd":         {"", "kelp does not include Traefik"},
+	"rke2-traefik-crd":    {"", "kelp does not include Traefik"},
+	"ccm":                 {"", "kelp does not include a cloud controller manager"},
+	"rolebindings":        {"", "kelp does not include this component"},
 }
+
+const readAsGateway = "read as gateway, which serves Ingresses in kelp"
 
 // K3sFlags returns the names of the settings of k3s that kelp server accepts although it does not
 // have them, and whether each is a switch.
@@ -144,26 +156,29 @@ func (o Origins) applyK3s(cfg *Config) error {
 		from.Notice = fmt.Sprintf("%s: %s", name, notice)
 		o[key] = from
 	}
-	o.dropNeedless(cfg)
+	o.renameDisabled(cfg)
 	return errors.Join(errs...)
 }
 
-// dropNeedless removes components that kelp does not have from those to disable.
-func (o Origins) dropNeedless(cfg *Config) {
+// renameDisabled replaces components of k3s and RKE2 to disable by those of kelp.
+func (o Origins) renameDisabled(cfg *Config) {
 	const disable = "components.disable"
-	before := len(cfg.Components.Disable)
-	cfg.Components.Disable = slices.DeleteFunc(slices.Clone(cfg.Components.Disable), func(name string) bool {
-		why, needless := k3sDisabled[name]
-		if needless {
+	var list []string
+	for _, name := range cfg.Components.Disable {
+		if theirs, known := k3sDisabled[name]; known {
 			from := o[disable]
-			from.Notice = fmt.Sprintf("disable: %s: %s", name, why)
+			from.Notice = fmt.Sprintf("disable: %s: %s", name, theirs.notice)
 			o[k3sPrefix+"disable="+name] = from
+			name = theirs.component
 		}
-		return needless
-	})
-	if before > 0 && len(cfg.Components.Disable) == 0 {
+		if name != "" && !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	if len(cfg.Components.Disable) > 0 && len(list) == 0 {
 		delete(o, disable) // other machines of the cluster may disable some
 	}
+	cfg.Components.Disable = list
 }
 
 // Notices returns a line for each setting of k3s that kelp ignores or reads as another one.

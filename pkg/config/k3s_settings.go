@@ -1,10 +1,14 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
+)
 
 const (
 	alwaysEncrypted = "kelp always encrypts Secrets"
-	noHelm          = "kelp has no Helm controller"
+	noHelmJobs      = "kelp installs Helm charts without pods"
 	noCloud         = "kelp has no cloud controller manager"
 	inJournal       = "logs are in the journal; log-level sets what they contain"
 	inBinary        = "the images of kelp are in its binary"
@@ -21,7 +25,7 @@ var k3sSettings = map[string]k3sSetting{
 	"secrets-encryption":          needless(alwaysEncrypted),
 	"secrets-encryption-provider": ignored(alwaysEncrypted + ", with secretbox"),
 	"disable-cloud-controller":    needless(noCloud),
-	"disable-helm-controller":     needless(noHelm),
+	"disable-helm-controller":     disables(names.Helm),
 	"disable-network-policy":      disables("network-policy"),
 	"disable-kube-proxy":          disables("kube-proxy"),
 	"disable-servicelb":           disables("servicelb"),
@@ -33,8 +37,8 @@ var k3sSettings = map[string]k3sSetting{
 	"disable-scheduler":           unsupported(fullServer),
 
 	"kube-cloud-controller-manager-arg": ignored(noCloud),
-	"helm-controller-arg":               ignored(noHelm),
-	"helm-job-image":                    ignored(noHelm),
+	"helm-controller-arg":               ignored(noHelmJobs),
+	"helm-job-image":                    ignored(noHelmJobs),
 	"servicelb-namespace":               ignored(noServicePods),
 	"pause-image":                       ignored(inBinary),
 	"system-default-registry":           ignored(inBinary),

@@ -38,6 +38,7 @@ type Paths struct {
 	StatusSocket   string // socket of kelp status, 0600
 	Starts         string // number of starts since boot
 
+	Charts             string // archives of Helm charts
 	Images             string // image archives to import
 	ImagesImported     string // digests of imported image archives
 	Bin                string // unpacked binaries such as runc
@@ -95,6 +96,7 @@ func (c Config) Paths() Paths {
 		StatusSocket:   run("kelp.sock"),
 		Starts:         run("starts"),
 
+		Charts:             data("charts"),
 		Images:             data("images"),
 		ImagesImported:     data("agent", "images-imported.json"),
 		Bin:                data("bin"),

@@ -49,11 +49,17 @@ func (c Config) MarshalJSON() ([]byte, error) {
 	tree := map[string]any{}
 	for _, f := range fields {
 		at, name := tree, f.Path
-		if section, leaf, nested := strings.Cut(f.Path, "."); nested {
-			if at[section] == nil {
-				at[section] = map[string]any{}
+		for {
+			section, leaf, nested := strings.Cut(name, ".")
+			if !nested {
+				break
 			}
-			at, name = at[section].(map[string]any), leaf
+			inner, exists := at[section].(map[string]any)
+			if !exists {
+				inner = map[string]any{}
+				at[section] = inner
+			}
+			at, name = inner, leaf
 		}
 		at[name] = f.plainJSON(c)
 	}
@@ -100,7 +106,7 @@ func section(root *yaml.Node, path string) (at *yaml.Node, name string) {
 	if n := len(root.Content); n == 0 || root.Content[n-2].Value != group {
 		root.Content = append(root.Content, scalar(group, KindString), &yaml.Node{Kind: yaml.MappingNode})
 	}
-	return root.Content[len(root.Content)-1], leaf
+	return section(root.Content[len(root.Content)-1], leaf)
 }
 
 func (f Field) nodeOf(texts []string) *yaml.Node {

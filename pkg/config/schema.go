@@ -14,6 +14,7 @@ type object map[string]any
 const (
 	patternAddress = `^[0-9A-Fa-f:.]+$`
 	patternPrefix  = `^[0-9A-Fa-f:.]+/[0-9]{1,3}$`
+	patternEither  = `^[0-9A-Fa-f:.]+(/[0-9]{1,3})?$`
 	patternRange   = `^[0-9]{1,5}-[0-9]{1,5}$`
 	patternMode    = `^0?[0-7]{1,4}$`
 	patternTime    = `^([0-9.]+(h|m|s|ms))+$`
@@ -24,12 +25,6 @@ func Schema() ([]byte, error) {
 	root := group("Configuration file of kelp.", "")
 	top := root["properties"].(object)
 	var lists []string
-	for _, s := range sections {
-		// A section can be empty: a line with node: only.
-		section := group(s.Help, s.Path+".")
-		section["type"] = []string{"object", "null"}
-		top[s.Path] = section
-	}
 	for _, f := range fields {
 		schema := f.schema()
 		if section, isSection := top[f.Flag].(object); isSection {
@@ -55,12 +50,19 @@ func Schema() ([]byte, error) {
 	return append(text, '\n'), nil
 }
 
-// group returns the schema of the settings with this prefix, without nested ones.
+// group returns the schema of the settings and sections with this prefix.
 func group(description, prefix string) object {
 	properties := object{}
 	for _, f := range fields {
 		if rest, inside := strings.CutPrefix(f.Path, prefix); inside && !strings.Contains(rest, ".") {
 			properties[rest] = f.schema()
+		}
+	}
+	for _, s := range sections {
+		if rest, inside := strings.CutPrefix(s.Path, prefix); inside && !strings.Contains(rest, ".") {
+			section := group(s.Help, s.Path+".")
+			section["type"] = []string{"object", "null"} // it can be empty: a line with node: only
+			properties[rest] = section
 		}
 	}
 	g := object{"description": description, "type": "object", "properties": properties, "additionalProperties": false}
@@ -100,6 +102,8 @@ func (f Field) schema() object {
 		one["pattern"] = patternAddress
 	case KindPrefix:
 		one["pattern"] = patternPrefix
+	case KindAddresses:
+		one["pattern"] = patternEither
 	case KindRange:
 		one["pattern"] = patternRange
 	case KindMode:

@@ -14,7 +14,7 @@ import (
 )
 
 // PackagedComponents are the components that Components.Disable accepts.
-var PackagedComponents = []string{"coredns", names.KubeProxy, "local-storage", "metrics-server", names.NetworkPolicy, "runtimes", "servicelb"}
+var PackagedComponents = []string{"coredns", names.Gateway, names.Helm, names.KubeProxy, "local-storage", "metrics-server", names.NetworkPolicy, "runtimes", "servicelb"}
 
 // disableAdvice has advice for components that kelp names differently.
 var disableAdvice = map[string]string{
@@ -65,6 +65,7 @@ func (c Config) Validate(o Origins) error {
 	k.datastore()
 	k.snapshots()
 	k.s3()
+	k.acme()
 	k.arguments()
 	return errors.Join(k.errs...)
 }

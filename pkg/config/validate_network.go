@@ -39,6 +39,7 @@ func (k *checker) network() {
 		k.addf("network.clusterDomain", "%q is not a DNS domain such as cluster.local: %s", n.ClusterDomain, short(problems[0]))
 	}
 	k.nodePorts()
+	k.loadBalancerAddresses()
 	if n.UseExternalIPs && n.Backend == BackendHostGW {
 		k.addf("network.useExternalIPs", "cannot be combined with the backend host-gw, which needs direct routes; use wireguard-native or vxlan")
 	}

@@ -29,6 +29,8 @@ func kindOf(t reflect.Type) (Kind, []string) {
 		return KindAddress, nil
 	case netip.Prefix:
 		return KindPrefix, nil
+	case AddressRange:
+		return KindAddresses, nil
 	case PortRange:
 		return KindRange, nil
 	case FileMode:

@@ -32,7 +32,7 @@ type dnsOperator struct {
 // changesOfOperatorsStay checks that kelp never changes back what operators have set.
 func changesOfOperatorsStay(t testing.TB, p *plane, cfg config.Config, client kubernetes.Interface) {
 	t.Helper()
-	cfg.Components.Disable = []string{"local-storage", "metrics-server", "runtimes"}
+	cfg.Components.Disable = []string{"gateway", "local-storage", "metrics-server", "runtimes"}
 	cfg.Network.ClusterDNS = []netip.Addr{netip.MustParseAddr("10.43.0.10")}
 	o := &dnsOperator{TB: t, p: p, cfg: cfg, client: client}
 	o.wantReplicas("without nodes", 1)
@@ -63,7 +63,7 @@ func changesOfOperatorsStay(t testing.TB, p *plane, cfg config.Config, client ku
 }
 
 func (o *dnsOperator) options() clusterdns.Options {
-	return clusterdns.Options{Kubeconfig: o.cfg.Kubeconfig.Path, Skipped: func() bool { return false }}
+	return clusterdns.Options{Kubeconfig: o.cfg.Kubeconfig.Path, Nodes: nodesOf(o.client), Skipped: func() bool { return false }}
 }
 
 func (o *dnsOperator) deployment() *appsv1.Deployment {

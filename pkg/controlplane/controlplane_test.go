@@ -24,6 +24,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/scheduler"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -58,6 +59,7 @@ func testConfig(t testing.TB, kind config.DatastoreKind) (config.Config, config.
 	p := cfg.Paths()
 	p.RunDir = filepath.Join(dir, "run")
 	p.KineSocket = filepath.Join(p.RunDir, "kine.sock")
+	p.EgressSocket = filepath.Join(p.RunDir, "egress.sock")
 	p.Encryption = filepath.Join(dir, "encryption.yaml")
 	if err := os.WriteFile(p.Encryption, []byte(encryptionConfig), 0o600); err != nil {
 		t.Fatal(err)
@@ -152,6 +154,7 @@ func startPlane(t testing.TB, cfg config.Config, paths config.Paths) (*plane, *a
 	server := apiserver.New(cfg, apiserver.Inputs{
 		Paths:     paths,
 		Datastore: apiserver.Datastore(store.Endpoint()),
+		Single:    datastore.Kind(cfg) == config.DatastoreSQLite,
 		Publish:   func(a apiserver.API) { api.Set(listener.API(a)) },
 	})
 	p.start("apiserver", server.Run)
@@ -176,15 +179,19 @@ func TestControlPlane(t *testing.T) {
 			p.ready("scheduler", sched.Ready)
 			client := must(kubernetes.NewForConfig(must(clientcmd.BuildConfigFromFlags("", cfg.Kubeconfig.Path))(t)))(t)
 			deploy(t, p, client)
-			ipam := controllermanager.NewNodeIPAM(cfg, controllermanager.Inputs{Paths: paths})
+			ipam := controllermanager.NewNodeIPAM(cfg, controllermanager.Inputs{Paths: paths}, nodesOf(client))
 			p.start("node-ipam", ipam.Run)
 			p.ready("node-ipam", ipam.Ready)
 			nodesGetPodCIDRs(t, p, client)
 			anonymousRequests(t, cfg, paths)
 			if kind == config.DatastoreSQLite {
 				changesOfOperatorsStay(t, p, cfg, client)
+				ingressesArePublished(t, p, cfg, client)
+				gatewaysArePublished(t, p, cfg, client)
 				userFilesApply(t, p, cfg, client)
+				metricsAreServed(t, p, cfg, paths, client)
 				immutableFieldsChange(t, p, cfg)
+				chartsFollowTheirObjects(t, p, cfg)
 				doctorFindsWebhook(t, p, cfg, client)
 			} else {
 				rotateSharedKeys(t, p, cfg)
@@ -192,6 +199,11 @@ func TestControlPlane(t *testing.T) {
 			p.stop()
 		})
 	}
+}
+
+// nodesOf returns a cache of Nodes.
+func nodesOf(client kubernetes.Interface) *nodecache.Cache {
+	return nodecache.New(func() (kubernetes.Interface, error) { return client, nil })
 }
 
 // nodesGetPodCIDRs creates two Nodes and checks that each gets a pod CIDR.

@@ -49,7 +49,7 @@ provisioner: example.test/%s
 // a StorageClass after the user has deleted it.
 func immutableFieldsChange(t testing.TB, p *plane, cfg config.Config) {
 	t.Helper()
-	cfg.Components.Disable = []string{"coredns", "metrics-server", "local-storage", "runtimes"}
+	cfg.Components.Disable = []string{"coredns", "gateway", "metrics-server", "local-storage", "runtimes"}
 	packaged, own := manifests.NewPackaged(cfg, cfg.Kubeconfig.Path), manifests.New(cfg, cfg.Kubeconfig.Path)
 	p.start("packaged-components", packaged.Run)
 	p.start("manifests", own.Run)

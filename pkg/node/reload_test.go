@@ -1,15 +1,17 @@
 package node
 
 import (
-	"strings"
+	"regexp"
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
-// Agents have no other appliers than these.
+// Agents have no other appliers than these. They have no snapshots, and the servers configure the
+// gateway.
 func TestAgentsApplyLiveSettings(t *testing.T) {
 	t.Parallel()
+	onlyServers := regexp.MustCompile(`^(snapshots|gateway)\.`)
 	applied := map[string]bool{}
 	for _, a := range Appliers(&Node{}) {
 		for _, s := range a.Settings {
@@ -17,7 +19,7 @@ func TestAgentsApplyLiveSettings(t *testing.T) {
 		}
 	}
 	for _, f := range config.Fields() {
-		if f.Change == config.Live && !strings.HasPrefix(f.Path, "snapshots.") && !applied[f.Path] {
+		if f.Change == config.Live && !onlyServers.MatchString(f.Path) && !applied[f.Path] {
 			t.Errorf("%s is a live setting, but a running agent does not apply it", f.Path)
 		}
 	}

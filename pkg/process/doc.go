@@ -1,6 +1,6 @@
 // Package process manages the global state of the process: logging, signals, resource limits,
 // garbage collection, notifications to systemd, and restarts. Call Setup once, before anything
-// else.
+// else. Packages earlygc and queuemetrics change what must be set before main runs.
 //
 // # Logging
 //
@@ -26,6 +26,8 @@
 //     in etcd's zap logger and panics in goroutines without a handler still exit at once, and
 //     systemd restarts kelp.
 //   - The signal handler of k8s.io/apiserver panics when it is set up twice. Setup replaces it.
+//   - The scheme of client-go has no lock, so no code may add types after initialization (see
+//     scheme.go in pkg/addons/localstorage).
 //   - All components share one set of feature gates, which must not change after the first read. So
 //     the gates in the arguments of all components are merged and checked, and the API server sets
 //     them (flags.Gates in pkg/controlplane/internal/flags).

@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 	"time"
 
@@ -21,15 +22,19 @@ const (
 	busyTarget = 100
 )
 
-// busyInterval is the interval between two collections below which the process is busy. A
-// collection of a server's heap takes about 0.15 s of CPU time.
-const busyInterval = 2 * time.Second
+// The process is busy while collections are less than busyInterval apart, if its live heap has up to
+// smallHeap bytes. Collecting a heap of that size takes about 0.15 s of CPU time.
+const (
+	busyInterval = 2 * time.Second
+	smallHeap    = 100 << 20
+)
 
 // collector adapts the target of the garbage collector: it doubles the target while collections are
 // frequent, and halves it while they are not. After a burst it returns memory to the system.
 type collector struct {
 	setTarget func(percent int)
 	release   func()
+	live      func() uint64 // size of the live heap, in bytes
 
 	mu     sync.Mutex
 	target int
@@ -37,7 +42,16 @@ type collector struct {
 }
 
 // heap is the collector of this process.
-var heap = collector{setTarget: func(percent int) { debug.SetGCPercent(percent) }, release: debug.FreeOSMemory, target: busyTarget}
+var heap = collector{
+	setTarget: func(percent int) { debug.SetGCPercent(percent) },
+	release:   debug.FreeOSMemory, live: liveHeap, target: busyTarget,
+}
+
+func liveHeap() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
 
 // userTuned reports whether the user has set GOGC or GOMEMLIMIT.
 func userTuned() bool { return os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" }
@@ -76,11 +90,17 @@ func (c *collector) follow() {
 	afterCollection(c.follow)
 }
 
-// collected raises the target if the previous collection was less than busyInterval ago.
+// recent reports whether the last collection was so recent that the process is busy. The cost of a
+// collection grows with the heap, so the interval does, too. The caller must hold c.mu.
+func (c *collector) recent(now time.Time) bool {
+	return now.Sub(c.last).Seconds() < busyInterval.Seconds()*max(float64(c.live())/smallHeap, 1)
+}
+
+// collected raises the target if the previous collection was recent.
 func (c *collector) collected(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if now.Sub(c.last) < busyInterval && c.target < busyTarget {
+	if c.recent(now) && c.target < busyTarget {
 		c.target = min(2*c.target, busyTarget)
 		c.setTarget(c.target)
 	}
@@ -97,12 +117,12 @@ func (c *collector) run(ctx context.Context) error {
 	return nil
 }
 
-// idle lowers the target if the last collection was at least busyInterval ago. It reports whether
-// the target has become idleTarget.
+// idle lowers the target unless the last collection was recent. It reports whether the target has
+// become idleTarget.
 func (c *collector) idle(now time.Time) (ended bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.target == idleTarget || now.Sub(c.last) < busyInterval {
+	if c.target == idleTarget || c.recent(now) {
 		return false
 	}
 	c.target = max(c.target/2, idleTarget)

@@ -34,7 +34,7 @@ func TestAfterCollectionCallsOnce(t *testing.T) {
 func TestCollectorAdaptsItsTarget(t *testing.T) {
 	t.Parallel()
 	var targets []int
-	c := &collector{setTarget: func(percent int) { targets = append(targets, percent) }, target: idleTarget}
+	c := &collector{setTarget: func(percent int) { targets = append(targets, percent) }, live: func() uint64 { return smallHeap }, target: idleTarget}
 	now := time.Now()
 	collect := func(after time.Duration) {
 		now = now.Add(after)
@@ -58,5 +58,18 @@ func TestCollectorAdaptsItsTarget(t *testing.T) {
 	idle(busyInterval, false)
 	if want := []int{56, 100, 50, idleTarget}; !slices.Equal(targets, want) {
 		t.Errorf("targets %v, want %v", targets, want)
+	}
+}
+
+func TestCollectionsOfALargeHeapCountForLonger(t *testing.T) {
+	t.Parallel()
+	for live, want := range map[uint64]int{smallHeap: idleTarget, 10 * smallHeap: 2 * idleTarget} {
+		now := time.Now()
+		c := &collector{setTarget: func(int) {}, live: func() uint64 { return live }, target: idleTarget, last: now}
+		c.collected(now.Add(3 * busyInterval))
+		c.idle(now.Add(6 * busyInterval))
+		if c.target != want {
+			t.Errorf("with a heap of %d MB the target is %d, want %d", live>>20, c.target, want)
+		}
 	}
 }

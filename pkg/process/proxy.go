@@ -21,6 +21,9 @@ var allAddresses = []string{"0.0.0.0/0", "::/0"}
 // givenNoProxy is the value with which the process was started, nil if it was not changed.
 var givenNoProxy *string
 
+// outsideNoProxy is the value for connections of net/http, nil if the variable was not changed.
+var outsideNoProxy *string
+
 // SkipProxy adds hosts to NO_PROXY: names, domains with a leading dot, addresses and ranges. It has
 // no effect on connections after BypassProxy. Without a proxy it does nothing.
 func SkipProxy(hosts ...string) error {
@@ -53,7 +56,21 @@ func BypassProxy(hosts ...string) error {
 		return err
 	}
 	UsesProxy(netip.IPv4Unspecified())
+	if givenNoProxy != nil {
+		current := os.Getenv(noProxyVariable)
+		outsideNoProxy = &current
+	}
 	return SkipProxy(allAddresses...)
+}
+
+// OutsideEnvironment returns the environment for a program that connects to hosts outside the cluster,
+// after BypassProxy. Like net/http in this process, the program uses the proxy for them, also if they
+// have no name.
+func OutsideEnvironment() []string {
+	if outsideNoProxy == nil {
+		return os.Environ()
+	}
+	return append(os.Environ(), noProxyVariable+"="+*outsideNoProxy)
 }
 
 // UsesProxy reports whether connections of net/http to an address use the proxy.

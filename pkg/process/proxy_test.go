@@ -29,6 +29,8 @@ func printProxies() {
 		fmt.Print(host, " ", general != nil, " ", client != nil, "; ")
 	}
 	fmt.Print(UsesProxy(netip.MustParseAddr("192.0.2.1")), " ", UsesProxy(netip.MustParseAddr("192.0.2.2")), "; ")
+	environment := OutsideEnvironment()
+	fmt.Print(strings.Contains(environment[len(environment)-1], allAddresses[0]), "; ")
 	if err := restoreProxy(); err != nil {
 		fmt.Println(err)
 	}
@@ -40,7 +42,7 @@ func printProxies() {
 // that may be a machine that joined later.
 func TestConnectionsInsideTheClusterBypassTheProxy(t *testing.T) {
 	t.Parallel()
-	const proxied = "registry.example true true; web.shop.svc false false; 192.0.2.1 false false; 10.42.3.4 false false; 192.0.2.2 true false; [2001:db8::2] true false; false true; "
+	const proxied = "registry.example true true; web.shop.svc false false; 192.0.2.1 false false; 10.42.3.4 false false; 192.0.2.2 true false; [2001:db8::2] true false; false true; false; "
 	none := strings.ReplaceAll(proxied, "true", "false")
 	for name, c := range map[string]struct {
 		env  []string

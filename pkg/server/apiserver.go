@@ -54,6 +54,7 @@ func apiServerInputs(cfg config.Config, e datastore.Endpoint) apiserver.Inputs {
 	return apiserver.Inputs{
 		Paths:     cfg.Paths(),
 		Datastore: apiserver.Datastore{URLs: e.URLs, CAFile: e.CAFile, CertFile: e.CertFile, KeyFile: e.KeyFile},
+		Single:    datastore.Kind(cfg) == config.DatastoreSQLite,
 	}
 }
 

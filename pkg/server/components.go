@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/addons/clusterdns"
+	"github.com/kelp-project/kelp/pkg/addons/helm"
 	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
@@ -21,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/serviceaccount"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/node/network/podlink"
@@ -139,7 +141,7 @@ func snapshotSchedule(s *subsystems) supervisor.Component {
 // them can stop and start again.
 func leaderComponents(s *subsystems) []supervisor.Component {
 	kind := datastore.Kind(s.config)
-	list := append(controllers(s), addons(s)...)
+	list := slices.Concat(controllers(s), addons(s), gatewayComponents(s))
 	if !s.config.Snapshots.EveryServer {
 		list = append(list, snapshotSchedule(s))
 	}
@@ -147,11 +149,10 @@ func leaderComponents(s *subsystems) []supervisor.Component {
 		list = append(list, supervisor.Component{Name: names.SecretsReencrypter, After: []string{names.APIServer}, Run: s.encryption.RunLeader})
 	}
 	if kind == config.DatastoreEtcd {
-		members := voters.New(voters.Options{
-			Connect: s.datastore.Client, Grace: time.Duration(s.config.Datastore.VoterGrace), Nodes: machines.NewServerNodes(s.kubeconfig, s.documents),
-		})
+		nodes := machines.NewServerNodes(s.nodes, s.connect, s.documents, s.machines.Machines)
+		members := voters.New(voters.Options{Connect: s.datastore.Client, Grace: time.Duration(s.config.Datastore.VoterGrace), Nodes: nodes})
 		list = append(list,
-			supervisor.Component{Name: names.EtcdVoters, After: []string{names.APIServer}, Run: members.Run},
+			supervisor.Component{Name: names.EtcdVoters, After: []string{names.APIServer}, Run: func(ctx context.Context) error { return nodes.Run(ctx, members.Run) }},
 			supervisor.Component{Name: names.Defragmentation, After: []string{names.APIServer}, Run: s.maintenance.Maintain})
 	}
 	for i, c := range list {
@@ -175,7 +176,7 @@ func controllers(s *subsystems) []supervisor.Component {
 	manager := controllermanager.New(s.config, controllermanager.Inputs{Paths: paths})
 	sched := scheduler.New(s.config, scheduler.Inputs{Paths: paths})
 	upgrades := cluster.NewController(cluster.ControllerOptions{
-		Kubeconfig: s.kubeconfig, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
+		Kubeconfig: s.kubeconfig, Nodes: s.nodes, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
 	})
 	list := []supervisor.Component{
 		{Name: names.ControllerManager, After: []string{names.APIServer}, Run: node.RunAfter(s.apiServer.WaitForDiscovery, manager.Run), Ready: manager.Ready},
@@ -187,16 +188,19 @@ func controllers(s *subsystems) []supervisor.Component {
 	}
 	// A node needs its pod CIDRs to become ready: the controller starts before the API server is
 	// ready.
-	ipam := controllermanager.NewNodeIPAM(s.config, controllermanager.Inputs{Paths: paths})
+	// It has a cache of its own, which starts with a new list: after events that are outdated, the
+	// controller could assign the pod CIDR of one node to another, too.
+	ipam := controllermanager.NewNodeIPAM(s.config, controllermanager.Inputs{Paths: paths}, nodecache.New(s.connect))
 	return append(list, supervisor.Component{
 		Name: names.NodeIPAM, After: []string{names.Datastore, names.APIListener}, Run: node.RunAfter(s.apiServer.WaitForServing, ipam.Run), Ready: ipam.Ready,
 	})
 }
 
 func addons(s *subsystems) []supervisor.Component {
-	lb := servicelb.New(s.config, servicelb.Options{Kubeconfig: s.kubeconfig, Servers: registry.RunningAPIServers})
-	dns := clusterdns.New(clusterdns.Options{Kubeconfig: s.kubeconfig, Skipped: func() bool { return s.packaged.Skipped(coreDNS + ".yaml") }})
+	lb := servicelb.New(s.config, servicelb.Options{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Servers: registry.RunningAPIServers})
+	dns := clusterdns.New(clusterdns.Options{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Skipped: func() bool { return s.packaged.Skipped(coreDNS + ".yaml") }})
 	volumes := localstorage.New(localstorage.Options{Kubeconfig: s.kubeconfig, Servers: registry.RunningAPIServers})
+	charts := helm.New(helmOptions(s))
 	return []supervisor.Component{
 		{
 			Name: names.PackagedComponents, After: []string{names.APIServer}, Wants: []string{names.Images},
@@ -209,6 +213,10 @@ func addons(s *subsystems) []supervisor.Component {
 		{
 			Name: names.ServiceLB, After: []string{names.APIServer},
 			Run: s.serviceLB.Run(lb.Run, nil), Ready: s.serviceLB.Ready(lb.Ready), Message: s.serviceLB.Message("disabled"),
+		},
+		{
+			Name: names.Helm, After: []string{names.APIServer},
+			Run: s.helm.Run(charts.Run, charts.Detach), Ready: s.helm.Ready(charts.Ready), Message: s.helm.Message("disabled"),
 		},
 		{
 			Name: names.LocalStorage, After: []string{names.APIServer},
@@ -248,7 +256,7 @@ func kubeletRedirects(s *subsystems) supervisor.Component {
 		return supervisor.Skipped(names.KubeletRedirects, "nft does not work on this machine")
 	}
 	r := &tunnel.KubeletRedirects{
-		Hub: s.tunnels, Addresses: s.machines.KubeletAddresses, Gateways: s.machines.PodGateways, Interfaces: podlink.Prefix + "*",
+		Hub: s.tunnels, Addresses: s.machines.KubeletAddresses, NodeOf: s.machines.Machines.NodeOf, Gateways: s.machines.PodGateways, Interfaces: podlink.Prefix + "*",
 	}
 	return supervisor.Component{Name: names.KubeletRedirects, After: []string{names.JoinAPI}, Run: r.Run}
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/addons/helm"
 	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
@@ -48,6 +49,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{statusPrefix + metricsPath, p.status, get},
 		{nodesPath, http.HandlerFunc(p.serveStatus), get},
 		{localstorage.ServerPath, p.forServers(localstorage.ServerPath, localstorage.NodePath, localstorage.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodPut, http.MethodDelete}},
+		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
 	}
 	for _, check := range metrics.HealthPaths {
@@ -110,17 +112,24 @@ func (p *nodeProxy) readKubelet(node, path string) func(context.Context, io.Writ
 // forServers forwards requests of other servers. The path is prefix, the name of a node, and a path
 // below nodePath on that node.
 func (p *nodeProxy) forServers(prefix, nodePath string, local http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if user, known := request.UserFrom(r.Context()); !known || user.GetName() != kelpUser {
-			http.Error(w, "only servers may send this request", http.StatusForbidden)
-			return
-		}
+	return onlyServers(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		node, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, prefix), "/")
 		if node == p.node {
 			local.ServeHTTP(w, withPath(r, nodePath+rest))
 			return
 		}
 		p.forward(w, r, node, nodePath+rest)
+	}))
+}
+
+// onlyServers rejects requests of other clients than servers.
+func onlyServers(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, known := request.UserFrom(r.Context()); !known || user.GetName() != kelpUser {
+			http.Error(w, "only servers may send this request", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
 	})
 }
 

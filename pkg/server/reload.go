@@ -18,6 +18,12 @@ var snapshotSettings = []string{
 	"snapshots.schedule", "snapshots.jitter", "snapshots.retain", "snapshots.maxAge", "snapshots.name", "snapshots.compress",
 }
 
+// gatewaySettings are the settings that the manifest of the gateway contains.
+var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies"}
+
+// acmeSettings are the settings of certificates for host names that all nodes share.
+var acmeSettings = []string{"gateway.acme.email", "gateway.acme.server", "gateway.acme.authFrom"}
+
 // coreDNS is the name of the packaged component that the component cluster-dns adapts.
 const coreDNS = "coredns"
 
@@ -25,13 +31,16 @@ const coreDNS = "coredns"
 func appliers(s *subsystems) []reload.Applier {
 	const disable = "components.disable"
 	return append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: append([]string{"snapshots.disable", disable}, snapshotSettings...), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
-		reload.Applier{Name: names.PackagedComponents, Settings: []string{disable}, Apply: s.packaged.Apply},
+		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		switchApplier(names.SnapshotSchedule, "snapshots.disable", s.scheduledSnapshots, func(c config.Config) bool { return !c.Snapshots.Disable }),
 		switchApplier(names.ClusterDNS, disable, s.clusterDNS, func(c config.Config) bool { return !c.Disabled(coreDNS) }),
 		switchApplier(names.ServiceLB, disable, s.serviceLB, func(c config.Config) bool { return !c.Disabled(names.ServiceLB) }),
-		switchApplier(names.LocalStorage, disable, s.localStorage, func(c config.Config) bool { return !c.Disabled(names.LocalStorage) }))
+		switchApplier(names.LocalStorage, disable, s.localStorage, func(c config.Config) bool { return !c.Disabled(names.LocalStorage) }),
+		switchApplier(names.Helm, disable, s.helm, func(c config.Config) bool { return !c.Disabled(names.Helm) }),
+		switchApplier(names.Gateway, disable, s.gateway, func(c config.Config) bool { return !c.Disabled(names.Gateway) }))
 }
 
 // switchApplier returns an applier that enables or disables a component.

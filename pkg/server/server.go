@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"os"
 
 	"github.com/containerd/log"
 
@@ -72,6 +73,9 @@ func run(ctx context.Context, cfg config.Config, source reload.Source, r Recover
 	}
 	if opts.starts, err = metrics.CountStart(cfg.Paths().Starts); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to read start counter, kelp_starts_total restarts at 1")
+	}
+	if err := os.MkdirAll(cfg.Paths().Charts, 0o755); err != nil { // for the user, who copies archives there
+		log.G(ctx).WithError(err).Warn("failed to create charts directory")
 	}
 	return supervise(ctx, opts, guard, watchdog)
 }

@@ -40,7 +40,7 @@ func (l *serverList) Run(ctx context.Context) error {
 	tick := time.NewTicker(membersInterval)
 	defer tick.Stop()
 	for {
-		machines, changed, err := l.machines.List(ctx)
+		machines, changed, err := l.machines.Servers(ctx)
 		if err == nil {
 			err = l.update(ctx, machines)
 		}

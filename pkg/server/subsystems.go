@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/backup"
@@ -26,6 +27,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -59,13 +61,15 @@ type subsystems struct {
 	snapshots    *backup.Scheduler
 
 	election   *election.Candidate
+	nodes      *nodecache.Cache
 	machines   *registry.Controller
 	join       *join.Server
 	tunnels    *tunnel.Hub
 	encryption *secretsencryption.Controller
 	packaged   *manifests.Packaged
+	websites   *certificates.Controller
 
-	scheduledSnapshots, clusterDNS, serviceLB, localStorage *toggle.Switch
+	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, helm *toggle.Switch
 
 	reloader  *reload.Reloader
 	status    http.Handler // health checks and metrics
@@ -86,6 +90,8 @@ func newSubsystems(opts options) (*subsystems, error) {
 		clusterDNS:         toggle.New(!cfg.Disabled(coreDNS)),
 		serviceLB:          toggle.New(!cfg.Disabled(names.ServiceLB)),
 		localStorage:       toggle.New(!cfg.Disabled(names.LocalStorage)),
+		gateway:            toggle.New(!cfg.Disabled(names.Gateway)),
+		helm:               toggle.New(!cfg.Disabled(names.Helm)),
 		components:         latest.New[func() supervisor.Snapshot](),
 	}
 	var err error
@@ -98,14 +104,16 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.documents = newDocuments(cfg, s.datastore)
 	s.snapshots = backup.NewScheduler(cfg, s.kubeconfig)
 	s.election = newElection(s)
+	s.nodes = nodecache.New(s.connect)
 	s.machines = registry.NewController(cfg, s.documents)
 	s.join = join.NewServer(join.Options{
-		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines,
+		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines, Nodes: s.nodes,
 		AddServer: addServer(cfg, s.election, s.restart), Signed: recordRenewal(cfg, s.documents),
 	})
 	s.tunnels = tunnel.NewHub(s.join.NodeFromCertificate)
 	s.encryption = newEncryption(s)
 	s.packaged = manifests.NewPackaged(cfg, s.kubeconfig)
+	s.websites = certificates.New(s.kubeconfig, cfg.Gateway.ACME)
 	s.reloader = newReloader(s)
 	s.status = metrics.Endpoints(s.snapshot, metricsSources(s))
 

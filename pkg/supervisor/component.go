@@ -16,7 +16,8 @@ type Component struct {
 	Wants []string
 	// Run runs the component until ctx is done, cleans up and returns.
 	Run func(ctx context.Context) error
-	// Ready is the readiness probe. Without one the component is ready when Run is called.
+	// Ready is the readiness probe. Without one the component is ready when Run is called. It
+	// needs no timeout of its own, because ctx has one.
 	Ready func(ctx context.Context) error
 	// Message returns the status message while the component is ready. It may be nil.
 	Message func() string

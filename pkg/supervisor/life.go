@@ -116,22 +116,29 @@ func (s *Supervisor) probe(ctx context.Context, p *part) {
 		s.becomeReady(p)
 		return
 	}
-	if err := poll.Forever(ctx, func(ctx context.Context) error { return s.try(ctx, p) }); err != nil || ctx.Err() != nil {
+	if err := poll.Forever(ctx, func(ctx context.Context) error { return s.try(ctx, p, 1) }); err != nil || ctx.Err() != nil {
 		return
 	}
 	s.becomeReady(p)
 	for poll.Pause(ctx, watchInterval); ctx.Err() == nil; poll.Pause(ctx, watchInterval) {
-		s.watch(ctx, p, s.try(ctx, p))
+		s.watch(ctx, p, s.try(ctx, p, timeoutThreshold))
 	}
 }
 
-// try calls the readiness probe and stores its error in the status.
-func (s *Supervisor) try(ctx context.Context, p *part) error {
-	limited, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	s.setProbed(p, time.Now())
-	err := guard(limited, p.Ready)
-	s.setProbed(p, time.Time{})
+// try calls the readiness probe and stores its error in the status. It makes further attempts only
+// after a timeout, which a short load peak can cause in a healthy component.
+func (s *Supervisor) try(ctx context.Context, p *part, attempts int) (err error) {
+	for range attempts {
+		started := time.Now()
+		limited, cancel := context.WithTimeout(ctx, probeTimeout)
+		s.setProbed(p, started)
+		err = guard(limited, p.Ready)
+		s.setProbed(p, time.Time{})
+		cancel()
+		if err == nil || time.Since(started) < probeTimeout {
+			break
+		}
+	}
 	if err != nil && ctx.Err() == nil {
 		s.set(p, func(st *Status) { st.LastError = err.Error() })
 	}

@@ -24,6 +24,9 @@ const (
 	watchInterval = 5 * time.Second
 	// probeTimeout is the timeout of a readiness probe.
 	probeTimeout = 3 * time.Second
+	// timeoutThreshold is how many probes in a row must time out before a component is degraded. It
+	// is the default failureThreshold of Kubernetes.
+	timeoutThreshold = 3
 	// startInterval is how often Options.Changed is called until all components are ready.
 	startInterval = time.Second
 	// slowStart is the time after which pending components are logged for the first time.

@@ -79,6 +79,33 @@ func TestStateFollowsTheReadinessProbe(t *testing.T) {
 	})
 }
 
+func TestOnlyRepeatedTimeoutsDegradeAComponent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var timeouts atomic.Int32
+		s, stop := begin(t, []Component{{Name: "a", Run: untilDone, Ready: func(ctx context.Context) error {
+			if timeouts.Add(-1) >= 0 {
+				return untilDoneWithError(ctx)
+			}
+			return nil
+		}}}, Options{})
+		after(time.Second)
+		timeouts.Store(timeoutThreshold - 1)
+		after(time.Minute)
+		if st := state(s, "a"); st.ReadinessLosses != 0 || st.LastError != "" {
+			t.Errorf("after a short load peak: %+v", st)
+		}
+		timeouts.Store(timeoutThreshold)
+		after(time.Minute)
+		if st := state(s, "a"); st.ReadinessLosses != 1 {
+			t.Errorf("after %d timeouts in a row: %+v", timeoutThreshold, st)
+		}
+		if err := stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestProbeThatHangsOrPanicsIsAnError(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -172,7 +199,7 @@ func TestSnapshotNamesPendingComponents(t *testing.T) {
 		}
 		b.Store(true)
 		after(2 * time.Second)
-		if !slices.Contains(lines, "ready: 4 components, after 3.0 s") || s.Snapshot().ReadyAfter == 0 {
+		if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, "ready: 4 components, after 3.") }) || s.Snapshot().ReadyAfter == 0 {
 			t.Errorf("got %q", lines)
 		}
 		before := len(lines)

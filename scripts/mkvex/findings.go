@@ -111,7 +111,7 @@ func (f finding) String() string {
 	use := "the vulnerable package is not in the program"
 	switch f.depth() {
 	case 1:
-		use = "no call of the vulnerable code found"
+		use = "the vulnerable package is in the program"
 	case 2:
 		var calls []string
 		for _, step := range slices.Backward(f.Trace) {

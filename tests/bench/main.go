@@ -7,38 +7,107 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/results"
 )
 
+const (
+	allSystems = "kelp-sqlite,kelp-etcd,separate,cluster"
+	allSteps   = "idle,writes,gateway,pods,restart,snapshot"
+)
+
+// The pages that contain results.
+const (
+	readme         = "README.md"
+	benchmarksPage = "docs/benchmarks.md"
+)
+
+// options are the flags.
+type options struct {
+	systems, steps, nodes, output string
+	quick                         bool
+}
+
 func main() {
-	only := flag.String("only", "kelp-sqlite,kelp-etcd,separate,cluster", "the systems to measure")
-	output := flag.String("o", ".build/bench.json", "file for the results in JSON")
-	steps := flag.String("steps", "idle,writes,pods,restart,snapshot", "the measurements after the start")
-	quick := flag.Bool("quick", false, "use a tenth of the idle times, for tests of this program")
+	var o options
+	flag.StringVar(&o.systems, "only", allSystems, "the systems to measure")
+	flag.StringVar(&o.nodes, "nodes", "", "measure one server with these numbers of fake nodes instead, such as "+scaleNodes)
+	flag.StringVar(&o.output, "o", ".build/bench.json", "file for the results in JSON")
+	flag.StringVar(&o.steps, "steps", allSteps, "the measurements after the start")
+	flag.BoolVar(&o.quick, "quick", false, "use a tenth of the idle times, for tests of this program")
 	flag.Parse()
-	if err := run(context.Background(), strings.Split(*only, ","), strings.Split(*steps, ","), *output, *quick); err != nil {
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer cancel()
+	if err := run(ctx, o); err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, names, steps []string, output string, quick bool) (err error) {
-	b, err := openBench(ctx, quick)
+// run measures, prints the results, and writes those of complete runs into the documentation.
+func run(ctx context.Context, o options) (err error) {
+	b, err := openBench(ctx, o.quick)
 	if err != nil {
 		return err
 	}
-	b.steps = steps
+	b.steps = strings.Split(o.steps, ",")
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
 		err = errors.Join(err, b.lab.Close(ctx))
 	}()
-	report := Report{Machine: machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: quick}
-	for _, name := range names {
+	report := Report{Machine: results.Machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: o.quick}
+	if o.nodes != "" {
+		err = b.scale(ctx, o, &report)
+	} else {
+		err = b.compare(ctx, o, &report)
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Print(report.Table())
+	switch {
+	case o.quick:
+		return nil
+	case o.nodes == scaleNodes:
+		return results.WriteSection(benchmarksPage, "make bench-scale", report.Table())
+	case o.nodes == "" && o.systems == allSystems && o.steps == allSteps:
+		return errors.Join(results.WriteSection(benchmarksPage, "make bench", report.Table()), results.WriteSection(readme, "make bench", report.Summary()))
+	}
+	return nil
+}
+
+// scale measures a server with different numbers of nodes.
+func (b *bench) scale(ctx context.Context, o options, report *Report) error {
+	var empty Usage
+	for _, text := range strings.Split(o.nodes, ",") {
+		nodes, err := strconv.Atoi(text)
+		if err != nil || nodes < 1 {
+			return fmt.Errorf("-nodes=%s: want numbers, such as %s", o.nodes, scaleNodes)
+		}
+		fmt.Fprintf(os.Stderr, "measuring a server with %d nodes\n", nodes)
+		f, err := b.measureScale(ctx, nodes, empty)
+		if err != nil {
+			return fmt.Errorf("measure a server with %d nodes: %w", nodes, err)
+		}
+		report.Scale, empty = append(report.Scale, f), f.Empty
+		if err := report.write(o.output); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compare measures all systems.
+func (b *bench) compare(ctx context.Context, o options, report *Report) (err error) {
+	for _, name := range strings.Split(o.systems, ",") {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", name)
 		if name == "cluster" {
 			if report.Cluster, err = b.measureCluster(ctx); err != nil {
@@ -52,11 +121,10 @@ func run(ctx context.Context, names, steps []string, output string, quick bool) 
 			report.Figures = append(report.Figures, f)
 		}
 		// Keep the results if the next measurement fails.
-		if err := report.write(output); err != nil {
+		if err := report.write(o.output); err != nil {
 			return err
 		}
 	}
-	fmt.Print(report.Table())
 	return nil
 }
 

@@ -1,10 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +37,8 @@ type Figures struct {
 	WriteP50        float64 `json:"apiWriteP50Milliseconds"`
 	WriteP99        float64 `json:"apiWriteP99Milliseconds"`
 
+	Gateway GatewayFigures `json:"gateway,omitzero"`
+
 	Snapshot    float64 `json:"snapshotOf100MBSeconds,omitempty"`
 	FilledP99   float64 `json:"apiWriteP99With100MBMilliseconds,omitempty"`
 	SnapshotP99 float64 `json:"apiWriteP99DuringSnapshotMilliseconds,omitempty"`
@@ -59,39 +61,26 @@ func (b *bench) measure(ctx context.Context, name string) (f Figures, err error)
 	if err != nil {
 		return f, err
 	}
-	h, err := b.lab.Boot(ctx, hosts.Spec{Name: name, Bind: map[string]string{hosts.KelpPath: b.kelp}})
-	if err != nil {
-		return f, err
-	}
-	defer func() {
-		if err != nil {
-			h.Dump(ctx, os.Stderr)
-			for _, u := range s.units() {
-				out, _ := h.Run(ctx, "journalctl", "-n", "20", "--no-pager", "-u", u)
-				fmt.Fprintln(os.Stderr, out)
-			}
-		}
-		err = errors.Join(err, h.Stop(ctx))
-	}()
-	if err := s.install(ctx, b, h); err != nil {
-		return f, err
-	}
-	m := &subject{bench: b, system: s, host: h}
-	if err := m.start(ctx, &f); err != nil {
-		return f, err
+	err = b.on(ctx, name, s, func(m *subject) error { return m.measure(ctx, &f) })
+	return f, err
+}
+
+func (m *subject) measure(ctx context.Context, f *Figures) error {
+	if err := m.start(ctx, f, m.settle); err != nil {
+		return err
 	}
 	for _, step := range []struct {
 		name    string
 		measure func(context.Context, *Figures) error
-	}{{"idle", m.measureIdle}, {"writes", m.measureWrites}, {"pods", m.measurePods}, {"restart", m.restart}, {"snapshot", m.snapshot}} {
-		if !slices.Contains(b.steps, step.name) {
+	}{{"idle", m.measureIdle}, {"writes", m.measureWrites}, {"gateway", m.measureGateway}, {"pods", m.measurePods}, {"restart", m.restart}, {"snapshot", m.snapshot}} {
+		if !slices.Contains(m.steps, step.name) {
 			continue
 		}
-		if err := step.measure(ctx, &f); err != nil {
-			return f, err
+		if err := step.measure(ctx, f); err != nil {
+			return err
 		}
 	}
-	return f, nil
+	return nil
 }
 
 func (m *subject) systemctl(ctx context.Context, args ...string) error {
@@ -110,7 +99,8 @@ func since(ctx context.Context, began time.Time, what string, try func(context.C
 	return time.Since(began).Seconds(), nil
 }
 
-func (m *subject) start(ctx context.Context, f *Figures) error {
+// start measures the start of the system, and returns when it has run for at least settle.
+func (m *subject) start(ctx context.Context, f *Figures, settle time.Duration) error {
 	began := time.Now()
 	if err := m.systemctl(ctx, "start", "--no-block", m.unit()); err != nil {
 		return err
@@ -145,7 +135,7 @@ func (m *subject) start(ctx context.Context, f *Figures) error {
 	if err != nil {
 		return fmt.Errorf("delete the first pod: %w", err)
 	}
-	return pause(ctx, time.Until(began.Add(m.settle)))
+	return pause(ctx, time.Until(began.Add(settle)))
 }
 
 // failures returns how often systemd restarted a unit.
@@ -247,7 +237,12 @@ func (m *subject) packagedReady(ctx context.Context) error {
 	if len(list.Items) < m.system.packaged() || len(waiting) > 0 {
 		return fmt.Errorf("%d deployments, waiting for %s", len(list.Items), strings.Join(waiting, ", "))
 	}
-	return nil
+	// kubectl top reads the usage of nodes from here.
+	usage, err := m.client.CoreV1().RESTClient().Get().AbsPath("/apis/metrics.k8s.io/v1beta1/nodes").DoRaw(ctx)
+	if err == nil && !bytes.Contains(usage, []byte("cpu")) {
+		err = errors.New("the node has no metrics yet")
+	}
+	return err
 }
 
 // restart measures a restart while 40 pods are running.

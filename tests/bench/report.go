@@ -2,8 +2,7 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"runtime"
+	"slices"
 	"strings"
 	"text/tabwriter"
 )
@@ -16,31 +15,8 @@ type Report struct {
 	Figures []Figures `json:"figures"`
 	// Cluster has the results for three servers and an agent, or is nil.
 	Cluster *ClusterFigures `json:"cluster,omitempty"`
-}
-
-// machine describes this machine.
-func machine() string {
-	model, memory := "unknown processor", "unknown memory"
-	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {
-		model = field(string(text), "model name")
-	}
-	if text, err := os.ReadFile("/proc/meminfo"); err == nil {
-		memory = field(string(text), "MemTotal")
-	}
-	release, err := os.ReadFile("/proc/sys/kernel/osrelease")
-	if err != nil {
-		release = []byte("unknown")
-	}
-	return fmt.Sprintf("%d x %s, %s, Linux %s", runtime.NumCPU(), model, memory, strings.TrimSpace(string(release)))
-}
-
-func field(text, name string) string {
-	for _, line := range strings.Split(text, "\n") {
-		if key, value, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(key) == name {
-			return strings.TrimSpace(value)
-		}
-	}
-	return "unknown " + name
+	// Scale has the results for one server with many nodes.
+	Scale []ScaleFigures `json:"scale,omitempty"`
 }
 
 // row is a row of the table.
@@ -70,6 +46,12 @@ var rows = []row{
 	{"40 pods: apply to all ready, s", func(f Figures) float64 { return f.FortyPods }, "%.2f", true},
 	{"API writes at 20/s: p50, ms", func(f Figures) float64 { return f.WriteP50 }, "%.1f", true},
 	{"API writes at 20/s: p99, ms", func(f Figures) float64 { return f.WriteP99 }, "%.1f", true},
+	{"Ingress: created to first response, s", func(f Figures) float64 { return f.Gateway.FirstResponse }, "%.2f", false},
+	{"gateway, idle: PSS of the pod, MB", func(f Figures) float64 { return f.Gateway.Memory }, "%.0f", false},
+	{"gateway: requests per s", func(f Figures) float64 { return f.Gateway.Throughput }, "%.0f", false},
+	{"nginx with the same route: requests per s", func(f Figures) float64 { return f.Gateway.Nginx }, "%.0f", false},
+	{"gateway: p99, ms", func(f Figures) float64 { return f.Gateway.P99 }, "%.2f", false},
+	{"nginx with the same route: p99, ms", func(f Figures) float64 { return f.Gateway.NginxP99 }, "%.2f", false},
 	{"100 MB in the datastore: a snapshot, s", func(f Figures) float64 { return f.Snapshot }, "%.2f", false},
 	{"100 MB in the datastore: API writes p99, ms", func(f Figures) float64 { return f.FilledP99 }, "%.1f", false},
 	{"100 MB in the datastore: API writes p99 while snapshots are taken, ms", func(f Figures) float64 { return f.SnapshotP99 }, "%.1f", false},
@@ -78,6 +60,33 @@ var rows = []row{
 // Table returns the report as a Markdown table. If the separate processes were measured, too, each
 // result of kelp is followed by its ratio to theirs.
 func (r Report) Table() string {
+	text := r.header()
+	if len(r.Figures) > 0 {
+		text += r.table(rows)
+	}
+	if r.Cluster != nil {
+		text += "\n" + r.Cluster.table()
+	}
+	if len(r.Scale) > 0 {
+		text += scaleTable(r.Scale)
+	}
+	return text
+}
+
+// summary lists the names of the rows in the summary.
+var summary = []string{
+	"start: node Ready, s", "start: first pod Running, s", "idle: anonymous memory, with shims and pods, MB",
+	"idle: CPU, with shims and pods, % of a core", "40 pods: apply to all ready, s",
+}
+
+// Summary returns the most important rows of the table.
+func (r Report) Summary() string {
+	return r.header() + r.table(slices.DeleteFunc(slices.Clone(rows), func(row row) bool { return !slices.Contains(summary, row.name) }))
+}
+
+func (r Report) header() string { return fmt.Sprintf("%s, %s\n\n", r.Machine, r.When) }
+
+func (r Report) table(rows []row) string {
 	var base *Figures
 	for i := range r.Figures {
 		if r.Figures[i].System == "separate" {
@@ -85,7 +94,6 @@ func (r Report) Table() string {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s, %s\n\n", r.Machine, r.When)
 	w := tabwriter.NewWriter(&text, 0, 0, 1, ' ', 0)
 	heads, rule := "|", "|---"
 	for _, f := range r.Figures {
@@ -101,9 +109,6 @@ func (r Report) Table() string {
 		_, _ = fmt.Fprintf(w, "%s\t|\n", line)
 	}
 	_ = w.Flush()
-	if r.Cluster != nil {
-		text.WriteString("\n" + r.Cluster.table())
-	}
 	return text.String()
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -26,27 +27,27 @@ type system interface {
 func systemOf(name string) (system, error) {
 	switch name {
 	case "kelp-sqlite":
-		return kelp{"sqlite"}, nil
+		return kelp{datastore: "sqlite"}, nil
 	case "kelp-etcd":
-		return kelp{"etcd"}, nil
+		return kelp{datastore: "etcd"}, nil
 	case "separate":
 		return separate{}, nil
 	}
 	return nil, fmt.Errorf("unknown system %q: kelp-sqlite, kelp-etcd, separate", name)
 }
 
-// kelp is the binary under test with a datastore.
-type kelp struct{ datastore string }
+// kelp is the binary under test with a datastore, and more configuration in YAML.
+type kelp struct{ datastore, config string }
 
 func (kelp) units() []string    { return []string{"kelp"} }
 func (kelp) kubeconfig() string { return "/etc/kelp/kubeconfig.yaml" }
-func (kelp) packaged() int      { return 3 }
+func (kelp) packaged() int      { return 1 }
 
 func (k kelp) install(ctx context.Context, b *bench, h *hosts.Host) error {
 	if err := h.CopyIn(ctx, b.archive, "/var/lib/kelp/images/web.tar"); err != nil {
 		return err
 	}
-	return h.InstallKelp(ctx, "server", "datastore: {kind: "+k.datastore+"}\n")
+	return h.InstallKelp(ctx, "server", "datastore: {kind: "+k.datastore+"}\n"+k.config)
 }
 
 // client returns a client with the administrator's credentials, with connections from inside the
@@ -61,6 +62,7 @@ func client(ctx context.Context, h *hosts.Host, s system) (kubernetes.Interface,
 		return nil, nil, fmt.Errorf("parse %s: %w", s.kubeconfig(), err)
 	}
 	config.Dial = h.Dial
+	config.AcceptContentTypes = runtime.ContentTypeProtobuf + "," + runtime.ContentTypeJSON // for long lists
 	config.QPS = -1
 	c, err := kubernetes.NewForConfig(config)
 	if err != nil {

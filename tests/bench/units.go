@@ -43,6 +43,7 @@ clusterDomain: cluster.local
 tlsCertFile: /etc/upstream/kubelet.crt
 tlsPrivateKeyFile: /etc/upstream/kubelet.key
 failSwapOn: false
+seccompDefault: true
 `,
 		"proxy.yaml": `apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -97,6 +98,8 @@ func upstreamUnits(h *hosts.Host) map[string]string {
 func unit(kind, after, command string) string {
 	return "[Unit]\nPartOf=upstream.target\nAfter=" + after + "\nWants=" + after + `
 [Service]
+# Programs of this module have no HTTP/2 server by default, see go.mod.
+Environment=GODEBUG=http2server=1
 Type=` + kind + `
 ExecStart=/var/lib/kelp/upstream/` + command + `
 Environment=PATH=/var/lib/kelp/bin:/usr/sbin:/usr/bin:/sbin:/bin

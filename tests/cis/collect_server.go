@@ -8,8 +8,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 )
 
-// packagedAccounts are the service accounts of packaged components.
-var packagedAccounts = []string{"coredns", "metrics-server"}
+// packagedAccounts are the service accounts of packaged components, as NAMESPACE:NAME.
+var packagedAccounts = []string{"kube-system:coredns", "kelp-gateway:gateway"}
 
 func serverProbes() []probe {
 	var probes []probe
@@ -101,7 +101,7 @@ func parseRoles(e *Evidence, text string) error {
 func permissionScript() string {
 	return `for permission in 'get secrets' 'create pods'; do
 	for account in ` + strings.Join(packagedAccounts, " ") + `; do
-		echo "$permission,$account,$(kelp kubectl auth can-i $permission --namespace=kube-system --as=system:serviceaccount:kube-system:$account 2>/dev/null || true)"
+		echo "$permission,$account,$(kelp kubectl auth can-i $permission --namespace=kube-system --as=system:serviceaccount:$account 2>/dev/null || true)"
 	done
 done`
 }

@@ -3,6 +3,7 @@ package hosts
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -110,11 +111,9 @@ func (c *Cluster) deployed(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{"coredns", "metrics-server"} {
-		// CoreDNS has two replicas if there are two nodes.
-		if !strings.Contains(out, name+"=1 ") && !strings.Contains(out, name+"=2 ") {
-			return fmt.Errorf("%s is not available", name)
-		}
+	// CoreDNS has two replicas if there are two nodes.
+	if !strings.Contains(out, "coredns=1 ") && !strings.Contains(out, "coredns=2 ") {
+		return errors.New("coredns is not available")
 	}
 	return nil
 }

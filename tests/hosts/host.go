@@ -141,7 +141,9 @@ func (h *Host) restartNspawn(log *os.File) error {
 	return h.startNspawn(log)
 }
 
-// removePort removes the network interface of the host, which can still exist after PowerCycle.
+// removePort removes the network interface of the host. It can still exist when all processes are
+// gone, because connections of the tests keep the network namespace: then other machines would get
+// responses from the host's address.
 func (h *Host) removePort(ctx context.Context) error {
 	return until(ctx, func(ctx context.Context) error {
 		if run(ctx, "ip", "-n", h.lab.Name, "link", "show", h.port()) != nil {
@@ -249,6 +251,9 @@ func (h *Host) Stop(ctx context.Context) error {
 	}
 	h.lab.forget(h)
 	if err := removeCgroups(ctx, filepath.Join(h.lab.Name, h.Name)); err != nil {
+		return err
+	}
+	if err := h.removePort(ctx); err != nil {
 		return err
 	}
 	return run(ctx, "rm", "-rf", "--one-file-system", h.dir, h.script())

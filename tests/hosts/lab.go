@@ -62,7 +62,7 @@ func Open(ctx context.Context, opts Options) (*Lab, error) {
 	if err := sweep(ctx, base); err != nil {
 		return nil, fmt.Errorf("remove labs of earlier runs: %w", err)
 	}
-	dir, err := os.MkdirTemp(base, "lab")
+	dir, err := createDir(base)
 	if err != nil {
 		return nil, fmt.Errorf("create lab directory: %w", err)
 	}
@@ -73,6 +73,25 @@ func Open(ctx context.Context, opts Options) (*Lab, error) {
 	return l, nil
 }
 
+// createDir creates the directory of a lab. It gets its name after its owner is known, so that other
+// processes do not remove it.
+func createDir(base string) (string, error) {
+	const unfinished = "new"
+	dir, err := os.MkdirTemp(base, unfinished)
+	if err != nil {
+		return "", err
+	}
+	named := filepath.Join(base, "lab"+strings.TrimPrefix(filepath.Base(dir), unfinished))
+	err = os.WriteFile(filepath.Join(dir, "owner"), []byte(processStamp()), 0o644)
+	if err == nil {
+		err = os.Chmod(dir, 0o755)
+	}
+	if err == nil {
+		err = os.Rename(dir, named)
+	}
+	return named, err
+}
+
 // inotifyInstances is the limit for all hosts together, because they have the same user ID. The
 // default, 128, is enough for one machine.
 const inotifyInstances = "2048\n"
@@ -80,12 +99,6 @@ const inotifyInstances = "2048\n"
 func (l *Lab) setUp(ctx context.Context) error {
 	if err := os.WriteFile("/proc/sys/fs/inotify/max_user_instances", []byte(inotifyInstances), 0o644); err != nil {
 		return fmt.Errorf("raise limit of inotify instances: %w", err)
-	}
-	if err := os.WriteFile(filepath.Join(l.Dir, "owner"), []byte(processStamp()), 0o644); err != nil {
-		return fmt.Errorf("write owner of the lab: %w", err)
-	}
-	if err := os.Chmod(l.Dir, 0o755); err != nil {
-		return fmt.Errorf("set permissions of lab directory: %w", err)
 	}
 	if err := os.Mkdir(l.Executables(), 0o755); err != nil {
 		return fmt.Errorf("create directory of executables: %w", err)

@@ -10,21 +10,25 @@ import (
 // pause returns how long to wait after an attempt that took this long, so that most of the CPU time
 // is left for the processes under test.
 func pause(took time.Duration) time.Duration {
-	return min(max(3*took, 50*time.Millisecond), time.Second)
+	return min(max(3*took, 50*time.Millisecond), 3*time.Second)
 }
 
 // until calls try until it returns nil or ctx is done. The error contains the last one of try.
 func until(ctx context.Context, try func(context.Context) error) error {
 	started := time.Now()
+	var last error
 	for {
 		began := time.Now()
 		err := try(ctx)
 		if err == nil {
 			return nil
 		}
+		if last == nil || ctx.Err() == nil { // an interrupted attempt hides the reason
+			last = err
+		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("after %s: %w; last error: %w", time.Since(started).Round(time.Millisecond), ctx.Err(), err)
+			return fmt.Errorf("after %s: %w; last error: %w", time.Since(started).Round(time.Millisecond), ctx.Err(), last)
 		case <-time.After(pause(time.Since(began))):
 		}
 	}

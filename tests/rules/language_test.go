@@ -35,7 +35,7 @@ var words = []struct {
 var upstreams = regexp.MustCompile(`(?i)(unknown|certificate)[- ]?authority|:authority|AuthorityKeyId|authority (key|section)|"authorit(y|ies)[",]|:nobody:`)
 
 // wordless are files with texts of others, or with the words themselves.
-var wordless = []string{"docs/glossary.md", "tests/rules/language_test.go", "LICENSE", "go.sum"}
+var wordless = []string{"docs/glossary.md", "tests/rules/language_test.go", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
 
 func TestTextsUseTheWordsOfTheField(t *testing.T) {
 	t.Parallel()

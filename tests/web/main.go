@@ -1,6 +1,7 @@
 // Command web is the application that the end-to-end tests deploy.
 //
-//	web serve [PORT]   responds to every request with "hello from HOSTNAME", and logs the path
+//	web serve [PORT]   responds to every request with "hello from HOSTNAME", and logs the path. The
+//	                   response has the headers Path and Client: what a proxy in front of it has sent
 //	web get URL        prints the response
 //	web admit NAME     serves a webhook for this DNS name that rejects objects called "bad", and prints
 //	                   its certificate
@@ -60,6 +61,8 @@ func serve(port string) error {
 	fmt.Println("listening on port", port)
 	return http.ListenAndServe(":"+port, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Println("asked for", r.URL.Path)
+		w.Header().Set("Path", r.URL.Path)
+		w.Header().Set("Client", r.Header.Get("X-Forwarded-For"))
 		_, _ = fmt.Fprintln(w, "hello from", name) // fails if the client has disconnected
 	}))
 }

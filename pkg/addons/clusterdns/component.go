@@ -8,17 +8,13 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
-	"k8s.io/client-go/tools/cache"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -36,6 +32,7 @@ const (
 // Options are the options of New.
 type Options struct {
 	Kubeconfig string
+	Nodes      *nodecache.Cache
 	// Skipped reports whether the operator manages CoreDNS. Then it does not change.
 	Skipped func() bool
 }
@@ -66,34 +63,21 @@ func (c *Controller) Run(ctx context.Context) error {
 	if c.client, err = kubeclient.New(c.opts.Kubeconfig); err != nil {
 		return err
 	}
-	factory := informers.NewSharedInformerFactory(c.client, 0)
-	nodes := factory.Core().V1().Nodes()
+	nodes, err := c.opts.Nodes.Open()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
 	c.nodes = nodes.Lister()
 	changed := wakeup.New()
-	if _, err := nodes.Informer().AddEventHandler(notify(changed)); err != nil {
-		return fmt.Errorf("watch nodes: %w", err)
+	if err := nodes.OnChange(changed.Send); err != nil {
+		return err
 	}
-	factory.Start(ctx.Done())
-	defer factory.Shutdown()
-	factory.WaitForCacheSync(ctx.Done())
+	if nodes.WaitForSync(ctx) != nil {
+		return nil // ctx is done
+	}
 	changed.Loop(ctx, batchPeriod, c.update)
 	return nil
-}
-
-// notify wakes the loop after relevant changes, which heartbeats are not.
-func notify(changed wakeup.Signal) cache.ResourceEventHandler {
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(any) { changed.Send() },
-		DeleteFunc: func(any) { changed.Send() },
-		UpdateFunc: func(before, after any) {
-			a, isNode := before.(*corev1.Node)
-			b, stillNode := after.(*corev1.Node)
-			if !isNode || !stillNode || nodeutil.IsNodeReady(a) != nodeutil.IsNodeReady(b) || !equality.Semantic.DeepEqual(a.Spec, b.Spec) ||
-				!equality.Semantic.DeepEqual(a.Labels, b.Labels) || !equality.Semantic.DeepEqual(a.Status.Addresses, b.Status.Addresses) {
-				changed.Send()
-			}
-		},
-	}
 }
 
 func (c *Controller) update(ctx context.Context) (again time.Duration) {

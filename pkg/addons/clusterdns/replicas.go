@@ -73,10 +73,11 @@ func (c *Controller) distribute(ctx context.Context, nodes []*corev1.Node) error
 	return nil
 }
 
-// needsReplica reports whether CoreDNS has the single replica of its manifest. If another manager
-// has set the number, or no manager owns it because it was set to 0, it belongs to the operator.
+// needsReplica reports whether CoreDNS has the single replica of its manifest. If another manager or
+// a patch has set the number, or no manager owns it because it was set to 0, it belongs to the
+// operator.
 func needsReplica(d *appsv1.Deployment) bool {
-	return d.Spec.Replicas != nil && *d.Spec.Replicas == 1 && fieldowner.Only(fieldowner.Manifests, d, "f:spec", "f:replicas")
+	return d.Spec.Replicas != nil && *d.Spec.Replicas == 1 && fieldowner.Only(fieldowner.Manifests, d, "f:spec", "f:replicas") && !fieldowner.Patched(d, "spec.replicas")
 }
 
 // usableNodes returns the names of ready nodes on which a pod can be scheduled.

@@ -59,7 +59,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("create client: %w", err)
 	}
-	factory := informers.NewSharedInformerFactory(client, 0)
+	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(kubeclient.WithoutManagedFields))
 	claims, volumes, classes := factory.Core().V1().PersistentVolumeClaims(), factory.Core().V1().PersistentVolumes(), factory.Storage().V1().StorageClasses()
 	nodeAPI, err := nodeclient.New(config, func(ctx context.Context) ([]string, error) { return p.opts.Servers(ctx, client) })
 	if err != nil {

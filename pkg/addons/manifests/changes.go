@@ -52,7 +52,20 @@ func withChanges(ctx context.Context, r dynamic.ResourceInterface, o *unstructur
 }
 
 // listFields writes the annotation appliedFields.
-func listFields(o *unstructured.Unstructured) {
+func listFields(o *unstructured.Unstructured) { annotate(o, appliedFields, fieldsOf(o)) }
+
+// annotate writes an annotation with a list of fields.
+func annotate(o *unstructured.Unstructured, annotation string, fields []string) {
+	annotations := o.GetAnnotations()
+	if annotations == nil {
+		annotations = map[string]string{}
+	}
+	annotations[annotation] = strings.Join(fields, " ")
+	o.SetAnnotations(annotations)
+}
+
+// fieldsOf returns the changeable fields that a workload, or a patch for one, contains.
+func fieldsOf(o *unstructured.Unstructured) []string {
 	var fields []string
 	for _, path := range changeable {
 		if _, found, _ := unstructured.NestedFieldNoCopy(o.Object, path...); found {
@@ -65,22 +78,21 @@ func listFields(o *unstructured.Unstructured) {
 		})
 	}
 	slices.Sort(fields)
-	annotations := o.GetAnnotations()
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	annotations[appliedFields] = strings.Join(fields, " ")
-	o.SetAnnotations(annotations)
+	return fields
 }
 
 // keepChanges removes fields that operators have changed from a workload, so that applying it does
-// not change them back.
+// not change them back. It keeps those that an operator has set in a patch.
 func keepChanges(o, live *unstructured.Unstructured) {
 	last := strings.Fields(live.GetAnnotations()[appliedFields])
 	if n, found, _ := unstructured.NestedInt64(live.Object, "spec", "replicas"); found && n == 0 {
 		last = append(last, "spec.replicas") // no manager owns them after kubectl scale --replicas=0
 	}
+	inPatch := func(path []string) bool { return fieldowner.Patched(o, strings.Join(path, ".")) }
 	changed := func(path []string) bool {
+		if inPatch(path) {
+			return false
+		}
 		owners := fieldowner.Of(live, managedPath(path)...)
 		if len(owners) == 0 {
 			return slices.Contains(last, strings.Join(path, "."))
@@ -96,7 +108,8 @@ func keepChanges(o, live *unstructured.Unstructured) {
 	for name, c := range containers(o) {
 		eachResource(c, func(kind, resource string, values map[string]any) {
 			// A request must not exceed its limit, so kelp changes both or neither.
-			if !changed(resourcePath(name, "limits", resource)) && !changed(resourcePath(name, "requests", resource)) {
+			limit, request := resourcePath(name, "limits", resource), resourcePath(name, "requests", resource)
+			if inPatch(limit) || inPatch(request) || !changed(limit) && !changed(request) {
 				return
 			}
 			if fieldowner.Only(fieldManager, live, managedPath(resourcePath(name, kind, resource))...) {

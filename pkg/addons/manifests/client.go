@@ -3,6 +3,7 @@ package manifests
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 const (
@@ -46,6 +48,9 @@ type cluster interface {
 	// rejection if only a change of the manifest or of the object can help, and errDeleting while
 	// an older object is being deleted.
 	apply(ctx context.Context, o *unstructured.Unstructured) (Ref, error)
+	// check returns why the API server would reject an object, without applying it. It returns nil if
+	// only an immutable field is the reason, which apply reports.
+	check(ctx context.Context, o *unstructured.Unstructured) error
 	// version returns a text that differs after each change of an object. It is empty if the object
 	// does not exist.
 	version(ctx context.Context, r Ref) (string, error)
@@ -137,11 +142,17 @@ func (c *client) apply(ctx context.Context, o *unstructured.Unstructured) (Ref, 
 	}
 	c.slots <- struct{}{}
 	defer func() { <-c.slots }()
+	if err := removeRemote(ctx, r, o); err != nil {
+		return refOf(o), err
+	}
+	if o, err = keepDefaultClass(ctx, r, o); err != nil {
+		return refOf(o), err
+	}
 	applied, err := c.applyTo(ctx, r, o)
 	switch {
 	case apierrors.IsInvalid(err):
 		applied, err = c.replace(ctx, r, o, err)
-	case apierrors.IsBadRequest(err):
+	case malformed(err):
 		version, _ := c.version(ctx, refOf(o)) // without it, kelp tries again when it can be read
 		err = &rejection{reason: brief(err), version: version}
 	}
@@ -151,7 +162,26 @@ func (c *client) apply(ctx context.Context, o *unstructured.Unstructured) (Ref, 
 	return refOf(o), err
 }
 
-func (c *client) applyTo(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+// malformed reports whether the API server cannot decode an object, for example because of an unknown
+// field. It returns that as an internal error.
+func malformed(err error) bool {
+	return apierrors.IsBadRequest(err) || err != nil && strings.Contains(err.Error(), "failed to create typed patch object")
+}
+
+func (c *client) check(ctx context.Context, o *unstructured.Unstructured) error {
+	r, err := c.resource(o)
+	if err != nil {
+		return nil //nolint:nilerr // the kind is defined in the same manifest
+	}
+	_, err = c.applyTo(ctx, r, o, metav1.DryRunAll)
+	if malformed(err) || apierrors.IsInvalid(err) && !(namesField(err) && creatable(ctx, r, o)) {
+		version, _ := c.version(ctx, refOf(o)) // without it, kelp tries again when it can be read
+		return &rejection{reason: brief(err), version: version}
+	}
+	return nil
+}
+
+func (c *client) applyTo(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured, dryRun ...string) (*unstructured.Unstructured, error) {
 	var applied *unstructured.Unstructured
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		desired, err := o, error(nil)
@@ -161,7 +191,7 @@ func (c *client) applyTo(ctx context.Context, r dynamic.ResourceInterface, o *un
 		if err != nil {
 			return err
 		}
-		applied, err = r.Apply(ctx, o.GetName(), desired, metav1.ApplyOptions{FieldManager: fieldManager, Force: true})
+		applied, err = r.Apply(ctx, o.GetName(), desired, metav1.ApplyOptions{FieldManager: fieldManager, Force: true, DryRun: dryRun})
 		return err
 	})
 	return applied, err
@@ -245,7 +275,7 @@ func (c *client) reportAddon(ctx context.Context, a Addon, message string) error
 	}
 	kubeclient.Record(ctx, c.kube, kubeclient.Event{
 		Object:  corev1.ObjectReference{APIVersion: addonResource.GroupVersion().String(), Kind: "Addon", Name: a.Name, Namespace: addonNamespace, UID: uid},
-		Warning: a.State == Failed, Reason: string(a.State), Message: message, Component: "deploy",
+		Warning: a.State == Failed, Reason: string(a.State), Message: message, Component: names.Manifests,
 	})
 	return nil
 }

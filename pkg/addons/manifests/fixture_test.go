@@ -52,6 +52,11 @@ func (c *fakeCluster) apply(_ context.Context, o *unstructured.Unstructured) (Re
 	return r, nil
 }
 
+func (c *fakeCluster) check(_ context.Context, o *unstructured.Unstructured) error {
+	r, _ := c.resolve(o)
+	return c.errors[r.String()]
+}
+
 func (c *fakeCluster) version(_ context.Context, r Ref) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -3,6 +3,7 @@ package manifests
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -36,14 +37,30 @@ func variables(cfg config.Config) (map[string]string, error) {
 		policy = "RequireDualStack"
 	}
 	return map[string]string{
-		"CLUSTER_DNS":          fmt.Sprintf("%q", first.String()),
-		"CLUSTER_DNS_LIST":     "[" + strings.Join(dns, ", ") + "]",
-		"CLUSTER_DOMAIN":       cfg.Network.ClusterDomain,
-		"IP_FAMILY_POLICY":     policy,
-		"IMAGE_COREDNS":        images.CoreDNS,
-		"IMAGE_METRICS_SERVER": images.MetricsServer,
-		"KUBELET_CA":           fmt.Sprintf("%q", kubeletCA),
+		"CLUSTER_DNS":      fmt.Sprintf("%q", first.String()),
+		"CLUSTER_DNS_LIST": "[" + strings.Join(dns, ", ") + "]",
+		"CLUSTER_DOMAIN":   cfg.Network.ClusterDomain,
+		"IP_FAMILY_POLICY": policy,
+		"GATEWAY_ARGS":     gatewayArguments(cfg),
+		"IMAGE_GATEWAY":    images.Gateway,
+		"IMAGE_COREDNS":    images.CoreDNS,
+		"KUBELET_CA":       fmt.Sprintf("%q", kubeletCA),
 	}, nil
+}
+
+// gatewayArguments returns the arguments of the gateway pods as a YAML list.
+func gatewayArguments(cfg config.Config) string {
+	var args []string
+	if cfg.Gateway.AccessLog {
+		args = append(args, `"--access-log"`)
+	}
+	for _, p := range cfg.Gateway.TrustedProxies {
+		args = append(args, fmt.Sprintf("%q", "--trusted-proxies="+p.String()))
+	}
+	for _, p := range slices.Concat(cfg.Network.ClusterCIDRs, cfg.Network.ServiceCIDRs) {
+		args = append(args, fmt.Sprintf("%q", "--cluster-networks="+p.String()))
+	}
+	return "[" + strings.Join(args, ", ") + "]"
 }
 
 var variable = regexp.MustCompile(`\$\{([A-Z_]+)\}`)
@@ -69,7 +86,8 @@ func expand(text string, values map[string]string) (string, error) {
 type packaged struct {
 	mu      sync.Mutex
 	cfg     config.Config
-	written bool // the manifests directory is up to date with cfg
+	patches map[string]string // by manifest, from the ConfigMap patchesName
+	written bool              // the manifests directory is up to date with cfg and patches
 }
 
 func (p *packaged) setConfig(cfg config.Config) {
@@ -78,12 +96,28 @@ func (p *packaged) setConfig(cfg config.Config) {
 	p.cfg, p.written = cfg, false
 }
 
+// setPatches replaces the patches, and reports whether they differ from the last ones.
+func (p *packaged) setPatches(patches map[string]string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if maps.Equal(p.patches, patches) {
+		return false
+	}
+	p.patches, p.written = patches, false
+	return true
+}
+
 // read returns the manifests from the binary, and writes copies to the manifests directory. Changes
 // of the copies have no effect.
 func (p *packaged) read() ([]File, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	files, err := render(p.cfg)
+	for i, f := range files {
+		if changes := p.patches[f.Path]; changes != "" && !f.Skipped {
+			files[i] = patched(f, changes)
+		}
+	}
 	if err == nil && !p.written {
 		err = writePackaged(p.cfg.Paths().Manifests, files)
 		p.written = err == nil
@@ -149,7 +183,7 @@ func writePackaged(dir string, files []File) error {
 			if err := atomicfile.Remove(path); err != nil {
 				return err
 			}
-		case !files[i].Skipped: // a skipped manifest belongs to the user
+		case !files[i].Skipped && files[i].Err == nil: // a skipped manifest belongs to the user
 			if _, err := atomicfile.WriteIfChanged(path, files[i].Data, 0o600); err != nil {
 				return err
 			}

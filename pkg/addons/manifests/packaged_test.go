@@ -2,6 +2,7 @@ package manifests
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
@@ -47,16 +48,16 @@ func completed(t *testing.T, change func(*config.Config)) config.Config {
 // kubeletCA replaces the certificate of the kubelet CA.
 const kubeletCA = "-----BEGIN CERTIFICATE-----\nkubelets\n-----END CERTIFICATE-----\n"
 
-func TestMetricsServerGetsTheKubeletCA(t *testing.T) {
+func TestKubeletCAIsInAConfigMap(t *testing.T) {
 	t.Parallel()
 	cfg := completed(t, func(*config.Config) {})
 	files, err := render(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := slices.IndexFunc(files, func(f File) bool { return f.Path == "metrics-server.yaml" })
+	i := slices.IndexFunc(files, func(f File) bool { return f.Path == "kubelet-serving-ca.yaml" })
 	if i < 0 {
-		t.Fatal("missing manifest of metrics-server")
+		t.Fatal("missing manifest")
 	}
 	docs, err := Parse(files[i].Path, files[i].Data)
 	if err != nil {
@@ -134,9 +135,41 @@ func imagesOf(o *unstructured.Unstructured) []string {
 	return images
 }
 
+// Root on a node can use the token of its gateway pod.
+func TestGatewayCanOnlyReadItsSecrets(t *testing.T) {
+	t.Parallel()
+	files, err := render(completed(t, func(c *config.Config) {
+		c.Gateway = config.Gateway{AccessLog: true, TrustedProxies: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}}
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	docs, err := Parse("gateway.yaml", files[slices.IndexFunc(files, func(f File) bool { return f.Path == "gateway.yaml" })].Data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var permissions []string
+	for _, d := range docs {
+		rules, _, _ := unstructured.NestedSlice(d.Object.Object, "rules")
+		for _, r := range rules {
+			rule := r.(map[string]any)
+			permissions = append(permissions, fmt.Sprintf("%s %s%v%v", d.Object.GetKind(), d.Object.GetNamespace(), rule["resources"], rule["verbs"]))
+		}
+		if d.Object.GetKind() == "DaemonSet" {
+			if text, _ := d.Object.MarshalJSON(); !strings.Contains(string(text), `"args":["--access-log","--trusted-proxies=192.0.2.0/24","--cluster-networks=10.`) {
+				t.Errorf("the pods do not have the settings: %s", text)
+			}
+		}
+	}
+	want := []string{"Role kelp-gateway[secrets][get list watch]", "ClusterRole [endpointslices][get list watch]"}
+	if !slices.Equal(permissions, want) {
+		t.Errorf("the gateway has the permissions %q, want %q", permissions, want)
+	}
+}
+
 func TestEveryPackagedComponentCanBeDisabled(t *testing.T) {
 	t.Parallel()
-	embedded := []string{"servicelb", names.NetworkPolicy, names.KubeProxy}
+	embedded := []string{"servicelb", names.Helm, names.NetworkPolicy, names.KubeProxy}
 	for _, name := range config.PackagedComponents {
 		if _, err := fs.Stat(manifests.FS, name+".yaml"); err != nil && !slices.Contains(embedded, name) {
 			t.Errorf("--disable=%s has no effect: %v", name, err)

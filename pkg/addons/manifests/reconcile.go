@@ -191,6 +191,9 @@ func (r *Reconciler) applyAll(ctx context.Context, tasks []*task) {
 			causes[t] = []error{t.unlisted}
 			continue
 		}
+		if t.file.Patched && r.rejects(ctx, t, causes[t]) {
+			continue
+		}
 		for i, doc := range t.docs {
 			items = append(items, item{t, i})
 			refs = append(refs, refOf(doc.Object))
@@ -219,6 +222,17 @@ func (r *Reconciler) applyAll(ctx context.Context, tasks []*task) {
 		t.classify(causes[t])
 		r.rememberJobs(t)
 	}
+}
+
+// rejects reports whether the API server rejects an object of a patched manifest. Then none of its
+// objects is applied. It sets the errors of the objects, by index of docs.
+func (r *Reconciler) rejects(ctx context.Context, t *task, causes []error) bool {
+	for i, doc := range t.docs {
+		if causes[i] = r.cluster.check(ctx, doc.Object); causes[i] != nil {
+			t.errs[i] = fmt.Errorf("%s: %s with the patch in the ConfigMap %s: %s", t.file.Path, refOf(doc.Object), patchesName, brief(causes[i]))
+		}
+	}
+	return errors.Join(causes...) != nil
 }
 
 // finish prunes objects that are no longer in the file, and updates the Addon.
@@ -278,6 +292,7 @@ func logResult(ctx context.Context, a Addon, pruned int) {
 // duplicate returns an object of an Addon that another file contains, too, and that file. The same
 // file on several servers does not count.
 func (r *Reconciler) duplicate(a Addon, refs []Ref) (file string, ref Ref, found bool) {
+	own := objectsOf(refs)
 	for _, name := range slices.Sorted(maps.Keys(r.known)) {
 		other := r.known[name]
 		objects := other.Objects
@@ -290,15 +305,14 @@ func (r *Reconciler) duplicate(a Addon, refs []Ref) (file string, ref Ref, found
 		case other.State == Skipped, other.State == Orphaned, other.Server == r.server && !r.present[other.File]:
 			continue
 		}
-		for _, ref := range refs {
-			if !slices.ContainsFunc(objects, ref.sameObject) {
-				continue
-			}
-			if other.Server != r.server && other.Server != "" {
-				return other.File + " on " + other.Server, ref, true
-			}
-			return other.File, ref, true
+		i := slices.IndexFunc(objects, func(o Ref) bool { return own[o.object()] })
+		if i < 0 {
+			continue
 		}
+		if other.Server != r.server && other.Server != "" {
+			return other.File + " on " + other.Server, objects[i], true
+		}
+		return other.File, objects[i], true
 	}
 	return "", Ref{}, false
 }

@@ -3,6 +3,7 @@ package manifests
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -16,9 +17,20 @@ type Ref struct {
 	Name      string `json:"name"`
 }
 
-// sameObject reports whether two references refer to the same object. The API version can differ.
-func (r Ref) sameObject(other Ref) bool {
-	return r.Group == other.Group && r.Kind == other.Kind && r.Namespace == other.Namespace && r.Name == other.Name
+// object returns the reference without the API version. It is the same for all references to an
+// object.
+func (r Ref) object() Ref {
+	r.Version = ""
+	return r
+}
+
+// objectsOf returns the set of the objects that references refer to.
+func objectsOf(refs []Ref) map[Ref]bool {
+	set := make(map[Ref]bool, len(refs))
+	for _, r := range refs {
+		set[r.object()] = true
+	}
+	return set
 }
 
 // String returns a reference such as Deployment.apps default/web.
@@ -71,30 +83,25 @@ func inPhases(refs []Ref, reverse bool) [][]int {
 	return groups
 }
 
-// deletes reports whether deleting r also deletes the other object: r is the same object, its
-// namespace or its CustomResourceDefinition.
-func (r Ref) deletes(other Ref) bool {
-	switch {
-	case r.Kind == "Namespace" && r.Group == "" && other.Namespace == r.Name:
-		return true
-	case r.Kind == "CustomResourceDefinition" && other.Group != "" && strings.HasSuffix(r.Name, "."+other.Group):
-		return true
-	}
-	return r.sameObject(other)
-}
-
 // without returns the references to objects that are not in others.
 func without(refs, others []Ref) []Ref {
-	return slices.DeleteFunc(slices.Clone(refs), func(r Ref) bool { return slices.ContainsFunc(others, r.sameObject) })
+	set := objectsOf(others)
+	return slices.DeleteFunc(slices.Clone(refs), func(r Ref) bool { return set[r.object()] })
 }
 
 // splitPrunable returns the objects of an inventory that can be pruned, and those that must remain,
 // because an object in keep would be deleted with them. Objects in keep are in neither.
 func splitPrunable(inventory, keep []Ref) (prunable, remaining []Ref) {
+	namespaces, groups := map[string]bool{}, map[string]bool{}
+	for _, k := range keep {
+		namespaces[k.Namespace], groups[k.Group] = true, true
+	}
 	for _, r := range without(inventory, keep) {
-		if slices.ContainsFunc(keep, r.deletes) {
+		_, group, _ := strings.Cut(r.Name, ".") // the name of a CustomResourceDefinition is RESOURCE.GROUP
+		switch {
+		case r.Kind == "Namespace" && r.Group == "" && namespaces[r.Name], r.Kind == "CustomResourceDefinition" && group != "" && groups[group]:
 			remaining = append(remaining, r)
-		} else {
+		default:
 			prunable = append(prunable, r)
 		}
 	}
@@ -104,14 +111,11 @@ func splitPrunable(inventory, keep []Ref) (prunable, remaining []Ref) {
 // merge returns the sorted union of two lists. The references in more replace those to the same
 // objects.
 func merge(inventory, more []Ref) []Ref {
-	merged := slices.Clone(inventory)
-	for _, r := range more {
-		if i := slices.IndexFunc(merged, r.sameObject); i >= 0 {
-			merged[i] = r
-		} else {
-			merged = append(merged, r)
-		}
+	newest := make(map[Ref]Ref, len(inventory)+len(more)) // by object
+	for _, r := range slices.Concat(inventory, more) {
+		newest[r.object()] = r
 	}
+	merged := slices.Collect(maps.Values(newest))
 	slices.SortFunc(merged, func(a, b Ref) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Group, b.Group))
 	})

@@ -20,6 +20,7 @@ type File struct {
 	Data    []byte
 	Hash    string // hexadecimal SHA-256 of the content
 	Skipped bool   // NAME.skip exists
+	Patched bool   // a packaged manifest with changes of an operator
 	Err     error  // why it could not be read
 }
 

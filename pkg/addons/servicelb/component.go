@@ -8,15 +8,17 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	"k8s.io/apimachinery/pkg/api/meta"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
-	discoverylisters "k8s.io/client-go/listers/discovery/v1"
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
@@ -33,6 +35,7 @@ const (
 type Options struct {
 	// Kubeconfig is the kubeconfig of kelp, which can send requests to nodes.
 	Kubeconfig string
+	Nodes      *nodecache.Cache
 	// Servers returns the API servers as host:port.
 	Servers func(context.Context, kubernetes.Interface) ([]string, error)
 }
@@ -46,7 +49,7 @@ type Controller struct {
 
 	services corelisters.ServiceLister
 	nodes    corelisters.NodeLister
-	slices   discoverylisters.EndpointSliceLister
+	slices   cache.Indexer // has sliceIndex
 	reports  *reports
 }
 
@@ -80,38 +83,56 @@ func (c *Controller) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.reports = &reports{client: nodeAPI, maxAge: reportAge}
+	c.reports = &reports{client: nodeAPI, pods: c.client, maxAge: reportAge}
 	changed := wakeup.New()
-	factory := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithTransform(strip))
-	services, nodes, slices := factory.Core().V1().Services(), factory.Core().V1().Nodes(), factory.Discovery().V1().EndpointSlices()
-	c.services, c.nodes, c.slices = services.Lister(), nodes.Lister(), slices.Lister()
-	for _, informer := range []cache.SharedIndexInformer{services.Informer(), nodes.Informer(), slices.Informer()} {
-		if _, err := informer.AddEventHandler(notify(changed)); err != nil {
-			return fmt.Errorf("watch for changes: %w", err)
-		}
+	stop, err := c.watch(ctx, changed.Send)
+	if err != nil {
+		return err
 	}
-	factory.Start(ctx.Done())
-	defer factory.Shutdown()
-	factory.WaitForCacheSync(ctx.Done())
+	defer stop()
 	c.ready.Store(true)
 	changed.Loop(ctx, batchPeriod, c.update)
 	return nil
 }
 
-// strip removes the managed fields, which use most of the memory.
-func strip(o any) (any, error) {
-	if accessor, err := meta.Accessor(o); err == nil {
-		accessor.SetManagedFields(nil)
+// watch starts the watches, and returns when all objects have been listed. It calls changed only for
+// changes on which addresses depend: a rollout of a Deployment is none.
+func (c *Controller) watch(ctx context.Context, changed func()) (stop func(), err error) {
+	nodes, err := c.opts.Nodes.Open()
+	if err != nil {
+		return nil, err
 	}
-	return o, nil
+	ctx, cancel := context.WithCancel(ctx)
+	balanced := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithTransform(kubeclient.WithoutManagedFields), informers.WithTweakListOptions(func(o *metav1.ListOptions) {
+		o.FieldSelector = fields.OneTermEqualSelector("spec.type", string(corev1.ServiceTypeLoadBalancer)).String()
+	}))
+	endpoints := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithTransform(trimSlice))
+	stop = func() {
+		cancel()
+		balanced.Shutdown()
+		endpoints.Shutdown()
+		nodes.Close()
+	}
+	services, slices := balanced.Core().V1().Services(), endpoints.Discovery().V1().EndpointSlices().Informer()
+	c.services, c.nodes, c.slices = services.Lister(), nodes.Lister(), slices.GetIndexer()
+	_, servicesErr := services.Informer().AddEventHandler(notify(changed))
+	_, slicesErr := slices.AddEventHandler(c.endpointHandler(changed))
+	if err := errors.Join(nodes.OnChange(changed), servicesErr, slicesErr, slices.AddIndexers(sliceIndex)); err != nil {
+		stop()
+		return nil, fmt.Errorf("watch for changes: %w", err)
+	}
+	balanced.Start(ctx.Done())
+	endpoints.Start(ctx.Done())
+	cache.WaitForCacheSync(ctx.Done(), services.Informer().HasSynced, slices.HasSynced, nodes.Informer().HasSynced)
+	return stop, nil
 }
 
-// notify wakes the loop, which reads everything from the caches.
-func notify(changed wakeup.Signal) cache.ResourceEventHandler {
+// notify returns a handler that calls changed for each event.
+func notify(changed func()) cache.ResourceEventHandler {
 	return cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(any) { changed.Send() },
-		UpdateFunc: func(any, any) { changed.Send() },
-		DeleteFunc: func(any) { changed.Send() },
+		AddFunc:    func(any) { changed() },
+		UpdateFunc: func(any, any) { changed() },
+		DeleteFunc: func(any) { changed() },
 	}
 }
 

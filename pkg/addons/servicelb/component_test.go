@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 	corelisters "k8s.io/client-go/listers/core/v1"
-	discoverylisters "k8s.io/client-go/listers/discovery/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
@@ -27,8 +26,10 @@ type fixture struct {
 	*Controller
 	client   *fake.Clientset
 	services cache.Indexer
+	nodes    cache.Indexer
 	taken    int      // port on which a process of the node listens
 	asked    []string // paths of requests to the node
+	status   int      // of the responses, if it is not 200
 }
 
 // newFixture returns a cluster with one node and these Services.
@@ -40,6 +41,10 @@ func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 	w := &fixture{Controller: New(config.Default(), Options{}), client: fake.NewClientset(), services: index(), taken: 22}
 	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		w.asked = append(w.asked, r.URL.Path)
+		if w.status != 0 {
+			rw.WriteHeader(w.status)
+			return
+		}
 		_, _ = fmt.Fprintf(rw, `[{"port": %d, "protocol": "TCP"}]`, w.taken)
 	}))
 	t.Cleanup(server.Close)
@@ -47,8 +52,8 @@ func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes := index()
-	if err := nodes.Add(node("one", "InternalIP=10.0.0.1")); err != nil {
+	w.nodes = index()
+	if err := w.nodes.Add(node("one", "InternalIP=10.0.0.1")); err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range services {
@@ -56,9 +61,9 @@ func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 			t.Fatal(err)
 		}
 	}
-	w.Controller.client, w.reports = w.client, &reports{client: client}
-	w.Controller.services, w.Controller.nodes = corelisters.NewServiceLister(w.services), corelisters.NewNodeLister(nodes)
-	w.Controller.slices = discoverylisters.NewEndpointSliceLister(index())
+	w.Controller.client, w.reports = w.client, &reports{client: client, pods: w.client}
+	w.Controller.services, w.Controller.nodes = corelisters.NewServiceLister(w.services), corelisters.NewNodeLister(w.nodes)
+	w.Controller.slices = cache.NewIndexer(cache.MetaNamespaceKeyFunc, sliceIndex)
 	return w
 }
 

@@ -13,13 +13,15 @@ import (
 const (
 	// reasonTaken is the reason of the condition and the event of a Service with a conflict.
 	reasonTaken = "PortTaken"
+	// ReasonNoAddress is the reason if a Service requests an address of its own, and there is none.
+	ReasonNoAddress = "NoFreeAddress"
 	// mostNodes is the maximum number of node names in a message.
 	mostNodes = 3
 )
 
 // conflict is a port that a Service cannot have.
 type conflict struct {
-	port Port
+	port Port   // zero if the Service has no address for another reason
 	why  string // completes the sentence "port 80/TCP …"
 	node string // empty for all nodes
 }
@@ -31,6 +33,9 @@ func message(conflicts []conflict) string {
 	}
 	var reasons []string
 	nodes := map[string][]string{}
+	if conflicts[0].port.Number == 0 {
+		return conflicts[0].why
+	}
 	for _, c := range conflicts {
 		reason := fmt.Sprintf("port %s %s", c.port, c.why)
 		if !slices.Contains(reasons, reason) {
@@ -75,17 +80,20 @@ func statusOf(s *corev1.Service, d decision) (status corev1.ServiceStatus, newCo
 			status.LoadBalancer.Ingress = append(status.LoadBalancer.Ingress, corev1.LoadBalancerIngress{IP: a, Ports: ports})
 		}
 	}
-	text := message(d.conflicts)
+	text, reason := message(d.conflicts), reasonTaken
+	if text != "" && d.conflicts[0].port.Number == 0 {
+		reason = ReasonNoAddress
+	}
 	old := meta.FindStatusCondition(status.Conditions, corev1.LoadBalancerPortsError)
 	switch {
 	case text != "":
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
-			Type: corev1.LoadBalancerPortsError, Status: metav1.ConditionTrue, Reason: reasonTaken, Message: text, ObservedGeneration: s.Generation,
+			Type: corev1.LoadBalancerPortsError, Status: metav1.ConditionTrue, Reason: reason, Message: text, ObservedGeneration: s.Generation,
 		})
 		if old == nil || old.Message != text {
 			newConflict = text
 		}
-	case old != nil && old.Reason == reasonTaken:
+	case old != nil && (old.Reason == reasonTaken || old.Reason == ReasonNoAddress):
 		meta.RemoveStatusCondition(&status.Conditions, corev1.LoadBalancerPortsError)
 	}
 	return status, newConflict

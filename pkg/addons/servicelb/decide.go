@@ -28,6 +28,8 @@ type view struct {
 	reserved inUse
 	// nodePorts is the range of node ports.
 	nodePorts config.PortRange
+	// addresses are those that Services can have besides the nodes' addresses.
+	addresses []config.AddressRange
 	// reports contains the ports in use by node. A Service gets no address of a node without a
 	// report.
 	reports map[string]inUse
@@ -47,27 +49,40 @@ func ours(s *corev1.Service) bool {
 }
 
 // decide assigns addresses to Services. A Service keeps its addresses and ports. Of the others, the
-// oldest Service has priority.
+// oldest Service has priority. A Service that cannot have its ports on the nodes gets an address of
+// the pool.
 func decide(v view) map[*corev1.Service]decision {
 	services := slices.SortedFunc(slices.Values(v.services), func(a, b *corev1.Service) int {
 		return cmp.Or(rank(a)-rank(b), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 	owners := inUse{}
 	maps.Copy(owners, v.reserved)
+	more := newPool(v)
 	decisions := map[*corev1.Service]decision{}
 	for _, s := range services {
 		if s.DeletionTimestamp != nil {
 			decisions[s] = decision{}
 			continue
 		}
-		if conflicts := v.conflictsEverywhere(s, owners); len(conflicts) > 0 {
-			decisions[s] = decision{conflicts: conflicts}
+		if d, decided := more.place(s); decided {
+			decisions[s] = d
 			continue
 		}
-		for _, p := range portsOf(s) {
-			owners[p] = fmt.Sprintf("service %s/%s", s.Namespace, s.Name)
+		d := decision{conflicts: v.conflictsEverywhere(s, owners)}
+		possible := len(d.conflicts) == 0
+		if possible {
+			d = v.place(s)
 		}
-		decisions[s] = v.place(s)
+		if len(d.conflicts) > 0 && len(d.addresses)+len(d.unknown) == 0 {
+			if other := more.claim(s, more.free(s)); len(other.addresses) > 0 {
+				decisions[s] = other
+				continue
+			}
+		}
+		if possible {
+			owners.claim(s)
+		}
+		decisions[s] = d
 	}
 	return decisions
 }
@@ -105,31 +120,43 @@ func (v view) conflictsEverywhere(s *corev1.Service, owners inUse) []conflict {
 // place returns the addresses of the nodes on which the Service has its ports, or they are free.
 func (v view) place(s *corev1.Service) decision {
 	var d decision
-	var kept, free, taken []netip.Addr
+	var kept, free []netip.Addr
+	taken, current := map[netip.Addr]bool{}, currentAddresses(s)
 	for _, n := range v.nodesFor(s) {
 		conflicts, known := v.conflictsOn(n.Name, s)
 		for _, address := range addressesOf(n, s.Spec.IPFamilies) {
 			switch {
-			case slices.ContainsFunc(s.Status.LoadBalancer.Ingress, func(i corev1.LoadBalancerIngress) bool { return i.IP == address.String() && covers(i, s) }):
+			case current[address]:
 				kept = append(kept, address)
 			case !known:
 				d.unknown = append(d.unknown, n.Name)
-				taken = append(taken, address)
+				taken[address] = true
 			case len(conflicts) > 0:
 				d.conflicts = append(d.conflicts, conflicts...)
-				taken = append(taken, address)
+				taken[address] = true
 			default:
 				free = append(free, address)
 			}
 		}
 	}
 	// If several nodes have the same address, the ports must be free on all of them.
-	free = slices.DeleteFunc(free, func(a netip.Addr) bool { return slices.Contains(taken, a) })
+	free = slices.DeleteFunc(free, func(a netip.Addr) bool { return taken[a] })
 	all := slices.Compact(slices.SortedFunc(slices.Values(append(kept, free...)), netip.Addr.Compare))
 	for _, a := range all {
 		d.addresses = append(d.addresses, a.String())
 	}
 	return d
+}
+
+// currentAddresses returns the addresses that a Service has for all of its ports.
+func currentAddresses(s *corev1.Service) map[netip.Addr]bool {
+	current := map[netip.Addr]bool{}
+	for _, i := range s.Status.LoadBalancer.Ingress {
+		if a, err := netip.ParseAddr(i.IP); err == nil && covers(i, s) {
+			current[a] = true
+		}
+	}
+	return current
 }
 
 // conflictsOn returns the ports of a Service that are in use on a node. It reports whether they are

@@ -73,6 +73,18 @@ func has(port int32, addresses ...string) func(*corev1.Service) {
 		}
 	}
 }
+
+// wants requests a load balancer address.
+func wants(address string) func(*corev1.Service) {
+	return func(s *corev1.Service) {
+		s.Spec.LoadBalancerIP = address
+	}
+}
+
+// own requests an address that only Services with the same value share.
+func own(group string) func(*corev1.Service) {
+	return func(s *corev1.Service) { s.Annotations = map[string]string{OwnAddress: group} }
+}
 func leaving(s *corev1.Service) { s.DeletionTimestamp = &metav1.Time{Time: time.Unix(2000, 0)} }
 
 func notReady(n *corev1.Node) *corev1.Node {

@@ -13,6 +13,9 @@
 //   - those of processes on a node, which the node reports (Listeners)
 //   - host ports of pods, on their node
 //
+// If a port is in use on all nodes, the Service gets an address of network.loadBalancerAddresses. A
+// Service can also request one of them, see pool.
+//
 // A conflict sets the condition LoadBalancerPortsError and creates the event PortTaken. Services
 // with a loadBalancerClass other than kelp.io/servicelb are ignored.
 package servicelb

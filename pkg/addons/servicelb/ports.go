@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -32,6 +33,13 @@ func (u inUse) add(p Port, by string) {
 	}
 }
 
+// claim adds the ports of a Service.
+func (u inUse) claim(s *corev1.Service) {
+	for _, p := range portsOf(s) {
+		u[p] = fmt.Sprintf("service %s/%s", s.Namespace, s.Name)
+	}
+}
+
 // ownPorts returns the ports of kelp. They are reserved on all nodes, because any machine can
 // become a server.
 func ownPorts(cfg config.Config) inUse {
@@ -46,27 +54,25 @@ func ownPorts(cfg config.Config) inUse {
 	}
 }
 
-// hostPorts returns the host ports of pods by node. No process listens on them, because the kernel
-// redirects them to the pod.
-func hostPorts(ctx context.Context, client kubernetes.Interface) (map[string]inUse, error) {
-	pods, err := client.CoreV1().Pods("").List(ctx, metav1.ListOptions{ResourceVersion: "0"}) // from the API server's cache
+// hostPorts returns the host ports of the pods on a node. No process listens on them, because the
+// kernel redirects them to the pod.
+func hostPorts(ctx context.Context, client kubernetes.Interface, node string) (inUse, error) {
+	// The API server has an index of pods by node in its cache.
+	here := metav1.ListOptions{ResourceVersion: "0", FieldSelector: fields.OneTermEqualSelector("spec.nodeName", node).String()}
+	pods, err := client.CoreV1().Pods("").List(ctx, here)
 	if err != nil {
-		return nil, fmt.Errorf("list pods: %w", err)
+		return nil, fmt.Errorf("list pods of node %s: %w", node, err)
 	}
-	found := map[string]inUse{}
+	found := inUse{}
 	for _, pod := range pods.Items {
-		if pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+		if pod.Spec.NodeName != node || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 			continue
 		}
 		for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 			for _, p := range c.Ports {
-				if p.HostPort == 0 {
-					continue
+				if p.HostPort != 0 {
+					found.add(Port{p.HostPort, cmp.Or(p.Protocol, corev1.ProtocolTCP)}, fmt.Sprintf("pod %s/%s", pod.Namespace, pod.Name))
 				}
-				if found[pod.Spec.NodeName] == nil {
-					found[pod.Spec.NodeName] = inUse{}
-				}
-				found[pod.Spec.NodeName].add(Port{p.HostPort, cmp.Or(p.Protocol, corev1.ProtocolTCP)}, fmt.Sprintf("pod %s/%s", pod.Namespace, pod.Name))
 			}
 		}
 	}

@@ -25,13 +25,14 @@ func TestHostPortsAreInUseOnTheirNode(t *testing.T) {
 		podOn("one", "web", corev1.PodRunning, 80, ""), podOn("two", "dns", corev1.PodPending, 53, corev1.ProtocolUDP),
 		podOn("one", "done", corev1.PodSucceeded, 81, ""), podOn("", "unscheduled", corev1.PodPending, 82, ""),
 	)
-	got, err := hostPorts(t.Context(), client)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := map[string]inUse{"one": {{80, corev1.ProtocolTCP}: "pod shop/web"}, "two": {{53, corev1.ProtocolUDP}: "pod shop/dns"}}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
+	for node, want := range map[string]inUse{"one": {{80, corev1.ProtocolTCP}: "pod shop/web"}, "two": {{53, corev1.ProtocolUDP}: "pod shop/dns"}} {
+		got, err := hostPorts(t.Context(), client, node)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("node %s: %s", node, diff)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -25,9 +26,7 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 	}
 	decisions := decide(v)
 	if nodes := unknown(decisions); len(nodes) > 0 {
-		if v.reports, err = c.portsInUse(ctx, nodes); err != nil {
-			return false, err
-		}
+		v.reports = c.reports.of(ctx, nodes)
 		decisions = decide(v)
 	}
 	var problems []error
@@ -52,31 +51,12 @@ func unknown(decisions map[*corev1.Service]decision) []string {
 	return slices.Compact(nodes)
 }
 
-// portsInUse returns the ports that processes and pods use on these nodes.
-func (c *Controller) portsInUse(ctx context.Context, nodes []string) (map[string]inUse, error) {
-	ofPods, err := hostPorts(ctx, c.client)
-	if err != nil {
-		return nil, err
-	}
-	found := map[string]inUse{}
-	for node, ports := range c.reports.of(ctx, nodes) {
-		found[node] = inUse{}
-		for p, pod := range ofPods[node] {
-			found[node].add(p, pod)
-		}
-		for _, p := range ports {
-			found[node].add(p, "a process")
-		}
-	}
-	return found, nil
-}
-
 func (c *Controller) view() (view, error) {
 	all, err := c.services.List(labels.Everything())
 	if err != nil {
 		return view{}, err
 	}
-	v := view{slices: c.slicesOf, reserved: ownPorts(c.cfg), nodePorts: c.cfg.Network.ServiceNodePortRange}
+	v := view{slices: c.slicesOf, reserved: ownPorts(c.cfg), nodePorts: c.cfg.Network.ServiceNodePortRange, addresses: c.cfg.Network.LoadBalancerAddresses}
 	for _, s := range all {
 		if ours(s) {
 			v.services = append(v.services, s)
@@ -87,11 +67,17 @@ func (c *Controller) view() (view, error) {
 }
 
 func (c *Controller) slicesOf(namespace, service string) []*discoveryv1.EndpointSlice {
-	found, err := c.slices.EndpointSlices(namespace).List(labels.SelectorFromSet(labels.Set{discoveryv1.LabelServiceName: service}))
+	found, err := c.slices.ByIndex(byService, namespace+"/"+service)
 	if err != nil {
-		return nil // the lister of a cache returns no errors
+		return nil // impossible: the index exists
 	}
-	return found
+	slices := make([]*discoveryv1.EndpointSlice, 0, len(found))
+	for _, o := range found {
+		if s, ok := o.(*discoveryv1.EndpointSlice); ok {
+			slices = append(slices, s)
+		}
+	}
+	return slices
 }
 
 func (c *Controller) write(ctx context.Context, s *corev1.Service, d decision) error {
@@ -108,7 +94,7 @@ func (c *Controller) write(ctx context.Context, s *corev1.Service, d decision) e
 	if conflict != "" {
 		kubeclient.Record(ctx, c.client, kubeclient.Event{
 			Object:  corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: s.Namespace, Name: s.Name, UID: s.UID},
-			Warning: true, Reason: reasonTaken, Message: conflict, Component: "servicelb",
+			Warning: true, Reason: meta.FindStatusCondition(status.Conditions, corev1.LoadBalancerPortsError).Reason, Message: conflict, Component: "servicelb",
 		})
 	}
 	return nil

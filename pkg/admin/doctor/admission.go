@@ -17,8 +17,7 @@ import (
 const (
 	// webhookStart is how long the pods of a new webhook may take to start.
 	webhookStart = time.Minute
-	// aggregatedStart is the same for an aggregated API, such as that of metrics-server after the
-	// start of a slow machine.
+	// aggregatedStart is the same for the pods of an aggregated API, after the start of a slow machine.
 	aggregatedStart = 3 * time.Minute
 )
 

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"sync"
 	"time"
@@ -27,11 +28,20 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
 	e := Evidence{Now: time.Now(), Config: cfg, ConfigErr: configErr, Load: observeLoad()}
-	e.Server, _ = bundle.Installed(cfg.Paths())
+	e.Server = before(ctx, func() bool {
+		keys, err := bundle.Installed(cfg.Paths())
+		return err == nil && keys
+	}, false)
 	var running sync.WaitGroup
-	running.Go(func() { e.Host = host() })
+	running.Go(func() {
+		e.Host = before(ctx, host, []Finding{
+			problem("machine", "the checks of this machine did not finish", errDisk.Error(), "dmesg --level=err,warn | tail"),
+		})
+	})
 	running.Go(func() { e.Unit = observeUnit(ctx, e.Server) })
-	running.Go(func() { e.Servers = observeServers(ctx, cfg) })
+	running.Go(func() {
+		e.Servers = before(ctx, func() []Connection { return observeServers(ctx, cfg) }, nil)
+	})
 	running.Go(func() {
 		limited, cancel := context.WithTimeout(ctx, apiTimeout)
 		defer cancel()
@@ -42,7 +52,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		}
 	})
 	running.Go(func() {
-		list, err := pki.List(cfg)
+		list, err := try(ctx, func() ([]pki.Status, error) { return pki.List(cfg) })
 		if err != nil && e.Server { // agents lack most certificates of the list
 			e.CertificatesErr = err.Error()
 			return
@@ -50,9 +60,11 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		e.Certificates = list
 	})
 	if e.Server {
-		running.Go(func() { e.Datastore = observeDatastore(ctx, cfg) })
+		running.Go(func() {
+			e.Datastore = before(ctx, func() Datastore { return observeDatastore(ctx, cfg) }, Datastore{Err: errDisk.Error()})
+		})
 	}
-	client, err := objects.Connect(cfg, e.Server)
+	client, err := try(ctx, func() (objects.Client, error) { return objects.Connect(cfg, e.Server) })
 	if err != nil {
 		e.API.Err = err.Error()
 	} else {
@@ -60,6 +72,34 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	}
 	running.Wait()
 	return e
+}
+
+var errDisk = errors.New("a disk or a network file system does not respond")
+
+// before returns the result of read, or late if ctx is done before. Reading from a disk that does not
+// respond cannot be canceled.
+func before[T any](ctx context.Context, read func() T, late T) T {
+	result := make(chan T, 1)
+	go func() { result <- read() }()
+	select {
+	case r := <-result:
+		return r
+	case <-ctx.Done():
+		return late
+	}
+}
+
+// try is like before, for functions that can fail. It returns errDisk if ctx is done before.
+func try[T any](ctx context.Context, read func() (T, error)) (T, error) {
+	type result struct {
+		value T
+		err   error
+	}
+	r := before(ctx, func() result {
+		value, err := read()
+		return result{value, err}
+	}, result{err: errDisk})
+	return r.value, r.err
 }
 
 // observeCluster runs the API server's own checks, lists the objects of the cluster and tries what

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -169,6 +170,9 @@ func checkNotReady(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Finding 
 	}
 	cause, next := c.Message, []string{on(n.Name, "kelp status"), on(n.Name, log)}
 	switch {
+	case n.Spec.PodCIDR == "" && podCIDRsExhausted(e):
+		cause = "there is no pod CIDR for it: all those of network.clusterCIDRs are assigned to other nodes"
+		next = []string{"kelp kubectl delete node NAME, for each machine that no longer exists", "for more nodes: create a new cluster with a larger --cluster-cidr"}
 	case strings.Contains(c.Message, "cni") || strings.Contains(c.Message, "network"):
 		cause = "the pod network is not ready: " + c.Message
 		if e.Config.Network.Backend == config.BackendNone {
@@ -179,6 +183,19 @@ func checkNotReady(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Finding 
 		next = append(next, on(n.Name, "kelp crictl info"))
 	}
 	return problem(subjectNodes, fmt.Sprintf("node %s reports that it is not ready", n.Name), cause, next...)
+}
+
+// podCIDRsExhausted reports whether all pod CIDRs are assigned to nodes. Each node has one of the same
+// size.
+func podCIDRsExhausted(e Evidence) bool {
+	assigned, bits := 0, 0
+	for i := range e.Cluster.Nodes {
+		if r, err := netip.ParsePrefix(e.Cluster.Nodes[i].Spec.PodCIDR); err == nil {
+			assigned, bits = assigned+1, r.Bits()
+		}
+	}
+	all := e.Config.Network.ClusterCIDRs
+	return assigned > 0 && len(all) > 0 && bits >= all[0].Bits() && assigned >= 1<<(bits-all[0].Bits())
 }
 
 // checkVersion reports a kubelet that is newer than the API server, or too old for it.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
@@ -67,7 +68,7 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 		classes = append(classes, c.Name)
 		isDefault = isDefault || c.Annotations[defaultIngressClass] == "true"
 	}
-	const install = "install an ingress controller: kelp does not include one"
+	const install = "remove gateway from components.disable, or install another ingress controller"
 	choose := kubectl(o, "patch", "ingress", o.Name, "--type=merge", "-p", `{"spec":{"ingressClassName":"CLASS"}}`)
 	class := o.Annotations["kubernetes.io/ingress.class"]
 	if o.Spec.IngressClassName != nil {
@@ -92,6 +93,9 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 // checkIngressController returns why an Ingress with an existing class has no address. Some
 // controllers never set one, so this needs an Ingress of the same class that has one.
 func checkIngressController(e Evidence, o *networkingv1.Ingress, class networkingv1.IngressClass) (cause string, next []string) {
+	if class.Spec.Controller == routing.ControllerName {
+		return checkGateway(e)
+	}
 	reports := slices.ContainsFunc(e.Cluster.Ingresses, func(other networkingv1.Ingress) bool {
 		return len(other.Status.LoadBalancer.Ingress) > 0 && (other.Spec.IngressClassName == nil || *other.Spec.IngressClassName == class.Name)
 	})
@@ -112,6 +116,18 @@ func checkIngressController(e Evidence, o *networkingv1.Ingress, class networkin
 		return fmt.Sprintf("no running pod looks like the controller %s of IngressClass %s", class.Spec.Controller, class.Name), []string{"install or start the controller", describeClass}
 	}
 	return "", nil
+}
+
+// checkGateway returns why the gateway of kelp has not assigned an address to an Ingress.
+func checkGateway(e Evidence) (cause string, next []string) {
+	i := slices.IndexFunc(e.Cluster.LoadBalancers, func(s corev1.Service) bool { return s.Namespace == routing.Namespace && s.Name == names.Gateway })
+	switch {
+	case i < 0:
+		return "the gateway of kelp is not deployed", []string{"kelp kubectl -n kube-system describe addon gateway", componentStatus(names.PackagedComponents)}
+	case len(e.Cluster.LoadBalancers[i].Status.LoadBalancer.Ingress) == 0:
+		return "the Service of the gateway has no address", []string{describe("service", &e.Cluster.LoadBalancers[i])}
+	}
+	return "the gateway has an address, but the component ingress has not assigned it", []string{componentStatus(names.Ingress), componentLog(e, names.Ingress)}
 }
 
 // vendors returns the words that identify a controller in the names of its pods and images: nginx

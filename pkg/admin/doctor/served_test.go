@@ -11,6 +11,9 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 func inShop(name string) metav1.ObjectMeta {
@@ -25,6 +28,8 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 			e.Cluster.IngressClasses = classes
 		}
 	}
+	kelp := networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "kelp"}, Spec: networkingv1.IngressClassSpec{Controller: routing.ControllerName}}
+	gateway := corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: routing.Namespace, Name: names.Gateway, CreationTimestamp: ago(0)}}
 	nginx := networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "nginx"}, Spec: networkingv1.IngressClassSpec{Controller: "k8s.io/ingress-nginx"}}
 	service := func(change func(*Evidence, *corev1.Service)) func(*Evidence) {
 		return func(e *Evidence) {
@@ -34,11 +39,22 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 		}
 	}
 	for name, f := range map[string]fault{
-		"no controller":              {ingress(nil), Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "install an ingress controller"}},
-		"no controller, but a class": {ingress(ptr.To("traefik")), Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "install an ingress controller"}},
+		"no controller":              {ingress(nil), Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "remove gateway from components.disable, or install another ingress controller"}},
+		"no controller, but a class": {ingress(ptr.To("traefik")), Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "install another ingress controller"}},
 		"another class":              {ingress(ptr.To("traefik"), nginx), Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
 		"no default class":           {ingress(nil, nginx), Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
 		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
+		"gateway is not deployed":    {ingress(ptr.To("kelp"), kelp), Problem, []string{"Ingress shop/web is not served", "the gateway of kelp is not deployed"}},
+		"gateway has no address": {func(e *Evidence) {
+			ingress(ptr.To("kelp"), kelp)(e)
+			e.Cluster.LoadBalancers = []corev1.Service{gateway}
+		}, Problem, []string{"Ingress shop/web is not served", "the Service of the gateway has no address"}},
+		"address is not assigned": {func(e *Evidence) {
+			ingress(ptr.To("kelp"), kelp)(e)
+			served := gateway
+			served.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.9"}}
+			e.Cluster.LoadBalancers = []corev1.Service{served}
+		}, Problem, []string{"the component ingress has not assigned it"}},
 		"port conflict": {service(func(_ *Evidence, s *corev1.Service) {
 			s.Status.Conditions = []metav1.Condition{{Type: corev1.LoadBalancerPortsError, Status: metav1.ConditionTrue, Message: "port 80/TCP is used by a process"}}
 		}), Problem, []string{"services: Service shop/web of type LoadBalancer has no address", "port 80/TCP is used by a process", "kelp kubectl -n shop describe service web"}},

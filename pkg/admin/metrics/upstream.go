@@ -20,8 +20,8 @@ var prefixes = func() (list []prefix) {
 	for _, c := range []struct{ component, prefixes string }{
 		{names.APIServer, `aggregator_ apiextensions_ apiserver_ authenticated_ authentication_ authorization_ etcd_bookmark etcd_lease etcd_request
 			field_validation_ konnectivity_ kube_apiserver_ node_authorizer_ pod_security_ serviceaccount_ watch_cache_`},
-		{names.ControllerManager, `attachdetach_ clustertrustbundle_ cronjob_ device_taint_ endpoint_slice_ ephemeral_volume_ garbagecollector_ horizontal_pod_autoscaler_ job_
-			node_collector_ node_ipam_ node_lifecycle_ persistentvolume pod_gc_ pv_collector_ replicaset_ resource_quota_ resourceclaim_
+		{names.ControllerManager, `attachdetach_ clustertrustbundle_ cronjob_ daemonset_ device_taint_ endpoint_slice_ ephemeral_volume_ garbagecollector_ horizontal_pod_autoscaler_ job_
+			node_collector_ node_ipam_ node_lifecycle_ persistentvolume pod_gc_ pv_collector_ replicaset_ resource_quota_ resourceclaim_ resourcepool
 			retroactive_ root_ca_cert_ running_managed_ service_controller_ statefulset_ storage_count_ taint_eviction_ ttl_after_finished_
 			volume_operation_`},
 		{names.Scheduler, `scheduler_`},

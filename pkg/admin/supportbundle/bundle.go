@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -163,11 +164,12 @@ const (
 	maxLogBytes = 1 << 20
 )
 
-// addPodLogs adds the logs of the pods in kube-system.
+// addPodLogs adds the logs of the pods in kube-system, and of the gateway unless they contain the
+// requests of users.
 func (b *bundle) addPodLogs(ctx context.Context, client objects.Client, e doctor.Evidence) {
 	lines, size := int64(maxLogLines), int64(maxLogBytes)
 	for _, p := range e.Cluster.Pods {
-		if p.Namespace != metav1.NamespaceSystem {
+		if p.Namespace != metav1.NamespaceSystem && (p.Namespace != routing.Namespace || e.Config.Gateway.AccessLog) {
 			continue
 		}
 		for _, container := range p.Spec.Containers {

@@ -105,7 +105,7 @@ func newHub(t *testing.T) *hub {
 		stop()
 		running.Wait()
 	})
-	if _, _, err := machines.Machines.List(t.Context()); err != nil {
+	if _, err := machines.Machines.List(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	s.client.Set(h.api)

@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/counters"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -35,6 +36,7 @@ type Options struct {
 	PKI       *pki.Engine
 	Documents *state.Store
 	Registry  *registry.Controller
+	Nodes     *nodecache.Cache
 	// AddServer prepares the cluster for another server. It returns a registry.RejectedError if
 	// there can be none, or not yet.
 	AddServer func(context.Context) error
@@ -114,7 +116,7 @@ func (s *Server) Run(ctx context.Context) error {
 	s.client.Set(client)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return s.tokens.SyncFiles(ctx) })
-	group.Go(func() error { return s.opts.Registry.FollowNodes(ctx, client) })
+	group.Go(func() error { return s.opts.Registry.FollowNodes(ctx, client, s.opts.Nodes) })
 	group.Go(func() error { return settings.Sync(ctx, s.cfg, s.opts.Documents, s.settings) })
 	group.Go(func() error { return s.logged.summarize(ctx) })
 	return group.Wait()

@@ -11,51 +11,65 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 )
 
 // memberFinalizer delays the deletion of a server's Node until its etcd member is removed, or until
 // the server proves to be running.
 const memberFinalizer = "kelp.io/etcd-member"
 
-// ServerNodes implements voters.Nodes. It is not safe for concurrent use.
+// ServerNodes implements voters.Nodes. Its methods may only be called while the function of Run runs.
 type ServerNodes struct {
-	kubeconfig string
-	documents  *state.Store
-	client     kubernetes.Interface
-	nodes      map[string]corev1.Node // as last listed
+	cache     *nodecache.Cache
+	connect   func() (kubernetes.Interface, error)
+	documents *state.Store
+	machines  *registry.Cache
+
+	client kubernetes.Interface
+	nodes  corelisters.NodeLister
 }
 
-// NewServerNodes returns the Nodes that a kubeconfig has access to.
-func NewServerNodes(kubeconfig string, documents *state.Store) *ServerNodes {
-	return &ServerNodes{kubeconfig: kubeconfig, documents: documents}
+// NewServerNodes returns ServerNodes. The function connect returns a client that can change Nodes.
+func NewServerNodes(nodes *nodecache.Cache, connect func() (kubernetes.Interface, error), documents *state.Store, machines *registry.Cache) *ServerNodes {
+	return &ServerNodes{cache: nodes, connect: connect, documents: documents, machines: machines}
 }
 
 var _ voters.Nodes = (*ServerNodes)(nil)
 
-// Deleted implements voters.Nodes.
-func (s *ServerNodes) Deleted(ctx context.Context) (map[string]bool, error) {
-	if s.client == nil {
-		client, err := kubeclient.New(s.kubeconfig)
-		if err != nil {
-			return nil, err
-		}
-		s.client = client
+// Run watches the Nodes while run runs, and returns its error.
+func (s *ServerNodes) Run(ctx context.Context, run func(context.Context) error) error {
+	client, err := s.connect()
+	if err != nil {
+		return err
 	}
-	list, err := s.client.CoreV1().Nodes().List(ctx, metav1.ListOptions{ResourceVersion: "0"})
+	nodes, err := s.cache.Open()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	if nodes.WaitForSync(ctx) != nil {
+		return nil // ctx is done
+	}
+	s.client, s.nodes = client, nodes.Lister()
+	return run(ctx)
+}
+
+// Deleted implements voters.Nodes.
+func (s *ServerNodes) Deleted(context.Context) (map[string]bool, error) {
+	all, err := s.nodes.List(labels.Everything())
 	if err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
 	deleted := map[string]bool{}
-	s.nodes = map[string]corev1.Node{}
-	for _, n := range list.Items {
-		s.nodes[n.Name] = n
+	for _, n := range all {
 		if n.DeletionTimestamp != nil && slices.Contains(n.Finalizers, memberFinalizer) {
 			deleted[n.Name] = true
 		}
@@ -63,18 +77,33 @@ func (s *ServerNodes) Deleted(ctx context.Context) (map[string]bool, error) {
 	return deleted, nil
 }
 
+// StillDeleted implements voters.Nodes.
+func (s *ServerNodes) StillDeleted(ctx context.Context, name string) (bool, error) {
+	n, err := s.client.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("get node %s: %w", name, err)
+	}
+	return n.DeletionTimestamp != nil, nil
+}
+
 // Hold implements voters.Nodes.
 func (s *ServerNodes) Hold(ctx context.Context, name string) error {
-	n, there := s.nodes[name]
-	if !there || n.DeletionTimestamp != nil || slices.Contains(n.Finalizers, memberFinalizer) {
-		return nil
+	n, err := s.nodes.Get(name)
+	if err != nil || n.DeletionTimestamp != nil || slices.Contains(n.Finalizers, memberFinalizer) {
+		return nil //nolint:nilerr // a server without a kubelet has no Node
 	}
 	return s.patch(ctx, n, append(slices.Clone(n.Finalizers), memberFinalizer))
 }
 
 // Release implements voters.Nodes.
 func (s *ServerNodes) Release(ctx context.Context, name string) error {
-	n := s.nodes[name]
+	n, err := s.nodes.Get(name)
+	if err != nil {
+		return nil //nolint:nilerr // it is already deleted
+	}
 	return s.patch(ctx, n, slices.DeleteFunc(slices.Clone(n.Finalizers), func(f string) bool { return f == memberFinalizer }))
 }
 
@@ -87,13 +116,16 @@ func (s *ServerNodes) Delete(ctx context.Context, name string) error {
 }
 
 // Evicted implements voters.Nodes.
-func (s *ServerNodes) Evicted(ctx context.Context) (map[string]bool, error) {
-	machines, err := registry.List(ctx, s.documents)
-	evicted := map[string]bool{}
-	for _, m := range machines {
-		evicted[m.Name] = m.State == registry.Evicted
+func (s *ServerNodes) Evicted(ctx context.Context, name string) (bool, error) {
+	if m, _ := s.machines.ByName(name); m.State != registry.Evicted {
+		return false, nil
 	}
-	return evicted, err
+	// The machine may have joined again a moment ago.
+	m, err := registry.Get(ctx, s.documents, name)
+	if errors.Is(err, registry.ErrUnknown) {
+		return false, nil
+	}
+	return m.State == registry.Evicted, err
 }
 
 // Evict implements voters.Nodes.
@@ -104,7 +136,7 @@ func (s *ServerNodes) Evict(ctx context.Context, name string) error {
 	return nil
 }
 
-func (s *ServerNodes) patch(ctx context.Context, n corev1.Node, finalizers []string) error {
+func (s *ServerNodes) patch(ctx context.Context, n *corev1.Node, finalizers []string) error {
 	// The resource version prevents the loss of finalizers that others add.
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"finalizers": finalizers, "resourceVersion": n.ResourceVersion}})
 	if err != nil {

@@ -5,62 +5,98 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
+	"sync"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 )
 
-// Cache has the machines in memory, for lookups while requests are handled.
+// Cache has the machines in memory, for lookups while requests are handled. A change of a machine
+// costs the same in a large cluster as in a small one.
 type Cache struct {
-	store    *state.Store
-	machines *latest.Value[view]
-}
+	store *state.Store
+	// servers are the machines with the role Server, sorted by name. It is set when the registry
+	// was read, and when the record of a server changes.
+	servers *latest.Value[[]Machine]
+	// revoked is set when a key of a machine may no longer be accepted.
+	revoked *latest.Value[struct{}]
 
-// view is the registry at one moment.
-type view struct {
-	all       []Machine
-	named     map[string]Machine
-	addresses map[netip.Addr]Machine // of machines that belong to the cluster
-}
-
-func viewOf(machines []Machine) view {
-	v := view{all: machines, named: map[string]Machine{}, addresses: map[netip.Addr]Machine{}}
-	for _, m := range machines {
-		v.named[m.Name] = m
-		for _, address := range m.Addresses {
-			if m.State == Joined {
-				v.addresses[address] = m
-			}
-		}
-	}
-	return v
+	mu    sync.RWMutex
+	index index
 }
 
 // NewCache returns a cache. It is empty until Run has read the registry.
 func NewCache(s *state.Store) *Cache {
-	return &Cache{store: s, machines: latest.New[view]()}
+	return &Cache{store: s, servers: latest.New[[]Machine](), revoked: latest.New[struct{}](), index: newIndex(nil)}
 }
 
 // Run updates the cache with each change of the registry until ctx ends.
 func (c *Cache) Run(ctx context.Context) error {
-	return state.Follow(ctx, c.store, dir+"/", func(ctx context.Context) (bool, error) {
-		machines, err := List(ctx, c.store)
-		if err != nil {
-			return false, err
-		}
-		c.machines.Set(viewOf(machines))
-		return true, nil
-	})
+	return state.Mirror(ctx, c.store, dir, c.replace, c.change)
 }
 
-// List returns all machines, sorted by name, and a channel that is closed at the next change. It
-// waits until the registry was read. Callers must not change the slice.
-func (c *Cache) List(ctx context.Context) ([]Machine, <-chan struct{}, error) {
-	if _, err := c.machines.Get(ctx); err != nil {
+// replace stores all machines.
+func (c *Cache) replace(machines map[string]Machine) {
+	c.mu.Lock()
+	c.index = newIndex(machines)
+	servers := c.index.servers()
+	c.mu.Unlock()
+	c.servers.Set(servers)
+	c.revoked.Set(struct{}{})
+}
+
+// change stores one machine, or deletes it if the record is nil.
+func (c *Cache) change(name string, record *Machine) {
+	c.mu.Lock()
+	before := c.index.machines[name]
+	var now Machine
+	c.index.remove(before)
+	if record != nil {
+		now = *record
+		c.index.add(now)
+	}
+	var servers []Machine
+	if before.Role == Server || now.Role == Server {
+		servers = c.index.servers()
+	}
+	c.mu.Unlock()
+	if servers != nil {
+		c.servers.Set(servers)
+	}
+	if slices.ContainsFunc(before.Keys, func(key string) bool { return !now.AcceptsKey(key) }) {
+		c.revoked.Set(struct{}{})
+	}
+}
+
+// List returns all machines, sorted by name. It waits until the registry was read.
+func (c *Cache) List(ctx context.Context) ([]Machine, error) {
+	if _, err := c.servers.Get(ctx); err != nil {
+		return nil, err
+	}
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.index.sorted(func(Machine) bool { return true }), nil
+}
+
+// Servers returns the servers, sorted by name, and a channel that is closed when one of their
+// records changes. It waits until the registry was read. Callers must not change the slice.
+func (c *Cache) Servers(ctx context.Context) ([]Machine, <-chan struct{}, error) {
+	if _, err := c.servers.Get(ctx); err != nil {
 		return nil, nil, err
 	}
-	v, _, changed := c.machines.Peek()
-	return v.all, changed, nil
+	servers, _, changed := c.servers.Peek()
+	return servers, changed, nil
+}
+
+// Revoked returns a channel that is closed when Authenticate may reject a key that it accepted
+// before. It waits until the registry was read.
+func (c *Cache) Revoked(ctx context.Context) (<-chan struct{}, error) {
+	if _, err := c.revoked.Get(ctx); err != nil {
+		return nil, err
+	}
+	_, _, next := c.revoked.Peek()
+	return next, nil
 }
 
 // ErrNotAccepted reports a certificate of a machine that is unknown, evicted or replaced.
@@ -76,7 +112,7 @@ func (c *Cache) Authenticate(ctx context.Context, name, key string) (Machine, er
 // find returns the machine with a name if accept returns true for it. Otherwise it returns
 // ErrNotAccepted, with the machine if there is one.
 func (c *Cache) find(ctx context.Context, name string, accept func(Machine) bool) (Machine, error) {
-	if _, err := c.machines.Get(ctx); err != nil {
+	if _, err := c.servers.Get(ctx); err != nil {
 		return Machine{}, err
 	}
 	if m, known := c.ByName(name); known && accept(m) {
@@ -94,30 +130,24 @@ func (c *Cache) find(ctx context.Context, name string, accept func(Machine) bool
 
 // ByName returns the machine with a name.
 func (c *Cache) ByName(name string) (Machine, bool) {
-	v, _, _ := c.machines.Peek()
-	m, known := v.named[name]
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	m, known := c.index.machines[name]
 	return m, known
 }
 
 // ByNodeAddress returns the machine with an address. It ignores machines that have left.
 func (c *Cache) ByNodeAddress(address netip.Addr) (Machine, bool) {
-	v, _, _ := c.machines.Peek()
-	m, known := v.addresses[address.Unmap()]
-	return m, known
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.index.owner(netip.PrefixFrom(address.Unmap(), address.Unmap().BitLen()))
 }
 
 // ByAddress returns the machine that has an address itself or for one of its pods.
 func (c *Cache) ByAddress(address netip.Addr) (Machine, bool) {
-	if m, known := c.ByNodeAddress(address); known {
-		return m, true
-	}
-	v, _, _ := c.machines.Peek()
-	for _, m := range v.all {
-		if m.State == Joined && m.HasPodAddress(address) {
-			return m, true
-		}
-	}
-	return Machine{}, false
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.index.find(address.Unmap())
 }
 
 // NodeOf returns the name of the node that has an address itself or for one of its pods. It is

@@ -29,12 +29,22 @@ func (c *Cache) Check(ctx context.Context, name string, claims Claims) error {
 			return fmt.Errorf("address %s is already registered by node %s", address, other.Name)
 		}
 	}
-	v, _, _ := c.machines.Peek()
-	for _, other := range v.all {
+	return c.checkPodCIDRs(name, claims.PodCIDRs)
+}
+
+// checkPodCIDRs returns an error if another machine has a part of one of the ranges. A machine claims
+// ranges only if its Node was deleted and it registers again.
+func (c *Cache) checkPodCIDRs(name string, ranges []netip.Prefix) error {
+	if len(ranges) == 0 {
+		return nil
+	}
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for _, other := range c.index.machines {
 		if other.Name == name || other.State != Joined {
 			continue
 		}
-		for _, r := range claims.PodCIDRs {
+		for _, r := range ranges {
 			if slices.ContainsFunc(other.Assigned.PodCIDRs, r.Overlaps) {
 				return fmt.Errorf("pod CIDR %s is assigned to node %s", r, other.Name)
 			}

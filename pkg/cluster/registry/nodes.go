@@ -14,11 +14,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -35,14 +35,14 @@ const (
 
 // FollowNodes records in the registry what controllers write into Nodes and which Nodes are
 // deleted, until ctx ends. It also deletes old records.
-func (c *Controller) FollowNodes(ctx context.Context, client kubernetes.Interface) error {
+func (c *Controller) FollowNodes(ctx context.Context, client kubernetes.Interface, nodes *nodecache.Cache) error {
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return c.recordNodes(ctx, client) })
+	group.Go(func() error { return c.recordNodes(ctx, client, nodes) })
 	group.Go(func() error { return c.deleteOld(ctx) })
 	return group.Wait()
 }
 
-func (c *Controller) recordNodes(ctx context.Context, client kubernetes.Interface) error {
+func (c *Controller) recordNodes(ctx context.Context, client kubernetes.Interface, all *nodecache.Cache) error {
 	queue := workqueue.NewTypedDelayingQueue[string]()
 	defer queue.ShutDown()
 	defer context.AfterFunc(ctx, queue.ShutDown)()
@@ -51,18 +51,19 @@ func (c *Controller) recordNodes(ctx context.Context, client kubernetes.Interfac
 			queue.Add(name)
 		}
 	}
-	factory := informers.NewSharedInformerFactory(client, 0)
-	nodes := factory.Core().V1().Nodes()
+	nodes, err := all.Open()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
 	if _, err := nodes.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: add, UpdateFunc: func(_, o any) { add(o) }, DeleteFunc: add}); err != nil {
 		return fmt.Errorf("watch nodes: %w", err)
 	}
-	factory.Start(ctx.Done())
-	defer factory.Shutdown()
-	if !cache.WaitForCacheSync(ctx.Done(), nodes.Informer().HasSynced) {
-		return nil
+	if nodes.WaitForSync(ctx) != nil {
+		return nil // ctx is done
 	}
 	c.nodes.Set(nodes.Lister())
-	machines, _, err := c.Machines.List(ctx)
+	machines, err := c.Machines.List(ctx)
 	if err != nil {
 		return nil //nolint:nilerr // ctx is done
 	}
@@ -90,10 +91,20 @@ func (c *Controller) recordNodes(ctx context.Context, client kubernetes.Interfac
 // deleted.
 func (c *Controller) recordNode(ctx context.Context, client kubernetes.Interface, name string, node *corev1.Node) error {
 	m, known := c.Machines.ByName(name)
+	if m.State == Evicted && node != nil { // it may have joined again a moment ago
+		var err error
+		if m, err = Get(ctx, c.store, name); err != nil {
+			return ignoreUnknown(err)
+		}
+	}
 	switch {
 	case !known:
 		return nil
 	case node == nil && m.State == Joined && m.Configured.Node != "": // others never had a Node
+		// The cache may be outdated, and a machine that leaves loses its addresses.
+		if _, err := client.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			return err
+		}
 		return ignoreUnknown(MarkLeaving(ctx, c.store, name, time.Now()))
 	case node == nil:
 		return nil
@@ -145,7 +156,7 @@ func assignedTo(node *corev1.Node, m Machine) Assigned {
 // deleteOld deletes the records of agents that left long ago, until ctx ends.
 func (c *Controller) deleteOld(ctx context.Context) error {
 	for ; ctx.Err() == nil; poll.Pause(ctx, cleanEvery) {
-		machines, _, err := c.Machines.List(ctx)
+		machines, err := c.Machines.List(ctx)
 		if err != nil {
 			return nil //nolint:nilerr // ctx is done
 		}

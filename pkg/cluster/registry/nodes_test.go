@@ -13,11 +13,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -90,10 +92,11 @@ func TestRegistryFollowsNodes(t *testing.T) {
 		},
 	}
 	api := fake.NewClientset(node)
+	nodes := nodecache.New(func() (kubernetes.Interface, error) { return api, nil })
 	var running sync.WaitGroup
 	for _, run := range []func() error{
 		func() error { return c.Run(ctx) },
-		func() error { return c.FollowNodes(ctx, api) },
+		func() error { return c.FollowNodes(ctx, api, nodes) },
 	} {
 		running.Go(func() {
 			if err := run(); err != nil {
@@ -127,12 +130,12 @@ func TestRegistryFollowsNodes(t *testing.T) {
 		}
 	}
 
-	nodes := api.CoreV1().Nodes()
-	if err := nodes.Delete(ctx, "one", metav1.DeleteOptions{}); err != nil {
+	objects := api.CoreV1().Nodes()
+	if err := objects.Delete(ctx, "one", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	await(t, c.Machines, "one", func(m registry.Machine) bool { return m.State == registry.Leaving && m.AcceptsKey("key of one") })
-	if _, err := nodes.Create(ctx, node, metav1.CreateOptions{}); err != nil {
+	if _, err := objects.Create(ctx, node, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	await(t, c.Machines, "one", func(m registry.Machine) bool { return m.State == registry.Joined })
@@ -141,15 +144,48 @@ func TestRegistryFollowsNodes(t *testing.T) {
 	}
 	await(t, c.Machines, "one", func(m registry.Machine) bool { return m.State == registry.Evicted })
 	node.Labels = map[string]string{"changed": ""}
-	if _, err := nodes.Update(ctx, node, metav1.UpdateOptions{}); err != nil {
+	if _, err := objects.Update(ctx, node, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := poll.Until(ctx, 20*time.Second, func(ctx context.Context) error {
-		if _, err := nodes.Get(ctx, "one", metav1.GetOptions{}); err == nil {
+		if _, err := objects.Get(ctx, "one", metav1.GetOptions{}); err == nil {
 			return errors.New("an evicted machine has a Node")
 		}
 		return nil
 	}); err != nil {
 		t.Error(err)
+	}
+}
+
+// A machine that is marked as leaving loses its addresses, so an outdated cache of Nodes is no reason.
+func TestMachineWithNodeStaysWhileTheCacheIsOutdated(t *testing.T) {
+	t.Parallel()
+	s := store(t)
+	c := newController(t, s)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	if err := registry.Register(ctx, s, agent("one", "192.0.2.11"), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if err := registry.Update(ctx, s, "one", func(m *registry.Machine) error { m.Configured.Node = "1"; return nil }); err != nil {
+		t.Fatal(err)
+	}
+	api := fake.NewClientset(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "one"}})
+	outdated := nodecache.New(func() (kubernetes.Interface, error) { return fake.NewClientset(), nil })
+	var running sync.WaitGroup
+	running.Go(func() { _ = c.Run(ctx) })
+	running.Go(func() { _ = c.FollowNodes(ctx, api, outdated) })
+	defer running.Wait()
+	defer stop()
+	if err := poll.Until(ctx, 20*time.Second, func(context.Context) error {
+		if len(api.Actions()) == 0 {
+			return errors.New("the Node was not read")
+		}
+		return nil
+	}); err != nil {
+		t.Error(err)
+	}
+	if m, err := registry.Get(ctx, s, "one"); err != nil || m.State != registry.Joined {
+		t.Errorf("the record is %+v, %v", m, err)
 	}
 }

@@ -71,24 +71,30 @@ func Get[T any](ctx context.Context, s *Store, name string) (T, error) {
 
 // List returns the documents in a directory, by their names in it.
 func List[T any](ctx context.Context, s *Store, dir string) (map[string]T, error) {
+	found, _, err := list[T](ctx, s, dir)
+	return found, err
+}
+
+// list also returns the revision of the datastore.
+func list[T any](ctx context.Context, s *Store, dir string) (found map[string]T, revision int64, err error) {
 	kv, err := s.connect()
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	prefix := root + dir + "/"
 	res, err := kv.Get(ctx, prefix, clientv3.WithPrefix())
 	if err != nil {
-		return nil, fmt.Errorf("list cluster state %s: %w", dir, err)
+		return nil, 0, fmt.Errorf("list cluster state %s: %w", dir, err)
 	}
-	found := map[string]T{}
+	found = map[string]T{}
 	for _, k := range res.Kvs {
 		var doc document[T]
 		if err := json.Unmarshal(k.Value, &doc); err != nil {
-			return nil, fmt.Errorf("decode cluster state %s: %w", strings.TrimPrefix(string(k.Key), root), err)
+			return nil, 0, fmt.Errorf("decode cluster state %s: %w", strings.TrimPrefix(string(k.Key), root), err)
 		}
 		found[strings.TrimPrefix(string(k.Key), prefix)] = doc.Content
 	}
-	return found, nil
+	return found, res.Header.Revision, nil
 }
 
 // Update applies change to the current document and writes the result if it differs. If another

@@ -105,15 +105,22 @@ func Forget(ctx context.Context, s *Store, name string, but []string) error {
 // two seconds while step is not done. If step fails, Follow logs the error and retries. It returns
 // nil when ctx ends.
 func Follow(ctx context.Context, s *Store, name string, step func(context.Context) (done bool, err error)) error {
-	logged := ""
-	for ctx.Err() == nil {
-		err := s.follow(ctx, name, func(ctx context.Context) (bool, error) {
+	return retrying(ctx, name, func(succeeded func()) error {
+		return s.follow(ctx, name, func(ctx context.Context) (bool, error) {
 			done, err := step(ctx)
 			if err == nil {
-				logged = ""
+				succeeded()
 			}
 			return done, err
 		})
+	})
+}
+
+// retrying calls watch until ctx ends. It logs an error once, until watch calls succeeded.
+func retrying(ctx context.Context, name string, watch func(succeeded func()) error) error {
+	logged := ""
+	for ctx.Err() == nil {
+		err := watch(func() { logged = "" })
 		if err == nil || ctx.Err() != nil {
 			continue
 		}

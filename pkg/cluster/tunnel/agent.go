@@ -208,7 +208,9 @@ func (a *Agent) connect(w http.ResponseWriter, r *http.Request) {
 	pipe.Copy(conn, &responseStream{r.Body, w, control})
 }
 
-// responseStream is the agent's side of a connection. It sends data without delay.
+// responseStream is the agent's side of a connection. It sends data without delay. It has no
+// CloseWrite, because its end reaches the server only when the handler returns: if the other side
+// closes its connection, that must end both directions.
 type responseStream struct {
 	io.ReadCloser
 	w       io.Writer
@@ -223,7 +225,3 @@ func (s *responseStream) Write(p []byte) (int, error) {
 	}
 	return n, err
 }
-
-// CloseWrite does nothing. The stream ends when the handler returns, after both directions have
-// ended.
-func (s *responseStream) CloseWrite() error { return nil }

@@ -6,5 +6,5 @@
 // The egress selector of the API server sends all connections to kubelets, pods and webhooks to a
 // unix socket. Egress finds the node of an address and uses its tunnel, or connects directly if
 // there is none. KubeletRedirects does the same for pods that connect to kubelets, such as
-// metrics-server.
+// Prometheus.
 package tunnel

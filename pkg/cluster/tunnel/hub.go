@@ -214,3 +214,11 @@ type bufferedConn struct {
 
 // Read reads buffered data first.
 func (c *bufferedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
+
+// CloseWrite ends the sending direction, or both if the connection cannot end only one.
+func (c *bufferedConn) CloseWrite() error {
+	if half, can := c.Conn.(interface{ CloseWrite() error }); can {
+		return half.CloseWrite()
+	}
+	return c.Close()
+}

@@ -23,8 +23,7 @@ import (
 )
 
 const (
-	// updateInterval is the interval between two updates of the redirected kubelets. metrics-server
-	// connects to them every 15 s.
+	// updateInterval is the interval between two updates of the redirected kubelets.
 	updateInterval = 5 * time.Second
 	removeTimeout  = time.Second
 	// tableName is the nftables table with the redirects.
@@ -37,6 +36,8 @@ type KubeletRedirects struct {
 	Hub *Hub
 	// Addresses returns the addresses of a node's kubelet.
 	Addresses func(node string) []netip.AddrPort
+	// NodeOf returns the node that has an address, "" if there is none.
+	NodeOf func(netip.Addr) string
 	// Gateways returns the addresses of this node on the bridge of its pods, one per IP family.
 	// There are none before the node has pod CIDRs.
 	Gateways func() []netip.Addr
@@ -185,12 +186,11 @@ func (k *KubeletRedirects) dial(ctx context.Context, conn net.Conn) (io.ReadWrit
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range k.Hub.Nodes() {
-		if slices.Contains(k.Addresses(node), target) {
-			ctx, cancel := context.WithTimeout(ctx, openTimeout)
-			defer cancel()
-			return k.Hub.Dial(ctx, node, target.String())
-		}
+	node := k.NodeOf(target.Addr())
+	if !slices.Contains(k.Addresses(node), target) {
+		return nil, errNotRedirected
 	}
-	return nil, errNotRedirected
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	return k.Hub.Dial(ctx, node, target.String())
 }

@@ -166,6 +166,59 @@ func TestTunnelForwardsConcurrentConnections(t *testing.T) {
 	all.Wait()
 }
 
+// A server can close its connection in the middle of a response, or to end one. The client keeps its
+// side open until it has read the end.
+func TestEndOfConnectionReachesTheClient(t *testing.T) {
+	t.Parallel()
+	w := newCluster(t, allowAll)
+	conn, reader, err := w.connect(t, respondOnce(t, "the whole response"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
+	if got, err := io.ReadAll(reader); err != nil || string(got) != "the whole response" {
+		t.Errorf("the client got %q, %v", got, err)
+	}
+}
+
+// kubectl exec sends pings. The API server drops the rest of the output if it cannot forward one.
+func TestClientCanWriteUntilItHasReadTheResponse(t *testing.T) {
+	t.Parallel()
+	w := newCluster(t, allowAll)
+	conn, reader, err := w.connect(t, respondOnce(t, "exit status"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := reader.Peek(1); err != nil {
+		t.Fatal(err)
+	}
+	// This is more than all buffers hold, so a part is sent after the server has closed its connection.
+	if _, err := conn.Write(make([]byte, 16<<20)); err != nil {
+		t.Errorf("write after the end of the response: %v", err)
+	}
+	if got, err := io.ReadAll(reader); err != nil || string(got) != "exit status" {
+		t.Errorf("the client got %q, %v", got, err)
+	}
+}
+
+// respondOnce returns the address of a server that sends a text and closes the connection.
+func respondOnce(t *testing.T, text string) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var server sync.WaitGroup
+	t.Cleanup(func() { _ = l.Close(); server.Wait() })
+	server.Go(func() {
+		if c, err := l.Accept(); err == nil {
+			_, _ = io.WriteString(c, text)
+			_ = c.Close()
+		}
+	})
+	return l.Addr().String()
+}
+
 func TestAgentRejectsOtherAddresses(t *testing.T) {
 	t.Parallel()
 	w, address := newCluster(t, func(netip.Addr) bool { return false }), echo(t)

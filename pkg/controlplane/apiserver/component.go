@@ -19,10 +19,12 @@ import (
 	aggregator "k8s.io/kube-aggregator/pkg/apiserver"
 	"k8s.io/kubernetes/cmd/kube-apiserver/app"
 	"k8s.io/kubernetes/cmd/kube-apiserver/app/options"
+	controlplane "k8s.io/kubernetes/pkg/controlplane/apiserver"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
+	"github.com/kelp-project/kelp/pkg/controlplane/metricsapi"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -30,10 +32,17 @@ import (
 // stopGrace is how long requests may continue after a stop. Watches would continue forever.
 const stopGrace = 300 * time.Millisecond
 
+// identityInterval is how often the API server renews the lease that contains its identity. The lease is
+// valid for an hour. Upstream renews it every 10 s, which would be a third of the writes of an idle
+// cluster.
+const identityInterval = 10 * time.Minute
+
 // Inputs are the dependencies of the API server.
 type Inputs struct {
 	Paths     config.Paths
 	Datastore Datastore
+	// Single is set if the datastore allows only one server.
+	Single bool
 	// Publish is called when the API server starts to serve requests.
 	Publish func(API)
 	// Handlers are kelp's own endpoints by path, which the API server authenticates and authorizes.
@@ -89,6 +98,7 @@ func (a *APIServer) Run(ctx context.Context) error {
 		return err
 	}
 	controller.EncryptionConfigFileChangePollDuration = encryptionPollInterval
+	controlplane.IdentityLeaseRenewIntervalPeriod = identityInterval
 	api, endAPI := context.WithCancel(context.WithoutCancel(ctx))
 	defer endAPI()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, endAPI) })()
@@ -160,8 +170,14 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	if err != nil {
 		return nil, nil, err
 	}
+	if a.in.Single {
+		// API servers publish their addresses for each other every 10 s, which would be another third of
+		// the writes of an idle cluster.
+		cfg.KubeAPIs.ControlPlane.Extra.PeerEndpointReconcileInterval = 24 * time.Hour
+	}
 	disableSlowHooks(cfg)
 	disableOpenAPI(cfg)
+	metricsapi.DescribeTypes(cfg.KubeAPIs.ControlPlane.Generic.OpenAPIConfig, cfg.KubeAPIs.ControlPlane.Generic.OpenAPIV3Config)
 	ready, err := cfg.Complete()
 	if err != nil {
 		return nil, nil, err
@@ -170,10 +186,18 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	if err != nil {
 		return nil, nil, err
 	}
-	specs, err := newOpenAPISpecs(cfg, server.GenericAPIServer)
-	if err != nil {
+	builtin, ok := server.GenericAPIServer.NextDelegate().(*genericapiserver.GenericAPIServer)
+	if !ok {
+		return nil, nil, fmt.Errorf("aggregator delegates to unknown type %T", server.GenericAPIServer.NextDelegate())
+	}
+	if err := metricsapi.Install(ctx, builtin, metricsapi.Options{
+		Informers:   cfg.KubeAPIs.ControlPlane.VersionedInformers,
+		APIServices: server.APIRegistrationInformers.Apiregistration().V1().APIServices(),
+		Kubelets:    cfg.KubeAPIs.Extra.KubeletClientConfig,
+	}); err != nil {
 		return nil, nil, err
 	}
+	specs := newOpenAPISpecs(cfg, builtin)
 	for path, handler := range a.in.Handlers {
 		server.GenericAPIServer.Handler.NonGoRestfulMux.Unregister(path) // such as upstream's /metrics
 		if strings.HasSuffix(path, "/") {
@@ -190,9 +214,8 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	})
 }
 
-// aggregatedCheck is the /readyz check for the discovery of aggregated APIs. It waits for pods,
-// such as metrics-server's, which this server may not be able to reach before its API server is
-// ready.
+// aggregatedCheck is the /readyz check for the discovery of aggregated APIs. It waits for pods that
+// serve them, which this server may not be able to reach before its API server is ready.
 const aggregatedCheck = "poststarthook/apiservice-discovery-controller"
 
 // Ready returns an error until /readyz succeeds, except for the discovery of aggregated APIs.

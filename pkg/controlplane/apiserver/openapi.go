@@ -2,8 +2,9 @@ package apiserver
 
 import (
 	"context"
-	"fmt"
+	"maps"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,6 +33,7 @@ const (
 // clients that still use it.
 type openAPISpecs struct {
 	v2, v3       func() http.Handler // generate the specs at the first call
+	root         func() http.Handler // the list of specs of version 3
 	prepared     atomic.Bool         // the server may serve the specs
 	rolesWritten func()              // to be called when the default roles are written
 	aggregated   <-chan struct{}     // closed when the aggregator has fetched version 3
@@ -46,11 +48,7 @@ func disableOpenAPI(cfg *app.Config) {
 
 // newOpenAPISpecs installs the specs in the server of the built-in resources, to which the
 // aggregator delegates. It must be called before the aggregator is prepared.
-func newOpenAPISpecs(cfg *app.Config, aggregator *genericapiserver.GenericAPIServer) (*openAPISpecs, error) {
-	builtin, ok := aggregator.NextDelegate().(*genericapiserver.GenericAPIServer)
-	if !ok {
-		return nil, fmt.Errorf("aggregator delegates to unknown type %T", aggregator.NextDelegate())
-	}
+func newOpenAPISpecs(cfg *app.Config, builtin *genericapiserver.GenericAPIServer) *openAPISpecs {
 	generic, container := cfg.KubeAPIs.ControlPlane.Generic, builtin.Handler.GoRestfulContainer
 	s := lazySpecs(func(m *mux.PathRecorderMux) {
 		routes.OpenAPI{Config: generic.OpenAPIConfig}.InstallV2(container, m)
@@ -58,7 +56,7 @@ func newOpenAPISpecs(cfg *app.Config, aggregator *genericapiserver.GenericAPISer
 		routes.OpenAPI{V3Config: generic.OpenAPIV3Config}.InstallV3(container, m)
 	})
 	s.install(builtin.Handler.NonGoRestfulMux)
-	return s, nil
+	return s
 }
 
 func lazySpecs(v2, v3 func(*mux.PathRecorderMux)) *openAPISpecs {
@@ -70,12 +68,14 @@ func lazySpecs(v2, v3 func(*mux.PathRecorderMux)) *openAPISpecs {
 		})
 	}
 	roles, aggregated := make(chan struct{}), make(chan struct{})
+	specs := once(func(m *mux.PathRecorderMux) {
+		waitUntilClosed(context.Background(), rolesTimeout, roles)
+		v3(m)
+	})
 	return &openAPISpecs{
-		v2: once(v2),
-		v3: once(func(m *mux.PathRecorderMux) {
-			waitUntilClosed(context.Background(), rolesTimeout, roles)
-			v3(m)
-		}),
+		v2:           once(v2),
+		v3:           specs,
+		root:         recordOnce(specs, openAPIv3),
 		rolesWritten: sync.OnceFunc(func() { close(roles) }),
 		aggregated:   aggregated,
 		fetched:      sync.OnceFunc(func() { close(aggregated) }),
@@ -104,10 +104,27 @@ func (s *openAPISpecs) serveV3(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the server is starting", http.StatusServiceUnavailable)
 		return
 	}
-	s.v3().ServeHTTP(w, r)
 	if r.URL.Path == openAPIv3 {
+		s.root().ServeHTTP(w, r)
 		s.fetched()
+		return
 	}
+	s.v3().ServeHTTP(w, r)
+}
+
+// recordOnce returns a handler that always sends the response to the first request. The aggregator
+// requests the list of specs every second, and upstream would start 60 goroutines each time to write
+// the same list.
+func recordOnce(next func() http.Handler, path string) func() http.Handler {
+	return sync.OnceValue(func() http.Handler {
+		response := &recorder{header: http.Header{}, code: http.StatusOK}
+		next().ServeHTTP(response, &http.Request{Method: http.MethodGet, URL: &url.URL{Path: path}, Header: http.Header{}})
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			maps.Copy(w.Header(), response.header)
+			w.WriteHeader(response.code)
+			_, _ = w.Write(response.body.Bytes()) // the client may have closed the connection
+		})
+	})
 }
 
 // wait returns a handler that delays requests for version 3 until the aggregator has fetched it.

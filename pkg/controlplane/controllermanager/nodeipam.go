@@ -7,13 +7,13 @@ import (
 	"net"
 	"sync/atomic"
 
-	"k8s.io/client-go/informers"
 	"k8s.io/kubernetes/pkg/controller/nodeipam"
 	"k8s.io/kubernetes/pkg/controller/nodeipam/ipam"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -32,12 +32,13 @@ func UsesNodeIPAM(cfg config.Config) bool {
 type NodeIPAM struct {
 	cfg     config.Config
 	paths   config.Paths
+	nodes   *nodecache.Cache
 	started atomic.Bool
 }
 
 // NewNodeIPAM returns the controller. It does not start before Run.
-func NewNodeIPAM(cfg config.Config, in Inputs) *NodeIPAM {
-	return &NodeIPAM{cfg: cfg, paths: in.Paths}
+func NewNodeIPAM(cfg config.Config, in Inputs, nodes *nodecache.Cache) *NodeIPAM {
+	return &NodeIPAM{cfg: cfg, paths: in.Paths, nodes: nodes}
 }
 
 // Run assigns pod CIDRs to nodes until ctx ends. The API server must be serving already, or
@@ -58,16 +59,18 @@ func (n *NodeIPAM) Run(ctx context.Context) error {
 		serviceCIDRs = append(serviceCIDRs, &net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())})
 	}
 	serviceCIDRs = append(serviceCIDRs, nil, nil) // without dual stack, there is no second CIDR
-	factory := informers.NewSharedInformerFactory(client, 0)
-	controller, err := nodeipam.NewNodeIpamController(ctx, factory.Core().V1().Nodes(), nil, client, podCIDRs, serviceCIDRs[0], serviceCIDRs[1], masks, ipam.RangeAllocatorType)
+	nodes, err := n.nodes.Open()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	controller, err := nodeipam.NewNodeIpamController(ctx, nodes, nil, client, podCIDRs, serviceCIDRs[0], serviceCIDRs[1], masks, ipam.RangeAllocatorType)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}
 		return fmt.Errorf("start node-ipam-controller: %w", err)
 	}
-	factory.Start(ctx.Done())
-	defer factory.Shutdown()
 	n.started.Store(true)
 	defer n.started.Store(false)
 	controller.Run(ctx)

@@ -68,7 +68,7 @@ func accept(ctx context.Context, machines *registry.Cache, c *x509.Certificate) 
 // closeEvicted closes the connections of evicted machines, until ctx ends.
 func (s *Server) closeEvicted(ctx context.Context, l *trackingListener) {
 	for s.opts.Machines != nil {
-		_, changed, err := s.opts.Machines.List(ctx)
+		revoked, err := s.opts.Machines.Revoked(ctx)
 		if err != nil {
 			return
 		}
@@ -79,7 +79,7 @@ func (s *Server) closeEvicted(ctx context.Context, l *trackingListener) {
 			}
 		}
 		select {
-		case <-changed:
+		case <-revoked:
 		case <-ctx.Done():
 			return
 		}

@@ -54,8 +54,9 @@ func completeFile(path string, p config.Paths, set *arguments.Set) (string, erro
 	return copied, nil
 }
 
-// complete sets the kubeconfig, and profiling unless the user has set it. It keeps unknown fields,
-// for upstream to validate.
+// complete sets the kubeconfig. It sets profiling and the limits of requests unless the user has set
+// them: with a file, upstream ignores their arguments. It keeps unknown fields, for upstream to
+// validate.
 func complete(text []byte, set *arguments.Set) ([]byte, error) {
 	var tree map[string]any
 	if err := yaml.Unmarshal(text, &tree); err != nil {
@@ -70,6 +71,9 @@ func complete(text []byte, set *arguments.Set) ([]byte, error) {
 		tree["clientConnection"] = connection
 	}
 	connection["kubeconfig"], _ = set.Get("kubeconfig")
+	if connection["qps"] == nil && connection["burst"] == nil {
+		connection["qps"], connection["burst"] = clientQPS, clientBurst
+	}
 	if _, ok := tree["enableProfiling"]; !ok {
 		profiling, _ := set.Get("profiling")
 		on, err := strconv.ParseBool(profiling)

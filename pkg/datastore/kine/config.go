@@ -5,9 +5,14 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/k3s-io/kine/pkg/drivers"
 	"github.com/k3s-io/kine/pkg/drivers/generic"
-	"github.com/k3s-io/kine/pkg/endpoint"
 	"github.com/k3s-io/kine/pkg/tls"
+
+	// Package endpoint would import all drivers, also those of databases that no setting selects.
+	_ "github.com/k3s-io/kine/pkg/drivers/mysql"
+	_ "github.com/k3s-io/kine/pkg/drivers/pgsql"
+	_ "github.com/k3s-io/kine/pkg/drivers/sqlite"
 )
 
 // Remote is an SQL database on another machine.
@@ -45,36 +50,38 @@ func (o Options) dsn() string {
 	return "sqlite://" + o.File + "?" + params.Encode()
 }
 
-// endpointConfig returns kine's configuration. kine sets defaults on its command line only, so
-// every field is set here.
-func (o Options) endpointConfig() endpoint.Config {
-	cfg := o.localConfig()
+const (
+	// notifyInterval is the interval of watch progress notifications for watches without events. The
+	// API server watches 60 kinds of objects, and each notification passes through a dozen
+	// goroutines: with kine's default of 5 s, that would be a sixth of the idle CPU time. The API
+	// server requests further notifications for consistent reads. The interval must be shorter than
+	// that of compactions, so that a watch can resume.
+	notifyInterval = time.Minute
+	// emulatedVersion is the minimum version of etcd for consistent reads from the cache.
+	emulatedVersion = "3.6.11"
+)
+
+// driverConfig returns the configuration of kine's driver. kine sets defaults on its command line
+// only, so every field is set here.
+func (o Options) driverConfig() *drivers.Config {
+	cfg := &drivers.Config{
+		Endpoint: o.dsn(),
+		ConnectionPoolConfig: generic.ConnectionPoolConfig{
+			MaxIdle:     20,
+			MaxIdleTime: 2 * time.Minute,
+		},
+		CompactInterval:  0, // the API server compacts
+		CompactTimeout:   5 * time.Second,
+		CompactMinRetain: 1000,
+		CompactBatchSize: 1000,
+		PollBatchSize:    500,
+		// Writes of this process notify watches directly. Polling finds those of other servers.
+		PollInterval: time.Second,
+	}
 	if o.Remote != nil {
 		cfg.Endpoint = o.Remote.Endpoint
 		cfg.BackendTLSConfig = tls.Config{CAFile: o.Remote.CAFile, CertFile: o.Remote.CertFile, KeyFile: o.Remote.KeyFile}
 		cfg.ConnectionPoolConfig.MaxOpen = maxRemoteConnections
 	}
 	return cfg
-}
-
-func (o Options) localConfig() endpoint.Config {
-	return endpoint.Config{
-		Listener: "unix://" + o.Socket,
-		Endpoint: o.dsn(),
-		ConnectionPoolConfig: generic.ConnectionPoolConfig{
-			MaxIdle:     20,
-			MaxIdleTime: 2 * time.Minute,
-		},
-		// Watch progress notifications. The API server requests them for consistent reads, and
-		// waits until all watches have caught up with the database.
-		NotifyInterval:      5 * time.Second,
-		EmulatedETCDVersion: "3.6.11", // minimum version for consistent reads from the cache
-		CompactInterval:     0,        // the API server compacts
-		CompactTimeout:      5 * time.Second,
-		CompactMinRetain:    1000,
-		CompactBatchSize:    1000,
-		PollBatchSize:       500,
-		// Writes of this process notify watches directly. Polling finds those of other servers.
-		PollInterval: time.Second,
-	}
 }

@@ -2,15 +2,20 @@ package kine
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/containerd/log"
-	"github.com/k3s-io/kine/pkg/endpoint"
+	"github.com/k3s-io/kine/pkg/drivers"
+	"github.com/k3s-io/kine/pkg/server"
 	"google.golang.org/grpc"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // stopGrace is how long pending requests may take after a stop. Writes take milliseconds, and
@@ -62,14 +67,50 @@ func (s *Store) listen(ctx context.Context) (*instance, error) {
 	// kine must run until pending requests are finished, so its context outlives ctx.
 	kineCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	l := &instance{server: newServer(kineCtx), cancel: cancel}
-	cfg := s.opts.endpointConfig()
-	cfg.WaitGroup, cfg.GRPCServer = &l.running, l.server
-	if _, err := endpoint.Listen(kineCtx, cfg); err != nil {
+	if err := s.serve(kineCtx, l); err != nil {
 		cancel()
 		l.running.Wait()
 		return nil, err
 	}
 	return l, nil
+}
+
+// serve opens the database and serves it on the socket in the background.
+func (s *Store) serve(ctx context.Context, l *instance) error {
+	_, backend, err := drivers.New(ctx, &l.running, s.opts.driverConfig())
+	if err != nil {
+		return err
+	}
+	if err := backend.Start(ctx); err != nil {
+		return fmt.Errorf("start kine: %w", err)
+	}
+	server.New(backend, "unix", notifyInterval, emulatedVersion).Register(l.server)
+	listener, err := listenOn(ctx, s.opts.Socket)
+	if err != nil {
+		return err
+	}
+	l.running.Go(func() {
+		if err := l.server.Serve(listener); err != nil && !errors.Is(err, grpc.ErrServerStopped) {
+			log.G(ctx).WithError(err).Error("failed to serve the datastore")
+		}
+	})
+	return nil
+}
+
+// listenOn listens on a unix socket that only root can use. It replaces the socket of a process
+// that was killed.
+func listenOn(ctx context.Context, path string) (net.Listener, error) {
+	if err := atomicfile.Remove(path); err != nil {
+		return nil, fmt.Errorf("remove old socket: %w", err)
+	}
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
+	if err != nil {
+		return nil, fmt.Errorf("listen on socket: %w", err)
+	}
+	if err := os.Chmod(path, 0o600); err != nil {
+		return nil, errors.Join(fmt.Errorf("set permissions of socket: %w", err), listener.Close())
+	}
+	return listener, nil
 }
 
 func (l *instance) stop() {
@@ -87,8 +128,7 @@ func prepare(o Options) error {
 			return fmt.Errorf("create directory %s: %w", dir, err)
 		}
 	}
-	// kine sets the mode of the socket after listening. Until then the mode of the directory
-	// protects it.
+	// The socket gets its mode after it is created. Until then the mode of the directory protects it.
 	if err := os.Chmod(filepath.Dir(o.File), 0o700); err != nil {
 		return fmt.Errorf("set permissions of database directory: %w", err)
 	}

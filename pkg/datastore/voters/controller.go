@@ -38,14 +38,17 @@ type Options struct {
 type Nodes interface {
 	// Deleted returns the names of deleted nodes that still have the finalizer.
 	Deleted(context.Context) (map[string]bool, error)
+	// StillDeleted reports whether a node that Deleted has returned is deleted now. Deleted can be
+	// outdated.
+	StillDeleted(ctx context.Context, name string) (bool, error)
 	// Hold adds the finalizer to a node.
 	Hold(ctx context.Context, name string) error
 	// Release removes the finalizer from a deleted node. A running machine registers again.
 	Release(ctx context.Context, name string) error
 	// Delete deletes the node of a removed server.
 	Delete(ctx context.Context, name string) error
-	// Evicted returns the names of machines that the registry lists as evicted.
-	Evicted(context.Context) (map[string]bool, error)
+	// Evicted reports whether the registry lists a machine as evicted.
+	Evicted(ctx context.Context, name string) (bool, error)
 	// Evict marks a removed server as evicted, which frees its name and invalidates its
 	// certificates.
 	Evict(ctx context.Context, name string) error
@@ -90,13 +93,13 @@ func (v *Controller) reconcile(ctx context.Context, client *clientv3.Client) err
 	if err != nil {
 		return err
 	}
-	evicted, err := v.opts.Nodes.Evicted(ctx)
-	if err != nil {
-		return err
-	}
 	now := time.Now()
 	for i := range members {
 		m := &members[i]
+		evicted, err := v.opts.Nodes.Evicted(ctx, m.Name)
+		if err != nil {
+			return err
+		}
 		if last, known := v.lastReachable[m.ID]; m.Reachable || !known {
 			v.lastReachable[m.ID] = now
 		} else {
@@ -111,6 +114,9 @@ func (v *Controller) reconcile(ctx context.Context, client *clientv3.Client) err
 		return err
 	}
 	for _, a := range Decide(members, v.opts.Grace) {
+		if confirmed, err := v.confirm(ctx, a); err != nil || !confirmed {
+			return err
+		}
 		if err := v.apply(ctx, client, a, members); err != nil {
 			return fmt.Errorf("%s: %w", a, err)
 		}
@@ -127,17 +133,25 @@ func (v *Controller) reconcile(ctx context.Context, client *clientv3.Client) err
 	return nil
 }
 
+// confirm reports whether the reason of an action still exists.
+func (v *Controller) confirm(ctx context.Context, a Action) (bool, error) {
+	if a.Verb != Remove || a.Member.RemovalReason != nodeDeleted {
+		return true, nil
+	}
+	return v.opts.Nodes.StillDeleted(ctx, a.Member.Name)
+}
+
 // nodeDeleted is the reason for a member whose Node was deleted.
 const nodeDeleted = "node was deleted and the machine is unreachable"
 
 // removalReason returns why a member must be removed, empty if it stays. A deleted node is no
 // reason while the machine is running, and neither is a missing one: servers without a kubelet have
 // no node.
-func removalReason(m Member, asked map[uint64]string, deleted, evicted map[string]bool) string {
+func removalReason(m Member, asked map[uint64]string, deleted map[string]bool, evicted bool) string {
 	switch _, requested := asked[m.ID]; {
 	case requested:
 		return "removal requested"
-	case evicted[m.Name]:
+	case evicted:
 		return "machine was evicted"
 	case deleted[m.Name] && m.UnreachableFor > deletedNodeGrace:
 		return nodeDeleted

@@ -13,11 +13,14 @@ import (
 type record []string
 
 func (r *record) Deleted(context.Context) (map[string]bool, error) { return nil, nil }
-func (r *record) Hold(_ context.Context, name string) error        { return r.add("hold " + name) }
-func (r *record) Release(_ context.Context, name string) error     { return r.add("release " + name) }
-func (r *record) Delete(_ context.Context, name string) error      { return r.add("delete " + name) }
-func (r *record) Evicted(context.Context) (map[string]bool, error) { return nil, nil }
-func (r *record) Evict(_ context.Context, name string) error       { return r.add("evict " + name) }
+func (r *record) StillDeleted(_ context.Context, name string) (bool, error) {
+	return slices.Contains(*r, "deleted "+name), nil
+}
+func (r *record) Hold(_ context.Context, name string) error     { return r.add("hold " + name) }
+func (r *record) Release(_ context.Context, name string) error  { return r.add("release " + name) }
+func (r *record) Delete(_ context.Context, name string) error   { return r.add("delete " + name) }
+func (r *record) Evicted(context.Context, string) (bool, error) { return false, nil }
+func (r *record) Evict(_ context.Context, name string) error    { return r.add("evict " + name) }
 
 func (r *record) add(what string) error {
 	*r = append(*r, what)
@@ -58,7 +61,7 @@ func TestDeletedNodesOfReachableServersAreReleased(t *testing.T) {
 			t.Errorf("%s: %s", name, diff)
 		}
 		for i := range c.members {
-			c.members[i].RemovalReason = removalReason(c.members[i], c.requested, c.deleted, nil)
+			c.members[i].RemovalReason = removalReason(c.members[i], c.requested, c.deleted, false)
 		}
 		removed := ""
 		for _, a := range Decide(c.members, time.Hour) {
@@ -76,22 +79,37 @@ func TestRemovalReason(t *testing.T) {
 	t.Parallel()
 	one := map[string]bool{"one": true}
 	for name, c := range map[string]struct {
-		unreachable      time.Duration
-		requested        map[uint64]string
-		deleted, evicted map[string]bool
-		want             bool
+		unreachable time.Duration
+		requested   map[uint64]string
+		deleted     map[string]bool
+		evicted     bool
+		want        bool
 	}{
-		"reachable":                     {0, nil, nil, nil, false},
-		"no Node, restarting":           {deletedNodeGrace / 2, nil, nil, nil, false},
-		"no Node, unreachable for long": {100 * deletedNodeGrace, nil, nil, nil, false},
-		"deleted Node, reachable":       {0, nil, one, nil, false},
-		"deleted Node, unreachable":     {deletedNodeGrace + 1, nil, one, nil, true},
-		"evicted":                       {0, nil, nil, one, true},
-		"requested by the user":         {0, map[uint64]string{1: "one"}, nil, nil, true},
-		"another machine was evicted":   {0, nil, nil, map[string]bool{"two": true}, false},
+		"reachable":                     {0, nil, nil, false, false},
+		"no Node, restarting":           {deletedNodeGrace / 2, nil, nil, false, false},
+		"no Node, unreachable for long": {100 * deletedNodeGrace, nil, nil, false, false},
+		"deleted Node, reachable":       {0, nil, one, false, false},
+		"deleted Node, unreachable":     {deletedNodeGrace + 1, nil, one, false, true},
+		"evicted":                       {0, nil, nil, true, true},
+		"requested by the user":         {0, map[uint64]string{1: "one"}, nil, false, true},
 	} {
 		if got := removalReason(Member{ID: 1, Name: "one", UnreachableFor: c.unreachable}, c.requested, c.deleted, c.evicted); (got != "") != c.want {
 			t.Errorf("%s: reason %q, want a reason: %v", name, got, c.want)
+		}
+	}
+}
+
+// The list of deleted Nodes can be outdated, and a removed member cannot return.
+func TestMembersAreRemovedOnlyIfTheirNodeIsStillDeleted(t *testing.T) {
+	t.Parallel()
+	v := New(Options{Nodes: &record{"deleted one"}})
+	for _, c := range []struct {
+		name, reason string
+		verb         Verb
+		want         bool
+	}{{"one", nodeDeleted, Remove, true}, {"two", nodeDeleted, Remove, false}, {"two", "removal requested", Remove, true}, {"two", "", Promote, true}} {
+		if got, err := v.confirm(t.Context(), Action{Verb: c.verb, Member: Member{Name: c.name, RemovalReason: c.reason}}); got != c.want || err != nil {
+			t.Errorf("%+v: %v, %v", c, got, err)
 		}
 	}
 }

@@ -4,6 +4,7 @@ package fieldowner
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,4 +33,13 @@ func Of(o metav1.Object, path ...string) []string {
 // Only reports whether a manager is the only owner of a field.
 func Only(manager string, o metav1.Object, path ...string) bool {
 	return slices.Equal(Of(o, path...), []string{manager})
+}
+
+// PatchedFields is the annotation with the fields that an operator has set in a patch of a packaged
+// manifest, in dots and separated by spaces.
+const PatchedFields = "kelp.io/patched-fields"
+
+// Patched reports whether an operator has set a field, such as spec.replicas, in a patch.
+func Patched(o metav1.Object, field string) bool {
+	return slices.Contains(strings.Fields(o.GetAnnotations()[PatchedFields]), field)
 }

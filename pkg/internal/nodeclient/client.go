@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -19,7 +20,9 @@ const (
 	// dialTimeout bounds the connection to a server that may be down.
 	dialTimeout = 5 * time.Second
 	// maxAnswer is how much of a response is read, in bytes.
-	maxAnswer = 1 << 20
+	maxAnswer = 64 << 20
+	// serversAge is how long the list of servers is used. Many requests can follow each other.
+	serversAge = 5 * time.Second
 )
 
 // ErrUnreachable is returned when no server has a connection to the node.
@@ -30,6 +33,10 @@ type Client struct {
 	http    *http.Client
 	own     string // the base URL of this server, which is tried first
 	servers func(context.Context) ([]string, error)
+
+	mu     sync.Mutex
+	others []string // base URLs of the servers
+	listed time.Time
 }
 
 // New returns a client that authenticates with config. The function servers returns the API servers
@@ -47,16 +54,8 @@ func New(config *rest.Config, servers func(context.Context) ([]string, error)) (
 // Do sends a request without a body and returns the body of the response. The path contains the
 // name of the node. Do tries the servers one after the other until one reaches the node.
 func (c *Client) Do(ctx context.Context, method, path string) (string, error) {
-	urls := []string{c.own}
-	others, err := c.servers(ctx)
-	if err != nil {
-		return "", err
-	}
-	for _, other := range others {
-		urls = append(urls, "https://"+other)
-	}
 	unreachable := ErrUnreachable
-	for _, server := range urls {
+	for i, server := 0, c.own; ; i++ {
 		status, answer, err := c.send(ctx, method, server+path)
 		switch {
 		case err != nil:
@@ -68,8 +67,33 @@ func (c *Client) Do(ctx context.Context, method, path string) (string, error) {
 		case status != http.StatusNotFound:
 			return "", errors.New(answer)
 		}
+		others, err := c.listServers(ctx)
+		if err != nil {
+			return "", err
+		}
+		if i >= len(others) {
+			return "", unreachable
+		}
+		server = others[i]
 	}
-	return "", unreachable
+}
+
+// listServers returns the base URLs of all servers.
+func (c *Client) listServers(ctx context.Context) ([]string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.listed) < serversAge {
+		return c.others, nil
+	}
+	addresses, err := c.servers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.others, c.listed = nil, time.Now()
+	for _, address := range addresses {
+		c.others = append(c.others, "https://"+address)
+	}
+	return c.others, nil
 }
 
 func (c *Client) send(ctx context.Context, method, target string) (status int, answer string, err error) {

@@ -6,10 +6,17 @@ import (
 	"time"
 )
 
-// Interval is the pause between two attempts. It is short compared with a start of two seconds.
+// Interval is the pause between the first attempts. It is short compared with a start of two
+// seconds.
 const Interval = 50 * time.Millisecond
 
-// Until calls try every Interval until it returns nil. After limit, or when ctx is done, it returns
+// backOff returns the pause after a wait of this length, and extends the wait by at most a twentieth.
+// On a slow machine, attempts at a fixed rate would take the CPU from the work that they wait for.
+func backOff(waited time.Duration) time.Duration {
+	return min(max(waited/20, Interval), 10*Interval)
+}
+
+// Until calls try with back-off until it returns nil. After limit, or when ctx is done, it returns
 // an error that wraps the last one of try.
 func Until(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -20,8 +27,6 @@ func Until(ctx context.Context, limit time.Duration, try func(context.Context) e
 // Forever is Until without a limit.
 func Forever(ctx context.Context, try func(context.Context) error) error {
 	started := time.Now()
-	tick := time.NewTicker(Interval)
-	defer tick.Stop()
 	for {
 		err := try(ctx)
 		if err == nil {
@@ -30,7 +35,7 @@ func Forever(ctx context.Context, try func(context.Context) error) error {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("after %s: %w; last error: %w", time.Since(started).Round(time.Millisecond), ctx.Err(), err)
-		case <-tick.C:
+		case <-time.After(backOff(time.Since(started))):
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -29,6 +30,17 @@ func TestUntilReturnsTheLastError(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "last error: connection refused") || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("got %v", err)
 	}
+}
+
+func TestUntilBacksOff(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tries := 0
+		err := Until(t.Context(), time.Minute, func(context.Context) error { tries++; return errors.New("not yet") })
+		if err == nil || tries < 120 || tries > 200 {
+			t.Errorf("%d attempts in a minute, want 120 to 200; error: %v", tries, err)
+		}
+	})
 }
 
 func TestPauseReturnsWhenItsContextIsDone(t *testing.T) {

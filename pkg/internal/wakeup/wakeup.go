@@ -21,18 +21,24 @@ func (s Signal) Send() {
 	}
 }
 
-// Loop calls update at the start, settle after the last of several signals, and after the time that
-// update has returned, unless that is 0. It returns when ctx is done.
-func (s Signal) Loop(ctx context.Context, settle time.Duration, update func(context.Context) time.Duration) {
+// Loop calls update at the start, delay after the first of several signals, and after the time that
+// update has returned, unless that is 0. Further signals do not postpone an update, so it also runs
+// while there are always new ones. Loop returns when ctx is done.
+func (s Signal) Loop(ctx context.Context, delay time.Duration, update func(context.Context) time.Duration) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	signalled := false // since the last update
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-s:
-			timer.Reset(settle)
+			if !signalled {
+				signalled = true
+				timer.Reset(delay)
+			}
 		case <-timer.C:
+			signalled = false
 			if again := update(ctx); again > 0 {
 				timer.Reset(again)
 			}

@@ -11,9 +11,13 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// settleTime is how long files must be unchanged before they are read, as an editor may write in
-// two steps.
-const settleTime = 100 * time.Millisecond
+const (
+	// settleTime is how long files must be unchanged before they are read, as an editor may write in
+	// two steps.
+	settleTime = 100 * time.Millisecond
+	// maxDelay limits the wait for settleTime if other files in the directory change all the time.
+	maxDelay = time.Second
+)
 
 // Files calls read at the start and when one of the files may have changed, until ctx is done. The
 // files need not exist. Files calls the function files again after each change. A value from
@@ -26,6 +30,13 @@ func Files(ctx context.Context, files func() []string, changed <-chan struct{}, 
 	defer w.Close()
 	quiet := time.NewTimer(0) // read once at the start
 	defer quiet.Stop()
+	var latest time.Time // when to read at the latest, zero without a change
+	wait := func() {
+		if latest.IsZero() {
+			latest = time.Now().Add(maxDelay)
+		}
+		quiet.Reset(min(settleTime, time.Until(latest)))
+	}
 	for {
 		for _, file := range files() {
 			if err := w.Add(nearestDir(file)); err != nil {
@@ -36,13 +47,14 @@ func Files(ctx context.Context, files func() []string, changed <-chan struct{}, 
 		case <-ctx.Done():
 			return nil
 		case <-w.Events:
-			quiet.Reset(settleTime)
+			wait()
 		case err := <-w.Errors:
 			log.G(ctx).WithError(err).Warn("missed file events, reading all files")
-			quiet.Reset(settleTime)
+			wait()
 		case <-changed:
 			quiet.Reset(0)
 		case <-quiet.C:
+			latest = time.Time{}
 			read()
 		}
 	}

@@ -133,9 +133,9 @@ func criRuntime(cfg config.Config, in Inputs) map[string]any {
 		},
 		"cni":                    cni(cfg),
 		"restrict_oom_score_adj": in.RestrictOOMScoreAdj,
-		// The default is 1s, which costs CPU time. The kubelet collects its own statistics
-		// every 10s, too.
-		"stats_collect_period": "10s",
+		// By default, containerd asks the shim of each container for its CPU time every second. The
+		// kubelet does not need that: it measures containers itself, every 10 to 30 s.
+		"stats_collect_period": "24h",
 		// Any container may listen on port 80 and use ping in its own network namespace.
 		"enable_unprivileged_ports": true,
 		"enable_unprivileged_icmp":  true,

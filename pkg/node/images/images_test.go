@@ -235,8 +235,7 @@ func TestEmbeddedImagesMatchNames(t *testing.T) {
 func TestImageVersionsMatchModules(t *testing.T) {
 	t.Parallel()
 	for ref, module := range map[string]string{
-		CoreDNS:       "github.com/coredns/coredns",
-		MetricsServer: "sigs.k8s.io/metrics-server",
+		CoreDNS: "github.com/coredns/coredns",
 	} {
 		name, version, _ := strings.Cut(path.Base(ref), ":")
 		data, err := os.ReadFile(filepath.Join("..", "..", "..", "scripts", "modules", name, "go.mod"))

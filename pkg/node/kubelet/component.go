@@ -35,7 +35,6 @@ var ErrNotStarted = errors.New("the kubelet has not started yet")
 type Kubelet struct {
 	cfg     config.Config
 	in      Inputs
-	http    http.Client
 	healthz atomic.Pointer[string] // the address of /healthz, "" if disabled
 
 	started time.Time   // set before healthz
@@ -51,7 +50,7 @@ type Kubelet struct {
 
 // New returns a Kubelet that is not running.
 func New(cfg config.Config, in Inputs) *Kubelet {
-	return &Kubelet{cfg: cfg, in: in, http: http.Client{Timeout: time.Second}}
+	return &Kubelet{cfg: cfg, in: in}
 }
 
 // Merged returns the kubelet's arguments, including the user's. It checks them together with the
@@ -173,7 +172,7 @@ func (k *Kubelet) healthy(ctx context.Context) error {
 	if *address == "" {
 		return nil
 	}
-	if err := healthcheck.Get(ctx, &k.http, "http://"+*address+"/healthz"); err != nil {
+	if err := healthcheck.Get(ctx, http.DefaultClient, "http://"+*address+"/healthz"); err != nil {
 		return fmt.Errorf("kubelet is not healthy: %w", err)
 	}
 	return nil

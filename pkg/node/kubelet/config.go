@@ -42,6 +42,11 @@ var forwarding = []string{"net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"}
 // overload a small disk.
 const maxParallelPulls = 5
 
+// apiQPS limits the requests to the API server, per second. The kubelet sends the status of one pod
+// after the other, with two requests each. With upstream's limit of 50, 40 new pods would become Ready
+// seconds after their containers. API priority and fairness protects the API server anyway.
+const apiQPS = 500
+
 // cipherSuites are the same as the API server's: suites of TLS 1.2 with forward secrecy and without
 // CBC.
 var cipherSuites = []string{
@@ -93,6 +98,9 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 		SeccompDefault:                 ptr.To(true),
 		PodPidsLimit:                   podPids,
 		EnableProfilingHandler:         ptr.To(cfg.Debug),
+
+		KubeAPIQPS:   ptr.To[int32](apiQPS),
+		KubeAPIBurst: 2 * apiQPS,
 
 		ClusterDomain:  cfg.Network.ClusterDomain,
 		ClusterDNS:     config.Texts(cfg.Network.ClusterDNS),

@@ -6,13 +6,14 @@ import (
 	"sync"
 
 	"github.com/containerd/log"
-	cadvisor "github.com/google/cadvisor/lib/container/containerd"
+	containerdhandler "github.com/google/cadvisor/lib/container/containerd"
 	corev1 "k8s.io/api/core/v1"
 	utilfeature "k8s.io/apiserver/pkg/util/feature"
 	"k8s.io/component-base/configz"
 	kubeletv1beta1 "k8s.io/kubelet/config/v1beta1"
 	"k8s.io/kubernetes/cmd/kubelet/app"
 	"k8s.io/kubernetes/cmd/kubelet/app/options"
+	"k8s.io/kubernetes/pkg/features"
 	kubeletconfig "k8s.io/kubernetes/pkg/kubelet/apis/config"
 	kubeletscheme "k8s.io/kubernetes/pkg/kubelet/apis/config/scheme"
 	"sigs.k8s.io/yaml"
@@ -98,10 +99,15 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer) error 
 	if err := moveStaleState(ctx, server); err != nil {
 		return err
 	}
-	*cadvisor.ArgContainerdEndpoint = trimScheme(server.ContainerRuntimeEndpoint)
+	*containerdhandler.ArgContainerdEndpoint = trimScheme(server.ContainerRuntimeEndpoint)
 	deps, err := app.UnsecuredDependencies(ctx, server, utilfeature.DefaultFeatureGate)
 	if err != nil {
 		return fmt.Errorf("prepare kubelet: %w", err)
+	}
+	if !utilfeature.DefaultFeatureGate.Enabled(features.PodAndContainerStatsFromCRI) {
+		if deps.CAdvisorInterface, err = newCAdvisor(ctx, server); err != nil {
+			return err
+		}
 	}
 	guard, err := newCSIGuard(deps.VolumePlugins, func(ctx context.Context) error {
 		exists := func(*corev1.Node) bool { return true }

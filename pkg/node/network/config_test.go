@@ -88,9 +88,11 @@ func TestSettings(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	for path, value := range map[string]string{
-		"net/ipv4/ip_forward":          "0\n",
-		"net/ipv6/conf/all/forwarding": "1\n",
-		"net/ipv6/conf/eth0/accept_ra": "1\n",
+		"net/ipv4/ip_forward":               "0\n",
+		"net/ipv4/conf/all/send_redirects":  "1\n",
+		"net/ipv4/conf/eth0/send_redirects": "0\n",
+		"net/ipv6/conf/all/forwarding":      "1\n",
+		"net/ipv6/conf/eth0/accept_ra":      "1\n",
 	} {
 		file := filepath.Join(root, path)
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -108,9 +110,11 @@ func TestSettings(t *testing.T) {
 		}
 	}
 	want := map[string]string{
-		"net/ipv4/ip_forward":          "1",
-		"net/ipv6/conf/all/forwarding": "1\n", // not written, because it is correct
-		"net/ipv6/conf/eth0/accept_ra": "2",
+		"net/ipv4/ip_forward":               "1",
+		"net/ipv4/conf/all/send_redirects":  "0",
+		"net/ipv4/conf/eth0/send_redirects": "0\n",
+		"net/ipv6/conf/all/forwarding":      "1\n", // not written, because it is correct
+		"net/ipv6/conf/eth0/accept_ra":      "2",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

@@ -14,6 +14,7 @@ import (
 	"github.com/flannel-io/flannel/pkg/lease"
 	"github.com/flannel-io/flannel/pkg/subnet"
 	"github.com/flannel-io/flannel/pkg/subnet/kube"
+	"k8s.io/client-go/kubernetes"
 
 	// The backends register themselves.
 	_ "github.com/flannel-io/flannel/pkg/backend/hostgw"
@@ -22,6 +23,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
 )
 
@@ -61,10 +64,12 @@ func externalInterface(cfg config.Config, conf *subnet.Config) (*backend.Externa
 func (n *Network) runFlannel(ctx context.Context, conf *subnet.Config, ext *backend.ExternalInterface, registered func(mtu int) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	manager, err := subnetManager(ctx, n.cfg, n.in)
+	flannel, err := subnetManager(ctx, n.cfg, n.in)
 	if err != nil {
 		return err
 	}
+	nodes := nodecache.New(func() (kubernetes.Interface, error) { return kubeclient.New(n.in.Kubeconfig) })
+	manager := &nodeLeases{Manager: flannel, conf: conf, nodes: nodes}
 	return runBackend(ctx, manager, conf, ext, func(l *lease.Lease, mtu int) error {
 		file := filepath.Join(n.cfg.Paths().Flannel, "subnet.env")
 		if err := manager.HandleSubnetFile(file, conf, true, l.Subnet, l.IPv6Subnet, mtu); err != nil {
@@ -100,9 +105,10 @@ func runBackend(ctx context.Context, manager subnet.Manager, conf *subnet.Config
 	return restoreLeases(ctx, others, *network.Lease())
 }
 
-// subnetManager returns flannel's subnet manager, which stores leases in annotations of Nodes. It
-// reads its configuration from a file and the node's name from the environment.
+// subnetManager returns flannel's subnet manager, which stores leases in annotations of Nodes, but does
+// not watch them. It reads its configuration from a file and the node's name from the environment.
 func subnetManager(ctx context.Context, cfg config.Config, in Inputs) (subnet.Manager, error) {
+	cfg.Network.Backend = unwatched
 	conf, err := NetConf(cfg, in)
 	if err != nil {
 		return nil, err

@@ -33,7 +33,12 @@ func settings(cfg config.Config, link string) []setting {
 	var out []setting
 	for _, c := range cfg.Network.ClusterCIDRs {
 		if c.Addr().Is4() {
-			out = append(out, setting{path: "net/ipv4/ip_forward", value: "1"})
+			out = append(out,
+				// Clients would keep such a redirect for minutes, and not reach an address that a
+				// Service gets only after their first attempt.
+				setting{path: "net/ipv4/conf/all/send_redirects", value: "0"},
+				setting{path: "net/ipv4/conf/" + link + "/send_redirects", value: "0", optional: true},
+				setting{path: "net/ipv4/ip_forward", value: "1"})
 			continue
 		}
 		out = append(out,

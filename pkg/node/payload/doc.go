@@ -1,9 +1,9 @@
 // Package payload unpacks the helper programs that cannot run in kelp's process: runc, containerd's
-// shim, the CNI plugins and crictl. scripts/payload builds them, and they are embedded compressed.
+// shim and the CNI plugins. scripts/payload builds them, and they are embedded compressed.
 //
 //	<bin>/.versions/<hash>/runc       the programs of one version
 //	<bin>/runc → .versions/<hash>/…   a link to each program
-//	<cni>/portmap → …                 the same for CNI plugins
+//	<cni>/portmap → …                 the same for CNI plugins, which are one program
 //
 // A link always points to a complete program. Each start repairs missing and corrupt programs. An
 // old version stays while a process uses it, for example the shim of a running pod. Other files in

@@ -20,11 +20,8 @@ import (
 //go:embed embedded
 var embedded embed.FS
 
-// The embedded sets of programs.
-const (
-	runtimeSet = "runtime" // needed to run pods, unpacked at start
-	toolsSet   = "tools"   // for users, unpacked when first used
-)
+// runtimeSet is the name of the embedded programs.
+const runtimeSet = "runtime"
 
 // versionsDir is the directory below Dirs.Bin that contains the programs.
 const versionsDir = ".versions"
@@ -38,27 +35,11 @@ type Dirs struct {
 // Unpack unpacks runc, containerd's shim and the CNI plugins, if they are missing or have
 // changed. Several processes may call it at the same time.
 func Unpack(ctx context.Context, dirs Dirs) error {
-	return unpackEmbedded(ctx, runtimeSet, dirs)
-}
-
-// Tool unpacks a tool for users, such as crictl, and returns its path.
-func Tool(ctx context.Context, dirs Dirs, name string) (string, error) {
-	if err := unpackEmbedded(ctx, toolsSet, dirs); err != nil {
-		return "", err
-	}
-	path := dirs.link(name)
-	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("find tool %q: %w", name, err)
-	}
-	return path, nil
-}
-
-func unpackEmbedded(ctx context.Context, name string, dirs Dirs) error {
 	src, err := fs.Sub(embedded, "embedded")
 	if err != nil {
 		return fmt.Errorf("open embedded programs: %w", err)
 	}
-	err = unpack(ctx, src, name, dirs)
+	err = unpack(ctx, src, runtimeSet, dirs)
 	if errors.Is(err, bundle.ErrMissing) {
 		return fmt.Errorf("%w: run make build instead of go build", err)
 	}
@@ -86,17 +67,11 @@ func unpack(ctx context.Context, src fs.FS, name string, dirs Dirs) error {
 	if err != nil {
 		return fmt.Errorf("unpack helper programs into %s: %w", v.dir, err)
 	}
-	for _, f := range set.Files {
-		if err := replaceLink(dirs.link(f.Name), v.path(f)); err != nil {
-			return fmt.Errorf("link helper program: %w", err)
-		}
+	if err := v.link(dirs); err != nil {
+		return fmt.Errorf("link helper program: %w", err)
 	}
 	if written > 0 {
-		level := log.InfoLevel
-		if name == toolsSet {
-			level = log.DebugLevel // so that the user sees only the output of the tool
-		}
-		log.G(ctx).WithField("path", v.dir).WithField("duration", time.Since(started).Round(time.Millisecond)).Log(level, "unpacked helper programs")
+		log.G(ctx).WithField("path", v.dir).WithField("duration", time.Since(started).Round(time.Millisecond)).Info("unpacked helper programs")
 	}
 	removeUnused(ctx, versions, name, v.dir)
 	return nil
@@ -126,6 +101,21 @@ func (d Dirs) link(name string) string {
 		return filepath.Join(d.CNIBin, plugin)
 	}
 	return filepath.Join(d.Bin, name)
+}
+
+// link creates or updates the links to all programs, by all of their names.
+func (v version) link(dirs Dirs) error {
+	for _, f := range v.set.Files {
+		if err := replaceLink(dirs.link(f.Name), v.path(f.Name)); err != nil {
+			return err
+		}
+	}
+	for name, program := range v.set.Links {
+		if err := replaceLink(dirs.link(name), v.path(program)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // replaceLink atomically replaces path by a link to target. The path may be a file that the

@@ -79,6 +79,34 @@ func TestUnpackLinksEveryProgram(t *testing.T) {
 	wantContent(t, filepath.Join(dirs.CNIBin, "bridge"), "b")
 }
 
+// A program with several names is stored once.
+func TestUnpackLinksEveryName(t *testing.T) {
+	t.Parallel()
+	in, out, dirs := t.TempDir(), t.TempDir(), newDirs(t)
+	if err := errors.Join(
+		os.Mkdir(filepath.Join(in, "cni"), 0o755),
+		os.WriteFile(filepath.Join(in, "cni", "bridge"), []byte("b"), 0o644),
+		os.Symlink("bridge", filepath.Join(in, "cni", "portmap")),
+	); err != nil {
+		t.Fatal(err)
+	}
+	set, err := bundle.Pack(in, runtimeSet, out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(set.Files) != 1 || set.Size() != 1 {
+		t.Errorf("the set contains %+v, want one program", set)
+	}
+	for range 2 { // the second time, with a removed link
+		mustUnpack(t, os.DirFS(out), dirs)
+		wantContent(t, filepath.Join(dirs.CNIBin, "bridge"), "b")
+		wantContent(t, filepath.Join(dirs.CNIBin, "portmap"), "b")
+		if err := os.Remove(filepath.Join(dirs.CNIBin, "portmap")); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestUnpackRepairsDamage(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(path string) error{
@@ -131,7 +159,7 @@ func TestUnchangedProgramsAreNotHashedAgain(t *testing.T) {
 	if bad := v.damaged(); len(bad) != 0 {
 		t.Fatalf("an untouched program was hashed: %v", bad)
 	}
-	if err := os.Chtimes(v.path(set.Files[0]), time.Time{}, time.Unix(1, 0)); err != nil {
+	if err := os.Chtimes(v.path(set.Files[0].Name), time.Time{}, time.Unix(1, 0)); err != nil {
 		t.Fatal(err)
 	}
 	if bad := v.damaged(); len(bad) != 1 {

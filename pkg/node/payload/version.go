@@ -34,7 +34,8 @@ type verifiedFile struct {
 	Modified time.Time `json:"modified"`
 }
 
-func (v version) path(f bundle.File) string { return filepath.Join(v.dir, filepath.FromSlash(f.Name)) }
+// path returns the path of a program.
+func (v version) path(name string) string { return filepath.Join(v.dir, filepath.FromSlash(name)) }
 
 func (v version) verifiedPath() string { return filepath.Join(v.dir, ".verified.json") }
 
@@ -46,7 +47,7 @@ func (v version) ensure(ctx context.Context, src fs.FS) (int, error) {
 	if !fresh {
 		bad = v.damaged()
 		for _, f := range bad {
-			log.G(ctx).WithField("path", v.path(f)).Warn("helper program is missing or corrupt; unpacking it again")
+			log.G(ctx).WithField("path", v.path(f.Name)).Warn("helper program is missing or corrupt; unpacking it again")
 		}
 	}
 	if len(bad) > 0 {
@@ -66,10 +67,10 @@ func (v version) damaged() []bundle.File {
 	}
 	var bad []bundle.File
 	for _, f := range v.set.Files {
-		info, err := os.Stat(v.path(f))
+		info, err := os.Stat(v.path(f.Name))
 		if err == nil && info.Mode().Perm() == 0o755 && info.Size() == f.Size {
 			m, ok := verified[f.Name]
-			if ok && m.Size == info.Size() && m.Modified.Equal(info.ModTime()) || hasHash(v.path(f), f.SHA256) {
+			if ok && m.Size == info.Size() && m.Modified.Equal(info.ModTime()) || hasHash(v.path(f.Name), f.SHA256) {
 				continue
 			}
 		}
@@ -93,7 +94,7 @@ func hasHash(path, want string) bool {
 func (v version) writeVerified() error {
 	verified := map[string]verifiedFile{}
 	for _, f := range v.set.Files {
-		info, err := os.Stat(v.path(f))
+		info, err := os.Stat(v.path(f.Name))
 		if err != nil {
 			return err
 		}
@@ -144,11 +145,11 @@ func (v version) extract(src fs.FS, files []bundle.File, fresh bool) (err error)
 }
 
 func (v version) replace(from string, f bundle.File) error {
-	dir := filepath.Dir(v.path(f))
+	dir := filepath.Dir(v.path(f.Name))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if err := os.Rename(from, v.path(f)); err != nil {
+	if err := os.Rename(from, v.path(f.Name)); err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(dir)

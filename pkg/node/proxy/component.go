@@ -33,13 +33,12 @@ const addressTimeout = 30 * time.Second
 type Proxy struct {
 	cfg     config.Config
 	in      Inputs
-	http    http.Client
 	healthz atomic.Pointer[string] // the address of the health server, "" if disabled
 }
 
 // New returns a Proxy that is not running.
 func New(cfg config.Config, in Inputs) *Proxy {
-	return &Proxy{cfg: cfg, in: in, http: http.Client{Timeout: time.Second}}
+	return &Proxy{cfg: cfg, in: in}
 }
 
 // Merged returns kube-proxy's arguments, including the user's.
@@ -144,7 +143,7 @@ func (p *Proxy) Ready(ctx context.Context) error {
 	if *address == "" {
 		return nil // the user has disabled the health server
 	}
-	if err := healthcheck.Get(ctx, &p.http, "http://"+*address+"/livez"); err != nil {
+	if err := healthcheck.Get(ctx, http.DefaultClient, "http://"+*address+"/livez"); err != nil {
 		return fmt.Errorf("rules of kube-proxy are not up to date: %w", err)
 	}
 	return nil

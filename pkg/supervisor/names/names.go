@@ -46,11 +46,16 @@ const (
 
 // Add-ons.
 const (
-	ClusterDNS         = "cluster-dns" // replicas of CoreDNS and names of nodes
-	LocalStorage       = "local-storage"
-	Manifests          = "manifests"
-	PackagedComponents = "packaged-components"
-	ServiceLB          = "servicelb"
+	ClusterDNS          = "cluster-dns"          // replicas of CoreDNS and names of nodes
+	Gateway             = "gateway"              // the pods that serve Ingresses and Gateways
+	GatewayAPI          = "gateway-api"          // computes what the gateway serves for Gateways
+	GatewayCertificates = "gateway-certificates" // HTTPS certificates for host names
+	Helm                = "helm"                 // installs the charts of HelmCharts
+	Ingress             = "ingress"              // computes what the gateway serves for Ingresses
+	LocalStorage        = "local-storage"
+	Manifests           = "manifests"
+	PackagedComponents  = "packaged-components"
+	ServiceLB           = "servicelb"
 )
 
 // The components of a node, on servers and agents.

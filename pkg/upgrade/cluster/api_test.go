@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/containerd/containerd/v2/pkg/archive/compression"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -99,13 +101,24 @@ func TestProgramsRequireNodeCertificate(t *testing.T) {
 	node := "node-1"
 	mux := http.NewServeMux()
 	mux.Handle(ProgramHandler(cfg, func(*http.Request) string { return node }))
+	encoding := packed
 	get := func(path string) (int, string) {
-		w := httptest.NewRecorder()
-		mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, path, nil)
+		r.Header.Set("Accept-Encoding", encoding)
+		mux.ServeHTTP(w, r)
 		return w.Code, w.Body.String()
 	}
+	code, text := get(programsPath + good)
+	program, err := compression.DecompressStream(strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := io.ReadAll(program); code != http.StatusOK || err != nil || string(text) != "program" {
+		t.Errorf("with a certificate: %d, %q, %v", code, text, err)
+	}
+	encoding = "gzip" // older versions of kelp
 	if code, text := get(programsPath + good); code != http.StatusOK || text != "program" {
-		t.Errorf("with a certificate: %d, %q", code, text)
+		t.Errorf("to an older node: %d, %q", code, text)
 	}
 	for _, path := range []string{strings.Repeat("0b", 32), "trial.json", "..%2ftrial.json"} {
 		if code, _ := get(programsPath + path); code != http.StatusNotFound {

@@ -3,13 +3,18 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/containerd/log"
+	"github.com/klauspost/compress/zstd"
 
 	"github.com/kelp-project/kelp/pkg/config"
 )
@@ -27,20 +32,60 @@ func programPath(cfg config.Config, sum string) string {
 	return filepath.Join(cfg.Paths().Programs, sum)
 }
 
-// ProgramHandler serves programs to the nodes of the cluster. The function certified returns the
-// name of the node whose certificate a request has, or an empty string.
+// packed is the encoding of compressed programs. Nodes with an older version of kelp do not accept it.
+const packed = "zstd"
+
+// packedTransport requests compressed programs. An older server sends them as they are.
+type packedTransport struct{ *http.Transport }
+
+// RoundTrip implements http.RoundTripper.
+func (t packedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set("Accept-Encoding", packed)
+	return t.Transport.RoundTrip(r)
+}
+
+// ProgramHandler serves programs to the nodes of the cluster, compressed if they accept it. The function certified
+// returns the name of the node whose certificate a request has, or an empty string.
 func ProgramHandler(cfg config.Config, certified func(*http.Request) string) (pattern string, handler http.Handler) {
 	return "GET " + programsPath + "{sum}", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		name := r.PathValue("sum")
-		switch {
-		case certified(r) == "":
+		name, node := r.PathValue("sum"), certified(r)
+		if node == "" {
 			http.Error(w, "a node certificate is required", http.StatusUnauthorized)
-		case !sum.MatchString(name):
-			http.Error(w, "program not found", http.StatusNotFound)
-		default:
-			http.ServeFile(w, r, programPath(cfg, name))
+			return
+		}
+		if !sum.MatchString(name) {
+			http.NotFound(w, r)
+			return
+		}
+		program, err := os.Open(programPath(cfg, name))
+		if err != nil {
+			http.NotFound(w, r)
+			return
+		}
+		defer program.Close()
+		if !strings.Contains(r.Header.Get("Accept-Encoding"), packed) {
+			http.ServeContent(w, r, "", time.Time{}, program)
+			return
+		}
+		w.Header().Set("Content-Encoding", packed)
+		if err := compress(w, program); err != nil {
+			log.G(r.Context()).WithError(err).WithField("node", node).Warn("failed to send program")
 		}
 	})
+}
+
+// compress sends a compressed program. After an error the data is incomplete, and the node rejects
+// it.
+func compress(w io.Writer, program io.Reader) error {
+	encoder, err := zstd.NewWriter(w, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
+	if err != nil {
+		return err
+	}
+	if _, err := io.Copy(encoder, program); err != nil {
+		return err
+	}
+	return encoder.Close()
 }
 
 // removePrograms deletes programs that no active Upgrade refers to.

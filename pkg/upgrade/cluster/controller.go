@@ -11,25 +11,32 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	corelisters "k8s.io/client-go/listers/core/v1"
 	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/node/labels"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
 )
 
 // ControllerOptions are the dependencies of a Controller.
 type ControllerOptions struct {
 	Kubeconfig string
+	Nodes      *nodecache.Cache
 	Node       string // of this server
 	// EtcdProblem returns the problem of an etcd member, empty if all are healthy.
 	EtcdProblem func(context.Context) string
 }
 
 // Controller decides which node is upgraded next. It runs on one server.
-type Controller struct{ opts ControllerOptions }
+type Controller struct {
+	opts  ControllerOptions
+	nodes corelisters.NodeLister
+}
 
 // NewController returns a Controller.
-func NewController(opts ControllerOptions) *Controller { return &Controller{opts} }
+func NewController(opts ControllerOptions) *Controller { return &Controller{opts: opts} }
 
 // Run processes Upgrades until ctx ends.
 func (l *Controller) Run(ctx context.Context) error {
@@ -37,12 +44,27 @@ func (l *Controller) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	watchUpgrades(ctx, c.dynamic, func(ctx context.Context, all []Upgrade) (time.Duration, error) { return l.reconcile(ctx, c, all) })
+	nodes, err := l.opts.Nodes.Open()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	if nodes.WaitForSync(ctx) != nil {
+		return nil // ctx is done
+	}
+	l.nodes = nodes.Lister()
+	always := func(*metav1.PartialObjectMetadata) bool { return true }
+	watchUpgrades(ctx, c, always, func(ctx context.Context, all []Upgrade) (time.Duration, error) { return l.reconcile(ctx, c, all) })
 	return nil
 }
 
 // reconcile does the next step of the active Upgrade.
 func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (time.Duration, error) {
+	for i := range all {
+		if err := notifyNodes(ctx, c, &all[i]); err != nil {
+			return 0, err
+		}
+	}
 	u, found := activeUpgrade(all)
 	if !found {
 		return idleInterval, nil
@@ -54,13 +76,13 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (t
 			}
 		}
 	}
-	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := l.nodes.List(labels.Everything())
 	if err != nil {
 		return 0, fmt.Errorf("list nodes: %w", err)
 	}
 	v := View{Spec: u.Spec, Status: u.Status, Timeout: u.timeout(), Now: time.Now().UTC().Truncate(time.Second), EtcdProblem: l.opts.EtcdProblem(ctx)}
-	for i := range nodes.Items {
-		v.Nodes = append(v.Nodes, l.nodeOf(&nodes.Items[i], u))
+	for _, n := range nodes {
+		v.Nodes = append(v.Nodes, l.nodeOf(n, u))
 	}
 	next := Decide(v)
 	if err := l.updateStatus(ctx, c, u, next); err != nil {
@@ -68,11 +90,11 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (t
 	}
 	l.report(ctx, c, u, next)
 	// The decision is stored before it is carried out, so that another server can continue.
-	return busyInterval, l.prepare(ctx, c, u, nodes.Items, next)
+	return busyInterval, l.prepare(ctx, c, u, next)
 }
 
 func (l *Controller) nodeOf(n *corev1.Node, u Upgrade) Node {
-	_, server := n.Labels[labels.ControlPlane]
+	_, server := n.Labels[nodelabels.ControlPlane]
 	return Node{
 		Name: n.Name, Server: server, Leader: n.Name == l.opts.Node, Ready: nodeutil.IsNodeReady(n),
 		Version: n.Status.NodeInfo.KubeletVersion, Failure: failureOf(n, u.UID),

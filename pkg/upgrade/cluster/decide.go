@@ -36,13 +36,20 @@ type View struct {
 	EtcdProblem string // the problem of an etcd member, if any
 	Timeout     time.Duration
 	Now         time.Time
+
+	nodes map[string]Node // by name, set by Decide
 }
 
 // Decide returns the next status. A node that is Running in it upgrades itself.
 func Decide(v View) Status {
-	s := Status{Phase: Running}
+	s, last := Status{Phase: Running}, map[string]NodeStatus{}
+	for _, e := range v.Status.Nodes {
+		last[e.Name] = e
+	}
+	v.nodes = map[string]Node{}
 	for _, n := range v.Nodes {
-		s.Nodes = append(s.Nodes, v.nodeStatus(n))
+		v.nodes[n.Name] = n
+		s.Nodes = append(s.Nodes, v.nodeStatus(n, last[n.Name]))
 	}
 	sortNodes(v, s.Nodes)
 	for _, n := range s.Nodes {
@@ -76,10 +83,9 @@ func (s Status) finished(phase string) Status {
 // needsUncordon reports whether the upgrade of a node is finished and the node is still cordoned.
 func (n NodeStatus) needsUncordon() bool { return n.Cordoned && (n.State == Done || n.State == Failed) }
 
-// nodeStatus returns the new status of a node.
-func (v View) nodeStatus(n Node) NodeStatus {
-	e := v.Status.node(n.Name)
-	e.Version = n.Version
+// nodeStatus returns the new status of a node. The last one is empty for a new node.
+func (v View) nodeStatus(n Node, e NodeStatus) NodeStatus {
+	e.Name, e.Version = n.Name, n.Version
 	now := metav1.NewTime(v.Now)
 	ended := func(state, message string) {
 		e.State, e.Message, e.Ended = state, message, &now
@@ -124,11 +130,10 @@ func sortNodes(v View, entries []NodeStatus) {
 }
 
 func (v View) node(name string) Node {
-	i := slices.IndexFunc(v.Nodes, func(n Node) bool { return n.Name == name })
-	if i < 0 {
-		return Node{Name: name}
+	if n, found := v.nodes[name]; found {
+		return n
 	}
-	return v.Nodes[i]
+	return Node{Name: name}
 }
 
 // blockedBy returns why no further node can be upgraded now, empty if one can.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/kubectl/pkg/drain"
 )
@@ -17,7 +18,7 @@ const drainTimeout = 10 * time.Minute
 
 // prepare cordons and drains the next nodes, and uncordons those whose upgrade is finished. It stores
 // the result in the status.
-func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, nodes []corev1.Node, s Status) error {
+func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, s Status) error {
 	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State == Draining || n.needsUncordon() }) {
 		return nil
 	}
@@ -25,11 +26,17 @@ func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, nodes []
 	next.Nodes = slices.Clone(s.Nodes)
 	for i := range next.Nodes {
 		e := &next.Nodes[i]
-		at := slices.IndexFunc(nodes, func(n corev1.Node) bool { return n.Name == e.Name })
-		if at < 0 {
+		if e.State != Draining && !e.needsUncordon() {
 			continue
 		}
-		node := &nodes[at]
+		// With an outdated Node, it could stay cordoned forever.
+		node, err := c.kube.CoreV1().Nodes().Get(ctx, e.Name, metav1.GetOptions{})
+		if apierrors.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("get node %s: %w", e.Name, err)
+		}
 		switch {
 		case e.State == Draining:
 			e.Cordoned = e.Cordoned || !node.Spec.Unschedulable // nodes that were cordoned before stay cordoned
@@ -74,7 +81,7 @@ func cordonAndDrain(ctx context.Context, c clients, node *corev1.Node, evict boo
 }
 
 // drainHelper returns the options of kubectl drain --ignore-daemonsets --delete-emptydir-data.
-// Without the second one even pods such as metrics-server would block the drain.
+// Without the second one, every pod with an emptyDir volume would block the drain.
 func drainHelper(ctx context.Context, c clients) *drain.Helper {
 	return &drain.Helper{
 		Ctx: ctx, Client: c.kube, GracePeriodSeconds: -1, IgnoreAllDaemonSets: true, DeleteEmptyDirData: true,

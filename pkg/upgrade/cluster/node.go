@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/cluster/join"
@@ -39,7 +40,8 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	watchUpgrades(ctx, c.dynamic, func(ctx context.Context, all []Upgrade) (time.Duration, error) {
+	concerns := func(o *metav1.PartialObjectMetadata) bool { return isNotified(o, m.cfg.Node.Name) }
+	watchUpgrades(ctx, c, concerns, func(ctx context.Context, all []Upgrade) (time.Duration, error) {
 		if err := m.removePrograms(all); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to delete programs of finished upgrades")
 		}
@@ -47,8 +49,11 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 		if !found {
 			return idleInterval, nil
 		}
-		if u.Status.node(m.cfg.Node.Name).State != Running || m.reported == u.UID || version.Version == u.Spec.Version {
+		if m.reported == u.UID || version.Version == u.Spec.Version {
 			return idleInterval, nil
+		}
+		if u.Status.node(m.cfg.Node.Name).State != Running {
+			return checkInterval(len(u.Status.Nodes)), nil
 		}
 		err := m.upgrade(ctx, u)
 		switch {
@@ -119,5 +124,5 @@ func (m *NodeUpgrader) client() (*http.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create client for the servers: %w", err)
 	}
-	return &http.Client{Transport: &http.Transport{TLSClientConfig: tls}}, nil
+	return &http.Client{Transport: packedTransport{&http.Transport{TLSClientConfig: tls}}}, nil
 }

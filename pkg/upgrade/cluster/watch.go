@@ -3,12 +3,14 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/containerd/log"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -26,8 +28,9 @@ const (
 
 // clients are the API clients for a kubeconfig.
 type clients struct {
-	dynamic dynamic.Interface
-	kube    kubernetes.Interface
+	dynamic  dynamic.Interface
+	kube     kubernetes.Interface
+	metadata metadata.Interface
 }
 
 func connect(kubeconfig string) (c clients, err error) {
@@ -36,15 +39,18 @@ func connect(kubeconfig string) (c clients, err error) {
 		return c, err
 	}
 	rest.UserAgent = "kelp-upgrades"
+	if c.metadata, err = metadata.NewForConfig(rest); err != nil {
+		return c, fmt.Errorf("create client: %w", err)
+	}
 	c.kube, c.dynamic, err = kubeclient.Both(rest)
 	return c, err
 }
 
-// watchUpgrades calls act with all Upgrades until ctx ends: when they change, and after the time
-// that act returned.
-func watchUpgrades(ctx context.Context, client dynamic.Interface, act func(context.Context, []Upgrade) (time.Duration, error)) {
+// watchUpgrades calls act with all Upgrades until ctx ends: when one changes for which concerns
+// returns true, and after the time that act returned.
+func watchUpgrades(ctx context.Context, c clients, concerns func(*metav1.PartialObjectMetadata) bool, act func(context.Context, []Upgrade) (time.Duration, error)) {
 	for ctx.Err() == nil {
-		all, version, err := list(ctx, client)
+		all, version, err := list(ctx, c.dynamic)
 		next := retryInterval
 		if err == nil {
 			if next, err = act(ctx, all); errors.Is(err, errChanged) {
@@ -58,22 +64,29 @@ func watchUpgrades(ctx context.Context, client dynamic.Interface, act func(conte
 			poll.Pause(ctx, retryInterval)
 			continue
 		}
-		waitForChange(ctx, client, version, next)
+		limited, cancel := context.WithTimeout(ctx, next)
+		waitForChange(limited, c.metadata, version, concerns)
+		cancel()
 	}
 }
 
-// waitForChange returns when an Upgrade has changed, or after the limit.
-func waitForChange(ctx context.Context, client dynamic.Interface, version string, limit time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
+// waitForChange returns when an Upgrade has changed for which concerns returns true, or ctx is done.
+// It watches only metadata: the status lists all nodes, and all nodes watch.
+func waitForChange(ctx context.Context, client metadata.Interface, version string, concerns func(*metav1.PartialObjectMetadata) bool) {
 	w, err := client.Resource(Resource).Watch(ctx, metav1.ListOptions{ResourceVersion: version})
 	if err != nil {
 		poll.Pause(ctx, retryInterval)
 		return
 	}
 	defer w.Stop()
-	select {
-	case <-ctx.Done():
-	case <-w.ResultChan(): // or closed
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case event, open := <-w.ResultChan():
+			if o, ok := event.Object.(*metav1.PartialObjectMetadata); !open || !ok || concerns(o) {
+				return
+			}
+		}
 	}
 }

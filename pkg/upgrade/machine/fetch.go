@@ -12,6 +12,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/containerd/containerd/v2/pkg/archive/compression"
+
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -85,9 +87,28 @@ func (s source) text(ctx context.Context, client *http.Client) ([]byte, error) {
 	return text, nil
 }
 
-// copyTo writes the program to a new file and syncs it to the disk. It returns the SHA-256
-// checksum.
+// counter counts the bytes that are read.
+type counter struct {
+	io.Reader
+	n int64
+}
+
+// Read reads and counts.
+func (c *counter) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// copyTo unpacks the program to a new file, if it is compressed, and syncs it to the disk. It returns
+// the SHA-256 checksum of the unpacked program.
 func copyTo(path string, body io.Reader, size int64) (sum string, err error) {
+	packed := &counter{Reader: body}
+	program, err := compression.DecompressStream(packed)
+	if err != nil {
+		return "", fmt.Errorf("read program: %w", err)
+	}
+	defer program.Close()
 	if err := atomicfile.Remove(path); err != nil { // a new file, because the old one may be running
 		return "", fmt.Errorf("write program: %w", err)
 	}
@@ -97,14 +118,14 @@ func copyTo(path string, body io.Reader, size int64) (sum string, err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	hash := sha256.New()
-	n, err := io.Copy(io.MultiWriter(f, hash), io.LimitReader(body, maxProgram+1))
+	n, err := io.Copy(io.MultiWriter(f, hash), io.LimitReader(program, maxProgram+1))
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("write program to %s: %w", path, err)
 	case n > maxProgram:
 		return "", fmt.Errorf("the file is not kelp: it is larger than %d MB", maxProgram>>20)
-	case size >= 0 && n != size:
-		return "", fmt.Errorf("the download is incomplete: %d of %d bytes", n, size)
+	case size >= 0 && packed.n != size:
+		return "", fmt.Errorf("the download is incomplete: %d of %d bytes", packed.n, size)
 	}
 	if err := errors.Join(f.Chmod(0o755), f.Sync()); err != nil {
 		return "", fmt.Errorf("write program to %s: %w", path, err)

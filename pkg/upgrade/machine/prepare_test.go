@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"debug/elf"
@@ -14,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/containerd/containerd/v2/pkg/archive/compression"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
@@ -176,7 +179,7 @@ func TestFetchFromDirectory(t *testing.T) {
 	h := newHost(t)
 	text := []byte("a program")
 	sum := sha256.Sum256(text)
-	h.write(filepath.Join(h.source, "kelp-amd64"), text)
+	h.write(filepath.Join(h.source, "kelp-amd64.zst"), packed(t, compression.Zstd, text))
 	h.write(filepath.Join(h.source, sumsName), []byte(strings.Repeat("0", 64)+"  kelp-arm64\n"+hex.EncodeToString(sum[:])+"  kelp-amd64\n"))
 	s, err := parseSource(h.url, "amd64")
 	if err != nil {
@@ -188,6 +191,51 @@ func TestFetchFromDirectory(t *testing.T) {
 	}
 	if got, err := os.ReadFile(candidate); string(got) != string(text) {
 		t.Errorf("it is %q, %v", got, err)
+	}
+}
+
+// packed returns compressed text.
+func packed(t *testing.T, format compression.Compression, text []byte) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	w, err := compression.CompressStream(&out, format)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = w.Write(text)
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+// A program may be compressed. Its checksum is that of the unpacked file.
+func TestCompressedProgramIsUnpacked(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	text := []byte(strings.Repeat("a program", 1000))
+	h.offer("kelp-x", text)
+	candidate := bootguard.Candidate(h.Running.Program)
+	for suffix, format := range map[string]compression.Compression{".gz": compression.Gzip, ".zst": compression.Zstd} {
+		file := filepath.Join(h.source, "kelp-x"+suffix)
+		whole := packed(t, format, text)
+		for _, source := range []string{file, h.url + "/kelp-x" + suffix} {
+			s, err := parseSource(source, "amd64")
+			if err != nil {
+				t.Fatal(err)
+			}
+			h.write(file, whole)
+			if _, err := h.fetch(t.Context(), s, Request{}, candidate); err != nil {
+				t.Errorf("%s: %v", source, err)
+			}
+			if got, err := os.ReadFile(candidate); string(got) != string(text) {
+				t.Errorf("%s: got %d bytes, %v", source, len(got), err)
+			}
+			h.write(file, whole[:len(whole)/2])
+			if _, err := h.fetch(t.Context(), s, Request{}, candidate); err == nil {
+				t.Errorf("%s: half of the file is accepted", source)
+			}
+		}
 	}
 }
 

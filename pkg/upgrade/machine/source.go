@@ -16,7 +16,7 @@ type source struct {
 }
 
 // parseSource parses a file name or URL. Unless a URL refers to a program, it is a directory
-// created by make dist, and the source is the program for the architecture.
+// created by make dist, and the source is the compressed program for the architecture.
 func parseSource(text, arch string) (source, error) {
 	if !strings.Contains(text, "://") {
 		file, err := filepath.Abs(text)
@@ -35,20 +35,22 @@ func parseSource(text, arch string) (source, error) {
 	base := path.Base(u.Path)
 	named := !strings.HasSuffix(u.Path, "/") && (base == "kelp" || strings.HasPrefix(base, "kelp-") || isSum(base))
 	if !named {
-		u = u.JoinPath("kelp-" + arch)
+		u = u.JoinPath("kelp-" + arch + ".zst")
 	}
 	return source{url: u, named: named}, nil
 }
 
-// name returns the file name without directories.
+// name returns the name of the unpacked program, without directories. Checksums and signatures are
+// those of this file.
 func (s source) name() string {
+	name := filepath.Base(s.file)
 	if s.url != nil {
-		return path.Base(s.url.Path)
+		name = path.Base(s.url.Path)
 	}
-	return filepath.Base(s.file)
+	return strings.TrimSuffix(strings.TrimSuffix(name, ".zst"), ".gz")
 }
 
-// withSuffix returns the source with a suffix added to the file name.
+// withSuffix returns the file next to the program with its name and a suffix.
 func (s source) withSuffix(suffix string) source { return s.sibling(s.name() + suffix) }
 
 // sibling returns another file in the same directory.

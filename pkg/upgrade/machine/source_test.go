@@ -20,12 +20,14 @@ func TestParseSource(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct{ program, checksum, sums string }{
 		"/root/kelp":                          {"/root/kelp", "/root/kelp.sha256", "/root/SHA256SUMS"},
-		"https://kelp.example":                {"https://kelp.example/kelp-amd64", "https://kelp.example/kelp-amd64.sha256", "https://kelp.example/SHA256SUMS"},
-		"https://kelp.example/":               {"https://kelp.example/kelp-amd64", "https://kelp.example/kelp-amd64.sha256", "https://kelp.example/SHA256SUMS"},
-		"https://kelp.example/kelp/":          {"https://kelp.example/kelp/kelp-amd64", "https://kelp.example/kelp/kelp-amd64.sha256", "https://kelp.example/kelp/SHA256SUMS"},
+		"/root/kelp-amd64.gz":                 {"/root/kelp-amd64.gz", "/root/kelp-amd64.sha256", "/root/SHA256SUMS"},
+		"https://kelp.example":                {"https://kelp.example/kelp-amd64.zst", "https://kelp.example/kelp-amd64.sha256", "https://kelp.example/SHA256SUMS"},
+		"https://kelp.example/":               {"https://kelp.example/kelp-amd64.zst", "https://kelp.example/kelp-amd64.sha256", "https://kelp.example/SHA256SUMS"},
+		"https://kelp.example/kelp/":          {"https://kelp.example/kelp/kelp-amd64.zst", "https://kelp.example/kelp/kelp-amd64.sha256", "https://kelp.example/kelp/SHA256SUMS"},
 		"https://kelp.example/kelp":           {"https://kelp.example/kelp", "https://kelp.example/kelp.sha256", "https://kelp.example/SHA256SUMS"},
-		"http://kelp.example/v1.37.2%2Bkelp1": {"http://kelp.example/v1.37.2%2Bkelp1/kelp-amd64", "http://kelp.example/v1.37.2%2Bkelp1/kelp-amd64.sha256", "http://kelp.example/v1.37.2%2Bkelp1/SHA256SUMS"},
-		"http://me:pass@kelp.example/x?a=b":   {"http://me:xxxxx@kelp.example/x/kelp-amd64?a=b", "http://me:xxxxx@kelp.example/x/kelp-amd64.sha256?a=b", "http://me:xxxxx@kelp.example/x/SHA256SUMS?a=b"},
+		"https://kelp.example/kelp-arm64.zst": {"https://kelp.example/kelp-arm64.zst", "https://kelp.example/kelp-arm64.sha256", "https://kelp.example/SHA256SUMS"},
+		"http://kelp.example/v1.37.2%2Bkelp1": {"http://kelp.example/v1.37.2%2Bkelp1/kelp-amd64.zst", "http://kelp.example/v1.37.2%2Bkelp1/kelp-amd64.sha256", "http://kelp.example/v1.37.2%2Bkelp1/SHA256SUMS"},
+		"http://me:pass@kelp.example/x?a=b":   {"http://me:xxxxx@kelp.example/x/kelp-amd64.zst?a=b", "http://me:xxxxx@kelp.example/x/kelp-amd64.sha256?a=b", "http://me:xxxxx@kelp.example/x/SHA256SUMS?a=b"},
 	} {
 		s, err := parseSource(text, "amd64")
 		if err != nil || s.String() != want.program || s.withSuffix(".sha256").String() != want.checksum || s.sibling(sumsName).String() != want.sums {

@@ -202,7 +202,9 @@ func (u *Upgrade) fetch(ctx context.Context, s source, r Request, path string) (
 		return "", err
 	}
 	defer body.Close()
-	if err := checkDiskSpace(u.Config, filepath.Dir(path), size, u.Running.Role == "server"); err != nil {
+	// The unpacked program is about as large as the running one.
+	needed := max(size, sizeOf(u.Running.Program))
+	if err := checkDiskSpace(u.Config, filepath.Dir(path), needed, u.Running.Role == "server"); err != nil {
 		return "", err
 	}
 	got, err := copyTo(path, body, size)

@@ -21,11 +21,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// kelp's own resources.
+// Resources that only kelp writes the status of.
 var (
 	addons    = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "addons"}
 	upgrades  = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "upgrades"}
 	snapshots = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "snapshots"}
+	charts    = schema.GroupVersionResource{Group: "helm.cattle.io", Version: "v1", Resource: "helmcharts"}
 )
 
 const (

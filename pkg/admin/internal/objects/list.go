@@ -33,9 +33,11 @@ type Cluster struct {
 	LoadBalancers  []corev1.Service
 	Ingresses      []networkingv1.Ingress
 	IngressClasses []networkingv1.IngressClass
+	Certificates   []Certificate // for host names of the gateway
 	Webhooks       []Webhook
 	APIServices    []unstructured.Unstructured // of aggregated APIs
 	Addons         []unstructured.Unstructured
+	Charts         []unstructured.Unstructured // HelmCharts
 	Snapshots      []unstructured.Unstructured
 	Upgrades       []unstructured.Unstructured
 	// Denied lists required permissions that control plane users lack, by user.
@@ -80,6 +82,7 @@ func (c Client) List(ctx context.Context, node string, server bool) (Cluster, ti
 		c.listDNS(ctx, r, &all)
 		c.listServed(ctx, r, &all)
 		r.add("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
+		r.add("helmcharts", func() (err error) { all.Charts, err = c.custom(ctx, charts); return err })
 		r.add("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
 	} else {
 		c.listOwn(ctx, r, &all, node)

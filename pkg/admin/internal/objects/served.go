@@ -5,6 +5,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/certificates"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
 // listServed reads the objects that need a controller, such as Ingresses, and what serves them.
@@ -31,6 +34,27 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 		}
 		return err
 	})
+	r.add("certificates", func() (err error) { all.Certificates, err = c.certificates(ctx); return err })
 	r.add("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
 	r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
+}
+
+// Certificate is the status of an automatic certificate for a host name, without its key.
+type Certificate struct {
+	certificates.Status
+	Secret string
+}
+
+func (c Client) certificates(ctx context.Context) ([]Certificate, error) {
+	list, err := c.Kube.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.Label + "=" + routing.KindAutomaticCertificate})
+	if err != nil {
+		return nil, err
+	}
+	var found []Certificate
+	for i := range list.Items {
+		if status, ok := certificates.StatusOf(&list.Items[i]); ok {
+			found = append(found, Certificate{status, list.Items[i].Name})
+		}
+	}
+	return found, nil
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"time"
 
 	"k8s.io/apiserver/pkg/server/options"
 
@@ -26,7 +25,6 @@ func CheckHealth(ctx context.Context, set *arguments.Set, path, caFile string) e
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 	client := http.Client{
-		Timeout: 2 * time.Second, // a response takes a millisecond
 		Transport: &http.Transport{
 			TLSClientConfig:   &tls.Config{RootCAs: roots, ServerName: "localhost", MinVersion: tls.VersionTLS12},
 			DialContext:       (&net.Dialer{}).DialContext,

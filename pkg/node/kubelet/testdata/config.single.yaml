@@ -39,6 +39,8 @@ httpCheckFrequency: 0s
 imageMaximumGCAge: 0s
 imageMinimumGCAge: 0s
 kind: KubeletConfiguration
+kubeAPIBurst: 1000
+kubeAPIQPS: 500
 logging:
   flushFrequency: 0
   options:

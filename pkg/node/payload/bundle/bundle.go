@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
+	"slices"
 )
 
 // File is one program of a set.
@@ -21,6 +23,8 @@ type File struct {
 type Set struct {
 	Name  string `json:"name"`
 	Files []File `json:"files"` // sorted by name
+	// Links are further names of programs, which run as the name that they are called by.
+	Links map[string]string `json:"links,omitempty"`
 }
 
 // ErrMissing is returned if the binary was built without the set.
@@ -31,6 +35,9 @@ func (s Set) Version() string {
 	h := sha256.New()
 	for _, f := range s.Files {
 		fmt.Fprintf(h, "%s %d %s\n", f.Name, f.Size, f.SHA256)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Links)) {
+		fmt.Fprintf(h, "%s %s\n", name, s.Links[name])
 	}
 	return hex.EncodeToString(h.Sum(nil))[:16]
 }

@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -45,7 +46,8 @@ func TestVersionFollowsContent(t *testing.T) {
 	t.Parallel()
 	a := Set{Files: []File{{Name: "runc", Size: 1, SHA256: "aa"}}}
 	b := Set{Files: []File{{Name: "runc", Size: 1, SHA256: "bb"}}}
-	if a.Version() == b.Version() {
+	linked := Set{Files: a.Files, Links: map[string]string{"crun": "runc"}}
+	if a.Version() == b.Version() || a.Version() == linked.Version() {
 		t.Fatal("sets with different content have the same version")
 	}
 }
@@ -58,5 +60,16 @@ func TestPackRefusesAnEmptyDirectory(t *testing.T) {
 	}
 	if _, err := Read(os.DirFS(out), "s"); err == nil {
 		t.Fatal("a set that could not be packed can be read")
+	}
+}
+
+func TestPackRefusesALinkWithoutProgram(t *testing.T) {
+	t.Parallel()
+	in := t.TempDir()
+	if err := errors.Join(os.WriteFile(filepath.Join(in, "a"), nil, 0o600), os.Symlink("missing", filepath.Join(in, "b"))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Pack(in, "s", t.TempDir()); err == nil {
+		t.Fatal("a link to a missing program was packed")
 	}
 }

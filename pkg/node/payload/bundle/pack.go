@@ -11,7 +11,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -22,15 +24,15 @@ import (
 // share. The decompressor needs as much memory. Four times as much would save 5% of the size.
 const window = 16 << 20
 
-// Pack writes the files below dir as a set into the directory out. The result is reproducible: it
-// contains no times or owners, and the names are sorted.
+// Pack writes the files below dir as a set into the directory out. A symbolic link to a file in the
+// same directory is another name of the program. The result is reproducible: it contains no times or
+// owners, and the names are sorted.
 func Pack(dir, name, out string) (Set, error) {
 	var archive bytes.Buffer
-	files, err := pack(os.DirFS(dir), &archive)
-	if err != nil {
+	set := Set{Name: name, Links: map[string]string{}}
+	if err := set.pack(os.DirFS(dir), &archive); err != nil {
 		return Set{}, fmt.Errorf("pack %s: %w", dir, err)
 	}
-	set := Set{Name: name, Files: files}
 	list, err := json.MarshalIndent(set, "", "  ")
 	if err != nil {
 		return Set{}, fmt.Errorf("encode list of helper programs: %w", err)
@@ -46,29 +48,39 @@ func Pack(dir, name, out string) (Set, error) {
 	return set, nil
 }
 
-func pack(src fs.FS, out io.Writer) ([]File, error) {
+// pack writes the programs to an archive, and adds them to the set.
+func (s *Set) pack(src fs.FS, out io.Writer) error {
 	z, err := zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithWindowSize(window))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	tw := tar.NewWriter(z)
-	var files []File
 	// WalkDir sorts the names.
-	err = fs.WalkDir(src, ".", func(path string, entry fs.DirEntry, err error) error {
+	err = fs.WalkDir(src, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		f, err := add(tw, src, path)
-		files = append(files, f)
+		if entry.Type()&fs.ModeSymlink != 0 {
+			target, err := fs.ReadLink(src, name)
+			s.Links[name] = path.Join(path.Dir(name), target)
+			return err
+		}
+		f, err := add(tw, src, name)
+		s.Files = append(s.Files, f)
 		return err
 	})
 	if err := errors.Join(err, tw.Close(), z.Close()); err != nil {
-		return nil, err
+		return err
 	}
-	if len(files) == 0 {
-		return nil, errors.New("no files")
+	for name, target := range s.Links {
+		if !slices.ContainsFunc(s.Files, func(f File) bool { return f.Name == target }) {
+			return fmt.Errorf("%s links to %s, which is not packed", name, target)
+		}
 	}
-	return files, nil
+	if len(s.Files) == 0 {
+		return errors.New("no files")
+	}
+	return nil
 }
 
 func add(tw *tar.Writer, src fs.FS, path string) (File, error) {

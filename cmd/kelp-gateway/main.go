@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy"
+)
+
+// heapGrowth is the size in percent to which the heap grows before a garbage collection. The heap of
+// an idle gateway has a few megabytes, so larger steps cost little memory and save processor time.
+const heapGrowth = 400
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	if err := run(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "error:", err)
+		os.Exit(1)
+	}
+}
+
+// prefixes defines a flag for CIDRs.
+func prefixes(name, usage string, into *[]netip.Prefix) {
+	flag.Func(name, usage, func(text string) error {
+		p, err := netip.ParsePrefix(text)
+		*into = append(*into, p)
+		return err
+	})
+}
+
+func run(ctx context.Context) error {
+	accessLog := flag.Bool("access-log", false, "write a line of JSON to the standard output for each request")
+	var options proxy.Options
+	prefixes("trusted-proxies", "`CIDR` of a proxy from which the gateway accepts X-Forwarded headers; can be repeated", &options.TrustedProxies)
+	prefixes("cluster-networks", "`CIDR` of pods or Services, to which Services of type ExternalName cannot lead; can be repeated", &options.ClusterNetworks)
+	flag.Parse()
+	config, err := rest.InClusterConfig()
+	if err != nil {
+		return fmt.Errorf("read credentials of the pod: %w", err)
+	}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(heapGrowth)
+	}
+	options.API, options.Goodbye = config, proxy.Goodbye
+	if *accessLog {
+		options.AccessLog = os.Stdout
+	}
+	return proxy.Run(ctx, options)
+}

@@ -1,0 +1,118 @@
+package certificates
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"k8s.io/client-go/informers"
+	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+)
+
+// batchPeriod is how long changes are collected, such as those of an application with several
+// Ingresses.
+const batchPeriod = 200 * time.Millisecond
+
+// Controller provides certificates for host names.
+type Controller struct {
+	kubeconfig string
+	settings   *latest.Value[config.ACME]
+	// changed wakes the loop that publishes certificates, and due the one that orders them.
+	changed, due wakeup.Signal
+	ready        atomic.Bool
+	message      atomic.Pointer[string]
+
+	client  kubernetes.Interface
+	objects metadata.Interface
+	secrets corelisters.SecretNamespaceLister // of the gateway pods, without keys
+	solver  *solver
+
+	publishing sync.Mutex // held from reading the stored certificates until the new ones are stored
+
+	// The remaining fields belong to the loop that orders certificates.
+
+	renewals map[string]renewInfo // by host name
+	result   change               // of the last order, nil if it is stored
+}
+
+// New returns a Controller that is not running. The kubeconfig is that of kelp, which has
+// administrator rights.
+func New(kubeconfig string, settings config.ACME) *Controller {
+	return &Controller{kubeconfig: kubeconfig, settings: latest.Of(settings), changed: wakeup.New(), due: wakeup.New()}
+}
+
+// Apply applies changed settings.
+func (c *Controller) Apply(_ context.Context, cfg config.Config) error {
+	c.settings.Set(cfg.Gateway.ACME)
+	c.changed.Send()
+	return nil
+}
+
+// Ready returns nil when the host names have been listed.
+func (c *Controller) Ready(context.Context) error {
+	if !c.ready.Load() {
+		return errors.New("host names have not been listed yet")
+	}
+	return nil
+}
+
+// Message returns how many orders have failed, or "" if there are none.
+func (c *Controller) Message() string {
+	if text := c.message.Load(); text != nil {
+		return *text
+	}
+	return ""
+}
+
+// Run provides certificates until ctx is done. It can be called again.
+func (c *Controller) Run(ctx context.Context) error {
+	rest, err := kubeclient.Config(c.kubeconfig)
+	if err != nil {
+		return err
+	}
+	rest.UserAgent = "kelp-gateway-certificates"
+	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
+		return fmt.Errorf("create client: %w", err)
+	}
+	if c.objects, err = metadata.NewForConfig(rest); err != nil {
+		return fmt.Errorf("create metadata client: %w", err)
+	}
+	return c.run(ctx)
+}
+
+func (c *Controller) run(ctx context.Context) error {
+	defer c.ready.Store(false)
+	defer c.message.Store(nil)
+	c.solver, c.renewals, c.result = newSolver(c.client), map[string]renewInfo{}, nil
+	factory := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithNamespace(routing.Namespace), informers.WithTransform(trim))
+	secrets := factory.Core().V1().Secrets()
+	c.secrets = secrets.Lister().Secrets(routing.Namespace)
+	if _, err := secrets.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
+		AddFunc:    func(any) { c.changed.Send() },
+		UpdateFunc: func(any, any) { c.changed.Send() },
+		DeleteFunc: func(any) { c.changed.Send() },
+	}); err != nil {
+		return fmt.Errorf("watch for changes: %w", err)
+	}
+	factory.Start(ctx.Done())
+	defer factory.Shutdown()
+	factory.WaitForCacheSync(ctx.Done())
+	c.ready.Store(true)
+	var orders sync.WaitGroup
+	orders.Go(func() { c.due.Loop(ctx, 0, c.order) })
+	c.changed.Loop(ctx, batchPeriod, c.update)
+	orders.Wait()
+	return nil
+}

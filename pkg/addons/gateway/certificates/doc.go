@@ -1,0 +1,11 @@
+// Package certificates provides HTTPS certificates for the host names of Ingresses and Gateways that
+// have no valid certificate. The leader runs it.
+//
+// Each name gets a certificate of an internal CA at once, so that HTTPS always works. If an ACME
+// server is configured, the package orders a certificate from it, which then replaces the first one.
+// The gateway pods serve the responses to the challenges of the ACME server.
+//
+// The certificates are Secrets in the namespace of the gateway pods, together with the state of the
+// last order. So a restart or another leader continues where the last one stopped. Keys that the pods
+// do not need are in kube-system.
+package certificates

@@ -1,0 +1,147 @@
+package certificates
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mholt/acmez/v3/acme"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
+)
+
+const (
+	// challengeSource is the source of the challenges in the namespace of the gateway pods.
+	challengeSource = "gateway-challenges"
+	// httpPort is the name of port 80 of the Service of the gateway pods.
+	httpPort = "http"
+	// servedTimeout is how long all gateway pods may take to serve a challenge.
+	servedTimeout = 90 * time.Second
+)
+
+// errNotServed is returned if a gateway pod responds to a challenge with something else.
+var errNotServed = errors.New("does not serve the challenge")
+
+// solver makes the gateway pods serve the responses to HTTP-01 challenges.
+type solver struct {
+	client  kubernetes.Interface
+	pods    *http.Client
+	timeout time.Duration // of Wait
+}
+
+func newSolver(client kubernetes.Interface) *solver {
+	return &solver{client: client, timeout: servedTimeout, pods: &http.Client{
+		Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+}
+
+// Present publishes the response to a challenge.
+func (s *solver) Present(ctx context.Context, c acme.Challenge) error {
+	set := &documents.Set{Source: challengeSource}
+	if err := set.AddChallenge(routing.Challenge{Host: c.Identifier.Value, Path: c.HTTP01ResourcePath(), Response: c.KeyAuthorization}); err != nil {
+		return err
+	}
+	return s.publish(ctx, set)
+}
+
+// CleanUp removes the response. There is one order at a time.
+func (s *solver) CleanUp(ctx context.Context, _ acme.Challenge) error {
+	return s.publish(ctx, &documents.Set{Source: challengeSource})
+}
+
+func (s *solver) publish(ctx context.Context, set *documents.Set) error {
+	current, err := secretsOf(ctx, s.client, set.Source)
+	if err != nil {
+		return err
+	}
+	return documents.Publish(ctx, s.client.CoreV1().Secrets(routing.Namespace), current, set)
+}
+
+// Wait waits until all gateway pods serve the response. A failed validation would count towards the
+// rate limits. Pods that this server cannot reach do not prevent the order: the ACME server may reach
+// others.
+func (s *solver) Wait(ctx context.Context, c acme.Challenge) error {
+	var last error
+	err := poll.Until(ctx, s.timeout, func(ctx context.Context) error {
+		err := s.checkPods(ctx, c)
+		if ctx.Err() == nil { // the check was not interrupted
+			last = err
+		}
+		return err
+	})
+	switch {
+	case err == nil || ctx.Err() != nil:
+		return err
+	case errors.Is(last, errNotServed):
+		return last
+	}
+	return nil
+}
+
+// checkPods requests a challenge from each gateway pod.
+func (s *solver) checkPods(ctx context.Context, c acme.Challenge) error {
+	addresses, err := s.addresses(ctx)
+	if err != nil {
+		return err
+	}
+	var failed []error
+	for _, address := range addresses {
+		if err := s.checkPod(ctx, address, c); err != nil {
+			failed = append(failed, fmt.Errorf("gateway pod %s: %w", address, err))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+func (s *solver) checkPod(ctx context.Context, address string, c acme.Challenge) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+c.HTTP01ResourcePath(), nil)
+	if err != nil {
+		return err
+	}
+	req.Host = c.Identifier.Value
+	res, err := s.pods.Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(res.Body, 4096))
+	if err == nil && (res.StatusCode != http.StatusOK || strings.TrimSpace(string(body)) != c.KeyAuthorization) {
+		err = fmt.Errorf("%w: %s", errNotServed, res.Status)
+	}
+	return err
+}
+
+// addresses returns the HTTP addresses of the ready gateway pods.
+func (s *solver) addresses(ctx context.Context) ([]string, error) {
+	list, err := s.client.DiscoveryV1().EndpointSlices(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=" + names.Gateway})
+	if err != nil {
+		return nil, fmt.Errorf("list gateway pods: %w", err)
+	}
+	var addresses []string
+	for _, slice := range list.Items {
+		for _, port := range slice.Ports {
+			if port.Name == nil || *port.Name != httpPort || port.Port == nil {
+				continue
+			}
+			for _, e := range slice.Endpoints {
+				if (e.Conditions.Ready == nil || *e.Conditions.Ready) && len(e.Addresses) > 0 {
+					addresses = append(addresses, net.JoinHostPort(e.Addresses[0], strconv.Itoa(int(*port.Port))))
+				}
+			}
+		}
+	}
+	return addresses, nil
+}

@@ -1,0 +1,49 @@
+package certificates
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/mholt/acmez/v3/acme"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+)
+
+func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	s := newSolver(c.kube)
+	challenge := acme.Challenge{Token: "token", KeyAuthorization: "token.key", Identifier: acme.Identifier{Type: "dns", Value: app}}
+	s.timeout = 200 * time.Millisecond
+	if err := s.Wait(t.Context(), challenge); !errors.Is(err, errNotServed) {
+		t.Errorf("without the response, Wait returns %v", err)
+	}
+	if err := s.Present(t.Context(), challenge); err != nil {
+		t.Fatal(err)
+	}
+	s.timeout = limit
+	if err := s.Wait(t.Context(), challenge); err != nil {
+		t.Error(err)
+	}
+	if err := s.CleanUp(t.Context(), challenge); err != nil {
+		t.Error(err)
+	}
+	if left, err := secretsOf(t.Context(), c.kube, challengeSource); err != nil || len(left) != 0 {
+		t.Errorf("%d challenges are left, %v", len(left), err)
+	}
+
+	// This server may not reach a pod that the ACME server reaches.
+	c.pod.Close()
+	s.timeout = 200 * time.Millisecond
+	if err := s.Wait(t.Context(), challenge); err != nil {
+		t.Errorf("with an unreachable pod: %v", err)
+	}
+	if err := c.kube.DiscoveryV1().EndpointSlices(routing.Namespace).Delete(t.Context(), "gateway-1", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if pods, err := s.addresses(t.Context()); err != nil || len(pods) != 0 {
+		t.Errorf("the pods are %v, %v", pods, err)
+	}
+}

@@ -1,0 +1,2 @@
+// Package documents writes the routing documents of the gateway pods as Secrets.
+package documents

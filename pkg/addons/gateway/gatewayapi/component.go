@@ -1,0 +1,159 @@
+package gatewayapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/containerd/log"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+	"sigs.k8s.io/gateway-api/pkg/client/clientset/versioned"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+// fieldManager owns the fields that this package sets.
+const fieldManager = "kelp-gateway-api"
+
+// className is the name of the GatewayClass that kelp creates.
+const className = "kelp"
+
+const (
+	// batchPeriod is how long changes are collected.
+	batchPeriod = 100 * time.Millisecond
+	// discoveryInterval is the time between checks for new kinds while some are missing.
+	discoveryInterval = time.Minute
+)
+
+// Options are the options of New.
+type Options struct {
+	// Kubeconfig is the kubeconfig of kelp, which has administrator rights.
+	Kubeconfig string
+	// Addresses returns the addresses that Gateways can have for themselves.
+	Addresses func() []config.AddressRange
+}
+
+// Controller publishes routing documents for Gateways, and writes the statuses of the objects.
+type Controller struct {
+	opts  Options
+	ready atomic.Bool
+}
+
+// New returns a Controller that is not running.
+func New(opts Options) *Controller { return &Controller{opts: opts} }
+
+// Ready returns nil when the Gateway API is installed and its objects have been listed.
+func (c *Controller) Ready(context.Context) error {
+	if !c.ready.Load() {
+		return errors.New("gateways have not been listed yet")
+	}
+	return nil
+}
+
+// clients are the clients of the API server.
+type clients struct {
+	kube     kubernetes.Interface
+	gateway  versioned.Interface
+	metadata metadata.Interface
+}
+
+func connect(kubeconfig string) (clients, error) {
+	config, err := kubeclient.Config(kubeconfig)
+	if err != nil {
+		return clients{}, err
+	}
+	config.UserAgent = fieldManager
+	var c clients
+	var problems [3]error
+	c.kube, problems[0] = kubernetes.NewForConfig(config)
+	c.gateway, problems[1] = versioned.NewForConfig(config)
+	c.metadata, problems[2] = metadata.NewForConfig(config)
+	if err := errors.Join(problems[:]...); err != nil {
+		return clients{}, fmt.Errorf("create clients: %w", err)
+	}
+	return c, nil
+}
+
+// Run installs the Gateway API, and publishes documents until ctx is done. It can be called again.
+func (c *Controller) Run(ctx context.Context) error {
+	defer c.ready.Store(false)
+	client, err := connect(c.opts.Kubeconfig)
+	if err != nil {
+		return err
+	}
+	if err := client.install(ctx); err != nil {
+		return err
+	}
+	for ctx.Err() == nil {
+		served, err := client.served(ctx)
+		if err != nil {
+			return err
+		}
+		if err := c.serve(ctx, client, served); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// serve publishes documents until ctx is done, or the API server serves other kinds.
+func (c *Controller) serve(ctx context.Context, client clients, served api) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var discovery sync.WaitGroup
+	defer discovery.Wait()
+	if missing := served.missing(); len(missing) > 0 {
+		log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions and restart kelp")
+		discovery.Go(func() {
+			defer stop()
+			client.waitForChange(ctx, served)
+		})
+	}
+	if slices.Contains(served.resources, "gatewayclasses") {
+		if err := client.createClass(ctx); err != nil {
+			return err
+		}
+	}
+	cached := newCluster(client, served, c.opts.Addresses)
+	defer cached.shutdown()
+	if err := cached.watchKinds(ctx, baseResources); err != nil && ctx.Err() == nil {
+		return err
+	}
+	c.ready.Store(true)
+	cached.changed.Loop(ctx, batchPeriod, cached.update)
+	return nil
+}
+
+// waitForChange waits until the API server serves other kinds.
+func (c clients) waitForChange(ctx context.Context, known api) {
+	for ctx.Err() == nil {
+		poll.Pause(ctx, discoveryInterval)
+		if now, err := c.served(ctx); err == nil && !slices.Equal(now.missing(), known.missing()) {
+			return
+		}
+	}
+}
+
+// createClass creates the GatewayClass for Gateways that kelp serves, if it does not exist.
+func (c clients) createClass(ctx context.Context) error {
+	description := "Gateways in the gateway pods of kelp"
+	class := &gatewayv1.GatewayClass{
+		ObjectMeta: metav1.ObjectMeta{Name: className},
+		Spec:       gatewayv1.GatewayClassSpec{ControllerName: ControllerName, Description: &description},
+	}
+	_, err := c.gateway.GatewayV1().GatewayClasses().Create(ctx, class, metav1.CreateOptions{FieldManager: fieldManager})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
+		return fmt.Errorf("create GatewayClass %s: %w", className, err)
+	}
+	return nil
+}

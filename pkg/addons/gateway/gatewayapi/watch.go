@@ -1,0 +1,180 @@
+package gatewayapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/informers"
+	corelisters "k8s.io/client-go/listers/core/v1"
+	"k8s.io/client-go/metadata/metadatainformer"
+	"k8s.io/client-go/tools/cache"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+	gatewayinformers "sigs.k8s.io/gateway-api/pkg/client/informers/externalversions"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+)
+
+// baseResources are the resources of the Gateway API that this package always watches. The others
+// matter only if there is a Gateway: the API server needs memory and time for each kind that a client
+// requests.
+var (
+	baseResources  = []string{"gatewayclasses", "gateways"}
+	otherResources = []string{"listenersets", "httproutes", "grpcroutes", "referencegrants", "backendtlspolicies"}
+	watched        = slices.Concat(baseResources, otherResources)
+)
+
+// cluster caches the objects of the Gateway API, and those that they refer to.
+type cluster struct {
+	clients
+	served    api
+	addresses func() []config.AddressRange
+	changed   wakeup.Signal
+	kinds     map[string]cache.Store // of the Gateway API, by resource
+	others    *others                // nil until there is a Gateway
+	gateways  gatewayinformers.SharedInformerFactory
+	factories []factory
+}
+
+// others caches the objects that Gateways and routes refer to.
+type others struct {
+	services   corelisters.ServiceLister
+	namespaces corelisters.NamespaceLister
+	documents  corelisters.SecretLister // of this package
+	references *references
+}
+
+// factory starts informers.
+type factory interface {
+	Start(stop <-chan struct{})
+	Shutdown()
+}
+
+func newCluster(client clients, served api, addresses func() []config.AddressRange) *cluster {
+	f := gatewayinformers.NewSharedInformerFactoryWithOptions(client.gateway, 0, gatewayinformers.WithTransform(trim))
+	return &cluster{
+		clients: client, served: served, addresses: addresses, changed: wakeup.New(), kinds: map[string]cache.Store{}, gateways: f, factories: []factory{f},
+	}
+}
+
+// shutdown waits until the watches have stopped. Their context must be done.
+func (c *cluster) shutdown() {
+	for _, f := range c.factories {
+		f.Shutdown()
+	}
+}
+
+// watchKinds watches resources of the Gateway API, if the API server serves them.
+func (c *cluster) watchKinds(ctx context.Context, resources []string) error {
+	for _, resource := range resources {
+		if !slices.Contains(c.served.resources, resource) {
+			continue
+		}
+		generic, err := c.gateways.ForResource(schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource))
+		if err != nil {
+			return err
+		}
+		if _, err := generic.Informer().AddEventHandler(c.handler(sameSpec)); err != nil {
+			return fmt.Errorf("watch %s: %w", resource, err)
+		}
+		c.kinds[resource] = generic.Informer().GetStore()
+	}
+	c.gateways.Start(ctx.Done())
+	c.gateways.WaitForCacheSync(ctx.Done())
+	return ctx.Err()
+}
+
+// watchOthers watches the objects that Gateways and routes refer to. It caches only the metadata of
+// Secrets and ConfigMaps.
+func (c *cluster) watchOthers(ctx context.Context) error {
+	if err := c.watchKinds(ctx, otherResources); err != nil {
+		return err
+	}
+	core := informers.NewSharedInformerFactoryWithOptions(c.kube, 0, informers.WithTransform(trim))
+	own := informers.NewSharedInformerFactoryWithOptions(c.kube, 0, informers.WithNamespace(routing.Namespace), informers.WithTransform(trim),
+		informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.LabelSelector = routing.SourceLabel + "=" + source }))
+	content := metadatainformer.NewSharedInformerFactoryWithOptions(c.metadata, 0, metadatainformer.WithTransform(trim))
+	secrets, configMaps := content.ForResource(corev1.SchemeGroupVersion.WithResource("secrets")), content.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps"))
+	refs := newReferences(c.kube, secrets.Lister(), configMaps.Lister())
+	for informer, unchanged := range map[cache.SharedIndexInformer]func(old, now any) bool{
+		core.Core().V1().Services().Informer():   refs.unaffected("Service"),
+		core.Core().V1().Namespaces().Informer(): sameLabels,
+		secrets.Informer():                       refs.unaffected("Secret"),
+		configMaps.Informer():                    refs.unaffected("ConfigMap"),
+		own.Core().V1().Secrets().Informer():     func(any, any) bool { return false },
+	} {
+		if _, err := informer.AddEventHandler(c.handler(unchanged)); err != nil {
+			return fmt.Errorf("watch for changes: %w", err)
+		}
+	}
+	for _, f := range []factory{core, own, content} {
+		c.factories = append(c.factories, f)
+		f.Start(ctx.Done())
+	}
+	core.WaitForCacheSync(ctx.Done())
+	own.WaitForCacheSync(ctx.Done())
+	content.WaitForCacheSync(ctx.Done())
+	c.others = &others{
+		services: core.Core().V1().Services().Lister(), namespaces: core.Core().V1().Namespaces().Lister(),
+		documents: own.Core().V1().Secrets().Lister(), references: refs,
+	}
+	return ctx.Err()
+}
+
+// handler wakes the loop, unless a change does not matter. The old object is nil if one was added or
+// deleted.
+func (c *cluster) handler(unchanged func(old, now any) bool) cache.ResourceEventHandler {
+	update := func(old, now any) {
+		if !unchanged(old, now) {
+			c.changed.Send()
+		}
+	}
+	return cache.ResourceEventHandlerFuncs{
+		AddFunc:    func(o any) { update(nil, o) },
+		UpdateFunc: update,
+		DeleteFunc: func(o any) {
+			if last, missed := o.(cache.DeletedFinalStateUnknown); missed {
+				o = last.Obj
+			}
+			update(nil, o)
+		},
+	}
+}
+
+// sameSpec reports whether only the status of an object has changed. This package writes it.
+func sameSpec(old, now any) bool {
+	before, ok := old.(metav1.Object)
+	after, isObject := now.(metav1.Object)
+	return ok && isObject && before.GetGeneration() == after.GetGeneration() && equality.Semantic.DeepEqual(before.GetAnnotations(), after.GetAnnotations())
+}
+
+func sameLabels(old, now any) bool {
+	before, ok := old.(metav1.Object)
+	after, isObject := now.(metav1.Object)
+	return ok && isObject && equality.Semantic.DeepEqual(before.GetLabels(), after.GetLabels())
+}
+
+// trim removes the fields that this package does not need.
+func trim(o any) (any, error) {
+	accessor, err := meta.Accessor(o)
+	if err != nil {
+		return o, nil //nolint:nilerr // a deleted object that the informer missed
+	}
+	accessor.SetManagedFields(nil)
+	switch o := o.(type) {
+	case *corev1.Namespace:
+		o.Annotations = nil
+	case *metav1.PartialObjectMetadata:
+		o.Annotations, o.Labels, o.OwnerReferences, o.Finalizers = nil, nil, nil, nil
+	default:
+		delete(accessor.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
+	}
+	return o, nil
+}

@@ -1,0 +1,140 @@
+package ingress
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+)
+
+// limitsAccess are annotations that limit who can use an application, and that kelp does not support.
+// Without them, any client could use it.
+var limitsAccess = []string{
+	nginxPrefix + "auth-url", nginxPrefix + "auth-tls-secret", traefikPrefix + "router.middlewares", traefikPrefix + "router.tls.options",
+}
+
+// restriction matches directives of nginx that limit access. kelp ignores snippets, unless they
+// contain one.
+var restriction = regexp.MustCompile(`(?m)(^|[\s;{])(allow|deny|return|auth_\w+|satisfy|limit_except|internal|secure_link\w*|access_by_\w+)\b`)
+
+// access reads who can use the application.
+func (c *compiler) access() {
+	for _, name := range limitsAccess {
+		if value := c.read(name); value != "" && value != "false" {
+			c.rejectf("%s limits access and is not supported", name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.all)) {
+		if strings.HasPrefix(name, nginxPrefix) && strings.HasSuffix(name, "-snippet") && restriction.MatchString(c.all[name]) {
+			c.rejectf("%s limits access, and snippets are not supported", name)
+		}
+	}
+	sources, err := allowedSources(append(c.list("whitelist-source-range"), c.list("allowlist-source-range")...), c.list("denylist-source-range"))
+	if err != nil {
+		c.rejectf("%s", err)
+	}
+	c.base.AllowedSources = sources
+	if c.base.BasicAuth, err = c.basicAuth(); err != nil {
+		c.rejectf("%s", err)
+	}
+}
+
+// basicAuth returns the users of the Secret that the annotations name.
+func (c *compiler) basicAuth() (*routing.BasicAuth, error) {
+	kind, reference, format, realm := c.nginx("auth-type"), c.nginx(authSecret), c.nginx("auth-secret-type"), c.nginx("auth-realm")
+	switch {
+	case kind == "" && reference == "":
+		return nil, nil //nolint:nilnil // no authentication
+	case kind != "" && kind != "basic":
+		return nil, fmt.Errorf("auth-type: %q is not supported; use basic", kind)
+	}
+	name := localName(c.in, reference)
+	if name == "" {
+		return nil, fmt.Errorf("auth-secret: %q is not a Secret in the namespace of the Ingress", reference)
+	}
+	secret := c.found.secrets[name]
+	if secret == nil {
+		return nil, fmt.Errorf("auth-secret: Secret %s does not exist", name)
+	}
+	users := string(secret.Data["auth"])
+	if format == "auth-map" {
+		users = ""
+		for _, user := range slices.Sorted(maps.Keys(secret.Data)) {
+			users += user + ":" + strings.TrimSpace(string(secret.Data[user])) + "\n"
+		}
+	}
+	if strings.TrimSpace(users) == "" {
+		return nil, fmt.Errorf("auth-secret: Secret %s contains no users; store the output of htpasswd in its key auth", name)
+	}
+	return &routing.BasicAuth{Realm: realm, Htpasswd: users}, nil
+}
+
+// allowedSources returns the CIDRs of allow without those of deny. Without allow, it starts with all
+// addresses.
+func allowedSources(allow, deny []string) ([]string, error) {
+	allowed, err := parsePrefixes(allow)
+	denied, err2 := parsePrefixes(deny)
+	if len(allowed)+len(denied) > maxSources {
+		return nil, fmt.Errorf("there are more than %d allowed and denied addresses", maxSources)
+	}
+	if err := errors.Join(err, err2); err != nil || len(denied) == 0 {
+		return texts(allowed), err
+	}
+	if len(allowed) == 0 {
+		allowed = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)}
+	}
+	var rest []netip.Prefix
+	for _, p := range allowed {
+		if rest = append(rest, without(p, denied)...); len(rest) > maxSources {
+			return nil, fmt.Errorf("the allowed addresses without the denied ones are more than %d networks", maxSources)
+		}
+	}
+	if len(rest) == 0 {
+		return nil, errors.New("denylist-source-range contains all allowed addresses")
+	}
+	return texts(rest), nil
+}
+
+// without returns the parts of a CIDR that overlap none of the others.
+func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
+	others = slices.DeleteFunc(slices.Clone(others), func(o netip.Prefix) bool { return !o.Overlaps(p) })
+	switch {
+	case len(others) == 0:
+		return []netip.Prefix{p}
+	case slices.ContainsFunc(others, func(o netip.Prefix) bool { return o.Bits() <= p.Bits() }):
+		return nil
+	}
+	bytes := p.Addr().AsSlice()
+	bytes[p.Bits()/8] |= 0x80 >> (p.Bits() % 8)
+	upper, _ := netip.AddrFromSlice(bytes) // has the same length
+	return append(without(netip.PrefixFrom(p.Addr(), p.Bits()+1), others), without(netip.PrefixFrom(upper, p.Bits()+1), others)...)
+}
+
+// parsePrefixes parses CIDRs and addresses.
+func parsePrefixes(list []string) ([]netip.Prefix, error) {
+	var prefixes []netip.Prefix
+	for _, text := range list {
+		p, err := netip.ParsePrefix(text)
+		if a, notAddress := netip.ParseAddr(text); notAddress == nil {
+			p, err = a.Prefix(a.BitLen())
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%q is not a CIDR or IP address", text)
+		}
+		prefixes = append(prefixes, p.Masked())
+	}
+	return prefixes, nil
+}
+
+func texts(prefixes []netip.Prefix) []string {
+	var list []string
+	for _, p := range prefixes {
+		list = append(list, p.String())
+	}
+	return list
+}

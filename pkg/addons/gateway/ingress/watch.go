@@ -1,0 +1,192 @@
+package ingress
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/informers"
+	coreinformers "k8s.io/client-go/informers/core/v1"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/metadata/metadatainformer"
+	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
+)
+
+// Time between attempts after an error. It grows from minRetry to maxRetry.
+const (
+	minRetry = 100 * time.Millisecond
+	maxRetry = 10 * time.Second
+)
+
+// byReference is the index of Ingresses by the objects that they refer to, and byObject the index of
+// published Secrets by the object for which they were written. The keys are those of the queue.
+const (
+	byReference = "reference"
+	byObject    = "object"
+)
+
+// watch lists all objects, and returns a reconciler whose queue gets the keys of those that change.
+func watch(ctx context.Context, client kubernetes.Interface, metadataClient metadata.Interface) (r *reconciler, stop func(), err error) {
+	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
+	others := metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(trim))
+	ingresses, services, classes := factory.Networking().V1().Ingresses().Informer(), factory.Core().V1().Services(), factory.Networking().V1().IngressClasses()
+	if err := ingresses.AddIndexers(cache.Indexers{byReference: func(o any) ([]string, error) { return references(o.(*networkingv1.Ingress)), nil }}); err != nil {
+		return nil, nil, fmt.Errorf("index ingresses: %w", err)
+	}
+	published := factory.InformerFor(&corev1.Secret{}, func(client kubernetes.Interface, resync time.Duration) cache.SharedIndexInformer {
+		indexers := cache.Indexers{byObject: func(o any) ([]string, error) { return []string{objectOf(o)}, nil }}
+		return coreinformers.NewFilteredSecretInformer(client, routing.Namespace, resync, indexers, func(o *metav1.ListOptions) {
+			o.LabelSelector = routing.SourceLabel + "=" + names.Ingress
+		})
+	})
+	r = &reconciler{
+		client: client, ingresses: ingresses.GetIndexer(), services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
+		queue:    workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),
+		problems: map[string]*problem{},
+	}
+	for informer, changed := range map[cache.SharedIndexInformer]func(before, after any){
+		ingresses:           r.ingressChanged,
+		services.Informer(): r.serviceChanged,
+		classes.Informer():  r.classChanged,
+		published:           r.publishedChanged,
+		others.ForResource(corev1.SchemeGroupVersion.WithResource("secrets")).Informer():    r.referredChanged(secretKind),
+		others.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps")).Informer(): r.referredChanged(configMapKind),
+	} {
+		if _, err := informer.AddEventHandler(handler(changed)); err != nil {
+			return nil, nil, fmt.Errorf("watch for changes: %w", err)
+		}
+	}
+	factory.Start(ctx.Done())
+	others.Start(ctx.Done())
+	factory.WaitForCacheSync(ctx.Done())
+	others.WaitForCacheSync(ctx.Done())
+	for _, name := range listenerNames {
+		r.queue.Add(key(ingressKind, name))
+	}
+	return r, func() { factory.Shutdown(); others.Shutdown() }, nil
+}
+
+// handler calls changed with the object before and after each change. One of them is nil if the
+// object was added or deleted.
+func handler(changed func(before, after any)) cache.ResourceEventHandler {
+	return cache.ResourceEventHandlerFuncs{
+		AddFunc:    func(o any) { changed(nil, o) },
+		UpdateFunc: changed,
+		DeleteFunc: func(o any) {
+			if last, missed := o.(cache.DeletedFinalStateUnknown); missed {
+				o = last.Obj
+			}
+			changed(o, nil)
+		},
+	}
+}
+
+func (r *reconciler) ingressChanged(before, after any) {
+	old, _ := before.(*networkingv1.Ingress)
+	now, _ := after.(*networkingv1.Ingress)
+	sameSpec := old != nil && now != nil && old.Generation == now.Generation && equality.Semantic.DeepEqual(old.Annotations, now.Annotations)
+	for _, in := range []*networkingv1.Ingress{old, now} {
+		if in == nil {
+			continue
+		}
+		r.queue.Add(key(ingressKind, in.Namespace, in.Name))
+		if !sameSpec {
+			r.addCertificates(in)
+		}
+	}
+}
+
+// addCertificates adds the certificates of an Ingress, and the listener that lists them, to the queue.
+func (r *reconciler) addCertificates(in *networkingv1.Ingress) {
+	if tooLarge(in) {
+		return
+	}
+	if len(in.Spec.TLS) > 0 {
+		r.queue.Add(key(ingressKind, listenerHTTPS))
+	}
+	for _, t := range in.Spec.TLS {
+		if t.SecretName != "" {
+			r.queue.Add(key(secretKind, in.Namespace, t.SecretName))
+		}
+	}
+}
+
+// classChanged processes all Ingresses, because each can be served from now on, or no longer.
+func (r *reconciler) classChanged(any, any) { r.addAll(r.addCertificates) }
+
+// addAll adds all Ingresses to the queue.
+func (r *reconciler) addAll(each func(*networkingv1.Ingress)) {
+	for _, o := range r.ingresses.List() {
+		in := o.(*networkingv1.Ingress)
+		r.queue.Add(key(ingressKind, in.Namespace, in.Name))
+		each(in)
+	}
+}
+
+func (r *reconciler) serviceChanged(before, after any) {
+	old, _ := before.(*corev1.Service)
+	now, _ := after.(*corev1.Service)
+	if old != nil && now != nil && equality.Semantic.DeepEqual(old.Spec, now.Spec) && equality.Semantic.DeepEqual(old.Annotations, now.Annotations) &&
+		equality.Semantic.DeepEqual(old.Status, now.Status) {
+		return
+	}
+	if now == nil {
+		now = old
+	}
+	if now.Namespace == routing.Namespace && now.Name == names.Gateway {
+		r.addAll(func(*networkingv1.Ingress) {}) // their status has its address
+	}
+	r.addReferring(key(serviceKind, now.Namespace, now.Name))
+}
+
+// referredChanged returns a function for changes of Secrets or ConfigMaps.
+func (r *reconciler) referredChanged(kind string) func(before, after any) {
+	return func(before, after any) {
+		o, _ := after.(*metav1.PartialObjectMetadata)
+		if o == nil {
+			o, _ = before.(*metav1.PartialObjectMetadata)
+		}
+		if o == nil {
+			return
+		}
+		if object := key(kind, o.Namespace, o.Name); r.addReferring(object) && kind == secretKind {
+			r.queue.Add(object)
+		}
+	}
+}
+
+// addReferring adds the Ingresses that refer to an object to the queue. It returns false if there are
+// none.
+func (r *reconciler) addReferring(object string) bool {
+	list := r.referring(object)
+	for _, in := range list {
+		r.queue.Add(key(ingressKind, in.Namespace, in.Name))
+	}
+	return len(list) > 0
+}
+
+// publishedChanged corrects documents that others have changed, and those that are outdated because
+// this component did not run.
+func (r *reconciler) publishedChanged(before, after any) {
+	o := after
+	if o == nil {
+		o = before
+	}
+	object := objectOf(o)
+	r.queue.Add(object)
+	if kind, _, _ := parse(object); kind == secretKind {
+		r.queue.Add(key(ingressKind, listenerHTTPS)) // lists the certificates
+	}
+}
+
+func objectOf(o any) string { return o.(*corev1.Secret).Annotations[documents.ObjectAnnotation] }

@@ -1,0 +1,13 @@
+// Package proxy is the data plane of the gateway, which runs in a pod on each node. It reads the
+// documents of package routing and the EndpointSlices, and forwards requests to pods:
+//
+//	source ─► documents ─► snapshot: table, rules, certificates
+//	                            │
+//	client ─► port ─► handler ──┴─► rule ─► backend ─► pod
+//
+// A change replaces the snapshot. Requests use the one that was current when they began, and
+// connections stay open. Only a new port needs a new server.
+//
+// Caddy's core provides the listeners, including those for HTTP/3. docs/adr/0007-gateway-data-plane.md
+// says why the gateway does not use Caddy's HTTP server and reverse proxy.
+package proxy

@@ -1,0 +1,14 @@
+// Package table finds the rule for a request. A Table never changes: the proxy builds another one
+// after each change and replaces the old one.
+//
+// On each port, the hostname of the request decides first:
+//
+//  1. Of each parent, such as a Gateway, the listener with the most specific hostname applies. If the
+//     server name of the TLS connection belongs to another listener, the response has the status 421.
+//  2. Of the routes attached to these listeners, those with the most specific hostname apply. A
+//     request for a path that they do not have gets the status 404.
+//  3. Of their matches, the one with priority by the rules of the Gateway API applies, see compare.
+//
+// Hosts are computed in advance for each hostname in the documents, so the time for a request depends
+// only on the number of matches of its host.
+package table

@@ -1,0 +1,137 @@
+package table
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+)
+
+// Port contains what the gateway serves on a port.
+type Port struct {
+	Protocol   routing.Protocol
+	PublicPort int32
+	exact      map[string]*Host
+	oneLabel   map[string]*Host // by domain with a dot, such as .example.com
+	wildcard   map[string]*Host
+	any        *Host
+}
+
+// Host contains what the gateway serves for a hostname.
+type Host struct {
+	// Listeners contains the listener of each parent that accepts the hostname. Those with a more
+	// specific hostname are first.
+	Listeners []*routing.Listener
+	matches   []Match
+}
+
+func (p *Port) add(name string, h *Host) {
+	switch {
+	case name == "":
+		p.any = h
+	case name[0] == '?':
+		p.oneLabel[name[1:]] = h
+	case name[0] == '*':
+		p.wildcard[name[1:]] = h
+	default:
+		p.exact[name] = h
+	}
+}
+
+// Host returns the host for a name in lower case, or nil.
+func (p *Port) Host(name string) *Host {
+	if h := p.exact[name]; h != nil {
+		return h
+	}
+	domain, first := name, true
+	for {
+		i := strings.IndexByte(domain, '.')
+		if i < 0 {
+			return p.any
+		}
+		if first {
+			if h := p.oneLabel[domain[i:]]; h != nil {
+				return h
+			}
+		}
+		if h := p.wildcard[domain[i:]]; h != nil {
+			return h
+		}
+		domain, first = domain[i+1:], false
+	}
+}
+
+// HostOf returns the host for the server name of a TLS connection, or nil.
+func (p *Port) HostOf(serverName string) *Host { return p.Host(normalize(serverName)) }
+
+// ClientCAs returns the listener that decides which certificates clients need, or nil if they need
+// none.
+func (h *Host) ClientCAs() *routing.Listener {
+	if h != nil {
+		for _, l := range h.Listeners {
+			if l.ClientCAs != "" {
+				return l
+			}
+		}
+	}
+	return nil
+}
+
+// Find returns the match for a request. If there is none, it returns the status of the response.
+func (p *Port) Find(r *http.Request) (*Match, int) {
+	h := p.Host(NameOf(r.Host))
+	if h == nil {
+		return nil, http.StatusNotFound
+	}
+	var found *Match
+	request := request{Request: r, path: cleanPath(r.URL)}
+	for i := range h.matches {
+		if h.matches[i].accepts(&request) {
+			found = &h.matches[i]
+			break
+		}
+	}
+	if request.steps > maxSteps {
+		return nil, http.StatusRequestURITooLong
+	}
+	if r.TLS != nil && p.misdirected(r, h, found) {
+		return nil, http.StatusMisdirectedRequest
+	}
+	if found == nil {
+		return nil, http.StatusNotFound
+	}
+	return found, 0
+}
+
+// misdirected reports whether the TLS connection of a request was accepted by another listener than
+// the one that serves its host. Browsers reuse connections for all names in a certificate.
+func (p *Port) misdirected(r *http.Request, h *Host, found *Match) bool {
+	accepted := p.HostOf(r.TLS.ServerName)
+	if found != nil && found.Listener.ClientCAs != "" {
+		// The configuration of the listener can be newer than the connection.
+		checked := accepted.ClientCAs()
+		if checked == nil || checked.ClientCAs != found.Listener.ClientCAs || !found.Listener.ClientCertificateOptional && len(r.TLS.PeerCertificates) == 0 {
+			return true
+		}
+	}
+	if accepted == h || r.TLS.ServerName == "" {
+		return false
+	}
+	for _, l := range h.Listeners {
+		if (found == nil || found.Listener == l) && !accepted.has(l) {
+			return true
+		}
+	}
+	return false
+}
+
+func (h *Host) has(l *routing.Listener) bool {
+	if h != nil {
+		for _, other := range h.Listeners {
+			if other == l {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,95 @@
+package table
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+)
+
+// Route is a route with the handlers of its rules.
+type Route struct {
+	*routing.Route
+	conditions [][]*condition // of each rule
+	handlers   []Handler
+}
+
+// Handler serves the requests of a rule.
+type Handler interface {
+	Serve(w http.ResponseWriter, r *http.Request, m *Match)
+}
+
+// NewRoute returns a route with a handler for each rule. It ignores matches with invalid regular
+// expressions, and returns the errors.
+func NewRoute(r *routing.Route, handlers []Handler) (*Route, error) {
+	compiled := &Route{Route: r, handlers: handlers}
+	var failed error
+	for _, rule := range r.Rules {
+		conditions, err := newConditions(rule.Matches)
+		compiled.conditions = append(compiled.conditions, conditions)
+		failed = cmp.Or(failed, err)
+	}
+	return compiled, failed
+}
+
+// Match is a condition of a rule on a listener.
+type Match struct {
+	*condition
+	Listener *routing.Listener
+	Route    *Route
+	rule     int
+}
+
+// Serve serves a request that the match accepts.
+func (m *Match) Serve(w http.ResponseWriter, r *http.Request) {
+	m.Route.handlers[m.rule].Serve(w, r, m)
+}
+
+// Table contains what the gateway serves.
+type Table struct{ ports map[int32]*Port }
+
+// Port returns what the gateway serves on a port, or nil.
+func (t *Table) Port(number int32) *Port { return t.ports[number] }
+
+// Ports returns the port numbers in ascending order.
+func (t *Table) Ports() []int32 { return slices.Sorted(maps.Keys(t.ports)) }
+
+// listenerKey identifies a listener.
+type listenerKey struct{ parent, name string }
+
+// New returns the table for listeners and routes.
+func New(listeners []*routing.Listener, routes []*Route) *Table {
+	listeners = slices.SortedFunc(slices.Values(listeners), func(a, b *routing.Listener) int {
+		return cmp.Or(cmp.Compare(a.Parent, b.Parent), cmp.Compare(a.Name, b.Name))
+	})
+	builders, byKey := map[int32]*builder{}, map[listenerKey]*routing.Listener{}
+	for _, l := range listeners {
+		b := builders[l.Port]
+		if b == nil {
+			b = &builder{protocol: l.Protocol, parents: map[string]map[string]*routing.Listener{}, attached: map[string][]candidate{}}
+			builders[l.Port] = b
+		}
+		if l.Protocol != b.protocol {
+			continue // the controllers prevent that
+		}
+		if b.parents[l.Parent] == nil {
+			b.parents[l.Parent] = map[string]*routing.Listener{}
+		}
+		b.parents[l.Parent][normalize(l.Hostname)] = l
+		byKey[listenerKey{l.Parent, l.Name}] = l
+	}
+	for _, r := range routes {
+		for _, a := range r.Attachments {
+			if l := byKey[listenerKey{a.Parent, a.Listener}]; l != nil {
+				builders[l.Port].attach(r, a, l)
+			}
+		}
+	}
+	t := &Table{ports: map[int32]*Port{}}
+	for number, b := range builders {
+		t.ports[number] = b.port()
+	}
+	return t
+}

@@ -1,0 +1,3 @@
+// Package telemetry records the requests of the gateway: as metrics by route, and as lines of JSON if
+// the access log is enabled.
+package telemetry

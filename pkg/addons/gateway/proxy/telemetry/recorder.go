@@ -1,0 +1,70 @@
+package telemetry
+
+import (
+	"net/http"
+	"time"
+)
+
+// Recorder is a response that records its status and size.
+type Recorder struct {
+	http.ResponseWriter
+	request  *http.Request
+	route    *Route
+	log      *AccessLog // or nil
+	began    time.Time
+	entry    *entry // nil without access log
+	status   int
+	size     int64
+	Endpoint string // address of the backend, for the access log
+}
+
+// Record returns a Recorder for a request. Call Done after the response.
+func (m *Metrics) Record(w http.ResponseWriter, r *http.Request, log *AccessLog) *Recorder {
+	rec := &Recorder{ResponseWriter: w, request: r, route: m.none, log: log, began: time.Now()}
+	if log != nil {
+		rec.entry = newEntry(r, rec.began)
+	}
+	return rec
+}
+
+// SetRoute sets the route that serves the request.
+func (r *Recorder) SetRoute(route *Route) {
+	r.route = route
+	route.active.Inc()
+}
+
+// Unwrap returns the original response, for http.ResponseController.
+func (r *Recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter.
+func (r *Recorder) WriteHeader(status int) {
+	if status >= 200 || status == http.StatusSwitchingProtocols {
+		r.status = status
+	}
+	r.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (r *Recorder) Write(p []byte) (int, error) {
+	n, err := r.ResponseWriter.Write(p)
+	r.size += int64(n)
+	return n, err
+}
+
+// Done records the request. Handlers can panic to close the connection, so defer it.
+func (r *Recorder) Done() {
+	if r.status == 0 {
+		r.status = http.StatusOK
+	}
+	duration := time.Since(r.began)
+	if r.route.name != noRoute {
+		r.route.active.Dec()
+	}
+	r.route.requests.WithLabelValues(code(r.status)).Inc()
+	if r.status != http.StatusSwitchingProtocols {
+		r.route.durations.Observe(duration.Seconds())
+	}
+	if r.log != nil {
+		r.log.write(r, duration)
+	}
+}

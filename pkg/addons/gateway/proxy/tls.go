@@ -1,0 +1,104 @@
+package proxy
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/certificate"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/table"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+)
+
+// tlsState contains the certificates of a snapshot.
+type tlsState struct {
+	listeners map[*routing.Listener]*certificate.Index
+	clients   map[*routing.Listener]*x509.CertPool // CAs of clients
+	automatic *certificate.Index
+	fallback  *tls.Certificate
+}
+
+func newTLSState(d *documents, fallback *tls.Certificate) *tlsState {
+	s := &tlsState{listeners: map[*routing.Listener]*certificate.Index{}, clients: map[*routing.Listener]*x509.CertPool{}, fallback: fallback}
+	for _, l := range d.listeners {
+		var list []*tls.Certificate
+		for _, name := range l.Certificates {
+			if c := d.certificates[name]; c != nil {
+				list = append(list, c)
+			}
+		}
+		s.listeners[l] = certificate.NewIndex(list)
+		if l.ClientCAs != "" {
+			s.clients[l] = x509.NewCertPool()
+			s.clients[l].AppendCertsFromPEM([]byte(l.ClientCAs)) // an empty pool accepts no client
+		}
+	}
+	var list []*tls.Certificate
+	for _, name := range slices.Sorted(maps.Keys(d.automatic)) {
+		list = append(list, d.automatic[name])
+	}
+	s.automatic = certificate.NewIndex(list)
+	return s
+}
+
+// certificate returns the certificate for a client.
+func (s *tlsState) certificate(host *table.Host, hello *tls.ClientHelloInfo) *tls.Certificate {
+	var listeners []*routing.Listener
+	if host != nil {
+		listeners = host.Listeners
+	}
+	var expired *tls.Certificate
+	for _, l := range listeners {
+		c := s.listeners[l].Find(hello)
+		if c != nil && time.Now().Before(c.Leaf.NotAfter) {
+			return c
+		}
+		expired = cmp.Or(expired, c)
+	}
+	if c := cmp.Or(s.automatic.Find(hello), expired); c != nil {
+		return c
+	}
+	for _, l := range listeners {
+		if c := s.listeners[l].First(); c != nil {
+			return c
+		}
+	}
+	return cmp.Or(s.automatic.First(), s.fallback)
+}
+
+// tlsConfig returns the configuration for the connections of a port. It follows the snapshots.
+func (p *port) tlsConfig() *tls.Config {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+	config.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		s := p.current.Load()
+		return s.tls.certificate(p.hostOf(s, hello.ServerName), hello), nil
+	}
+	usual := config.Clone()
+	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		s := p.current.Load()
+		l := p.hostOf(s, hello.ServerName).ClientCAs()
+		if l == nil {
+			return usual, nil
+		}
+		special := usual.Clone()
+		special.SessionTicketsDisabled = true // a session for another name must not replace the certificate
+		if l.ClientCertificateOptional {
+			special.ClientAuth = tls.RequestClientCert
+		} else {
+			special.ClientAuth, special.ClientCAs = tls.RequireAndVerifyClientCert, s.tls.clients[l]
+		}
+		return special, nil
+	}
+	return config
+}
+
+// hostOf returns the host for the server name of a connection, or nil.
+func (p *port) hostOf(s *snapshot, serverName string) *table.Host {
+	if t := s.table.Port(p.number); t != nil {
+		return t.HostOf(serverName)
+	}
+	return nil
+}

@@ -1,0 +1,2 @@
+// Package charttest creates Helm charts for tests.
+package charttest

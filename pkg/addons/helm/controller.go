@@ -1,0 +1,208 @@
+package helm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata/metadatainformer"
+	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+const (
+	// workers is how many charts are installed at the same time. The process of each needs about
+	// 100 MB.
+	workers = 3
+	// minRetry and maxRetry are the limits of the time between attempts.
+	minRetry = time.Second
+	maxRetry = 2 * time.Minute
+	// lateRetry is the time between attempts if only a change is likely to help.
+	lateRetry = time.Hour
+)
+
+// Options are the options of New.
+type Options struct {
+	// Kubeconfig must have administrator rights, which charts get, too.
+	Kubeconfig string
+	// HostsDir is containerd's hosts directory, with mirrors and credentials for OCI charts.
+	HostsDir string
+	// Servers returns the API servers as host:port.
+	Servers func(context.Context, kubernetes.Interface) ([]string, error)
+	// Command returns a command that calls release.Serve.
+	Command func(context.Context) (*exec.Cmd, error)
+}
+
+// Controller installs the charts of HelmCharts.
+type Controller struct {
+	opts  Options
+	ready atomic.Bool
+
+	// The fields below are set by Run.
+
+	*connection
+	queue   workqueue.TypedRateLimitingInterface[types.NamespacedName]
+	running *operations
+	secrets *secretWatches
+}
+
+// New returns a controller that is not running yet.
+func New(opts Options) *Controller { return &Controller{opts: opts} }
+
+// Ready returns nil when HelmCharts have been listed.
+func (c *Controller) Ready(context.Context) error {
+	if !c.ready.Load() {
+		return errors.New("HelmCharts have not been listed yet")
+	}
+	return nil
+}
+
+// Run installs, upgrades and uninstalls charts until ctx is done. It can be called again.
+func (c *Controller) Run(ctx context.Context) error {
+	var err error
+	if c.connection, err = connect(c.opts.Kubeconfig, c.opts.Servers); err != nil {
+		return err
+	}
+	if err := c.awaitKinds(ctx); err != nil {
+		return nil //nolint:nilerr // ctx is done
+	}
+	limiter := workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](minRetry, maxRetry)
+	c.queue = workqueue.NewTypedRateLimitingQueue(limiter) // without a name, it has no metrics to update
+	c.running = &operations{cancel: map[types.NamespacedName]context.CancelFunc{}}
+	c.secrets = newSecretWatches(c.metadata, c.changed)
+	var all sync.WaitGroup
+	defer c.secrets.stop()
+	defer all.Wait()
+	defer c.queue.ShutDown()
+
+	factory := metadatainformer.NewSharedInformerFactory(c.metadata, 0)
+	for _, resource := range []schema.GroupVersionResource{chartResource, configResource} {
+		if _, err := factory.ForResource(resource).Informer().AddEventHandler(onChange(c.replaced)); err != nil {
+			return fmt.Errorf("watch %s: %w", resource.Resource, err)
+		}
+	}
+	factory.Start(ctx.Done())
+	defer factory.Shutdown()
+	factory.WaitForCacheSync(ctx.Done())
+	c.ready.Store(true)
+	defer c.ready.Store(false)
+	for range workers {
+		all.Go(func() {
+			for c.next(ctx) {
+			}
+		})
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// awaitKinds waits until the API server serves HelmCharts. Their definition is a packaged manifest.
+func (c *Controller) awaitKinds(ctx context.Context) error {
+	for pause := minRetry / 4; ctx.Err() == nil; pause = min(2*pause, 10*time.Second) {
+		if _, err := c.kube.Discovery().ServerResourcesForGroupVersion(group.String()); err == nil {
+			return nil
+		}
+		poll.Pause(ctx, pause)
+	}
+	return ctx.Err()
+}
+
+// changed processes a HelmChart at once, even if it is waiting for another attempt.
+func (c *Controller) changed(key types.NamespacedName) {
+	c.queue.Forget(key)
+	c.queue.Add(key)
+}
+
+// replaced is like changed for a HelmChart or its HelmChartConfig. It cancels an operation in progress,
+// which can wait for a hook that the change repairs. The operation that follows must not be canceled.
+func (c *Controller) replaced(key types.NamespacedName) {
+	c.running.stop(key)
+	c.changed(key)
+}
+
+// next processes an element of the queue. It returns false at the end.
+func (c *Controller) next(ctx context.Context) bool {
+	key, ended := c.queue.Get()
+	if ended {
+		return false
+	}
+	defer c.queue.Done(key)
+	ctx, cancel := c.running.start(ctx, key)
+	defer cancel()
+	again, err := c.reconcile(ctx, key)
+	switch {
+	case ctx.Err() != nil: // a changed HelmChart is in the queue again
+	case err != nil:
+		c.queue.AddRateLimited(key)
+	default:
+		c.queue.Forget(key)
+		if again > 0 {
+			c.queue.AddAfter(key, again)
+		}
+	}
+	return true
+}
+
+// operations can cancel what workers do.
+type operations struct {
+	mu     sync.Mutex
+	cancel map[types.NamespacedName]context.CancelFunc
+}
+
+// start returns the context for work on a HelmChart, and the function to call at its end.
+func (o *operations) start(ctx context.Context, key types.NamespacedName) (inner context.Context, end func()) {
+	inner, cancel := context.WithCancel(ctx)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.cancel[key] = cancel
+	return inner, func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.cancel, key)
+		cancel()
+	}
+}
+
+// stop cancels the work on a HelmChart.
+func (o *operations) stop(key types.NamespacedName) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if cancel := o.cancel[key]; cancel != nil {
+		cancel()
+	}
+}
+
+// onChange calls changed for each object, except for changes of its status and managed fields.
+func onChange(changed func(types.NamespacedName)) cache.ResourceEventHandler {
+	notify := func(o any) {
+		if deleted, ok := o.(cache.DeletedFinalStateUnknown); ok {
+			o = deleted.Obj
+		}
+		if m, ok := o.(metav1.Object); ok {
+			changed(types.NamespacedName{Namespace: m.GetNamespace(), Name: m.GetName()})
+		}
+	}
+	return cache.ResourceEventHandlerFuncs{
+		AddFunc: notify,
+		UpdateFunc: func(before, now any) {
+			a, isMetadata := before.(metav1.Object)
+			if b, ok := now.(metav1.Object); isMetadata && ok && a.GetGeneration() == b.GetGeneration() &&
+				reflect.DeepEqual(a.GetAnnotations(), b.GetAnnotations()) && a.GetDeletionTimestamp().Equal(b.GetDeletionTimestamp()) {
+				return
+			}
+			notify(now)
+		},
+		DeleteFunc: notify,
+	}
+}

@@ -1,0 +1,190 @@
+package helm
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/containerd/log"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+)
+
+const (
+	// finalizer delays the deletion of a HelmChart until its release is uninstalled.
+	finalizer = "kelp.io/helm"
+	// finalizerK3s is that of k3s. It is in files that were exported from a k3s cluster.
+	finalizerK3s = "wrangler.cattle.io/on-helm-chart-remove"
+	// unmanaged is the annotation of k3s for HelmCharts to leave alone.
+	unmanaged = "helmcharts.helm.cattle.io/unmanaged"
+)
+
+// reconcile does what a HelmChart demands. Without an error, it returns the time after which to check
+// again, or 0.
+func (c *Controller) reconcile(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
+	var chart Chart
+	err = read(ctx, c.dynamic, chartResource, key, &chart)
+	_, leave := chart.Annotations[unmanaged]
+	switch {
+	case ctx.Err() != nil:
+		return 0, ctx.Err()
+	case isNotFound(err):
+		c.secrets.follow(ctx, key, nil)
+		return c.checkUnused(ctx, key)
+	case err != nil:
+		log.G(ctx).WithError(err).WithField("name", key).Warn("failed to read HelmChart")
+		return 0, err
+	case leave: // also its deletion must not wait for kelp
+		return 0, c.setFinalizers(ctx, chart, slices.DeleteFunc(slices.Clone(chart.Finalizers), func(f string) bool { return f == finalizer }))
+	case chart.DeletionTimestamp != nil:
+		return 0, c.uninstall(ctx, chart)
+	}
+	done, err := c.install(ctx, &chart)
+	if err == nil || ctx.Err() != nil {
+		return 0, err
+	}
+	var exceeded *limitError
+	final := errors.As(err, &exceeded)
+	if limit := chart.Spec.BackOffLimit; limit != nil && int64(c.queue.NumRequeues(key)) >= *limit {
+		final, err = true, fmt.Errorf("%w (reached backOffLimit, waiting for a change)", err)
+	}
+	if reportErr := c.report(ctx, &chart, withState(done, chart.Generation, reasonFailed, shorten(err.Error()))); reportErr != nil || !final {
+		return 0, errors.Join(err, reportErr)
+	}
+	return lateRetry, nil
+}
+
+// install installs or upgrades the release of a HelmChart if necessary, and writes its status unless
+// there is an error.
+func (c *Controller) install(ctx context.Context, chart *Chart) (ChartStatus, error) {
+	status := chart.Status
+	if err := c.setFinalizers(ctx, *chart, append(slices.Clone(chart.Finalizers), finalizer)); err != nil {
+		return status, err
+	}
+	key := types.NamespacedName{Namespace: chart.Namespace, Name: chart.Name}
+	var config Config
+	if err := read(ctx, c.dynamic, configResource, key, &config); err != nil && !isNotFound(err) {
+		return status, err
+	}
+	c.secrets.follow(ctx, key, watchedSecrets(*chart, config))
+	if last := status.Namespace; last != "" && last != chart.namespace() {
+		if old, err := installed(ctx, c.metadata, last, chart.Name); err != nil || old.revision > 0 {
+			return status, errors.Join(err, fmt.Errorf("the release is in namespace %s; to move it, delete the HelmChart and create it again", last))
+		}
+	}
+	r, err := desired(*chart, config, namespaceReader{ctx, c.kube, chart.Namespace})
+	if err != nil {
+		return status, err
+	}
+	now, err := installed(ctx, c.metadata, r.Namespace, r.Name)
+	if err != nil {
+		return status, err
+	}
+	switch decide(now, r.Inputs, policy(*chart, config)) {
+	case nothing:
+		status.Namespace, status.Revision = r.Namespace, int64(now.revision)
+		return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
+	case stay:
+		return status, c.report(ctx, chart, withState(status, chart.Generation, reasonFailed, messageOf(status, "the release failed, and failurePolicy is abort")))
+	}
+	return c.apply(ctx, chart, r)
+}
+
+// apply installs or upgrades a release.
+func (c *Controller) apply(ctx context.Context, chart *Chart, r release.Request) (ChartStatus, error) {
+	status := chart.Status
+	status.Namespace = r.Namespace // also if the release fails, so that it can be uninstalled
+	if err := c.report(ctx, chart, withState(status, chart.Generation, reasonInstalling, "installing or upgrading the release")); err != nil {
+		return status, err
+	}
+	status = chart.Status
+	r.Kubeconfig, r.Chart.HostsDir = c.opts.Kubeconfig, c.opts.HostsDir
+	if err := c.findArchive(ctx, &r.Chart); err != nil {
+		return status, err
+	}
+	done, err := operate(ctx, c.opts.Command, r)
+	if err != nil {
+		return status, err
+	}
+	status.Revision, status.Version, status.AppVersion = int64(done.Revision), done.Version, done.AppVersion
+	return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
+}
+
+// findArchive sets the archive of a chart if a server has it. It is preferred to a download.
+func (c *Controller) findArchive(ctx context.Context, s *release.Source) error {
+	if len(s.Archive) > 0 {
+		return nil
+	}
+	name, version, only := archive(*s)
+	text, err := c.servers.Do(ctx, http.MethodGet, ArchivesPath+"?"+url.Values{nameQuery: {name}, versionQuery: {version}}.Encode())
+	switch {
+	case errors.Is(err, nodeclient.ErrUnreachable) && only:
+		return fmt.Errorf("chart %s: no reachable server has its archive in the charts directory, and repo is not set", name)
+	case err != nil && only:
+		return fmt.Errorf("read chart %s from a server: %w", name, err)
+	case err != nil:
+		return nil //nolint:nilerr // it is downloaded instead
+	}
+	if s.Archive, err = base64.StdEncoding.DecodeString(text); err != nil {
+		return fmt.Errorf("read chart %s from a server: %w", name, err)
+	}
+	return nil
+}
+
+// uninstall uninstalls the release of a deleted HelmChart, and lets the API server remove the object.
+func (c *Controller) uninstall(ctx context.Context, chart Chart) error {
+	if !slices.Contains(chart.Finalizers, finalizer) && !slices.Contains(chart.Finalizers, finalizerK3s) {
+		return nil
+	}
+	namespace := chart.Status.Namespace
+	if namespace == "" {
+		namespace = chart.namespace()
+	}
+	now, err := installed(ctx, c.metadata, namespace, chart.Name)
+	if err == nil && now.revision > 0 {
+		timeout, _ := chart.Spec.timeout() // 0 is the default
+		_, err = operate(ctx, c.opts.Command, release.Request{Kubeconfig: c.opts.Kubeconfig, Name: chart.Name, Namespace: namespace, Timeout: timeout, Uninstall: true})
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		err = fmt.Errorf("uninstall: %w", err)
+		return errors.Join(err, c.report(ctx, &chart, withState(chart.Status, chart.Generation, reasonFailed, shorten(err.Error()))))
+	}
+	if now.revision > 0 {
+		c.event(ctx, chart.ObjectMeta, "HelmChart", reasonUninstalled, "uninstalled the release")
+	}
+	return c.setFinalizers(ctx, chart, withoutFinalizers(chart.Finalizers))
+}
+
+func withoutFinalizers(list []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(f string) bool { return f == finalizer || f == finalizerK3s })
+}
+
+// setFinalizers replaces the finalizers of a HelmChart if it does not have them.
+func (c *connection) setFinalizers(ctx context.Context, chart Chart, list []string) error {
+	slices.Sort(list)
+	list = slices.Compact(list)
+	if before := slices.Sorted(slices.Values(chart.Finalizers)); slices.Equal(before, list) {
+		return nil
+	}
+	text, err := json.Marshal(map[string]any{"metadata": map[string]any{"finalizers": list, "resourceVersion": chart.ResourceVersion}})
+	if err != nil {
+		return fmt.Errorf("encode finalizers: %w", err)
+	}
+	_, err = c.dynamic.Resource(chartResource).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager})
+	if err != nil && !isNotFound(err) {
+		return fmt.Errorf("write finalizers of HelmChart %s/%s: %w", chart.Namespace, chart.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package release
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"helm.sh/helm/v4/pkg/release/common"
+)
+
+func TestPlan(t *testing.T) {
+	t.Parallel()
+	for history, want := range map[string]string{
+		"":                                    "install",
+		"deployed":                            "upgrade",
+		"superseded deployed":                 "upgrade",
+		"failed":                              "uninstall install",
+		"failed failed":                       "uninstall install",
+		"deployed failed":                     "upgrade",
+		"superseded failed":                   "upgrade",
+		"pending-install":                     "recover uninstall install",
+		"deployed pending-upgrade":            "recover upgrade",
+		"superseded pending-rollback":         "recover upgrade",
+		"uninstalled":                         "uninstall install",
+		"superseded uninstalling":             "uninstall install",
+		"deployed failed, reinstall":          "uninstall install",
+		"deployed, reinstall":                 "upgrade",
+		"deployed pending-upgrade, reinstall": "recover upgrade",
+	} {
+		revisions, reinstall := strings.CutSuffix(history, ", reinstall")
+		var list []common.Status
+		for _, status := range strings.Fields(revisions) {
+			list = append(list, common.Status(status))
+		}
+		if got := strings.Trim(fmt.Sprint(plan(list, reinstall)), "[]"); got != want {
+			t.Errorf("after %q: %s, want %s", history, got, want)
+		}
+	}
+}
+
+func TestErrorsHaveOneLine(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"plain":                  "plain",
+		"dial tcp 192.0.2.1:443": "dial tcp 192.0.2.1:443",
+		"values don't meet the schema:\nweb:\n- at '/replicas': got string, want integer\n": "values don't meet the schema: web: - at '/replicas': got string, want integer",
+		"upgrade: web/templates/a.yaml:3:4\n  executing \"web/templates/a.yaml\" at <include \"web.name\" .>:\n    error calling include:\nweb/templates/_helpers.tpl:2:3\n  executing \"web.name\" at <fail \"set name\">:\n    error calling fail: set name\n": "web/templates/_helpers.tpl:2:3: error calling fail: set name",
+	} {
+		if got := oneLine(errors.New(text)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,163 @@
+package release
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+)
+
+// Limits of downloads, in bytes.
+const (
+	maxIndex   = 200 << 20
+	maxArchive = 50 << 20
+)
+
+// Source says where a chart is.
+type Source struct {
+	// Archive is the chart itself, as a .tgz file. The other fields are for charts to download.
+	Archive []byte `json:"archive,omitempty"`
+
+	Chart   string `json:"chart"` // name in the repository, or the URL of an archive or OCI chart
+	Version string `json:"version,omitempty"`
+	Repo    string `json:"repo,omitempty"` // URL of the repository
+
+	CA            string `json:"ca,omitempty"` // further trusted CA certificates
+	SkipTLSVerify bool   `json:"skipTLSVerify,omitempty"`
+	PlainHTTP     bool   `json:"plainHTTP,omitempty"` // for OCI registries
+
+	User            string `json:"user,omitempty"`
+	Password        string `json:"password,omitempty"`
+	PassCredentials bool   `json:"passCredentials,omitempty"` // also to other hosts than that of the repository
+	DockerConfig    []byte `json:"dockerConfig,omitempty"`    // credentials for registries, in the format of Docker's config.json
+	HostsDir        string `json:"hostsDir,omitempty"`        // containerd's mirrors and credentials
+}
+
+const ociScheme = "oci://"
+
+// load returns the chart.
+func (s Source) load(ctx context.Context) (*chart.Chart, error) {
+	archive, err := s.Archive, error(nil)
+	if len(archive) == 0 {
+		archive, err = s.download(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	loaded, err := loader.LoadArchive(bytes.NewReader(archive))
+	if err != nil {
+		return nil, fmt.Errorf("read chart archive: %w", err)
+	}
+	return loaded, nil
+}
+
+func (s Source) download(ctx context.Context) ([]byte, error) {
+	switch {
+	case strings.HasPrefix(s.Chart, ociScheme):
+		return s.pull(ctx, s.Chart)
+	case strings.HasPrefix(s.Chart, "https://"), strings.HasPrefix(s.Chart, "http://"):
+		return s.get(ctx, s.Chart, maxArchive)
+	case strings.HasPrefix(s.Repo, ociScheme):
+		return s.pull(ctx, strings.TrimSuffix(s.Repo, "/")+"/"+s.Chart)
+	case s.Repo != "":
+		return s.fromRepository(ctx)
+	}
+	return nil, fmt.Errorf("chart %s: set repo, or copy its archive to the charts directory of a server", s.Chart)
+}
+
+// fromRepository downloads a chart that the index of the repository lists.
+func (s Source) fromRepository(ctx context.Context) ([]byte, error) {
+	base, err := url.Parse(s.Repo)
+	if err != nil {
+		return nil, fmt.Errorf("parse repository URL: %w", err)
+	}
+	text, err := s.get(ctx, base.JoinPath("index.yaml").String(), maxIndex)
+	if err != nil {
+		return nil, fmt.Errorf("read index of repository: %w", err)
+	}
+	found, err := find(text, s.Chart, s.Version)
+	if err != nil {
+		return nil, fmt.Errorf("repository %s: %w", base.Redacted(), err)
+	}
+	address, err := base.JoinPath("/").Parse(found.URLs[0])
+	if err != nil {
+		return nil, fmt.Errorf("repository %s: parse URL of chart: %w", base.Redacted(), err)
+	}
+	if address.RawQuery == "" {
+		address.RawQuery = base.RawQuery // can have a token
+	}
+	if address.Scheme == "oci" {
+		return s.pull(ctx, address.String())
+	}
+	archive, err := s.get(ctx, address.String(), maxArchive)
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(archive)
+	if want := strings.TrimPrefix(found.Digest, "sha256:"); want != "" && want != hex.EncodeToString(sum[:]) {
+		return nil, fmt.Errorf("checksum of %s does not match the index of the repository", address.Redacted())
+	}
+	return archive, nil
+}
+
+// get downloads a file of at most limit bytes.
+func (s Source) get(ctx context.Context, address string, limit int64) ([]byte, error) {
+	trust, err := s.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("User-Agent", "kelp")
+	if home, err := url.Parse(s.Repo); s.User != "" && err == nil && (s.PassCredentials || s.Repo == "" || home.Host == req.URL.Host) {
+		req.SetBasicAuth(s.User, s.Password)
+	}
+	client := &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, ForceAttemptHTTP2: true}}
+	defer client.CloseIdleConnections()
+	res, err := client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: the server responded with %s", req.URL.Redacted(), res.Status)
+	}
+	text, err := io.ReadAll(io.LimitReader(res.Body, limit+1))
+	if err == nil && int64(len(text)) > limit {
+		err = fmt.Errorf("larger than %d MiB", limit>>20)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("download %s: %w", req.URL.Redacted(), err)
+	}
+	return text, nil
+}
+
+// tlsConfig returns the CAs to trust.
+func (s Source) tlsConfig() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: s.SkipTLSVerify} //nolint:gosec // the user's choice
+	if s.CA == "" {
+		return config, nil
+	}
+	pool, err := x509.SystemCertPool()
+	if err != nil {
+		return nil, fmt.Errorf("read CAs of the system: %w", err)
+	}
+	if !pool.AppendCertsFromPEM([]byte(s.CA)) {
+		return nil, errors.New("repoCA and repoCAConfigMap contain no certificate in PEM format")
+	}
+	config.RootCAs = pool
+	return config, nil
+}

@@ -1,0 +1,153 @@
+package servicelb
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// OwnAddress is an annotation of Services that gives them an address of
+// network.loadBalancerAddresses. Services of a namespace with the same value share it.
+const OwnAddress = "kelp.io/own-address"
+
+// pool assigns the addresses of network.loadBalancerAddresses. It works like the nodes' addresses:
+// an address can have several Services with different ports. But kelp assigns an address to several
+// Services only if they request that.
+type pool struct {
+	view   view
+	ports  map[netip.Addr]inUse  // ports of Services that have an address
+	groups map[string]netip.Addr // address by family, namespace and value of OwnAddress
+	taken  map[netip.Addr]bool   // addresses that are never assigned to a Service by itself
+}
+
+func newPool(v view) *pool {
+	p := &pool{view: v, ports: map[netip.Addr]inUse{}, groups: map[string]netip.Addr{}, taken: map[netip.Addr]bool{}}
+	if len(v.addresses) == 0 {
+		return p
+	}
+	for _, n := range v.nodes {
+		for _, address := range n.Status.Addresses {
+			if a, err := netip.ParseAddr(address.Address); err == nil {
+				p.taken[a] = true
+			}
+		}
+	}
+	for _, s := range v.services {
+		if a, ok := p.requested(s); ok {
+			p.taken[a] = true
+		}
+	}
+	return p
+}
+
+// Requested returns the address that a Service requests with spec.loadBalancerIP.
+func Requested(s *corev1.Service) string {
+	return s.Spec.LoadBalancerIP
+}
+
+// requested returns the address of the pool that a Service requests. Other requests are ignored, as
+// in k3s.
+func (p *pool) requested(s *corev1.Service) (netip.Addr, bool) {
+	a, err := netip.ParseAddr(Requested(s))
+	return a, err == nil && p.contains(a) && slices.Contains(s.Spec.IPFamilies, familyOf(a))
+}
+
+func (p *pool) contains(a netip.Addr) bool {
+	for _, r := range p.view.addresses {
+		if r.Contains(a) {
+			return true
+		}
+	}
+	return false
+}
+
+func familyOf(a netip.Addr) corev1.IPFamily {
+	if a.Is4() {
+		return corev1.IPv4Protocol
+	}
+	return corev1.IPv6Protocol
+}
+
+// place decides about a Service that requests an address of the pool, or has one. It returns false
+// for other Services.
+func (p *pool) place(s *corev1.Service) (d decision, decided bool) {
+	requested, fixed := p.requested(s)
+	group := s.Annotations[OwnAddress]
+	current := p.current(s)
+	switch {
+	case len(p.view.addresses) == 0 || !fixed && group == "" && len(current) == 0:
+		return decision{}, false
+	case fixed:
+		return p.claim(s, []netip.Addr{requested}), true
+	case len(current) > 0:
+		return p.claim(s, current), true
+	}
+	if d = p.claim(s, p.free(s)); len(d.addresses)+len(d.conflicts) == 0 {
+		d.conflicts = []conflict{{why: "network.loadBalancerAddresses contains no free address"}}
+	}
+	return d, true
+}
+
+// current returns the addresses of the pool that a Service has for all of its ports.
+func (p *pool) current(s *corev1.Service) []netip.Addr {
+	var have []netip.Addr
+	for _, i := range s.Status.LoadBalancer.Ingress {
+		if a, err := netip.ParseAddr(i.IP); err == nil && p.contains(a) && covers(i, s) {
+			have = append(have, a)
+		}
+	}
+	return have
+}
+
+// free returns an address for each IP family of the Service, if there is one: that of its group, or
+// one without Services.
+func (p *pool) free(s *corev1.Service) []netip.Addr {
+	var found []netip.Addr
+	for _, family := range s.Spec.IPFamilies {
+		if a, ok := p.groups[groupKey(s, family)]; ok {
+			found = append(found, a)
+			continue
+		}
+		for _, r := range p.view.addresses {
+			a := r.Addr()
+			for r.Contains(a) && (p.taken[a] || len(p.ports[a]) > 0) {
+				a = a.Next()
+			}
+			if r.Contains(a) && familyOf(a) == family {
+				found = append(found, a)
+				break
+			}
+		}
+	}
+	return found
+}
+
+// groupKey returns a key of pool.groups. Services without a group have one of their own.
+func groupKey(s *corev1.Service, family corev1.IPFamily) string {
+	return s.Namespace + "/" + cmp.Or(s.Annotations[OwnAddress], "/"+s.Name) + "/" + string(family)
+}
+
+// claim gives a Service the addresses, unless a port is in use there.
+func (p *pool) claim(s *corev1.Service, addresses []netip.Addr) (d decision) {
+	for _, a := range addresses {
+		owners := inUse{}
+		maps.Copy(owners, p.view.reserved)
+		maps.Copy(owners, p.ports[a])
+		d.conflicts = append(d.conflicts, p.view.conflictsEverywhere(s, owners)...)
+	}
+	if len(d.conflicts) > 0 {
+		return d
+	}
+	for _, a := range addresses {
+		if p.ports[a] == nil {
+			p.ports[a] = inUse{}
+		}
+		p.ports[a].claim(s)
+		p.groups[groupKey(s, familyOf(a))] = a
+		d.addresses = append(d.addresses, a.String())
+	}
+	return d
+}

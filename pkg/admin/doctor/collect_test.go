@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// A machine with a dead disk still gets a report. Opening a named pipe without a writer does not
+// return either.
+func TestDiskThatDoesNotRespondIsReported(t *testing.T) {
+	t.Parallel()
+	cfg := config.Default()
+	cfg.DataDir = t.TempDir()
+	pipe := pki.KubeconfigOf(cfg.Paths(), pki.Kubelet)
+	if err := os.MkdirAll(filepath.Dir(pipe), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	read := func() {
+		if _, err := os.ReadFile(pipe); err != nil {
+			t.Error(err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	released := make(chan struct{})
+	e := Collect(ctx, cfg, "", func() []Finding {
+		defer close(released)
+		read()
+		return nil
+	})
+	if len(e.Host) != 1 || e.Host[0].Level != Problem || !strings.Contains(e.Host[0].Cause, "disk") {
+		t.Errorf("the checks of the machine found %+v", e.Host)
+	}
+	if e.API.Err != errDisk.Error() {
+		t.Errorf("the error of the API is %q, want %q", e.API.Err, errDisk)
+	}
+	writer, err := os.OpenFile(pipe, os.O_WRONLY, 0) // ends the reads
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = writer.Close()
+	<-released
+}

@@ -1,0 +1,151 @@
+package nodecache
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/informers"
+	coreinformers "k8s.io/client-go/informers/core/v1"
+	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
+	"k8s.io/client-go/tools/cache"
+)
+
+// Cache watches the Nodes while at least one component uses them. It is safe for concurrent use.
+type Cache struct {
+	connect func() (kubernetes.Interface, error)
+
+	mu    sync.Mutex
+	users int
+	nodes coreinformers.NodeInformer // nil without users
+	stop  func()
+}
+
+// New returns a Cache that reads Nodes with the client that connect returns.
+func New(connect func() (kubernetes.Interface, error)) *Cache { return &Cache{connect: connect} }
+
+// Open returns the Nodes for a component, which must call Close.
+func (c *Cache) Open() (*Nodes, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.users == 0 {
+		client, err := c.connect()
+		if err != nil {
+			return nil, err
+		}
+		factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
+		c.nodes = factory.Core().V1().Nodes()
+		c.nodes.Informer() // otherwise Start does not start it
+		stopped := make(chan struct{})
+		factory.Start(stopped)
+		c.stop = func() {
+			close(stopped)
+			factory.Shutdown()
+		}
+	}
+	c.users++
+	return &Nodes{cache: c, informer: &informer{SharedIndexInformer: c.nodes.Informer()}, lister: c.nodes.Lister()}, nil
+}
+
+func (c *Cache) release() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.users--; c.users == 0 {
+		c.stop()
+		c.nodes, c.stop = nil, nil
+	}
+}
+
+// Nodes are the Nodes as one component uses them.
+type Nodes struct {
+	cache    *Cache
+	informer *informer
+	lister   corelisters.NodeLister
+}
+
+// Nodes is also for the controllers of Kubernetes.
+var _ coreinformers.NodeInformer = (*Nodes)(nil)
+
+// Informer returns an informer whose event handlers end with Close.
+func (n *Nodes) Informer() cache.SharedIndexInformer { return n.informer }
+
+// Lister returns the lister. Its Nodes must not be changed.
+func (n *Nodes) Lister() corelisters.NodeLister { return n.lister }
+
+// ErrStopped is returned by WaitForSync if its context ends first.
+var ErrStopped = errors.New("stopped while listing nodes")
+
+// WaitForSync waits until all Nodes have been listed.
+func (n *Nodes) WaitForSync(ctx context.Context) error {
+	if !cache.WaitForCacheSync(ctx.Done(), n.informer.HasSynced) {
+		return ErrStopped
+	}
+	return nil
+}
+
+// OnChange calls changed when a Node is added or deleted, or a field changes that the cache stores.
+// Heartbeats are no changes.
+func (n *Nodes) OnChange(changed func()) error {
+	_, err := n.informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
+		AddFunc:    func(any) { changed() },
+		DeleteFunc: func(any) { changed() },
+		UpdateFunc: func(before, after any) {
+			if !equal(before, after) {
+				changed()
+			}
+		},
+	})
+	if err != nil {
+		return fmt.Errorf("watch nodes: %w", err)
+	}
+	return nil
+}
+
+// Close removes the component's event handlers. The watch ends with the last component.
+func (n *Nodes) Close() {
+	n.informer.removeHandlers()
+	n.cache.release()
+}
+
+// informer stores the event handlers of a component, to remove them.
+type informer struct {
+	cache.SharedIndexInformer
+	mu       sync.Mutex
+	handlers []cache.ResourceEventHandlerRegistration
+}
+
+// AddEventHandler adds a handler until the component ends.
+func (i *informer) AddEventHandler(handler cache.ResourceEventHandler) (cache.ResourceEventHandlerRegistration, error) {
+	registration, err := i.SharedIndexInformer.AddEventHandler(handler)
+	if err == nil {
+		i.mu.Lock()
+		defer i.mu.Unlock()
+		i.handlers = append(i.handlers, registration)
+	}
+	return registration, err
+}
+
+func (i *informer) removeHandlers() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for _, h := range i.handlers {
+		_ = i.SharedIndexInformer.RemoveEventHandler(h) // fails only for handlers of other informers
+	}
+	i.handlers = nil
+}
+
+// equal reports whether two versions of a Node have the same content.
+func equal(a, b any) bool {
+	x, isX := a.(*corev1.Node)
+	y, isY := b.(*corev1.Node)
+	if !isX || !isY {
+		return false
+	}
+	same := *x
+	same.ResourceVersion = y.ResourceVersion
+	return reflect.DeepEqual(&same, y)
+}

@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// runningAnnotation is the annotation of an Upgrade with the names of the nodes that upgrade
+// themselves now. So the other nodes need not read the status after each change: it lists all nodes.
+const runningAnnotation = "kelp.io/running-nodes"
+
+// runningNodes returns the content of the annotation.
+func (s Status) runningNodes() string {
+	var names []string
+	for _, n := range s.Nodes {
+		if n.State == Running {
+			names = append(names, n.Name)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// isNotified reports whether a node must read an Upgrade. Older servers do not set the annotation.
+func isNotified(o *metav1.PartialObjectMetadata, node string) bool {
+	names, set := o.Annotations[runningAnnotation]
+	return !set || slices.Contains(strings.Fields(names), node)
+}
+
+// checkInterval is how often a node reads an active Upgrade without a notification: an older server
+// that became the leader, as in a downgrade, sends none. All nodes together read 20 times a second.
+func checkInterval(nodes int) time.Duration {
+	return min(max(time.Duration(nodes)*time.Second/20, 30*time.Second), idleInterval)
+}
+
+// notifyNodes updates the annotation according to the status.
+func notifyNodes(ctx context.Context, c clients, u *Upgrade) error {
+	names := u.Status.runningNodes()
+	if have, set := u.Annotations[runningAnnotation]; set && have == names {
+		return nil
+	}
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]string{runningAnnotation: names}}})
+	if err != nil {
+		return fmt.Errorf("encode annotation: %w", err)
+	}
+	o, err := c.metadata.Resource(Resource).Patch(ctx, u.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kelp"})
+	if apierrors.IsNotFound(err) {
+		return errChanged
+	}
+	if err != nil {
+		return fmt.Errorf("annotate upgrade %s: %w", u.Name, err)
+	}
+	u.Annotations, u.ResourceVersion = o.Annotations, o.ResourceVersion
+	return nil
+}

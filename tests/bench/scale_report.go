@@ -1,0 +1,51 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+)
+
+// scaleRows are the rows of the table for many nodes. The limits are upstream's service level
+// objectives.
+var scaleRows = []struct {
+	name  string
+	form  string
+	value func(ScaleFigures) float64
+}{
+	{"pods", "%.0f", func(f ScaleFigures) float64 { return float64(f.Pods) }},
+	{"pods started, per s", "%.1f", func(f ScaleFigures) float64 { return f.PodsPerSecond }},
+	{"kelp's CPU time for each, ms", "%.0f", func(f ScaleFigures) float64 { return f.PodCPU }},
+	{"API requests for one object: p99, ms (limit: 1000)", "%.0f", func(f ScaleFigures) float64 { return f.ObjectP99 }},
+	{"API requests for lists: p99, ms (limit: 30000)", "%.0f", func(f ScaleFigures) float64 { return f.ListP99 }},
+	{"new LoadBalancer Service to its address, while pods start, s", "%.2f", func(f ScaleFigures) float64 { return f.BusyAddress }},
+	{"new LoadBalancer Service to its address, idle, s", "%.2f", func(f ScaleFigures) float64 { return f.IdleAddress }},
+	{"idle: anonymous memory, MB", "%.0f", func(f ScaleFigures) float64 { return f.Idle.Anonymous }},
+	{"idle: anonymous memory for each node, MB", "%.2f", func(f ScaleFigures) float64 { return f.perNode(f.Idle.Anonymous - f.Empty.Anonymous) }},
+	{"idle: CPU, % of a core", "%.1f", func(f ScaleFigures) float64 { return f.Idle.CPU }},
+	{"idle: CPU for each node, % of a core", "%.3f", func(f ScaleFigures) float64 { return f.perNode(f.Idle.CPU - f.Empty.CPU) }},
+	{"idle: datastore writes per s", "%.0f", func(f ScaleFigures) float64 { return f.DatastoreWrites }},
+}
+
+func (f ScaleFigures) perNode(value float64) float64 { return value / float64(f.Nodes) }
+
+// scaleTable returns the results as a Markdown table.
+func scaleTable(figures []ScaleFigures) string {
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 1, ' ', 0)
+	heads, rule := "| one server, ten pods per node", "|---"
+	for _, f := range figures {
+		heads += fmt.Sprintf("\t| %d nodes", f.Nodes)
+		rule += "\t|---"
+	}
+	_, _ = fmt.Fprintf(w, "%s\t|\n%s\t|\n", heads, rule)
+	for _, row := range scaleRows {
+		line := "| " + row.name
+		for _, f := range figures {
+			line += "\t| " + fmt.Sprintf(row.form, row.value(f))
+		}
+		_, _ = fmt.Fprintf(w, "%s\t|\n", line)
+	}
+	_ = w.Flush()
+	return text.String()
+}

@@ -1,0 +1,2 @@
+// Package results writes what measurements and conformance tests found into pages of the documentation.
+package results

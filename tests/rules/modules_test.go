@@ -1,0 +1,72 @@
+package rules
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/semver"
+)
+
+var required = regexp.MustCompile(`(?m)^(?:require )?\t?([^\s/]+\.[^\s]+) (v\S+)`)
+
+// versions returns the versions of the modules that a go.mod requires.
+func versions(t *testing.T, path string) map[string]string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := map[string]string{}
+	for _, m := range required.FindAllStringSubmatch(string(text), -1) {
+		found[m[1]] = m[2]
+	}
+	if len(found) < 10 {
+		t.Fatalf("found %d modules in %s: this test reads it wrongly", len(found), path)
+	}
+	return found
+}
+
+// A package of another version is compiled again, with all packages that import it. Kubernetes'
+// libraries alone take minutes.
+func TestEmbeddedProgramsUseKelpsModules(t *testing.T) {
+	t.Parallel()
+	kelp := versions(t, filepath.Join(root, "go.mod"))
+	for _, name := range []string{"cni", "coredns", "runc"} {
+		dir := filepath.Join("scripts", "modules", name)
+		for path, version := range versions(t, filepath.Join(root, dir, "go.mod")) {
+			// Some programs require a newer version than kelp.
+			if want := kelp[path]; want != "" && semver.Compare(version, want) < 0 {
+				t.Errorf("%s requires %s %s, and kelp %s: run go get %s@%s && go mod tidy in %s", dir, path, version, want, path, want, dir)
+			}
+		}
+	}
+}
+
+// unreachable are modules that packages of kelp's dependencies import for features that kelp does not
+// offer. They are large.
+var unreachable = map[string]string{
+	"github.com/t4db/":        "a driver of kine: import only the drivers of the databases that kelp supports",
+	"github.com/nats-io/":     "a driver of kine: import only the drivers of the databases that kelp supports",
+	"github.com/onsi/ginkgo/": "a test framework",
+}
+
+func TestKelpContainsOnlyWhatItUses(t *testing.T) {
+	t.Parallel()
+	list := exec.Command("go", "list", "-deps", "./cmd/kelp")
+	list.Dir = root
+	out, err := list.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range strings.Fields(string(out)) {
+		for prefix, reason := range unreachable {
+			if strings.HasPrefix(path, prefix) {
+				t.Errorf("kelp contains %s, %s", path, reason)
+			}
+		}
+	}
+}
