@@ -74,10 +74,8 @@ func (b *Balancer) Ready(ctx context.Context) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, s := range slices.Concat(b.servers, b.former) {
-		if s.failed == 0 {
-			return nil
-		}
+	if slices.ContainsFunc(slices.Concat(b.servers, b.former), (*server).healthy) {
+		return nil
 	}
 	return fmt.Errorf("none of the %d servers responds", len(b.servers))
 }

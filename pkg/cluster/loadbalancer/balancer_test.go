@@ -250,6 +250,30 @@ func TestUnhealthyServersAreTriedIfNoneIsHealthy(t *testing.T) {
 	}
 }
 
+func TestOneFailedCheckLeavesTheBalancerReady(t *testing.T) {
+	t.Parallel()
+	results, checking := make(chan error), make(chan struct{})
+	b := start(t, func(o *Options) {
+		o.Check = func(context.Context, string) error {
+			select {
+			case checking <- struct{}{}:
+				return <-results
+			case <-t.Context().Done():
+				return nil
+			}
+		}
+	}, newEcho(t, "a"))
+	defer close(results)
+	for _, result := range []error{nil, context.DeadlineExceeded} {
+		<-checking
+		results <- result
+	}
+	<-checking // the previous result is recorded
+	if err := b.Ready(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestSetServersReplacesServers(t *testing.T) {
 	t.Parallel()
 	a, b := newEcho(t, "a"), newEcho(t, "b")
