@@ -65,7 +65,7 @@ func (s Snapshot) Ready() bool {
 func (s Snapshot) Pending() string {
 	var names []string
 	for _, c := range s.Components {
-		if !c.OK() && c.State != Waiting {
+		if !c.OK() && (c.State != Waiting || len(c.WaitingFor) == 0) {
 			names = append(names, c.Name)
 		}
 	}

@@ -325,3 +325,10 @@ func TestAliveWhileProbesReturn(t *testing.T) {
 		}
 	})
 }
+
+func TestComponentThatIsAboutToStartIsPending(t *testing.T) {
+	snap := Snapshot{Components: []Status{{Name: "a", State: Ready}, {Name: "b", State: Waiting}, {Name: "c", State: Waiting, WaitingFor: []string{"b"}}}}
+	if got := snap.Pending(); got != "b" {
+		t.Errorf("the pending components are %q, want b", got)
+	}
+}
