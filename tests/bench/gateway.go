@@ -146,16 +146,17 @@ func (m *subject) compareProxies(ctx context.Context, f *Figures) error {
 	if err != nil || len(pods.Items) == 0 {
 		return fmt.Errorf("find the gateway pod: %w", err)
 	}
-	for _, c := range []struct {
+	runs := []struct {
 		connections, port int
 		result            func(wrk) float64
 		into              *float64
 	}{
 		{32, 80, wrk.throughput, &f.Gateway.Throughput}, {32, nginxPort, wrk.throughput, &f.Gateway.Nginx},
 		{4, 80, wrk.p99, &f.Gateway.P99}, {4, nginxPort, wrk.p99, &f.Gateway.NginxP99},
-	} {
-		var results []float64
-		for range rounds {
+	}
+	results := make([][]float64, len(runs))
+	for range rounds {
+		for i, c := range runs {
 			out, err := m.host.Run(ctx, "wrk", "--latency", "--threads=1", fmt.Sprintf("--connections=%d", c.connections), fmt.Sprintf("--duration=%ds", max(int(m.settle.Seconds())/10, 1)),
 				"--header=Host: "+siteHost, fmt.Sprintf("http://%s:%d/", pods.Items[0].Status.PodIP, c.port))
 			if err != nil {
@@ -164,10 +165,12 @@ func (m *subject) compareProxies(ctx context.Context, f *Figures) error {
 			if strings.Contains(out, "Non-2xx") || strings.Contains(out, "Socket errors") {
 				return fmt.Errorf("requests to port %d failed:\n%s", c.port, out)
 			}
-			results = append(results, c.result(wrk(out)))
+			results[i] = append(results[i], c.result(wrk(out)))
 		}
-		slices.Sort(results)
-		*c.into = results[rounds/2]
+	}
+	for i, c := range runs {
+		slices.Sort(results[i])
+		*c.into = results[i][rounds/2]
 	}
 	return nil
 }
