@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,8 @@ func (c *conn) exchange(r *http.Request, early func(int, http.Header)) (*http.Re
 		stop()
 		return nil, err
 	}
+	// Serve other requests first. Under load the response is then there, which saves a failed read.
+	runtime.Gosched()
 	reader := readers.Get().(*bufio.Reader) //nolint:forcetypeassert // the pool has no others
 	reader.Reset(c)
 	response, err := http.ReadResponse(reader, r)
