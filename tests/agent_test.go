@@ -43,18 +43,6 @@ func (s *server) awaitNode(t *testing.T, name string, limit time.Duration) *core
 	return node
 }
 
-// awaitLog waits until the log of kelp contains text.
-func (s *server) awaitLog(t *testing.T, limit time.Duration, text string) {
-	t.Helper()
-	hosts.Eventually(t, limit, "kelp logs "+text, func(ctx context.Context) error {
-		out, err := s.Run(ctx, "journalctl", "--unit=kelp", "--no-pager", "--output=cat")
-		if err == nil && !strings.Contains(out, text) {
-			return errors.New("the log does not contain it")
-		}
-		return err
-	})
-}
-
 // pinnedPod is a pod with the test application on one node, with a Service of the same name.
 const pinnedPod = `
 apiVersion: v1
@@ -186,9 +174,7 @@ func TestAgent(t *testing.T) {
 		if out := s.kubectl(t, "get", "--raw", "/v1-kelp/nodes/agent/metrics"); !strings.Contains(out, "kelp_tunnel_connections 1") || strings.Contains(out, "kelp_snapshots") {
 			t.Errorf("want metrics of a tunnel and none of snapshots, got\n%s", out)
 		}
-		if out := s.kubectl(t, "get", "--raw", "/v1-kelp/nodes/agent/readyz/kubelet"); out != "ok" {
-			t.Errorf("readyz of the agent's kubelet returned %s", out)
-		}
+		s.awaitOutput(t, "kelp kubectl get --raw /v1-kelp/nodes/agent/readyz/kubelet", "ok")
 	})
 	t.Run("load balancers skip nodes with the port in use", func(t *testing.T) { checkPortsInUse(t, s, agent) })
 	t.Run("provisions volumes", func(t *testing.T) { checkVolumesOnAgent(t, s, agent, namespace) })
@@ -357,7 +343,7 @@ func TestPodsOnDifferentNodesReachEachOther(t *testing.T) {
 			s := ownServer(t, specNamed(name+"-server"), "network: {backend: "+backend+"}\n")
 			if _, err := s.StartKelp(t.Context()); err != nil {
 				// Without kernel support, the error message is all that can be tested.
-				if out := s.run(t, "journalctl --unit=kelp --no-pager --output=cat"); strings.Contains(out, "cannot create wireguard interfaces") && !kernelSupports(t, s, "wireguard") {
+				if out := s.log(t); strings.Contains(out, "cannot create wireguard interfaces") && !kernelSupports(t, s, "wireguard") {
 					return
 				}
 				t.Fatal(err)

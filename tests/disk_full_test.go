@@ -74,7 +74,7 @@ func TestDiskFull(t *testing.T) {
 
 	s.run(t, "rm "+db+"/filler")
 	hosts.Eventually(t, 3*soon, "writes succeed again", func(ctx context.Context) error {
-		_, err := s.Kubectl(ctx, "create", "configmap", "after")
+		_, err := s.Kubectl(ctx, "annotate", "--overwrite", "configmap/before", "example.test/written=after")
 		return err
 	})
 	s.awaitDiagnosis(t, 2*soon, "problem", "nodes: node full has DiskPressure")

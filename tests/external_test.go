@@ -159,7 +159,7 @@ func checkExternalDatastore(t *testing.T, short string, h *hosts.Host, db databa
 	l.awaitWrites(t, soon)
 	l.checkWrites(t, one.client(t))
 	for _, s := range []*server{one, two} {
-		if out := s.run(t, "journalctl --unit=kelp --no-pager --output=cat"); strings.Contains(out, dbPassword) {
+		if out := s.log(t); strings.Contains(out, dbPassword) {
 			t.Error("the password is in the log")
 		}
 		if out := s.run(t, "tr '\\0' ' ' </proc/$(systemctl show --property=MainPID --value kelp)/cmdline"); strings.Contains(out, dbPassword) {

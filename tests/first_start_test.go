@@ -101,7 +101,7 @@ func TestStartLogIsShort(t *testing.T) {
 	if err := s.checkOpenAPI(t.Context(), "api/v1", "apis/apps/v1"); err != nil { // at once
 		t.Error(err)
 	}
-	lines := strings.Split(s.run(t, "journalctl -u kelp -o cat --no-pager"), "\n")
+	lines := strings.Split(s.log(t), "\n")
 	// On a busy machine some requests time out and cause warnings.
 	expected := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.Contains(line, " WARNING ") })
 	if len(expected) >= 55 || len(lines) >= 90 {
@@ -117,7 +117,7 @@ func TestStartLogIsShort(t *testing.T) {
 	s.write(t, "/etc/kelp/config.yaml", "log: {format: json}\n")
 	s.start(t)
 	ready := map[string]bool{}
-	for _, line := range strings.Split(s.run(t, "journalctl -o cat --no-pager _SYSTEMD_UNIT=kelp.service _SYSTEMD_INVOCATION_ID=$(systemctl show --property=InvocationID --value kelp)"), "\n") {
+	for _, line := range strings.Split(s.run(t, "journalctl --sync; journalctl -o cat --no-pager _SYSTEMD_UNIT=kelp.service _SYSTEMD_INVOCATION_ID=$(systemctl show --property=InvocationID --value kelp)"), "\n") {
 		if strings.Contains(line, `"logger":"etcd-client"`) {
 			continue // the etcd client has its own logger, for retries on a busy machine
 		}

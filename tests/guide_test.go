@@ -246,7 +246,7 @@ func (s *server) guideAudit(t *testing.T) {
 		}
 		return err
 	})
-	if _, err := find(t.Context(), "events", "x"); err == nil {
+	if s.run(t, `grep -F '"objectRef":{"resource":"events"' /var/log/audit.log | grep -cF '"requestURI":"/api/v1/' || true`) != "0" {
 		t.Error("the audit log contains events")
 	}
 }

@@ -5,7 +5,6 @@ package tests
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -161,14 +160,8 @@ func TestServersKilledWhileJoining(t *testing.T) {
 		}
 		waitUntilElapsed(t, time.Now(), after*time.Millisecond)
 		for _, s := range joining {
-			s.run(t, "systemctl kill --signal=KILL kelp || true")
-			hosts.Eventually(t, soon, "kelp has exited", func(ctx context.Context) error {
-				r, err := s.Exec(ctx, "", "systemctl", "is-active", "kelp")
-				if err == nil && strings.TrimSpace(r.Stdout) != "failed" {
-					return errors.New(r.Stdout)
-				}
-				return err
-			})
+			// The first signal can come before systemd has started the process.
+			s.awaitOutput(t, "systemctl kill --signal=KILL kelp || true; systemctl is-active kelp || true", "failed")
 		}
 	}
 	for _, s := range joining {

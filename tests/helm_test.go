@@ -149,10 +149,9 @@ func TestHelmChartIsInstalled(t *testing.T) {
 	s.awaitReplicas(t, "podinfo", "podinfo", "")
 
 	s.kubectl(t, "create", "rolebinding", "helm-admin", "--clusterrole=admin", "--user=dana", "-n", "podinfo")
-	for permission, want := range map[string]string{"create deployments": "yes", "create helmcharts": "no", "create helmchartconfigs": "no"} {
-		if out := s.run(t, hosts.KelpPath+" kubectl auth can-i "+permission+" --as=dana -n podinfo 2>/dev/null || true"); out != want {
-			t.Errorf("may the administrator of a namespace %s: %s, want %s", permission, out, want)
-		}
+	// The first answer shows that the API server knows the RoleBinding.
+	for _, c := range [][2]string{{"deployments", "yes"}, {"helmcharts", "no"}, {"helmchartconfigs", "no"}} {
+		s.awaitOutput(t, "kelp kubectl auth can-i create "+c[0]+" --as=dana -n podinfo || true", c[1])
 	}
 }
 

@@ -70,7 +70,7 @@ func (s acmeServer) awaitWebsite(t *testing.T, host, address, ca string) {
 // checkIssued checks how many certificates the ACME server has issued.
 func (s acmeServer) checkIssued(t *testing.T, want int, when string) {
 	t.Helper()
-	if got := s.run(t, "journalctl --unit=acme --no-pager --output=cat | grep -c 'Issued certificate serial' || true"); got != fmt.Sprint(want) {
+	if got := s.run(t, "journalctl --sync; journalctl --unit=acme --no-pager --output=cat | grep -c 'Issued certificate serial' || true"); got != fmt.Sprint(want) {
 		t.Errorf("%s, the ACME server has issued %s certificates, want %d", when, got, want)
 	}
 }

@@ -20,7 +20,7 @@ cut -d' ' -f2,3 /proc/self/mounts | sort
 ip -o link | awk '{sub(/@.*/, "", $2); print $2}' | sort
 nft list ruleset | grep -E '^table' | sort
 find /sys/fs/cgroup -type d \( -name 'kube*' -o -name 'cri-*' \) -prune | sort
-ps -eo comm= | grep -vE '^(ps|sort|sh|grep|awk|cut|find|systemd.*|\(sd-.*|dbus-daemon|kworker.*)$' | sort
+ps -eo state=,comm= | awk '$1 != "Z" {print $2}' | grep -vE '^(ps|sort|sh|grep|awk|cut|find|systemd.*|\(sd-.*|dbus-daemon|kworker.*)$' | sort
 ip rule | sort
 ip netns | sort
 `
@@ -51,6 +51,7 @@ func TestKillAllRemovesOnlyWhatKelpCreated(t *testing.T) {
 	s.write(t, "/usr/local/bin/kelp-killall.sh", script)
 	s.run(t, "chmod +x /usr/local/bin/kelp-killall.sh")
 	s.run(t, otherRuntime)
+	s.awaitOutput(t, "pgrep -cx sleep; pgrep -c ^containerd-shim", "1\n2") // systemd-run does not wait for them
 	before := s.run(t, listRuntimeState)
 
 	s.start(t)
@@ -74,7 +75,7 @@ done`)
 	if out := s.run(t, hosts.KelpPath+" check || true"); !strings.Contains(out, "containerd-damaged") {
 		t.Errorf("kelp check does not report the backup of containerd's data: %s", out)
 	}
-	if log := s.run(t, "journalctl --unit=kelp --no-pager --output=cat"); !strings.Contains(log, "containerd's database was corrupt") {
+	if log := s.log(t); !strings.Contains(log, "containerd's database was corrupt") {
 		t.Errorf("kelp did not log that containerd's database was corrupt:\n%s", log)
 	}
 }

@@ -5,10 +5,8 @@ package tests
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"path"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -83,9 +81,7 @@ func TestConfigurationIsReloaded(t *testing.T) {
 	t.Run("labels and taints", func(t *testing.T) {
 		s.write(t, configFile, "node:\n  labels: [example.test/live=yes]\n  taints: ['example.test/slow=1:PreferNoSchedule']\n")
 		s.awaitLabelAndTaint(t, "yes", "example.test/slow=1:PreferNoSchedule")
-		if out, code := s.kelp(t, "config", "diff"); code != 0 || out != "" {
-			t.Errorf("kelp config diff after the change was applied: exit status %d, %s", code, out)
-		}
+		s.awaitOutput(t, "kelp config diff 2>&1", "")
 		s.write(t, configFile, original)
 		s.awaitLabelAndTaint(t, "", "")
 	})
@@ -137,44 +133,28 @@ func TestConfigurationIsReloaded(t *testing.T) {
 
 // checkLogLevel enables and disables debug messages.
 func (s *server) checkLogLevel(t *testing.T, original string) {
-	debugs := func(ctx context.Context) (int, error) {
-		out, err := s.Shell(ctx, `journalctl --unit=kelp --no-pager --output=cat | grep -cE '^[0-9:.]+ DEBUG' || true`)
-		if err != nil {
-			return 0, err
-		}
-		return strconv.Atoi(strings.TrimSpace(out))
+	const applied = "applied configuration changes name=log.level"
+	configure := func(text string) {
+		before := strings.Count(s.log(t), applied)
+		s.write(t, configFile, text)
+		s.awaitLogCount(t, soon, applied, before+1)
 	}
-	before, err := debugs(t.Context())
-	if err != nil {
-		t.Fatal(err)
+	// Messages that were written during the change can appear after it, so both checks are repeated.
+	awaitDebugMessages := func(want bool) {
+		hosts.Eventually(t, soon, fmt.Sprintf("requests cause debug messages: %t", want), func(context.Context) error {
+			before := strings.Count(s.log(t), " DEBUG ")
+			s.kubectl(t, "create", "namespace", "log-level")
+			s.kubectl(t, "delete", "namespace", "log-level")
+			if n := strings.Count(s.log(t), " DEBUG ") - before; (n > 0) != want {
+				return fmt.Errorf("kelp logged %d", n)
+			}
+			return nil
+		})
 	}
-	s.write(t, configFile, "log-level: debug\n")
-	hosts.Eventually(t, soon, "kelp logs debug messages", func(ctx context.Context) error {
-		if _, err := s.Kubectl(ctx, "get", "--raw", "/readyz"); err != nil { // causes messages
-			return err
-		}
-		if now, err := debugs(ctx); err != nil || now <= before {
-			return fmt.Errorf("there are %d, and %d before: %w", now, before, err)
-		}
-		return nil
-	})
-	s.write(t, configFile, original)
-	s.awaitLog(t, soon, "applied configuration changes name=log.level")
-	var last int
-	hosts.Eventually(t, soon, "kelp logs no more debug messages", func(ctx context.Context) error {
-		now, err := debugs(ctx)
-		if err == nil && now != last {
-			last = now
-			err = errors.New("there are new ones")
-		}
-		return err
-	})
-	for range 3 {
-		s.kubectl(t, "get", "nodes,pods", "-A")
-	}
-	if now, err := debugs(t.Context()); err != nil || now != last {
-		t.Errorf("kelp logged %d debug messages at level info, %v", now-last, err)
-	}
+	configure("log-level: debug\n")
+	awaitDebugMessages(true)
+	configure(original)
+	awaitDebugMessages(false)
 }
 
 // checkRetention reduces the number of snapshots to keep. To save time, it turns on-demand

@@ -82,10 +82,7 @@ func TestManifestsChangeWhileKelpIsStopped(t *testing.T) {
 		return err
 	})
 	// kelp can only prune objects that an Addon lists.
-	hosts.Eventually(t, podUp, "both files have an Addon", func(ctx context.Context) error {
-		_, err := s.Kubectl(ctx, "-n", "kube-system", "get", "addons", "gone.manifests", "changed.manifests")
-		return err
-	})
+	s.awaitOutput(t, "kelp kubectl -n kube-system get addons -o name | grep -cE '/(gone|changed|mounted-kept)'", "3")
 	s.awaitValue(t, soon, "kept", "a")
 	s.stopKelp(t)
 	s.run(t, "umount "+manifestsDir+"/mounted; rm "+manifestsDir+"/gone.yaml")

@@ -128,9 +128,7 @@ func (s *server) checkComponentHealth(t *testing.T) {
 			t.Errorf("GET %s returned status %s, want 403 or 404, and %q in the body:\n%s", path, code, want, body)
 		}
 	}
-	if code, body := s.curlAPI(t, "/readyz", ""); code != "200" || body != "ok" {
-		t.Errorf("GET /readyz of the API server returned status %s: %s", code, body)
-	}
+	s.awaitOutput(t, "curl -sfk https://127.0.0.1:6443/readyz", "ok")
 }
 
 // checkComponentMetrics checks that each component has its metrics, and that shared contains only

@@ -82,7 +82,7 @@ func TestFailedNodeLeavesTheControlPlaneRunning(t *testing.T) {
 // kelpStarts returns how often kelp has logged a start on the host.
 func (s *server) kelpStarts(t *testing.T) int {
 	t.Helper()
-	return strings.Count(s.run(t, "journalctl --unit=kelp --no-pager --output=cat"), "starting kelp server")
+	return strings.Count(s.log(t), "starting kelp server")
 }
 
 func (s *server) awaitComponent(t *testing.T, name string) {

@@ -106,7 +106,7 @@ func TestSnapshotsInS3(t *testing.T) {
 	store.run(t, "rm /var/tmp/store/backups/clusters/one/"+filepath.Base(second)+"*")
 	s.run(t, hosts.KelpPath+" snapshot upload "+filepath.Base(second))
 	awaitUploads(t, store, 2)
-	if out := s.run(t, "journalctl --unit=kelp --no-pager --output=cat"); strings.Contains(out, s3Secret) {
+	if out := s.log(t); strings.Contains(out, s3Secret) {
 		t.Error("the log contains the secret key")
 	}
 

@@ -88,9 +88,7 @@ func TestAnonymousClientsAreRejected(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"/livez", "/readyz", "/ping", "/cacerts"} {
-		if got := httpStatus(t, client, "https://"+s.Address+":6443"+path); got != "200" {
-			t.Errorf("GET %s returned status %s, want 200", path, got)
-		}
+		client.awaitOutput(t, "curl -sk -o /dev/null -w '%{http_code}' https://"+s.Address+":6443"+path, "200")
 	}
 	for _, path := range []string{"/pods", "/metrics", "/exec/x/y/z", "/configz", "/logs/", "/debug/pprof/"} {
 		if got := httpStatus(t, client, "https://"+s.Address+":10250"+path); !slices.Contains(rejected, got) {

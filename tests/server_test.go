@@ -222,9 +222,10 @@ func (s *server) namespace(t *testing.T, name string) string {
 	t.Helper()
 	s.makeNamespace(t, name)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Minute)
-		defer cancel()
-		if _, err := s.Kubectl(ctx, "delete", "namespace", name, "--wait=false"); err != nil {
+		if err := hosts.Until(contextOf(t), ready, func(ctx context.Context) error {
+			_, err := s.Kubectl(ctx, "delete", "namespace", name, "--ignore-not-found", "--wait=false")
+			return err
+		}); err != nil {
 			t.Error(err)
 		}
 	})

@@ -21,7 +21,7 @@ const slowFor = 75 * time.Second
 // happens for this long.
 func waitUntilElapsed(t *testing.T, since time.Time, d time.Duration) {
 	t.Helper()
-	hosts.Eventually(t, 2*d, "enough time has passed", func(context.Context) error {
+	hosts.Eventually(t, d+soon, "enough time has passed", func(context.Context) error {
 		if time.Since(since) < d {
 			return errors.New("not yet")
 		}

@@ -75,6 +75,7 @@ func TestSnapshots(t *testing.T) {
 	s.awaitDeployments(t, "shop", 1, podUp)
 	s.write(t, manifestsDir+"/owned.yaml", ownedManifest)
 	s.awaitOwnedObjects(t)
+	s.awaitOutput(t, "kelp kubectl -n kube-system get addon owned.snap >/dev/null", "")
 	s.kubectl(t, "create", "configmap", "kept")
 	s.kubectl(t, "create", "secret", "generic", "hidden", "--from-literal=word="+secretText)
 	file := s.saveSnapshot(t, "mine")

@@ -88,6 +88,7 @@ func checkTunnel(t *testing.T, s, agent *server, namespace string) {
 
 	s.apply(t, fmt.Sprintf(webhookPod, "agent", namespace))
 	s.awaitPod(t, namespace, "app=validator", podUp)
+	s.awaitOutput(t, "kelp kubectl -n "+namespace+" logs validator | grep -c 'END CERTIFICATE'", "1")
 	certificate := s.kubectl(t, "-n", namespace, "logs", "validator")
 	s.apply(t, fmt.Sprintf(webhookConfiguration, namespace, base64.StdEncoding.EncodeToString([]byte(certificate+"\n"))))
 	hosts.Eventually(t, soon, "the webhook on the agent rejects an object", func(ctx context.Context) error {
