@@ -328,8 +328,12 @@ func TestRequestsWithoutBodyHaveNoLength(t *testing.T) {
 // A client that leaves must not occupy a backend.
 func TestCanceledRequestEnds(t *testing.T) {
 	t.Parallel()
-	ended := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done(); close(ended) }))
+	received, ended := make(chan struct{}), make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		close(received)
+		<-r.Context().Done()
+		close(ended)
+	}))
 	defer server.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://app.example.com/", nil)
@@ -342,8 +346,7 @@ func TestCanceledRequestEnds(t *testing.T) {
 		}
 		result <- err
 	}()
-	for u.set.Endpoints()[0].active.Load() == 0 { //nolint:revive // it starts at once
-	}
+	<-received
 	cancel()
 	if err := <-result; err == nil {
 		t.Error("a canceled request has a response")
