@@ -74,6 +74,31 @@ func TestOnlyTheCurrentAttemptReadsTheBody(t *testing.T) {
 	}
 }
 
+// The server closes the body of a request when the response starts, which can be before the last read
+// of the transport.
+func TestBodyCanBeClosedAfterItsLastByte(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		b, err := newBody(r, false)
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		reader := b.reader(func() {})
+		if _, err := io.CopyN(w, reader, r.ContentLength); err != nil {
+			t.Error(err)
+		}
+		_ = r.Body.Close()
+		if _, err := io.Copy(io.Discard, reader); err != nil {
+			t.Errorf("read after the last byte: %v", err)
+		}
+	}))
+	defer server.Close()
+	if got, err := read(t, upstream(t, routing.Backend{}, server.Listener.Addr().String()), http.MethodPost, "order"); got != "order" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 // sliceOf returns an EndpointSlice with endpoints such as "10.0.0.1 ready".
 func sliceOf(name string, family discoveryv1.AddressType, port int32, endpoints ...string) *discoveryv1.EndpointSlice {
 	slice := &discoveryv1.EndpointSlice{

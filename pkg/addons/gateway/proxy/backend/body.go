@@ -2,6 +2,7 @@ package backend
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -68,14 +69,21 @@ type bodyReader struct {
 	body     *body
 	from     io.Reader
 	progress func()
+	finished bool
 }
 
 // Read implements io.Reader.
 func (r *bodyReader) Read(p []byte) (int, error) {
+	// A transport reads once more after the last byte. The server closes the body when the response
+	// starts, and an error would make the transport abort that response.
+	if r.finished {
+		return 0, io.EOF
+	}
 	if !r.begin() {
 		return 0, http.ErrBodyReadAfterClose
 	}
 	n, err := r.from.Read(p)
+	r.finished = errors.Is(err, io.EOF)
 	r.progress()
 	return n, err
 }
