@@ -53,7 +53,7 @@ func (h *Host) Command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) }
-	cmd.WaitDelay = 2 * time.Second
+	cmd.WaitDelay = 30 * time.Second // also limits reading the output on a busy machine
 	return cmd
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
 // limitError is returned for an operation that exceeded a limit. Another attempt would, too.
@@ -35,7 +36,7 @@ func operate(ctx context.Context, command func(context.Context) (*exec.Cmd, erro
 		return release.Response{}, err
 	}
 	var out, problems bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(text), &out, &problems, time.Second
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(text), &out, &problems, program.WaitDelay
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	// The kernel sends the signal when the thread ends that has started the process.
 	runtime.LockOSThread()

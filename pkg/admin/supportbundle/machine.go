@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
 const (
@@ -74,7 +75,7 @@ func output(ctx context.Context, command []string) string {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.WaitDelay = time.Second
+	cmd.WaitDelay = program.WaitDelay
 	text, err := cmd.CombinedOutput()
 	text = text[max(0, len(text)-maxOutput):]
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"strings"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
 // machines are the ELF machine types by GOARCH.
@@ -46,7 +48,7 @@ func versionOf(ctx context.Context, path, what string) (Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
 	command := exec.CommandContext(ctx, path, "--version")
-	command.WaitDelay = time.Second
+	command.WaitDelay = program.WaitDelay
 	out, err := command.Output()
 	if err != nil {
 		return Version{}, fmt.Errorf("get version of %s: %w", what, err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
 // rehearsalTimeout is the limit for the rehearsal, which reads and writes the whole datastore.
@@ -36,7 +37,7 @@ func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (s
 	command := exec.CommandContext(ctx, candidate, "upgrade", Rehearse)
 	command.Env = u.Running.Env
 	command.Stdin = strings.NewReader(strings.Join(append([]string{file, u.Running.Role}, u.Running.Args...), "\x00"))
-	command.WaitDelay = time.Second
+	command.WaitDelay = program.WaitDelay
 	out, err := command.CombinedOutput()
 	if err != nil {
 		return saved, fmt.Errorf("kelp %s cannot start on this machine: %w", to.Kelp, programError(out, err))
