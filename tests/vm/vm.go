@@ -67,7 +67,13 @@ func (m *Machine) start(ctx context.Context, k kernel, spec Spec) error {
 		return err
 	}
 	m.qemu = exec.CommandContext(ctx, "qemu-system-x86_64",
-		"-accel", "tcg,thread=multi", "-cpu", "max", "-smp", "2", "-m", fmt.Sprint(spec.Memory),
+		// With two processors, QEMU 7.2 can keep running a breakpoint that the kernel has removed after
+		// patching its code. Both processors then hang.
+		"-accel", "tcg", "-smp", "1", "-m", fmt.Sprint(spec.Memory),
+		"-cpu", "Westmere", // without AVX and fast string instructions, which are slow in emulation
+		// Each instruction takes a nanosecond on the machine's clock, and idle time is skipped. So
+		// timeouts and periodic work are as on a small real machine, however slow the emulation is.
+		"-icount", "shift=0,sleep=off", "-rtc", "clock=vm",
 		"-kernel", k.image, "-initrd", initrd,
 		"-append", "console=ttyS0 quiet net.ifnames=0 mitigations=off systemd.unified_cgroup_hierarchy=1 systemd.show_status=0",
 		"-drive", "if=virtio,format=raw,cache=unsafe,file="+disk,
