@@ -51,9 +51,12 @@ func ingressesArePublished(t testing.TB, p *plane, cfg config.Config, client kub
 	o.awaitDocuments("with an Ingress", "Ingress/http", "Ingress/https", route, certificate)
 	o.awaitStatus("192.0.2.80")
 	o.awaitEvent("requests get the status 503: the Service web does not exist; annotations that kelp does not support: nginx.ingress.kubernetes.io/unknown")
-	if secrets := o.documents(); !strings.Contains(string(secrets["Ingress/https"].Data[routing.Key]), secrets[certificate].Name) {
-		t.Errorf("the listener does not use the certificate: %s", secrets["Ingress/https"].Data[routing.Key])
-	}
+	p.ready("the certificate of the listener", func(context.Context) error {
+		if secrets := o.documents(); !strings.Contains(string(secrets["Ingress/https"].Data[routing.Key]), secrets[certificate].Name) {
+			return fmt.Errorf("the listener does not use the certificate: %s", secrets["Ingress/https"].Data[routing.Key])
+		}
+		return nil
+	})
 	// A Service that is created later, and a deleted document.
 	must(client.CoreV1().Services("default").Create(p.ctx, &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromInt32(8080)}}},

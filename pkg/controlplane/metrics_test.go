@@ -108,9 +108,13 @@ func metricsAreServed(t testing.TB, p *plane, cfg config.Config, paths config.Pa
 		return fmt.Errorf("the Metrics API is not among %d groups", len(groups))
 	}
 	p.ready("discovery of the Metrics API", func(context.Context) error { return described() })
-	if text, err := get(p.ctx, "/openapi/v3"+metricsRoot); err != nil || !strings.Contains(text, `"x-kubernetes-group-version-kind":[{"group":"metrics.k8s.io","kind":"NodeMetrics","version":"v1beta1"}]`) {
-		t.Errorf("OpenAPI describes the Metrics API as %.2000s, %v", text, err)
-	}
+	p.ready("OpenAPI of the Metrics API", func(ctx context.Context) error {
+		text, err := get(ctx, "/openapi/v3"+metricsRoot)
+		if err == nil && !strings.Contains(text, `"x-kubernetes-group-version-kind":[{"group":"metrics.k8s.io","kind":"NodeMetrics","version":"v1beta1"}]`) {
+			err = fmt.Errorf("it is %.2000s", text)
+		}
+		return err
+	})
 
 	if err := api.Delete().AbsPath(metricsService, "v1beta1.metrics.k8s.io").Do(p.ctx).Error(); err != nil {
 		t.Fatal(err)

@@ -74,7 +74,7 @@ func child(ctx context.Context, as string) {
 	fmt.Println("ended:", Cause(ctx))
 	if as == "fatal" {
 		fmt.Println("to stop:", Stopped(ctx))
-		stopped := poll.Until(context.Background(), 10*time.Second, func(context.Context) error {
+		stopped := poll.Until(context.Background(), time.Minute, func(context.Context) error {
 			if !Stopped(ctx) {
 				return errors.New("no signal yet")
 			}
@@ -229,7 +229,7 @@ func systemd(t *testing.T) func() string {
 	}
 	t.Cleanup(func() { notifySocket, watchdogLimit = "", 0 })
 	return func() string {
-		_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
+		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
 		b := make([]byte, 4096)
 		n, err := conn.Read(b)
 		if err != nil {

@@ -16,7 +16,7 @@ func TestAfterCollectionCallsOnce(t *testing.T) {
 	t.Parallel()
 	var times atomic.Int32
 	afterCollection(func() { times.Add(1) })
-	if err := poll.Until(t.Context(), 10*time.Second, func(context.Context) error {
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
 		runtime.GC()
 		if times.Load() == 0 {
 			return errors.New("not called")

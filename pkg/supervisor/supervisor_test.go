@@ -50,7 +50,7 @@ func run(t *testing.T, components []Component, until func(Snapshot) bool) (*Supe
 	ctx, cancel := context.WithCancel(t.Context())
 	result := make(chan error, 1)
 	go func() { result <- s.Run(ctx) }()
-	seen := poll.Until(t.Context(), 10*time.Second, func(context.Context) error {
+	seen := poll.Until(t.Context(), time.Minute, func(context.Context) error {
 		if !until(s.Snapshot()) {
 			return errors.New("not in the wanted state")
 		}

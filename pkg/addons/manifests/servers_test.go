@@ -1,16 +1,20 @@
 package manifests
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // wantStates compares the states of all Addons with NAME=STATE.
@@ -130,8 +134,18 @@ func TestUnavailableFileDoesNotCountAsDeleted(t *testing.T) {
 			must(f.t, os.Mkdir(f.dir, 0o700))
 		},
 		"the directory was deleted": func(f *fixture) {
-			must(f.t, os.RemoveAll(f.dir))
-			must(f.t, os.Mkdir(f.dir, 0o700))
+			old, err := os.Stat(f.dir)
+			must(f.t, err)
+			// Within one tick of the kernel's clock, the new directory can get the same inode and birth time.
+			must(f.t, poll.Until(f.t.Context(), time.Minute, func(context.Context) error {
+				must(f.t, os.RemoveAll(f.dir))
+				must(f.t, os.Mkdir(f.dir, 0o700))
+				created, err := os.Stat(f.dir)
+				if err == nil && !created.ModTime().After(old.ModTime()) {
+					return errors.New("the new directory is not newer than the old one")
+				}
+				return err
+			}))
 		},
 		"a subdirectory is not mounted": func(f *fixture) {
 			path := filepath.Join(f.dir, recordName)

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -32,23 +33,33 @@ type fixture struct {
 	status   int      // of the responses, if it is not 200
 }
 
-// newFixture returns a cluster with one node and these Services.
+// inMemory is an http.RoundTripper that calls a handler without a network.
+type inMemory func(http.ResponseWriter, *http.Request)
+
+func (h inMemory) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	h(w, r)
+	return w.Result(), nil
+}
+
+// newFixture returns a cluster with one node and these Services. Tests that send requests to the node
+// use synctest, so that timeouts and pauses do not expire on a busy machine.
 func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 	t.Helper()
 	index := func() cache.Indexer {
 		return cache.NewIndexer(cache.MetaNamespaceKeyFunc, cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc})
 	}
 	w := &fixture{Controller: New(config.Default(), Options{}), client: fake.NewClientset(), services: index(), taken: 22}
-	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+	server := inMemory(func(rw http.ResponseWriter, r *http.Request) {
 		w.asked = append(w.asked, r.URL.Path)
 		if w.status != 0 {
 			rw.WriteHeader(w.status)
 			return
 		}
 		_, _ = fmt.Fprintf(rw, `[{"port": %d, "protocol": "TCP"}]`, w.taken)
-	}))
-	t.Cleanup(server.Close)
-	client, err := nodeclient.New(&rest.Config{Host: server.URL}, func(context.Context) ([]string, error) { return nil, nil })
+	})
+	api := &rest.Config{Host: "http://server.test", WrapTransport: func(http.RoundTripper) http.RoundTripper { return server }}
+	client, err := nodeclient.New(api, func(context.Context) ([]string, error) { return nil, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,45 +115,49 @@ func (w *fixture) service(t *testing.T, name string) *corev1.Service {
 
 func TestAddressesAreWrittenOnce(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, service("web", 0, 80))
-	if waiting, writes := w.syncOnce(t); waiting || strings.Join(writes, ",") != "update services" {
-		t.Errorf("first sync: waiting %v, writes %v", waiting, writes)
-	}
-	want := []corev1.LoadBalancerIngress{{IP: "10.0.0.1", Ports: []corev1.PortStatus{{Port: 80, Protocol: corev1.ProtocolTCP}}}}
-	if diff := cmp.Diff(want, w.service(t, "web").Status.LoadBalancer.Ingress); diff != "" {
-		t.Error(diff)
-	}
-	if _, writes := w.syncOnce(t); len(writes) > 0 {
-		t.Errorf("second sync writes %v", writes)
-	}
-	if diff := cmp.Diff([]string{ServerPath + "one"}, w.asked); diff != "" {
-		t.Errorf("requests to the node (-want +got):\n%s", diff)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, service("web", 0, 80))
+		if waiting, writes := w.syncOnce(t); waiting || strings.Join(writes, ",") != "update services" {
+			t.Errorf("first sync: waiting %v, writes %v", waiting, writes)
+		}
+		want := []corev1.LoadBalancerIngress{{IP: "10.0.0.1", Ports: []corev1.PortStatus{{Port: 80, Protocol: corev1.ProtocolTCP}}}}
+		if diff := cmp.Diff(want, w.service(t, "web").Status.LoadBalancer.Ingress); diff != "" {
+			t.Error(diff)
+		}
+		if _, writes := w.syncOnce(t); len(writes) > 0 {
+			t.Errorf("second sync writes %v", writes)
+		}
+		if diff := cmp.Diff([]string{ServerPath + "one"}, w.asked); diff != "" {
+			t.Errorf("requests to the node (-want +got):\n%s", diff)
+		}
+	})
 }
 
 func TestConflictIsReportedOnceAndResolved(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, service("web", 0, 22))
-	if waiting, writes := w.syncOnce(t); !waiting || strings.Join(writes, ",") != "update services,create events" {
-		t.Errorf("first sync: waiting %v, writes %v", waiting, writes)
-	}
-	const text = "port 22/TCP is used by a process on node one. Choose another port"
-	events, err := w.client.CoreV1().Events("shop").List(t.Context(), metav1.ListOptions{})
-	if err != nil || len(events.Items) != 1 || events.Items[0].Reason != reasonTaken || !strings.HasPrefix(events.Items[0].Message, text) {
-		t.Errorf("events %+v, %v", events, err)
-	}
-	status := w.service(t, "web").Status
-	if c := meta.FindStatusCondition(status.Conditions, corev1.LoadBalancerPortsError); c == nil || !strings.HasPrefix(c.Message, text) || len(status.LoadBalancer.Ingress) > 0 {
-		t.Errorf("status %+v", status)
-	}
-	if waiting, writes := w.syncOnce(t); !waiting || len(writes) > 0 {
-		t.Errorf("second sync: waiting %v, writes %v", waiting, writes)
-	}
-	w.taken = 23
-	if waiting, writes := w.syncOnce(t); waiting || strings.Join(writes, ",") != "update services" {
-		t.Errorf("with the port free: waiting %v, writes %v", waiting, writes)
-	}
-	if status := w.service(t, "web").Status; len(status.Conditions) > 0 || len(status.LoadBalancer.Ingress) != 1 {
-		t.Errorf("status with the port free %+v", status)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, service("web", 0, 22))
+		if waiting, writes := w.syncOnce(t); !waiting || strings.Join(writes, ",") != "update services,create events" {
+			t.Errorf("first sync: waiting %v, writes %v", waiting, writes)
+		}
+		const text = "port 22/TCP is used by a process on node one. Choose another port"
+		events, err := w.client.CoreV1().Events("shop").List(t.Context(), metav1.ListOptions{})
+		if err != nil || len(events.Items) != 1 || events.Items[0].Reason != reasonTaken || !strings.HasPrefix(events.Items[0].Message, text) {
+			t.Errorf("events %+v, %v", events, err)
+		}
+		status := w.service(t, "web").Status
+		if c := meta.FindStatusCondition(status.Conditions, corev1.LoadBalancerPortsError); c == nil || !strings.HasPrefix(c.Message, text) || len(status.LoadBalancer.Ingress) > 0 {
+			t.Errorf("status %+v", status)
+		}
+		if waiting, writes := w.syncOnce(t); !waiting || len(writes) > 0 {
+			t.Errorf("second sync: waiting %v, writes %v", waiting, writes)
+		}
+		w.taken = 23
+		if waiting, writes := w.syncOnce(t); waiting || strings.Join(writes, ",") != "update services" {
+			t.Errorf("with the port free: waiting %v, writes %v", waiting, writes)
+		}
+		if status := w.service(t, "web").Status; len(status.Conditions) > 0 || len(status.LoadBalancer.Ingress) != 1 {
+			t.Errorf("status with the port free %+v", status)
+		}
+	})
 }

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -46,10 +48,19 @@ func TestDiskThatDoesNotRespondIsReported(t *testing.T) {
 	if e.API.Err != errDisk.Error() {
 		t.Errorf("the error of the API is %q, want %q", e.API.Err, errDisk)
 	}
-	writer, err := os.OpenFile(pipe, os.O_WRONLY, 0) // ends the reads
-	if err != nil {
+	// A writer ends only the reads that have already started.
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		writer, err := os.OpenFile(pipe, os.O_WRONLY|unix.O_NONBLOCK, 0) // fails without a reader
+		if err == nil {
+			_ = writer.Close()
+		}
+		select {
+		case <-released:
+			return nil
+		default:
+			return errors.Join(errors.New("the read has not ended"), err)
+		}
+	}); err != nil {
 		t.Fatal(err)
 	}
-	_ = writer.Close()
-	<-released
 }

@@ -114,16 +114,17 @@ func TestSingleServerNeedsNoLease(t *testing.T) {
 	var work context.Context
 	select {
 	case work = <-running:
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("a single server is not the leader")
 	}
-	if err := first.Ready(t.Context()); err != nil {
+	// Components start before the name of the leader is stored.
+	if err := poll.Until(t.Context(), time.Minute, first.Ready); err != nil {
 		t.Error(err)
 	}
 	if h := holder(); h != "" {
 		t.Errorf("a single server has created a lease for %s", h)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for range 2 { // the second call returns at once
 		if err := first.StartElection(ctx); err != nil {

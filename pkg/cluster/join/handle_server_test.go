@@ -117,7 +117,7 @@ func TestReinstalledServerWaitsForItsName(t *testing.T) {
 	cfg := h.machine(t, "two", "192.0.2.12", h.token(t, token.Server))
 	done := make(chan error, 1)
 	go func() { done <- becomeServer(t, cfg) }()
-	if err := poll.Until(t.Context(), 10*time.Second, func(context.Context) error {
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if !strings.Contains(h.responses.String(), "reserved for another machine") {

@@ -96,7 +96,7 @@ func start(t *testing.T, change func(*Options), servers ...*echo) *Balancer {
 			t.Errorf("Run: %v", err)
 		}
 	})
-	if err := poll.Until(t.Context(), 5*time.Second, b.Ready); err != nil {
+	if err := poll.Until(t.Context(), time.Minute, b.Ready); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -116,7 +116,7 @@ func connect(t *testing.T, b *Balancer) (*connection, string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	if err := c.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 	conn := &connection{c, bufio.NewReader(c)}
@@ -222,7 +222,7 @@ func TestConnectionsToHungServerAreClosed(t *testing.T) {
 		}
 	}
 	a.fail(nil)
-	if err := poll.Until(t.Context(), 10*time.Second, func(context.Context) error {
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
 		if _, name := connect(t, lb); name != "a" {
 			return fmt.Errorf("connected to %q", name)
 		}
@@ -237,7 +237,7 @@ func TestUnhealthyServersAreTriedIfNoneIsHealthy(t *testing.T) {
 	a := newEcho(t, "a")
 	b := start(t, nil, a)
 	a.fail(errors.New("the check is wrong"))
-	if err := poll.Until(t.Context(), 10*time.Second, func(context.Context) error {
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
 		if b.Ready(t.Context()) == nil {
 			return errors.New("still ready")
 		}

@@ -130,6 +130,17 @@ func TestRegistryFollowsNodes(t *testing.T) {
 		}
 	}
 
+	// The fake client does not report a deletion to a watch that starts later.
+	if err := poll.Until(ctx, time.Minute, func(context.Context) error {
+		for _, a := range api.Actions() {
+			if a.Matches("watch", "nodes") {
+				return nil
+			}
+		}
+		return errors.New("the Nodes are not watched")
+	}); err != nil {
+		t.Fatal(err)
+	}
 	objects := api.CoreV1().Nodes()
 	if err := objects.Delete(ctx, "one", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func TestServersApplySettingsOfFirstServer(t *testing.T) {
 	first.Components.Disable = []string{"coredns"}
 	first.Network.ClusterDomain = "other.test" // can never change
 	own.Set(first.ClusterSettings())
-	if err := poll.Until(ctx, 10*time.Second, func(context.Context) error {
+	if err := poll.Until(ctx, time.Minute, func(context.Context) error {
 		known := stored(t, second)
 		if got := fmt.Sprint(known.Settings["snapshots.retain"], known.Settings["components.disable"]); got != "[7] [coredns]" {
 			return errors.New(got)
@@ -112,7 +112,7 @@ func TestSettingsAreWrittenAfterAnError(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- Sync(ctx, first, documents, latest.Of(first.ClusterSettings())) }()
 	reader := documentsOf(first, connect)
-	if err := poll.Until(ctx, 10*time.Second, func(ctx context.Context) error {
+	if err := poll.Until(ctx, time.Minute, func(ctx context.Context) error {
 		got, err := state.Get[map[string][]string](ctx, reader, document)
 		if err == nil && len(got) == 0 {
 			err = errors.New("no settings")

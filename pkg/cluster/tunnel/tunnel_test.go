@@ -64,7 +64,7 @@ func newCluster(t *testing.T, allow func(netip.Addr) bool) *cluster {
 		cancel()
 		running.Wait()
 	})
-	if err := poll.Until(ctx, 10*time.Second, egress.Ready); err != nil {
+	if err := poll.Until(ctx, time.Minute, egress.Ready); err != nil {
 		t.Fatal(err)
 	}
 	w.await(t)
@@ -175,7 +175,7 @@ func TestEndOfConnectionReachesTheClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
+	_ = conn.SetReadDeadline(time.Now().Add(25 * time.Second)) // before package pipe closes it, after 30 s
 	if got, err := io.ReadAll(reader); err != nil || string(got) != "the whole response" {
 		t.Errorf("the client got %q, %v", got, err)
 	}

@@ -31,7 +31,6 @@ func machine(t *testing.T, s *state.Store, name, address string) *http.Client {
 		t.Fatal(err)
 	}
 	c := client(true)
-	c.Timeout = time.Minute
 	c.Transport.(*http.Transport).TLSClientConfig.Certificates = []tls.Certificate{own}
 	return c
 }
@@ -52,7 +51,7 @@ func TestEvictionClosesConnections(t *testing.T) {
 			_ = http.NewResponseController(w).Flush()
 			<-r.Context().Done()
 		}
-	}), func(f *Server) { f.opts.Machines = cache })
+	}), func(f *Server) { f.opts.Machines, f.apiTimeout = cache, time.Minute })
 	upgraded := make(chan error, 1)
 	f.Handle("/v1-kelp/tunnel", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, err := http.NewResponseController(w).Hijack()

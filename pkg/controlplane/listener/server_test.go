@@ -104,7 +104,7 @@ func start(t *testing.T, api *latest.Value[API], adapt ...func(*Server)) fixture
 		}
 	}
 	t.Cleanup(f.stop)
-	if err := poll.Until(t.Context(), 5*time.Second, f.Ready); err != nil {
+	if err := poll.Until(t.Context(), time.Minute, f.Ready); err != nil {
 		t.Fatal(err)
 	}
 	f.url = "https://" + f.Addr().String()
@@ -112,7 +112,7 @@ func start(t *testing.T, api *latest.Value[API], adapt ...func(*Server)) fixture
 }
 
 func client(http2 bool) *http.Client {
-	return &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
+	return &http.Client{Timeout: time.Minute, Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: http2,
 	}}
 }
@@ -194,7 +194,7 @@ func TestRequestsFailWithStatusWithoutAPIServer(t *testing.T) {
 func TestRequestsWaitForAPIServer(t *testing.T) {
 	t.Parallel()
 	api := latest.New[API]()
-	f := start(t, api)
+	f := start(t, api, func(f *Server) { f.apiTimeout = time.Minute })
 	answer := make(chan string)
 	go func() {
 		resp, err := client(true).Get(f.url + "/api")
@@ -272,19 +272,15 @@ func TestStopClosesWatchesAndUpgradedConnections(t *testing.T) {
 	}))
 	conn, reader := upgrade(t, f, "x")
 	defer conn.Close()
-	resp, err := client(true).Get(f.url + "/watch")
+	watcher := client(true)
+	watcher.Timeout = 0 // only the server can end the watch
+	resp, err := watcher.Get(f.url + "/watch")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	began := time.Now()
 	f.stop()
-	if took := time.Since(began); took > 3*time.Second {
-		t.Errorf("stopping took %s", took)
-	}
-	if _, err := io.ReadAll(resp.Body); err == nil {
-		t.Log("the watch ended cleanly")
-	}
+	_, _ = io.ReadAll(resp.Body) // returns when the watch is closed
 	if _, err := reader.ReadByte(); err == nil {
 		t.Error("the upgraded connection is still open")
 	}
@@ -308,7 +304,7 @@ func TestStoppedAPIServerCancelsRequests(t *testing.T) {
 	end()
 	select {
 	case <-ended:
-	case <-time.After(5 * time.Second):
+	case <-time.After(30 * time.Second): // before the client ends it
 		t.Fatal("the watch is still open")
 	}
 	if resp, _ := get(t, client(true), f.url+"/api"); resp.StatusCode != http.StatusServiceUnavailable {

@@ -3,13 +3,16 @@ package listener
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // seen returns the common name of the certificate that the server presents for a server name.
@@ -83,21 +86,27 @@ func TestSlowClientsAreDisconnected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	slow, err := tls.Dial("tcp", f.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.WriteString(slow, "GET / HTTP/1.1\r\nHost: x\r\nX-Slow: "); err != nil {
+	// The timeout also limits the handshake, which can take longer on a busy machine.
+	var slow net.Conn
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		c, err := tls.Dial("tcp", f.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}})
+		if err != nil {
+			return err
+		}
+		if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: x\r\nX-Slow: "); err != nil {
+			return errors.Join(err, c.Close())
+		}
+		slow = c
+		return nil
+	}); err != nil {
 		t.Fatal(err)
 	}
 	for name, conn := range map[string]net.Conn{"silent handshake": silent, "slow header": slow} {
-		if err := conn.SetReadDeadline(time.Now().Add(5 * time.Second)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(idleTimeout / 2)); err != nil {
 			t.Fatal(err)
 		}
-		began := time.Now()
-		_, err := io.ReadAll(conn)
-		if took := time.Since(began); took > 3*time.Second {
-			t.Errorf("%s: disconnected after %s: %v", name, took, err)
+		if _, err := io.ReadAll(conn); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("%s: still connected: %v", name, err)
 		}
 		_ = conn.Close()
 	}

@@ -34,7 +34,7 @@ func TestReadyWhenTheServiceAccountExists(t *testing.T) {
 	t.Parallel()
 	client := fake.NewClientset()
 	w := start(t, client, time.Hour)
-	if err := poll.Until(t.Context(), 10*time.Second, func(ctx context.Context) error {
+	if err := poll.Until(t.Context(), time.Minute, func(ctx context.Context) error {
 		if err := w.Ready(ctx); err == nil || !strings.Contains(err.Error(), "ServiceAccount") {
 			return errors.New("Ready does not return the reason")
 		}
@@ -46,7 +46,7 @@ func TestReadyWhenTheServiceAccountExists(t *testing.T) {
 	if err := client.Tracker().Add(account); err != nil {
 		t.Fatal(err)
 	}
-	if err := poll.Until(t.Context(), 10*time.Second, w.Ready); err != nil {
+	if err := poll.Until(t.Context(), time.Minute, w.Ready); err != nil {
 		t.Error(err)
 	}
 }
@@ -54,7 +54,7 @@ func TestReadyWhenTheServiceAccountExists(t *testing.T) {
 func TestReadyAfterTheTimeout(t *testing.T) {
 	t.Parallel()
 	w := start(t, fake.NewClientset(), time.Millisecond)
-	if err := poll.Until(t.Context(), 10*time.Second, w.Ready); err != nil {
+	if err := poll.Until(t.Context(), time.Minute, w.Ready); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,2 +1,2 @@
-// Package nettest runs tests in network namespaces.
+// Package nettest isolates the network of tests, with network namespaces and reserved ports.
 package nettest

@@ -2,6 +2,7 @@ package nodecache
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -65,8 +66,14 @@ func TestComponentsShareOneWatch(t *testing.T) {
 	client.ClearActions()
 	third := open(t, c)
 	defer third.Close()
-	if requests(client, "watch") == 0 {
-		t.Error("after the end of all components, the next one starts no watch")
+	// The cache can be synced before its watch starts.
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		if requests(client, "watch") == 0 {
+			return errors.New("after the end of all components, the next one starts no watch")
+		}
+		return nil
+	}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -30,7 +30,7 @@ func hasCIDR(n *corev1.Node) bool { return n.Spec.PodCIDR != "" }
 
 func TestUntilReturnsTheNodeInTheWantedState(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	client := fake.NewClientset(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}})
 	seen := make(chan struct{}, 10)

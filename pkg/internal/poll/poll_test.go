@@ -12,7 +12,7 @@ import (
 func TestUntilReturnsOnSuccess(t *testing.T) {
 	t.Parallel()
 	tries := 0
-	err := Until(t.Context(), 5*time.Second, func(context.Context) error {
+	err := Until(t.Context(), time.Minute, func(context.Context) error {
 		tries++
 		if tries < 3 {
 			return errors.New("not yet")

@@ -187,10 +187,10 @@ func TestChangedRegistriesAreApplied(t *testing.T) {
 		{"mirrors:\n  a.example: {endpoint: [https://m.example]}\n", "a.example", "b.example"},
 	} {
 		write(t, h.file, step.text)
-		if err := poll.Until(ctx, 10*time.Second, exists(step.there, true)); err != nil {
+		if err := poll.Until(ctx, time.Minute, exists(step.there, true)); err != nil {
 			t.Fatalf("after %q: %v", step.text, err)
 		}
-		if err := poll.Until(ctx, 10*time.Second, exists(step.gone, false)); err != nil {
+		if err := poll.Until(ctx, time.Minute, exists(step.gone, false)); err != nil {
 			t.Fatalf("after %q: %v", step.text, err)
 		}
 	}

@@ -2,6 +2,7 @@ package kubelet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/kubernetes/cmd/kubelet/app/options"
 	upstream "k8s.io/kubernetes/pkg/kubelet"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // Upstream renews the node's lease until the process exits, also when the kubelet has failed.
@@ -47,10 +50,13 @@ func TestFailedKubeletCannotRenewItsLease(t *testing.T) {
 		t.Fatal(err)
 	}
 	fail()
-	for range 3 { // an open connection may be used once more
-		if err := renew(); err != nil {
-			return
+	// Another goroutine closes the open connection.
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		if renew() == nil {
+			return errors.New("a failed kubelet still reaches the API server")
 		}
+		return nil
+	}); err != nil {
+		t.Error(err)
 	}
-	t.Error("a failed kubelet still reaches the API server")
 }

@@ -52,7 +52,16 @@ func TestDeletedNodeIsRegisteredAgain(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
+	// The fake client does not report a deletion to a watch that starts later.
 	await("the Node is watched", func(context.Context) error {
+		for _, a := range client.Actions() {
+			if a.Matches("watch", "nodes") {
+				return nil
+			}
+		}
+		return errors.New("the Nodes are not watched")
+	})
+	await("its drivers are read", func(context.Context) error {
 		for _, a := range client.Actions() {
 			if a.Matches("get", "csinodes") {
 				return nil

@@ -24,7 +24,7 @@ func withStop(t *testing.T) (context.Context, context.CancelFunc) {
 
 func eventually(t *testing.T, try func() error) {
 	t.Helper()
-	if err := poll.Until(t.Context(), 5*time.Second, func(context.Context) error { return try() }); err != nil {
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error { return try() }); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -146,7 +146,7 @@ func TestPodsWithPoliciesDoNotStartWithoutNft(t *testing.T) {
 	e := New(testConfig(), Inputs{})
 	e.connected.Store(true)
 	follow(t, e, fake.NewClientset(policyOf(t, denyAll)))
-	err := poll.Until(t.Context(), 10*time.Second, func(ctx context.Context) error {
+	err := poll.Until(t.Context(), time.Minute, func(ctx context.Context) error {
 		if err := e.Ready(ctx); err == nil || !strings.Contains(err.Error(), "not enforced: use nft") {
 			return fmt.Errorf("Ready returns %v", err)
 		}

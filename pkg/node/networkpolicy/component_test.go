@@ -44,7 +44,7 @@ func TestFlushedRulesAreRestored(t *testing.T) {
 		return nil
 	}
 	for range 3 {
-		if err := poll.Until(t.Context(), 10*time.Second, enforced); err != nil {
+		if err := poll.Until(t.Context(), time.Minute, enforced); err != nil {
 			t.Fatal(err)
 		}
 		if out, err := exec.CommandContext(t.Context(), "nft", "flush", "ruleset").CombinedOutput(); err != nil {

@@ -165,8 +165,14 @@ func TestCertificatesOfACMEServer(t *testing.T) {
 	stop = c.lead(t, server.settings)
 	c.await(t, "second.example.com", "the next leader orders a certificate", ordered)
 	c.await(t, "blocked.example.com", "a failure is stored", func(cert certificate) bool { return cert.Failure != nil })
-	if n := server.issued(); n != 2 {
-		t.Errorf("the server has issued %d certificates for 2 names", n)
+	// The server's log can arrive later than its responses.
+	if err := poll.Until(t.Context(), limit, func(context.Context) error {
+		if n := server.issued(); n != 2 {
+			return fmt.Errorf("the server has issued %d certificates for 2 names", n)
+		}
+		return nil
+	}); err != nil {
+		t.Error(err)
 	}
 	events, err := c.kube.CoreV1().Events("web").List(t.Context(), metav1.ListOptions{})
 	if err != nil || len(events.Items) != 1 || events.Items[0].InvolvedObject.UID != "1234" || !strings.Contains(events.Items[0].Message, "forbidden") {

@@ -2,6 +2,7 @@ package certificates
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -18,6 +19,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nettest"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -60,7 +63,7 @@ func startPebble(t *testing.T, challengePort int) *pebble {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ports := freePorts(t, 2)
+	ports := []int{nettest.ReservePort(t), nettest.ReservePort(t)}
 	p := &pebble{management: fmt.Sprintf("https://localhost:%d", ports[1])}
 	p.settings = config.ACME{Email: "admin@example.com", Server: fmt.Sprintf("https://localhost:%d/dir", ports[0]), CAFile: filepath.Join(dir, "ca.crt")}
 	settings, err := json.Marshal(map[string]any{"pebble": map[string]any{
@@ -90,21 +93,19 @@ func startPebble(t *testing.T, challengePort int) *pebble {
 			t.Log(p.log.String())
 		}
 	})
-	return p
-}
-
-func freePorts(t *testing.T, n int) []int {
-	t.Helper()
-	var ports []int
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
+	// The controller retries an order only after a minute if the server is unreachable.
+	for _, port := range ports {
+		if err := poll.Until(t.Context(), limit, func(ctx context.Context) error {
+			conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", fmt.Sprintf("localhost:%d", port))
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		}); err != nil {
+			t.Fatalf("wait for pebble: %v", err)
 		}
-		defer l.Close()
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
 	}
-	return ports
+	return p
 }
 
 // startDNS starts a DNS server on which all names have the address of this machine.

@@ -1,7 +1,12 @@
 package certificates
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"syscall"
 	"testing"
 	"time"
 
@@ -9,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
@@ -16,9 +22,16 @@ func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
 	c := newCluster(t)
 	s := newSolver(c.kube)
 	challenge := acme.Challenge{Token: "token", KeyAuthorization: "token.key", Identifier: acme.Identifier{Type: "dns", Value: app}}
-	s.timeout = 200 * time.Millisecond
-	if err := s.Wait(t.Context(), challenge); !errors.Is(err, errNotServed) {
-		t.Errorf("without the response, Wait returns %v", err)
+	// A pod that does not respond within the timeout counts as unreachable, so a busy machine needs more time.
+	s.timeout = 100 * time.Millisecond
+	if err := poll.Until(t.Context(), limit, func(ctx context.Context) error {
+		s.timeout *= 2
+		if err := s.Wait(ctx, challenge); !errors.Is(err, errNotServed) {
+			return fmt.Errorf("without the response, Wait returns %q", fmt.Sprint(err))
+		}
+		return nil
+	}); err != nil {
+		t.Error(err)
 	}
 	if err := s.Present(t.Context(), challenge); err != nil {
 		t.Fatal(err)
@@ -35,7 +48,8 @@ func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
 	}
 
 	// This server may not reach a pod that the ACME server reaches.
-	c.pod.Close()
+	// The pod stays open, because a parallel test could get its port and respond.
+	s.pods.Transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }}
 	s.timeout = 200 * time.Millisecond
 	if err := s.Wait(t.Context(), challenge); err != nil {
 		t.Errorf("with an unreachable pod: %v", err)

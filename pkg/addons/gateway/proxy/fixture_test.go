@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"io"
 	"math/big"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -28,10 +27,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/nettest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const loopback = "127.0.0.1"
+
+// isolated is the client for requests that are not retried. Closing any httptest.Server closes the idle
+// connections of the default client, which can fail a request whose response has no body.
+var isolated = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
+func reservePort(t *testing.T) int32 { return int32(nettest.ReservePort(t)) }
 
 // fixture is a running gateway without an API server.
 type fixture struct {
@@ -47,7 +53,7 @@ type fixture struct {
 // start starts a gateway with an HTTP and an HTTPS listener for any name.
 func start(t *testing.T) *fixture {
 	t.Helper()
-	f := &fixture{T: t, http: freePort(t), https: freePort(t), manage: freePort(t), stopped: make(chan error, 1), log: &lines{}, slices: map[string][]*discoveryv1.EndpointSlice{}}
+	f := &fixture{T: t, http: reservePort(t), https: reservePort(t), manage: reservePort(t), stopped: make(chan error, 1), log: &lines{}, slices: map[string][]*discoveryv1.EndpointSlice{}}
 	o := Options{Host: loopback, ManagementPort: int(f.manage), AccessLog: f.log, Goodbye: 100 * time.Millisecond}
 	var ctx context.Context
 	ctx, f.stop = context.WithCancel(context.Background())
@@ -93,16 +99,6 @@ func status(r *http.Response, err error) error {
 		return fmt.Errorf("status %d: %s", r.StatusCode, body)
 	}
 	return nil
-}
-
-func freePort(t *testing.T) int32 {
-	t.Helper()
-	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", loopback+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return int32(netip.MustParseAddrPort(l.Addr().String()).Port())
 }
 
 func document(kind, name string, value any) *corev1.Secret {
@@ -156,7 +152,7 @@ func (f *fixture) route(name string, rules ...routing.Rule) {
 
 // prefix returns a rule for paths that sends requests to Services.
 func prefix(path string, services ...string) routing.Rule {
-	r := routing.Rule{Matches: []routing.Match{{Path: &routing.ValueMatch{Type: routing.Prefix, Value: path}}}}
+	r := routing.Rule{ConnectTimeout: time.Minute, Matches: []routing.Match{{Path: &routing.ValueMatch{Type: routing.Prefix, Value: path}}}}
 	for _, s := range services {
 		r.Backends = append(r.Backends, routing.Backend{Weight: 1, Namespace: "shop", Service: s, PortName: "http"})
 	}

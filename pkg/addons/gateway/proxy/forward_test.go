@@ -84,6 +84,10 @@ func TestForwardsRequestsOfAllProtocols(t *testing.T) {
 		if c.port == f.https {
 			scheme, public = "https", "443"
 		}
+		// A QUIC handshake times out after five seconds. The following requests reuse the connection.
+		f.eventually("the client is connected", func() error {
+			return status(c.client.RoundTrip(request(t, http.MethodGet, fmt.Sprintf("%s://%s:%d/", scheme, loopback, c.port), "")))
+		})
 		for _, body := range []string{"", "order", strings.Repeat("large", 100_000)} {
 			method := http.MethodGet
 			if body != "" {

@@ -19,6 +19,8 @@ import (
 type load struct {
 	*fixture
 	count   atomic.Int64
+	each    [8]atomic.Int64 // finished requests by client
+	client  *http.Client
 	clients sync.WaitGroup
 	cancel  context.CancelFunc
 }
@@ -28,10 +30,9 @@ func (f *fixture) load(path string, nth int) *load {
 	l := &load{fixture: f}
 	var ctx context.Context
 	ctx, l.cancel = context.WithCancel(f.Context())
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
-	for i := range 8 {
+	l.client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: len(l.each)}}
+	for i := range len(l.each) {
 		l.clients.Go(func() {
-			defer client.CloseIdleConnections()
 			for n := 0; ctx.Err() == nil; n++ {
 				method, body := http.MethodGet, ""
 				if nth > 0 && n%nth == i%nth {
@@ -39,26 +40,36 @@ func (f *fixture) load(path string, nth int) *load {
 				}
 				r, err := http.NewRequestWithContext(f.Context(), method, f.url(f.http, path), strings.NewReader(body))
 				if err == nil {
-					err = status(client.Do(r))
+					err = status(l.client.Do(r))
 				}
 				if err != nil {
 					f.Errorf("%s request failed after %d others: %s", method, l.count.Load(), err)
 					return
 				}
 				l.count.Add(1)
+				l.each[i].Add(1)
 			}
 		})
 	}
 	return l
 }
 
-// more waits until there were some more requests.
+// more waits until there were some more requests, and all requests that were open have finished.
 func (l *load) more() {
 	l.Helper()
 	before := l.count.Load()
+	var each []int64
+	for i := range len(l.each) {
+		each = append(each, l.each[i].Load())
+	}
 	l.eventually("there are more requests", func() error {
 		if n := l.count.Load() - before; n < 50 && !l.Failed() {
 			return fmt.Errorf("%d", n)
+		}
+		for i, n := range each {
+			if l.each[i].Load() == n && !l.Failed() {
+				return fmt.Errorf("client %d has not finished its request", i)
+			}
 		}
 		return nil
 	})
@@ -67,6 +78,7 @@ func (l *load) more() {
 func (l *load) stop() {
 	l.cancel()
 	l.clients.Wait()
+	l.client.CloseIdleConnections() // any earlier, it could fail the last request of a client
 }
 
 // pod is a backend that stops like a pod: it becomes unready, and then closes its connections.
@@ -76,7 +88,7 @@ type pod struct {
 }
 
 func newPod(f *fixture) *pod {
-	port := freePort(f.T)
+	port := reservePort(f.T)
 	p := &pod{address: fmt.Sprintf("%s:%d", loopback, port), Server: &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(w, r.Body)
 	})}}
@@ -128,13 +140,19 @@ func TestRequestWaitsForTheNextPod(t *testing.T) {
 	f.route("web", prefix("/web", "web"))
 	f.eventually("the route is served", func() error { return status(http.Get(f.url(f.http, "/web"))) })
 	_ = old.Close()
-	result := make(chan error, 1)
-	go func() { result <- status(http.Get(f.url(f.http, "/web"))) }()
-	poll.Pause(t.Context(), 100*time.Millisecond)
-	f.service("web", replacement.address)
-	if err := <-result; err != nil {
-		t.Error(err)
-	}
+	// The gateway waits for one second. A slow machine can need longer to add the pod, so try again then.
+	f.eventually("a request reaches the next pod", func() error {
+		f.service("web", old.address)
+		started, result := time.Now(), make(chan error, 1)
+		go func() { result <- status(isolated.Get(f.url(f.http, "/web"))) }()
+		poll.Pause(t.Context(), 100*time.Millisecond)
+		f.service("web", replacement.address)
+		err := <-result
+		if err != nil && time.Since(started) < time.Second {
+			t.Fatalf("the request did not wait: %s", err)
+		}
+		return err
+	})
 	_ = replacement.Close()
 }
 
@@ -145,7 +163,7 @@ func TestChangesDropNoRequests(t *testing.T) {
 	f.route("web", prefix("/web", "web"))
 	f.eventually("the route is served", func() error { return status(http.Get(f.url(f.http, "/web"))) })
 	clients := f.load("/web", 4)
-	extra := freePort(t)
+	extra := reservePort(t)
 	for i := range 20 {
 		name := fmt.Sprintf("other-%d", i)
 		f.route(name, prefix("/"+name, "missing"))
@@ -231,7 +249,7 @@ func TestInvalidRouteAffectsNoOthers(t *testing.T) {
 	f.documents.Update(document(routing.KindRoute, "broken", "not a route"))
 	f.eventually("the other routes are served", func() error { return status(http.Get(f.url(f.http, "/web"))) })
 	for path, want := range map[string]int{"/invalid": 500, "/valid": 200, "/web": 200, "/other": 404} {
-		response, err := http.Get(f.url(f.http, path))
+		response, err := isolated.Get(f.url(f.http, path))
 		if err != nil {
 			t.Fatal(err)
 		}

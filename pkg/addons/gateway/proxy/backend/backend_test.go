@@ -14,11 +14,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 func TestDecide(t *testing.T) {
@@ -162,10 +164,12 @@ func upstream(t *testing.T, b routing.Backend, addresses ...string) *Upstream {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u, err := NewUpstream(NewServices(), clients, &routing.Rule{}, &b, nil)
+	// The default timeouts are too short for a busy machine.
+	u, err := NewUpstream(NewServices(), clients, &routing.Rule{ConnectTimeout: time.Minute}, &b, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+	u.clients.http.TLSHandshakeTimeout = time.Minute
 	if u.set != nil {
 		list := []*Endpoint{}
 		for _, a := range addresses {
@@ -203,9 +207,8 @@ func TestUnreachableEndpointsAreSkipped(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) }))
 	defer server.Close()
-	closed := httptest.NewServer(nil)
-	closed.Close()
-	u := upstream(t, routing.Backend{}, closed.Listener.Addr().String(), server.Listener.Addr().String())
+	const closed = "127.0.0.1:1" // no parallel test can get this port
+	u := upstream(t, routing.Backend{}, closed, server.Listener.Addr().String())
 	for range 20 {
 		for _, c := range [][2]string{{http.MethodGet, ""}, {http.MethodPost, "order"}} {
 			if got, err := read(t, u, c[0], c[1]); err != nil || got != c[1] {
@@ -213,8 +216,17 @@ func TestUnreachableEndpointsAreSkipped(t *testing.T) {
 			}
 		}
 	}
-	if !u.set.Endpoints()[0].avoided() {
-		t.Error("the endpoint without a server still gets requests")
+	// An endpoint is avoided only for avoidTime, which may have passed since its last failure.
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		if _, err := read(t, u, http.MethodGet, ""); err != nil {
+			t.Fatal(err)
+		}
+		if !u.set.Endpoints()[0].avoided() {
+			return errors.New("the endpoint without a server still gets requests")
+		}
+		return nil
+	}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -81,6 +81,7 @@ func (s *suite) serve(rule routing.Rule, method, target, headers string) answer 
 	if rule.Matches == nil {
 		rule.Matches = []routing.Match{{Path: &routing.ValueMatch{Type: routing.Prefix, Value: prefix}}}
 	}
+	rule.ConnectTimeout = time.Minute // the default is too short for a busy machine
 	route := &routing.Route{Rules: []routing.Rule{rule}, Attachments: []routing.Attachment{{Parent: "Ingress", Listener: "http"}}}
 	handlers, err := s.Compile(route)
 	if err != nil {
