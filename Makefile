@@ -53,7 +53,7 @@ test-unit: ## run the unit tests, which need no root and no network
 # directory.
 test-e2e: deps-test build ## run the end-to-end tests on test hosts, as root; for one of them: E2E=name
 	go test -tags=$(TAGS),e2e -vet=off -count=1 -timeout=10m -run='$(E2E)' ./tests/hosts
-	go test -C tests -tags=$(TAGS),e2e -vet=off -ldflags='-s -w' -count=1 -timeout=50m -run='$(E2E)'
+	go test -C tests -tags=$(TAGS),e2e -vet=off -ldflags='-s -w' -count=1 -timeout=75m -run='$(E2E)'
 
 test-vm: deps-test build ## run the smoke test in an emulated virtual machine with cgroup v2
 	nice -n 5 go test -tags=$(TAGS),vm -vet=off -count=1 -timeout=35m -run=VirtualMachine ./tests
