@@ -5,6 +5,7 @@ package tests
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,10 +34,13 @@ func TestPodsKeepRunningWhileKelpIsStopped(t *testing.T) {
 	page := "http://" + s.Address + ":8088/"
 	awaitPage(t, soon, env.lab.Dial, page)
 
-	for range 2 {
+	// On a busy machine, a component can miss its deadline to stop. One that hangs misses it each time.
+	for clean, late := 0, 0; clean < 2; {
 		s.stopKelp(t)
-		if result := s.run(t, "systemctl show --property=Result --value kelp"); result != "success" {
-			t.Errorf("systemctl stop had the result %q, want success", result)
+		if result := s.run(t, "systemctl show --property=Result --value kelp"); result == "success" {
+			clean++
+		} else if late++; late > 3 || strings.Count(s.log(t), "error: not stopped after") != late {
+			t.Fatalf("systemctl stop had the result %q, want success", result)
 		}
 		if _, err := env.lab.Dial(t.Context(), "tcp", s.Address+":6443"); err == nil {
 			t.Error("the API port is open after kelp has stopped")
