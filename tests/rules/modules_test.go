@@ -30,12 +30,34 @@ func versions(t *testing.T, path string) map[string]string {
 	return found
 }
 
+// embeddedModules are the modules in scripts/modules whose programs are shipped with kelp.
+var embeddedModules = []string{"cni", "coredns", "runc"}
+
+// Go selects the toolchain for each module. Without the line, a program is built with the older Go of
+// the machine, and contains the vulnerabilities of its standard library.
+func TestEmbeddedProgramsUseKelpsToolchain(t *testing.T) {
+	t.Parallel()
+	line := func(dir string) string {
+		text, err := os.ReadFile(filepath.Join(root, dir, "go.mod"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(regexp.MustCompile(`(?m)^toolchain .*`).Find(text))
+	}
+	want := line(".")
+	for _, name := range embeddedModules {
+		if dir := filepath.Join("scripts", "modules", name); line(dir) != want {
+			t.Errorf("%s/go.mod lacks the line %q of kelp's go.mod", dir, want)
+		}
+	}
+}
+
 // A package of another version is compiled again, with all packages that import it. Kubernetes'
 // libraries alone take minutes.
 func TestEmbeddedProgramsUseKelpsModules(t *testing.T) {
 	t.Parallel()
 	kelp := versions(t, filepath.Join(root, "go.mod"))
-	for _, name := range []string{"cni", "coredns", "runc"} {
+	for _, name := range embeddedModules {
 		dir := filepath.Join("scripts", "modules", name)
 		for path, version := range versions(t, filepath.Join(root, dir, "go.mod")) {
 			// Some programs require a newer version than kelp.

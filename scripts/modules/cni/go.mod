@@ -2,6 +2,8 @@ module github.com/kelp-project/kelp/scripts/modules/cni
 
 go 1.26.6
 
+toolchain go1.26.12
+
 require (
 	github.com/Masterminds/semver/v3 v3.5.0 // indirect
 	github.com/alexflint/go-filemutex v1.3.0 // indirect

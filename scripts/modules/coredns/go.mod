@@ -2,6 +2,8 @@ module github.com/kelp-project/kelp/scripts/modules/coredns
 
 go 1.26.6
 
+toolchain go1.26.12
+
 require github.com/coredns/caddy v1.1.4
 
 require (

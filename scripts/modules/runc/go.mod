@@ -2,6 +2,8 @@ module github.com/kelp-project/kelp/scripts/modules/runc
 
 go 1.26.6
 
+toolchain go1.26.12
+
 require (
 	github.com/aperturerobotics/protobuf-go-lite v0.15.0 // indirect
 	github.com/checkpoint-restore/go-criu/v8 v8.4.0 // indirect
