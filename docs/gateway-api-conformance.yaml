@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-24T18:52:36Z"
+date: "2026-12-25T20:11:59Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.6.3
 implementation:
@@ -8,7 +8,7 @@ implementation:
   organization: kelp-project
   project: kelp
   url: https://github.com/kelp-project/kelp
-  version: v1.37.2+kelp.0.321015a6
+  version: v1.37.2+kelp.0.fc6e4f9b
 kind: ConformanceReport
 mode: default
 profiles:
