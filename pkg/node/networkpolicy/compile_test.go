@@ -184,6 +184,7 @@ func TestSmallPoliciesMakeFewRules(t *testing.T) {
 		"ranges and ports":         "ingress: [{from: [" + repeat(`{"ipBlock":{"cidr":"10.0.%d.0/28"}},`, 4000) + "], ports: [" + repeat(`{"port":%d},`, 4000) + "]}]",
 		"selectors and ports":      "ingress: [{from: [" + repeat(`{"podSelector":{"matchLabels":{"a":"%d"}}},`, 4000) + "], ports: [" + repeat(`{"port":%d},`, 4000) + "]}]",
 		"selectors and port names": "egress: [{to: [" + repeat(`{"podSelector":{"matchLabels":{"a":"%d"}}},`, 4000) + "], ports: [" + repeat(`{"port":"p%d"},`, 4000) + "]}]",
+		"selectors and protocols":  "ingress: [{from: [" + repeat(`{"podSelector":{"matchLabels":{"a":"%d"}}},`, 8000) + "], ports: [{protocol: TCP}, {protocol: UDP}, {protocol: SCTP}, {port: web}]}]",
 		"exceptions":               "ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8, except: [" + repeat(`"10.0.%d.0/28",`, 3500) + "]}}]}]",
 	} {
 		policy := compile(policyOf(t, "{metadata: {namespace: a, name: a}, spec: {podSelector: {}, policyTypes: [Ingress, Egress], "+rules+"}}"), []family{ipv4})
