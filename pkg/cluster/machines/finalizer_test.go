@@ -2,7 +2,6 @@ package machines
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -13,8 +12,8 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/kubetest"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // The leader checks the servers' Nodes every three seconds. That must not cost a request for all
@@ -36,17 +35,7 @@ func TestChecksOfServerNodesSendNoRequests(t *testing.T) {
 	connect := func() (kubernetes.Interface, error) { return client, nil }
 	s := NewServerNodes(nodecache.New(connect), connect, nil, registry.NewCache(nil))
 	if err := s.Run(t.Context(), func(ctx context.Context) error {
-		// The cache can be synced before it sends its watch request.
-		if err := poll.Until(ctx, time.Minute, func(context.Context) error {
-			for _, a := range client.Actions() {
-				if a.Matches("watch", "nodes") {
-					return nil
-				}
-			}
-			return errors.New("the Nodes are not watched")
-		}); err != nil {
-			return err
-		}
+		kubetest.AwaitRequest(t, client, "watch", "nodes")
 		client.ClearActions()
 		for range 10 {
 			if found, err := s.Deleted(ctx); err != nil || len(found) != 1 || !found["two"] {

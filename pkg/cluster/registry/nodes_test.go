@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubetest"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -130,17 +131,7 @@ func TestRegistryFollowsNodes(t *testing.T) {
 		}
 	}
 
-	// The fake client does not report a deletion to a watch that starts later.
-	if err := poll.Until(ctx, time.Minute, func(context.Context) error {
-		for _, a := range api.Actions() {
-			if a.Matches("watch", "nodes") {
-				return nil
-			}
-		}
-		return errors.New("the Nodes are not watched")
-	}); err != nil {
-		t.Fatal(err)
-	}
+	kubetest.AwaitRequest(t, api, "watch", "nodes")
 	objects := api.CoreV1().Nodes()
 	if err := objects.Delete(ctx, "one", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)

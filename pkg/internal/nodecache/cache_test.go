@@ -2,7 +2,6 @@ package nodecache
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubetest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -66,15 +66,7 @@ func TestComponentsShareOneWatch(t *testing.T) {
 	client.ClearActions()
 	third := open(t, c)
 	defer third.Close()
-	// The cache can be synced before its watch starts.
-	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
-		if requests(client, "watch") == 0 {
-			return errors.New("after the end of all components, the next one starts no watch")
-		}
-		return nil
-	}); err != nil {
-		t.Error(err)
-	}
+	kubetest.AwaitRequest(t, client, "watch", "nodes") // the next component starts a new one
 }
 
 func TestOnlyChangesAreReported(t *testing.T) {

@@ -2,7 +2,6 @@ package kubelet
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -13,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubetest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -52,23 +52,8 @@ func TestDeletedNodeIsRegisteredAgain(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
-	// The fake client does not report a deletion to a watch that starts later.
-	await("the Node is watched", func(context.Context) error {
-		for _, a := range client.Actions() {
-			if a.Matches("watch", "nodes") {
-				return nil
-			}
-		}
-		return errors.New("the Nodes are not watched")
-	})
-	await("its drivers are read", func(context.Context) error {
-		for _, a := range client.Actions() {
-			if a.Matches("get", "csinodes") {
-				return nil
-			}
-		}
-		return errors.New("nothing was read")
-	})
+	kubetest.AwaitRequest(t, client, "watch", "nodes")
+	kubetest.AwaitRequest(t, client, "get", "csinodes")
 	if err := nodes.Delete(ctx, "one", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
