@@ -15,6 +15,12 @@ func pause(took time.Duration) time.Duration {
 
 // until calls try until it returns nil or ctx is done. The error contains the last one of try.
 func until(ctx context.Context, try func(context.Context) error) error {
+	return backOff(ctx, 0, try)
+}
+
+// backOff is like until, but pauses for at least a tenth of the time since the first attempt, up to
+// longest.
+func backOff(ctx context.Context, longest time.Duration, try func(context.Context) error) error {
 	started := time.Now()
 	var last error
 	for {
@@ -29,7 +35,7 @@ func until(ctx context.Context, try func(context.Context) error) error {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("after %s: %w; last error: %w", time.Since(started).Round(time.Millisecond), ctx.Err(), last)
-		case <-time.After(pause(time.Since(began))):
+		case <-time.After(max(pause(time.Since(began)), min(time.Since(started)/10, longest))):
 		}
 	}
 }
@@ -46,9 +52,13 @@ const busyFactor = 4
 
 // Eventually calls try until it returns nil, and fails the test if that takes too long. Limit is
 // for an idle machine. What describes the condition.
+//
+// Long waits cost less CPU time than with Until, and can end up to a second later.
 func Eventually(t testing.TB, limit time.Duration, what string, try func(context.Context) error) {
 	t.Helper()
-	if err := Until(t.Context(), busyFactor*limit, try); err != nil {
+	ctx, cancel := context.WithTimeout(t.Context(), busyFactor*limit)
+	defer cancel()
+	if err := backOff(ctx, time.Second, try); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
 }
