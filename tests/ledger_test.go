@@ -20,6 +20,10 @@ import (
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
+// ledgerInterval is the time between two requests of a ledger. It runs for many minutes, and each
+// write costs CPU time on all servers. TestKillLosesNoAcknowledgedWrite writes without pauses.
+const ledgerInterval = 200 * time.Millisecond
+
 // ledger writes ConfigMaps continuously, each twice, and records which writes the API server has
 // acknowledged. It retries while the API is unavailable.
 type ledger struct {
@@ -54,7 +58,7 @@ func (l *ledger) stop() {
 // write writes an entry and retries until it is acknowledged or ctx is done.
 func (l *ledger) write(ctx context.Context, name string) {
 	made := false
-	pace := time.NewTicker(50 * time.Millisecond)
+	pace := time.NewTicker(ledgerInterval)
 	defer pace.Stop()
 	for ctx.Err() == nil {
 		<-pace.C

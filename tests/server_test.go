@@ -68,10 +68,14 @@ func ownServer(t *testing.T, spec hosts.Spec, config string) *server {
 // withGateway is a configuration for scenarios that need the gateway.
 const withGateway = "gateway: {accessLog: true}\n"
 
-// withoutGateway disables the gateway on a server that creates a cluster, unless its configuration has
-// settings for it. Most scenarios do not need it, and its pods cost time.
-func (s *server) withoutGateway(t *testing.T, command, config string) {
+// saveCPU changes two defaults on the host of a scenario, because CPU time limits the speed of the
+// tests. The shared server, the installed hosts and the virtual machine keep them.
+//
+// kelp collects garbage less often. A server that creates a cluster has no gateway, unless its
+// configuration has settings for it.
+func (s *server) saveCPU(t *testing.T, command, config string) {
 	t.Helper()
+	s.write(t, "/etc/kelp/kelp.env", "GOGC=300\n")
 	if command == "server" && !strings.Contains(config, "server: ") && !strings.Contains(config, "gateway: ") {
 		s.write(t, "/etc/kelp/config.yaml.d/test.yaml", "disable+: [gateway]\n")
 	}
@@ -87,7 +91,7 @@ func ownHost(t *testing.T, spec hosts.Spec, command, config string) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.withoutGateway(t, command, config)
+	s.saveCPU(t, command, config)
 	if err := s.CopyIn(t.Context(), env.archive, imagesDir+"/web.tar"); err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func bootUpgradable(t *testing.T, name, command, config string) upgradable {
 	if err := h.InstallKelp(t.Context(), command, config); err != nil {
 		t.Fatal(err)
 	}
-	u.withoutGateway(t, command, config)
+	u.saveCPU(t, command, config)
 	if err := u.CopyIn(t.Context(), env.archive, imagesDir+"/web.tar"); err != nil {
 		t.Fatal(err)
 	}
