@@ -183,14 +183,17 @@ func TestPagesAreWrapped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		number, code := 0, false
+		number, code, generated := 0, false, false
 		for line := range strings.Lines(string(text)) {
 			number++
 			line = strings.TrimSuffix(line, "\n")
 			if strings.HasPrefix(line, "```") {
 				code = !code
 			}
-			if len([]rune(line)) > 100 && !code && !strings.HasPrefix(line, "|") && !strings.HasPrefix(line, "<!--") && strings.Contains(strings.TrimLeft(line, " -"), " ") {
+			if strings.HasPrefix(line, "<!-- ") { // results contain the name of the processor, of any length
+				generated = strings.HasSuffix(line, " writes this section -->")
+			}
+			if len([]rune(line)) > 100 && !code && !generated && !strings.HasPrefix(line, "|") && !strings.HasPrefix(line, "<!--") && strings.Contains(strings.TrimLeft(line, " -"), " ") {
 				t.Errorf("%s:%d has %d columns: wrap it at 100", page, number, len([]rune(line)))
 			}
 		}
