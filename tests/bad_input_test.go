@@ -16,7 +16,7 @@ find /etc/kelp /etc/cni /etc/systemd /etc/modules-load.d /etc/sysctl.d /usr/loca
 ip -o addr | sed 's, tentative,,'
 ip route
 ip rule
-nft list ruleset
+nft --stateless list ruleset
 cut -d' ' -f2-4 /proc/self/mounts
 find /sys/fs/cgroup -type d -name 'kube*'
 `
