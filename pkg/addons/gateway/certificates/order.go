@@ -38,8 +38,10 @@ func (c *Controller) step(ctx context.Context) (again time.Duration, err error) 
 	if wait := next.at.Sub(v.now); wait > 0 {
 		return min(wait, c.askRenewal(ctx, v)), nil
 	}
-	if pods, err := c.solver.addresses(ctx); err != nil || len(pods) == 0 {
-		return retryInterval, err // the gateway is starting
+	if _, err := c.solver.addresses(ctx); errors.Is(err, errNoPods) {
+		return retryInterval, nil // the gateway is starting
+	} else if err != nil {
+		return 0, err
 	}
 	// The cache may be outdated, for example if another server has just ordered the certificate.
 	current, err := secretsOf(ctx, c.client, names.GatewayCertificates)

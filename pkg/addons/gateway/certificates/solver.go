@@ -31,8 +31,12 @@ const (
 	servedTimeout = 90 * time.Second
 )
 
-// errNotServed is returned if a gateway pod responds to a challenge with something else.
-var errNotServed = errors.New("does not serve the challenge")
+// Reasons why a challenge is not known to be served.
+var (
+	errNoPods      = errors.New("no gateway pod is ready")
+	errUnreachable = errors.New("is unreachable")
+	errNotServed   = errors.New("does not serve the challenge")
+)
 
 // solver makes the gateway pods serve the responses to HTTP-01 challenges.
 type solver struct {
@@ -70,14 +74,14 @@ func (s *solver) publish(ctx context.Context, set *documents.Set) error {
 	return documents.Publish(ctx, s.client.CoreV1().Secrets(routing.Namespace), current, set)
 }
 
-// Wait waits until all gateway pods serve the response. A failed validation would count towards the
-// rate limits. Pods that this server cannot reach do not prevent the order: the ACME server may reach
-// others.
+// Wait waits until gateway pods are ready, and all of them serve the response. A failed validation
+// would count towards the rate limits. Pods that this server cannot reach do not prevent the order: the
+// ACME server may reach them.
 func (s *solver) Wait(ctx context.Context, c acme.Challenge) error {
 	var last error
 	err := poll.Until(ctx, s.timeout, func(ctx context.Context) error {
 		err := s.checkPods(ctx, c)
-		if ctx.Err() == nil { // the check was not interrupted
+		if ctx.Err() == nil || last == nil { // an interrupted check says less than the one before it
 			last = err
 		}
 		return err
@@ -85,10 +89,10 @@ func (s *solver) Wait(ctx context.Context, c acme.Challenge) error {
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return err
-	case errors.Is(last, errNotServed):
-		return last
+	case errors.Is(last, errUnreachable) && !errors.Is(last, errNotServed):
+		return nil
 	}
-	return nil
+	return last
 }
 
 // checkPods requests a challenge from each gateway pod.
@@ -114,7 +118,7 @@ func (s *solver) checkPod(ctx context.Context, address string, c acme.Challenge)
 	req.Host = c.Identifier.Value
 	res, err := s.pods.Do(req)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, 4096))
@@ -124,7 +128,7 @@ func (s *solver) checkPod(ctx context.Context, address string, c acme.Challenge)
 	return err
 }
 
-// addresses returns the HTTP addresses of the ready gateway pods.
+// addresses returns the HTTP addresses of the ready gateway pods, or errNoPods.
 func (s *solver) addresses(ctx context.Context) ([]string, error) {
 	list, err := s.client.DiscoveryV1().EndpointSlices(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=" + names.Gateway})
 	if err != nil {
@@ -142,6 +146,9 @@ func (s *solver) addresses(ctx context.Context) ([]string, error) {
 				}
 			}
 		}
+	}
+	if len(addresses) == 0 {
+		return nil, errNoPods
 	}
 	return addresses, nil
 }

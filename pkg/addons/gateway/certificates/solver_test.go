@@ -11,7 +11,11 @@ import (
 	"time"
 
 	"github.com/mholt/acmez/v3/acme"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/fake"
+	k8stesting "k8s.io/client-go/testing"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -57,7 +61,30 @@ func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
 	if err := c.kube.DiscoveryV1().EndpointSlices(routing.Namespace).Delete(t.Context(), "gateway-1", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if pods, err := s.addresses(t.Context()); err != nil || len(pods) != 0 {
+	if pods, err := s.addresses(t.Context()); !errors.Is(err, errNoPods) {
 		t.Errorf("the pods are %v, %v", pods, err)
+	}
+}
+
+// A validation reaches any pod that is ready by then, and a failure delays the next order for minutes.
+func TestSolverFailsWithoutPodsToCheck(t *testing.T) {
+	t.Parallel()
+	challenge := acme.Challenge{Token: "token", KeyAuthorization: "token.key", Identifier: acme.Identifier{Type: "dns", Value: app}}
+	for name, fault := range map[string]k8stesting.ReactionFunc{
+		// A kubelet that restarts can report its pods as not ready for a few seconds.
+		"no pod is ready": func(k8stesting.Action) (bool, runtime.Object, error) {
+			return true, &discoveryv1.EndpointSliceList{}, nil
+		},
+		"the API is down": func(k8stesting.Action) (bool, runtime.Object, error) {
+			return true, nil, syscall.ECONNREFUSED
+		},
+	} {
+		client := fake.NewClientset()
+		client.PrependReactor("list", "endpointslices", fault)
+		s := newSolver(client)
+		s.timeout = 200 * time.Millisecond
+		if err := s.Wait(t.Context(), challenge); err == nil {
+			t.Errorf("%s, but Wait succeeds", name)
+		}
 	}
 }
