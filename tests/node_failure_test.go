@@ -64,9 +64,14 @@ func TestFailedNodeLeavesTheControlPlaneRunning(t *testing.T) {
 			pid, starts := s.pid(t), s.kelpStarts(t)
 			s.awaitDiagnosis(t, soon, "problem", "kelp: component kubelet failed", c.cause)
 			s.kubectl(t, "create", "configmap", fmt.Sprintf("without-node-%d", len(c.settings)))
-			if st, err := s.component(t.Context(), "kubelet"); err != nil || st.State != "failing" || !strings.Contains(st.LastError, c.cause) {
-				t.Errorf("kelp status shows %+v, %v; want failing because of %s", st, err, c.cause)
-			}
+			// During each new attempt, the state is "starting".
+			hosts.Eventually(t, soon, "kelp status shows that the kubelet fails because of "+c.cause, func(ctx context.Context) error {
+				st, err := s.component(ctx, "kubelet")
+				if err == nil && (st.State != "failing" || !strings.Contains(st.LastError, c.cause)) {
+					err = fmt.Errorf("state is %s: %s", st.State, st.LastError)
+				}
+				return err
+			})
 			s.run(t, "rm "+kubeletDropIns+"99-wrong.conf")
 			s.awaitComponent(t, "kubelet")
 			if now := s.pid(t); now != pid {
