@@ -14,6 +14,8 @@ import (
 	"github.com/containerd/log"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const (
@@ -97,8 +99,8 @@ func peersOf(members []*etcdserverpb.Member, url string) map[string]string {
 	return others
 }
 
-// joinAndRun joins the cluster and serves. If the members change before the start, etcd rejects the
-// list and joinAndRun retries.
+// joinAndRun joins the cluster and serves. It retries if etcd does not start because of the other
+// members.
 func (m *Member) joinAndRun(ctx context.Context) error {
 	client, err := m.in.JoinClient()
 	if err != nil {
@@ -114,19 +116,25 @@ func (m *Member) joinAndRun(ctx context.Context) error {
 			return err
 		}
 		err := m.serve(ctx, in)
-		if err == nil || !membersChanged(err) {
+		if err == nil || !causedByPeers(err) {
 			return err
 		}
-		log.G(ctx).WithError(err).Info("etcd members changed during the join, retrying")
+		log.G(ctx).WithError(err).WithField("retry", joinRetryInterval).Warn("failed to start etcd member")
 		if err := os.RemoveAll(filepath.Join(in.Dir, "member")); err != nil {
 			return errors.Join(err, fmt.Errorf("clear etcd directory: %w", err))
 		}
+		poll.Pause(ctx, joinRetryInterval)
 	}
 }
 
-// membersChanged reports whether etcd did not start because its list of members is outdated. etcd
-// has no error type for that.
-func membersChanged(err error) bool {
-	text := err.Error()
-	return strings.Contains(text, "error validating peerURLs")
+// peerErrors are the errors of etcd's bootstrapExistingClusterNoWAL that depend on the responses of
+// other members. They occur before the new member has any data, and have no types.
+var peerErrors = []string{
+	"cannot fetch cluster info from peer urls",  // no member responds
+	"error validating peerURLs",                 // the members have changed
+	"incompatible with current running cluster", // also if no member reports its version in time
+}
+
+func causedByPeers(err error) bool {
+	return slices.ContainsFunc(peerErrors, func(text string) bool { return strings.Contains(err.Error(), text) })
 }
