@@ -92,7 +92,9 @@ func TestLostMajority(t *testing.T) {
 		one.awaitNode(t, name, ready)
 	}
 	fmt.Fprintln(t.Output(), one.run(t, hosts.KelpPath+" etcd members"))
-	t.Run("restore on a server that joined, twice", func(t *testing.T) { restoreTwice(t, three, one, two) })
+	if !t.Run("restore on a server that joined, twice", func(t *testing.T) { restoreTwice(t, three, one, two) }) {
+		return // further restarts would push the cause out of the logs that are printed
+	}
 	t.Run("reset a server that joined", func(t *testing.T) { resetAndRestart(t, three, one, two) })
 }
 
