@@ -119,7 +119,7 @@ func (m *Member) joinAndRun(ctx context.Context) error {
 		if err == nil || !causedByPeers(err) {
 			return err
 		}
-		log.G(ctx).WithError(err).WithField("retry", joinRetryInterval).Warn("failed to start etcd member")
+		log.G(ctx).WithError(err).WithField("retry", joinRetryInterval).Info("waiting to join etcd cluster")
 		if err := os.RemoveAll(filepath.Join(in.Dir, "member")); err != nil {
 			return errors.Join(err, fmt.Errorf("clear etcd directory: %w", err))
 		}
