@@ -31,10 +31,10 @@ const (
 	servedTimeout = 90 * time.Second
 )
 
-// Reasons why a challenge is not known to be served.
+// Errors of checkPods.
 var (
 	errNoPods      = errors.New("no gateway pod is ready")
-	errUnreachable = errors.New("is unreachable")
+	errUnreachable = errors.New("unreachable")
 	errNotServed   = errors.New("does not serve the challenge")
 )
 
@@ -81,7 +81,7 @@ func (s *solver) Wait(ctx context.Context, c acme.Challenge) error {
 	var last error
 	err := poll.Until(ctx, s.timeout, func(ctx context.Context) error {
 		err := s.checkPods(ctx, c)
-		if ctx.Err() == nil || last == nil { // an interrupted check says less than the one before it
+		if ctx.Err() == nil || last == nil { // keep the result of the last complete check
 			last = err
 		}
 		return err
