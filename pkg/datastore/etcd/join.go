@@ -128,11 +128,11 @@ func (m *Member) joinAndRun(ctx context.Context) error {
 }
 
 // peerErrors are the errors of etcd's bootstrapExistingClusterNoWAL that depend on the responses of
-// other members. They occur before the new member has any data, and have no types.
+// other members. They occur before the new member has any data. etcd has no error types for them.
 var peerErrors = []string{
 	"cannot fetch cluster info from peer urls",  // no member responds
 	"error validating peerURLs",                 // the members have changed
-	"incompatible with current running cluster", // also if no member reports its version in time
+	"incompatible with current running cluster", // the versions differ, or no member reports one in time
 }
 
 func causedByPeers(err error) bool {
