@@ -12,14 +12,14 @@
 
 - advisory: CVE-2025-1767
   aliases: [GO-2025-3521, GHSA-3wgm-2gw2-vh5m]
-  component: pkg:golang/k8s.io/kubernetes@v1.37.2
+  component: pkg:golang/k8s.io/kubernetes@v1.37.3
   status: not_affected
   justification: vulnerable_code_not_in_execute_path
   reason: The kubelet refuses gitRepo volumes. Since Kubernetes 1.36 the feature gate GitRepoVolumeDriver cannot be enabled.
 
 - advisory: CVE-2024-7598
   aliases: [GO-2025-3547, GHSA-r56h-j38w-hrqq]
-  component: pkg:golang/k8s.io/kubernetes@v1.37.2
+  component: pkg:golang/k8s.io/kubernetes@v1.37.3
   status: not_affected
   justification: inline_mitigations_already_exist
   reason: The namespace controller deletes all pods of a namespace before it deletes other objects, so network policies outlast the pods.
