@@ -78,6 +78,11 @@ as_package() {
 	done
 }
 
+# source_text prints the files of the packages in the array sources, without tests, in a fixed order.
+source_text() {
+	find "${sources[@]}" -maxdepth 1 -type f ! -name '*_test.go' ! -name '.*' -print0 | LC_ALL=C sort --zero-terminated | xargs --null cat
+}
+
 current=() # programs that this run built or found unchanged
 
 # program OUTPUT MODULE PACKAGE [LDFLAGS [ARGUMENT…]] builds a static program from a module
@@ -95,7 +100,7 @@ program() {
 		return
 	fi
 	print=$(fingerprint "$modules/$module/"{go.mod,go.sum} "$(cat "$modules/$module/"*.go 2>/dev/null)" \
-		${sources:+"$(find "${sources[@]}" -name '*.go' ! -name '*_test.go' -exec cat {} +)"} \
+		${sources:+"$(source_text)"} \
 		"$package" "$ldflags" "${cgo:-0}" "$@")
 	local stamp=program-${output#"$programs/"}
 	stamp=${stamp//\//-} # payload/runtime/runc: program-payload-runtime-runc
