@@ -43,6 +43,10 @@ func run(w io.Writer, args []string) error {
 	if err != nil {
 		return err
 	}
+	statements, omitted := applicable(statements, b)
+	for _, c := range omitted {
+		fmt.Fprintf(os.Stderr, "mkvex: omitting the statements on %s: this build has another version\n", c)
+	}
 	d, err := newDocument(b, created, statements)
 	if err != nil {
 		return err

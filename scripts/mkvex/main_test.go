@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -39,18 +37,11 @@ func TestStatementsMatchPinnedVersions(t *testing.T) {
 		pinned.Write(data)
 	}
 	for _, s := range statementsOfSource(t) {
+		if s.ofBuildMachine() {
+			continue
+		}
 		path, version, _ := strings.Cut(strings.ReplaceAll(s.Component, "%2B", "+"), "@")
-		if name, ok := strings.CutPrefix(path, "pkg:deb/debian/"); ok {
-			installed, err := exec.Command("dpkg-query", "--show", "--showformat=${Version}", name).Output()
-			if err != nil || string(installed) != version {
-				t.Errorf("%s is about %s %s, but %q is installed (%v)", s.Advisory, name, version, installed, err)
-			}
-			continue
-		}
 		name := strings.TrimPrefix(path, "pkg:golang/")
-		if name == "stdlib" && version == strings.TrimPrefix(runtime.Version(), "go") {
-			continue
-		}
 		if !strings.Contains(pinned.String(), name+" "+version) {
 			t.Errorf("%s is about %s %s, which no go.mod requires", s.Advisory, name, version)
 		}
@@ -165,5 +156,23 @@ func TestStaleStatementFailsRelease(t *testing.T) {
 	}
 	if err := run(&bytes.Buffer{}, []string{"-sbom=" + sbom}); err == nil || !strings.Contains(err.Error(), "is not in the SBOM") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestStatementsOnOtherVersionsOfTheBuildMachineAreOmitted(t *testing.T) {
+	t.Parallel()
+	statements := []statement{
+		{Advisory: "CVE-1", Component: "pkg:deb/debian/busybox-static@1.35"},
+		{Advisory: "CVE-2", Component: "pkg:deb/debian/busybox-static@1.35"},
+		{Advisory: "CVE-3", Component: "pkg:deb/debian/busybox-static@1.37"},
+		{Advisory: "CVE-4", Component: "pkg:golang/stdlib@1.26.1"},
+		{Advisory: "CVE-5", Component: "pkg:golang/a@v1"},
+	}
+	kept, omitted := applicable(statements, testBill("pkg:deb/debian/busybox-static@1.37", "pkg:golang/stdlib@1.26.2"))
+	if len(kept) != 2 || kept[0].Advisory != "CVE-3" || kept[1].Advisory != "CVE-5" {
+		t.Errorf("kept %v, want CVE-3 and CVE-5", kept)
+	}
+	if want := []string{"pkg:deb/debian/busybox-static@1.35", "pkg:golang/stdlib@1.26.1"}; !slices.Equal(omitted, want) {
+		t.Errorf("omitted %v, want %v", omitted, want)
 	}
 }

@@ -70,6 +70,26 @@ func (s statement) validate() error {
 	return nil
 }
 
+// ofBuildMachine reports whether the machine that builds kelp decides the version of the component:
+// a Debian package, or Go's standard library.
+func (s statement) ofBuildMachine() bool {
+	return strings.HasPrefix(s.Component, "pkg:deb/") || strings.HasPrefix(s.Component, "pkg:golang/stdlib@")
+}
+
+// applicable returns the statements without those on another version of a component of the build
+// machine, and the components of these. Nothing is known about the version that such a build has.
+func applicable(statements []statement, b bill) (kept []statement, omitted []string) {
+	for _, s := range statements {
+		switch {
+		case !s.ofBuildMachine() || b.has(s.Component):
+			kept = append(kept, s)
+		case !slices.Contains(omitted, s.Component):
+			omitted = append(omitted, s.Component)
+		}
+	}
+	return kept, omitted
+}
+
 // about reports whether the statement is on an advisory, by any of its names, in a component.
 func (s statement) about(advisories []string, component string) bool {
 	return s.Component == component &&

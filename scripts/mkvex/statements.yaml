@@ -9,6 +9,8 @@
 #   reason         one or two sentences for an operator; for affected, what to do
 #
 # After an upgrade of a component, check the statement again and change its version, or remove it.
+# The build machine decides the versions of Debian packages and of Go. A build omits the statements
+# on other versions of these.
 
 - advisory: CVE-2025-1767
   aliases: [GO-2025-3521, GHSA-3wgm-2gw2-vh5m]
