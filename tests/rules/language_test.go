@@ -31,11 +31,11 @@ var words = []struct {
 	{regexp.MustCompile(`(?i)\b(nodepart|regrouping|regroup)\b`), "the component's standard name"},
 }
 
-// upstreams are terms of other projects that contain such a word.
-var upstreams = regexp.MustCompile(`(?i)(unknown|certificate)[- ]?authority|:authority|AuthorityKeyId|authority (key|section)|"authorit(y|ies)[",]|:nobody:`)
+// upstreams are terms of other projects, and deprecated names, that contain such a word.
+var upstreams = regexp.MustCompile(`(?i)(unknown|certificate)[- ]?authority|:authority|AuthorityKeyId|authority (key|section)|["\x60]authorit(y|ies)["\x60,]|\{authority=|:nobody:`)
 
 // wordless are files with texts of others, or with the words themselves.
-var wordless = []string{"docs/glossary.md", "tests/rules/language_test.go", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
+var wordless = []string{"docs/glossary.md", "tests/rules/language_test.go", "pkg/cli/testdata/interface.golden", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
 
 func TestTextsUseTheWordsOfTheField(t *testing.T) {
 	t.Parallel()

@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/counters"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -78,7 +79,9 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	if c.Certificates != nil {
 		for _, st := range c.Certificates() {
 			if !st.NotAfter.IsZero() {
-				s.put(certificateExpiry, time.Until(st.NotAfter).Seconds(), st.Name, st.Signer)
+				left := time.Until(st.NotAfter).Seconds()
+				s.put(certificateExpiry, left, st.Name, st.Signer)
+				s.put(certificateLeft, left, st.Name, st.Signer)
 			}
 		}
 	}
@@ -106,6 +109,25 @@ func (c collector) components(s sink) {
 			s.put(componentAfter, st.ReadyAfter, st.Name)
 		}
 	}
+	for name, losses := range lossesByFormerName(snap.Components) {
+		s.put(componentLapses, losses, name)
+	}
+}
+
+// lossesByFormerName returns the readiness losses of components by their deprecated names, or by the
+// current one if they have none.
+func lossesByFormerName(components []supervisor.Status) map[string]float64 {
+	losses := map[string]float64{}
+	for _, st := range components {
+		former := names.Former(st.Name)
+		if len(former) == 0 {
+			former = []string{st.Name}
+		}
+		for _, name := range former {
+			losses[name] += float64(st.ReadinessLosses)
+		}
+	}
+	return losses
 }
 
 func (c collector) configuration(s sink) {

@@ -9,6 +9,7 @@ import (
 	"k8s.io/component-base/metrics/legacyregistry"
 
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // maxGathers limits concurrent gathers. On a large cluster, each of them can take 30 MB.
@@ -43,11 +44,12 @@ func handler(s Sources, pages *Pages) http.Handler {
 	components := Components()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := r.URL.Query().Get("component")
+		i := slices.IndexFunc(components, func(c string) bool { return names.Means(name, c) })
 		switch {
 		case name == "":
 			pages.Serve(w, r, name, write(own))
-		case slices.Contains(components, name):
-			pages.Serve(w, r, name, write(upstream(name)))
+		case i >= 0:
+			pages.Serve(w, r, components[i], write(upstream(components[i])))
 		default:
 			http.Error(w, "unknown component; must be one of "+strings.Join(components, ", "), http.StatusNotFound)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // HealthPaths are the checks that Health serves, for all components and, followed by a slash and a
@@ -41,7 +42,8 @@ func Health(snapshot func() supervisor.Snapshot) http.Handler {
 		var report bytes.Buffer
 		failed, found := 0, false
 		for _, c := range snapshot().Components {
-			if single && c.Name != name || !single && slices.Contains(query["exclude"], c.Name) {
+			means := func(given string) bool { return names.Means(given, c.Name) }
+			if single && !means(name) || !single && slices.ContainsFunc(query["exclude"], means) {
 				continue
 			}
 			found = true
