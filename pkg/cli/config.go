@@ -10,6 +10,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
+// configOutput is the JSON output.
+type configOutput struct {
+	Config   config.Config `json:"config"`
+	Settings []config.Row  `json:"settings"`
+}
+
 func configCommand() *cli.Command {
 	flags := func() []cli.Flag { return withConfigFlags(outputFlag("table", "yaml", "json")) }
 	return &cli.Command{
@@ -78,7 +84,7 @@ func printConfig(w io.Writer, format string, cfg config.Config, origins config.O
 		_, err = w.Write(text)
 		return err
 	case "json":
-		return printJSON(w, map[string]any{"config": cfg, "settings": cfg.Rows(origins)})
+		return printJSON(w, configOutput{cfg, cfg.Rows(origins)})
 	}
 	t := newTable(w)
 	fmt.Fprintln(t, "SETTING\tVALUE\tORIGIN")

@@ -9,6 +9,15 @@ import (
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
+// versionOutput is the JSON output.
+type versionOutput struct {
+	Commit     string `json:"commit"`
+	Go         string `json:"go"`
+	Kubernetes string `json:"kubernetes"`
+	Platform   string `json:"platform"`
+	Version    string `json:"version"`
+}
+
 func versionCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "version",
@@ -18,9 +27,9 @@ func versionCommand() *cli.Command {
   kelp version -o json`,
 		Flags: []cli.Flag{outputFlag("text", "yaml", "json")},
 		Action: func(c *cli.Context) error {
-			versions := map[string]string{
-				"version": version.Version, "commit": version.Commit, "kubernetes": version.KubernetesVersion,
-				"go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
+			versions := versionOutput{
+				Version: version.Version, Commit: version.Commit, Kubernetes: version.KubernetesVersion,
+				Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
 			}
 			switch c.String("output") {
 			case "json":

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/internal/golden"
+)
+
+const referencePreface = `<!-- Generated from the help of the commands by make golden. DO NOT EDIT. -->
+# Command reference
+
+This page has the texts of ` + "`kelp COMMAND --help`" + `. Options can stand before or after arguments.
+A command exits with status 0 if it succeeds and 1 if it fails, unless its description says more.
+Commands that have the option ` + "`--config`" + ` also accept all [settings](configuration.md) as options.
+
+| command | summary |
+|---|---|
+`
+
+func TestCommandReferenceIsCurrent(t *testing.T) {
+	t.Parallel()
+	var index, sections strings.Builder
+	commands(App().Commands, "kelp", func(line string, c *cli.Command) {
+		if c.Name == "help" {
+			return
+		}
+		heading := "###"
+		if line == "kelp "+c.Name {
+			heading = "##"
+			fmt.Fprintf(&index, "| [`%s`](#%s) | %s |\n", line, strings.ReplaceAll(line, " ", "-"), c.Usage)
+		}
+		fmt.Fprintf(&sections, "\n%s %s\n\n%s.\n", heading, line, c.Usage)
+		writeUsage(&sections, line, c)
+		writeOptions(&sections, c)
+	})
+	page := referencePreface + index.String() + sections.String()
+	golden.Check(t, "../"+checkout+"/docs/commands.md", []byte(page))
+}
+
+func writeUsage(b *strings.Builder, line string, c *cli.Command) {
+	if len(c.Aliases) > 0 {
+		fmt.Fprintf(b, "Alias: `%s`.\n", strings.Join(c.Aliases, "`, `"))
+	}
+	usage := line + " [options] " + c.ArgsUsage
+	if len(c.VisibleCommands()) > 0 {
+		usage = line + " [COMMAND] [options] " + c.ArgsUsage
+	}
+	fmt.Fprintf(b, "\n```text\n%s\n```\n", strings.TrimSpace(strings.TrimSpace(usage)+"\n\n"+c.Description))
+}
+
+// writeOptions writes the flags of a command, without those of the settings.
+func writeOptions(b *strings.Builder, c *cli.Command) {
+	heading := "\n| option | meaning |\n|---|---|\n"
+	settings := slices.DeleteFunc(flagNames(ServerFlags()), func(name string) bool { return name == configFlag })
+	hasSettings := slices.Contains(flagNames(c.Flags), configFlag)
+	for _, f := range c.VisibleFlags() {
+		if _, own := f.(*ownFlag); hasSettings && !own && slices.Contains(settings, f.Names()[0]) {
+			continue
+		}
+		option, meaning, _ := strings.Cut(strings.ReplaceAll(f.String(), "|", `\|`), "\t")
+		fmt.Fprintf(b, "%s| `%s` | %s |\n", heading, option, meaning)
+		heading = ""
+	}
+}
