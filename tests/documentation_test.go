@@ -35,7 +35,6 @@ func TestPages(t *testing.T) {
 		{"quick start", p.quickStart},
 		{"Ingress", p.ingress},
 		{"Gateway API", p.gatewayAPI},
-		{"README", p.tour},
 		{"other pages", p.otherPages},
 		{"monitoring", p.monitoring},
 		{"kubectl", p.kubectl},
@@ -58,32 +57,28 @@ func (p *pagesTest) withURL(more ...string) placeholders {
 	return append(placeholders{"https://kelp.example", p.web.url}, more...)
 }
 
-// awaitBlock runs a code block until its output contains want.
-func (s *server) awaitBlock(t *testing.T, page, name string, values placeholders, want string) {
-	t.Helper()
-	script := values.replaceIn(t, block(t, page, name))
-	hosts.Eventually(t, podUp, page+": "+name, func(ctx context.Context) error {
-		out, err := s.Shell(ctx, script)
-		if err == nil && !strings.Contains(out, want) {
-			return fmt.Errorf("it printed %q", out)
-		}
-		return err
-	})
-}
-
 func (p *pagesTest) quickStart(t *testing.T) {
 	one, two := p.one, p.two
-	if out := p.runLines(t, "quick-start.md", "quick-server", p.withURL()); !strings.Contains(out, "1 server, 0 agents") {
+	if out := one.runBlock(t, "quick-start.md", "quick-server", p.withURL()); !strings.Contains(out, "1 server, 0 agents") {
 		t.Errorf("kelp status shows %s", out)
 	}
 	one.runBlock(t, "quick-start.md", "quick-app", nil)
-	one.awaitBlock(t, "quick-start.md", "quick-ask", placeholders{"10.0.0.1", one.Address}, "web-")
+	checkSite(t, one.runBlock(t, "quick-start.md", "quick-ask", placeholders{"10.0.0.1", one.Address}))
 	one.runBlock(t, "quick-start.md", "quick-file", nil)
 	token := one.runBlock(t, "quick-start.md", "quick-token", nil)
 	two.runBlock(t, "quick-start.md", "quick-agent", p.withURL("10.0.0.1", one.Address, "KELP_TOKEN=…", "KELP_TOKEN="+token))
 	one.awaitNode(t, two.Name, soon)
 	one.runBlock(t, "quick-start.md", "quick-settings", nil)
+	one.runBlock(t, "quick-start.md", "quick-doctor", nil)
 	one.run(t, deleteSite)
+}
+
+// checkSite checks that commands ended with the page of the application web: the name of its pod.
+func checkSite(t *testing.T, out string) {
+	t.Helper()
+	if last := out[strings.LastIndex(out, "\n")+1:]; !strings.HasPrefix(last, "web-") {
+		t.Errorf("the commands did not print the page of the site:\n%s", out)
+	}
 }
 
 // createSite runs commands that create a site, and repeats the last one until its output starts with
@@ -104,18 +99,13 @@ func (s *server) createSite(t *testing.T, commands, want string) {
 // ingress runs the commands that create an HTTPS site.
 func (p *pagesTest) ingress(t *testing.T) {
 	one := p.one
-	text := p.withURL("10.0.0.1", one.Address).replaceIn(t, strings.TrimSpace(block(t, "ingress.md", "site")))
-	commands := strings.Split(text, "\n")
-	if len(commands) != 5 {
-		t.Errorf("an HTTPS site needs %d commands, want 5", len(commands))
-	}
-	if block(t, "../README.md", "site") != block(t, "ingress.md", "site") {
-		t.Error("README.md and ingress.md have different commands for an HTTPS site")
+	if commands := strings.Count(strings.ReplaceAll(block(t, "ingress.md", "site"), "\\\n", ""), "\n"); commands != 5 {
+		t.Errorf("an HTTPS site needs %d commands, want 5", commands)
 	}
 	if !strings.HasPrefix(block(t, "helm.md", "helm-install"), lines(t, "ingress.md", "site")[0]+"\n") {
 		t.Error("helm.md and ingress.md have different commands to install kelp")
 	}
-	one.createSite(t, text, "web-")
+	checkSite(t, one.runBlock(t, "ingress.md", "site", p.withURL("10.0.0.1", one.Address)))
 	if out := p.runLines(t, "ingress.md", "ingress-debug", nil); !strings.Contains(out, "www.example.com") || !strings.Contains(out, one.Address) {
 		t.Errorf("the commands for troubleshooting show neither the host nor the address of the Ingress: %s", out)
 	}
@@ -125,8 +115,7 @@ func (p *pagesTest) ingress(t *testing.T) {
 // gatewayAPI is like ingress, for a Gateway.
 func (p *pagesTest) gatewayAPI(t *testing.T) {
 	one := p.one
-	text := p.withURL("10.0.0.1", one.Address).replaceIn(t, strings.TrimSpace(block(t, "gateway-api.md", "gateway-site")))
-	one.createSite(t, text, "web-")
+	checkSite(t, one.runBlock(t, "gateway-api.md", "gateway-site", p.withURL("10.0.0.1", one.Address)))
 	if out := p.runLines(t, "gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
 		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
 	}
@@ -136,21 +125,6 @@ func (p *pagesTest) gatewayAPI(t *testing.T) {
 
 // deleteSite deletes the application that several pages create.
 const deleteSite = hosts.KelpPath + " kubectl delete --ignore-not-found deployment/web service/web ingress/web"
-
-// tour runs the commands of the README, with files that they need.
-func (p *pagesTest) tour(t *testing.T) {
-	one := p.one
-	one.write(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
-	p.copyImage(t, one, "/root/my-images.tar.zst")
-	one.awaitDeployments(t, "kube-system", 1, ready)
-	if out := p.runLines(t, "../README.md", "tour", nil); !strings.Contains(out, "server-ca") {
-		t.Errorf("the commands printed no list of certificates: %s", out)
-	}
-	hosts.Eventually(t, soon, "the manifest is applied and the archive imported", func(ctx context.Context) error {
-		_, err := one.Kubectl(ctx, "get", "configmap", "my-app")
-		return errors.Join(err, one.hasImage(ctx))
-	})
-}
 
 // copyImage copies an archive with the image of the test application to a host.
 func (p *pagesTest) copyImage(t *testing.T, s *server, path string) {

@@ -1,0 +1,56 @@
+//go:build e2e
+
+package tests
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/hosts"
+)
+
+// withoutBuild makes the targets do nothing that this test is part of.
+const withoutBuild = `make() { command make --old-file=build --old-file=test "$@"; }` + "\n"
+
+// The commands of the README work in a checkout, one after the other and without a second attempt.
+func TestReadme(t *testing.T) {
+	needHosts(t, 1)
+	const checkout = "/root/kelp"
+	h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: "readme", Bind: map[string]string{checkout + "/bin/kelp": env.binary}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &server{h}
+	s.stopAfter(t)
+	t.Log(s.run(t, "grep PRETTY_NAME /etc/os-release"))
+	for _, name := range []string{"Makefile", "scripts/run", "scripts/demo", "examples/site.yaml"} {
+		text, err := os.ReadFile("../" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.write(t, checkout+"/"+name, string(text))
+	}
+	paste := func(commands string) string {
+		t.Helper()
+		return s.run(t, "cd "+checkout+"\ntrap '[ $? = 0 ] || tail -n 50 .build/kelp.log >&2' EXIT\n"+withoutBuild+commands)
+	}
+	paste("chmod +x scripts/*")
+
+	const page = "<h1>Hello from kelp</h1>"
+	out := paste(block(t, "../README.md", "run"))
+	url := regexp.MustCompile(`browser: +(\S+)`).FindStringSubmatch(out)
+	if !strings.Contains(out, page) || url == nil {
+		t.Fatalf("the commands did not print the page of the site and its address:\n%s", out)
+	}
+	if out := paste("curl --silent " + url[1]); out != page {
+		t.Errorf("a browser gets %q at %s", out, url[1])
+	}
+	if out := paste(block(t, "../README.md", "tour")); !strings.Contains(out, "server-ca") {
+		t.Errorf("the commands printed no list of certificates:\n%s", out)
+	}
+	if out := paste(block(t, "../README.md", "run")); !strings.Contains(out, "kelp is running") || !strings.Contains(out, page) {
+		t.Errorf("the commands do not work a second time:\n%s", out)
+	}
+}
