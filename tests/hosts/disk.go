@@ -47,7 +47,7 @@ RemainAfterExit=yes
 ExecStart=/bin/sh /etc/test-host
 `
 
-// prepareDisk creates the overlay over the root file system of the machine.
+// prepareDisk creates the overlay over the root file system of the lab.
 func (h *Host) prepareDisk() error {
 	for _, dir := range []string{"upper", "work", "root", "data", "kubelet"} {
 		if err := os.MkdirAll(filepath.Join(h.dir, dir), 0o755); err != nil {
@@ -106,7 +106,7 @@ func (h *Host) startNspawn(log *os.File) error {
 		version = "1"
 	}
 	script := joinCgroups + `exec nsenter --net=/run/netns/"$LAB" unshare -m sh -euc '
-mount -t overlay overlay -o "lowerdir=/,upperdir=$DISK/upper,workdir=$DISK/work" "$DISK/root"
+mount -t overlay overlay -o "lowerdir=$ROOT,upperdir=$DISK/upper,workdir=$DISK/work" "$DISK/root"
 exec systemd-nspawn "$@"' sh "$@"`
 	args := []string{
 		"-euc", script, "sh", "--boot", "--quiet", "--directory=" + filepath.Join(h.dir, "root"), "--machine=" + h.Name,
@@ -122,7 +122,7 @@ exec systemd-nspawn "$@"' sh "$@"`
 	cmd := exec.Command("sh", args...)
 	cmd.Env = []string{
 		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-		"LAB=" + h.lab.Name, "DISK=" + h.dir, "CGROUPS=" + strings.Join(h.cgroups, " "), "MEMBER=",
+		"LAB=" + h.lab.Name, "ROOT=" + h.lab.root, "DISK=" + h.dir, "CGROUPS=" + strings.Join(h.cgroups, " "), "MEMBER=",
 		"SYSTEMD_NSPAWN_API_VFS_WRITABLE=yes", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=" + version,
 	}
 	cmd.Stdout, cmd.Stderr = log, log

@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,9 @@ type Options struct {
 	// Dir is the directory for the disks of hosts. It must not be on an overlay file system. The
 	// default is $KELP_TEST_DIR or /var/tmp/kelp-tests.
 	Dir string
+	// Root is the root file system that hosts boot from. They do not change it. The default is
+	// $KELP_TEST_ROOT or that of the machine.
+	Root string
 }
 
 // Lab is an isolated network with hosts. It is safe for concurrent use.
@@ -26,6 +30,7 @@ type Lab struct {
 	// Dir contains the disks of the hosts.
 	Dir string
 
+	root   string
 	parent *parent // the thread that starts hosts
 
 	mu     sync.Mutex
@@ -66,7 +71,7 @@ func Open(ctx context.Context, opts Options) (*Lab, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create lab directory: %w", err)
 	}
-	l := &Lab{Name: "kelp-" + filepath.Base(dir), Dir: dir, parent: newParent()}
+	l := &Lab{Name: "kelp-" + filepath.Base(dir), Dir: dir, root: cmp.Or(opts.Root, os.Getenv("KELP_TEST_ROOT"), "/"), parent: newParent()}
 	if err := l.setUp(ctx); err != nil {
 		return nil, errors.Join(err, l.Close(ctx))
 	}
