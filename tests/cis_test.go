@@ -11,7 +11,7 @@ import (
 )
 
 // With default settings, a server and an agent pass exactly the controls of the CIS benchmark that
-// docs/security.md lists as passed.
+// docs/cis.md lists as passed.
 func TestCISBenchmark(t *testing.T) {
 	needHosts(t, 2)
 	const secret = "a-secret-that-both-were-given"
@@ -110,7 +110,7 @@ func checkControls(t *testing.T, e cis.Evidence, hardened bool) {
 			case err != nil && !without:
 				t.Errorf("%s %s (%s): %v", c.ID, c.Requirement, c.Verdict, err)
 			case err == nil && without:
-				t.Errorf("%s %s: it passes with default settings, but docs/security.md says that it needs the hardened profile", c.ID, c.Requirement)
+				t.Errorf("%s %s: it passes with default settings, but docs/cis.md says that it needs the hardened profile", c.ID, c.Requirement)
 			}
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Render returns the tables of docs/security.md.
+// Render returns the tables of docs/cis.md.
 func Render() string {
 	var b strings.Builder
 	counts := map[Verdict]int{}
@@ -19,7 +19,7 @@ func Render() string {
 	fmt.Fprintf(&b, "Of %d controls, %d pass by default, %d need the profile `hardened`,\n%d are not applicable, and %d are manual.\n",
 		total, counts[Passes], counts[Hardened], counts[NotApplicable], counts[Manual])
 	for _, s := range Controls() {
-		fmt.Fprintf(&b, "\n### %s\n\n| control | requirement | kelp | details |\n|---|---|---|---|\n", s.Title)
+		fmt.Fprintf(&b, "\n## %s\n\n| control | requirement | kelp | details |\n|---|---|---|---|\n", s.Title)
 		for _, c := range s.Controls {
 			fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", c.ID, c.Requirement, c.Verdict, c.Details)
 		}

@@ -21,7 +21,7 @@ func pagesOf(t *testing.T) []string {
 	if err != nil || len(files) < 10 {
 		t.Fatalf("found the pages %v, %v: this test reads the wrong directory", files, err)
 	}
-	names := []string{"../README.md", "../CONTRIBUTING.md"}
+	names := []string{"../README.md", "../CONTRIBUTING.md", "../SECURITY.md"}
 	for _, f := range files {
 		names = append(names, filepath.Base(f))
 	}
@@ -150,6 +150,7 @@ func TestReadmeNamesEveryPage(t *testing.T) {
 var (
 	link    = regexp.MustCompile(`\]\(([^)#:\s]*)(?:#([^)\s]*))?\)`)
 	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	anchor  = regexp.MustCompile(`<a id="([^"]+)">`)
 	mark    = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
@@ -183,7 +184,7 @@ func TestLinksResolve(t *testing.T) {
 	}
 }
 
-// anchors returns the anchors of the headings of a page.
+// anchors returns the anchors of a page: those of its headings, and explicit ones.
 func anchors(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile(file)
@@ -194,6 +195,9 @@ func anchors(t *testing.T, file string) []string {
 	for _, m := range heading.FindAllStringSubmatch(string(text), -1) {
 		plain := mark.ReplaceAllString(strings.ToLower(m[1]), "")
 		list = append(list, strings.ReplaceAll(plain, " ", "-"))
+	}
+	for _, m := range anchor.FindAllStringSubmatch(string(text), -1) {
+		list = append(list, m[1])
 	}
 	return list
 }

@@ -61,7 +61,7 @@ func TestReferenceListsEverySetting(t *testing.T) {
 	}
 	page := string(Reference(help))
 	for _, f := range config.Fields() {
-		for _, want := range []string{"\n### " + f.Path + "\n", "`--" + f.Flag + "`", "`" + f.Env + "`", "\nHelp of " + f.Path + ".\n"} {
+		for _, want := range []string{"</a>`" + f.Path + "`", "`--" + f.Flag + "`", "`" + f.Env + "`", "| Help of " + f.Path + ". |"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page has no %q for %s", want, f.Path)
 			}
