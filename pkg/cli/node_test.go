@@ -9,7 +9,7 @@ import (
 
 func TestEvictPrintsNextSteps(t *testing.T) {
 	t.Parallel()
-	const secrets, rotateCA = "Change the Secrets", "kelp certificate rotate-ca --distrust-old"
+	const secrets, rotateCA = "Change the Secrets", "  kelp certificate rotate-ca\n  kelp certificate rotate-ca --distrust-old"
 	for name, c := range map[string]struct {
 		machine registry.Machine
 		want    []string
@@ -17,7 +17,7 @@ func TestEvictPrintsNextSteps(t *testing.T) {
 		"with the agents' token":  {registry.Machine{Role: registry.Agent, Token: "agent"}, []string{"kelp token rotate --role=agent", secrets}},
 		"with a token of its own": {registry.Machine{Role: registry.Agent, Token: "k3qf"}, []string{"kelp token delete k3qf", secrets}},
 		"a server":                {registry.Machine{Role: registry.Server, Token: "server"}, []string{rotateCA, "kelp token rotate --role=server"}},
-		"the first server":        {registry.Machine{Role: registry.Server}, []string{rotateCA}},
+		"the first server":        {registry.Machine{Role: registry.Server}, []string{rotateCA, "kelp token rotate --role=server", "kelp secrets-encrypt rotate", "Change all Secrets"}},
 	} {
 		got := evicted(c.machine)
 		for _, want := range c.want {

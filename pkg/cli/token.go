@@ -208,6 +208,10 @@ var errNeeded = hinted{errors.New("with an external datastore, new servers need 
 // opensKeys reports whether servers decrypt the cluster's keys with the server token.
 func (s tokenStore) opensKeys() bool { return datastore.Kind(s.cfg) == config.DatastoreExternal }
 
+// saveTokenNote follows a rotation of the server token, which encrypts the keys in snapshots.
+const saveTokenNote = "note: a token that you have saved does not open snapshots from now on. Save the new one outside the cluster, " +
+	"and keep the old one for the snapshots that exist."
+
 func rotateToken(c *cli.Context) error {
 	role, err := roleOf(given(c, "role"))
 	if err != nil {
@@ -230,6 +234,9 @@ func rotateToken(c *cli.Context) error {
 			if err := bundle.Reseal(ctx, s.cfg, s.documents); err != nil {
 				return fmt.Errorf("the token was rotated, but new servers cannot decrypt the cluster's keys with it: %w; run this again", err)
 			}
+		}
+		if role == token.Server {
+			fmt.Fprintln(c.App.ErrWriter, saveTokenNote)
 		}
 		_, err = fmt.Fprintf(c.App.Writer, "the new %s token is in %s\n", role, path)
 		return err
