@@ -18,14 +18,15 @@ func components(s *subsystems) []supervisor.Component {
 	list := []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
-		{Name: names.LoadBalancer, Run: s.balancer.Run, Ready: s.balancer.Ready},
+		{Name: names.LoadBalancer, Essential: true, Run: s.balancer.Run, Ready: s.balancer.Ready},
 		{Name: names.ServerList, After: afterBalancer, Run: update.watchServers},
 		{Name: names.CertificateRenewal, After: afterBalancer, Run: update.run},
 		{Name: names.Tunnel, After: afterBalancer, Run: s.tunnels.Run},
 		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart).Run},
 	}
-	waitForAPI := func(ctx context.Context) error {
+	api := supervisor.Wait{For: names.LoadBalancer, State: "a server responds", Until: func(ctx context.Context) error {
 		return poll.Forever(ctx, func(ctx context.Context) error { return checkServer(ctx, apiAddress) })
-	}
-	return append(list, node.Components(s.config, s.node, node.Options{After: afterBalancer, WaitForAPI: waitForAPI})...)
+	}}
+	// An agent without its node has nothing to keep running.
+	return append(list, node.Components(s.config, s.node, node.Options{After: afterBalancer, API: api, Essential: true})...)
 }

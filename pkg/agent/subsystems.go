@@ -17,7 +17,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
-	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -36,6 +35,8 @@ type options struct {
 	source  reload.Source
 	restart func() // restarts the process
 	starts  uint64 // how often kelp has started, for metrics
+	// snapshot returns the state of the components.
+	snapshot func() supervisor.Snapshot
 }
 
 // subsystems are the values from which the components are built.
@@ -45,15 +46,12 @@ type subsystems struct {
 	tunnels  *tunnel.Agent
 	reloader *reload.Reloader
 	status   http.Handler // health checks and metrics
-
-	// components returns the state of the components. It is set when there is a supervisor.
-	components *latest.Value[func() supervisor.Snapshot]
 }
 
 // newSubsystems only calls constructors: it starts nothing and changes no files.
 func newSubsystems(opts options) (*subsystems, error) {
 	cfg := opts.config
-	s := &subsystems{options: opts, components: latest.New[func() supervisor.Snapshot]()}
+	s := &subsystems{options: opts}
 	var err error
 	if s.balancer, err = loadbalancer.New(loadbalancer.Options{
 		Address: apiAddress, Servers: opts.servers, Fallback: opts.member.ConfiguredServers(), Check: checkServer,
@@ -72,14 +70,6 @@ func newSubsystems(opts options) (*subsystems, error) {
 	handler.Handle(localstorage.NodePath, localstorage.NewVolumes(cfg.Paths().LocalStorage))
 	handler.HandleFunc(servicelb.NodePath, servicelb.Listeners)
 	return s, nil
-}
-
-// snapshot returns the state of the components. It is empty before there is a supervisor.
-func (s *subsystems) snapshot() supervisor.Snapshot {
-	if snapshot, ok, _ := s.components.Peek(); ok {
-		return snapshot()
-	}
-	return supervisor.Snapshot{}
 }
 
 // metricsSources returns where the metrics of an agent come from.

@@ -74,3 +74,20 @@ func TestOwnValueOfClusterSettingIsRejected(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestSettingsOfTheClusterRequireNoneOfAnAgent(t *testing.T) {
+	t.Parallel()
+	server := Default()
+	server.S3.Bucket, server.S3.CredentialsFile = "backups", "/etc/kelp/s3"
+	server.Datastore.Kind, server.Datastore.Endpoint = DatastoreExternal, "https://192.0.2.9:2379"
+	agent, err := Default().WithClusterSettings(server.ClusterSettings(), nil)
+	if err == nil {
+		agent, err = agent.Complete(Host{Name: "agent", IPv4: netip.MustParseAddr("192.0.2.11")})
+	}
+	if err == nil {
+		err = agent.Validate(Origins{}.WithComputed(Default(), agent))
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -34,6 +34,13 @@ func (k *checker) addf(path, format string, args ...any) {
 	k.errs = append(k.errs, fmt.Errorf("%s: %s", k.origins.location(path), fmt.Sprintf(format, args...)))
 }
 
+// setHere reports whether a setting is in this machine's own configuration. A setting that comes from
+// the cluster must not require one of the machine: agents have no credentials for S3 or a datastore.
+func (k *checker) setHere(path string) bool {
+	origin, set := k.origins[path]
+	return set && !origin.Computed
+}
+
 // conflict is a problem between two settings.
 type conflict struct {
 	path, other       string

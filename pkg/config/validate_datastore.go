@@ -23,7 +23,7 @@ func (d Datastore) EtcdURLs() []string {
 func (k *checker) datastore() {
 	d := k.cfg.Datastore
 	switch {
-	case d.Kind == DatastoreExternal && d.Endpoint == "":
+	case k.setHere("datastore.kind") && d.Kind == DatastoreExternal && d.Endpoint == "":
 		k.addf("datastore.kind", "external requires datastore.endpoint")
 	case d.Kind != DatastoreExternal && d.Kind != DatastoreAuto && d.Endpoint != "":
 		k.addConflict(conflict{

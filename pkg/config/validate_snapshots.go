@@ -53,7 +53,7 @@ func (k *checker) s3() {
 		k.addf("s3.endpoint", "%q is not a host such as s3.amazonaws.com or http://10.0.0.9:9000", s.Endpoint)
 	}
 	switch {
-	case s.AuthFrom == "" && s.CredentialsFile == "" && s.AccessKey == "":
+	case k.setHere("s3.bucket") && s.AuthFrom == "" && s.CredentialsFile == "" && s.AccessKey == "":
 		k.addf("s3.bucket", "missing credentials; set s3.authFrom or s3.credentialsFile")
 	case (s.AccessKey == "") != (s.SecretKey == ""):
 		k.addf("s3.accessKey", "requires s3.secretKey, and the other way round")

@@ -36,6 +36,8 @@ func HasData(cfg config.Config) bool {
 func Check(cfg config.Config) error {
 	paths, kind := cfg.Paths(), cfg.Datastore.Kind
 	switch {
+	case kind == config.DatastoreExternal && cfg.Datastore.Endpoint == "":
+		return errors.New("the cluster uses an external datastore: set datastore.endpoint on each server")
 	case kind == config.DatastoreSQLite && etcd.Exists(paths.Etcd):
 		return fmt.Errorf("datastore.kind is sqlite, but this server's data is in etcd, in %s: set datastore.kind to auto or etcd", paths.Etcd)
 	case kind == config.DatastoreExternal && etcd.Exists(paths.Etcd):

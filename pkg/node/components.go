@@ -21,24 +21,22 @@ func ComponentNames() []string {
 type Options struct {
 	// After names the components that provide certificates and kubeconfigs.
 	After []string
-	// WaitForAPI returns when the API server responds.
-	WaitForAPI func(context.Context) error
-	// Isolated keeps the other components running when one of the node fails.
-	Isolated bool
+	// API waits until the API server responds.
+	API supervisor.Wait
+	// Essential ends the process when a component of the node fails.
+	Essential bool
 }
 
 // restartDelay is how long a failed component that cannot run again in this process stays
 // down before the process restarts. A restart interrupts a server's API for some seconds.
 const restartDelay = 10 * time.Minute
 
-// RunAfter returns a Run for a component that calls wait first.
-func RunAfter(wait, run func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		if err := wait(ctx); err != nil {
-			return nil // stopped while waiting
-		}
-		return run(ctx)
-	}
+// WaitForKubelet returns the wait of components that leave the CPU to the kubelet during the start.
+func (n *Node) WaitForKubelet() supervisor.Wait {
+	return supervisor.Wait{For: names.Kubelet, State: "ready, or " + readyTimeout.String(), Until: func(ctx context.Context) error {
+		n.WaitUntilReady(ctx)
+		return ctx.Err()
+	}}
 }
 
 // UnpackBinaries unpacks runc, containerd's shim and the CNI plugins if they are missing.
@@ -48,17 +46,9 @@ func UnpackBinaries(ctx context.Context, paths config.Paths) error {
 
 // Components returns the components of the node.
 func Components(cfg config.Config, n *Node, opts Options) []supervisor.Component {
-	afterAPI := func(run func(context.Context) error) func(context.Context) error {
-		return RunAfter(opts.WaitForAPI, run)
-	}
-	afterNode := func(run func(context.Context) error) func(context.Context) error {
-		return afterAPI(func(ctx context.Context) error {
-			n.WaitUntilReady(ctx)
-			return run(ctx)
-		})
-	}
+	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
 	importer := images.New(cfg)
-	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Run: afterNode(n.Proxy.Run), Ready: n.Proxy.Ready}
+	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Waits: kubelet, Run: n.Proxy.Run, Ready: n.Proxy.Ready}
 	if !cfg.KubeProxyEnabled() {
 		removeRules := func(ctx context.Context) error { return proxy.RemoveRules(ctx, cfg.Paths()) }
 		kubeProxy = supervisor.Component{Name: names.KubeProxy, Once: true, Run: removeRules, Message: func() string { return "disabled" }}
@@ -67,8 +57,8 @@ func Components(cfg config.Config, n *Node, opts Options) []supervisor.Component
 	list := []supervisor.Component{
 		{Name: names.Binaries, Once: true, Run: func(ctx context.Context) error { return UnpackBinaries(ctx, cfg.Paths()) }},
 		{Name: names.Containerd, After: []string{names.Binaries}, Run: n.Containerd.Run, Ready: n.Containerd.Ready, Revision: n.Containerd.Revision},
-		{Name: names.Images, After: []string{names.Containerd}, Run: afterNode(importer.Run), Ready: importer.Ready},
-		{Name: names.Kubelet, After: withContainerd, Run: afterAPI(n.Kubelet.Run), Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
+		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
+		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: n.Kubelet.Run, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
 		kubeProxy,
 		{Name: names.NodeLabels, After: []string{names.Kubelet}, Run: n.Labels.Run},
 	}
@@ -78,13 +68,13 @@ func Components(cfg config.Config, n *Node, opts Options) []supervisor.Component
 			supervisor.Skipped(names.Network, "network.backend is none: install a CNI plugin"))
 	} else {
 		// New containers wait for this component, so it does not wait for the API server.
-		enforce := func(ctx context.Context) error { return n.NetworkPolicy.Run(ctx, opts.WaitForAPI) }
+		enforce := func(ctx context.Context) error { return n.NetworkPolicy.Run(ctx, opts.API.Until) }
 		list = append(list,
 			supervisor.Component{Name: names.NetworkPolicy, After: withContainerd, Run: enforce, Ready: n.NetworkPolicy.Ready, Message: n.NetworkPolicy.Message},
-			supervisor.Component{Name: names.Network, After: opts.After, Run: afterAPI(n.Network.Run), Ready: n.Network.Ready})
+			supervisor.Component{Name: names.Network, After: opts.After, Waits: api, Run: n.Network.Run, Ready: n.Network.Ready})
 	}
 	for i := range list {
-		list[i].Retry, list[i].RestartDelay = opts.Isolated, restartDelay
+		list[i].Essential, list[i].RestartDelay = opts.Essential, restartDelay
 	}
 	return list
 }

@@ -18,19 +18,21 @@ import (
 func newCAFollower(s *subsystems) *rotation.Follower {
 	return &rotation.Follower{
 		Paths: s.config.Paths(), Server: s.config.Node.Name, Documents: s.documents, Restart: s.restart,
-		Adopt: func(ctx context.Context, next pki.SharedKeys) error { return installCAs(ctx, s, next) },
+		Adopt:   func(ctx context.Context, next pki.SharedKeys) error { return installCAs(ctx, s, next) },
+		Publish: func(ctx context.Context) error { return resealKeys(ctx, s) },
 	}
 }
 
-// installCAs installs new CAs. It also updates the CA hash in the default tokens, and the keys for
-// new servers in an external datastore.
+// installCAs installs new CAs, and updates the CA hash in the default tokens.
 func installCAs(ctx context.Context, s *subsystems, next pki.SharedKeys) error {
 	if err := s.pki.Adopt(ctx, next); err != nil {
 		return err
 	}
-	if err := token.UpdateCAHash(s.config); err != nil {
-		return err
-	}
+	return token.UpdateCAHash(s.config)
+}
+
+// resealKeys updates the keys for new servers in an external datastore.
+func resealKeys(ctx context.Context, s *subsystems) error {
 	if datastore.Kind(s.config) != config.DatastoreExternal {
 		return nil
 	}

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/addons/clusterdns"
@@ -44,21 +43,21 @@ func processComponents(s *subsystems) []supervisor.Component {
 		{Name: names.Memory, Run: process.AdaptGC},
 		{Name: names.Clock, Run: func(ctx context.Context) error { return s.clock.Run(ctx, s.restart) }},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
-		{Name: names.Certificates, Once: true, Run: s.pki.Ensure},
+		{Name: names.Certificates, Essential: true, Once: true, Run: s.pki.Ensure},
 		{Name: names.CertificateRenewal, After: []string{names.Certificates}, Run: s.pki.Run},
 	}
 }
 
 func datastoreComponents(s *subsystems) []supervisor.Component {
 	store := supervisor.Component{
-		Name: names.Datastore, After: []string{names.Certificates},
+		Name: names.Datastore, Essential: true, After: []string{names.Certificates},
 		Run: recordRemoval(s.config, s.datastore.Run), Ready: s.datastore.Ready,
 	}
 	var list []supervisor.Component
 	if s.etcdBalancer != nil {
 		store.After = append(store.After, names.EtcdLoadBalancer)
 		list = append(list, supervisor.Component{
-			Name: names.EtcdLoadBalancer, After: []string{names.Certificates}, Run: s.etcdBalancer.Run, Ready: s.etcdBalancer.Listening,
+			Name: names.EtcdLoadBalancer, Essential: true, After: []string{names.Certificates}, Run: s.etcdBalancer.Run, Ready: s.etcdBalancer.Listening,
 		})
 	}
 	list = append(list, store)
@@ -75,15 +74,15 @@ func controlPlaneComponents(s *subsystems) []supervisor.Component {
 	egress := tunnel.NewEgress(s.tunnels, s.config.Paths().EgressSocket, s.machines.Machines.NodeOf)
 	user := manifests.New(s.config, s.kubeconfig)
 	list := []supervisor.Component{
-		{Name: names.APIListener, After: []string{names.Certificates}, Run: s.listener.Run, Ready: s.listener.Ready},
-		{Name: names.EgressSelector, Run: egress.Run, Ready: egress.Ready},
+		{Name: names.APIListener, Essential: true, After: []string{names.Certificates}, Run: s.listener.Run, Ready: s.listener.Ready},
+		{Name: names.EgressSelector, Essential: true, Run: egress.Run, Ready: egress.Ready},
 		{
-			Name: names.APIServer, After: []string{names.Datastore, names.APIListener, names.EgressSelector, names.SecretsKeys},
+			Name: names.APIServer, Essential: true, After: []string{names.Datastore, names.APIListener, names.EgressSelector, names.CAAdoption, names.SecretsKeys},
 			Run: s.apiServer.Run, Ready: s.apiServer.Ready,
 		},
 		{
-			Name: names.Manifests, After: []string{names.APIServer}, Wants: []string{names.Images}, Retry: true,
-			Run: node.RunAfter(s.apiServer.WaitForDiscovery, user.Run), Ready: user.Ready,
+			Name: names.Manifests, After: []string{names.APIServer}, Wants: []string{names.Images},
+			Waits: s.waitForDiscovery(), Run: user.Run, Ready: user.Ready,
 		},
 	}
 	if apiserver.UserManagesEncryption(s.config) {
@@ -91,7 +90,7 @@ func controlPlaneComponents(s *subsystems) []supervisor.Component {
 		return append(list, supervisor.Skipped(names.SecretsKeys, reason), supervisor.Skipped(names.SecretsEncryption, reason))
 	}
 	return append(list,
-		supervisor.Component{Name: names.SecretsKeys, After: []string{names.Certificates, names.Datastore}, Once: true, Run: s.encryption.Ensure},
+		supervisor.Component{Name: names.SecretsKeys, Essential: true, After: []string{names.Datastore, names.CAAdoption}, Once: true, Run: s.encryption.Ensure},
 		supervisor.Component{Name: names.SecretsEncryption, After: []string{names.APIServer}, Run: s.encryption.Run, Message: s.encryption.StatusMessage})
 }
 
@@ -103,18 +102,24 @@ func clusterComponents(s *subsystems) []supervisor.Component {
 		restart: s.restart, lockRestart: follower.AcquireRestartLock, usesProxy: process.UsesProxy,
 	}
 	list := []supervisor.Component{
-		{Name: names.JoinToken, After: []string{names.Certificates}, Once: true, Run: func(context.Context) error { return token.Ensure(s.config) }},
-		{Name: names.MachineRegistry, After: []string{names.Datastore}, Run: s.machines.Run, Ready: s.machines.Ready},
+		{Name: names.JoinToken, Essential: true, After: []string{names.Certificates}, Once: true, Run: func(context.Context) error { return token.Ensure(s.config) }},
+		// The API server cannot authenticate nodes without the registry, and an evicted server must stop.
+		{Name: names.MachineRegistry, Essential: true, After: []string{names.Datastore}, Run: s.machines.Run, Ready: s.machines.Ready},
 		{
 			Name: names.JoinAPI, After: []string{names.Datastore, names.APIListener, names.JoinToken},
-			Run: node.RunAfter(s.apiServer.WaitForServing, afterNode(s.node, s.join.WaitForRequest, s.join.Run)), Ready: s.join.Ready,
+			Waits: s.waitForJoinAPI(), Run: s.join.Run, Ready: s.join.Ready,
 		},
 		{Name: names.ServerList, After: []string{names.Datastore}, Run: servers.Run},
+		{Name: names.CAAdoption, Essential: true, After: []string{names.Datastore, names.JoinToken}, Once: true, Run: follower.CatchUp},
 		{Name: names.CARotation, After: []string{names.APIServer}, Run: follower.Run},
 	}
 	if datastore.Kind(s.config) == config.DatastoreEtcd {
 		monitor := &epochMonitor{config: s.config, documents: s.documents, restart: s.restart}
 		list = append(list, supervisor.Component{Name: names.Fencing, After: []string{names.APIListener}, Run: monitor.Run, Ready: monitor.Ready})
+	}
+	if datastore.Kind(s.config) == config.DatastoreSQLite {
+		nodes := machines.NewServerNodes(s.nodes, s.connect, s.documents, s.machines.Machines)
+		list = append(list, supervisor.Component{Name: names.NodeFinalizers, After: []string{names.APIServer}, Once: true, Run: nodes.ReleaseAll})
 	}
 	return list
 }
@@ -133,7 +138,7 @@ func snapshotComponents(s *subsystems) []supervisor.Component {
 func snapshotSchedule(s *subsystems) supervisor.Component {
 	return supervisor.Component{
 		Name: names.SnapshotSchedule, After: []string{names.APIServer},
-		Run: s.scheduledSnapshots.Run(s.snapshots.Run, nil), Ready: s.scheduledSnapshots.Ready(s.snapshots.Ready), Message: s.scheduledSnapshots.Message("disabled"),
+		Run: s.snapshots.Run, Ready: s.snapshots.Ready, Enabled: s.scheduledSnapshots,
 	}
 }
 
@@ -155,19 +160,15 @@ func leaderComponents(s *subsystems) []supervisor.Component {
 			supervisor.Component{Name: names.EtcdVoters, After: []string{names.APIServer}, Run: func(ctx context.Context) error { return nodes.Run(ctx, members.Run) }},
 			supervisor.Component{Name: names.Defragmentation, After: []string{names.APIServer}, Run: s.maintenance.Maintain})
 	}
-	for i, c := range list {
-		list[i].Retry = true
-		if kind != config.DatastoreSQLite && c.Skip == "" {
-			list[i].Run, list[i].Ready = s.election.OnlyOnLeader(c.Run, c.Ready)
-			list[i].After = append([]string{names.LeaderElection}, c.After...)
-		}
+	for i := range list {
+		list[i].LeaderOnly = true
 	}
 	if kind == config.DatastoreSQLite {
 		return append(list, supervisor.Skipped(names.LeaderElection, "a cluster with SQLite has one server"))
 	}
 	return append(list, supervisor.Component{
 		Name: names.LeaderElection, After: []string{names.Datastore, names.APIListener},
-		Run: node.RunAfter(s.apiServer.WaitForServing, s.election.Run), Ready: s.election.Ready,
+		Waits: s.waitForServing(), Run: s.election.Run, Ready: s.election.Ready, Elects: s.election,
 	})
 }
 
@@ -179,7 +180,7 @@ func controllers(s *subsystems) []supervisor.Component {
 		Kubeconfig: s.kubeconfig, Nodes: s.nodes, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
 	})
 	list := []supervisor.Component{
-		{Name: names.ControllerManager, After: []string{names.APIServer}, Run: node.RunAfter(s.apiServer.WaitForDiscovery, manager.Run), Ready: manager.Ready},
+		{Name: names.ControllerManager, After: []string{names.APIServer}, Waits: s.waitForDiscovery(), Run: manager.Run, Ready: manager.Ready},
 		{Name: names.Scheduler, After: []string{names.APIServer}, Run: sched.Run, Ready: sched.Ready},
 		{Name: names.ClusterUpgrade, After: []string{names.APIServer}, Run: upgrades.Run},
 	}
@@ -192,7 +193,7 @@ func controllers(s *subsystems) []supervisor.Component {
 	// controller could assign the pod CIDR of one node to another, too.
 	ipam := controllermanager.NewNodeIPAM(s.config, controllermanager.Inputs{Paths: paths}, nodecache.New(s.connect))
 	return append(list, supervisor.Component{
-		Name: names.NodeIPAM, After: []string{names.Datastore, names.APIListener}, Run: node.RunAfter(s.apiServer.WaitForServing, ipam.Run), Ready: ipam.Ready,
+		Name: names.NodeIPAM, After: []string{names.Datastore, names.APIListener}, Waits: s.waitForServing(), Run: ipam.Run, Ready: ipam.Ready,
 	})
 }
 
@@ -204,23 +205,23 @@ func addons(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{
 		{
 			Name: names.PackagedComponents, After: []string{names.APIServer}, Wants: []string{names.Images},
-			Run: node.RunAfter(s.apiServer.WaitForDiscovery, s.packaged.Run), Ready: s.packaged.Ready,
+			Waits: s.waitForDiscovery(), Run: s.packaged.Run, Ready: s.packaged.Ready,
 		},
 		{
 			Name: names.ClusterDNS, After: []string{names.APIServer},
-			Run: s.clusterDNS.Run(dns.Run, dns.Remove), Ready: s.clusterDNS.Ready(dns.Ready), Message: s.clusterDNS.Message("disabled"),
+			Run: dns.Run, Ready: dns.Ready, Enabled: s.clusterDNS, OnDisable: dns.Remove,
 		},
 		{
 			Name: names.ServiceLB, After: []string{names.APIServer},
-			Run: s.serviceLB.Run(lb.Run, nil), Ready: s.serviceLB.Ready(lb.Ready), Message: s.serviceLB.Message("disabled"),
+			Run: lb.Run, Ready: lb.Ready, Enabled: s.serviceLB,
 		},
 		{
 			Name: names.Helm, After: []string{names.APIServer},
-			Run: s.helm.Run(charts.Run, charts.Detach), Ready: s.helm.Ready(charts.Ready), Message: s.helm.Message("disabled"),
+			Run: charts.Run, Ready: charts.Ready, Enabled: s.helm, OnDisable: charts.Detach,
 		},
 		{
 			Name: names.LocalStorage, After: []string{names.APIServer},
-			Run: s.localStorage.Run(volumes.Run, nil), Ready: s.localStorage.Ready(volumes.Ready), Message: s.localStorage.Message("disabled"),
+			Run: volumes.Run, Ready: volumes.Ready, Enabled: s.localStorage,
 		},
 	}
 }
@@ -236,13 +237,13 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 		return list
 	}
 	role, account := labels.NewRoleLabeler(s.kubeconfig, s.config.Node.Name), serviceaccount.New(s.kubeconfig)
-	list := node.Components(s.config, s.node, node.Options{After: []string{names.Certificates}, WaitForAPI: s.apiServer.WaitForServing, Isolated: true})
+	list := node.Components(s.config, s.node, node.Options{After: []string{names.Certificates}, API: s.waitForServing()[0]})
 	return append(list,
 		kubeletRedirects(s),
 		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart).Run},
-		supervisor.Component{Name: names.NodeRole, After: []string{names.Kubelet}, Retry: true, Run: role.Run, Ready: role.Ready},
+		supervisor.Component{Name: names.NodeRole, After: []string{names.Kubelet}, Run: role.Run, Ready: role.Ready},
 		supervisor.Component{
-			Name: names.DefaultServiceAccount, After: []string{names.Certificates}, Run: node.RunAfter(s.apiServer.WaitForServing, account.Run), Ready: account.Ready,
+			Name: names.DefaultServiceAccount, After: []string{names.Certificates}, Waits: s.waitForServing(), Run: account.Run, Ready: account.Ready,
 		})
 }
 
@@ -259,30 +260,4 @@ func kubeletRedirects(s *subsystems) supervisor.Component {
 		Hub: s.tunnels, Addresses: s.machines.KubeletAddresses, NodeOf: s.machines.Machines.NodeOf, Gateways: s.machines.PodGateways, Interfaces: podlink.Prefix + "*",
 	}
 	return supervisor.Component{Name: names.KubeletRedirects, After: []string{names.JoinAPI}, Run: r.Run}
-}
-
-// afterNode returns a Run that waits until the node is ready, or until the component is needed.
-func afterNode(n *node.Node, needed func(context.Context), run func(context.Context) error) func(context.Context) error {
-	if n == nil {
-		return run
-	}
-	return func(ctx context.Context) error {
-		waitForAny(ctx, n.WaitUntilReady, needed)
-		return run(ctx)
-	}
-}
-
-// waitForAny returns when one of the functions has returned, or when ctx is done. It cancels the
-// others.
-func waitForAny(ctx context.Context, waits ...func(context.Context)) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var all sync.WaitGroup
-	for _, wait := range waits {
-		all.Go(func() {
-			wait(ctx)
-			cancel()
-		})
-	}
-	all.Wait()
 }

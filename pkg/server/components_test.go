@@ -4,12 +4,14 @@ import (
 	"context"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 func testConfig(t *testing.T) config.Config {
@@ -53,6 +55,22 @@ func TestStartOrder(t *testing.T) {
 			}
 			golden.Check(t, "order."+name+".golden", []byte(order))
 		})
+	}
+}
+
+// Only the API server, its dependencies and the registry may end the process: see ADR 4.
+func TestOnlyWhatTheAPINeedsIsEssential(t *testing.T) {
+	t.Parallel()
+	list := components(testSubsystems(t, testConfig(t)))
+	needed := []string{names.APIServer, names.MachineRegistry}
+	for i := 0; i < len(needed); i++ {
+		at := slices.IndexFunc(list, func(c supervisor.Component) bool { return c.Name == needed[i] })
+		needed = append(needed, list[at].After...)
+	}
+	for _, c := range list {
+		if c.Essential != slices.Contains(needed, c.Name) {
+			t.Errorf("%s is essential: %t", c.Name, c.Essential)
+		}
 	}
 }
 

@@ -1,9 +1,6 @@
 package server
 
 import (
-	"cmp"
-	"context"
-
 	"github.com/kelp-project/kelp/pkg/addons/gateway/gatewayapi"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -15,27 +12,16 @@ import (
 func gatewayComponents(s *subsystems) []supervisor.Component {
 	ingresses := ingress.New(ingress.Options{Kubeconfig: s.kubeconfig, ClusterDomain: s.config.Network.ClusterDomain})
 	gateways := gatewayapi.New(gatewayapi.Options{Kubeconfig: s.kubeconfig, Addresses: s.loadBalancerAddresses})
-	list := []struct {
-		name       string
-		run, ready func(context.Context) error
-		remove     func(context.Context) error // cleans up while the gateway is disabled, or nil
-		wants      []string
-	}{
-		{names.Ingress, ingresses.Run, ingresses.Ready, ingresses.Remove, nil},
-		// The CustomResourceDefinitions are large: pods need CoreDNS first.
-		{names.GatewayAPI, gateways.Run, gateways.Ready, gateways.Remove, []string{names.PackagedComponents}},
+	after := []string{names.APIServer}
+	return []supervisor.Component{
+		{Name: names.Ingress, After: after, Run: ingresses.Run, Ready: ingresses.Ready, Enabled: s.gateway, OnDisable: ingresses.Remove},
+		{
+			// The CustomResourceDefinitions are large: pods need CoreDNS first.
+			Name: names.GatewayAPI, After: after, Wants: []string{names.PackagedComponents},
+			Run: gateways.Run, Ready: gateways.Ready, Enabled: s.gateway, OnDisable: gateways.Remove,
+		},
+		{Name: names.GatewayCertificates, After: after, Run: s.websites.Run, Ready: s.websites.Ready, Message: s.websites.Message, Enabled: s.gateway},
 	}
-	var components []supervisor.Component
-	for _, c := range list {
-		components = append(components, supervisor.Component{
-			Name: c.name, After: []string{names.APIServer}, Wants: c.wants,
-			Run: s.gateway.Run(c.run, c.remove), Ready: s.gateway.Ready(c.ready), Message: s.gateway.Message("disabled"),
-		})
-	}
-	return append(components, supervisor.Component{
-		Name: names.GatewayCertificates, After: []string{names.APIServer}, Run: s.gateway.Run(s.websites.Run, nil), Ready: s.gateway.Ready(s.websites.Ready),
-		Message: func() string { return cmp.Or(s.gateway.Message("disabled")(), s.websites.Message()) },
-	})
 }
 
 // loadBalancerAddresses returns the addresses that Services and Gateways can have for themselves.

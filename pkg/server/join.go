@@ -40,6 +40,9 @@ func Join(ctx context.Context, loaded config.Config, origins config.Origins) (jo
 	var unpacking sync.WaitGroup
 	epoch, err := member.JoinServers(ctx, func(cluster join.Cluster) (config.Config, error) {
 		cfg, err := settings.Complete(loaded, cluster.Settings, origins)
+		if err == nil {
+			err = datastore.Check(cfg)
+		}
 		if err == nil && !cfg.Components.DisableAgent {
 			// The other server may migrate its data first, which takes seconds.
 			unpacking.Go(func() { unpackBinaries(ctx, cfg.Paths()) })

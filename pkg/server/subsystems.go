@@ -43,6 +43,8 @@ type options struct {
 	source  reload.Source
 	restart func() // restarts the process
 	starts  uint64 // how often kelp has started, for metrics
+	// snapshot returns the state of the components.
+	snapshot func() supervisor.Snapshot
 	// serversExpected is set if other servers may join or rejoin at any moment.
 	serversExpected bool
 }
@@ -75,9 +77,6 @@ type subsystems struct {
 	status    http.Handler // health checks and metrics
 	listener  *listener.Server
 	apiServer *apiserver.APIServer
-
-	// components returns the state of the components. It is set when there is a supervisor.
-	components *latest.Value[func() supervisor.Snapshot]
 }
 
 // newSubsystems only calls constructors: it starts nothing and changes no files.
@@ -92,7 +91,6 @@ func newSubsystems(opts options) (*subsystems, error) {
 		localStorage:       toggle.New(!cfg.Disabled(names.LocalStorage)),
 		gateway:            toggle.New(!cfg.Disabled(names.Gateway)),
 		helm:               toggle.New(!cfg.Disabled(names.Helm)),
-		components:         latest.New[func() supervisor.Snapshot](),
 	}
 	var err error
 	if s.etcdBalancer, err = newEtcdBalancer(s.datastore); err != nil {
@@ -125,14 +123,6 @@ func newSubsystems(opts options) (*subsystems, error) {
 
 // connect returns a client of the API server.
 func (s *subsystems) connect() (kubernetes.Interface, error) { return kubeclient.New(s.kubeconfig) }
-
-// snapshot returns the state of the components. It is empty before there is a supervisor.
-func (s *subsystems) snapshot() supervisor.Snapshot {
-	if snapshot, ok, _ := s.components.Peek(); ok {
-		return snapshot()
-	}
-	return supervisor.Snapshot{}
-}
 
 // newDocuments returns the cluster's documents in a datastore. With urls it reads them from those
 // etcd members.

@@ -5,9 +5,9 @@
 //	              ▲   │                              │
 //	    failing ──┘   └──────────► failed ◄──────────┘          (skipped: not in this mode)
 //
-// A component fails when its Run panics or returns early. Then all components stop and the process
-// exits, unless the component has Retry set. In that case the others continue, and Run is called
-// again after a back-off or when the component's configuration changes.
+// A component fails when its Run panics or returns early. The others continue, and Run is called
+// again after a back-off or when the component's configuration changes. Only if the component is
+// Essential, all components stop and the process exits.
 //
 // Many upstream components work only once per process. Their errors are made with RestartRequired,
 // and the supervisor requests a restart of the process to retry them.

@@ -25,7 +25,7 @@ func check(components []Component) error {
 		byName[c.Name] = c
 	}
 	for _, c := range components {
-		for _, after := range c.before() {
+		for _, after := range c.needs() {
 			if _, ok := byName[after]; !ok {
 				problems = append(problems, fmt.Errorf("component %q depends on unknown component %q", c.Name, after))
 			}
@@ -50,7 +50,7 @@ func findLoop(components []Component, byName map[string]Component) []string {
 			return nil
 		}
 		path = append(path, name)
-		for _, after := range byName[name].before() {
+		for _, after := range byName[name].needs() {
 			if loop := walk(after); loop != nil {
 				return loop
 			}
@@ -70,9 +70,20 @@ func findLoop(components []Component, byName map[string]Component) []string {
 // before returns the names of the components that c starts after.
 func (c Component) before() []string { return slices.Concat(c.After, c.Wants) }
 
+// needs returns the names of all components that c waits for in any way.
+func (c Component) needs() []string {
+	names := c.before()
+	for _, w := range c.Waits {
+		names = append(names, w.For)
+	}
+	return names
+}
+
 // Order returns the start order, with a line for each component: its wave, name and dependencies.
-// The components of a wave start at the same time. Dependencies from Wants have a question mark.
+// The components of a wave start at the same time. Dependencies from Wants have a question mark, and
+// those from Waits their condition.
 func Order(components []Component) (string, error) {
+	components = resolve(components)
 	if err := check(components); err != nil {
 		return "", err
 	}
@@ -87,33 +98,43 @@ func Order(components []Component) (string, error) {
 			return d
 		}
 		d := 0
-		for _, after := range byName[name].before() {
+		for _, after := range byName[name].needs() {
 			d = max(d, depth(after)+1)
 		}
 		wave[name] = d
 		return d
 	}
-	lines := make([]string, 0, len(components))
+	slices.SortStableFunc(components, func(a, b Component) int { return depth(a.Name) - depth(b.Name) })
+	var order strings.Builder
 	for _, c := range components {
-		line := fmt.Sprintf("%d %s", depth(c.Name), c.Name)
-		if c.Once {
-			line += " (once)"
-		}
-		if c.Retry && c.Skip == "" {
-			line += " (retried)"
-		}
-		before := slices.Clone(c.After)
-		for _, name := range c.Wants {
-			before = append(before, name+"?")
-		}
-		if len(before) > 0 {
-			line += " ← " + strings.Join(before, ", ")
-		}
-		if c.Skip != "" {
-			line += " (skipped: " + c.Skip + ")"
-		}
-		lines = append(lines, line)
+		fmt.Fprintf(&order, "%d %s\n", depth(c.Name), c.describe())
 	}
-	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(a[:1], b[:1]) })
-	return strings.Join(lines, "\n") + "\n", nil
+	return order.String(), nil
+}
+
+// describe returns the name, properties and dependencies of a component.
+func (c Component) describe() string {
+	if c.Skip != "" {
+		return c.Name + " (skipped: " + c.Skip + ")"
+	}
+	line := c.Name
+	for _, p := range []struct {
+		has  bool
+		text string
+	}{{c.Once, "once"}, {c.Essential, "essential"}, {c.LeaderOnly, "leader only"}, {c.Enabled != nil, "switch"}} {
+		if p.has {
+			line += " (" + p.text + ")"
+		}
+	}
+	needs := slices.Clone(c.After)
+	for _, name := range c.Wants {
+		needs = append(needs, name+"?")
+	}
+	for _, w := range c.Waits {
+		needs = append(needs, w.For+" ["+w.State+"]")
+	}
+	if len(needs) > 0 {
+		line += " ← " + strings.Join(needs, ", ")
+	}
+	return line
 }

@@ -37,7 +37,7 @@ func RestartRequired(err error) error { return restartError{err} }
 // true, the calling goroutine must block forever.
 func (s *Supervisor) Fail(name string, err error) bool {
 	p := s.byName[name]
-	if p == nil || !p.Retry || s.opts.Restart == nil {
+	if p == nil || p.Essential || s.opts.Restart == nil {
 		return false
 	}
 	select {
@@ -49,7 +49,7 @@ func (s *Supervisor) Fail(name string, err error) bool {
 
 // retries reports whether a component runs again after err.
 func (s *Supervisor) retries(p *part, err error) bool {
-	return p.Retry && p.ctx.Err() == nil && (s.opts.Restart != nil || !needsRestart(err))
+	return !p.Essential && p.ctx.Err() == nil && (s.opts.Restart != nil || !needsRestart(err))
 }
 
 func needsRestart(err error) bool { return errors.As(err, new(restartError)) }

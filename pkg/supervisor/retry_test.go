@@ -17,7 +17,7 @@ func TestFailedComponentIsRetriedWhileOthersRun(t *testing.T) {
 		var runs []time.Duration
 		var works atomic.Bool
 		began := time.Now()
-		kubelet := Component{Name: "kubelet", Retry: true, Run: func(ctx context.Context) error {
+		kubelet := Component{Name: "kubelet", Run: func(ctx context.Context) error {
 			if runs = append(runs, time.Since(began)); len(runs) < 5 {
 				return errors.New("no such device")
 			}
@@ -64,7 +64,7 @@ func TestFailedComponentIsRetriedWhenItsConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var revision atomic.Value
 		revision.Store("typo")
-		s, stop := begin(t, []Component{{Name: "kubelet", Retry: true, Revision: func() string { return revision.Load().(string) }, Run: func(ctx context.Context) error {
+		s, stop := begin(t, []Component{{Name: "kubelet", Revision: func() string { return revision.Load().(string) }, Run: func(ctx context.Context) error {
 			if revision.Load() == "typo" {
 				return errors.New("unknown field")
 			}
@@ -106,7 +106,7 @@ func TestProcessRestartsForAComponentThatNeedsIt(t *testing.T) {
 				began := time.Now()
 				restarted := make(chan time.Duration, 1)
 				_, stop := begin(t, []Component{{
-					Name: "kubelet", Retry: true, RestartDelay: 10 * time.Minute, Ready: func(context.Context) error { return c.ready },
+					Name: "kubelet", RestartDelay: 10 * time.Minute, Ready: func(context.Context) error { return c.ready },
 					Run: func(context.Context) error {
 						<-time.After(c.lasts)
 						return RestartRequired(errors.New("it ended"))
@@ -138,7 +138,7 @@ func TestExitRequestFailsOnlyItsComponent(t *testing.T) {
 		components := []Component{
 			{Name: "api", Run: untilDone},
 			// Upstream requests the exit on the goroutine of Run, which then never returns.
-			{Name: "kubelet", Retry: true, Run: func(context.Context) error {
+			{Name: "kubelet", Run: func(context.Context) error {
 				accepted <- s.Fail("api", errors.New("exit"))
 				accepted <- s.Fail("kubelet", errors.New("no CSINode"))
 				<-park
@@ -169,7 +169,7 @@ func TestExitRequestFailsOnlyItsComponent(t *testing.T) {
 
 func TestFailureIsFinalIfTheProcessCannotRestart(t *testing.T) {
 	t.Parallel()
-	s, err := New([]Component{{Name: "kubelet", Retry: true, Run: func(context.Context) error { return RestartRequired(errors.New("it ended")) }}}, Options{})
+	s, err := New([]Component{{Name: "kubelet", Run: func(context.Context) error { return RestartRequired(errors.New("it ended")) }}}, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

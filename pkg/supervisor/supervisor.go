@@ -85,6 +85,7 @@ func (p *part) abandon() { p.once.Do(func() { close(p.ended) }) }
 
 // New returns a supervisor for components, or an error if their dependencies are invalid.
 func New(components []Component, opts Options) (*Supervisor, error) {
+	components = resolve(components)
 	if err := check(components); err != nil {
 		return nil, err
 	}

@@ -162,7 +162,7 @@ func TestFailureStopsAllComponents(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var r recorder
-			s, err := New([]Component{r.component("base"), {Name: "bad", After: []string{"base"}, Run: fail}}, Options{})
+			s, err := New([]Component{r.component("base"), {Name: "bad", Essential: true, After: []string{"base"}, Run: fail}}, Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

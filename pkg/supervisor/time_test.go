@@ -248,7 +248,7 @@ func TestRunReturnsTheFirstError(t *testing.T) {
 				return errors.New(text)
 			}
 		}
-		s, err := New([]Component{{Name: "late", Run: failing(time.Hour, "collateral")}, {Name: "early", Run: failing(time.Second, "cause")}}, Options{})
+		s, err := New([]Component{{Name: "late", Essential: true, Run: failing(time.Hour, "collateral")}, {Name: "early", Essential: true, Run: failing(time.Second, "cause")}}, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -107,6 +107,28 @@ func (s *ServerNodes) Release(ctx context.Context, name string) error {
 	return s.patch(ctx, n, slices.DeleteFunc(slices.Clone(n.Finalizers), func(f string) bool { return f == memberFinalizer }))
 }
 
+// ReleaseAll removes the finalizer from all Nodes, in a cluster without etcd members. A snapshot of
+// an etcd cluster can be restored into SQLite.
+func (s *ServerNodes) ReleaseAll(ctx context.Context) error {
+	return s.Run(ctx, func(ctx context.Context) error {
+		all, err := s.nodes.List(labels.Everything())
+		if err != nil {
+			return fmt.Errorf("list nodes: %w", err)
+		}
+		for _, n := range all {
+			if i := slices.Index(n.Finalizers, memberFinalizer); i >= 0 {
+				// Unlike a merge patch, this does not conflict with the heartbeats of a kubelet.
+				patch := fmt.Sprintf(`[{"op":"test","path":"/metadata/finalizers/%d","value":%q},{"op":"remove","path":"/metadata/finalizers/%[1]d"}]`, i, memberFinalizer)
+				_, err := s.client.CoreV1().Nodes().Patch(ctx, n.Name, types.JSONPatchType, []byte(patch), metav1.PatchOptions{FieldManager: "kelp"})
+				if err != nil && !apierrors.IsNotFound(err) {
+					return fmt.Errorf("remove finalizer of node %s: %w", n.Name, err)
+				}
+			}
+		}
+		return nil
+	})
+}
+
 // Delete implements voters.Nodes.
 func (s *ServerNodes) Delete(ctx context.Context, name string) error {
 	if err := s.client.CoreV1().Nodes().Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {

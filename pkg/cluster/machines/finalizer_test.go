@@ -3,6 +3,7 @@ package machines
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -65,5 +66,18 @@ func TestChecksOfServerNodesSendNoRequests(t *testing.T) {
 		return s.Release(ctx, "two")
 	}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestNodesOfFormerEtcdMembersAreReleased(t *testing.T) {
+	t.Parallel()
+	client := fake.NewClientset(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "two", Finalizers: []string{memberFinalizer, "example.test/other"}}})
+	connect := func() (kubernetes.Interface, error) { return client, nil }
+	if err := NewServerNodes(nodecache.New(connect), connect, nil, nil).ReleaseAll(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n, err := client.CoreV1().Nodes().Get(t.Context(), "two", metav1.GetOptions{})
+	if err != nil || !slices.Equal(n.Finalizers, []string{"example.test/other"}) {
+		t.Errorf("the node is %v, %v", n, err)
 	}
 }

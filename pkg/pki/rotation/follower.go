@@ -13,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -23,6 +24,8 @@ const (
 	restartDocument = "restarting"
 	// restartTimeout is the time after which other servers ignore the lock.
 	restartTimeout = 2 * time.Minute
+	// lockInterval is how often a start tries to get the lock.
+	lockInterval = time.Second
 )
 
 // generation is the content of the document. It does not exist before the first rotation.
@@ -74,6 +77,29 @@ type Follower struct {
 	Adopt     func(context.Context, pki.SharedKeys) error
 	// Restart restarts this server. Existing connections and etcd trust a distrusted CA until then.
 	Restart func()
+	// Publish, if set, is called by Run after an adoption, when the server has started.
+	Publish func(context.Context) error
+
+	unpublished bool
+}
+
+// CatchUp adopts a generation that was created while this server was stopped. Other documents may be
+// encrypted with its sealing key. It must have returned before Run is called.
+func (f *Follower) CatchUp(ctx context.Context) error {
+	for ; ctx.Err() == nil; poll.Pause(ctx, lockInterval) {
+		stored, err := state.Get[generation](ctx, f.Documents, document)
+		if err != nil {
+			return err
+		}
+		have, err := pki.ReadSharedKeys(f.Paths)
+		if err != nil || stored.Number <= have.Generation {
+			return err
+		}
+		if err := f.adopt(ctx, stored, have); !errors.Is(err, state.ErrPending) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Run adopts each new generation until ctx ends.
@@ -89,10 +115,28 @@ func (f *Follower) apply(ctx context.Context, stored generation) error {
 	case err != nil:
 		return err
 	case stored.Number == have.Generation:
-		return f.releaseRestartLock(ctx)
+		return errors.Join(f.publish(ctx), f.releaseRestartLock(ctx))
 	case stored.Number < have.Generation:
 		return f.replace(ctx, have)
 	}
+	err = f.adopt(ctx, stored, have)
+	if failed := f.publish(ctx); failed != nil {
+		return failed
+	}
+	return err
+}
+
+func (f *Follower) publish(ctx context.Context) error {
+	if !f.unpublished || f.Publish == nil {
+		return nil
+	}
+	err := f.Publish(ctx)
+	f.unpublished = err != nil
+	return err
+}
+
+// adopt installs a newer generation. It returns state.ErrPending if the server has to restart.
+func (f *Follower) adopt(ctx context.Context, stored generation, have pki.SharedKeys) error {
 	next, err := stored.open(f.Paths)
 	if err != nil {
 		return fmt.Errorf("%w: if the old CAs were distrusted while this server was stopped, it has to join the cluster again", err)
@@ -106,6 +150,7 @@ func (f *Follower) apply(ctx context.Context, stored generation) error {
 	if err := f.Adopt(ctx, next); err != nil {
 		return err
 	}
+	f.unpublished = true
 	log.G(ctx).WithField("revision", next.Generation).Info("adopted new CAs and re-issued certificates")
 	if restart {
 		log.G(ctx).Info("restarting to close connections authenticated by old CAs")

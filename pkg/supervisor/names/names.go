@@ -29,6 +29,7 @@ const (
 
 // Cluster membership, certificates and upgrades.
 const (
+	CAAdoption         = "ca-adoption" // installs CAs that were rotated while this server was stopped
 	CARotation         = "ca-rotation"
 	Certificates       = "certificates"
 	CertificateRenewal = "certificate-renewal"
@@ -40,6 +41,7 @@ const (
 	LeaderElection     = "leader-election"
 	LoadBalancer       = "loadbalancer" // an agent's connections to the API servers
 	MachineRegistry    = "machine-registry"
+	NodeFinalizers     = "node-finalizers" // releases the Nodes of etcd members after a restore into SQLite
 	ServerList         = "server-list"
 	Tunnel             = "tunnel"
 )

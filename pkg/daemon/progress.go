@@ -1,4 +1,4 @@
-package server
+package daemon
 
 import (
 	"fmt"
@@ -11,7 +11,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
-// requiredComponents are the components without which no pod can be created and run.
+// requiredComponents are the components without which no pod can be created and run. An agent has
+// only the kubelet.
 var requiredComponents = []string{names.APIServer, names.Kubelet, names.NodeRole, names.DefaultServiceAccount}
 
 // progress reports the start to systemd. The start is complete when the node is ready, or when a

@@ -1,0 +1,69 @@
+package daemon
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/upgrade/machine"
+)
+
+// Plan is what a process runs.
+type Plan struct {
+	Config     config.Config // complete
+	APIURL     string        // where this machine reaches the API
+	Components []supervisor.Component
+	Reloader   *reload.Reloader
+	Status     http.Handler // health checks and metrics
+
+	// Confirmed is called when the start is complete and this version stays. It may be nil.
+	Confirmed func(context.Context)
+	// HandleExit reports whether it has handled a component's request to exit the process. It may be
+	// nil.
+	HandleExit func(ctx context.Context, component string, err error) bool
+	// RestartHelps reports whether to restart the process after a failure. It may be nil.
+	RestartHelps func(context.Context) bool
+}
+
+// supervise runs the components of a role. It reports whether to restart the process.
+func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.Guard, watchdog *process.Watchdog) (bool, error) {
+	inner, restart := process.NewRestart(ctx)
+	var s *supervisor.Supervisor // set before anything runs that calls Snapshot
+	plan, err := role.Plan(Process{Restart: restart.Request, Starts: starts, Snapshot: func() supervisor.Snapshot { return s.Snapshot() }})
+	if err != nil {
+		return false, err
+	}
+	start := &progress{strict: guard != nil, onReady: func() {
+		if guard.Confirm(ctx) && plan.Confirmed != nil {
+			plan.Confirmed(ctx)
+		}
+		plan.Reloader.Ready(ctx)
+	}}
+	if s, err = supervisor.New(plan.Components, supervisor.Options{Changed: start.update, Restart: restart.Request}); err != nil {
+		return false, err
+	}
+	start.alive = s.Alive
+	watchdog.SetCheck(s.Alive)
+	guard.SetPending(func() string { return s.Snapshot().Pending() })
+	process.OnExit(func(component string, err error) bool {
+		return plan.HandleExit != nil && plan.HandleExit(ctx, component, err) || s.Fail(component, err)
+	})
+	socket := localapi.New(plan.Config, plan.APIURL, s.Snapshot)
+	plan.Reloader.Register(socket.Handle)
+	socket.Handle(machine.RestartPath, machine.RestartHandler(restart.Request))
+	socket.Handle("/", plan.Status)
+	if err := socket.Listen(ctx); err != nil {
+		return false, err
+	}
+	defer socket.Close()
+	err = s.Run(inner)
+	if (err != nil || process.Cause(ctx) != nil) && plan.RestartHelps != nil && plan.RestartHelps(ctx) {
+		restart.Request()
+	}
+	return restart.Requested(ctx, err)
+}

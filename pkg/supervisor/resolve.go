@@ -1,0 +1,56 @@
+package supervisor
+
+import (
+	"context"
+	"slices"
+)
+
+// resolve returns the components with their waits, switches and leadership applied to Run, Ready,
+// Message and After. A component waits again in each term of the leader, and each time it is enabled.
+func resolve(components []Component) []Component {
+	resolved := slices.Clone(components)
+	elects := slices.IndexFunc(components, func(c Component) bool { return c.Elects != nil })
+	for i, c := range resolved {
+		if c.Skip != "" || c.Run == nil {
+			continue
+		}
+		c = c.withWaits().withSwitch()
+		if c.LeaderOnly && elects >= 0 {
+			c.Run, c.Ready = components[elects].Elects.OnlyOnLeader(c.Run, c.Ready)
+			c.After = append([]string{components[elects].Name}, c.After...)
+		}
+		resolved[i] = c
+	}
+	return resolved
+}
+
+func (c Component) withWaits() Component {
+	run := c.Run
+	c.Run = func(ctx context.Context) error {
+		for _, w := range c.Waits {
+			if w.Until(ctx) != nil {
+				return nil // stopped while waiting
+			}
+		}
+		return run(ctx)
+	}
+	return c
+}
+
+func (c Component) withSwitch() Component {
+	if c.Enabled == nil {
+		return c
+	}
+	c.Run = c.Enabled.Run(c.Run, c.OnDisable)
+	if c.Ready != nil {
+		c.Ready = c.Enabled.Ready(c.Ready)
+	}
+	disabled, message := c.Enabled.Message("disabled"), c.Message
+	c.Message = func() string {
+		if text := disabled(); text != "" || message == nil {
+			return text
+		}
+		return message()
+	}
+	return c
+}
