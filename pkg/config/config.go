@@ -266,6 +266,9 @@ type Gateway struct {
 	// CIDRs of proxies in front of the nodes, from which the gateway accepts X-Forwarded-For.
 	TrustedProxies []netip.Prefix `yaml:"trustedProxies" flag:"gateway-trusted-proxies" scope:"cluster" change:"live"`
 
+	// CIDRs of load balancers in front of the nodes, from which the gateway accepts the PROXY protocol.
+	ProxyProtocol []netip.Prefix `yaml:"proxyProtocol" flag:"gateway-proxy-protocol" scope:"cluster" change:"live"`
+
 	// HTTPS certificates from an ACME server. They are enabled by setting gateway.acme.email.
 	ACME ACME `yaml:"acme"`
 }

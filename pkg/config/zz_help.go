@@ -40,6 +40,7 @@ var help = map[string]string{
 	"gateway.acme.caFile":           "CA certificate of a private ACME server (default: the system's CAs).",
 	"gateway.acme.email":            "Email address for the ACME account. By setting it, you accept the terms of the ACME server.",
 	"gateway.acme.server":           "Directory URL of the ACME server.",
+	"gateway.proxyProtocol":         "CIDRs of load balancers in front of the nodes, from which the gateway accepts the PROXY protocol.",
 	"gateway.trustedProxies":        "CIDRs of proxies in front of the nodes, from which the gateway accepts X-Forwarded-For.",
 	"kubeconfig":                    "Kubeconfig of the administrator.",
 	"kubeconfig.group":              "Group of this machine whose members can read the administrator's kubeconfig.",

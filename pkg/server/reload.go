@@ -19,7 +19,7 @@ var snapshotSettings = []string{
 }
 
 // gatewaySettings are the settings that the manifest of the gateway contains.
-var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies"}
+var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies", "gateway.proxyProtocol"}
 
 // acmeSettings are the settings of certificates for host names that all nodes share.
 var acmeSettings = []string{"gateway.acme.email", "gateway.acme.server", "gateway.acme.authFrom"}

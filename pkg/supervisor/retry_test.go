@@ -30,7 +30,7 @@ func TestFailedComponentIsRetriedWhileOthersRun(t *testing.T) {
 			return nil
 		}}
 		s, stop := begin(t, []Component{
-			{Name: "api", Run: untilDone}, kubelet,
+			{Name: "api", Essential: true, Run: untilDone}, kubelet,
 			{Name: "node-labels", After: []string{"kubelet"}, Run: untilDone},
 			{Name: "manifests", Wants: []string{"node-labels"}, Run: untilDone},
 		}, Options{})
@@ -136,7 +136,7 @@ func TestExitRequestFailsOnlyItsComponent(t *testing.T) {
 		var s *Supervisor
 		accepted := make(chan bool, 2)
 		components := []Component{
-			{Name: "api", Run: untilDone},
+			{Name: "api", Essential: true, Run: untilDone},
 			// Upstream requests the exit on the goroutine of Run, which then never returns.
 			{Name: "kubelet", Run: func(context.Context) error {
 				accepted <- s.Fail("api", errors.New("exit"))

@@ -57,6 +57,9 @@ func gatewayArguments(cfg config.Config) string {
 	for _, p := range cfg.Gateway.TrustedProxies {
 		args = append(args, fmt.Sprintf("%q", "--trusted-proxies="+p.String()))
 	}
+	for _, p := range cfg.Gateway.ProxyProtocol {
+		args = append(args, fmt.Sprintf("%q", "--proxy-protocol="+p.String()))
+	}
 	for _, p := range slices.Concat(cfg.Network.ClusterCIDRs, cfg.Network.ServiceCIDRs) {
 		args = append(args, fmt.Sprintf("%q", "--cluster-networks="+p.String()))
 	}
