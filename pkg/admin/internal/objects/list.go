@@ -34,6 +34,7 @@ type Cluster struct {
 	Ingresses      []networkingv1.Ingress
 	IngressClasses []networkingv1.IngressClass
 	Certificates   []Certificate // for host names of the gateway
+	Routes         []RouteProblem
 	Webhooks       []Webhook
 	APIServices    []unstructured.Unstructured // of aggregated APIs
 	Addons         []unstructured.Unstructured
@@ -46,6 +47,13 @@ type Cluster struct {
 	Tunnels map[string]string
 	// Errs contains the errors of requests that failed, by resource.
 	Errs map[string]string
+}
+
+// RouteProblem is what does not work in an Ingress or a route of the gateway.
+type RouteProblem struct {
+	Kind, Namespace, Name string
+	Failing               bool // some or all requests are rejected
+	Problems              []string
 }
 
 // requests runs requests concurrently and records their errors.
