@@ -94,7 +94,10 @@ func TestCheckRejectsDatastoreWithoutTheData(t *testing.T) {
 			}
 		}
 		for kind, want := range c.wanted {
-			cfg.Datastore.Kind = kind
+			cfg.Datastore = config.Datastore{Kind: kind}
+			if kind == config.DatastoreExternal {
+				cfg.Datastore.Endpoint = "https://192.0.2.9:2379"
+			}
 			if err := Check(cfg); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 				t.Errorf("data in %s, configured %s: %v, want %q", name, kind, err, want)
 			}
