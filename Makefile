@@ -1,8 +1,8 @@
-# Run "make test" to build and test everything, and "make help" to list the targets.
+# Run "make test" to build and test kelp, and "make help" to list the targets.
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-.PHONY: deps deps-test build dist advisories run test test-quick test-programs test-unit test-e2e test-vm lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: deps deps-test build dist advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -32,31 +32,59 @@ build: deps ## build bin/kelp with its embedded programs and images
 run: build ## start a cluster on this machine
 	@scripts/run
 
-# The static checks run in parallel with the tests, at the lowest priority.
-test: deps-test build ## run everything that CI runs: lint, test-vm, test-unit and test-e2e
-	@$(MAKE) --no-print-directory --jobs=3 lint test-programs
+# The steps of the three tiers. Each test is run by one of them, which tests/rules checks.
+TEST_STEPS := lint test-unit test-main
+FULL_STEPS := lint test-unit test-hosts test-e2e test-vm test-race test-fuzz
+RELEASE_STEPS := test-upgrades test-debian13 gateway-conformance critest conformance conformance-etcd
 
-# The virtual machine uses only one processor, so the unit tests run at the same time. The test
-# hosts need all processors.
-test-programs:
-	@$(MAKE) --no-print-directory test-vm test-unit
-	@$(MAKE) --no-print-directory test-e2e
+test: deps-test build ## run what CI runs: lint, the unit tests and the main scenarios
+	@scripts/steps $(TEST_STEPS)
 
-test-quick: deps-test build ## run lint, test-unit, and a failover test with three servers
-	@$(MAKE) --no-print-directory --keep-going --jobs=2 E2E=TestThreeServers/killed test-e2e lint test-unit
+test-full: deps-test build ## also run all other scenarios, the virtual machine, the race detector and fuzzing
+	@scripts/steps $(FULL_STEPS)
+
+test-release: deps-test build ## run upgrades from earlier releases, a build on Debian 13 and the conformance suites
+	@scripts/steps $(RELEASE_STEPS)
+
+test-quick: deps-test build ## run lint, the unit tests and a failover test with three servers
+	@E2E=TestThreeServers/killed scripts/steps lint test-unit test-e2e
 
 # Without vet, because scripts/lint runs it and it takes minutes.
-test-unit: ## run the unit tests, which need no root and no network
-	nice -n 19 go test -vet=off -ldflags='-s -w' ./cmd/... ./packaging/... ./pkg/... ./scripts/... ./tests/bench/... ./tests/conformance/... ./tests/results/...
+TESTFLAGS := -vet=off -ldflags='-s -w'
 
-# go test shows the output of the tests, such as the slowest tests, only for the current
-# directory.
-test-e2e: deps-test build ## run the end-to-end tests on test hosts, as root; for one of them: E2E=name
-	go test -tags=$(TAGS),e2e -vet=off -count=1 -timeout=10m -run='$(E2E)' ./tests/hosts
-	go test -C tests -tags=$(TAGS),e2e -vet=off -ldflags='-s -w' -count=1 -timeout=75m -run='$(E2E)'
+test-unit: ## run the unit tests and the rules, which need no root and no network
+	go test $(TESTFLAGS) ./...
+
+test-race: ## run the unit tests of kelp's packages with the race detector
+	go test $(TESTFLAGS) -race -timeout=30m ./cmd/... ./pkg/...
+
+# How long each fuzz test runs.
+FUZZTIME ?= 10s
+
+test-fuzz: ## run each fuzz test for FUZZTIME
+	@scripts/fuzz $(FUZZTIME)
+
+# go test shows the output of the tests, such as their durations, only for the current directory.
+test-main: deps-test build ## run the main scenarios on test hosts, as root
+	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=45m -short
+
+test-e2e: deps-test build ## run all scenarios on test hosts, as root; for one of them: E2E=name
+	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=90m -run='$(E2E)'
+
+test-hosts: deps-test build ## test the test hosts, and containerd without the rest of kelp, as root
+	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/hosts ./pkg/node
 
 test-vm: deps-test build ## run the smoke test in an emulated virtual machine with cgroup v2
-	nice -n 5 go test -tags=$(TAGS),vm -vet=off -count=1 -timeout=35m -run=VirtualMachine ./tests
+	go test $(TESTFLAGS) -tags=$(TAGS),vm -count=1 -timeout=35m -run=VirtualMachine ./tests
+
+# Regular expression for the names of the tests that test-upgrades runs.
+UPGRADES ?= TestRelease
+
+test-upgrades: deps-test build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
+	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e,release -count=1 -timeout=2h -run='$(UPGRADES)'
+
+test-debian13: deps-test build ## build kelp on Debian 13, and run a site on a host with Debian 13
+	@scripts/test-debian13
 
 # Number of hosts of "make lab", by role.
 SERVERS ?= 3
@@ -81,6 +109,9 @@ conformance: deps-test build ## run the official conformance tests of Kubernetes
 	@scripts/conformance
 	@go build -o .build/run-conformance ./tests/conformance
 	@exec .build/run-conformance -datastore=$(DATASTORE) -focus='$(FOCUS)'
+
+conformance-etcd:
+	@$(MAKE) --no-print-directory conformance DATASTORE=etcd
 
 critest: deps-test build ## run the official tests of container runtimes, and write docs/conformance.md; for a part: FOCUS=regexp
 	@scripts/deps conformance
@@ -107,9 +138,9 @@ bench-scale: deps-test build ## measure one server with 100, 500 and 1,000 fake 
 	@go build -o .build/run-bench ./tests/bench
 	@exec .build/run-bench -nodes=$(NODES) -o=.build/bench-scale.json
 
-lint: ## run vet, staticcheck, shellcheck and the rules in tests/rules
+lint: ## run gofmt, vet, staticcheck and shellcheck
 	@scripts/deps build lint
-	@nice -n 19 scripts/lint
+	@scripts/lint
 
 generate: ## update generated files
 	go generate ./pkg/...
@@ -123,4 +154,4 @@ clean: ## delete build output, but not the cluster's data
 	find pkg/node/payload/embedded pkg/node/images/embedded -type f ! -name README.md ! -name .gitignore -delete
 
 help: ## list the targets
-	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 12
+	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 22

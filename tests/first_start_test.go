@@ -81,14 +81,15 @@ func TestOpenAPIDescribesAllResources(t *testing.T) {
 // kelp and its node report their versions, and no placeholders.
 func TestVersionIsStamped(t *testing.T) {
 	s := sharedServer(t)
-	if v := s.run(t, "kelp --version"); !strings.Contains(v, "v1.37.2") && !strings.Contains(v, "0.") {
+	kubernetes, containerd := moduleVersion("k8s.io/kubernetes"), moduleVersion("github.com/containerd/containerd/v2")
+	if v := s.run(t, "kelp --version"); !strings.Contains(v, "kubernetes "+kubernetes) {
 		t.Errorf("kelp --version printed %q", v)
 	}
 	info := s.node(t).Status.NodeInfo
-	if !strings.HasPrefix(info.KubeletVersion, "v1.37.2") {
+	if !strings.HasPrefix(info.KubeletVersion, kubernetes) {
 		t.Errorf("the kubelet version is %q", info.KubeletVersion)
 	}
-	if !strings.HasPrefix(info.ContainerRuntimeVersion, "containerd://2.4.2") && !strings.HasPrefix(info.ContainerRuntimeVersion, "containerd://v2.4.2") {
+	if !strings.HasPrefix(info.ContainerRuntimeVersion, "containerd://"+containerd[1:]) && !strings.HasPrefix(info.ContainerRuntimeVersion, "containerd://"+containerd) {
 		t.Errorf("the runtime version is %q", info.ContainerRuntimeVersion)
 	}
 }

@@ -223,13 +223,14 @@ func (s *server) guideAudit(t *testing.T) {
 		Level         string
 		Verb          string
 		RequestObject json.RawMessage
-		ObjectRef     struct{ Resource, Name string }
+		ObjectRef     struct{ Resource, Subresource, Name string }
 	}
 	find := func(ctx context.Context, resource, name string) (event, error) {
 		out, err := s.Run(ctx, "cat", "/var/log/audit.log")
 		for line := range strings.Lines(out) {
 			var e event
-			if json.Unmarshal([]byte(line), &e) == nil && e.ObjectRef.Resource == resource && e.ObjectRef.Name == name && e.Verb == "create" {
+			// The scheduler creates the subresource binding, and that can be logged before the pod.
+			if json.Unmarshal([]byte(line), &e) == nil && e.ObjectRef.Resource == resource && e.ObjectRef.Subresource == "" && e.ObjectRef.Name == name && e.Verb == "create" {
 				return e, nil
 			}
 		}

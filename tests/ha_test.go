@@ -138,6 +138,9 @@ func TestThreeServers(t *testing.T) {
 		if !t.Run(fault.name, fault.test) {
 			return // the next tests need a healthy cluster
 		}
+		if testing.Short() && fault.name == "leader is killed" {
+			return
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"sync"
 	"testing"
 	"time"
@@ -39,6 +40,16 @@ var (
 // webImage is the image of the test application.
 const webImage = "example.test/web:1"
 
+// moduleVersion returns the version of a module that kelp requires.
+func moduleVersion(path string) string {
+	text, _ := os.ReadFile("../go.mod") // the version is missing then
+	found := regexp.MustCompile(`(?m)^\t` + regexp.QuoteMeta(path) + ` (v\S+)`).FindSubmatch(text)
+	if found == nil {
+		panic("go.mod does not require " + path)
+	}
+	return string(found[1])
+}
+
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) (status int) {
@@ -64,7 +75,7 @@ func run(m *testing.M) (status int) {
 			status = 1
 		}
 	}()
-	defer durations.printSlowest(os.Stdout)
+	defer durations.print(os.Stdout)
 	return m.Run()
 }
 

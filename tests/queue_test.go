@@ -40,6 +40,9 @@ var (
 // t.Parallel.
 func needHosts(t *testing.T, hosts int) {
 	t.Helper()
+	if !slices.Contains(mainScenarios, t.Name()) {
+		fullOnly(t)
+	}
 	ownHosts.join(t, max(hosts, 2))
 }
 
@@ -94,16 +97,16 @@ func (d *timings) add(name string, took time.Duration) {
 	d.took[name] = took
 }
 
-// printSlowest prints the ten slowest tests.
-func (d *timings) printSlowest(w io.Writer) {
+// print prints the duration of each test, the slowest first.
+func (d *timings) print(w io.Writer) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.took) == 0 {
 		return
 	}
 	names := slices.SortedFunc(maps.Keys(d.took), func(a, b string) int { return cmp.Compare(d.took[b], d.took[a]) })
-	fmt.Fprintln(w, "slowest tests:")
-	for _, name := range names[:min(len(names), 10)] {
+	fmt.Fprintln(w, "durations:")
+	for _, name := range names {
 		fmt.Fprintf(w, "%8s %s\n", d.took[name].Round(time.Second), strings.TrimPrefix(name, "Test"))
 	}
 }

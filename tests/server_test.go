@@ -120,6 +120,7 @@ func (s *server) dumpOnFailure(t *testing.T) {
 		var dump bytes.Buffer
 		s.Dump(ctx, &dump)
 		t.Log(dump.String())
+		s.keepLogs(ctx, t, dump.Bytes())
 	})
 }
 

@@ -20,7 +20,7 @@ import (
 
 // nextVersion is the version that the tests upgrade to: the same source with another version
 // number.
-const nextVersion = "v1.37.2+kelp.next"
+var nextVersion = moduleVersion("k8s.io/kubernetes") + "+kelp.next"
 
 // buildNextVersion builds it once, and returns its path.
 var buildNextVersion = sync.OnceValues(func() (string, error) {

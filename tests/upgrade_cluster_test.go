@@ -81,8 +81,8 @@ func TestUpgradeCluster(t *testing.T) {
 	if got := s.version(t); got != now {
 		t.Errorf("kelp %s is running after the failed drain, want %s", got, now)
 	}
-	s.buildFakeKelp(t, "v1.37.5", "v1.37.5")
-	url, sum := serveProgram(t, filepath.Join(s.programs, "v1.37.5"))
+	s.buildFakeKelp(t, "v1.37.95", "v1.37.95")
+	url, sum := serveProgram(t, filepath.Join(s.programs, "v1.37.95"))
 	r, progress := run(1, "--sha256="+sum, url)
 	if got := r.Spec.Checksums[runtime.GOARCH]; got != sum {
 		t.Errorf("the Upgrade has the checksum %q, want %s", got, sum)
@@ -98,7 +98,7 @@ func TestUpgradeCluster(t *testing.T) {
 	}
 	hosts.Eventually(t, ready, "kelp status and an event report the failed upgrade", func(ctx context.Context) error {
 		out, err := s.Shell(ctx, "kelp status; kelp kubectl get events -A --field-selector=reason=UpgradeFailed -o name")
-		if err == nil && (!strings.Contains(out, " to v1.37.5: failed") || !strings.Contains(out, "event/"+r.Metadata.Name)) {
+		if err == nil && (!strings.Contains(out, " to v1.37.95: failed") || !strings.Contains(out, "event/"+r.Metadata.Name)) {
 			err = errors.New(out)
 		}
 		return err

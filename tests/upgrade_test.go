@@ -77,7 +77,7 @@ cp /bin/true tool`)
 		{"is not kelp", []string{"/root/bad/tool"}},
 		{"upgrade to v1.38 first", []string{s.buildFakeKelp(t, "v1.39.0", "v1.39.0")}},
 		{"older than the", []string{s.buildFakeKelp(t, "v1.36.0", "v1.36.0")}},
-		{"cannot start on this machine: it has no such setting", []string{s.buildFakeKelp(t, "v1.37.3", "v1.37.3", "rehearsal=it has no such setting")}},
+		{"cannot start on this machine: it has no such setting", []string{s.buildFakeKelp(t, "v1.37.93", "v1.37.93", "rehearsal=it has no such setting")}},
 	} {
 		if r, _ := s.upgrade(t, c.args...); r.Code == 0 || !strings.Contains(r.Stderr, c.want) {
 			t.Errorf("kelp upgrade %s: %+v, want the error %q", strings.Join(c.args, " "), r, c.want)
@@ -94,9 +94,9 @@ cp /bin/true tool`)
 // checkVersionNeverReady upgrades to a version that hangs, and to one that is not ready in time and
 // rolls itself back.
 func checkVersionNeverReady(t *testing.T, s upgradable) {
-	hangs := s.buildFakeKelp(t, "v1.37.4", "v1.37.4", "hangs=/root/hung-4")
+	hangs := s.buildFakeKelp(t, "v1.37.94", "v1.37.94", "hangs=/root/hung-4")
 	for _, c := range []struct{ path, timeout, want string }{
-		{hangs, "3s", "upgrade to kelp v1.37.4 failed: not ready after 3s"},
+		{hangs, "3s", "upgrade to kelp v1.37.94 failed: not ready after 3s"},
 		{"/opt/kelp/next", "500ms", nextVersion + " failed: not ready after 500ms"},
 	} {
 		r, took := s.upgrade(t, "--timeout="+c.timeout, c.path)
@@ -122,9 +122,9 @@ func (s *server) awaitFailedUpgrade(t *testing.T, version string) {
 
 // checkVersionExits upgrades to a version that exits at each start.
 func checkVersionExits(t *testing.T, s upgradable) {
-	r, took := s.upgrade(t, "-o", "json", s.buildFakeKelp(t, "v1.37.5", "v1.37.5"))
+	r, took := s.upgrade(t, "-o", "json", s.buildFakeKelp(t, "v1.37.95", "v1.37.95"))
 	var o outcome
-	if err := json.Unmarshal([]byte(r.Stdout), &o); err != nil || r.Code != 1 || o.Succeeded || o.To != "v1.37.5" || !strings.Contains(o.Reason, "not ready after 3 starts") {
+	if err := json.Unmarshal([]byte(r.Stdout), &o); err != nil || r.Code != 1 || o.Succeeded || o.To != "v1.37.95" || !strings.Contains(o.Reason, "not ready after 3 starts") {
 		t.Errorf("upgrade to a version that exits: %+v, %v", r, err)
 	}
 	if !strings.Contains(r.Stderr, "the fake kelp was started") {
@@ -136,7 +136,7 @@ func checkVersionExits(t *testing.T, s upgradable) {
 // checkPowerLoss cuts the power of the host while a new version hangs.
 func checkPowerLoss(t *testing.T, s upgradable, now string) {
 	const marker = "/root/hung-6"
-	hangs := s.buildFakeKelp(t, "v1.37.6", "v1.37.6", "hangs="+marker)
+	hangs := s.buildFakeKelp(t, "v1.37.96", "v1.37.96", "hangs="+marker)
 	s.run(t, "systemd-run --quiet --unit=upgrade --setenv=HOME=/root /usr/local/bin/kelp upgrade --timeout=10m "+hangs)
 	hosts.Eventually(t, ready, "the new version has started", func(ctx context.Context) error {
 		_, err := s.Run(ctx, "test", "-e", marker)
@@ -145,7 +145,7 @@ func checkPowerLoss(t *testing.T, s upgradable, now string) {
 	if err := s.PowerCycle(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s.awaitFailedUpgrade(t, "v1.37.6")
+	s.awaitFailedUpgrade(t, "v1.37.96")
 	if got := s.version(t); got != now {
 		t.Errorf("kelp %s is running, want %s", got, now)
 	}
