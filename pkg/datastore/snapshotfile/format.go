@@ -7,8 +7,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 )
 
-// Format is the version of the format that is written. Newer ones cannot be read.
-const Format = 1
+// Format is the format that is written. Newer ones cannot be read.
+//
+// Format 1 has no MAC, and its hash does not separate the entries. The first release with format 2
+// writes the number 1, too, and reads no other one. So a file with that number has format 2 if it
+// has a MAC.
+const Format = 2
 
 // The entries of the archive.
 const (
@@ -58,7 +62,7 @@ type Summary struct {
 type Seal struct {
 	// Keys are the cluster's keys, encrypted with the secret of the server token.
 	Keys []byte
-	// MAC returns the authentication code for the SHA-256 of a snapshot.
+	// MAC returns the authentication code for the SHA-256 of a snapshot. It is nil for format 1.
 	MAC func(sha256 string) ([]byte, error)
 }
 

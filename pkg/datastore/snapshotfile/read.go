@@ -5,16 +5,12 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
 	"reflect"
-	"strconv"
 	"strings"
 	"time"
 
@@ -143,7 +139,7 @@ func (s *Snapshot) decompress(f *os.File) (io.Reader, func(), error) {
 }
 
 func (s *Snapshot) readEntries(r *tar.Reader, yield func(*mvccpb.KeyValue, error) bool) error {
-	sum := sha256.New()
+	sum, sum1 := newDigest(Format), newDigest(1)
 	var have Summary
 	for n := 0; ; n++ {
 		head, err := r.Next()
@@ -164,9 +160,12 @@ func (s *Snapshot) readEntries(r *tar.Reader, yield func(*mvccpb.KeyValue, error
 			return s.Invalid("is not a kelp snapshot: the first entry is %q", head.Name)
 		}
 		if head.Name == summaryEntry {
-			return s.readSummary(r, content, have, sum)
+			return s.readSummary(r, content, have, sum, sum1)
 		}
-		addEntry(sum, head.Name, content)
+		sum.add(head.Name, content)
+		if n == 0 || s.Format == 1 {
+			sum1.add(head.Name, content)
+		}
 		switch {
 		case head.Name == metadataEntry:
 			err = s.readMetadata(content)
@@ -194,6 +193,9 @@ func (s *Snapshot) readMetadata(content []byte) error {
 	if version.Format > Format {
 		return s.Invalid("has format %[2]d, which is newer than this kelp supports (%[3]d): use kelp %[1]s", version.Kelp, version.Format, Format)
 	}
+	if version.Format < 1 {
+		return s.Invalid("has the unknown format %d", version.Format)
+	}
 	if err := json.Unmarshal(content, &s.Metadata); err != nil {
 		return s.Invalid("has invalid metadata: %v", err)
 	}
@@ -218,12 +220,14 @@ func (s *Snapshot) readPage(content []byte, have *Summary, yield func(*mvccpb.Ke
 }
 
 // readSummary compares the summary with the content that was read.
-func (s *Snapshot) readSummary(r *tar.Reader, content []byte, have Summary, sum hash.Hash) error {
+func (s *Snapshot) readSummary(r *tar.Reader, content []byte, have Summary, sum, sum1 digest) error {
 	if err := json.Unmarshal(content, &s.Summary); err != nil {
 		return s.Invalid("has an invalid summary: %v", err)
 	}
-	sum.Write(strconv.AppendInt(nil, s.Revision, 10))
-	have.SHA256 = hex.EncodeToString(sum.Sum(nil))
+	if s.Format == 1 && len(s.MAC) == 0 {
+		sum = sum1
+	}
+	s.Format, have.SHA256 = sum.format, sum.finish(s.Revision)
 	newest := have.Revision
 	have.Revision, have.MAC = s.Revision, s.MAC
 	if !reflect.DeepEqual(have, s.Summary) || newest > s.Revision {

@@ -4,14 +4,10 @@ import (
 	"archive/tar"
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
-	"strconv"
 
 	"github.com/klauspost/compress/zstd"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -25,6 +21,8 @@ type Options struct {
 	Metadata Metadata
 	Seal     Seal
 	Compress bool // with zstd
+	// Number1 writes the number 1 as the format, for the releases that read no other one.
+	Number1 bool
 }
 
 // Write writes a snapshot of the current content of a datastore.
@@ -44,8 +42,14 @@ func Write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 }
 
 func write(ctx context.Context, to io.Writer, from records.Source, opts Options) (Summary, error) {
-	w := &writer{tar: tar.NewWriter(to), sum: sha256.New()}
+	w := &writer{tar: tar.NewWriter(to), sum: newDigest(Format)}
 	opts.Metadata.Format = Format
+	if opts.Number1 {
+		opts.Metadata.Format = 1
+	}
+	if opts.Number1 && opts.Seal.MAC == nil {
+		w.sum, opts.Seal.MAC = newDigest(1), func(string) ([]byte, error) { return nil, nil }
+	}
 	head, err := json.Marshal(opts.Metadata)
 	if err != nil {
 		return Summary{}, fmt.Errorf("encode metadata: %w", err)
@@ -73,8 +77,7 @@ func write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 	}); err != nil {
 		return Summary{}, err
 	}
-	w.sum.Write(strconv.AppendInt(nil, s.Revision, 10))
-	s.SHA256 = hex.EncodeToString(w.sum.Sum(nil))
+	s.SHA256 = w.sum.finish(s.Revision)
 	if s.MAC, err = opts.Seal.MAC(s.SHA256); err != nil {
 		return Summary{}, fmt.Errorf("authenticate snapshot: %w", err)
 	}
@@ -90,7 +93,7 @@ func write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 
 type writer struct {
 	tar   *tar.Writer
-	sum   hash.Hash // of names and contents
+	sum   digest
 	pages int
 }
 
@@ -104,14 +107,8 @@ func (w *writer) writePage(content *bytes.Buffer) error {
 	return w.writeEntry(fmt.Sprintf("%s%08d", pagePrefix, w.pages), content.Bytes())
 }
 
-// addEntry adds an entry to the hash. The size separates the entries.
-func addEntry(sum hash.Hash, name string, content []byte) {
-	fmt.Fprintf(sum, "%s %d\n", name, len(content))
-	sum.Write(content)
-}
-
 func (w *writer) writeEntry(name string, content []byte) error {
-	addEntry(w.sum, name, content)
+	w.sum.add(name, content)
 	if err := w.tar.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(content))}); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
