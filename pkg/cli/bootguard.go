@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -17,7 +18,12 @@ import (
 // because it needs only the data directory.
 func enter(c *cli.Context) bootguard.Result {
 	cfg, _, _ := config.Load(loadOptions(c))
-	return bootguard.Boot(cfg.Paths().Upgrade, version.Version)
+	return bootguard.Boot(cfg.Paths().Upgrade, version.Version, func(r bootguard.Record) string {
+		if stored := datastore.NewerEtcdData(cfg.Paths(), r.Etcd); stored.Members > 1 {
+			return "etcd has raised the version of the cluster to " + stored.Version + ", which the previous version cannot join"
+		}
+		return ""
+	})
 }
 
 // guarded calls run. If an upgrade is pending and kelp is not ready in time, it stops run and

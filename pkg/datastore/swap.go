@@ -33,10 +33,17 @@ func Join(cfg config.Config, e fencing.Epoch, reason string, now time.Time) (bac
 	if err := errors.Join(os.RemoveAll(stagingPath(paths.Etcd)), os.MkdirAll(stagingPath(paths.Etcd), 0o700)); err != nil {
 		return nil, fmt.Errorf("create etcd directory: %w", err)
 	}
-	if err := atomicfile.Write(joinedMarker(stagingPath(paths.Etcd)), []byte("This etcd member joined those of other servers.\n"), 0o600); err != nil {
+	if err := markJoined(stagingPath(paths.Etcd)); err != nil {
 		return nil, err
 	}
 	return replaceData(paths, e, reason, now, paths.Etcd)
+}
+
+// MarkJoined records that this server's etcd member joined an existing cluster: see Joined.
+func MarkJoined(paths config.Paths) error { return markJoined(paths.Etcd) }
+
+func markJoined(dir string) error {
+	return errors.Join(os.MkdirAll(dir, 0o700), atomicfile.Write(joinedMarker(dir), []byte("This etcd member joined those of other servers.\n"), 0o600))
 }
 
 // replaceData moves the current data to backup directories and the one staged for path next in its

@@ -44,12 +44,17 @@ type system struct {
 	exec func(path string, args, env []string) error // returns only with an error
 	self func() (string, error)
 	now  func() time.Time
+	// irreversible returns why the old program cannot run any more, or "". It may be nil.
+	irreversible func(Record) string
 }
 
 // Boot must be called first at each start, with the version of this program. If an upgrade is
 // pending, it replaces the process by the new program and does not return.
-func Boot(dir, version string) Result {
-	return boot(Store{dir}, version, system{exec: syscall.Exec, self: program.Path, now: time.Now})
+//
+// Irreversible returns why the old program cannot run any more, or "". Then the new one is started
+// again instead of a rollback.
+func Boot(dir, version string, irreversible func(Record) string) Result {
+	return boot(Store{dir}, version, system{exec: syscall.Exec, self: program.Path, now: time.Now, irreversible: irreversible})
 }
 
 func boot(s Store, version string, m system) Result {
@@ -72,6 +77,11 @@ func boot(s Store, version string, m system) Result {
 		o, err := s.finish(r, "", m.now())
 		return Result{Outcome: &o, Err: err}
 	case rollBack:
+		if m.irreversible != nil && atomicfile.Exists(r.Candidate) {
+			if why := m.irreversible(r); why != "" {
+				return s.startAgain(r, reason+"; not rolled back: "+why, m)
+			}
+		}
 		return s.rollBack(r, reason, m)
 	}
 	return Result{}
@@ -84,6 +94,15 @@ func (s Store) startNew(r Record, m system) Result {
 		err = m.exec(r.Candidate, os.Args, append(os.Environ(), envVariable+"="+r.ID))
 	}
 	return s.rollBack(r, fmt.Sprintf("cannot execute the new program: %v", err), m)
+}
+
+// startAgain executes the new program although it has failed. It keeps that program in any case.
+func (s Store) startAgain(r Record, reason string, m system) Result {
+	err := s.update(r.ID, func(r *Record) { r.Starts, r.Abandoned, r.LastError, r.Irreversible = 1, "", "", reason })
+	if err == nil {
+		err = m.exec(r.Candidate, os.Args, append(os.Environ(), envVariable+"="+r.ID))
+	}
+	return Result{Err: err}
 }
 
 // rollBack records the failure and runs the old program. It executes that if this process is the

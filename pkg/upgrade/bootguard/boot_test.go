@@ -19,11 +19,12 @@ import (
 // machine is a program with a pending upgrade, and records what is executed.
 type machine struct {
 	Store
-	t        *testing.T
-	record   Record
-	executed []string
-	execErr  error
-	self     string
+	t            *testing.T
+	record       Record
+	executed     []string
+	execErr      error
+	self         string
+	irreversible string
 }
 
 func newMachine(t *testing.T) *machine {
@@ -60,6 +61,7 @@ func (b *machine) boot(version string) (e Result, executed string) {
 		}
 	}()
 	return boot(b.Store, version, system{now: time.Now, self: func() (string, error) { return b.self, nil },
+		irreversible: func(Record) string { return b.irreversible },
 		exec: func(path string, _, env []string) error {
 			if b.execErr != nil && path == b.record.Candidate {
 				return b.execErr
@@ -331,4 +333,24 @@ func TestBootWithoutRoot(t *testing.T) {
 	if e != (Result{}) || path != "" {
 		t.Errorf("%+v, executed %q", e, path)
 	}
+}
+
+func TestNewProgramStaysIfTheOldOneCannotRun(t *testing.T) {
+	b := newMachine(t)
+	b.execErr, b.irreversible = nil, "etcd is newer"
+	if err := b.Abandon(b.record.ID, "not ready"); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 * maxStarts {
+		if _, path := b.boot("v1"); path != b.record.Candidate {
+			t.Fatalf("executed %q", path)
+		}
+	}
+	if line := b.State().Line(time.Now()); !strings.Contains(line, "not rolled back: etcd is newer") {
+		t.Errorf("the state is %q", line)
+	}
+	if !b.candidate().Confirm(t.Context()) {
+		t.Fatal("the new program cannot complete the upgrade")
+	}
+	b.checkEnded(true, "", "new", "old")
 }

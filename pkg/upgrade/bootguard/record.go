@@ -23,6 +23,10 @@ type Record struct {
 	RequestedBy string        `json:"for,omitempty"`      // the UID of the Upgrade object, if any
 	Starts      int           `json:"starts"`             // of the new version so far
 	LastError   string        `json:"lastError,omitempty"`
+	// Etcd is the version of etcd in the old program.
+	Etcd string `json:"etcd,omitempty"`
+	// Irreversible is why the new version has failed, and why it is started again anyway.
+	Irreversible string `json:"irreversible,omitempty"`
 	// Abandoned is the reason for the rollback. It is set before the old version starts again.
 	Abandoned string `json:"abandoned,omitempty"`
 }

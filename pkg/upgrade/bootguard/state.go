@@ -39,6 +39,8 @@ func (st State) Line(now time.Time) string {
 		return st.Problem
 	case st.Pending != nil && st.Pending.Abandoned != "":
 		return fmt.Sprintf("to %s failed, rolling back to %s: %s", st.Pending.To, st.Pending.From, st.Pending.Abandoned)
+	case st.Pending != nil && st.Pending.Irreversible != "":
+		return fmt.Sprintf("to %s failed, trying again: %s", st.Pending.To, st.Pending.Irreversible)
 	case st.Pending != nil:
 		return fmt.Sprintf("to %s is not confirmed yet after %s, start %d of %d; cancel it with kelp upgrade --rollback", st.Pending.To, now.Sub(st.Pending.Began).Round(time.Second), st.Pending.Starts, maxStarts)
 	case st.Last != nil && st.Last.Succeeded:

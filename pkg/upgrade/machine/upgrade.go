@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -82,7 +83,7 @@ func (u *Upgrade) Prepare(ctx context.Context, r Request) (bootguard.Record, err
 	}
 	record := bootguard.Record{
 		ID: rand.Text(), From: u.Running.Version, To: to.Kelp, Program: u.Running.Program, Candidate: candidate,
-		Timeout: r.Timeout, Began: time.Now().UTC(), RequestedBy: r.RequestedBy,
+		Timeout: r.Timeout, Began: time.Now().UTC(), RequestedBy: r.RequestedBy, Etcd: datastore.EtcdVersion(),
 	}
 	saved, err := u.rehearse(ctx, candidate, to.Version)
 	if err == nil {
