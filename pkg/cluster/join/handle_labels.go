@@ -68,6 +68,11 @@ func (s *Server) updateNode(ctx context.Context, client kubernetes.Interface, na
 	if err != nil {
 		return labels.Settings{}, err
 	}
+	if m.Configured.Node == "" {
+		if m.Configured, err = registry.ImportedConfigured(ctx, s.opts.Documents, name); err != nil {
+			return labels.Settings{}, err
+		}
+	}
 	next, applied := labels.Update(node, previous(m.Configured, node, want, s.now()), want)
 	if err := patch(ctx, client, node, next); err != nil {
 		return labels.Settings{}, err

@@ -3,6 +3,7 @@ package membership
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -64,7 +65,7 @@ func Without(servers []Server, name string, addresses []netip.Addr) []Server {
 // Read returns what the machine stores. It reports whether there is a file, which marks the join as
 // complete.
 func Read(paths config.Paths) (c Cluster, known bool, err error) {
-	if known, err = atomicfile.ReadJSON(paths.ClusterFile, &c); err != nil {
+	if known, err = atomicfile.ReadJSON(file(paths), &c); err != nil {
 		return Cluster{}, false, fmt.Errorf("%w; remove the file to join again", err)
 	}
 	return c, known, nil
@@ -96,7 +97,7 @@ func Update(paths config.Paths, change func(*Cluster) error) error {
 	if err := os.MkdirAll(filepath.Dir(paths.ClusterFile), 0o700); err != nil {
 		return fmt.Errorf("write cluster settings and servers: %w", err)
 	}
-	return atomicfile.Write(paths.ClusterFile, after, 0o600)
+	return atomicfile.Write(file(paths), after, 0o600)
 }
 
 func encode(c Cluster) ([]byte, error) {
@@ -111,5 +112,5 @@ func encode(c Cluster) ([]byte, error) {
 func Remove(paths config.Paths) error {
 	writing.Lock()
 	defer writing.Unlock()
-	return atomicfile.Remove(paths.ClusterFile)
+	return errors.Join(atomicfile.Remove(paths.ClusterFile), atomicfile.Remove(StagedFile(paths)))
 }

@@ -37,14 +37,19 @@ func newSalt() []byte {
 // Seal returns the keys of this server, encrypted with a secret. It uses the salt if that has the
 // right length, and a random one otherwise.
 func Seal(p config.Paths, secret string, salt []byte) ([]byte, error) {
-	if len(salt) != saltBytes {
-		salt = newSalt()
-	}
 	keys, err := read(p)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := json.Marshal(keys)
+	return keys.Seal(secret, salt)
+}
+
+// Seal is like the function Seal, for these keys.
+func (k Keys) Seal(secret string, salt []byte) ([]byte, error) {
+	if len(salt) != saltBytes {
+		salt = newSalt()
+	}
+	plain, err := json.Marshal(k)
 	if err != nil {
 		return nil, fmt.Errorf("encode the cluster's keys: %w", err)
 	}
