@@ -1,6 +1,7 @@
 package secretsencryption
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -61,7 +62,8 @@ func (c *Controller) Ensure(ctx context.Context) error {
 }
 
 // ensureKey generates the first key if there is none. If the datastore already contains Secrets,
-// other servers may have to load the key first.
+// other servers may have to load the key first. If one of them is encrypted, a new key would hide
+// that its key is lost.
 func (c *Controller) ensureKey(ctx context.Context) error {
 	return state.Update(ctx, c.opts.Documents, document, func(s *State) error {
 		if s.exists() {
@@ -72,15 +74,20 @@ func (c *Controller) ensureKey(ctx context.Context) error {
 			return err
 		}
 		defer client.Close()
-		res, err := client.Get(ctx, secrets, clientv3.WithPrefix(), clientv3.WithLimit(1))
-		if err != nil {
-			return fmt.Errorf("list Secrets: %w", err)
+		count := 0
+		if err := eachSecret(ctx, client, func(namespace, name string, value []byte) error {
+			if count++; bytes.HasPrefix(value, []byte(prefix)) {
+				return fmt.Errorf("the Secret %s/%s is encrypted, but the cluster state has no encryption keys: restore a snapshot, or set the encryption-provider-config that encrypted it in args.apiserver", namespace, name)
+			}
+			return nil
+		}); err != nil {
+			return err
 		}
 		name, err := s.add(c.opts.Documents, time.Now())
 		if err != nil {
 			return err
 		}
-		if len(res.Kvs) == 0 {
+		if count == 0 {
 			s.Write, s.Stage = name, Idle
 		} else {
 			s.Next, s.Stage = name, Distributing
