@@ -28,7 +28,9 @@ fi
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
-if [ -n "$before" ]; then
+if [ -n "$before" ] && ! /usr/bin/kelp upgrade check-data; then
+	echo "kelp was not restarted, and this version will not start: install one that supports the data" >&2
+elif [ -n "$before" ]; then
 	# Pods keep running.
 	systemctl try-restart kelp.service kelp-agent.service || true
 else

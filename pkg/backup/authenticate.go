@@ -33,6 +33,9 @@ func newSeal(cfg config.Config) (seal snapshotfile.Seal, caHash string, err erro
 // requires the server token, which decrypts the keys in the snapshot; authenticate then returns
 // them.
 func authenticate(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, error) {
+	if s.Format == 1 {
+		return authenticateFormat1(cfg, s)
+	}
 	has, err := bundle.Installed(cfg.Paths())
 	if err != nil {
 		return nil, err
@@ -46,12 +49,21 @@ func authenticate(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, err
 			return nil, err
 		}
 	}
+	keys, err := openKeys(cfg, s, "this machine does not have the cluster's keys")
+	if err != nil {
+		return nil, err
+	}
+	return keys, checkMAC(s, keys.SealingKeys())
+}
+
+// openKeys decrypts the keys in a snapshot with the configured token. Why is the reason to need it.
+func openKeys(cfg config.Config, s *snapshotfile.Snapshot, why string) (bundle.Keys, error) {
 	t, given, err := token.ServerFromConfig(cfg)
 	switch {
 	case err != nil:
 		return nil, err
 	case !given:
-		return nil, fmt.Errorf("snapshot %s: this machine does not have the cluster's keys: pass the server token from the time of the snapshot with --token-file", s.File)
+		return nil, fmt.Errorf("snapshot %s: %s: pass the server token from the time of the snapshot with --token-file", s.File, why)
 	case t.Hash != "" && t.Hash != s.CAHash:
 		return nil, fmt.Errorf("snapshot %s and the token belong to different clusters: CA hash %.12s… in the snapshot, %.12s… in the token", s.File, s.CAHash, t.Hash)
 	}
@@ -59,7 +71,7 @@ func authenticate(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, err
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w: pass the server token from the time of the snapshot with --token-file", s.File, err)
 	}
-	return keys, checkMAC(s, keys.SealingKeys())
+	return keys, nil
 }
 
 // authenticateOwn verifies a snapshot with this server's keys. Older reports whether the snapshot
@@ -86,7 +98,11 @@ func authenticateOwn(cfg config.Config, s *snapshotfile.Snapshot) (older bool, e
 	case slices.Contains(have.FormerHashes, s.CAHash):
 		return true, fmt.Errorf("snapshot %s was made before the old CAs were distrusted, so a holder of the old keys could have modified it: to restore it anyway, pass the server token from the time of the snapshot with --token-file", s.File)
 	}
-	return false, fmt.Errorf("snapshot %s belongs to another cluster (CA hash %.12s…, this server has %.12s…): to restore it on this machine, first run kelp-killall.sh and move %s to another directory", s.File, s.CAHash, ca, cfg.Paths().Membership())
+	return false, errOtherCluster(cfg, s, ca)
+}
+
+func errOtherCluster(cfg config.Config, s *snapshotfile.Snapshot, ca string) error {
+	return fmt.Errorf("snapshot %s belongs to another cluster (CA hash %.12s…, this server has %.12s…): to restore it on this machine, first run kelp-killall.sh and move %s to another directory", s.File, s.CAHash, ca, cfg.Paths().Membership())
 }
 
 func checkMAC(s *snapshotfile.Snapshot, keys []byte) error {

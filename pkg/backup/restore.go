@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
+	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -19,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -73,6 +75,10 @@ func Restore(ctx context.Context, cfg config.Config, file string) (RestoreRecord
 		return RestoreRecord{}, err
 	}
 	undo, err := install(cfg.Paths(), keys)
+	if err == nil && s.Format == 1 {
+		log.G(ctx).WithField("path", file).Warn("snapshot has format 1, which has no authentication code: kelp cannot detect whether its objects were modified")
+		err = formats.KeepRestoredKey(cfg.Paths(), keys[serviceAccountKey])
+	}
 	if err != nil {
 		return RestoreRecord{}, errors.Join(err, undo())
 	}
@@ -100,7 +106,14 @@ func restore(ctx context.Context, cfg config.Config, s *snapshotfile.Snapshot, r
 	if err := pki.New(cfg).Ensure(ctx); err != nil { // for the etcd member
 		return RestoreRecord{}, err
 	}
-	live, err := SaveOffline(ctx, cfg, BeforeRestore)
+	var live Entry
+	err := preflight.CheckNotNewer(cfg) // this version cannot read the data of a newer one
+	if newer := datastore.NewerEtcdData(cfg.Paths(), datastore.EtcdVersion()); newer.Version != "" {
+		err = fmt.Errorf("the data requires etcd %s", newer.Version)
+	}
+	if err == nil {
+		live, err = SaveOffline(ctx, cfg, BeforeRestore)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return RestoreRecord{}, ctx.Err()
@@ -128,6 +141,12 @@ func restore(ctx context.Context, cfg config.Config, s *snapshotfile.Snapshot, r
 	// The snapshot can be that of a cluster with other settings.
 	if err := atomicfile.Remove(cfg.Paths().LastConfig); err != nil {
 		return r, err
+	}
+	// The version file is about the data that was replaced, which can be that of a newer release.
+	if preflight.Established(cfg) {
+		if err := preflight.WriteVersion(cfg); err != nil {
+			return r, err
+		}
 	}
 	return r, atomicfile.WriteJSON(cfg.Paths().Restored, r)
 }

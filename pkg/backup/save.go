@@ -41,6 +41,8 @@ type Request struct {
 	// Exclusive is whether no other client needs the datastore, so that reading it need not leave
 	// time to others.
 	Exclusive bool
+
+	previous *previous // the version that must be able to restore it, if that is not this one
 }
 
 // Save saves a snapshot of the running datastore. It gets its final name after it was written to
@@ -79,6 +81,10 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	if m.Cluster, err = clusterID(ctx, client); err != nil {
 		return Entry{}, err
 	}
+	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: cfg.Snapshots.Compress}
+	if err := r.previous.adapt(cfg, &opts); err != nil {
+		return Entry{}, err
+	}
 	name := fmt.Sprintf("%s-%s-%s%s", r.Name, m.Node, strings.ToLower(now.UTC().Format("20060102T150405Z")), extension)
 	if cfg.Snapshots.Compress {
 		name += strings.TrimPrefix(compressed, extension)
@@ -89,7 +95,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}
 	defer os.Remove(path + partialSuffix)
 	if err := write(path+partialSuffix, func(f *os.File) error {
-		_, err := snapshotfile.Write(ctx, &flushingFile{file: f}, ds.Source(client, !r.Exclusive), snapshotfile.Options{Metadata: m, Seal: seal, Compress: cfg.Snapshots.Compress})
+		_, err := snapshotfile.Write(ctx, &flushingFile{file: f}, ds.Source(client, !r.Exclusive), opts)
 		return err
 	}); err != nil {
 		return Entry{}, fmt.Errorf("write snapshot: %w", err)

@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // VerifyRestore reads and authenticates a snapshot, restores it into a scratch directory, and
@@ -22,6 +24,9 @@ func VerifyRestore(ctx context.Context, cfg config.Config, file string) (Entry, 
 	}
 	if err := versions(s); err != nil {
 		return Entry{}, err
+	}
+	if _, given, _ := token.FromConfig(cfg); s.Format == 1 && !given && atomicfile.Exists(cfg.Paths().TokenFile) {
+		cfg.TokenFile = cfg.Paths().TokenFile // nothing is restored, so the user need not consent
 	}
 	if _, err := authenticate(cfg, s); err != nil {
 		return Entry{}, err

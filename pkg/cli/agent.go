@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func agentCommand() *cli.Command {
@@ -38,6 +39,9 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	defer func() { entered.Guard.RecordFailure(err) }()
 	source, logReverted := configSource(c)
 	cfg, origins, err := config.Load(loadOptions(c))
+	if err := formats.Check(cfg.Paths()); err != nil {
+		return err
+	}
 	err = errors.Join(usage, err)
 	source = rejectFlags(withLast(source, cfg), usage)
 	source.Origins = origins

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func certificateCommand() *cli.Command {
@@ -103,7 +105,7 @@ func loadAsRoot(c *cli.Context) (config.Config, error) {
 	if err == nil && os.Geteuid() != 0 {
 		err = errors.New("reading certificates and keys requires root: use sudo")
 	}
-	return cfg, err
+	return cfg, cmp.Or(formats.CheckMigrated(cfg.Paths()), err)
 }
 
 var certificateListing = listing[pki.Status]{

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 const (
@@ -67,6 +68,9 @@ func startServer(c *cli.Context, usage error) (err error) {
 	defer func() { entered.Guard.RecordFailure(err) }()
 	source, logReverted := configSource(c)
 	loaded, origins, err := config.Load(loadOptions(c))
+	if err := formats.Check(loaded.Paths()); err != nil {
+		return err
+	}
 	err = errors.Join(usage, err)
 	source = rejectFlags(withLast(source, loaded), usage)
 	recovery := server.Recovery{Restore: c.String(restoreFlag), Reset: c.Bool(resetFlag)}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func snapshotCommand() *cli.Command {
@@ -114,7 +116,7 @@ func snapshotDir(c *cli.Context) (config.Config, backup.Dir, error) {
 	if err == nil && os.Geteuid() != 0 {
 		err = errors.New("snapshots contain the cluster's secrets and require root: use sudo")
 	}
-	return cfg, backup.Dir(cfg.SnapshotDir()), err
+	return cfg, backup.Dir(cfg.SnapshotDir()), cmp.Or(formats.Check(cfg.Paths()), err)
 }
 
 func saveSnapshot(c *cli.Context) error {

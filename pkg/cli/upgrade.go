@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/agent"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -54,6 +55,12 @@ Examples:
 		Subcommands: []*cli.Command{{
 			Name: machine.Rehearse, Hidden: true, Usage: "Test whether this version can start; called by kelp upgrade",
 			Action: rehearse,
+		}, {
+			Name: "check-data", Hidden: true, Usage: "Test whether this version may start on the data directory; called by packages",
+			Action: func(c *cli.Context) error {
+				cfg, _, _ := config.Load(loadOptions(c)) // only the data directory is needed
+				return preflight.CheckData(cfg)
+			},
 		}},
 		Action: runUpgrade,
 	}

@@ -33,6 +33,7 @@ type Paths struct {
 	Snapshots      string // default directory of snapshots
 	Removed        string // exists if the server was removed from its cluster
 	VersionFile    string // last version that wrote to the data directory
+	FormatFile     string // format of the data directory
 	Upgrade        string // state of the current and the last upgrade
 	Programs       string // kelp binaries that this server offers to other nodes
 	StatusSocket   string // socket of kelp status, 0600
@@ -91,6 +92,7 @@ func (c Config) Paths() Paths {
 		Snapshots:      data("server", "snapshots"),
 		Removed:        data("server", "removed"),
 		VersionFile:    data("version.json"),
+		FormatFile:     data("format.json"),
 		Upgrade:        data("upgrade"),
 		Programs:       data("upgrade", "programs"),
 		StatusSocket:   run("kelp.sock"),

@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -64,6 +65,9 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	}
 	entry.Info("starting kelp " + role.Name) // kelp doctor finds the last start by this message
 	report.Log(ctx)
+	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
+		return false, err
+	}
 	if err := role.Prepare(ctx); ctx.Err() != nil { // stopped while waiting for a server or a datastore
 		return false, process.Cause(ctx)
 	} else if err != nil {

@@ -4,12 +4,15 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/containerd/log"
+
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
 )
 
@@ -39,8 +42,8 @@ func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.G
 		return false, err
 	}
 	start := &progress{strict: guard != nil, onReady: func() {
-		if guard.Confirm(ctx) && plan.Confirmed != nil {
-			plan.Confirmed(ctx)
+		if guard.Confirm(ctx) {
+			plan.confirm(ctx)
 		}
 		plan.Reloader.Ready(ctx)
 	}}
@@ -66,4 +69,14 @@ func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.G
 		restart.Request()
 	}
 	return restart.Requested(ctx, err)
+}
+
+// confirm deletes what only the previous version needs, and calls Confirmed.
+func (p Plan) confirm(ctx context.Context) {
+	if err := formats.Confirm(p.Config.Paths()); err != nil {
+		log.G(ctx).WithError(err).Error("failed to complete the migration of the data directory, retrying at the next start")
+	}
+	if p.Confirmed != nil {
+		p.Confirmed(ctx)
+	}
 }

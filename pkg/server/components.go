@@ -33,9 +33,8 @@ import (
 
 // components lists what a server runs.
 func components(s *subsystems) []supervisor.Component {
-	return slices.Concat(
-		processComponents(s), datastoreComponents(s), controlPlaneComponents(s), clusterComponents(s),
-		snapshotComponents(s), leaderComponents(s), nodeComponents(s))
+	return slices.Concat(processComponents(s), datastoreComponents(s), afterMigrations(s, slices.Concat(
+		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), leaderComponents(s), nodeComponents(s))))
 }
 
 func processComponents(s *subsystems) []supervisor.Component {

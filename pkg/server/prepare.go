@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 // progressInterval is how often the wait for an external datastore is logged.
@@ -88,6 +89,9 @@ func prepareExternal(ctx context.Context, cfg config.Config) error {
 	}
 	documents := newDocuments(cfg, ds)
 	defer documents.Close()
+	if err := checkExternalFormat(ctx, &formats.Migrator{Config: cfg, Documents: documents, Datastore: ds.Client}); err != nil {
+		return err
+	}
 	if err := bundle.Share(ctx, cfg, documents, func(ctx context.Context) error {
 		if err := pki.New(cfg).Ensure(ctx); err != nil {
 			return err

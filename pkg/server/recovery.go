@@ -14,19 +14,35 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 // Restore replaces the datastore of this server with a snapshot. kelp must not be running.
-func Restore(ctx context.Context, cfg config.Config, file string) (backup.RestoreRecord, error) {
+func Restore(ctx context.Context, cfg config.Config, file string) (r backup.RestoreRecord, err error) {
+	err = whileStopped(ctx, cfg, func() (err error) {
+		r, err = backup.Restore(ctx, cfg, file)
+		return err
+	})
+	return r, err
+}
+
+// whileStopped locks the data directory, makes it usable for this version and calls do.
+func whileStopped(ctx context.Context, cfg config.Config, do func() error) error {
+	if err := formats.Check(cfg.Paths()); err != nil {
+		return err
+	}
 	lock, err := preflight.Acquire(cfg)
 	if err != nil {
-		return backup.RestoreRecord{}, err
+		return err
 	}
 	defer lock.Release()
 	if err := datastore.FinishSwap(cfg.Paths()); err != nil {
-		return backup.RestoreRecord{}, err
+		return err
 	}
-	return backup.Restore(ctx, cfg, file)
+	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
+		return err
+	}
+	return do()
 }
 
 // Recovery is what a server does with its data before it starts.

@@ -25,7 +25,13 @@ const startMemory = 168 << 20
 // component requests that. The source is where the configuration comes from. The guard is nil
 // unless this version is on trial.
 func Run(ctx context.Context, cfg config.Config, source reload.Source, r Recovery, guard *bootguard.Guard) error {
-	s := &start{options: options{config: cfg, source: source}, recovery: r}
+	// The checks of a start reject the data of a newer release, and a restore is the way back.
+	if r.Restore != "" && preflight.CheckNotNewer(cfg) != nil {
+		if err := whileStopped(ctx, cfg, func() error { return r.run(ctx, cfg) }); err != nil {
+			return err
+		}
+	}
+	s := &start{options: options{config: cfg, source: source, onTrial: guard != nil}, recovery: r}
 	return daemon.Run(ctx, cfg, daemon.Role{Name: "server", StartMemory: startMemory, Check: s.check, Prepare: s.prepare, Plan: s.plan}, guard)
 }
 
@@ -53,6 +59,11 @@ func (s *start) prepare(ctx context.Context) (err error) {
 	paths := s.config.Paths()
 	if err := datastore.FinishSwap(paths); err != nil {
 		return err
+	}
+	if s.recovery.Restore == "" {
+		if err := datastore.DowngradeEtcd(ctx, s.config); err != nil {
+			return err
+		}
 	}
 	if err := s.recovery.run(ctx, s.config); err != nil || ctx.Err() != nil {
 		return err

@@ -45,6 +45,7 @@ type options struct {
 	starts  uint64 // how often kelp has started, for metrics
 	// snapshot returns the state of the components.
 	snapshot func() supervisor.Snapshot
+	onTrial  bool // whether kelp upgrade has started this version, and it is not confirmed yet
 	// serversExpected is set if other servers may join or rejoin at any moment.
 	serversExpected bool
 }

@@ -31,6 +31,7 @@ func TestVersions(t *testing.T) {
 	}{
 		`{"version":"v1.37.2+kelp2","kubernetes":"v1.37.2"}`: {Good, "written by kelp v1.37.2+kelp2"},
 		`{"version":"v1.36.9+kelp1","kubernetes":"v1.36.9"}`: {Good, "written by kelp v1.36.9+kelp1"},
+		`{"version":"v1.35.9+kelp1","kubernetes":"v1.35.9"}`: {Error, "one minor release at a time"},
 		`{"version":"v1.37.3+kelp1","kubernetes":"v1.37.3"}`: {Warning, "newer kelp v1.37.3+kelp1"},
 		`{"version":"v1.38.0+kelp1","kubernetes":"v1.38.0"}`: {Error, "newer kelp v1.38.0+kelp1"},
 		`{"version":"v2.0.0","kubernetes":"v2.0.0"}`:         {Error, "newer kelp v2.0.0"},

@@ -125,7 +125,7 @@ func inspect(cfg config.Config, role Role) Report {
 	if !d.Usable() {
 		return r
 	}
-	add(checkVersion(cfg.Paths().VersionFile, Stamp{Version: version.Version, Kubernetes: version.KubernetesVersion})...)
+	add(checkData(cfg)...)
 	if role == Server {
 		add(checkDatabase(cfg)...)
 		add(checkClockSet(time.Now(), version.Made())...)

@@ -22,6 +22,8 @@ const (
 	Defragmentation  = "etcd-defragmentation"
 	EtcdLoadBalancer = "etcd-loadbalancer"
 	EtcdVoters       = "etcd-voters"
+	Migrations       = "migrations" // of the cluster state, before the API server starts
+	MigrationsAPI    = "migrations-api"
 	Snapshots        = "snapshots"
 	SnapshotSchedule = "snapshot-schedule"
 	SnapshotUpload   = "snapshot-upload"

@@ -1,0 +1,122 @@
+package backup
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/records"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+)
+
+// oldServer returns the migrated server of an earlier release, and a snapshot that the release saved.
+func oldServer(t *testing.T, format int) (config.Config, *snapshotfile.Snapshot) {
+	t.Helper()
+	cfg := formatstest.Unpack(t, format, formatstest.Server)
+	if err := formats.MigrateDirectory(t.Context(), cfg); err != nil {
+		t.Fatal(err)
+	}
+	s, err := snapshotfile.Open(filepath.Join(cfg.DataDir, formatstest.Snapshot))
+	if err != nil || s.Format != format {
+		t.Fatalf("snapshot of format %d: %+v, %v", format, s, err)
+	}
+	return cfg, s
+}
+
+func withToken(cfg, of config.Config) config.Config {
+	cfg.TokenFile = of.Paths().TokenFile
+	return cfg
+}
+
+func writeAndOpen(t *testing.T, opts snapshotfile.Options) *snapshotfile.Snapshot {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "snapshot")
+	if err := write(file, func(f *os.File) error {
+		_, err := snapshotfile.Write(t.Context(), f, records.Source{Client: kinetest.Start(t)()}, opts)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	s, err := snapshotfile.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestSnapshotsOfEveryReleaseGiveANewMachineTheKeysOfTheServer(t *testing.T) {
+	t.Parallel()
+	for _, format := range formatstest.Formats {
+		server, s := oldServer(t, format)
+		fresh := withToken(machine(t), server)
+		keys, err := authenticate(fresh, s)
+		if err == nil {
+			err = keys.Install(fresh.Paths())
+		}
+		if err != nil {
+			t.Fatalf("format %d: %v", format, err)
+		}
+		for _, path := range []func(config.Paths) string{pki.SealingFile, func(p config.Paths) string { return pki.CAFiles(p, pki.KubeletCA).Cert }} {
+			got, _ := os.ReadFile(path(fresh.Paths()))
+			if want, err := os.ReadFile(path(server.Paths())); err != nil || string(got) != string(want) {
+				t.Errorf("format %d: %s differs from the server's, %v", format, path(fresh.Paths()), err)
+			}
+		}
+	}
+}
+
+func TestSnapshotOfFormat1NeedsTheTokenOfItsCluster(t *testing.T) {
+	t.Parallel()
+	server, s := oldServer(t, 1)
+	stranger, _ := oldServer(t, 2)
+	for want, cfg := range map[string]config.Config{
+		"no authentication code":     server,
+		"different clusters":         withToken(server, stranger),
+		"belongs to another cluster": withToken(stranger, server),
+	} {
+		if _, err := authenticate(cfg, s); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	if _, err := authenticate(withToken(server, server), s); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNewerSnapshotCannotPassAsFormat1(t *testing.T) {
+	t.Parallel()
+	server, genuine := oldServer(t, 2)
+	forged := writeAndOpen(t, snapshotfile.Options{Metadata: genuine.Metadata, Seal: snapshotfile.Seal{Keys: genuine.Sealed}, Number1: true})
+	for _, cfg := range []config.Config{server, machine(t)} {
+		if _, err := authenticate(withToken(cfg, server), forged); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
+			t.Errorf("format %d: %v", forged.Format, err)
+		}
+	}
+}
+
+func TestSnapshotForThePreviousVersionHasItsFormat(t *testing.T) {
+	t.Parallel()
+	for _, format := range formatstest.Formats {
+		server, _ := oldServer(t, format)
+		wrote, _, _ := preflight.ReadVersion(server)
+		seal, caHash, err := newSeal(server)
+		opts := snapshotfile.Options{Metadata: snapshotfile.Metadata{CAHash: caHash}, Seal: seal}
+		if err == nil {
+			err = (&previous{wrote, format}).adapt(server, &opts)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := writeAndOpen(t, opts)
+		if _, err := authenticate(withToken(machine(t), server), s); err != nil || s.Format != format || s.Kelp != wrote.Version {
+			t.Errorf("format %d of kelp %s, want %d of %s: %v", s.Format, s.Kelp, format, wrote.Version, err)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+// Package formatstest has data that earlier releases of kelp wrote, for tests. TestReleaseHasFixtures
+// in tests/ describes it, and writes what is missing. Its keys belong to clusters that existed for
+// a minute.
+package formatstest
+
+import (
+	"archive/tar"
+	"bytes"
+	"embed"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+//go:embed testdata
+var fixtures embed.FS
+
+// Formats are the formats of all earlier releases.
+var Formats = []int{1, 2}
+
+// The machines of a fixture.
+const (
+	Server = "server" // the only server, with SQLite
+	Joined = "joined" // a server that joined it later, without the data of etcd
+	Agent  = "agent"
+)
+
+// Files of the Server that kelp did not write there, relative to the data directory.
+const (
+	Snapshot     = "old.snapshot.zst"
+	CreatedToken = "created-token" // the output of kelp token create
+)
+
+// Unpack returns the configuration of a machine with a copy of its data directory.
+func Unpack(t testing.TB, format int, machine string) config.Config {
+	t.Helper()
+	cfg := Machine(t, t.TempDir())
+	if err := unpack(fmt.Sprintf("testdata/format%d/%s.tar.zst", format, machine), cfg.DataDir); err != nil {
+		t.Fatal(err)
+	}
+	return cfg
+}
+
+// Machine returns the configuration of a machine with a data directory.
+func Machine(t testing.TB, dir string) config.Config {
+	t.Helper()
+	cfg := config.Default()
+	cfg.DataDir, cfg.Kubeconfig.Path = dir, filepath.Join(dir, "kubeconfig.yaml")
+	cfg, err := cfg.Complete(config.Host{Name: "one", IPv4: netip.MustParseAddr("192.0.2.1")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cfg
+}
+
+func unpack(name, dir string) error {
+	compressed, err := fixtures.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	plain, err := zstd.NewReader(bytes.NewReader(compressed))
+	if err != nil {
+		return err
+	}
+	defer plain.Close()
+	for archive := tar.NewReader(plain); ; {
+		head, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		path := filepath.Join(dir, head.Name)
+		if head.Typeflag == tar.TypeDir {
+			if err := os.MkdirAll(path, 0o700); err != nil {
+				return err
+			}
+		}
+		// With the CNI configuration, a migration would change the network of this machine.
+		if head.Typeflag != tar.TypeReg || filepath.Ext(head.Name) == ".conflist" {
+			continue
+		}
+		content, err := io.ReadAll(archive)
+		if err := errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content, head.FileInfo().Mode()), os.Chtimes(path, head.ModTime, head.ModTime)); err != nil {
+			return err
+		}
+	}
+}
