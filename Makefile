@@ -84,6 +84,7 @@ test-upgrades: deps-test build ## build the earlier releases, and upgrade cluste
 	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e,release -count=1 -timeout=2h -run='$(UPGRADES)'
 
 test-debian13: deps-test build ## build kelp on Debian 13, and run a site on a host with Debian 13
+	@scripts/deps conformance
 	@scripts/test-debian13
 
 # Number of hosts of "make lab", by role.

@@ -49,6 +49,7 @@ func TestUpgrade(t *testing.T) {
 	t.Run("upgrade", func(t *testing.T) { checkUpgrade(t, s, now); check(t, nextVersion) })
 	t.Run("rollback", func(t *testing.T) { checkRollback(t, s, now); check(t, now) })
 	t.Run("install.sh", func(t *testing.T) { checkInstallScript(t, s, check, now) })
+	t.Run("other minor releases", func(t *testing.T) { checkOtherMinorReleases(t, s.server) })
 }
 
 // checkRejectedUpgrades tries upgrades that must change no files, restart nothing and leave no

@@ -1,0 +1,74 @@
+//go:build e2e && release
+
+package tests
+
+import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// fixturesDir has data of each earlier release, for the unit tests of the migrations.
+const fixturesDir = "../pkg/upgrade/formats/formatstest/testdata"
+
+// A release writes the fixtures that are missing: the data directories of a server with SQLite, of
+// a server that joined it later and of an agent, and a snapshot.
+func TestReleaseHasFixtures(t *testing.T) {
+	t.Parallel()
+	for _, r := range releases {
+		dir := filepath.Join(fixturesDir, fmt.Sprintf("format%d", r.format))
+		if _, err := os.Stat(filepath.Join(dir, "joined.tar.zst")); err == nil {
+			continue
+		}
+		t.Run(r.commit, func(t *testing.T) {
+			needHosts(t, 3)
+			writeFixtures(t, r, dir)
+			t.Logf("wrote %s: commit it", dir)
+		})
+	}
+}
+
+func writeFixtures(t *testing.T, r release, dir string) {
+	config := ""
+	if r.format > 1 {
+		config = "disable: [gateway]\n" // its definitions are larger than everything else
+	}
+	s := r.boot(t, fmt.Sprint("first", r.format), "server", config)
+	s.start(t)
+	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", agentConfig(s, s.agentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
+	agent.start(t)
+	s.awaitNode(t, agent.Name, joined)
+	data := r.fill(t, s)
+	s.write(t, dataDir+"/created-token", data.token)
+	s.run(t, "cp "+data.snapshot+" "+dataDir+"/old.snapshot.zst")
+	s.stopKelp(t)
+	s.saveFixture(t, filepath.Join(dir, "server.tar.zst"), "--exclude=server/snapshots server created-token old.snapshot.zst")
+	s.start(t)
+
+	second := r.boot(t, fmt.Sprint("second", r.format), "server", serverConfig(s, s.serverToken(t)))
+	second.start(t)
+	s.awaitVoters(t, soon, 1, 1)
+	second.stopKelp(t)
+	agent.stopKelp(t)
+	agent.saveFixture(t, filepath.Join(dir, "agent.tar.zst"), "server")
+	second.saveFixture(t, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
+}
+
+// saveFixture stores files of the data directory: those in the arguments of tar, and those of kelp
+// itself in agent/.
+func (s *server) saveFixture(t *testing.T, file, args string) {
+	t.Helper()
+	text := s.run(t, "cd "+dataDir+" && tar -c --exclude='agent/containerd*' "+args+" agent $(ls version.json 2>/dev/null) | zstd -19 --long | base64")
+	archive, err := base64.StdEncoding.DecodeString(text)
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(file), 0o755)
+	}
+	if err == nil {
+		err = os.WriteFile(file, archive, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
