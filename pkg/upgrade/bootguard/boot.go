@@ -1,6 +1,7 @@
 package bootguard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,9 @@ import (
 
 // envVariable contains the ID of the upgrade in the environment of the new program.
 const envVariable = "KELP_PENDING_UPGRADE"
+
+// envVariable1 is its name if the old program is the first release.
+const envVariable1 = "KELP_ON_TRIAL"
 
 // Result is the result of Boot.
 type Result struct {
@@ -58,8 +62,9 @@ func Boot(dir, version string, irreversible func(Record) string) Result {
 }
 
 func boot(s Store, version string, m system) Result {
-	id, isNew := os.LookupEnv(envVariable)
-	_ = os.Unsetenv(envVariable) // child processes must not inherit it
+	id := cmp.Or(os.Getenv(envVariable), os.Getenv(envVariable1))
+	isNew := id != ""
+	_, _ = os.Unsetenv(envVariable), os.Unsetenv(envVariable1) // child processes must not inherit them
 	r, pending, err := s.Pending()
 	if errors.Is(err, fs.ErrPermission) {
 		return Result{} // not root, which is reported later

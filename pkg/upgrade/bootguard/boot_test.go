@@ -304,7 +304,7 @@ func TestBootIgnoresInvalidDataDirectory(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if e := Boot(filepath.Join(file, "upgrade"), "v1"); e.Err != nil || e.Guard != nil || e.Outcome != nil {
+	if e := Boot(filepath.Join(file, "upgrade"), "v1", nil); e.Err != nil || e.Guard != nil || e.Outcome != nil {
 		t.Errorf("got %+v", e)
 	}
 }
@@ -353,4 +353,12 @@ func TestNewProgramStaysIfTheOldOneCannotRun(t *testing.T) {
 		t.Fatal("the new program cannot complete the upgrade")
 	}
 	b.checkEnded(true, "", "new", "old")
+}
+
+func TestStartByTheFirstReleaseIsCountedOnce(t *testing.T) {
+	b := newMachine(t)
+	t.Setenv(envVariable1, b.record.ID)
+	if e, path := b.boot("v2"); e.Guard == nil || path != "" || os.Getenv(envVariable1) != "" {
+		t.Errorf("got %+v, executed %q", e, path)
+	}
 }
