@@ -124,12 +124,23 @@ var certificateListing = listing[pki.Status]{
 	name: func(s pki.Status) string { return s.Name },
 }
 
+// deprecatedCertificates maps certificates of earlier releases to the one that their components use now.
+var deprecatedCertificates = map[string]string{"network": pki.Kubelet, "proxy": pki.Kubelet}
+
+func currentCertificates(names []string) []string {
+	var current []string
+	for _, name := range names {
+		current = append(current, cmp.Or(deprecatedCertificates[name], name))
+	}
+	return current
+}
+
 func rotateCertificates(c *cli.Context) error {
 	cfg, err := loadAsRoot(c)
 	if err != nil {
 		return err
 	}
-	backup, issued, err := pki.New(cfg).Rotate(c.Context, c.Args().Slice()...)
+	backup, issued, err := pki.New(cfg).Rotate(c.Context, currentCertificates(c.Args().Slice())...)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"go/ast"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // allCommands calls do with each command and its parents, such as kelp config show. It includes
@@ -74,6 +76,17 @@ func (p promises) flags(line string, flags []cli.Flag, omit []string) {
 		if output, ok := f.(*formatFlag); ok {
 			for _, format := range output.formats {
 				p.add("flag %s --output=%s", line, format)
+			}
+		}
+	}
+}
+
+// certificates adds the names that kelp certificate rotate accepts.
+func (p promises) certificates() {
+	for _, e := range pki.Table(config.Default()) {
+		for _, name := range append(slices.Collect(maps.Keys(deprecatedCertificates)), e.Name) {
+			if e.Usage != pki.CA && currentCertificates([]string{name})[0] == e.Name {
+				p.add("command kelp certificate rotate %s", name)
 			}
 		}
 	}

@@ -35,6 +35,7 @@ func TestInterfaceOnlyGrows(t *testing.T) {
 	offered.commands(App())
 	offered.outputs(t, App())
 	offered.exitCodes(t, App(), code)
+	offered.certificates()
 	offered.settings()
 	offered.variables(t)
 	offered.components(code)
