@@ -24,7 +24,10 @@ func TestReadme(t *testing.T) {
 	}
 	s := &server{h}
 	s.stopAfter(t)
-	t.Log(s.run(t, "grep PRETTY_NAME /etc/os-release"))
+	// scripts/test-debian13 sets the variable.
+	if want, err := os.ReadFile(os.Getenv("KELP_TEST_ROOT") + "/etc/debian_version"); err != nil || s.run(t, "cat /etc/debian_version")+"\n" != string(want) {
+		t.Errorf("the host does not run Debian %s: %v", want, err)
+	}
 	for _, name := range []string{"Makefile", "scripts/run", "scripts/demo", "examples/site.yaml"} {
 		text, err := os.ReadFile("../" + name)
 		if err != nil {
