@@ -40,18 +40,27 @@ func (u inUse) claim(s *corev1.Service) {
 	}
 }
 
-// ownPorts returns the ports of kelp. They are reserved on all nodes, because any machine can
-// become a server.
+// ownPorts returns the ports that kelp uses in this cluster. They are reserved on all nodes, because
+// any machine can become a server, and SQLite becomes etcd then. Without a backend, the CNI plugin of
+// the user may need those of any backend.
 func ownPorts(cfg config.Config) inUse {
-	return inUse{
+	used := inUse{
 		{int32(cfg.API.HTTPSPort), corev1.ProtocolTCP}: "kelp (API server)",
 		{10250, corev1.ProtocolTCP}:                    "kelp (kubelet)",
-		{2379, corev1.ProtocolTCP}:                     "kelp (etcd)",
-		{2380, corev1.ProtocolTCP}:                     "kelp (etcd)",
-		{8472, corev1.ProtocolUDP}:                     "kelp (VXLAN)",
-		{51820, corev1.ProtocolUDP}:                    "kelp (WireGuard)",
-		{51821, corev1.ProtocolUDP}:                    "kelp (WireGuard)",
 	}
+	if cfg.Datastore.Kind != config.DatastoreExternal {
+		used.add(Port{2379, corev1.ProtocolTCP}, "kelp (etcd)")
+		used.add(Port{2380, corev1.ProtocolTCP}, "kelp (etcd)")
+	}
+	backend := cfg.Network.Backend
+	if backend == config.BackendVXLAN || backend == config.BackendNone {
+		used.add(Port{8472, corev1.ProtocolUDP}, "kelp (VXLAN)")
+	}
+	if backend == config.BackendWireGuard || backend == config.BackendNone {
+		used.add(Port{51820, corev1.ProtocolUDP}, "kelp (WireGuard)")
+		used.add(Port{51821, corev1.ProtocolUDP}, "kelp (WireGuard)")
+	}
+	return used
 }
 
 // hostPorts returns the host ports of the pods on a node. No process listens on them, because the

@@ -44,3 +44,26 @@ func TestPortOfAPIServerIsReserved(t *testing.T) {
 		t.Error("a Service can have the port of the API server")
 	}
 }
+
+func TestOnlyPortsOfThisClusterAreReserved(t *testing.T) {
+	t.Parallel()
+	vxlan, wireGuard, etcd := Port{8472, corev1.ProtocolUDP}, Port{51820, corev1.ProtocolUDP}, Port{2379, corev1.ProtocolTCP}
+	for _, c := range []struct {
+		backend   config.NetworkBackend
+		datastore config.DatastoreKind
+		want      map[Port]bool
+	}{
+		{config.BackendVXLAN, config.DatastoreSQLite, map[Port]bool{vxlan: true, etcd: true}},
+		{config.BackendWireGuard, config.DatastoreEtcd, map[Port]bool{wireGuard: true, etcd: true}},
+		{config.BackendHostGW, config.DatastoreExternal, nil},
+		{config.BackendNone, config.DatastoreAuto, map[Port]bool{vxlan: true, wireGuard: true, etcd: true}},
+	} {
+		cfg := config.Default()
+		cfg.Network.Backend, cfg.Datastore.Kind = c.backend, c.datastore
+		for _, p := range []Port{vxlan, wireGuard, etcd} {
+			if _, reserved := ownPorts(cfg)[p]; reserved != c.want[p] {
+				t.Errorf("with %s and %s, port %v is reserved: %t", c.backend, c.datastore, p, reserved)
+			}
+		}
+	}
+}
