@@ -21,12 +21,16 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
+// retryDelay is the time between attempts to import an archive that has been valid.
+const retryDelay = time.Minute
+
 // archives imports the image archives that users have copied to a directory.
 type archives struct {
 	dir    string
 	record string // the file in which known is stored
 	known  map[string]imported
-	broken map[string]imported // reported once each
+	broken map[string]imported  // reported once each
+	retry  map[string]time.Time // when to import an archive again whose images did not come back
 	store  store
 	now    func() time.Time
 }
@@ -42,6 +46,7 @@ type imported struct {
 // read reads the record.
 func (a *archives) read() error {
 	a.known, a.broken = map[string]imported{}, map[string]imported{}
+	a.retry = map[string]time.Time{}
 	_, err := atomicfile.ReadJSON(a.record, &a.known)
 	if err != nil {
 		a.known = map[string]imported{}
@@ -115,7 +120,9 @@ func isArchive(name string) bool {
 // importFile imports an archive, unless its content has been imported.
 func (a *archives) importFile(ctx context.Context, name string, info fs.FileInfo, have map[string]string) {
 	now := imported{Size: info.Size(), Modified: info.ModTime()}
-	if old, ok := a.known[name]; ok && now.sameFile(old) && old.inStore(have) {
+	last, known := a.known[name]
+	wasValid := known && now.sameFile(last)
+	if wasValid && (last.inStore(have) || a.now().Before(a.retry[name])) {
 		return
 	}
 	if old, ok := a.broken[name]; ok && now.sameFile(old) {
@@ -128,6 +135,11 @@ func (a *archives) importFile(ctx context.Context, name string, info fs.FileInfo
 		return
 	}
 	logger := log.G(ctx).WithField("path", path)
+	if err != nil && wasValid { // the cause is on this machine, such as a full disk
+		a.retry[name] = a.now().Add(retryDelay)
+		logger.WithError(err).WithField("retry", retryDelay).Error("failed to import removed images again")
+		return
+	}
 	if err != nil {
 		a.broken[name] = now
 		delete(a.known, name)

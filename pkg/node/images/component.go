@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"sync/atomic"
+	"time"
 
 	"github.com/containerd/containerd/v2/pkg/namespaces"
 
@@ -19,7 +20,9 @@ type Importer struct {
 	record   string // the file that lists the imported ones
 	embedded fs.FS
 	connect  func() (store, error)
+	interval time.Duration // between checks for removed images
 	ready    atomic.Bool
+	lost     atomic.Pointer[error] // why removed embedded images are still missing
 }
 
 // store is the image store of containerd, or of a test. It is safe for concurrent use.
@@ -46,6 +49,7 @@ func New(cfg config.Config) *Importer {
 		dir:      p.Images,
 		record:   p.ImagesImported,
 		embedded: sub,
+		interval: checkInterval,
 		connect: func() (store, error) {
 			return dial(p.ContainerdSocket, string(cfg.Containerd.Snapshotter))
 		},
@@ -72,6 +76,9 @@ func (i *Importer) Run(ctx context.Context) error {
 func (i *Importer) Ready(context.Context) error {
 	if !i.ready.Load() {
 		return errors.New("importing packaged images")
+	}
+	if err := i.lost.Load(); err != nil {
+		return *err
 	}
 	return nil
 }

@@ -4,5 +4,5 @@
 //
 // The embedded images are imported first, and the kubelet never removes them. Archives are
 // identified by their digest, so the same content is imported once. An invalid archive does not
-// block others.
+// block others. Images that someone removes from containerd are imported again.
 package images

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -87,6 +88,19 @@ func (i *Importer) importEmbedded(ctx context.Context, s store) error {
 		log.G(ctx).WithField("count", imported).WithField("duration", time.Since(started).Round(time.Millisecond)).Info("imported packaged images")
 	}
 	return s.unpin(ctx, outdated(have))
+}
+
+// restoreEmbedded imports the embedded images again if one of them was removed. It does not look at
+// digests: an archive of the user may have replaced an image.
+func (i *Importer) restoreEmbedded(ctx context.Context, s store) {
+	have, err := s.digests(ctx)
+	if err != nil {
+		return // the component containerd reports that
+	}
+	if slices.ContainsFunc(Names, func(ref string) bool { return have[ref] == "" }) {
+		err = i.importEmbedded(ctx, s)
+	}
+	i.lost.Store(&err)
 }
 
 // outdated returns the packaged images of other versions of kelp.

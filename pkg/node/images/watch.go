@@ -15,9 +15,12 @@ const (
 	scanDelay = time.Second
 	// minAge is how old an archive must be: a newer one may still be being copied.
 	minAge = scanDelay / 2
+	// checkInterval is the time between two checks for images that were removed from containerd.
+	checkInterval = 15 * time.Second
 )
 
-// watch imports the archives in the directory, at the start and after each change.
+// watch imports the archives in the directory, at the start and after each change. It also
+// imports images again that were removed.
 func (i *Importer) watch(ctx context.Context, s store) error {
 	if err := os.MkdirAll(i.dir, 0o755); err != nil {
 		return fmt.Errorf("create images directory: %w", err)
@@ -44,8 +47,13 @@ func (i *Importer) watch(ctx context.Context, s store) error {
 	if a.scan(ctx) {
 		schedule()
 	}
+	check := time.NewTicker(i.interval)
+	defer check.Stop()
 	for {
 		select {
+		case <-check.C:
+			i.restoreEmbedded(ctx, s)
+			schedule()
 		case <-ctx.Done():
 			return nil
 		case <-wake:
