@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-containerregistry/pkg/authn"
@@ -19,6 +20,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/registry"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
+	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
@@ -107,9 +109,49 @@ func TestRegistryMirrorWithCredentials(t *testing.T) {
 	s.write(t, "/etc/kelp/registries.yaml", strings.Replace(registriesYAML(t, address, registryPassword), "configs:", "    rewrite: {\"^library/(.*)\": \"team/$1\"}\nconfigs:", 1))
 	s.kubectl(t, "run", "web3", "--image=docker.io/library/web:3", "--labels=app=web3")
 	s.awaitPod(t, "default", "app=web3", podUp)
+	s.pullWithSecret(t, address)
 	if now := s.pid(t); now != pid {
 		t.Errorf("kelp restarted: the process was %s and is %s", pid, now)
 	}
+}
+
+// pullWithSecret pulls the image of the test application with the secret of a pod, through a mirror
+// that asks for a login, too. Afterwards, the image still starts under the name of its archive.
+func (s *server) pullWithSecret(t *testing.T, registry string) {
+	t.Helper()
+	listener, err := env.lab.Listen(t.Context(), "tcp", hosts.Gateway+":0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var asked atomic.Bool
+	mirror := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if asked.Store(true); r.Header.Get("Authorization") != "" {
+			t.Error("the mirror got the password for the registry")
+		}
+		w.Header().Set("WWW-Authenticate", `Basic realm="mirror"`)
+		w.WriteHeader(http.StatusUnauthorized)
+	}))
+	_ = mirror.Listener.Close() // replaced by ours
+	mirror.Listener = listener
+	mirror.Start()
+	defer mirror.Close()
+	s.write(t, "/etc/kelp/registries.yaml", fmt.Sprintf("mirrors: {%q: {endpoint: [%q, %q]}}\n", registry, mirror.URL, "http://"+registry))
+	s.kubectl(t, "create", "secret", "docker-registry", "pull", "--docker-server="+registry, "--docker-username=ali", "--docker-password="+registryPassword)
+	s.kubectl(t, "run", "private", "--image="+registry+"/team/web:3", "--labels=app=private", `--overrides={"spec":{"imagePullSecrets":[{"name":"pull"}]}}`)
+	s.awaitPod(t, "default", "app=private", podUp)
+	if !asked.Load() {
+		t.Error("the mirror was not asked")
+	}
+	s.kubectl(t, "run", "imported", "--image="+webImage, "--labels=app=imported")
+	s.awaitPod(t, "default", "app=imported", podUp)
+
+	s.run(t, hosts.KelpPath+" crictl rmi --all")
+	hosts.Eventually(t, ready, "the removed images are back", func(ctx context.Context) error {
+		_, err := s.Run(ctx, hosts.KelpPath, "crictl", "inspecti", images.Pause, webImage)
+		return err
+	})
+	s.kubectl(t, "run", "restored", "--image="+webImage, "--labels=app=restored")
+	s.awaitPod(t, "default", "app=restored", podUp)
 }
 
 // startUntrustedRegistry serves a registry with a self-signed certificate, and returns its URL.

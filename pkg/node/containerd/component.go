@@ -70,6 +70,9 @@ func (c *Containerd) Run(ctx context.Context) error {
 			return err
 		}
 		log.G(ctx).WithError(err).WithField("path", c.hosts.path()).Error("invalid registries file ignored")
+		if err := c.hosts.loadLastValid(); err != nil {
+			log.G(ctx).WithError(err).Error("failed to apply last valid registries file")
+		}
 	}
 	if err := moveCorruptRoot(ctx, p); err != nil {
 		return err

@@ -29,8 +29,7 @@ type hostWriter struct {
 // registries must come from ParseRegistries. The proxy then forwards the requests that need it.
 func hostFiles(reg registries.Registry, proxy *registryProxy) (map[string]string, error) {
 	files, w := map[string]string{}, &hostWriter{reg: reg, proxy: proxy, endpoints: map[string]*endpoint{}}
-	names := slices.Concat(sortedKeys(reg.Mirrors), sortedKeys(reg.Configs))
-	for _, name := range names {
+	for _, name := range registryNames(reg) {
 		content, err := w.hostFile(name)
 		if err != nil {
 			return nil, fmt.Errorf("registry %s: %w", name, err)
@@ -41,15 +40,10 @@ func hostFiles(reg registries.Registry, proxy *registryProxy) (map[string]string
 	return files, nil
 }
 
-// hostFile returns the hosts.toml of a registry: its own settings, then its mirrors in order.
-// containerd tries the mirrors first.
+// hostFile returns the hosts.toml of a registry. containerd tries its mirrors in order, then the
+// registry with the credentials of the node, if there are any, and last with those of the pod.
 func (w *hostWriter) hostFile(name string) (string, error) {
-	mirror, ok := w.reg.Mirrors[name]
-	if !ok {
-		mirror = w.reg.Mirrors[wildcard]
-	}
-	var b strings.Builder
-	b.WriteString(generatedHeader)
+	mirror := mirrorOf(w.reg, name)
 	endpoints := make([]*url.URL, 0, len(mirror.Endpoints))
 	for _, e := range mirror.Endpoints {
 		u, err := parseEndpoint(e)
@@ -58,93 +52,71 @@ func (w *hostWriter) hostFile(name string) (string, error) {
 		}
 		endpoints = append(endpoints, u)
 	}
+	var b strings.Builder
+	b.WriteString(generatedHeader)
 	// An endpoint with the registry's own name sets its URL, for example with http. If it is
 	// the last one, it must not be tried twice.
 	var server *url.URL
-	last := false
 	if i := slices.IndexFunc(endpoints, func(u *url.URL) bool { return u.Host == name }); i >= 0 {
-		server, last = endpoints[i], i == len(endpoints)-1
-		if last {
+		server = endpoints[i]
+		fmt.Fprintf(&b, "server = %s\n", quote(server.String()))
+		writeOverride(&b, server)
+		if i == len(endpoints)-1 {
 			endpoints = endpoints[:i]
 		}
 	}
-	if err := w.writeServer(&b, name, server, last); err != nil {
-		return "", err
-	}
+	own := configOf(w.reg, name)
+	writeSettings(&b, own)
+	var tables []string
 	for _, u := range endpoints {
 		rewrites := mirror.Rewrites
 		if u.Host == name || u.Host == apiHost(name) {
 			rewrites = nil // they are for mirrors
 		}
-		if err := w.writeEndpoint(&b, name, u, rewrites); err != nil {
+		table, err := w.hostTable(name, u, configOf(w.reg, u.Host), rewrites)
+		if err != nil {
 			return "", err
+		}
+		tables = append(tables, table)
+	}
+	if needsProxy(own, nil) {
+		table, err := w.hostTable(name, server, own, nil)
+		if err != nil {
+			return "", err
+		}
+		tables = append(tables, table)
+	}
+	for i, table := range tables {
+		if !slices.Contains(tables[:i], table) { // containerd ignores a file with duplicates
+			b.WriteString(table)
 		}
 	}
 	return b.String(), nil
 }
 
-// writeServer writes the settings of the registry itself. The server is nil if it has the default URL.
-// last is whether it is no mirror, too.
-func (w *hostWriter) writeServer(b *strings.Builder, name string, server *url.URL, last bool) error {
-	c := configOf(w.reg, name)
-	if name != wildcard && needsProxy(c, nil) {
-		if server == nil {
-			server = &url.URL{Scheme: "https", Host: apiHost(name)}
-		}
-		root, err := w.addEndpoint(name, server, nil)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(b, "server = %s\noverride_path = true\n[header]\n%s = %s\n", quote(root), proxyHeader, quote(w.proxy.secret))
-		return nil
+// hostTable returns the table of one endpoint of a registry. Without a URL, it is that of the
+// registry itself, which needs the proxy.
+func (w *hostWriter) hostTable(name string, u *url.URL, c registries.RegistryConfig, rewrites map[string]string) (string, error) {
+	const capabilities = `capabilities = ["pull", "resolve"]`
+	var b strings.Builder
+	if !needsProxy(c, rewrites) {
+		fmt.Fprintf(&b, "\n[host.%s]\n%s\n", quote(u.String()), capabilities)
+		writeOverride(&b, u)
+		writeSettings(&b, c)
+		return b.String(), nil
 	}
-	if server != nil {
-		fmt.Fprintf(b, "server = %s\n", quote(server.String()))
-		if last {
-			writeOverride(b, server)
-		}
-	}
-	if err := writeSettings(b, c); err != nil {
-		return err
-	}
-	return writeHeader(b, "header", c)
-}
-
-// addEndpoint lets the proxy forward requests to an endpoint, and returns the URL for containerd.
-func (w *hostWriter) addEndpoint(name string, u *url.URL, rewrites map[string]string) (string, error) {
-	id, e, err := newEndpoint(name, u, configOf(w.reg, u.Host), rewrites)
+	id, e, err := newEndpoint(name, u, c, rewrites)
 	if err != nil {
 		return "", err
 	}
 	w.endpoints[id] = e
-	return w.proxy.root(id)
-}
-
-// apiHost returns the host of a registry's API.
-func apiHost(registry string) string {
-	if registry == "docker.io" {
-		return "registry-1.docker.io"
+	root, err := w.proxy.root(id)
+	if err != nil {
+		return "", err
 	}
-	return registry
-}
-
-func (w *hostWriter) writeEndpoint(b *strings.Builder, name string, u *url.URL, rewrites map[string]string) error {
-	c := configOf(w.reg, u.Host)
-	if needsProxy(c, rewrites) {
-		root, err := w.addEndpoint(name, u, rewrites)
-		if err != nil {
-			return err
-		}
-		host := "host." + quote(root)
-		fmt.Fprintf(b, "\n[%s]\ncapabilities = [\"pull\", \"resolve\"]\noverride_path = true\n[%s.header]\n%s = %s\n", host, host, proxyHeader, quote(w.proxy.secret))
-		return nil
-	}
-	fmt.Fprintf(b, "\n[host.%s]\ncapabilities = [\"pull\", \"resolve\"]\n", quote(u.String()))
-	writeOverride(b, u)
-	if err := writeSettings(b, c); err != nil {
-		return err
-	}
-	return writeHeader(b, "host."+quote(u.String())+".header", c)
+	host := "host." + quote(root)
+	fmt.Fprintf(&b, "\n[%s]\n%s\noverride_path = true\n[%s.header]\n%s = %s\n", host, capabilities, host, proxyHeader, quote(w.proxy.secret))
+	return b.String(), nil
 }
 
 // writeOverride makes containerd use the path of an endpoint in place of /v2.
@@ -154,9 +126,9 @@ func writeOverride(b *strings.Builder, u *url.URL) {
 	}
 }
 
-func writeSettings(b *strings.Builder, c registries.RegistryConfig) error {
+func writeSettings(b *strings.Builder, c registries.RegistryConfig) {
 	if c.TLS == nil {
-		return nil
+		return
 	}
 	if c.TLS.CAFile != "" {
 		fmt.Fprintf(b, "ca = %s\n", quote(c.TLS.CAFile))
@@ -167,38 +139,10 @@ func writeSettings(b *strings.Builder, c registries.RegistryConfig) error {
 	if c.TLS.InsecureSkipVerify {
 		b.WriteString("skip_verify = true\n")
 	}
-	return nil
-}
-
-func writeHeader(b *strings.Builder, table string, c registries.RegistryConfig) error {
-	value, err := authorization(c.Auth)
-	if err != nil || value == "" {
-		return err
-	}
-	fmt.Fprintf(b, "[%s]\nAuthorization = %s\n", table, quote(value))
-	return nil
-}
-
-// configOf returns the settings of a registry or of a mirror's host. Docker Hub has three
-// names.
-func configOf(reg registries.Registry, host string) registries.RegistryConfig {
-	candidates := []string{host, "https://" + host, "http://" + host}
-	if host == "docker.io" || host == "registry-1.docker.io" {
-		candidates = append(candidates, "docker.io", "registry-1.docker.io", "index.docker.io")
-	}
-	for _, name := range append(candidates, wildcard) {
-		if c, ok := reg.Configs[name]; ok {
-			return c
-		}
-	}
-	return registries.RegistryConfig{}
 }
 
 // hostDirectory returns the name of a registry's directory, as containerd expects it.
 func hostDirectory(name string) string {
-	if _, rest, ok := strings.Cut(name, "://"); ok {
-		name = rest
-	}
 	if name == wildcard {
 		return "_default"
 	}

@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/url"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/containerd/containerd/v2/core/remotes/docker"
 	"github.com/rancher/wharfie/pkg/registries"
 	"go.yaml.in/yaml/v3"
 )
@@ -84,9 +86,9 @@ func checkRegistries(file string, doc *yaml.Node, reg registries.Registry) []err
 	}
 	for _, name := range sortedKeys(reg.Configs) {
 		c := reg.Configs[name]
-		if _, err := authorization(c.Auth); err != nil {
+		if _, _, err := credentials(c.Auth); err != nil {
 			at("configs.%s.auth: %w", []any{name, err}, "configs", name, "auth")
-		} else if name == wildcard && needsProxy(c, nil) {
+		} else if name == wildcard && c.Auth != nil && c.Auth.IdentityToken != "" {
 			at("configs.*.auth: identity_token is for one registry: use its name instead of *", nil, "configs", name, "auth")
 		}
 		for key, path := range tlsFiles(c.TLS) {
@@ -124,9 +126,16 @@ func tlsFiles(t *registries.TLSConfig) map[string]string {
 	return map[string]string{"ca_file": t.CAFile, "cert_file": t.CertFile, "key_file": t.KeyFile}
 }
 
-// parseEndpoint parses the URL of a mirror. The default scheme is https.
+// parseEndpoint parses the URL of a mirror. As in k3s, the default scheme is https, except for this
+// machine with another port than 443.
 func parseEndpoint(endpoint string) (*url.URL, error) {
-	if !strings.Contains(endpoint, "://") {
+	host := hostOf(endpoint)
+	_, port, _ := net.SplitHostPort(host)
+	switch {
+	case strings.Contains(endpoint, "://"):
+	case docker.IsLocalhost(host) && port != "" && port != "443":
+		endpoint = "http://" + endpoint
+	default:
 		endpoint = "https://" + endpoint
 	}
 	u, err := url.Parse(endpoint)
@@ -162,16 +171,6 @@ func credentials(a *registries.AuthConfig) (user, secret string, err error) {
 		return "", "", errors.New("password without username")
 	}
 	return "", "", nil
-}
-
-// authorization returns the value of the Authorization header, or "" without credentials.
-// containerd sends it to the registry, and to the token server if the registry has one.
-func authorization(a *registries.AuthConfig) (string, error) {
-	user, password, err := credentials(a)
-	if err != nil || user == "" {
-		return "", err
-	}
-	return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password)), nil
 }
 
 // tlsConfig returns the settings for connections to a registry.

@@ -32,7 +32,9 @@ func TestHostFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files, err := hostFiles(reg, &registryProxy{})
+		proxy := &registryProxy{}
+		t.Cleanup(proxy.close)
+		files, err := hostFiles(reg, proxy)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +42,11 @@ func TestHostFiles(t *testing.T) {
 		for _, dir := range sortedKeys(files) {
 			fmt.Fprintf(&all, "==> %s/hosts.toml\n%s\n", dir, files[dir])
 		}
-		golden.Check(t, "registries/"+name+".golden", all.Bytes())
+		text := all.String()
+		if proxy.listener != nil {
+			text = strings.NewReplacer(proxy.listener.Addr().String(), "PROXY", proxy.secret, "SECRET").Replace(text)
+		}
+		golden.Check(t, "registries/"+name+".golden", []byte(text))
 	}
 }
 
@@ -78,28 +84,26 @@ func TestContainerdReadsGeneratedHosts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	h := newRegistryHosts("testdata/registries/mirrors.yaml", dir)
+	t.Cleanup(h.proxy.close)
 	if err := h.load(); err != nil {
 		t.Fatal(err)
 	}
 	for registry, want := range map[string][]string{
-		"docker.io":             {"https://mirror.example:5000/v2", "https://proxy.example/v2/hub", "https://registry-1.docker.io/v2"},
+		"docker.io":             {"proxy", "https://proxy.example/v2/hub", "proxy", "https://registry-1.docker.io/v2"},
 		"registry.example:5000": {"http://registry.example:5000/v2"},
 		"other.example":         {"https://cache.example/v2", "https://other.example/v2"},
 	} {
 		var got []string
 		for _, host := range hostsOf(t, dir, registry) {
-			got = append(got, host.Scheme+"://"+host.Host+host.Path)
+			if host.Header.Get(proxyHeader) != "" {
+				got = append(got, "proxy")
+			} else {
+				got = append(got, host.Scheme+"://"+host.Host+host.Path)
+			}
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: %s", registry, diff)
 		}
-	}
-	hub := hostsOf(t, dir, "docker.io")
-	if got := hub[2].Header.Get("Authorization"); got != "Basic aHViOnNlY3JldA==" {
-		t.Errorf("the credentials for Docker Hub are %q", got)
-	}
-	if got := hub[1].Header.Get("Authorization"); got != "" {
-		t.Errorf("a mirror without credentials receives %q", got)
 	}
 }
 
@@ -145,6 +149,7 @@ func TestCredentialsWorkWithTokenAuthentication(t *testing.T) {
 			t.Fatal(err)
 		}
 		h := newRegistryHosts(file, filepath.Join(dir, password))
+		t.Cleanup(h.proxy.close)
 		if err := h.load(); err != nil {
 			t.Fatal(err)
 		}

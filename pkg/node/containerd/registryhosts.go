@@ -54,6 +54,31 @@ func (h *registryHosts) load() error {
 		return fmt.Errorf("read registries file: %w", err)
 	}
 	h.last = data
+	if err := h.apply(file, data); err != nil {
+		return err
+	}
+	_, err = atomicfile.WriteIfChanged(filepath.Join(h.dir, lastValid), data, 0o600)
+	return err
+}
+
+// lastValid is the copy of the last valid registries.yaml in the hosts directory.
+const lastValid = "registries.yaml"
+
+// loadLastValid applies the copy. The generated files of an earlier process are not enough: they
+// refer to its proxy.
+func (h *registryHosts) loadLastValid() error {
+	file := filepath.Join(h.dir, lastValid)
+	data, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("read last valid registries file: %w", err)
+	}
+	return h.apply(file, data)
+}
+
+func (h *registryHosts) apply(file string, data []byte) error {
 	reg, err := ParseRegistries(file, data)
 	if err != nil {
 		return err
