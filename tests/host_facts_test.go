@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
@@ -35,6 +36,26 @@ spec:
   jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: "kelp.local/busybox:v1.35.0"}]}}}}
 `
 
+// resolverPod is a DNS server outside the cluster DNS that knows one name.
+const resolverPod = `apiVersion: v1
+kind: ConfigMap
+metadata: {name: resolver}
+data:
+  Corefile: |
+    . {
+      hosts {
+        192.0.2.7 shop.example
+      }
+    }
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: resolver}
+spec:
+  containers: [{name: c, image: "` + images.CoreDNS + `", args: [-conf, /conf/Corefile], volumeMounts: [{name: conf, mountPath: /conf}]}]
+  volumes: [{name: conf, configMap: {name: resolver}}]
+`
+
 // A host without zone data runs CronJobs with a time zone, and it gets other DNS servers, another
 // name and another address. The node stays the same, with its pods.
 func TestHostChanges(t *testing.T) {
@@ -52,14 +73,23 @@ func TestHostChanges(t *testing.T) {
 	s.runBlock(t, "hosts.md", "check", nil)
 
 	t.Run("DNS servers", func(t *testing.T) {
-		s.run(t, "echo nameserver 192.0.2.53 >/etc/resolv.conf")
-		hosts.Eventually(t, soon, "new pods get the DNS server", func(ctx context.Context) error {
-			out, err := s.Run(ctx, "cat", "/run/kelp/resolv.conf")
-			if err == nil && strings.TrimSpace(out) != "nameserver 192.0.2.53" {
+		s.apply(t, resolverPod)
+		s.awaitDeployments(t, "kube-system", 1, ready)
+		resolver := s.awaitPodNamed(t, "default", "resolver", podUp)
+		defer s.kubectl(t, "delete", "pod", "resolver", "--now", "--wait=false")
+		const instance = "jsonpath={.items[*].status.containerStatuses[0].containerID}"
+		before := s.kubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance)
+		s.write(t, "/etc/resolv.conf", "nameserver 127.0.0.1\nnameserver "+resolver.Status.PodIP+"\n")
+		hosts.Eventually(t, ready, "pods resolve outside names", func(ctx context.Context) error {
+			out, err := s.Kubectl(ctx, "exec", "vpn", "--", "nslookup", "-type=a", "shop.example.")
+			if err == nil && !strings.Contains(out, "192.0.2.7") {
 				err = errors.New(out)
 			}
 			return err
 		})
+		if now := s.kubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance); now != before {
+			t.Errorf("CoreDNS was restarted: it was %s and is %s", before, now)
+		}
 		s.runBlock(t, "hosts.md", "coredns", nil)
 		s.awaitDeployments(t, "kube-system", 1, ready)
 	})

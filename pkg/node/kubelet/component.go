@@ -44,6 +44,8 @@ type Kubelet struct {
 
 	guard atomic.Pointer[csiGuard] // while the kubelet runs
 
+	upstreams upstreams // of CoreDNS
+
 	mu     sync.Mutex
 	client kubernetes.Interface
 }

@@ -16,7 +16,9 @@ func TestResolvConfHasServersThatPodsReach(t *testing.T) {
 		"a plain host":              {map[string]string{hostResolvConf: real}, real},
 		"systemd-resolved":          {map[string]string{hostResolvConf: stub, systemdResolvConf: real}, real},
 		"a stub without servers":    {map[string]string{hostResolvConf: stub, systemdResolvConf: "# none\n"}, none},
-		"one on loopback among two": {map[string]string{hostResolvConf: real + "nameserver ::1\n"}, none},
+		"one on loopback among two": {map[string]string{hostResolvConf: real + "nameserver ::1\n"}, real},
+		"a cache with a fallback":   {map[string]string{hostResolvConf: "nameserver 127.0.0.1\nnameserver 192.0.2.1\nsearch lan"}, "search lan\nnameserver 192.0.2.1\n"},
+		"a link-local router":       {map[string]string{hostResolvConf: stub, systemdResolvConf: real + "nameserver fe80::1%2\nnameserver 0.0.0.0\n"}, real},
 		"an empty file":             {map[string]string{hostResolvConf: ""}, none},
 		"no file":                   {nil, none},
 	} {
@@ -28,6 +30,26 @@ func TestResolvConfHasServersThatPodsReach(t *testing.T) {
 		}, dualStack().Node.IPs)
 		if string(got) != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestCoreDNSGetsNewServersUnlessItsUserChoseThem(t *testing.T) {
+	t.Parallel()
+	var u upstreams
+	if u.change(nil, []string{"192.0.2.1"}); u.changed() {
+		t.Error("the first servers count as a change")
+	}
+	u.change([]string{"192.0.2.1"}, []string{"192.0.2.2", "192.0.2.2", "192.0.2.3", "192.0.2.4", "192.0.2.5"})
+	u.change([]string{"192.0.2.2", "192.0.2.2", "192.0.2.3", "192.0.2.4", "192.0.2.5"}, []string{"192.0.2.6"})
+	for pod, want := range map[string]string{
+		"search lan\nnameserver 192.0.2.1\n":                                 "search lan\nnameserver 192.0.2.6\n",
+		"nameserver 192.0.2.2\nnameserver 192.0.2.3\nnameserver 192.0.2.4\n": "nameserver 192.0.2.6\n",
+		"nameserver 192.0.2.6\n":                                             "",
+		"nameserver 198.51.100.1\n":                                          "",
+	} {
+		if got := string(u.updated([]byte(pod))); got != want {
+			t.Errorf("%q becomes %q, want %q", pod, got, want)
 		}
 	}
 }
