@@ -78,6 +78,8 @@ as_package() {
 	done
 }
 
+sources=() # directories of the packages of the next program, if it belongs to kelp
+
 # source_text prints the files of the packages in the array sources, without tests, in a fixed order.
 source_text() {
 	find "${sources[@]}" -maxdepth 1 -type f ! -name '*_test.go' ! -name '.*' -print0 | LC_ALL=C sort --zero-terminated | xargs --null cat
