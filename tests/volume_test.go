@@ -54,6 +54,23 @@ func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
 	if got := s.run(t, "cat "+dataDir+"/storage/*/file"); got != "precious" {
 		t.Errorf("the volume in the data directory contains %q", got)
 	}
+	t.Run("missing directory", func(t *testing.T) { checkPodWaitsForVolume(t, s) })
+}
+
+// checkPodWaitsForVolume moves the directory of a volume away while no pod uses it. The next pod has an
+// fsGroup, and reads a file that only root could read.
+func checkPodWaitsForVolume(t *testing.T, s *server) {
+	s.kubectl(t, "-n", "keep", "delete", "pod", "second")
+	dir := s.run(t, "echo "+dataDir+"/storage/*_keep_disk")
+	s.run(t, "chmod 0600 "+dir+"/file && mv "+dir+" "+dataDir+"/storage/away")
+	s.apply(t, strings.Replace(fmt.Sprintf(podWithVolume, "third"), "  containers:", "  securityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 2000}\n  containers:", 1))
+	s.awaitEvent(t, "keep", "third", dir+" is missing")
+	s.awaitDiagnosis(t, soon, "problem", "volumes: the volume of PersistentVolumeClaim keep/disk is missing", dir)
+	s.run(t, "mv -T "+dataDir+"/storage/away "+dir)
+	s.awaitPod(t, "keep", "app=third", 2*podUp)
+	if got := s.kubectl(t, "-n", "keep", "exec", "third", "--", "cat", "/data/file"); got != "precious" {
+		t.Errorf("the pod reads %q from the volume that is back", got)
+	}
 }
 
 // podWithVolumeOnNode is a pod on one node that writes to a volume without root.
@@ -118,6 +135,10 @@ func awaitVolumeRemoved(t *testing.T, s, on *server, pv, dir string) {
 // mounted in it, and waits for an agent that is stopped.
 func checkVolumesOnAgent(t *testing.T, s, agent *server, namespace string) {
 	pv, dir := checkVolumeKeepsData(t, s, agent, namespace)
+	stray := dataDir + "/storage/pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db"
+	agent.run(t, "mkdir -m 0777 "+stray)
+	s.awaitDiagnosis(t, soon, "warning", "volumes: directory "+stray+" on node "+agent.Name+" has no PersistentVolume")
+	agent.run(t, "rmdir "+stray)
 	agent.run(t, "mkdir "+dir+"/mounted && mount -t tmpfs none "+dir+"/mounted && touch "+dir+"/mounted/file")
 	s.kubectl(t, "-n", namespace, "delete", "pvc", "disk-"+agent.Name)
 	s.awaitEvent(t, "default", pv, "busy")

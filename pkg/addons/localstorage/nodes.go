@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"strconv"
 
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 )
@@ -13,9 +14,10 @@ import (
 // nodes creates and removes volumes on nodes.
 type nodes struct{ client *nodeclient.Client }
 
-// create creates a volume on a node and returns its path.
-func (n *nodes) create(ctx context.Context, node, volume string) (string, error) {
-	path, err := n.client.Do(ctx, http.MethodPut, pathAt(node, volume))
+// create creates a volume on a node and returns its path. With others, the node first checks that the
+// disk of its other volumes is there.
+func (n *nodes) create(ctx context.Context, node, volume string, others bool) (string, error) {
+	path, err := n.client.Do(ctx, http.MethodPut, pathAt(node, volume)+"?"+url.Values{othersQuery: {strconv.FormatBool(others)}}.Encode())
 	if err != nil {
 		return "", fmt.Errorf("create volume on node %s: %w", node, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,7 +57,7 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 		v.ServeHTTP(w, r)
 	})
 	n := asking(t, answer(http.StatusNotFound, "no tunnel"), mux)
-	path, err := n.create(t.Context(), "node-1", volumeName)
+	path, err := n.create(t.Context(), "node-1", volumeName, false)
 	if want := filepath.Join(dir, volumeName); err != nil || path != want || !exists(t, want) {
 		t.Fatalf("created %q, %v, want %s", path, err, want)
 	}
@@ -75,7 +76,7 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 func TestStoppedServerMakesNodeUnreachable(t *testing.T) {
 	t.Parallel()
 	n := &nodes{client: clientOf(t, &rest.Config{Host: "https://127.0.0.1:1"})}
-	if _, err := n.create(t.Context(), "node-1", volumeName); !errors.Is(err, nodeclient.ErrUnreachable) || !strings.Contains(err.Error(), "127.0.0.1:1") {
+	if _, err := n.create(t.Context(), "node-1", volumeName, false); !errors.Is(err, nodeclient.ErrUnreachable) || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -84,8 +85,28 @@ func TestPathWithoutVolumeNameIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{"", "/", "/etc", "relative/" + volumeName, "/storage/../etc/" + volumeName, "/storage/pvc-2_shop_data", "/storage/" + volumeName + "/.."} {
 		lies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(path)) })
-		if got, err := asking(t, lies).create(t.Context(), "node-1", volumeName); err == nil {
+		if got, err := asking(t, lies).create(t.Context(), "node-1", volumeName, false); err == nil {
 			t.Errorf("the path %q was accepted as %q", path, got)
 		}
+	}
+}
+
+func TestNoVolumeIsCreatedWhileDiskOfOthersIsMissing(t *testing.T) {
+	t.Parallel()
+	v, dir, _ := storage(t)
+	n := asking(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.URL.Path = NodePath + filepath.Base(r.URL.Path)
+		v.ServeHTTP(w, r)
+	}))
+	create(t, v)
+	if err := os.Rename(dir, dir+".disk"); err != nil {
+		t.Fatal(err)
+	}
+	next := strings.Replace(volumeName, "0123", "4567", 1)
+	if _, err := n.create(t.Context(), "node-1", next, true); err == nil || !strings.Contains(err.Error(), "mount its disk") || exists(t, dir) {
+		t.Errorf("with other volumes: %v", err)
+	}
+	if _, err := n.create(t.Context(), "node-1", next, false); err != nil {
+		t.Errorf("after the other volumes were deleted: %v", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,7 @@ import (
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // provisioner implements controller.Provisioner.
@@ -23,7 +25,7 @@ type provisioner struct {
 	client  kubernetes.Interface
 	volumes corelisters.PersistentVolumeLister
 	nodes   interface {
-		create(ctx context.Context, node, volume string) (path string, err error)
+		create(ctx context.Context, node, volume string, others bool) (path string, err error)
 		remove(ctx context.Context, node, volume, path string) error
 	}
 }
@@ -36,7 +38,14 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 	if err := check(o); err != nil {
 		return nil, controller.ProvisioningFinished, err
 	}
-	path, err := p.nodes.create(ctx, o.SelectedNodeName, directoryOf(o))
+	all, err := p.volumes.List(labels.Everything())
+	if err != nil {
+		return nil, controller.ProvisioningFinished, fmt.Errorf("list PersistentVolumes: %w", err)
+	}
+	others := slices.ContainsFunc(all, func(pv *corev1.PersistentVolume) bool {
+		return volumedir.NodeOf(pv) == o.SelectedNodeName && pv.Status.Phase == corev1.VolumeBound
+	})
+	path, err := p.nodes.create(ctx, o.SelectedNodeName, directoryOf(o), others)
 	if err != nil {
 		return nil, controller.ProvisioningReschedule, err
 	}
@@ -61,7 +70,7 @@ func (p *provisioner) Delete(ctx context.Context, cached *corev1.PersistentVolum
 	if err := removable(pv, all); err != nil {
 		return err
 	}
-	node, path := pv.Annotations[nodeAnnotation], pathOf(pv)
+	node, path := volumedir.NodeOf(pv), volumedir.PathOf(pv)
 	err = p.nodes.remove(ctx, node, filepath.Base(path), path)
 	if errors.Is(err, nodeclient.ErrUnreachable) {
 		if _, gone := p.client.CoreV1().Nodes().Get(ctx, node, metav1.GetOptions{}); apierrors.IsNotFound(gone) {

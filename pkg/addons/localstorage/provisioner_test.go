@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // recorder records requests to nodes and returns an error, if set.
@@ -23,7 +24,7 @@ type recorder struct {
 	err   error
 }
 
-func (r *recorder) create(_ context.Context, node, volume string) (string, error) {
+func (r *recorder) create(_ context.Context, node, volume string, _ bool) (string, error) {
 	r.asked = append(r.asked, "create "+node+" "+volume)
 	return "/var/lib/kelp/storage/" + volume, r.err
 }
@@ -51,7 +52,7 @@ func TestProvisionCreatesVolumeOnSelectedNode(t *testing.T) {
 	t.Parallel()
 	r := &recorder{}
 	pv, state, err := provisionerOf(t, r).Provision(t.Context(), claimed())
-	if err != nil || state != controller.ProvisioningFinished || pathOf(pv) != volumePath {
+	if err != nil || state != controller.ProvisioningFinished || volumedir.PathOf(pv) != volumePath {
 		t.Errorf("got %v, %s, %v", pv, state, err)
 	}
 	if len(r.asked) != 1 || r.asked[0] != "create node-1 "+volumeName {
@@ -90,10 +91,10 @@ func TestDeleteKeepsDataThatIsInUse(t *testing.T) {
 		"another provisioner": func(pv *corev1.PersistentVolume) { pv.Annotations[provisionedBy] = "example.test/disks" },
 		"deleted":             func(pv *corev1.PersistentVolume) { pv.Name = "other" },
 		"path of another volume": func(pv *corev1.PersistentVolume) {
-			pv.Spec.HostPath.Path = "/var/lib/kelp/storage/pvc-2_shop_data"
+			pv.Spec.Local.Path = "/var/lib/kelp/storage/pvc-2_shop_data"
 		},
-		"path of no volume": func(pv *corev1.PersistentVolume) { pv.Spec.HostPath.Path = "/" },
-		"no node":           func(pv *corev1.PersistentVolume) { delete(pv.Annotations, nodeAnnotation) },
+		"path of no volume": func(pv *corev1.PersistentVolume) { pv.Spec.Local.Path = "/" },
+		"no node":           func(pv *corev1.PersistentVolume) { delete(pv.Annotations, volumedir.NodeAnnotation) },
 	} {
 		r, now := &recorder{}, releasedVolume(t)
 		change(now)

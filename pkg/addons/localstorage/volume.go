@@ -10,14 +10,14 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
+
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // Names that are compatible with rancher/local-path-provisioner.
 const (
 	// ProvisionerName is the provisioner of the StorageClass.
 	ProvisionerName = "rancher.io/local-path"
-	// nodeAnnotation is the annotation for the node of a PersistentVolume.
-	nodeAnnotation = "local.path.provisioner/selected-node"
 	// provisionedBy is the annotation for the provisioner of a PersistentVolume.
 	provisionedBy = "pv.kubernetes.io/provisioned-by"
 	// classVolumeType and claimVolumeType are the annotations for the volume type: hostPath or
@@ -30,7 +30,7 @@ const (
 // it unique, so the rest can be truncated.
 func directoryOf(o controller.ProvisionOptions) string {
 	name := strings.Join([]string{o.PVName, o.PVC.Namespace, o.PVC.Name}, "_")
-	return name[:min(len(name), maxName)]
+	return name[:min(len(name), volumedir.MaxName)]
 }
 
 // check returns an error if a claim is not supported.
@@ -70,7 +70,7 @@ func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVol
 		policy = *o.StorageClass.ReclaimPolicy
 	}
 	return &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: o.PVName, Annotations: map[string]string{nodeAnnotation: o.SelectedNodeName}},
+		ObjectMeta: metav1.ObjectMeta{Name: o.PVName, Annotations: map[string]string{volumedir.NodeAnnotation: o.SelectedNodeName}},
 		Spec: corev1.PersistentVolumeSpec{
 			PersistentVolumeReclaimPolicy: policy,
 			AccessModes:                   o.PVC.Spec.AccessModes,
@@ -85,7 +85,7 @@ func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVol
 }
 
 func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolumeSource, error) {
-	kind := "hostPath"
+	kind := "local" // the kubelet applies fsGroup only to this type
 	for _, given := range []string{o.StorageClass.Annotations[classVolumeType], o.PVC.Annotations[claimVolumeType]} {
 		if given != "" {
 			kind = given
@@ -93,23 +93,12 @@ func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolu
 	}
 	switch strings.ToLower(kind) {
 	case "hostpath":
-		create := corev1.HostPathDirectoryOrCreate
-		return corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: path, Type: &create}}, nil
+		existing := corev1.HostPathDirectory
+		return corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: path, Type: &existing}}, nil
 	case "local":
 		return corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: path}}, nil
 	}
 	return corev1.PersistentVolumeSource{}, fmt.Errorf("volume type %q is not supported: use hostPath or local", kind)
-}
-
-// pathOf returns the directory of a PersistentVolume on its node, or "".
-func pathOf(pv *corev1.PersistentVolume) string {
-	switch {
-	case pv.Spec.HostPath != nil:
-		return filepath.Clean(pv.Spec.HostPath.Path)
-	case pv.Spec.Local != nil:
-		return filepath.Clean(pv.Spec.Local.Path)
-	}
-	return ""
 }
 
 // released reports whether the data of a PersistentVolume must be removed.
@@ -121,12 +110,12 @@ func released(pv *corev1.PersistentVolume) bool {
 // removable returns an error if the data of a released PersistentVolume must not be removed: kelp
 // did not create the directory, or another PersistentVolume uses it.
 func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) error {
-	path := pathOf(pv)
-	if pv.Annotations[nodeAnnotation] == "" || !strings.HasPrefix(filepath.Base(path), pv.Name+"_") {
+	path := volumedir.PathOf(pv)
+	if volumedir.NodeOf(pv) == "" || !strings.HasPrefix(filepath.Base(path), pv.Name+"_") {
 		return fmt.Errorf("directory %q was not created by kelp; remove it manually, then delete the PersistentVolume", path)
 	}
 	for _, other := range all {
-		if used := pathOf(other); other.Name != pv.Name && (used == path || strings.HasPrefix(used, path+"/")) {
+		if used := volumedir.PathOf(other); other.Name != pv.Name && (used == path || strings.HasPrefix(used, path+"/")) {
 			return fmt.Errorf("directory %s is also used by PersistentVolume %s", path, other.Name)
 		}
 	}

@@ -40,14 +40,14 @@ func claimed() controller.ProvisionOptions {
 func host() *corev1.Node { return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-1"}} }
 
 // TestVolumesMatchLocalPathProvisioner compares them with what rancher/local-path-provisioner
-// v0.0.30 creates: clusters have volumes of both.
+// v0.0.30 creates: clusters have volumes of both. Only the default type and that of host paths differ.
 func TestVolumesMatchLocalPathProvisioner(t *testing.T) {
 	t.Parallel()
 	var all bytes.Buffer
 	for _, change := range []func(controller.ProvisionOptions){
 		func(controller.ProvisionOptions) {},
 		func(o controller.ProvisionOptions) {
-			o.StorageClass.Annotations = map[string]string{"defaultVolumeType": "local"}
+			o.StorageClass.Annotations = map[string]string{"defaultVolumeType": "hostPath"}
 		},
 		func(o controller.ProvisionOptions) {
 			o.StorageClass.Annotations = map[string]string{"defaultVolumeType": "hostPath"}

@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 const (
@@ -17,12 +17,7 @@ const (
 	storageMode fs.FileMode = 0o701
 	// volumeMode allows pods to write as any user.
 	volumeMode fs.FileMode = 0o777
-	// maxName is the maximum length of a file name in bytes.
-	maxName = 255
 )
-
-// validName matches <PersistentVolume>_<namespace>_<claim>.
-var validName = regexp.MustCompile(`^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}_[a-z0-9-]+_[a-z0-9.-]+$`)
 
 // Volumes manages the directories of volumes on a node.
 type Volumes struct{ dir string }
@@ -56,7 +51,20 @@ func (v Volumes) Create(name string) (string, error) {
 	if err := storage.Chmod(name, volumeMode); err != nil { // Mkdir applies the umask
 		return "", fmt.Errorf("set mode of volume %s: %w", path, err)
 	}
-	return path, atomicfile.SyncDir(v.dir)
+	if err := atomicfile.SyncDir(v.dir); err != nil {
+		return "", err
+	}
+	return path, volumedir.At(v.dir).Mark(name)
+}
+
+// checkDisk returns an error if the disk of the volumes seems not to be mounted. It would hide a new
+// volume later.
+func (v Volumes) checkDisk() error {
+	absent, err := volumedir.At(v.dir).Absent()
+	if err == nil && absent {
+		return fmt.Errorf("all volumes in %s are missing: mount its disk, or run kelp doctor for other ways out", v.dir)
+	}
+	return err
 }
 
 // Remove removes a volume and its data. It returns an error if the path is not in the storage
@@ -71,7 +79,7 @@ func (v Volumes) Remove(ctx context.Context, name, path string) error {
 	}
 	storage, err := os.OpenRoot(v.dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return volumedir.At(v.dir).Forget(name)
 	}
 	if err != nil {
 		return fmt.Errorf("open storage directory: %w", err)
@@ -80,12 +88,12 @@ func (v Volumes) Remove(ctx context.Context, name, path string) error {
 	if err := removeTree(ctx, storage, name); err != nil {
 		return fmt.Errorf("remove volume %s: %w", path, err)
 	}
-	return nil
+	return volumedir.At(v.dir).Forget(name)
 }
 
 // path returns the path of a volume, or an error for an invalid name.
 func (v Volumes) path(name string) (string, error) {
-	if len(name) > maxName || !validName.MatchString(name) {
+	if !volumedir.ValidName(name) {
 		return "", fmt.Errorf("invalid volume name %q", name)
 	}
 	return filepath.Join(v.dir, name), nil

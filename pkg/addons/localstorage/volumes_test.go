@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 const volumeName = "pvc-01234567-89ab-cdef-0123-456789abcdef_shop_data-db-0"
@@ -75,7 +77,7 @@ func TestVolumeNamesCannotLeaveStorageDirectory(t *testing.T) {
 	for _, name := range []string{
 		"", ".", "..", "../outside", "/", outside, volumeName + "/..", volumeName + "/../../outside", "./" + volumeName,
 		"pvc-1_shop_data", strings.Replace(volumeName, "shop", "..", 1), volumeName + "/", volumeName + "\x00", volumeName + "\n",
-		volumeName + strings.Repeat("a", maxName),
+		volumeName + strings.Repeat("a", volumedir.MaxName),
 	} {
 		if path, err := v.Create(name); err == nil {
 			t.Errorf("Create(%q) created %s", name, path)

@@ -115,6 +115,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	var running sync.WaitGroup
 	running.Go(func() { e.DNS = observeDNS(ctx, e.Config) })
 	running.Go(func() { e.Connections = observeConnections(ctx, e.Config, found.Nodes) })
+	running.Go(func() { e.Storage = observeStorage(ctx, e.Config, client, found.Nodes) })
 	if e.Server {
 		running.Go(func() { e.Cluster.Tunnels = observeTunnels(ctx, client, found.Nodes) })
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })

@@ -37,6 +37,7 @@ type Evidence struct {
 	DNS         DNS
 	Connections []Connection
 	Writes      []Write
+	Storage     []Storage
 }
 
 // component returns the status of a component of this machine, or an empty one if it is unknown.

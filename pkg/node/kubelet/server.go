@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // Server returns the complete options for upstream's Run, and the configuration with the drop-ins.
@@ -108,6 +109,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer) error 
 		if deps.CAdvisorInterface, err = newCAdvisor(ctx, server); err != nil {
 			return err
 		}
+	}
+	if err := guardVolumes(ctx, deps.VolumePlugins, volumedir.At(k.cfg.Paths().LocalStorage)); err != nil {
+		return err
 	}
 	guard, err := newCSIGuard(deps.VolumePlugins, func(ctx context.Context) error {
 		exists := func(*corev1.Node) bool { return true }

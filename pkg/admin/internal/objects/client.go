@@ -41,6 +41,7 @@ type Client struct {
 	URL     string
 	Kube    kubernetes.Interface
 	dynamic dynamic.Interface
+	config  *rest.Config
 }
 
 // Connect returns a client with kelp's own identity on a server, and with the identity of the node
@@ -60,7 +61,7 @@ func Connect(cfg config.Config, server bool) (Client, error) {
 	}
 	conf.WarningHandler = rest.NoWarnings{}
 	kube, dyn, err := kubeclient.Both(conf)
-	return Client{URL: conf.Host, Kube: kube, dynamic: dyn}, err
+	return Client{URL: conf.Host, Kube: kube, dynamic: dyn, config: conf}, err
 }
 
 // Nodes returns all nodes.

@@ -24,6 +24,7 @@ type Cluster struct {
 	Pods        []corev1.Pod
 	Events      []corev1.Event // warnings
 	Claims      []corev1.PersistentVolumeClaim
+	Volumes     []corev1.PersistentVolume
 	Classes     []storagev1.StorageClass
 	Deployments []appsv1.Deployment
 	Leases      []coordinationv1.Lease // in kube-system
@@ -157,6 +158,13 @@ func (c Client) listWorkloads(ctx context.Context, r *requests, all *Cluster) {
 		list, err := c.Kube.CoreV1().PersistentVolumeClaims("").List(ctx, opts)
 		if err == nil {
 			all.Claims = list.Items
+		}
+		return err
+	})
+	r.add("persistentvolumes", func() error {
+		list, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, opts)
+		if err == nil {
+			all.Volumes = list.Items
 		}
 		return err
 	})

@@ -1,0 +1,10 @@
+// Package volumedir tells the directory of a local volume from one that only has its name.
+//
+//	storage/pvc-UID_NAMESPACE_CLAIM/   the data
+//	storage/pvc-UID.volume             marker: this is the directory that the provisioner created
+//	agent/volumes/pvc-UID_…            record: this node has seen the marker
+//
+// The marker is on the disk of the data, and the record is not. So a record without a marker means
+// that the disk is missing or another one. Volumes of earlier versions and copied ones have neither,
+// and get both when a pod mounts them. Only the existence of these files counts.
+package volumedir

@@ -1,0 +1,107 @@
+package volumedir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// MaxName is the maximum length of the name of a directory, in bytes.
+const MaxName = 255
+
+const markerSuffix = ".volume"
+
+// validName matches <PersistentVolume>_<namespace>_<claim>.
+var validName = regexp.MustCompile(`^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}_[a-z0-9-]+_[a-z0-9.-]+$`)
+
+// ValidName reports whether the provisioner could have given a directory this name.
+func ValidName(name string) bool { return len(name) <= MaxName && validName.MatchString(name) }
+
+// Storage is the directory with the volumes of a node.
+type Storage struct{ dir, records string }
+
+// At returns the Storage of a directory in the data directory. It need not exist.
+func At(dir string) Storage {
+	return Storage{dir: dir, records: filepath.Join(filepath.Dir(dir), "agent", "volumes")}
+}
+
+// Marker returns the path of the marker for the directory of a volume.
+func Marker(dir string) string {
+	pv, _, _ := strings.Cut(filepath.Base(dir), "_")
+	return filepath.Join(filepath.Dir(dir), pv+markerSuffix)
+}
+
+// NameOf returns the name of the volume that contains a path, or false if there is none.
+func (s Storage) NameOf(path string) (string, bool) {
+	rest, inside := strings.CutPrefix(filepath.Clean(path), filepath.Clean(s.dir)+"/")
+	name, _, _ := strings.Cut(rest, "/")
+	return name, inside && ValidName(name)
+}
+
+// Mark writes the marker and the record of a volume, unless they exist.
+func (s Storage) Mark(name string) error {
+	// In this order, because a record without a marker stops the volume.
+	for _, file := range []string{Marker(filepath.Join(s.dir, name)), filepath.Join(s.records, name)} {
+		if atomicfile.Exists(file) {
+			continue
+		}
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			return fmt.Errorf("mark volume: %w", err)
+		}
+		if err := os.WriteFile(file, nil, 0o600); err != nil {
+			return fmt.Errorf("mark volume: %w", err)
+		}
+		if err := atomicfile.SyncDir(filepath.Dir(file)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Forget removes the record and the marker of a deleted volume.
+func (s Storage) Forget(name string) error {
+	if err := atomicfile.Remove(filepath.Join(s.records, name)); err != nil {
+		return err
+	}
+	return atomicfile.Remove(Marker(filepath.Join(s.dir, name)))
+}
+
+// List returns the volumes that have a directory or a record, sorted by path.
+func (s Storage) List() ([]Volume, error) {
+	var names []string
+	for _, dir := range []string{s.dir, s.records} {
+		entries, err := os.ReadDir(dir)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("list volumes: %w", err)
+		}
+		for _, e := range entries {
+			if ValidName(e.Name()) {
+				names = append(names, e.Name())
+			}
+		}
+	}
+	slices.Sort(names)
+	list := []Volume{}
+	for _, name := range slices.Compact(names) {
+		v, err := s.Inspect(name)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, v)
+	}
+	return list, nil
+}
+
+// Absent reports whether this node has had volumes, and all of them are gone, as if their disk were
+// not mounted.
+func (s Storage) Absent() (bool, error) {
+	list, err := s.List()
+	return len(list) > 0 && !slices.ContainsFunc(list, func(v Volume) bool { return v.State == Present }), err
+}

@@ -1,0 +1,80 @@
+package volumedir
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// State says whether pods may use the directory of a volume.
+type State string
+
+// The states of a volume.
+const (
+	Present  State = "present"
+	Missing  State = "missing"  // there is no directory
+	Replaced State = "replaced" // the directory is not the one that the provisioner created
+)
+
+// Volume is the directory of a volume on a node.
+type Volume struct {
+	Path  string `json:"path"`
+	State State  `json:"state"`
+}
+
+// Inspect returns the state of a volume. It changes nothing.
+func (s Storage) Inspect(name string) (Volume, error) {
+	v := Volume{Path: filepath.Join(s.dir, name), State: Present}
+	info, err := os.Stat(v.Path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		v.State = Missing
+	case err != nil:
+		return v, fmt.Errorf("inspect volume: %w", err)
+	case !info.IsDir():
+		v.State = Replaced
+	case atomicfile.Exists(Marker(v.Path)):
+	case atomicfile.Exists(filepath.Join(s.records, name)), isPlaceholder(v.Path, info):
+		v.State = Replaced
+	}
+	return v, nil
+}
+
+// isPlaceholder reports whether a directory looks like those that the kubelet and containerd create
+// for a missing host path. All provisioners have used the mode 0777.
+func isPlaceholder(path string, info fs.FileInfo) bool {
+	if info.Mode().Perm() != 0o755 {
+		return false
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+	_, err = dir.Readdirnames(1)
+	return errors.Is(err, io.EOF)
+}
+
+// Problem returns why pods cannot use a volume, or "".
+func (v Volume) Problem() string {
+	switch v.State {
+	case Missing:
+		return fmt.Sprintf("directory %s is missing", v.Path)
+	case Replaced:
+		return fmt.Sprintf("directory %s is not the one that kelp created: its marker %s is missing", v.Path, filepath.Base(Marker(v.Path)))
+	}
+	return ""
+}
+
+// Err returns the problem of a volume with the ways out, or nil.
+func (v Volume) Err() error {
+	if v.State == Present {
+		return nil
+	}
+	return fmt.Errorf("%s: mount its disk; or restore the directory, or create an empty one with mode 0777, and run touch %s; or delete the claim", v.Problem(), Marker(v.Path))
+}
