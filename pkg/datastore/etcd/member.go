@@ -17,6 +17,8 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
+
+	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
 )
 
 // stopGrace is how long pending requests may take after a stop. Writes take milliseconds, and
@@ -67,6 +69,7 @@ func (m *Member) serve(ctx context.Context, in Inputs) error {
 	defer cancel()
 	background.Go(func() { campaign(ctx, etcd.Server) })
 	background.Go(func() { announceAddress(ctx, etcd.Server, in.PeerURL()) })
+	background.Go(func() { maintenance.DefragmentLearner(ctx, etcd.Server) })
 
 	select {
 	case <-ctx.Done():

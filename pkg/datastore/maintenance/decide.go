@@ -25,6 +25,7 @@ type Member struct {
 	Name         string
 	URL          string
 	Leader       bool
+	Learner      bool
 	Size         int64     // bytes of the file
 	InUse        int64     // bytes that contain data
 	Quota        int64     // bytes
@@ -33,19 +34,19 @@ type Member struct {
 
 func (m Member) free() int64 { return m.Size - m.InUse }
 
-// nextMember returns the member to defragment now, if any. The leader is the last one.
-func nextMember(members []Member, alarm bool, now time.Time) (Member, bool) {
-	members = slices.Clone(members)
+// due reports whether to defragment the database now.
+func (m Member) due(alarm bool, now time.Time) bool {
+	full := m.Quota > 0 && m.Size*100 >= m.Quota*warnPercent
+	gain := m.free() >= minFreeBytes && m.free()*2 >= m.Size || full && m.free()*10 >= m.Size
+	return gain && (alarm || now.Sub(m.Defragmented) >= defragInterval)
+}
+
+// dueMembers returns the voters to defragment now. The leader is the last one. Learners defragment
+// themselves.
+func dueMembers(members []Member, alarm bool, now time.Time) []Member {
+	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Learner || !m.due(alarm, now) })
 	slices.SortStableFunc(members, func(a, b Member) int { return cmp.Compare(rank(a), rank(b)) })
-	for _, m := range members {
-		full := m.Quota > 0 && m.Size*100 >= m.Quota*warnPercent
-		gain := m.free() >= minFreeBytes && m.free()*2 >= m.Size || full && m.free()*10 >= m.Size
-		due := now.Sub(m.Defragmented) >= defragInterval
-		if gain && (due || alarm) {
-			return m, true
-		}
-	}
-	return Member{}, false
+	return members
 }
 
 func rank(m Member) int {
@@ -55,12 +56,13 @@ func rank(m Member) int {
 	return 0
 }
 
-// belowQuota reports whether all databases are small enough to disarm the alarm.
+// belowQuota reports whether all databases are small enough to disarm the alarm. That of the
+// leader must be among them.
 func belowQuota(members []Member) bool {
 	for _, m := range members {
 		if m.Quota > 0 && m.Size*100 >= m.Quota*disarmPercent {
 			return false
 		}
 	}
-	return true
+	return slices.ContainsFunc(members, func(m Member) bool { return m.Leader })
 }

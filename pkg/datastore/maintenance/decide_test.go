@@ -11,7 +11,7 @@ const (
 	gb = 1 << 30
 )
 
-func TestNextMember(t *testing.T) {
+func TestDueMembers(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	half := Member{Name: "half", Size: 400 * mb, InUse: 100 * mb, Quota: 8 * gb}
@@ -28,7 +28,8 @@ func TestNextMember(t *testing.T) {
 		"small":                        {[]Member{{Size: 50 * mb, InUse: mb, Quota: 8 * gb}}, false, ""},
 		"mostly used":                  {[]Member{{Size: 400 * mb, InUse: 300 * mb, Quota: 8 * gb}}, false, ""},
 		"mostly free":                  {[]Member{half}, false, "half"},
-		"the leader last":              {[]Member{leader, half}, false, "half"},
+		"the leader last":              {[]Member{leader, half}, false, "half leader"},
+		"a learner":                    {[]Member{{Learner: true, Size: 400 * mb, InUse: mb}, leader}, true, "leader"},
 		"only the leader":              {[]Member{leader}, false, "leader"},
 		"defragmented recently":        {[]Member{recent}, false, ""},
 		"with an alarm":                {[]Member{recent}, true, "half"},
@@ -36,10 +37,20 @@ func TestNextMember(t *testing.T) {
 		"nearly full, nothing free":    {[]Member{{Name: "full", Size: 6 * gb, InUse: 6*gb - mb, Quota: 8 * gb}}, false, ""},
 		"unknown quota":                {[]Member{{Size: 6 * gb, InUse: 5 * gb}}, false, ""},
 	} {
-		m, found := nextMember(c.members, c.alarm, now)
-		if m.Name != c.want || found != (c.want != "") {
-			t.Errorf("%s: %q, want %q", name, m.Name, c.want)
+		var got []string
+		for _, m := range dueMembers(c.members, c.alarm, now) {
+			got = append(got, m.Name)
 		}
+		if strings.Join(got, " ") != c.want || (len(got) > 0) != (c.want != "") {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAlarmStaysWhileSizeOfLeaderIsUnknown(t *testing.T) {
+	t.Parallel()
+	if belowQuota(nil) || belowQuota([]Member{{Size: mb, Quota: gb}}) || !belowQuota([]Member{{Leader: true, Size: mb, Quota: gb}}) {
+		t.Error("the alarm does not depend on the response of the leader")
 	}
 }
 

@@ -38,28 +38,28 @@ func (m *Manager) maintain(ctx context.Context, client *clientv3.Client) error {
 			return err
 		}
 	}
-	for {
-		members, err := m.members(ctx, client)
-		if err != nil {
-			return err
-		}
-		next, found := nextMember(members, len(alarms) > 0, m.now())
-		if !found {
-			switch {
-			case len(alarms) == 0:
-				return nil
-			case belowQuota(members):
-				return disarmAlarms(ctx, client, alarms)
-			}
-			return errors.New("database is too large to disarm the etcd NOSPACE alarm")
-		}
-		if err := m.defragment(ctx, next); err != nil {
-			return err
+	members, err := m.members(ctx, client)
+	if err != nil {
+		return err
+	}
+	for _, next := range dueMembers(members, len(alarms) > 0, m.now()) {
+		if err := m.defragment(ctx, next); err != nil && ctx.Err() == nil {
+			log.G(ctx).WithError(err).WithField("name", next.Name).Warn("failed to defragment etcd database")
 		}
 		if len(alarms) == 0 {
-			return nil // one member per interval
+			break // one member per interval
 		}
 	}
+	if len(alarms) == 0 {
+		return nil
+	}
+	if members, err = m.members(ctx, client); err != nil {
+		return err
+	}
+	if !belowQuota(members) {
+		return errors.New("database is too large to disarm the etcd NOSPACE alarm")
+	}
+	return disarmAlarms(ctx, client, alarms)
 }
 
 // listAlarms returns the NOSPACE alarms of etcd. kine has none.
@@ -92,35 +92,6 @@ func compact(ctx context.Context, client *clientv3.Client) error {
 	return nil
 }
 
-// members returns the databases of the reachable members.
-func (m *Manager) members(ctx context.Context, client *clientv3.Client) ([]Member, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	list, err := client.MemberList(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("list etcd members: %w", err)
-	}
-	var members []Member
-	for _, member := range list.Members {
-		if len(member.ClientURLs) == 0 {
-			continue
-		}
-		url := member.ClientURLs[len(member.ClientURLs)-1]
-		status, err := client.Status(ctx, url)
-		if err != nil {
-			continue // unreachable
-		}
-		m.mu.Lock()
-		last := m.defragged[member.ID]
-		m.mu.Unlock()
-		members = append(members, Member{
-			ID: member.ID, Name: member.Name, URL: url, Leader: status.Leader == member.ID,
-			Size: status.DbSize, InUse: status.DbSizeInUse, Quota: status.DbSizeQuota, Defragmented: last,
-		})
-	}
-	return members, nil
-}
-
 func (m *Manager) defragment(ctx context.Context, member Member) error {
 	client, err := m.opts.Connect(member.URL)
 	if err != nil {
@@ -136,9 +107,13 @@ func (m *Manager) defragment(ctx context.Context, member Member) error {
 	if _, err := client.Defragment(limited, member.URL); err != nil {
 		return fmt.Errorf("defragment database of etcd member %s: %w", member.Name, err)
 	}
-	log.G(ctx).WithField("name", member.Name).WithField("size", formatSize(member.Size)).
-		WithField("duration", m.now().Sub(started).Round(time.Millisecond).String()).Info("defragmented etcd database")
+	logDefragmented(ctx, member, m.now().Sub(started))
 	return nil
+}
+
+func logDefragmented(ctx context.Context, member Member, took time.Duration) {
+	log.G(ctx).WithField("name", member.Name).WithField("size", formatSize(member.Size)).
+		WithField("duration", took.Round(time.Millisecond).String()).Info("defragmented etcd database")
 }
 
 func disarmAlarms(ctx context.Context, client *clientv3.Client, alarms []*etcdserverpb.AlarmMember) error {
