@@ -116,11 +116,22 @@ func Verify(path string, now time.Time) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	return writeDescription(s, path, now)
+	before, err := readDescription(path)
+	if err != nil || before.SHA256 != s.Summary.SHA256 {
+		before = fetched("") // someone has copied it here
+	}
+	return writeDescription(s, path, now, before)
 }
 
-// writeDescription writes the description of a snapshot that was verified.
-func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time) (Entry, error) {
+// fetched returns what is known about a snapshot that a user has brought to this server. It is pinned,
+// because retention would delete an old one at once.
+func fetched(url string) Entry {
+	return Entry{Metadata: snapshotfile.Metadata{Pinned: true}, Uploaded: url}
+}
+
+// writeDescription writes the description of a snapshot that was verified. It keeps whether the snapshot
+// was pinned and uploaded before, which the file does not say.
+func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time, before Entry) (Entry, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Entry{}, fmt.Errorf("get size of snapshot: %w", err)
@@ -129,6 +140,7 @@ func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time) (Ent
 		Name: strings.TrimSuffix(filepath.Base(path), partialSuffix), Metadata: s.Metadata, Summary: s.Summary,
 		Size: info.Size(), Verified: now.UTC().Truncate(time.Second), Location: strings.TrimSuffix(path, partialSuffix),
 	}
+	e.Pinned, e.Uploaded = e.Pinned || before.Pinned, before.Uploaded
 	return e, atomicfile.WriteJSON(e.Location+descriptionSuffix, e)
 }
 
@@ -162,12 +174,8 @@ const minKept = 3
 // Surplus returns the scheduled snapshots of a node that exceed the retention. The list must start
 // with the oldest one.
 func (r Retention) Surplus(list []Entry, node string, now time.Time) []Entry {
-	var mine, surplus []Entry
-	for _, e := range list {
-		if e.Reason == Scheduled && e.Node == node && !e.Pinned && e.Problem == "" {
-			mine = append(mine, e)
-		}
-	}
+	var surplus []Entry
+	mine := scheduledOn(list, node)
 	for i, e := range mine {
 		newer := len(mine) - 1 - i
 		tooMany := r.Keep > 0 && newer >= r.Keep
@@ -177,6 +185,17 @@ func (r Retention) Surplus(list []Entry, node string, now time.Time) []Entry {
 		}
 	}
 	return surplus
+}
+
+// scheduledOn returns the snapshots to which the retention of a node applies: not those of another
+// cluster that used the directory before.
+func scheduledOn(list []Entry, node string) []Entry {
+	list = slices.DeleteFunc(slices.Clone(list), func(e Entry) bool { return e.Reason != Scheduled || e.Node != node || e.Pinned || e.Problem != "" })
+	if len(list) == 0 {
+		return nil
+	}
+	cluster := list[len(list)-1].Cluster
+	return slices.DeleteFunc(list, func(e Entry) bool { return e.Cluster != cluster })
 }
 
 // Prune deletes the snapshots that exceed the retention, and returns them.

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/containerd/log"
 	"github.com/minio/minio-go/v7"
 	"k8s.io/client-go/kubernetes"
 
@@ -23,8 +24,16 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
-// responseTimeout is how long an object store may take to start its response.
-const responseTimeout = 30 * time.Second
+const (
+	// responseTimeout is how long an object store may take to start its response.
+	responseTimeout = 30 * time.Second
+	// abortTimeout limits the removal of an incomplete upload, which delays a shutdown.
+	abortTimeout = 5 * time.Second
+	// maxAttempts is how often a request is sent after errors such as 503, within a few seconds.
+	maxAttempts = 5
+	// partSize is the size of the parts of a large upload, in bytes.
+	partSize = 16 << 20
+)
 
 // Copy is a snapshot in the object store.
 type Copy struct {
@@ -62,7 +71,7 @@ func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Inte
 	}
 	host, plain := strings.CutPrefix(cfg.Endpoint, "http://")
 	client, err := minio.New(strings.TrimPrefix(host, "https://"), &minio.Options{
-		Creds: keys, Secure: !plain, Region: cfg.Region, Transport: transport, MaxRetries: 1, // the caller retries
+		Creds: keys, Secure: !plain, Region: cfg.Region, Transport: transport, MaxRetries: maxAttempts,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("object store %s: %w", cfg.Endpoint, err)
@@ -115,19 +124,26 @@ func (b *Bucket) Upload(ctx context.Context, file, name string) error {
 		return fmt.Errorf("get size of snapshot: %w", err)
 	}
 	for _, suffix := range []string{descriptionSuffix, ""} {
-		opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true}
+		// The store verifies the checksum, so the keys need no permission to read the copy.
+		opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
 		if _, err := b.client.FPutObject(ctx, b.cfg.Bucket, b.key(name+suffix), file+suffix, opts); err != nil {
+			if suffix == "" && info.Size() > partSize {
+				b.removeParts(ctx, name)
+			}
 			return fmt.Errorf("upload snapshot to %s: %w", b.URL(name+suffix), err)
 		}
 	}
-	uploaded, err := b.client.StatObject(ctx, b.cfg.Bucket, b.key(name), minio.StatObjectOptions{})
-	if err != nil {
-		return fmt.Errorf("verify upload %s: %w", b.URL(name), err)
-	}
-	if uploaded.Size != info.Size() {
-		return fmt.Errorf("verify upload %s: it has %d bytes, want %d", b.URL(name), uploaded.Size, info.Size())
-	}
 	return nil
+}
+
+// removeParts removes the parts of failed uploads. minio-go tries that with the context of the upload,
+// which may have ended.
+func (b *Bucket) removeParts(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+	defer cancel()
+	if err := b.client.RemoveIncompleteUpload(ctx, b.cfg.Bucket, b.key(name)); err != nil {
+		log.G(ctx).WithError(err).WithField("address", b.URL(name)).Warn("failed to remove parts of incomplete upload")
+	}
 }
 
 // Download downloads a snapshot to a file, and verifies it before it gets that name. A server also
@@ -153,7 +169,7 @@ func (b *Bucket) Download(ctx context.Context, cfg config.Config, name, file str
 			return Entry{}, err
 		}
 	}
-	e, err := writeDescription(s, file+partialSuffix, time.Now())
+	e, err := writeDescription(s, file+partialSuffix, time.Now(), fetched(b.URL(name)))
 	if err != nil {
 		return Entry{}, err
 	}
@@ -188,26 +204,6 @@ func (b *Bucket) List(ctx context.Context) ([]Copy, error) {
 func nameTime(name string) string {
 	name = objectName(name)
 	return name[strings.LastIndex(name, "-")+1:]
-}
-
-// Prune deletes the oldest copies whose names have the prefix, and keeps the given number, 0 for
-// all.
-func (b *Bucket) Prune(ctx context.Context, prefix string, keep int) error {
-	list, err := b.List(ctx)
-	if err != nil || keep == 0 {
-		return err
-	}
-	list = slices.DeleteFunc(list, func(c Copy) bool {
-		return !strings.HasPrefix(c.Name, prefix) || strings.Contains(strings.TrimPrefix(objectName(c.Name), prefix), "-")
-	})
-	for _, c := range list[:max(len(list)-keep, 0)] {
-		for _, suffix := range []string{"", descriptionSuffix} {
-			if err := b.client.RemoveObject(ctx, b.cfg.Bucket, b.key(c.Name+suffix), minio.RemoveObjectOptions{}); err != nil {
-				return fmt.Errorf("delete %s: %w", c.URL, err)
-			}
-		}
-	}
-	return nil
 }
 
 // NoAPI is the kube argument of OpenBucket while kelp is stopped. It returns an error.

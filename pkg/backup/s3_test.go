@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"net/http"
@@ -12,16 +13,21 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
 // objectStore is an S3 server that lists objects in pages and deletes them.
 type objectStore struct {
 	mu   sync.Mutex
 	keys []string
+	// descriptions are the contents of the keys that can be read.
+	descriptions map[string]snapshotfile.Metadata
 }
 
 type page struct {
@@ -44,6 +50,16 @@ func (s *objectStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodDelete {
 		s.keys = slices.DeleteFunc(s.keys, func(k string) bool { return r.URL.Path == "/backups/"+k })
 		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	if !r.URL.Query().Has("list-type") {
+		m, found := s.descriptions[strings.TrimPrefix(r.URL.Path, "/backups/")]
+		if !found {
+			w.WriteHeader(http.StatusNotFound)
+			return
+		}
+		w.Header().Set("Last-Modified", noon.Format(http.TimeFormat))
+		_ = json.NewEncoder(w).Encode(m) // the client retries
 		return
 	}
 	var p page
@@ -70,7 +86,8 @@ func (s *objectStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // object store with thousands of copies of other servers and clusters.
 func TestPruneDeletesOnlyOwnScheduledCopies(t *testing.T) {
 	t.Parallel()
-	s := &objectStore{}
+	s := &objectStore{descriptions: map[string]snapshotfile.Metadata{}}
+	newest := snapshotfile.Metadata{Cluster: "a", Node: "one", Reason: Scheduled}
 	names := func(folder, prefix string, n int) (list []string) {
 		for i := range n {
 			list = append(list, fmt.Sprintf("%s%s-20251124t%06dz%s", folder, prefix, i, compressed))
@@ -83,6 +100,7 @@ func TestPruneDeletesOnlyOwnScheduledCopies(t *testing.T) {
 	)
 	for _, name := range slices.Concat(own, others) {
 		s.keys = append(s.keys, name, name+descriptionSuffix)
+		s.descriptions[name+descriptionSuffix] = newest
 	}
 	slices.Sort(s.keys)
 	store := httptest.NewServer(s)
@@ -96,7 +114,7 @@ func TestPruneDeletesOnlyOwnScheduledCopies(t *testing.T) {
 	if list, err := b.List(t.Context()); err != nil || len(list) != 7600 {
 		t.Fatalf("listed %d copies, %v", len(list), err)
 	}
-	if err := b.Prune(t.Context(), "kelp-one-", 4990); err != nil {
+	if err := b.Prune(t.Context(), "kelp-one-", newest, 4990); err != nil {
 		t.Fatal(err)
 	}
 	existing := map[string]bool{}
@@ -109,6 +127,44 @@ func TestPruneDeletesOnlyOwnScheduledCopies(t *testing.T) {
 				t.Errorf("%s exists: %t", key, exists)
 			}
 		}
+	}
+}
+
+func TestPruneKeepsCopiesOfOtherClustersWithTheSameNames(t *testing.T) {
+	t.Parallel()
+	newest := snapshotfile.Metadata{Cluster: "a", Node: "one", Reason: Scheduled, Epoch: fencing.Epoch{ID: "restored", At: noon}}
+	s := &objectStore{descriptions: map[string]snapshotfile.Metadata{}}
+	var want []string
+	for i, c := range []struct { // the oldest first
+		change func(*snapshotfile.Metadata) // nil for a copy without a description
+		stays  bool
+	}{
+		{nil, true},
+		{func(m *snapshotfile.Metadata) { m.Cluster = "lost" }, true},
+		{func(m *snapshotfile.Metadata) { m.Pinned = true }, true},
+		{func(m *snapshotfile.Metadata) { m.Epoch, m.Created = fencing.Epoch{}, noon.Add(-time.Hour) }, false},
+		{func(m *snapshotfile.Metadata) { m.Epoch, m.Created = fencing.Epoch{}, noon.Add(time.Hour) }, true}, // the original still runs
+		{func(*snapshotfile.Metadata) {}, false},
+		{func(*snapshotfile.Metadata) {}, true},
+		{func(m *snapshotfile.Metadata) { m.Cluster = "b" }, true},
+	} {
+		name, m := fmt.Sprint("kelp-one-", i, compressed), newest
+		s.keys = append(s.keys, name)
+		if c.change != nil {
+			c.change(&m)
+			s.descriptions[name+descriptionSuffix] = m
+		}
+		if c.stays {
+			want = append(want, name)
+		}
+	}
+	cfg, _ := storeWith(t, s.ServeHTTP)
+	b, err := OpenBucket(t.Context(), cfg.S3, NoAPI)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := b.Prune(t.Context(), "kelp-one-", newest, 1); err != nil || !slices.Equal(s.keys, want) {
+		t.Errorf("got %v, and the copies %q, want %q", err, s.keys, want)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -41,7 +42,11 @@ type Request struct {
 	// Exclusive is whether no other client needs the datastore, so that reading it need not leave
 	// time to others.
 	Exclusive bool
+	// WithoutQuorum allows a snapshot of this server's own etcd member if there is no quorum. It is
+	// called with the reason before that.
+	WithoutQuorum func(error)
 
+	local    bool      // the client reads from this server's own etcd member
 	previous *previous // the version that must be able to restore it, if that is not this one
 }
 
@@ -49,14 +54,15 @@ type Request struct {
 // the disk and verified.
 func Save(ctx context.Context, cfg config.Config, r Request) (Entry, error) {
 	if r.Reason != Scheduled && r.Name == cfg.Snapshots.Name {
-		// Retention in the object store goes by names only.
+		// Earlier versions apply the retention in the object store by names only.
 		return Entry{}, fmt.Errorf("name %q is reserved for scheduled snapshots: choose another name", r.Name)
 	}
 	ds := datastore.New(cfg)
-	client, err := ds.Client()
+	client, local, err := connectSource(ctx, ds, r)
 	if err != nil {
-		return Entry{}, err
+		return Entry{}, fmt.Errorf("save snapshot: %w", err)
 	}
+	r.local = local
 	defer client.Close()
 	return save(ctx, cfg, ds, client, r)
 }
@@ -78,7 +84,9 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: cfg.Node.Name,
 		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Settings: cfg.ClusterSettings(), Epoch: current,
 	}
-	if m.Cluster, err = clusterID(ctx, client); err != nil {
+	source := ds.Source(client, !r.Exclusive)
+	source.Local = r.local
+	if m.Cluster, err = clusterID(ctx, source); err != nil {
 		return Entry{}, err
 	}
 	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: cfg.Snapshots.Compress}
@@ -95,7 +103,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}
 	defer os.Remove(path + partialSuffix)
 	if err := write(path+partialSuffix, func(f *os.File) error {
-		_, err := snapshotfile.Write(ctx, &flushingFile{file: f}, ds.Source(client, !r.Exclusive), opts)
+		_, err := snapshotfile.Write(ctx, &flushingFile{file: f}, source, opts)
 		return err
 	}); err != nil {
 		return Entry{}, fmt.Errorf("write snapshot: %w", err)
@@ -104,7 +112,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	if err != nil {
 		return Entry{}, fmt.Errorf("verify snapshot: %w", err)
 	}
-	e, err := writeDescription(read, path+partialSuffix, time.Now())
+	e, err := writeDescription(read, path+partialSuffix, time.Now(), Entry{})
 	if err != nil {
 		return Entry{}, err
 	}
@@ -149,10 +157,13 @@ func write(path string, fill func(*os.File) error) error {
 	return errors.Join(err, f.Close())
 }
 
+// clusterKey is the key of the namespace kube-system.
+const clusterKey = "/registry/namespaces/kube-system"
+
 // clusterID returns the UID of the namespace kube-system, which identifies a cluster. It reads the
 // datastore, because the API server may not be running.
-func clusterID(ctx context.Context, client *clientv3.Client) (string, error) {
-	res, err := client.Get(ctx, "/registry/namespaces/kube-system")
+func clusterID(ctx context.Context, from records.Source) (string, error) {
+	res, err := from.Get(ctx, clusterKey)
 	if err != nil {
 		return "", fmt.Errorf("read cluster ID: %w", err)
 	}

@@ -76,7 +76,9 @@ Examples:
 			},
 			{
 				Name: "download", Usage: "Download snapshots from the S3 bucket to this server", ArgsUsage: "NAME...",
-				Description: `Examples:
+				Description: `A downloaded snapshot is kept until you delete it.
+
+Examples:
   # Download a snapshot
   kelp snapshot download before-change-server-1-20270102t030405z.snapshot.zst`,
 				Flags: withConfigFlags(), Action: downloadSnapshots,
@@ -132,7 +134,10 @@ func saveSnapshot(c *cli.Context) error {
 		return fmt.Errorf("name %q is invalid: use lower-case letters, digits and dashes", name)
 	}
 	lowerPriority(c.Context)
-	e, err := backup.Save(c.Context, cfg, backup.Request{Name: name, Reason: backup.OnDemand, Dir: dir})
+	warn := func(reason error) {
+		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
+	}
+	e, err := backup.Save(c.Context, cfg, backup.Request{Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn})
 	if err != nil {
 		return err
 	}

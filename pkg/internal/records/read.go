@@ -31,6 +31,14 @@ const (
 	maxPause   = time.Second
 )
 
+const (
+	// requestTimeout limits a request to etcd. It covers an election or a defragmentation.
+	requestTimeout = 45 * time.Second
+	// unknownLease is the TTL in seconds of keys whose lease only the leader knows. It is short, because
+	// the addresses of API servers have leases, besides events.
+	unknownLease = 60
+)
+
 // Data is the content of a datastore at one revision.
 type Data struct {
 	Revision int64
@@ -60,6 +68,44 @@ type Source struct {
 	Kine bool
 	// Throttled pauses after each request, to leave time for other clients.
 	Throttled bool
+	// Local reads the data of one etcd member, which needs no quorum and may be outdated.
+	Local bool
+}
+
+// Get reads keys. A request to etcd fails after requestTimeout, because it would wait for a quorum.
+func (s Source) Get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	if s.Kine {
+		return s.Client.Get(ctx, key, opts...)
+	}
+	if s.Local {
+		opts = append(opts, clientv3.WithSerializable())
+	}
+	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	res, err := s.Client.Get(limited, key, opts...)
+	return res, withCause(ctx, limited, err)
+}
+
+// leaseSeconds returns the TTL that a lease of etcd was granted with.
+func (s Source) leaseSeconds(ctx context.Context, lease int64) (int64, error) {
+	if s.Local {
+		return unknownLease, nil
+	}
+	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	res, err := s.Client.TimeToLive(limited, clientv3.LeaseID(lease))
+	if err != nil {
+		return 0, withCause(ctx, limited, err)
+	}
+	return max(res.GrantedTTL, 1), nil // 0 if it has expired
+}
+
+// withCause explains the error of a request that exceeded its own time limit.
+func withCause(ctx, limited context.Context, err error) error {
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return fmt.Errorf("etcd has stopped or lost its quorum: %w", err)
+	}
+	return err
 }
 
 // Read returns all keys at one revision.
@@ -90,7 +136,7 @@ func Pages(ctx context.Context, from Source, take func(revision int64, keys []*m
 			end, names = names[limit], names[limit:]
 		}
 		began := time.Now()
-		res, err := from.Client.Get(ctx, next, append(opts, clientv3.WithRange(end))...)
+		res, err := from.Get(ctx, next, append(opts, clientv3.WithRange(end))...)
 		if err != nil {
 			return fmt.Errorf("read keys from %q: %w", next, err)
 		}
@@ -166,11 +212,10 @@ func normal(ctx context.Context, from Source, keys []*mvccpb.KeyValue, leases ma
 		if kv.Lease != 0 && !from.Kine {
 			seconds, known := leases[kv.Lease]
 			if !known {
-				res, err := from.Client.TimeToLive(ctx, clientv3.LeaseID(kv.Lease))
-				if err != nil {
+				var err error
+				if seconds, err = from.leaseSeconds(ctx, kv.Lease); err != nil {
 					return nil, fmt.Errorf("read lease of key %q: %w", kv.Key, err)
 				}
-				seconds = max(res.GrantedTTL, 1) // 0 if it has expired
 				leases[kv.Lease] = seconds
 			}
 			kv.Lease = seconds

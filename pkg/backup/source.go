@@ -1,0 +1,61 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+// Time limits for the first read of a snapshot: long enough for an election, and for a busy machine.
+const (
+	quorumTimeout = 15 * time.Second
+	memberTimeout = 5 * time.Second
+)
+
+var errNoQuorum = errors.New("etcd has no quorum, or this server is cut off from the others")
+
+// connectSource returns the client to read a snapshot with. Without a quorum, that is one of this
+// server's own etcd member if the request allows it, and local is true.
+func connectSource(ctx context.Context, ds *datastore.Datastore, r Request) (client *clientv3.Client, local bool, err error) {
+	client, err = responding(ctx, ds, nil, quorumTimeout)
+	if err == nil {
+		return client, false, nil
+	}
+	down := fmt.Errorf("the datastore does not respond; check that kelp is running with kelp status: %w", err)
+	if ds.Name() != "etcd" {
+		return nil, false, down
+	}
+	if client, err = responding(ctx, ds, []string{ds.LocalURL()}, memberTimeout, clientv3.WithSerializable()); err != nil {
+		return nil, false, fmt.Errorf("kelp is stopped, or etcd has had no quorum since its start; run kelp doctor: %w", err)
+	}
+	if r.WithoutQuorum == nil {
+		return nil, false, errors.Join(errNoQuorum, client.Close())
+	}
+	r.WithoutQuorum(errNoQuorum)
+	return client, true, nil
+}
+
+// responding returns a client that has read a key within the time limit.
+func responding(ctx context.Context, ds *datastore.Datastore, urls []string, limit time.Duration, opts ...clientv3.OpOption) (*clientv3.Client, error) {
+	client, err := ds.Client(urls...)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for {
+		// etcd fails a read that waits for a leader after some seconds.
+		if _, err = client.Get(ctx, clusterKey, opts...); err == nil {
+			return client, nil
+		}
+		if poll.Pause(ctx, time.Second); ctx.Err() != nil {
+			return nil, errors.Join(err, client.Close())
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/containerd/log"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// The time between a failure and the next attempt doubles from minUploadRetry to maxUploadRetry.
+const (
+	minUploadRetry = 10 * time.Second
+	maxUploadRetry = 10 * time.Minute
+)
+
+// attempt is the result of the last upload of a snapshot, or of the last deletion of old copies.
+type attempt struct {
+	err   error
+	pause time.Duration
+	next  time.Time
+}
+
+// after returns the attempt that follows with a result.
+func (a attempt) after(err error, now time.Time) attempt {
+	if err == nil {
+		return attempt{}
+	}
+	pause := min(max(2*a.pause, minUploadRetry), maxUploadRetry)
+	return attempt{err, pause, now.Add(pause)}
+}
+
+// due reports whether it is time for another attempt, also if the clock was set back.
+func (a attempt) due(now time.Time) bool { return !now.Before(a.next) || a.next.Sub(now) > a.pause }
+
+// uploader uploads the snapshots of a directory. Each is retried on its own, the newest first, so that
+// one that fails delays no other.
+type uploader struct {
+	dir  Dir
+	kube func() (kubernetes.Interface, error)
+	now  func() time.Time
+
+	store    config.S3          // of the last step
+	failed   map[string]attempt // by name
+	unpruned bool               // there was an upload since old copies were deleted
+	pruning  attempt
+}
+
+// step uploads one snapshot, or else deletes old copies. It returns whether there may be more to do at
+// once, and an error while anything is left undone.
+func (u *uploader) step(ctx context.Context, cfg config.Config) (more bool, err error) {
+	if u.failed == nil || u.store != cfg.S3 {
+		u.store, u.failed, u.pruning = cfg.S3, map[string]attempt{}, attempt{}
+	}
+	list, err := u.dir.List()
+	if err != nil {
+		return false, err
+	}
+	waiting := slices.DeleteFunc(slices.Clone(list), func(e Entry) bool { return e.Problem != "" || e.Uploaded != "" })
+	slices.Reverse(waiting)
+	maps.DeleteFunc(u.failed, func(name string, _ attempt) bool {
+		return !slices.ContainsFunc(waiting, func(e Entry) bool { return e.Name == name })
+	})
+	next := slices.IndexFunc(waiting, func(e Entry) bool { return u.failed[e.Name].due(u.now()) })
+	if next >= 0 || u.unpruned && u.pruning.due(u.now()) {
+		b, err := OpenBucket(ctx, cfg.S3, u.kube)
+		switch {
+		case err != nil:
+			return false, err
+		case next >= 0:
+			more = u.upload(ctx, b, waiting[next])
+		default:
+			u.prune(ctx, b, cfg, list)
+		}
+	}
+	for _, e := range waiting {
+		err = cmp.Or(err, u.failed[e.Name].err)
+	}
+	return more, cmp.Or(err, u.pruning.err)
+}
+
+// upload uploads a snapshot and reports whether it succeeded.
+func (u *uploader) upload(ctx context.Context, b *Bucket, e Entry) bool {
+	url, err := u.dir.Upload(ctx, b, e.Name)
+	u.failed[e.Name] = u.failed[e.Name].after(err, u.now())
+	if err != nil {
+		return false
+	}
+	log.G(ctx).WithField("path", e.Location).WithField("address", url).Info("uploaded snapshot")
+	u.unpruned = true
+	return true
+}
+
+func (u *uploader) prune(ctx context.Context, b *Bucket, cfg config.Config, list []Entry) {
+	var err error
+	if own := scheduledOn(list, cfg.Node.Name); len(own) > 0 {
+		if err = b.Prune(ctx, cfg.Snapshots.Name+"-"+cfg.Node.Name+"-", own[len(own)-1].Metadata, b.cfg.Retain); err != nil {
+			err = fmt.Errorf("delete old snapshots in the bucket; with keys that may only write, set s3.retain to 0: %w", err)
+		}
+	}
+	u.pruning, u.unpruned = u.pruning.after(err, u.now()), err != nil
+}
