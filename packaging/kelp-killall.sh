@@ -1,12 +1,13 @@
 #!/bin/sh
 # Stops kelp and its pods, and removes their mounts, network interfaces, packet filter rules and
 # cgroups. Keeps all data: the pods start again with kelp. Does not affect other container runtimes,
-# or kelp processes in containers on this machine.
+# disks in kelp's directories, or kelp processes in containers on this machine.
 #
-#	KELP_DATA_DIR  the data directory, /var/lib/kelp by default
+#	KELP_DATA_DIR  the data directory; by default the one that kelp uses
 set -eu
 
-data=${KELP_DATA_DIR:-/var/lib/kelp}
+recorded=$(sed -n 's/^ *"dataDir": "\(.*\)",\{0,1\}$/\1/p' /etc/kelp/identity.json 2>/dev/null || true)
+data=${KELP_DATA_DIR:-${recorded:-/var/lib/kelp}}
 run=/run/kelp
 socket=$run/containerd/containerd.sock
 
@@ -33,7 +34,7 @@ supervisors() {
 	for dir in /proc/[0-9]*; do
 		pid=${dir#/proc/}
 		name=$(argument "$pid" 1)
-		[ "${name##*/}" = kelp ] || continue
+		[ "${name##*/}" = kelp ] || [ "${name##*/}" = kelp.next ] || continue
 		case $(argument "$pid" 2) in
 		server | agent) if on_host "$pid"; then echo "$pid"; fi ;;
 		esac
@@ -114,28 +115,51 @@ runtime_state() {
 	find "$shared" -xdev -depth -type d -empty -delete 2>/dev/null || true # keep mount points
 }
 
-# mounts prints the mount points below kelp's directories, the deepest first.
+# mounts prints the mount points that containerd and the kubelet created, the deepest first. All
+# others in kelp's directories are disks of the user.
 mounts() {
-	awk -v data="$data" '
-		function below(dir) { return index($2, dir "/") == 1 }
-		below("/run/kelp") || below(data) || below("/var/lib/kubelet/pods") || below("/var/lib/kubelet/plugins") { print $2 }
-	' /proc/self/mounts | sort -r
+	# The kernel writes a space as \040, and printf reads \0040.
+	all=$(printf '%b' "$(cut -d' ' -f2 /proc/self/mounts | sed 's/\\/\\0/g')")
+	for dir in $run "$data/agent/containerd/tmpmounts" /var/lib/kubelet/pods /var/lib/kubelet/plugins; do
+		dir=$(readlink -f "$dir") || continue
+		printf '%s\n' "$all" | DIR=$dir awk 'index($0, ENVIRON["DIR"] "/") == 1'
+	done | sort -r
 }
 
 unmount() {
+	# Otherwise the unmount of a disk in a pod's volume would spread to where the user has mounted it.
+	mounts | while IFS= read -r path; do mount --make-private "$path" 2>/dev/null || true; done
 	mounts | while IFS= read -r path; do
-		path=$(printf '%b' "$path") # the kernel escapes spaces as \040
 		umount "$path" 2>/dev/null || umount -l "$path" 2>/dev/null || say "cannot unmount $path"
+	done
+}
+
+# pod_interfaces prints the interfaces of pods, and those that limit their bandwidth.
+pod_interfaces() {
+	for pod in $(ip -o link show type veth | sed -n 's/^[0-9]*: \(kelp[0-9a-f]*\)[@:].*/\1/p'); do
+		echo "$pod"
+		tc filter show dev "$pod" ingress 2>/dev/null | sed -n 's/.*to device \(bwp[0-9a-f]*\).*/\1/p'
 	done
 }
 
 interfaces() {
 	command -v ip >/dev/null || return 0
-	for pod in /sys/class/net/kelp*; do # pods' interfaces
-		[ ! -e "$pod" ] || ip link delete "${pod##*/}" 2>/dev/null || true
+	for name in $limited_pods $(pod_interfaces); do
+		ip link delete "$name" 2>/dev/null || true # it disappears with its pod
 	done
 	for name in flannel.1 flannel-v6.1 flannel-wg flannel-wg-v6; do
 		[ ! -e "/sys/class/net/$name" ] || ip link delete "$name" 2>/dev/null || say "cannot delete interface $name"
+	done
+}
+
+# routes deletes the routes of the backend host-gw to the pods of other nodes.
+routes() {
+	command -v ip >/dev/null || return 0
+	sed -n 's/^FLANNEL_\(IPV6_\)\{0,1\}NETWORK=//p' $run/flannel/subnet.env 2>/dev/null | while read -r network; do
+		case $network in *:*) family=-6 ;; *) family=-4 ;; esac
+		ip $family route show root "$network" | while read -r subnet via gateway _; do
+			[ "$via" != via ] || ip $family route delete "$subnet" via "$gateway" || say "cannot delete route to $subnet"
+		done
 	done
 }
 
@@ -150,14 +174,18 @@ nft_rules() {
 }
 
 # iptables_rules deletes the chains of kube-proxy, the kubelet, flannel and the CNI plugins from
-# shared tables.
+# shared tables. If another runtime uses the CNI plugins, only the chains of kelp's pods are deleted.
 iptables_rules() {
-	ours='KUBE-|CNI-|FLANNEL-'
 	for program in iptables ip6tables; do
 		command -v "$program-save" >/dev/null || continue
 		saved=$("$program-save" 2>/dev/null) || continue
+		ours='KUBE-|FLANNEL-|CNI-' comments='flanneld|kubernetes|cni'
+		if echo "$saved" | grep -E '^:CNI-FORWARD|name: .*-j CNI-' | grep -qvF 'name: \"kelp\"'; then
+			pods=$(echo "$saved" | grep -F 'name: \"kelp\"' | sed -n 's/.* -j \(CNI-DN-[0-9a-f]*\).*/|\1/p' | tr -d '\n')
+			ours="KUBE-|FLANNEL-$pods" comments='flanneld|kubernetes'
+		fi
 		echo "$saved" | grep -qE "^:($ours)" || continue
-		echo "$saved" | grep -vE "^:($ours)|^-A ($ours)|-j ($ours)|-g ($ours)|--comment \"?(flanneld|cni|kubernetes)" | "$program-restore" ||
+		echo "$saved" | grep -vE "^:($ours)|^-A ($ours)|-j ($ours)|-g ($ours)|--comment \"?($comments)" | "$program-restore" ||
 			say "cannot delete kelp's rules with $program"
 	done
 }
@@ -183,10 +211,12 @@ cgroups() {
 }
 
 stop_kelp
+limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
 stop_pods
 unmount
 runtime_state
 interfaces
+routes
 nft_rules
 iptables_rules
 empty_tables

@@ -1,12 +1,21 @@
 #!/bin/sh
-# Uninstalls kelp: deletes its pods and their volumes, the datastore, the settings, the service and
-# the program. Keeps snapshots outside the data directory, and files of other software.
+# Uninstalls kelp: deletes its pods and their volumes, the datastore, the snapshots in the data
+# directory, the settings, the service and the binary. Keeps other snapshots, and files of other
+# software. On a terminal, it asks first.
 #
+#	--yes, -y                  do not ask
 #	KELP_UNINSTALL_FORCE=true  uninstall a server even if etcd loses its majority
 set -eu
 
-say() { echo "kelp-uninstall: $*" >&2; }
+say() { printf 'kelp-uninstall: %s\n' "$*" >&2; }
 
+ask=yes
+for argument; do
+	case $argument in
+	-y | --yes) ask=no ;;
+	*) say "unknown argument $argument: the only option is --yes; nothing was changed" && exit 2 ;;
+	esac
+done
 [ "$(id -u)" = 0 ] || { say "must run as root: use sudo"; exit 1; }
 bin=/usr/local/bin
 kelp=$bin/kelp
@@ -14,9 +23,52 @@ if [ -e /usr/bin/kelp ]; then
 	say "kelp is installed as a package: remove it with apt-get purge kelp or dnf remove kelp"
 	exit 1
 fi
+nl='
+'
 
-# setting NAME prints the value of a setting, or nothing if the program does not exist.
-setting() { "$kelp" config 2>/dev/null | awk -v name="$1" '$1 == name { print $2 }'; }
+# setting NAME prints the value of a setting, or nothing if the binary does not exist.
+setting() {
+	"$kelp" config -o json 2>/dev/null | grep -A2 -F "\"path\": \"$1\"," | sed -n 's/^ *"value": "\(.*\)",$/\1/p'
+}
+
+# data_dir prints the data directory. The record is right even if the settings are lost or invalid.
+data_dir() {
+	dir=$(sed -n 's/^ *"dataDir": "\(.*\)",\{0,1\}$/\1/p' /etc/kelp/identity.json 2>/dev/null || true)
+	dir=${dir:-$(setting dataDir)}
+	echo "${dir:-/var/lib/kelp}"
+}
+
+# find_kept sets kept to the paths that are not deleted: mount points and the directory of snapshots.
+find_kept() {
+	# The kernel writes a space as \040, and printf reads \0040.
+	kept=$nl$(printf '%b' "$(cut -d' ' -f2 /proc/self/mounts | sed 's/\\/\\0/g')")$nl
+	case $snapshots in /*) kept=$kept$(readlink -f "$snapshots" || true)$nl ;; esac
+}
+
+# is_kept PATH returns true if a path is a link, or is in kept.
+is_kept() {
+	[ ! -L "$1" ] || return 0
+	case $kept in *"$nl$(readlink -f "$1")$nl"*) return 0 ;; esac
+	return 1
+}
+
+# confirm names the data that cannot be created again, and asks on a terminal.
+confirm() {
+	for volume in "$data"/storage/pvc-*_*_*; do
+		[ ! -d "$volume" ] || is_kept "$volume" || say "will delete the volume $volume"
+	done
+	for file in "$data"/server/*/*.snapshot "$data"/server/*/*.snapshot.zst; do
+		[ ! -f "$file" ] || is_kept "${file%/*}" || say "will delete the snapshot $file"
+	done
+	[ ! -f "$data/server/token" ] || say "will delete the datastore and $data/server/token, which a restore of any snapshot needs"
+	[ $ask = yes ] && [ -t 0 ] && [ -t 2 ] || return 0
+	printf 'Uninstall kelp and delete its data? [y/N] ' >&2
+	read -r answer || answer=
+	case $answer in
+	[yY] | [yY][eE][sS]) ;;
+	*) say "nothing was changed" && exit 1 ;;
+	esac
+}
 
 # leave removes the server from its cluster, so that it does not count for the etcd majority.
 leave() {
@@ -50,26 +102,76 @@ remove_services() {
 	fi
 }
 
-# wipe DIRECTORY deletes a directory, but not the contents of other file systems mounted in it. A
-# mount point is emptied and kept.
-wipe() {
-	[ -d "$1" ] || return 0
-	find "$1" -xdev -mindepth 1 -delete || say "cannot delete everything in $1"
+# remove PATH... deletes files and directories, except for what is kept. It follows no links below them.
+remove() (
+	for path; do
+		[ -e "$path" ] || [ -L "$path" ] || continue
+		path=$(readlink -f "${path%/*}")/${path##*/}
+		case $kept in
+		*"$nl$path$nl"*) ;;
+		*"$nl$path/"*) empty "$path" ;;
+		*) rm -rf "$path" || say "cannot delete $path" ;;
+		esac
+	done
+)
+
+# empty DIRECTORY deletes the content of a directory, and the directory if that is possible.
+empty() (
+	for entry in "$1"/* "$1"/.[!.]* "$1"/..?*; do
+		[ "${entry##*/}" = lost+found ] || remove "$entry"
+	done
 	rmdir "$1" 2>/dev/null || true
+)
+
+# wipe DIRECTORY... deletes directories that only kelp writes to, also if they are disks of their own. It
+# follows a link only to a directory with the same name, because another one may have other files.
+wipe() (
+	for dir; do
+		[ -d "$dir" ] || continue
+		target=$(readlink -f "$dir")
+		if [ "${target##*/}" != "${dir##*/}" ]; then
+			say "kept $target, to which $dir pointed: delete kelp's files in it"
+		elif [ "$target" != "$(readlink -f "${snapshots:-/}" || true)" ]; then
+			empty "$target"
+		fi
+		[ ! -L "$dir" ] || rm -f "$dir"
+	done
+)
+
+# finish DIRECTORY deletes a directory that may have files of others if it is empty, or names them.
+finish() {
+	[ -d "$1" ] || return 0
+	if [ -n "$(ls -A "$1/")" ]; then
+		say "kept $1, because it contains other files: $(ls -A "$1/")"
+	elif [ -L "$1" ]; then
+		rm -f "$1"
+	else
+		rmdir "$1" 2>/dev/null || true # a mount point
+	fi
 }
 
 # wipe_data deletes kelp's files in the data directory, and the directory if it is empty then.
 wipe_data() {
-	for part in server agent images charts bin storage upgrade; do wipe "$data/$part"; done
-	rm -f "$data/version.json"
-	if ! rmdir "$data" 2>/dev/null && [ -n "$(ls -A "$data" 2>/dev/null)" ]; then
-		say "kept $data, because it contains other files: $(ls -A "$data")"
-	fi
+	wipe "$data/server/db/etcd" "$data/server/db/sqlite" "$data/server/db" "$data/server/tls" "$data/server"
+	wipe "$data"/agent/containerd/io.containerd.* "$data/agent/containerd" "$data/agent" "$data/upgrade"
+	remove "$data"/storage/pvc-*_*_* "$data"/storage/pvc-*.volume "$data/version.json" "$data/identity.json"
+	for link in "$data"/bin/*; do
+		case $(readlink "$link" || true) in */.versions/*) rm -f "$link" ;; esac
+	done
+	remove "$data/bin/.versions" "$data/bin/cni"
+	is_kept "$data/images" || remove "$data"/images/*.tar "$data"/images/*.tar.* "$data"/images/*.tgz
+	is_kept "$data/charts" || remove "$data"/charts/*.tgz
+	for part in storage bin images charts; do finish "$data/$part"; done
+	finish "$data"
 }
 
 # wipe_node deletes the files of the kubelet and the CNI plugins outside the data directory.
 wipe_node() {
-	for dir in /var/lib/kubelet /var/log/pods /var/lib/cni; do wipe "$dir"; done
+	wipe /var/lib/kubelet/pods /var/lib/kubelet /var/log/pods
+	# Other runtimes use the CNI plugins, too.
+	remove /var/lib/cni/results/kelp-* /var/lib/cni/networks/kelp
+	grep -lF /run/kelp/ /var/lib/cni/results/* 2>/dev/null | while IFS= read -r file; do rm -f "$file"; done
+	[ ! -d /var/lib/cni ] || find /var/lib/cni -xdev -depth -type d -empty -delete 2>/dev/null || true
 	if [ -d /var/log/containers ]; then
 		find /var/log/containers -xdev -type l ! -exec test -e {} \; -delete
 		rmdir /var/log/containers 2>/dev/null || true
@@ -88,15 +190,17 @@ remove_program() {
 }
 
 main() {
-	data=$(setting dataDir)
-	data=${data:-/var/lib/kelp}
+	data=$(data_dir)
 	node=$(setting node.name)
 	kubeconfig=$(setting kubeconfig.path)
 	snapshots=$(setting snapshots.dir)
+	find_kept
+	confirm
 	leave
 	agent=no
 	[ ! -e /etc/systemd/system/kelp-agent.service ] && [ ! -e /etc/init.d/kelp-agent ] || agent=yes
 	KELP_DATA_DIR=$data $bin/kelp-killall.sh
+	find_kept
 	remove_services
 	wipe_data
 	wipe_node

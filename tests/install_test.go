@@ -102,11 +102,39 @@ func TestInstall(t *testing.T) {
 	t.Run("uninstall", func(t *testing.T) {
 		second.run(t, "kelp-uninstall.sh")
 		second.checkUnchanged(t, beforeSecond, "installing and removing an agent")
-		first.run(t, "kelp-uninstall.sh")
+		checkUninstallKeepsFilesOfUser(t, first)
 		first.checkUnchanged(t, before, "installing and removing a server")
 	})
 	t.Run("package", func(t *testing.T) { installPackage(t, second, web, beforeSecond) })
 	t.Run("rpm", func(t *testing.T) { installRPM(t, second, web, beforeSecond) })
+}
+
+// filesOfUser puts a disk for volumes, and files and a mount of the user, into the data directory.
+const filesOfUser = `set -e
+cd /var/lib/kelp
+mkdir -p storage '/srv/disk' '/srv/my backups' 'server/my backups'
+mount --bind /srv/disk storage
+mount --bind '/srv/my backups' 'server/my backups'
+mkdir storage/` + someVolume + `
+touch storage/` + someVolume + `/rows storage/notes bin/restic 'server/my backups/old.snapshot'
+kelp snapshot save --name=last`
+
+const someVolume = "pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db"
+
+// checkUninstallKeepsFilesOfUser declines the uninstallation on a terminal, and runs it without one.
+func checkUninstallKeepsFilesOfUser(t *testing.T, s *server) {
+	s.run(t, filesOfUser)
+	asked := s.run(t, "echo n | script --quiet --command kelp-uninstall.sh /dev/null; systemctl is-active kelp")
+	for _, want := range []string{"volume " + dataDir + "/storage/" + someVolume, "snapshot " + dataDir + "/server/snapshots/last-", "[y/N]", "nothing was changed"} {
+		if !strings.Contains(asked, want) || strings.Contains(asked, "old.snapshot") {
+			t.Errorf("on a terminal, want %q in\n%s", want, asked)
+		}
+	}
+	s.run(t, "kelp-uninstall.sh")
+	if got, want := s.run(t, "cd "+dataDir+" && find . -type f | sort"), "./bin/restic\n./server/my backups/old.snapshot\n./storage/notes"; got != want {
+		t.Errorf("the data directory has the files\n%s\nwant\n%s", got, want)
+	}
+	s.run(t, "cd "+dataDir+" && umount storage 'server/my backups' && rm bin/restic && rmdir bin storage 'server/my backups' server && rm -r /srv/disk '/srv/my backups'")
 }
 
 // checkFailedInstalls runs installations that must fail and leave no files.

@@ -40,6 +40,15 @@ ip link add docker0 type bridge
 nft add table ip other
 nft add chain ip other KUBE-LOOKALIKE
 ip netns add cni-other
+ip link add kelpvpn type veth peer name kelpvpn-peer
+`
+
+// userDisks mounts disks in kelp's directories.
+const userDisks = `
+for dir in storage server/db agent 'my disk'; do
+	mkdir -p "/var/lib/kelp/disks/$dir" "/var/lib/kelp/$dir"
+	mount --bind "/var/lib/kelp/disks/$dir" "/var/lib/kelp/$dir" || exit
+done
 `
 
 // kelp-killall.sh stops all pods and removes what kelp created, but nothing of other programs. The
@@ -51,6 +60,7 @@ func TestKillAllRemovesOnlyWhatKelpCreated(t *testing.T) {
 	s.write(t, "/usr/local/bin/kelp-killall.sh", script)
 	s.run(t, "chmod +x /usr/local/bin/kelp-killall.sh")
 	s.run(t, otherRuntime)
+	s.run(t, userDisks)
 	s.awaitOutput(t, "pgrep -cx sleep; pgrep -c ^containerd-shim", "1\n2") // systemd-run does not wait for them
 	before := s.run(t, listRuntimeState)
 
