@@ -61,7 +61,7 @@ spec:
                 forceConflicts: {type: boolean, description: "overwrite fields that others have changed (default: true)"}
                 authSecret:
                   type: object
-                  description: "Secret with username and password for the repository"
+                  description: "Secret with username and password, or tls.crt and tls.key, for the repository"
                   properties:
                     name: {type: string}
                 authPassCredentials: {type: boolean, description: "send the credentials to all hosts from which the repository offers charts"}
@@ -91,6 +91,18 @@ spec:
                 revision: {type: integer, format: int64, description: "revision of the release"}
                 version: {type: string, description: "version of the installed chart"}
                 appVersion: {type: string, description: "version of the application, from the chart"}
+                objects:
+                  type: array
+                  description: "objects of the release outside its namespace"
+                  items:
+                    type: object
+                    properties:
+                      group: {type: string}
+                      version: {type: string}
+                      resource: {type: string}
+                      namespace: {type: string}
+                      name: {type: string}
+                objectsRevision: {type: integer, format: int64, description: "last revision whose objects are listed"}
                 conditions:
                   type: array
                   x-kubernetes-list-type: map

@@ -109,19 +109,27 @@ func chartsFollowTheirObjects(t testing.TB, p *plane, cfg config.Config) {
 	c.apply("HelmChartConfig", `{valuesContent: "text: changed"}`)
 	c.awaitText("changed")
 
-	if err := c.resource("HelmChart").Delete(p.ctx, "greeting", metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
+	c.delete()
+	if _, err := client.CoreV1().ConfigMaps("shop").Get(p.ctx, "greeting-greeting", metav1.GetOptions{}); err == nil {
+		t.Error("the objects of the chart exist after the HelmChart was deleted")
 	}
-	p.ready("deletion of the HelmChart", func(ctx context.Context) error {
+	c.adoptedObjectsSurviveFailure()
+	stop()
+	c.releaseOfEarlierVersionIsConverted(cfg)
+}
+
+// delete deletes the HelmChart, and waits until it is gone.
+func (c *charts) delete() {
+	c.Helper()
+	if err := c.resource("HelmChart").Delete(c.p.ctx, "greeting", metav1.DeleteOptions{}); err != nil {
+		c.Fatal(err)
+	}
+	c.await("deletion of the HelmChart", func(ctx context.Context) error {
 		if _, err := c.resource("HelmChart").Get(ctx, "greeting", metav1.GetOptions{}); err == nil {
 			return errors.New("it exists")
 		}
 		return nil
 	})
-	if _, err := client.CoreV1().ConfigMaps("shop").Get(p.ctx, "greeting-greeting", metav1.GetOptions{}); err == nil {
-		t.Error("the objects of the chart exist after the HelmChart was deleted")
-	}
-	stop()
 }
 
 // run starts the controller, and returns a function that stops it.

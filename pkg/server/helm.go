@@ -12,7 +12,10 @@ import (
 )
 
 func helmOptions(s *subsystems) helm.Options {
-	return helm.Options{Kubeconfig: s.kubeconfig, HostsDir: s.config.Paths().ContainerdHosts, Servers: registry.RunningAPIServers, Command: helmCommand}
+	return helm.Options{
+		Kubeconfig: s.kubeconfig, HostsDir: s.config.Paths().ContainerdHosts, ClusterDomain: s.config.Network.ClusterDomain,
+		Servers: registry.RunningAPIServers, Command: helmCommand,
+	}
 }
 
 // helmCommand returns the command for an operation on a Helm release.

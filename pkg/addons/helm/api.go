@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
+
+	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 )
 
 // The resources of HelmCharts and HelmChartConfigs.
@@ -85,6 +87,10 @@ type ChartStatus struct {
 	Revision   int64              `json:"revision,omitempty"`
 	Version    string             `json:"version,omitempty"` // of the chart
 	AppVersion string             `json:"appVersion,omitempty"`
+	// Objects are those outside the namespace of the release. They stay if that is deleted, and with it
+	// Helm's own list. ObjectsRevision is the last revision whose objects were added.
+	Objects         []release.Object `json:"objects,omitempty"`
+	ObjectsRevision int64            `json:"objectsRevision,omitempty"`
 }
 
 // Config is a HelmChartConfig: it overrides values of the HelmChart with the same name.

@@ -38,6 +38,8 @@ type Options struct {
 	Kubeconfig string
 	// HostsDir is containerd's hosts directory, with mirrors and credentials for OCI charts.
 	HostsDir string
+	// ClusterDomain is the DNS domain of Services, by default cluster.local.
+	ClusterDomain string
 	// Servers returns the API servers as host:port.
 	Servers func(context.Context, kubernetes.Interface) ([]string, error)
 	// Command returns a command that calls release.Serve.
@@ -92,6 +94,11 @@ func (c *Controller) Run(ctx context.Context) error {
 			return fmt.Errorf("watch %s: %w", resource.Resource, err)
 		}
 	}
+	releases, err := c.watchReleases(factory.ForResource(chartResource).Informer().GetStore())
+	if err != nil {
+		return fmt.Errorf("watch releases: %w", err)
+	}
+	all.Go(func() { releases.RunWithContext(ctx) })
 	factory.Start(ctx.Done())
 	defer factory.Shutdown()
 	factory.WaitForCacheSync(ctx.Done())

@@ -162,6 +162,7 @@ func (s ChartSpec) source(from reader) (release.Source, error) {
 			return source, fmt.Errorf("authSecret: %w", err)
 		}
 		source.User, source.Password = string(data["username"]), string(data["password"])
+		source.ClientCert, source.ClientKey = data["tls.crt"], data["tls.key"]
 	}
 	if r := s.DockerRegistrySecret; r != nil {
 		data, err := from.secret(r.Name)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -103,7 +104,7 @@ func TestDesiredRelease(t *testing.T) {
 			User: "ali", Password: "secret", PassCredentials: true, DockerConfig: []byte("{}"),
 		},
 	}
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(release.Source{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -173,16 +174,39 @@ func TestDecide(t *testing.T) {
 		want   step
 	}{
 		{state{}, "", apply},
-		{state{1, "deployed", "new"}, "", nothing},
-		{state{1, "deployed", "old"}, abort, apply},
-		{state{1, "deployed", ""}, "", apply}, // installed with the helm command
-		{state{2, "failed", "new"}, "", apply},
-		{state{2, "failed", "new"}, abort, stay},
-		{state{2, "failed", "old"}, abort, apply},
-		{state{2, "pending-upgrade", "new"}, abort, apply},
+		{state{1, "deployed", "new", ""}, "", nothing},
+		{state{1, "deployed", "old", ""}, abort, apply},
+		{state{1, "deployed", "", ""}, "", apply}, // installed with the helm command
+		{state{2, "failed", "new", ""}, "", apply},
+		{state{2, "failed", "new", ""}, abort, stay},
+		{state{2, "failed", "old", ""}, abort, apply},
+		{state{2, "pending-upgrade", "new", ""}, abort, apply},
 	} {
 		if got := decide(c.s, "new", c.policy); got != c.want {
 			t.Errorf("%+v with policy %q: %q, want %q", c.s, c.policy, got, c.want)
+		}
+	}
+}
+
+func TestDeletionKeepsWhatHelmChartFailedToTakeOver(t *testing.T) {
+	t.Parallel()
+	adopting, worked := Chart{Spec: ChartSpec{TakeOwnership: true}}, Chart{Spec: ChartSpec{TakeOwnership: true}, Status: ChartStatus{Revision: 1}}
+	for name, c := range map[string]struct {
+		chart Chart
+		now   state
+		want  bool
+	}{
+		"failed installation":            {Chart{}, state{1, failed, "new", release.Installed}, false},
+		"failed adoption":                {adopting, state{1, failed, "new", release.Installed}, true},
+		"earlier adoption":               {Chart{}, state{2, failed, "new", release.Adopted}, true},
+		"release of the helm command":    {Chart{}, state{1, deployed, "", ""}, true},
+		"its failed upgrade":             {Chart{}, state{2, failed, "new", release.Upgraded}, true},
+		"adoption, status not yet there": {adopting, state{1, deployed, "new", release.Adopted}, false},
+		"failed upgrade after adoption":  {worked, state{2, failed, "new", release.Upgraded}, false},
+		"deleted namespace":              {worked, state{}, false},
+	} {
+		if got := keepsRelease(c.chart, c.now); got != c.want {
+			t.Errorf("%s: %t", name, got)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package helm
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -49,8 +50,13 @@ func (c *Controller) reconcile(ctx context.Context, key types.NamespacedName) (a
 		return 0, c.uninstall(ctx, chart)
 	}
 	done, err := c.install(ctx, &chart)
-	if err == nil || ctx.Err() != nil {
-		return 0, err
+	switch {
+	case ctx.Err() != nil:
+		return 0, ctx.Err()
+	case err == nil && chart.Status.ObjectsRevision != done.ObjectsRevision:
+		return maxRetry, nil // during an upgrade of kelp, the definition can still lack the field
+	case err == nil:
+		return 0, nil
 	}
 	var exceeded *limitError
 	final := errors.As(err, &exceeded)
@@ -92,6 +98,13 @@ func (c *Controller) install(ctx context.Context, chart *Chart) (ChartStatus, er
 	switch decide(now, r.Inputs, policy(*chart, config)) {
 	case nothing:
 		status.Namespace, status.Revision = r.Namespace, int64(now.revision)
+		if status.ObjectsRevision != status.Revision { // an earlier version or the helm command has created it
+			found, err := operate(ctx, c.opts.Command, release.Request{Kubeconfig: c.opts.Kubeconfig, Name: r.Name, Namespace: r.Namespace, Inspect: true})
+			if err != nil {
+				return status, err
+			}
+			status.Objects, status.ObjectsRevision = release.Union(status.Objects, found.Objects), status.Revision
+		}
 		return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
 	case stay:
 		return status, c.report(ctx, chart, withState(status, chart.Generation, reasonFailed, messageOf(status, "the release failed, and failurePolicy is abort")))
@@ -108,13 +121,16 @@ func (c *Controller) apply(ctx context.Context, chart *Chart, r release.Request)
 	}
 	status = chart.Status
 	r.Kubeconfig, r.Chart.HostsDir = c.opts.Kubeconfig, c.opts.HostsDir
+	r.Chart.Namespace, r.Chart.ClusterDomain = chart.Namespace, cmp.Or(c.opts.ClusterDomain, "cluster.local")
 	if err := c.findArchive(ctx, &r.Chart); err != nil {
 		return status, err
 	}
 	done, err := operate(ctx, c.opts.Command, r)
 	if err != nil {
+		status.Objects = release.Union(status.Objects, done.Objects)
 		return status, err
 	}
+	status.Objects, status.ObjectsRevision = done.Objects, int64(done.Revision)
 	status.Revision, status.Version, status.AppVersion = int64(done.Revision), done.Version, done.AppVersion
 	return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
 }
@@ -138,33 +154,6 @@ func (c *Controller) findArchive(ctx context.Context, s *release.Source) error {
 		return fmt.Errorf("read chart %s from a server: %w", name, err)
 	}
 	return nil
-}
-
-// uninstall uninstalls the release of a deleted HelmChart, and lets the API server remove the object.
-func (c *Controller) uninstall(ctx context.Context, chart Chart) error {
-	if !slices.Contains(chart.Finalizers, finalizer) && !slices.Contains(chart.Finalizers, finalizerK3s) {
-		return nil
-	}
-	namespace := chart.Status.Namespace
-	if namespace == "" {
-		namespace = chart.namespace()
-	}
-	now, err := installed(ctx, c.metadata, namespace, chart.Name)
-	if err == nil && now.revision > 0 {
-		timeout, _ := chart.Spec.timeout() // 0 is the default
-		_, err = operate(ctx, c.opts.Command, release.Request{Kubeconfig: c.opts.Kubeconfig, Name: chart.Name, Namespace: namespace, Timeout: timeout, Uninstall: true})
-	}
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	if err != nil {
-		err = fmt.Errorf("uninstall: %w", err)
-		return errors.Join(err, c.report(ctx, &chart, withState(chart.Status, chart.Generation, reasonFailed, shorten(err.Error()))))
-	}
-	if now.revision > 0 {
-		c.event(ctx, chart.ObjectMeta, "HelmChart", reasonUninstalled, "uninstalled the release")
-	}
-	return c.setFinalizers(ctx, chart, withoutFinalizers(chart.Finalizers))
 }
 
 func withoutFinalizers(list []string) []string {

@@ -13,8 +13,9 @@ import (
 
 // Statuses of a release, as in helm list.
 const (
-	deployed = "deployed"
-	failed   = "failed"
+	deployed   = "deployed"
+	failed     = "failed"
+	superseded = "superseded"
 )
 
 // state is the newest revision of a release. It is empty if there is no release.
@@ -22,6 +23,7 @@ type state struct {
 	revision int
 	status   string
 	inputs   string // hash of what it was installed from, empty if kelp did not install it
+	action   release.Action
 }
 
 // installed returns the state of a release, from the labels of its Secrets. They can have a megabyte
@@ -33,7 +35,7 @@ func installed(ctx context.Context, client metadata.Interface, namespace, name s
 	}
 	for _, o := range list.Items {
 		if n, err := strconv.Atoi(o.Labels["version"]); err == nil && n > newest.revision {
-			newest = state{revision: n, status: o.Labels["status"], inputs: o.Labels[release.InputsLabel]}
+			newest = state{revision: n, status: o.Labels["status"], inputs: o.Labels[release.InputsLabel], action: release.ActionOf(n, o.Labels)}
 		}
 	}
 	return newest, nil

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
@@ -28,6 +29,7 @@ const (
 	reasonDeployed    = "Deployed"
 	reasonFailed      = "Failed"
 	reasonUninstalled = "Uninstalled"
+	reasonKept        = "Kept"
 )
 
 // withState returns a status with the conditions for a reason.
@@ -58,7 +60,7 @@ func (c *connection) report(ctx context.Context, chart *Chart, next ChartStatus)
 	if err != nil {
 		return fmt.Errorf("encode status: %w", err)
 	}
-	_, err = c.dynamic.Resource(chartResource).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager}, "status")
+	stored, err := c.dynamic.Resource(chartResource).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager}, "status")
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("write status of HelmChart %s/%s: %w", chart.Namespace, chart.Name, err)
 	}
@@ -67,6 +69,9 @@ func (c *connection) report(ctx context.Context, chart *Chart, next ChartStatus)
 		c.event(ctx, chart.ObjectMeta, "HelmChart", now.Reason, now.Message)
 	}
 	chart.Status = next
+	if err == nil {
+		chart.Status.ObjectsRevision, _, _ = unstructured.NestedInt64(stored.Object, "status", "objectsRevision")
+	}
 	return nil
 }
 
@@ -80,6 +85,8 @@ func (c *connection) event(ctx context.Context, o metav1.ObjectMeta, kind, reaso
 		entry.WithField("output", message).Info("installed Helm chart")
 	case reason == reasonUninstalled:
 		entry.Info("uninstalled Helm chart")
+	case reason == reasonKept:
+		entry.WithField("reason", message).Warn("kept release of deleted HelmChart")
 	default:
 		entry.WithField("reason", message).Warn("failed to install Helm chart")
 	}

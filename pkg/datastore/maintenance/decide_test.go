@@ -11,7 +11,7 @@ const (
 	gb = 1 << 30
 )
 
-func TestDueMembers(t *testing.T) {
+func TestNextMember(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	half := Member{Name: "half", Size: 400 * mb, InUse: 100 * mb, Quota: 8 * gb}

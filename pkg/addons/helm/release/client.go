@@ -5,10 +5,13 @@ import (
 	"log/slog"
 
 	"helm.sh/helm/v4/pkg/action"
+	"helm.sh/helm/v4/pkg/kube"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/discovery/cached/memory"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
 	"k8s.io/client-go/tools/clientcmd"
@@ -27,8 +30,16 @@ type client struct {
 
 var _ genericclioptions.RESTClientGetter = (*client)(nil)
 
-// connect returns Helm's configuration for the releases of a namespace.
-func connect(kubeconfig, namespace string) (*action.Configuration, error) {
+// cluster has the clients for an operation.
+type cluster struct {
+	helm     *action.Configuration
+	kube     kubernetes.Interface
+	metadata metadata.Interface
+}
+
+// connect returns the clients for the releases of a namespace.
+func connect(kubeconfig, namespace string) (*cluster, error) {
+	kube.ManagedFieldsManager = fieldManager
 	config, err := kubeclient.Config(kubeconfig)
 	if err != nil {
 		return nil, err
@@ -42,7 +53,22 @@ func connect(kubeconfig, namespace string) (*action.Configuration, error) {
 	c := &client{config: config, namespace: namespace, discovery: memory.NewMemCacheClient(disc)}
 	c.mapper = restmapper.NewDeferredDiscoveryRESTMapper(c.discovery)
 	cfg := action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))
-	return cfg, cfg.Init(c, namespace, "secrets")
+	if err := cfg.Init(c, namespace, "secrets"); err != nil {
+		return nil, fmt.Errorf("configure Helm: %w", err)
+	}
+	stock, ok := cfg.KubeClient.(*kube.Client)
+	if !ok {
+		return nil, fmt.Errorf("configure Helm: unexpected type of client %T", cfg.KubeClient)
+	}
+	cfg.KubeClient, cfg.Releases.MaxHistory = keepingDefinitions{stock}, maxHistory
+	all := &cluster{helm: cfg}
+	if all.kube, err = kubernetes.NewForConfig(config); err != nil {
+		return nil, fmt.Errorf("create client: %w", err)
+	}
+	if all.metadata, err = metadata.NewForConfig(config); err != nil {
+		return nil, fmt.Errorf("create metadata client: %w", err)
+	}
+	return all, nil
 }
 
 // ToRESTConfig returns the configuration of clients.

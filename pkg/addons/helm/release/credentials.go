@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -19,14 +20,19 @@ func (s Source) hosts(ctx context.Context) (docker.RegistryHosts, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := dockerconfig.HostOptions{Credentials: login}
+	options := dockerconfig.HostOptions{Credentials: login, UpdateClient: func(c *http.Client) error {
+		if t, ok := c.Transport.(*http.Transport); ok {
+			s.services.route(t)
+		}
+		return nil
+	}}
 	if s.HostsDir != "" {
 		options.HostDir = dockerconfig.HostDirFromRoot(s.HostsDir)
 	}
 	if s.PlainHTTP {
 		options.DefaultScheme = "http"
 	}
-	if s.CA != "" || s.SkipTLSVerify {
+	if s.CA != "" || s.SkipTLSVerify || len(s.ClientCert)+len(s.ClientKey) > 0 {
 		if options.DefaultTLS, err = s.tlsConfig(); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,8 @@
 package release
 
 import (
+	"slices"
+
 	"helm.sh/helm/v4/pkg/release/common"
 )
 
@@ -14,29 +16,64 @@ const (
 	upgrade        step = "upgrade"
 )
 
-// plan returns how to bring a release to the desired state. The history has the status of each
-// revision, the oldest first.
+// ActionLabel is the label of a release that says how kelp created the revision.
+const ActionLabel = "kelp.io/action"
+
+// Action is how a revision was created.
+type Action string
+
+// The values of ActionLabel. A revision that kelp did not create has none.
+const (
+	Installed Action = "install"
+	Adopted   Action = "adopt" // installed over existing objects
+	Upgraded  Action = "upgrade"
+)
+
+// ActionOf returns how a revision with these labels was created.
+func ActionOf(revision int, labels map[string]string) Action {
+	switch {
+	case labels[InputsLabel] == "":
+		return ""
+	case labels[ActionLabel] != "":
+		return Action(labels[ActionLabel])
+	case revision == 1: // earlier versions of kelp set no label
+		return Installed
+	}
+	return Upgraded
+}
+
+// revision is what plan needs to know about a revision.
+type revision struct {
+	status common.Status
+	action Action
+}
+
+func (r revision) worked() bool {
+	return r.status == common.StatusDeployed || r.status == common.StatusSuperseded
+}
+
+// plan returns how to bring a release to the desired state. The history starts with the oldest
+// revision.
 //
-// A release that has worked is upgraded again after a failure, because uninstalling it deletes its
-// data, unless the user has asked for that. One that has never worked is installed from scratch, so
-// that its hooks run again.
-func plan(history []common.Status, reinstall bool) []step {
+// Uninstalling a release deletes its data, and one that failed can be running or have adopted objects.
+// So kelp repeats what has failed, with the same hooks. With reinstall, it uninstalls a release that it
+// had deployed before.
+func plan(history []revision, reinstall bool) []step {
 	if len(history) == 0 {
 		return []step{install}
 	}
-	last, worked := history[len(history)-1], false
-	for _, status := range history {
-		worked = worked || status == common.StatusDeployed || status == common.StatusSuperseded
+	last, again := history[len(history)-1], upgrade
+	if (last.action == Installed || last.action == Adopted) && !slices.ContainsFunc(history, revision.worked) {
+		again = install
 	}
+	deployedByKelp := slices.ContainsFunc(history, func(r revision) bool { return r.worked() && r.action != "" })
 	switch {
-	case last == common.StatusUninstalled, last == common.StatusUninstalling:
+	case last.status == common.StatusUninstalled, last.status == common.StatusUninstalling:
 		return []step{uninstall, install}
-	case last.IsPending() && worked:
-		return []step{recoverRelease, upgrade}
-	case last.IsPending():
-		return []step{recoverRelease, uninstall, install}
-	case last == common.StatusFailed && (reinstall || !worked):
+	case last.status.IsPending():
+		return []step{recoverRelease, again}
+	case last.status == common.StatusFailed && reinstall && deployedByKelp:
 		return []step{uninstall, install}
 	}
-	return []step{upgrade}
+	return []step{again}
 }

@@ -12,26 +12,32 @@ import (
 func TestPlan(t *testing.T) {
 	t.Parallel()
 	for history, want := range map[string]string{
-		"":                                    "install",
-		"deployed":                            "upgrade",
-		"superseded deployed":                 "upgrade",
-		"failed":                              "uninstall install",
-		"failed failed":                       "uninstall install",
-		"deployed failed":                     "upgrade",
-		"superseded failed":                   "upgrade",
-		"pending-install":                     "recover uninstall install",
-		"deployed pending-upgrade":            "recover upgrade",
-		"superseded pending-rollback":         "recover upgrade",
-		"uninstalled":                         "uninstall install",
-		"superseded uninstalling":             "uninstall install",
-		"deployed failed, reinstall":          "uninstall install",
-		"deployed, reinstall":                 "upgrade",
-		"deployed pending-upgrade, reinstall": "recover upgrade",
+		"":                                            "install",
+		"deployed":                                    "upgrade",
+		"superseded deployed":                         "upgrade",
+		"failed:install":                              "install",
+		"failed:adopt failed:adopt":                   "install",
+		"failed:install, reinstall":                   "install",
+		"failed":                                      "upgrade", // helm install --wait has timed out
+		"failed failed:upgrade, reinstall":            "upgrade",
+		"deployed failed:upgrade, reinstall":          "upgrade",
+		"deployed:install failed:upgrade":             "upgrade",
+		"superseded failed":                           "upgrade",
+		"pending-install:install":                     "recover install",
+		"pending-install":                             "recover upgrade",
+		"deployed pending-upgrade":                    "recover upgrade",
+		"superseded pending-rollback":                 "recover upgrade",
+		"uninstalled":                                 "uninstall install",
+		"superseded uninstalling":                     "uninstall install",
+		"deployed:install failed, reinstall":          "uninstall install",
+		"deployed:install, reinstall":                 "upgrade",
+		"deployed:install pending-upgrade, reinstall": "recover upgrade",
 	} {
 		revisions, reinstall := strings.CutSuffix(history, ", reinstall")
-		var list []common.Status
-		for _, status := range strings.Fields(revisions) {
-			list = append(list, common.Status(status))
+		var list []revision
+		for _, text := range strings.Fields(revisions) {
+			status, action, _ := strings.Cut(text, ":")
+			list = append(list, revision{common.Status(status), Action(action)})
 		}
 		if got := strings.Trim(fmt.Sprint(plan(list, reinstall)), "[]"); got != want {
 			t.Errorf("after %q: %s, want %s", history, got, want)

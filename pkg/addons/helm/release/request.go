@@ -24,6 +24,10 @@ type Request struct {
 	Namespace  string        `json:"namespace"`
 	Timeout    time.Duration `json:"timeout"`
 	Uninstall  bool          `json:"uninstall,omitempty"`
+	// Objects are deleted with Uninstall if they belong to the release, even if that no longer exists.
+	Objects []Object `json:"objects,omitempty"`
+	// Inspect only lists the objects, and renames the field manager of earlier versions of kelp.
+	Inspect bool `json:"inspect,omitempty"`
 
 	// The other fields are for installing and upgrading.
 
@@ -51,6 +55,8 @@ type Response struct {
 	Revision   int    `json:"revision,omitempty"`
 	Version    string `json:"version,omitempty"` // of the chart
 	AppVersion string `json:"appVersion,omitempty"`
+	// Objects are those outside the namespace of the release, also after an error.
+	Objects []Object `json:"objects,omitempty"`
 }
 
 // Serve reads a Request, limits the resources of this process, does what was requested, and writes a

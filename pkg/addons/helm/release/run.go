@@ -24,13 +24,38 @@ const maxHistory = 10
 // run does what was requested.
 func (r Request) run(ctx context.Context) (Response, error) {
 	r.Timeout = cmp.Or(r.Timeout, DefaultTimeout)
-	cfg, err := connect(r.Kubeconfig, r.Namespace)
+	c, err := connect(r.Kubeconfig, r.Namespace)
 	if err != nil {
 		return Response{}, err
 	}
-	if r.Uninstall {
-		return Response{}, r.uninstall(cfg)
+	history, err := revisions(c.helm, r.Name)
+	if err != nil {
+		return Response{}, err
 	}
+	objects := objectsOf(c.helm.KubeClient, history)
+	if r.Uninstall {
+		if err := r.uninstall(c.helm); err != nil {
+			return Response{}, err
+		}
+		return Response{}, r.deleteLeftovers(ctx, c.metadata, Union(r.Objects, objects))
+	}
+	var response Response
+	if err = r.renameManagers(ctx, c.metadata, objects); err == nil && !r.Inspect {
+		r.Chart.services = &services{client: c.kube, namespace: r.Chart.Namespace, domain: r.Chart.ClusterDomain}
+		response, err = r.apply(ctx, c.helm, history)
+		history, listErr := revisions(c.helm, r.Name)
+		objects, err = Union(objects, objectsOf(c.helm.KubeClient, history)), errors.Join(err, listErr)
+	}
+	response.Objects = slices.DeleteFunc(objects, func(o Object) bool { return o.Namespace == r.Namespace })
+	return response, err
+}
+
+func revisionOf(rel *v1.Release) revision {
+	return revision{status: rel.Info.Status, action: ActionOf(rel.Version, rel.Labels)}
+}
+
+// apply installs or upgrades the release.
+func (r Request) apply(ctx context.Context, cfg *action.Configuration, history []*v1.Release) (Response, error) {
 	loaded, err := r.load(ctx)
 	if err != nil {
 		return Response{}, err
@@ -39,16 +64,16 @@ func (r Request) run(ctx context.Context) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	history, err := revisions(cfg, r.Name)
-	if err != nil {
-		return Response{}, err
+	var past []revision
+	how := Installed
+	for _, rel := range history {
+		past = append(past, revisionOf(rel))
 	}
-	statuses := make([]common.Status, len(history))
-	for i, rel := range history {
-		statuses[i] = rel.Info.Status
+	if r.TakeOwnership || slices.ContainsFunc(past, func(p revision) bool { return p.action == Adopted }) {
+		how = Adopted
 	}
 	var done helmrelease.Releaser
-	for _, next := range plan(statuses, r.Reinstall) {
+	for _, next := range plan(past, r.Reinstall && how != Adopted) {
 		switch next {
 		case recoverRelease:
 			last := history[len(history)-1]
@@ -57,7 +82,7 @@ func (r Request) run(ctx context.Context) (Response, error) {
 		case uninstall:
 			err = r.uninstall(cfg)
 		case install:
-			done, err = r.install(ctx, cfg, loaded, values)
+			done, err = r.install(ctx, cfg, loaded, values, how)
 		case upgrade:
 			done, err = r.upgrade(ctx, cfg, loaded, values, history[len(history)-1])
 		}
@@ -106,7 +131,7 @@ func revisions(cfg *action.Configuration, name string) ([]*v1.Release, error) {
 	return list, nil
 }
 
-func (r Request) install(ctx context.Context, cfg *action.Configuration, c *chart.Chart, values map[string]any) (helmrelease.Releaser, error) {
+func (r Request) install(ctx context.Context, cfg *action.Configuration, c *chart.Chart, values map[string]any, how Action) (helmrelease.Releaser, error) {
 	i := action.NewInstall(cfg)
 	i.ReleaseName, i.Namespace, i.CreateNamespace = r.Name, r.Namespace, r.CreateNamespace
 	i.Timeout, i.WaitStrategy = r.Timeout, kube.HookOnlyStrategy
@@ -114,7 +139,8 @@ func (r Request) install(ctx context.Context, cfg *action.Configuration, c *char
 	i.ForceConflicts = i.ServerSideApply && !r.KeepConflicts
 	i.TakeOwnership = r.TakeOwnership
 	i.DisableOpenAPIValidation = true // the API server checks the fields
-	i.Labels = map[string]string{InputsLabel: r.Inputs}
+	i.Replace = true                  // a failed installation is repeated over its objects
+	i.Labels = map[string]string{InputsLabel: r.Inputs, ActionLabel: string(how)}
 	return i.RunWithContext(ctx, c, values)
 }
 
@@ -129,7 +155,7 @@ func (r Request) upgrade(ctx context.Context, cfg *action.Configuration, c *char
 	u.TakeOwnership = r.TakeOwnership
 	u.DisableOpenAPIValidation = true
 	u.ResetValues = true // or a release without values would keep the previous ones
-	u.Labels = map[string]string{InputsLabel: r.Inputs}
+	u.Labels = map[string]string{InputsLabel: r.Inputs, ActionLabel: string(Upgraded)}
 	return u.RunWithContext(ctx, r.Name, c, values)
 }
 

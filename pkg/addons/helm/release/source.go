@@ -42,6 +42,13 @@ type Source struct {
 	PassCredentials bool   `json:"passCredentials,omitempty"` // also to other hosts than that of the repository
 	DockerConfig    []byte `json:"dockerConfig,omitempty"`    // credentials for registries, in the format of Docker's config.json
 	HostsDir        string `json:"hostsDir,omitempty"`        // containerd's mirrors and credentials
+	ClientCert      []byte `json:"clientCert,omitempty"`      // in PEM format, like its key
+	ClientKey       []byte `json:"clientKey,omitempty"`
+
+	// Namespace and ClusterDomain complete the names of Services.
+	Namespace     string `json:"namespace,omitempty"`
+	ClusterDomain string `json:"clusterDomain,omitempty"`
+	services      *services
 }
 
 const ociScheme = "oci://"
@@ -125,7 +132,9 @@ func (s Source) get(ctx context.Context, address string, limit int64) ([]byte, e
 	if home, err := url.Parse(s.Repo); s.User != "" && err == nil && (s.PassCredentials || s.Repo == "" || home.Host == req.URL.Host) {
 		req.SetBasicAuth(s.User, s.Password)
 	}
-	client := &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, ForceAttemptHTTP2: true}}
+	transport := &http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}
+	s.services.route(transport)
+	client := &http.Client{Transport: transport}
 	defer client.CloseIdleConnections()
 	res, err := client.Do(req)
 	if err != nil {
@@ -145,9 +154,16 @@ func (s Source) get(ctx context.Context, address string, limit int64) ([]byte, e
 	return text, nil
 }
 
-// tlsConfig returns the CAs to trust.
+// tlsConfig returns the CAs to trust and the client certificate.
 func (s Source) tlsConfig() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: s.SkipTLSVerify} //nolint:gosec // the user's choice
+	if len(s.ClientCert)+len(s.ClientKey) > 0 {
+		pair, err := tls.X509KeyPair(s.ClientCert, s.ClientKey)
+		if err != nil {
+			return nil, fmt.Errorf("authSecret: tls.crt and tls.key: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
 	if s.CA == "" {
 		return config, nil
 	}
