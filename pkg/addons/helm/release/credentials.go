@@ -14,9 +14,9 @@ import (
 	dockerconfig "github.com/containerd/containerd/v2/core/remotes/docker/config"
 )
 
-// hosts returns the mirrors of each registry, as containerd uses them for images.
-func (s Source) hosts(ctx context.Context) (docker.RegistryHosts, error) {
-	login, err := s.credentials()
+// hosts returns the mirrors of the registry of a chart, as containerd uses them for images.
+func (s Source) hosts(ctx context.Context, registry string) (docker.RegistryHosts, error) {
+	login, err := s.credentials(registry)
 	if err != nil {
 		return nil, err
 	}
@@ -40,8 +40,9 @@ func (s Source) hosts(ctx context.Context) (docker.RegistryHosts, error) {
 	return dockerconfig.ConfigureHosts(ctx, options), nil
 }
 
-// credentials returns the function that knows the user and password for a registry.
-func (s Source) credentials() (func(host string) (user, password string, err error), error) {
+// credentials returns the function that knows the user and password for a host. Those of
+// authSecret are for the registry of the chart, not for its mirrors.
+func (s Source) credentials(registry string) (func(host string) (user, password string, err error), error) {
 	var config struct {
 		Auths map[string]struct{ Username, Password, Auth, IdentityToken string }
 	}
@@ -66,6 +67,9 @@ func (s Source) credentials() (func(host string) (user, password string, err err
 				}
 				return user, password, nil
 			}
+		}
+		if registryOf(host) != registryOf(registry) && !s.PassCredentials {
+			return "", "", nil
 		}
 		return s.User, s.Password, nil
 	}, nil

@@ -38,7 +38,7 @@ func (s Source) pull(ctx context.Context, reference string) ([]byte, error) {
 	if repository == "" {
 		return nil, fmt.Errorf("%s has no repository: use oci://HOST/REPOSITORY", reference)
 	}
-	hosts, err := s.hosts(ctx)
+	hosts, err := s.hosts(ctx, host)
 	if err != nil {
 		return nil, err
 	}

@@ -149,3 +149,16 @@ func TestReferencesAreSplit(t *testing.T) {
 		}
 	}
 }
+
+func TestMirrorDoesNotGetPasswordOfRegistry(t *testing.T) {
+	t.Parallel()
+	login, err := Source{User: "ali", Password: "secret"}.credentials("docker.io")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for host, want := range map[string]string{"registry-1.docker.io": "secret", "mirror.example": ""} {
+		if _, password, err := login(host); err != nil || password != want {
+			t.Errorf("%s gets %q, %v", host, password, err)
+		}
+	}
+}
