@@ -4,7 +4,6 @@ package tests
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -79,21 +78,6 @@ func checkSite(t *testing.T, out string) {
 	if last := out[strings.LastIndex(out, "\n")+1:]; !strings.HasPrefix(last, "web-") {
 		t.Errorf("the commands did not print the page of the site:\n%s", out)
 	}
-}
-
-// createSite runs commands that create a site, and repeats the last one until its output starts with
-// want.
-func (s *server) createSite(t *testing.T, commands, want string) {
-	t.Helper()
-	last := strings.LastIndex(strings.TrimSpace(commands), "\n")
-	s.run(t, "cd /root\n"+commands[:last])
-	hosts.Eventually(t, podUp, commands[last+1:], func(ctx context.Context) error {
-		out, err := s.Shell(ctx, commands[last+1:])
-		if err == nil && !strings.HasPrefix(out, want) {
-			err = errors.New(out)
-		}
-		return err
-	})
 }
 
 // ingress runs the commands that create an HTTPS site.

@@ -131,7 +131,9 @@ func TestHelmChartIsInstalled(t *testing.T) {
 	defer s.run(t, hosts.KelpPath+" kubectl delete namespace podinfo --ignore-not-found --wait=false")
 	values := placeholders{"https://stefanprodan.github.io/podinfo", repository, "10.0.0.1", s.Address}
 	_, commands, _ := strings.Cut(values.replaceIn(t, block(t, "helm.md", "helm-install")), "\n") // kelp is installed
-	s.createSite(t, commands, "hello from podinfo-")
+	if out := s.run(t, "cd /root\n"+commands); !strings.Contains(out, "hello from podinfo-") {
+		t.Errorf("the commands printed %s", out)
+	}
 	s.awaitChart(t, "podinfo", "1.1.0")
 	if out := s.runBlock(t, "helm.md", "helm-state", nil); !strings.Contains(out, "installed version 1.1.0 as revision 1") {
 		t.Errorf("the state of the chart is\n%s", out)

@@ -182,7 +182,7 @@ func TestKelpAndAPIServer(t *testing.T) {
 		"degraded for a moment": {func(e *Evidence) {
 			degraded(e, "apiserver", "timed out")
 			e.Status.Components[1].Since = noon.Add(-3 * time.Second)
-		}, Warning, []string{"kelp: component apiserver is degraded since 3s", "timed out"}},
+		}, Warning, []string{"kelp: component apiserver has been degraded for 3s", "timed out"}},
 		"a component": {func(e *Evidence) { degraded(e, "kubelet", "PLEG is not healthy") }, Problem, []string{"kelp: component kubelet is degraded", "PLEG is not healthy", "grep kubelet"}},
 		"a component that is retried": {func(e *Evidence) {
 			degraded(e, "kubelet", "unknown field")

@@ -54,7 +54,7 @@ func checkComponent(e Evidence, c supervisor.Status) Finding {
 	}
 	next := append(diskRemedies(e, cause), componentLog(e, c.Name))
 	if age := e.Now.Sub(c.Since); c.State == supervisor.Degraded && age < degradedGrace {
-		return warning(subjectKelp, fmt.Sprintf("component %s is %s since %s", c.Name, c.State, duration.HumanDuration(age)), cause, next...)
+		return warning(subjectKelp, fmt.Sprintf("component %s has been %s for %s", c.Name, c.State, duration.HumanDuration(age)), cause, next...)
 	}
 	return problem(subjectKelp, fmt.Sprintf("component %s is %s", c.Name, c.State), cause, next...)
 }
