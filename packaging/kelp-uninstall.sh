@@ -154,7 +154,7 @@ finish() {
 wipe_data() {
 	wipe "$data/server/db/etcd" "$data/server/db/sqlite" "$data/server/db" "$data/server/tls" "$data/server"
 	wipe "$data"/agent/containerd/io.containerd.* "$data/agent/containerd" "$data/agent" "$data/upgrade"
-	remove "$data"/storage/pvc-*_*_* "$data"/storage/pvc-*.volume "$data/version.json" "$data/identity.json"
+	remove "$data"/storage/pvc-*_*_* "$data"/storage/pvc-*.volume "$data/version.json" "$data/format.json" "$data/identity.json"
 	for link in "$data"/bin/*; do
 		case $(readlink "$link" || true) in */.versions/*) rm -f "$link" ;; esac
 	done
