@@ -7,8 +7,9 @@
 #
 # The first argument can be server or agent. The other arguments are flags of that kelp command.
 # Flags and KELP_ variables are written to /etc/kelp/config.yaml.d/00-install.yaml, and the token
-# to /etc/kelp/token. Without any, an existing installation keeps its settings. HTTPS_PROXY,
-# HTTP_PROXY and NO_PROXY are written to /etc/kelp/kelp.env, for the service.
+# to /etc/kelp/token. Without any, an existing installation keeps its settings. It always keeps
+# those that can never change, such as the data directory. HTTPS_PROXY, HTTP_PROXY and NO_PROXY are
+# written to /etc/kelp/kelp.env, for the service.
 #
 #	INSTALL_KELP_URL          URL of a directory made with "make dist"
 #	INSTALL_KELP_BIN          install this file instead, also if it is compressed (.gz or .zst); the
@@ -308,6 +309,7 @@ stage_settings() {
 	if [ -n "${KELP_TOKEN_FILE:-}" ]; then export KELP_TOKEN_FILE; fi
 	unset KELP_URL KELP_TOKEN
 	"$kelp" config write "$@" "$work/given" || die "invalid settings"
+	keep_cluster
 	if [ "$role" = agent ] && ! grep -q '^server:' "$work/given" && [ ! -f $etc/config.yaml ]; then
 		die "an agent requires KELP_URL, the URL of a server such as https://HOST:6443, and KELP_TOKEN, a join token"
 	fi
@@ -317,6 +319,16 @@ stage_settings() {
 		cat "$work/given"
 	} >"$work/settings"
 	stage "$work/settings" $settings 600
+}
+
+# keep_cluster adds the installed settings that can never change to the given ones, such as the data
+# directory. It fails if the given ones contradict the cluster that this machine belongs to.
+keep_cluster() {
+	"$kelp" node reinstall --help 2>/dev/null | grep -q TOKENFILE || return 0 # a version without this command
+	set -- $settings "$work/given"
+	if [ "$role" = agent ]; then set -- --agent "$@"; fi
+	if [ -f "$work/token" ]; then set -- "$@" "$work/token"; fi
+	"$kelp" node reinstall "$@" || die "the settings do not match the data on this machine"
 }
 
 # stage_proxy writes the proxy variables to the environment file of the service, and keeps its other
@@ -484,6 +496,9 @@ wait_until_ready() {
 		cat "$work/status" >&2
 		failed "kelp is not ready after ${INSTALL_KELP_TIMEOUT:-300} seconds"
 	}
+	if grep 'invalid, ignored' "$work/status" >&2; then
+		die "kelp runs with its last valid configuration, not with the new settings: correct them and run this script again"
+	fi
 }
 
 failed() {

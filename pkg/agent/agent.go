@@ -4,12 +4,14 @@ import (
 	"context"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/daemon"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
@@ -23,7 +25,14 @@ const startMemory = 96 << 20
 // source is where it comes from. The guard is nil unless this version is on trial.
 func Run(ctx context.Context, loaded config.Config, source reload.Source, guard *bootguard.Guard) error {
 	s := &start{options{config: loaded, source: source}}
-	return daemon.Run(ctx, loaded, daemon.Role{Name: "agent", StartMemory: startMemory, Check: s.check, Prepare: s.prepare, Plan: s.plan}, guard)
+	return daemon.Run(ctx, loaded, daemon.Role{
+		Name: "agent", StartMemory: startMemory, Identity: Identity(loaded), Check: s.check, Prepare: s.prepare, Plan: s.plan,
+	}, guard)
+}
+
+// Identity describes the start of an agent, for a comparison with what the machine remembers.
+func Identity(cfg config.Config) identity.Start {
+	return identity.Start{Paths: cfg.Paths(), HasData: atomicfile.Exists(cfg.Paths().ClusterFile), Joins: true}
 }
 
 // start has the steps of an agent's start, and what they find out.

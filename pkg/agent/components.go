@@ -25,7 +25,7 @@ func components(s *subsystems) []supervisor.Component {
 		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart).Run},
 	}
 	api := supervisor.Wait{For: names.LoadBalancer, State: "a server responds", Until: func(ctx context.Context) error {
-		return poll.Forever(ctx, func(ctx context.Context) error { return checkServer(ctx, apiAddress) })
+		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })
 	}}
 	// An agent without its node has nothing to keep running.
 	return append(list, node.Components(s.config, s.node, node.Options{After: afterBalancer, API: api, Essential: true})...)

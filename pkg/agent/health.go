@@ -3,11 +3,10 @@ package agent
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"net/http"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
+	"github.com/kelp-project/kelp/pkg/cluster/join"
 )
 
 // healthClient sends health checks to servers. It does not verify certificates: the clients of the
@@ -20,10 +19,11 @@ var healthClient = &http.Client{
 	},
 }
 
-// checkServer returns an error if a server does not respond.
-func checkServer(ctx context.Context, server string) error {
-	if err := healthcheck.Get(ctx, healthClient, "https://"+server+"/ping"); err != nil {
-		return fmt.Errorf("check server %s: %w", server, err)
+// checkServer returns an error if a server does not respond, or has older data than the cluster.
+func (s *subsystems) checkServer(ctx context.Context, server string) error {
+	generation, err := join.Ping(ctx, healthClient, server)
+	if err != nil {
+		return err
 	}
-	return nil
+	return s.member.Accept(server, generation)
 }

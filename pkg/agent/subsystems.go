@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
@@ -54,7 +55,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s := &subsystems{options: opts}
 	var err error
 	if s.balancer, err = loadbalancer.New(loadbalancer.Options{
-		Address: apiAddress, Servers: opts.servers, Fallback: opts.member.ConfiguredServers(), Check: checkServer,
+		Address: apiAddress, Servers: opts.servers, Fallback: opts.member.ConfiguredServers(), Check: s.checkServer, Exclude: fencing.ErrOutdated,
 	}); err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 		Invalid: process.NotifyInvalid,
 	})
 	handler := http.NewServeMux()
-	s.tunnels = &tunnel.Agent{Servers: s.balancer.Servers, TLS: opts.member.TLS, Allow: isLocal(cfg), Handler: handler}
+	s.tunnels = &tunnel.Agent{Servers: s.balancer.Usable, Addresses: cfg.Node.IPs, TLS: opts.member.TLS, Allow: isLocal(cfg), Handler: handler}
 	s.status = metrics.Endpoints(s.snapshot, metricsSources(s))
 	handler.Handle("/", s.status)
 	handler.Handle(localstorage.NodePath, localstorage.NewVolumes(cfg.Paths().LocalStorage))

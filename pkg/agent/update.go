@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
@@ -100,6 +101,9 @@ func (u *updater) run(ctx context.Context) error {
 			log.G(ctx).WithError(err).Warn("failed to update cluster settings, server list and certificates")
 		}
 		logged = fmt.Sprint(err)
+		if join.IsCopy(err) { // the start fails with the reason
+			u.restart()
+		}
 		if trustedCAs(u.config.Paths()).TrustsLessThan(before) {
 			log.G(ctx).Info("cluster no longer trusts an old CA, restarting")
 			u.restart()

@@ -20,33 +20,34 @@ import (
 // Reset makes this server, which must be stopped, the only member of its etcd cluster, to recover
 // from a lost majority. The other servers discard their data and rejoin when they start. The old
 // data is kept in a backup directory and as a snapshot. Done is false if an earlier start made the
-// reset already.
-func Reset(ctx context.Context, cfg config.Config) (done bool, err error) {
+// reset already. With SQLite, a reset makes agents accept data that is older than what they have seen.
+// Others are the servers that may have newer data.
+func Reset(ctx context.Context, cfg config.Config, others []membership.Server) (done bool, err error) {
 	if at, err := lastReset(cfg.Paths()); err != nil || !at.IsZero() {
 		if err == nil {
 			log.G(ctx).Warn("cluster was already reset by an earlier start, ignoring --cluster-reset; remove the flag, or start once without it to reset again")
 		}
 		return false, err
 	}
-	if datastore.Kind(cfg) != config.DatastoreEtcd || !datastore.HasData(cfg) {
-		return false, errors.New("reset cluster: this server has no etcd data: run the reset on a server that has")
+	if !datastore.HasData(cfg) {
+		return false, errors.New("reset cluster: this server has no data of its own: run the reset on a server that has")
 	}
-	return true, reset(ctx, cfg)
+	return true, reset(ctx, cfg, others)
 }
 
-func reset(ctx context.Context, cfg config.Config) error {
+func reset(ctx context.Context, cfg config.Config, others []membership.Server) error {
 	saved, err := SaveOffline(ctx, cfg, BeforeReset)
 	if err != nil {
 		return fmt.Errorf("save snapshot before the reset: %w; no data was changed", err)
 	}
-	if err := checkOtherServers(ctx, cfg, saved.Revision); err != nil {
+	if err := checkOtherServers(ctx, cfg, others, saved.Revision); err != nil {
 		return fmt.Errorf("reset cluster: %w; no data was changed", err)
 	}
 	s, err := snapshotfile.Open(saved.Location)
 	if err != nil {
 		return err
 	}
-	if _, err := datastore.Build(ctx, cfg, config.DatastoreEtcd, datastore.Content{Revision: s.Revision, Keys: s.Keys()}); err != nil {
+	if _, err := datastore.Build(ctx, cfg, datastore.Kind(cfg), datastore.Content{Revision: s.Revision, Keys: s.Keys()}); err != nil {
 		return fmt.Errorf("reset cluster: %w; no data was changed", err)
 	}
 	last, err := fencing.Current(cfg.Paths())
@@ -54,7 +55,7 @@ func reset(ctx context.Context, cfg config.Config) error {
 		return err
 	}
 	now := time.Now()
-	backups, err := datastore.Swap(cfg, config.DatastoreEtcd, last, "reset", now)
+	backups, err := datastore.Swap(cfg, datastore.Kind(cfg), last, "reset", now)
 	if err != nil {
 		return err
 	}
@@ -70,14 +71,11 @@ func lastReset(paths config.Paths) (at time.Time, err error) {
 
 // checkOtherServers logs the revisions of all reachable servers. It returns an error if one of them
 // has a leader or newer data than this server.
-func checkOtherServers(ctx context.Context, cfg config.Config, own int64) error {
+func checkOtherServers(ctx context.Context, cfg config.Config, others []membership.Server, own int64) error {
 	log.G(ctx).WithField("node", cfg.Node.Name).WithField("revision", own).Info("local datastore revision")
-	known, _, err := membership.Read(cfg.Paths())
-	if err != nil {
-		return err
-	}
+	cfg.Datastore.Kind = config.DatastoreEtcd // for its client certificate
 	ds := datastore.New(cfg)
-	for _, s := range known.Servers {
+	for _, s := range others {
 		name, url := s.Name, "https://"+datastore.MemberAt(s.Address.String())
 		status, err := ds.LeaderlessStatus(ctx, url)
 		entry := log.G(ctx).WithField("node", name).WithField("address", url)

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/agent"
+	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -45,6 +46,9 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	err = errors.Join(usage, err)
 	source = rejectFlags(withLast(source, cfg), usage)
 	source.Origins = origins
+	if err == nil {
+		source, err = admit(agent.Identity(cfg), source)
+	}
 	if err == nil && source.Last != nil {
 		err = checkAgentSettings(c, source)
 	}
@@ -60,7 +64,11 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	logReverted(ctx)
 	return guarded(ctx, entered.Guard, func(ctx context.Context) error {
 		return runValid(ctx, cfg, source, entered.Guard != nil, func(cfg config.Config, source reload.Source) error {
-			return agent.Run(ctx, cfg, source, entered.Guard)
+			err := agent.Run(ctx, cfg, source, entered.Guard)
+			if join.IsCopy(err) {
+				return hinted{err, join.CopyHint(cfg.Paths())}
+			}
+			return err
 		})
 	})
 }

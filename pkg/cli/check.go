@@ -8,6 +8,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/agent"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/server"
 )
 
 func checkCommand() *cli.Command {
@@ -39,6 +43,7 @@ func check(c *cli.Context) error {
 		role = preflight.Agent
 	}
 	report := preflight.Inspect(cfg, role)
+	report.Findings = append(report.Findings, checkIdentity(cfg, role)...)
 	if given(c, "output") == "json" {
 		err = printJSON(c.App.Writer, report)
 	} else {
@@ -51,6 +56,19 @@ func check(c *cli.Context) error {
 		return quiet{errors.New("kelp cannot run on this machine yet"), 1}
 	}
 	return nil
+}
+
+// checkIdentity reports a data directory that a start would reject.
+func checkIdentity(cfg config.Config, role preflight.Role) []preflight.Finding {
+	start := server.Identity(cfg, server.Recovery{})
+	if role == preflight.Agent {
+		start = agent.Identity(cfg)
+	}
+	var mismatch *identity.MismatchError
+	if !errors.As(identity.Check(start), &mismatch) {
+		return nil
+	}
+	return []preflight.Finding{{Level: preflight.Error, Check: "identity", Text: mismatch.Error(), Fix: mismatch.Hint()}}
 }
 
 func printReport(w io.Writer, report preflight.Report) error {

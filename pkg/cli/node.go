@@ -45,7 +45,7 @@ Examples:
   kelp kubectl delete node worker-2`,
 			Flags:  withConfigFlags(),
 			Action: evict,
-		}},
+		}, reinstallCommand()},
 	}
 }
 

@@ -3,11 +3,9 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -34,20 +32,20 @@ Examples:
   # Join a cluster as another server
   kelp server --server https://10.0.0.1:6443 --token-file /root/token
 
-  # Recover a cluster that has lost its etcd majority
+  # Recover a cluster that has lost etcd quorum
   kelp server --cluster-reset`,
 		Flags: append(append(ServerFlags(), k3sFlags()...), &cli.StringFlag{
 			Name: restoreFlag, EnvVars: []string{"KELP_RESTORE"},
 			Usage: "Restore the snapshot `FILE` at the first start; later starts ignore this",
 		}, &cli.BoolFlag{
 			Name: resetFlag, EnvVars: []string{"KELP_CLUSTER_RESET"}, DisableDefaultText: true,
-			Usage: "Make this server the only etcd member after a lost majority; the other servers rejoin. Use it on the server with the newest data",
+			Usage: "Make this server the only etcd member after the loss of quorum; the other servers rejoin. Use it on the server with the newest data",
 		}),
 		Subcommands: []*cli.Command{{
 			Name:  "leave",
 			Usage: "Remove this server from its cluster",
-			Description: `Removes the server's etcd member and Node, and stops kelp. Refuses to if etcd would lose its
-majority. Drain the node first.
+			Description: `Removes the server's etcd member and Node, and stops the service. Refuses to if etcd would lose
+quorum. Drain the node first. Local volumes and manifests stay on this machine, and are listed.
 
 Examples:
   # Drain this server and remove it from the cluster
@@ -77,6 +75,9 @@ func startServer(c *cli.Context, usage error) (err error) {
 	if recovery.Restore != "" {
 		source.Last = nil // the snapshot can be that of a cluster with other settings
 	}
+	if err == nil {
+		source, err = admit(server.Identity(loaded, recovery), source)
+	}
 	joining := err == nil && loaded.Server != "" && !datastore.HasCluster(loaded) && recovery == server.Recovery{}
 	if err == nil && !joining { // validate before anything is set up
 		loaded, source.Origins, err = LoadConfig(c)
@@ -104,16 +105,4 @@ func startServer(c *cli.Context, usage error) (err error) {
 			return server.Run(ctx, cfg, source, recovery, entered.Guard)
 		})
 	})
-}
-
-func leave(c *cli.Context) error {
-	cfg, err := runningConfig(c)
-	if err != nil {
-		return err
-	}
-	if err := machines.Leave(c.Context, cfg); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "%s has left the cluster. To use the machine again, run kelp-killall.sh and delete %s.\n", cfg.Node.Name, cfg.Paths().Membership())
-	return err
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -11,6 +12,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 )
@@ -19,16 +21,29 @@ import (
 // That can be invalid or incomplete, because only the data directory is used. The error is
 // fs.ErrNotExist if kelp was never ready on this machine.
 func lastConfig(of config.Config) (config.Config, config.Origins, error) {
-	// The directory may have been moved since.
-	opts := config.LoadOptions{File: of.Paths().LastConfig, Flags: map[string][]string{"data-dir": {of.DataDir}}}
-	if _, err := os.Stat(opts.File); errors.Is(err, fs.ErrNotExist) {
-		// With another data directory, kelp would create a new cluster instead of starting its own.
-		opts = config.LoadOptions{File: config.Default().Paths().LastConfig}
+	// With another data directory, kelp would not start its own cluster.
+	record, _ := identity.Read(of.Paths()) // a start reports a damaged record
+	var err error
+	for _, dir := range []string{of.DataDir, cmp.Or(record.DataDir, config.Default().DataDir)} {
+		of.DataDir = dir
+		if _, err = os.Stat(of.Paths().LastConfig); err == nil { // the directory may have been moved since
+			return buildConfig(config.LoadOptions{File: of.Paths().LastConfig, Flags: map[string][]string{"data-dir": {dir}}})
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
 	}
-	if _, err := os.Stat(opts.File); err != nil {
-		return config.Config{}, nil, err
+	return config.Config{}, nil, err
+}
+
+// admit compares a start with what the machine remembers. After an error, the last valid configuration
+// stays in the source only if it names another data directory: otherwise it cannot help.
+func admit(start identity.Start, source reload.Source) (reload.Source, error) {
+	err := identity.Admit(start)
+	if err != nil && source.Last != nil && source.Last.DataDir == start.Paths.DataDir {
+		source.Last = nil
 	}
-	return buildConfig(opts)
+	return source, err
 }
 
 // withLast adds the last valid configuration to the source of a start.

@@ -13,6 +13,12 @@ type Paths struct {
 	DataDir string // persistent data
 	RunDir  string // sockets and other data that is lost on reboot
 
+	Identity       string // which cluster this machine belongs to, and where its data is; outside the data directory
+	IdentityMarker string // identifies the data directory that Identity names
+	Generation     string // newest generation of the cluster's data that an agent has seen
+	Superseded     string // newer generation that another server has reported to this one
+	Copy           string // exists if another machine responded as this server
+
 	TLS            string // CAs, certificates and keys of the server
 	Kubeconfigs    string // kubeconfigs of the server's components, 0600
 	TokenFile      string // server token, 0600
@@ -71,6 +77,12 @@ func (c Config) Paths() Paths {
 	return Paths{
 		DataDir: c.DataDir,
 		RunDir:  run(),
+
+		Identity:       "/etc/kelp/identity.json",
+		IdentityMarker: data("identity.json"),
+		Generation:     data("agent", "generation.json"),
+		Superseded:     data("server", "db", "superseded.json"),
+		Copy:           data("server", "copy.json"),
 
 		TLS:            data("server", "tls"),
 		Kubeconfigs:    data("server", "kubeconfigs"),

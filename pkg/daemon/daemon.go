@@ -7,6 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -20,6 +21,8 @@ type Role struct {
 	Name string // server or agent
 	// StartMemory is the memory use, in bytes, at which garbage is collected for the first time.
 	StartMemory int64
+	// Identity is compared with what the machine remembers, before anything else.
+	Identity identity.Start
 	// Check validates the configuration and the machine. It changes nothing.
 	Check func(context.Context) (preflight.Report, error)
 	// Prepare gets the data ready for the components, while the data directory is locked.
@@ -49,6 +52,9 @@ func Run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Guard) (restart bool, err error) {
 	watchdog := process.StartWatchdog()
 	defer watchdog.Stop()
+	if err := identity.Admit(role.Identity); err != nil {
+		return false, err
+	}
 	report, err := role.Check(ctx)
 	if err != nil {
 		return false, err

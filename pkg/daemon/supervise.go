@@ -7,6 +7,8 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -24,6 +26,8 @@ type Plan struct {
 	Reloader   *reload.Reloader
 	Status     http.Handler // health checks and metrics
 
+	// Known returns what the identity record of a server says about its cluster. It may be nil.
+	Known func() (fencing.Known, error)
 	// Confirmed is called when the start is complete and this version stays. It may be nil.
 	Confirmed func(context.Context)
 	// HandleExit reports whether it has handled a component's request to exit the process. It may be
@@ -42,6 +46,9 @@ func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.G
 		return false, err
 	}
 	start := &progress{strict: guard != nil, onReady: func() {
+		if err := remember(role.Identity, plan); err != nil {
+			log.G(ctx).WithError(err).Warn("failed to write identity record, a missing data directory is not detected")
+		}
 		if guard.Confirm(ctx) {
 			plan.confirm(ctx)
 		}
@@ -79,4 +86,15 @@ func (p Plan) confirm(ctx context.Context) {
 	if p.Confirmed != nil {
 		p.Confirmed(ctx)
 	}
+}
+
+// remember records where the data of this machine is.
+func remember(start identity.Start, plan Plan) (err error) {
+	var known fencing.Known
+	if plan.Known != nil {
+		if known, err = plan.Known(); err != nil {
+			return err
+		}
+	}
+	return identity.Remember(start.Paths, start.Restore, known)
 }

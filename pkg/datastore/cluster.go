@@ -2,8 +2,11 @@ package datastore
 
 import (
 	"net"
+	"net/netip"
 	"path/filepath"
 	"strconv"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
@@ -59,4 +62,11 @@ var LocalMember = MemberAt("127.0.0.1")
 // MemberAt returns the client address of the etcd member on a host, host:port.
 func MemberAt(host string) string {
 	return net.JoinHostPort(host, strconv.Itoa(etcd.DefaultClientPort))
+}
+
+// MemberClient returns a client of another server's etcd member, whatever datastore this server has.
+// The caller must close it.
+func MemberClient(paths config.Paths, address netip.Addr) (*clientv3.Client, error) {
+	files := pki.FilesOf(paths, pki.EtcdClient)
+	return Endpoint{URLs: []string{"https://" + MemberAt(address.String())}, CAFile: files.CA, CertFile: files.Cert, KeyFile: files.Key}.Client()
 }

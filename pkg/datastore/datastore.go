@@ -165,6 +165,24 @@ func (d *Datastore) ClientURLs(ctx context.Context) ([]string, error) {
 	return urls, nil
 }
 
+// Empty reports whether the datastore has neither cluster state nor Kubernetes objects.
+func (d *Datastore) Empty(ctx context.Context) (bool, error) {
+	client, err := d.readyClient()
+	if err != nil {
+		return false, err
+	}
+	for _, prefix := range []string{"/kelp/", "/registry/namespaces/"} {
+		res, err := client.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithLimit(1))
+		if err != nil {
+			return false, fmt.Errorf("read from datastore: %w", err)
+		}
+		if len(res.Kvs) > 0 {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
 // Run opens the datastore and serves it until ctx ends.
 func (d *Datastore) Run(ctx context.Context) error {
 	defer d.closeClient()

@@ -20,7 +20,7 @@ import (
 // server.
 func newListener(s *subsystems, api *latest.Value[listener.API], endpoints []endpoint) *listener.Server {
 	opts := listener.OptionsFor(s.config, s.config.Paths(), api)
-	opts.Machines = s.machines.Machines
+	opts.Machines, opts.PingHeader = s.machines.Machines, pingHeader(s.config)
 	l := listener.New(opts)
 	s.join.Register(l.Handle)
 	l.Handle("GET "+tunnel.Path, s.tunnels)

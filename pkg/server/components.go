@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
@@ -103,7 +104,7 @@ func clusterComponents(s *subsystems) []supervisor.Component {
 	list := []supervisor.Component{
 		{Name: names.JoinToken, Essential: true, After: []string{names.Certificates}, Once: true, Run: func(context.Context) error { return token.Ensure(s.config) }},
 		// The API server cannot authenticate nodes without the registry, and an evicted server must stop.
-		{Name: names.MachineRegistry, Essential: true, After: []string{names.Datastore}, Run: s.machines.Run, Ready: s.machines.Ready},
+		{Name: names.MachineRegistry, Essential: true, After: []string{names.Datastore}, Run: s.machines.Run, Ready: s.machines.Ready, Message: s.machines.Message},
 		{
 			Name: names.JoinAPI, After: []string{names.Datastore, names.APIListener, names.JoinToken},
 			Waits: s.waitForJoinAPI(), Run: s.join.Run, Ready: s.join.Ready,
@@ -113,8 +114,8 @@ func clusterComponents(s *subsystems) []supervisor.Component {
 		{Name: names.CARotation, After: []string{names.APIServer}, Run: follower.Run},
 	}
 	if datastore.Kind(s.config) == config.DatastoreEtcd {
-		monitor := &epochMonitor{config: s.config, documents: s.documents, restart: s.restart}
-		list = append(list, supervisor.Component{Name: names.Fencing, After: []string{names.APIListener}, Run: monitor.Run, Ready: monitor.Ready})
+		monitor := rejoin.NewMonitor(s.config, s.datastore, s.documents, s.restart)
+		list = append(list, supervisor.Component{Name: names.Fencing, After: []string{names.APIListener}, Run: monitor.Run, Ready: monitor.Ready, Message: monitor.Message})
 	}
 	if datastore.Kind(s.config) == config.DatastoreSQLite {
 		nodes := machines.NewServerNodes(s.nodes, s.connect, s.documents, s.machines.Machines)

@@ -3,13 +3,16 @@ package server
 import (
 	"context"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 	"github.com/kelp-project/kelp/pkg/node"
+	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
@@ -84,3 +87,33 @@ func TestWaitForAnyReturnsAfterTheFirst(t *testing.T) {
 	cancel()
 	waitForAny(cancelled, forever, forever)
 }
+
+var otherMembers = []membership.Server{
+	{Name: "a", Address: netip.MustParseAddr("192.0.2.7"), API: "192.0.2.7:6443", Etcd: true},
+	{Name: "b", Address: netip.MustParseAddr("192.0.2.8"), API: "192.0.2.8:6443", Etcd: true},
+	{Name: "c", Address: netip.MustParseAddr("192.0.2.9"), API: "192.0.2.9:6443", Etcd: true},
+}
+
+// testServer returns the configuration of a server that knows other servers and has some files.
+func testServer(t *testing.T, others []membership.Server, files func(config.Paths) []string) config.Config {
+	t.Helper()
+	cfg := testConfig(t)
+	cfg.DataDir = t.TempDir()
+	for _, file := range files(cfg.Paths()) {
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := membership.Update(cfg.Paths(), func(c *membership.Cluster) error {
+		c.Servers = others
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return cfg
+}
+
+func caKey(p config.Paths) string { return pki.CAFiles(p, pki.ServerCA).Key }

@@ -37,7 +37,7 @@ func addServer(cfg config.Config, candidate *election.Candidate, restart func())
 			if err := candidate.StartElection(ctx); err != nil {
 				return &registry.RejectedError{Temporary: true, Reason: "the server has no leader lease yet: " + err.Error()}
 			}
-			return nil
+			return datastore.MarkShared(cfg)
 		}
 		if err := datastore.RequestMove(cfg, time.Now()); err != nil {
 			return &registry.RejectedError{Reason: err.Error()}
@@ -97,9 +97,13 @@ func recordRemoval(cfg config.Config, run func(context.Context) error) func(cont
 		if !errors.Is(err, etcd.ErrRemoved) {
 			return err
 		}
-		text := time.Now().UTC().Format(time.RFC3339) + "\n"
-		return errors.Join(err, removedError(cfg), atomicfile.Write(cfg.Paths().Removed, []byte(text), 0o600))
+		return errors.Join(err, removedError(cfg), MarkRemoved(cfg))
 	}
+}
+
+// MarkRemoved records that the cluster has removed this server.
+func MarkRemoved(cfg config.Config) error {
+	return atomicfile.Write(cfg.Paths().Removed, []byte(time.Now().UTC().Format(time.RFC3339)+"\n"), 0o600)
 }
 
 func removedError(cfg config.Config) error {

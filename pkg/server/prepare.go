@@ -89,6 +89,9 @@ func prepareExternal(ctx context.Context, cfg config.Config) error {
 	}
 	documents := newDocuments(cfg, ds)
 	defer documents.Close()
+	if err := checkNotEmptied(ctx, cfg, ds); err != nil {
+		return err
+	}
 	if err := checkExternalFormat(ctx, &formats.Migrator{Config: cfg, Documents: documents, Datastore: ds.Client}); err != nil {
 		return err
 	}
@@ -106,4 +109,17 @@ func prepareExternal(ctx context.Context, cfg config.Config) error {
 	}
 	_, err := atomicfile.WriteIfChanged(file, []byte("This server's data is in an external datastore: datastore.endpoint in its configuration.\n"), 0o600)
 	return err
+}
+
+// checkNotEmptied returns an error if the external datastore of a server that has used one is empty.
+func checkNotEmptied(ctx context.Context, cfg config.Config, ds *datastore.Datastore) error {
+	file := cfg.Paths().ExternalFile
+	if !atomicfile.Exists(file) {
+		return nil
+	}
+	if empty, err := ds.Empty(ctx); err != nil || !empty {
+		return err
+	}
+	return fmt.Errorf("the external datastore is empty, but this server's cluster was in it: correct datastore.endpoint, or restore the database; "+
+		"to create an empty cluster there, run: rm %s", file)
 }

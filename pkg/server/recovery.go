@@ -10,9 +10,13 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
@@ -20,8 +24,10 @@ import (
 // Restore replaces the datastore of this server with a snapshot. kelp must not be running.
 func Restore(ctx context.Context, cfg config.Config, file string) (r backup.RestoreRecord, err error) {
 	err = whileStopped(ctx, cfg, func() (err error) {
-		r, err = backup.Restore(ctx, cfg, file)
-		return err
+		if r, err = backup.Restore(ctx, cfg, file); err != nil {
+			return err
+		}
+		return forgetOldData(cfg.Paths())
 	})
 	return r, err
 }
@@ -45,6 +51,12 @@ func whileStopped(ctx context.Context, cfg config.Config, do func() error) error
 	return do()
 }
 
+// forgetOldData removes what this server knew about newer data, after the operator has chosen its
+// data with a restore or a reset.
+func forgetOldData(paths config.Paths) error {
+	return errors.Join(identity.Forget(paths), atomicfile.Remove(paths.Superseded))
+}
+
 // Recovery is what a server does with its data before it starts.
 type Recovery struct {
 	Restore string // the snapshot to restore, "" for none
@@ -54,15 +66,25 @@ type Recovery struct {
 // run restores or resets. Otherwise, also if an earlier start has done that already, it compares
 // this server's data with that of the other servers.
 func (r Recovery) run(ctx context.Context, cfg config.Config) error {
-	done, err := r.recover(ctx, cfg)
-	if done || err != nil {
+	peers := rejoin.NewPeers(cfg)
+	if err := peers.CheckCopy(ctx); err != nil {
 		return err
 	}
-	return rejoin(ctx, cfg, newEpochClient(cfg))
+	record, err := identity.Read(cfg.Paths())
+	if err != nil {
+		return err
+	}
+	switch done, err := r.recover(ctx, cfg, record.Known); {
+	case err != nil:
+		return err
+	case done:
+		return forgetOldData(cfg.Paths())
+	}
+	return peers.Rejoin(ctx, record.Known)
 }
 
 // recover restores or resets, and reports whether it has changed the data.
-func (r Recovery) recover(ctx context.Context, cfg config.Config) (done bool, err error) {
+func (r Recovery) recover(ctx context.Context, cfg config.Config, remembered fencing.Known) (done bool, err error) {
 	switch {
 	case r.Restore != "" && r.Reset:
 		return false, errors.New("--restore and --cluster-reset are mutually exclusive: a restore resets the cluster, too")
@@ -71,7 +93,11 @@ func (r Recovery) recover(ctx context.Context, cfg config.Config) (done bool, er
 		return restoreOnce(ctx, cfg, r.Restore)
 	case r.Reset:
 		process.NotifyStatus("resetting cluster to this server")
-		return backup.Reset(ctx, cfg)
+		others, _, err := rejoin.Others(cfg, remembered)
+		if err != nil {
+			return false, err
+		}
+		return backup.Reset(ctx, cfg, others)
 	}
 	return false, backup.FinishRecovery(cfg.Paths())
 }

@@ -7,11 +7,15 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/daemon"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
@@ -32,7 +36,18 @@ func Run(ctx context.Context, cfg config.Config, source reload.Source, r Recover
 		}
 	}
 	s := &start{options: options{config: cfg, source: source, onTrial: guard != nil}, recovery: r}
-	return daemon.Run(ctx, cfg, daemon.Role{Name: "server", StartMemory: startMemory, Check: s.check, Prepare: s.prepare, Plan: s.plan}, guard)
+	return daemon.Run(ctx, cfg, daemon.Role{
+		Name: "server", StartMemory: startMemory, Identity: Identity(cfg, r), Check: s.check, Prepare: s.prepare, Plan: s.plan,
+	}, guard)
+}
+
+// Identity describes the start of a server, for a comparison with what the machine remembers.
+func Identity(cfg config.Config, r Recovery) identity.Start {
+	ca := pki.CAFiles(cfg.Paths(), pki.ServerCA)
+	return identity.Start{
+		Paths: cfg.Paths(), Server: true, Restore: r.Restore, Joins: cfg.Server != "" || cfg.Datastore.Endpoint != "",
+		HasData: datastore.HasCluster(cfg) && (atomicfile.Exists(ca.Key) || atomicfile.Exists(ca.Cert)),
+	}
 }
 
 // start has the steps of a server's start, and what they find out.
@@ -85,7 +100,7 @@ func (s *start) plan(p daemon.Process) (daemon.Plan, error) {
 	}
 	return daemon.Plan{
 		Config: s.config, APIURL: pki.ServerURL(s.config), Components: components(sys), Reloader: sys.reloader, Status: sys.status,
-		Confirmed: s.writeVersion,
+		Confirmed: s.writeVersion, Known: func() (fencing.Known, error) { return rejoin.Known(s.config) },
 		HandleExit: func(ctx context.Context, component string, err error) bool {
 			return s.node != nil && component == names.Kubelet && s.node.Kubelet.HandleExitRequest(ctx, err)
 		},

@@ -12,6 +12,8 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -72,12 +74,18 @@ func (l *serverList) update(ctx context.Context, machines []registry.Machine) er
 		return err
 	}
 	servers := otherServers(machines, l.config.Node.Name, members)
+	if len(servers) > 0 {
+		if err := datastore.MarkShared(l.config); err != nil {
+			return err
+		}
+	}
 	if err := membership.Update(l.config.Paths(), func(c *membership.Cluster) error {
 		c.Servers, c.Epoch = servers, current.ID
 		return nil
 	}); err != nil {
 		return err
 	}
+	l.remember(ctx)
 	if restarting, err := l.restartForProxy(ctx, servers); restarting || err != nil {
 		return err
 	}
@@ -89,6 +97,17 @@ func (l *serverList) update(ctx context.Context, machines []registry.Machine) er
 		etcd = append(etcd, datastore.MemberAt(s.Address.String()))
 	}
 	return l.balancer.SetServers(etcd)
+}
+
+// remember copies the servers to the identity record, which is outside the data directory.
+func (l *serverList) remember(ctx context.Context) {
+	known, err := rejoin.Known(l.config)
+	if err == nil {
+		err = identity.UpdateKnown(l.config.Paths(), known)
+	}
+	if err != nil { // the start has logged a warning if the record cannot be written
+		log.G(ctx).WithError(err).Debug("failed to update identity record")
+	}
 }
 
 // restartForProxy restarts this server if etcd would connect to another one through the proxy. All

@@ -13,6 +13,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/election"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -107,9 +109,13 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.machines = registry.NewController(cfg, s.documents)
 	s.join = join.NewServer(join.Options{
 		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines, Nodes: s.nodes,
-		AddServer: addServer(cfg, s.election, s.restart), Signed: recordRenewal(cfg, s.documents),
+		AddServer: addServer(cfg, s.election, s.restart), Signed: recordRenewal(cfg, s.documents), Responds: s.responds,
+		Generation: func() (fencing.Generation, error) { return datastore.Generation(cfg) },
+		Superseded: func(ctx context.Context, newer fencing.Known) error {
+			return rejoin.StepBack(ctx, cfg, newer, s.restart)
+		},
 	})
-	s.tunnels = tunnel.NewHub(s.join.NodeFromCertificate)
+	s.tunnels = tunnel.NewHub(s.tunnelOwner)
 	s.encryption = newEncryption(s)
 	s.packaged = manifests.NewPackaged(cfg, s.kubeconfig)
 	s.websites = certificates.New(s.kubeconfig, cfg.Gateway.ACME)

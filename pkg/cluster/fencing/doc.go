@@ -1,3 +1,4 @@
-// Package fencing has the Epoch: restore generation, used for fencing. After a restore or a reset,
-// servers that still have the old data recognize it by its epoch, and do not use it.
+// Package fencing orders the generations of a cluster's data, so that machines recognize outdated
+// data and do not use it. A Generation is an Epoch, which each restore and reset starts, and the Stage
+// to which the datastore has grown since.
 package fencing

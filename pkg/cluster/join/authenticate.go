@@ -139,7 +139,10 @@ func (s *Server) authenticateNode(ctx context.Context, r *http.Request) (identit
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return identity{}, &httpError{status: http.StatusUnauthorized, text: "the request has neither a token nor a certificate"}
 	}
-	name, key := s.verifyCertificate(r)
+	name, key := s.verifyNode(r, false)
+	if name == "" {
+		name, key = s.returningNode(ctx, r)
+	}
 	if name == "" {
 		return identity{}, &httpError{status: http.StatusUnauthorized, code: codeUntrusted, text: "the node's certificate has expired or belongs to another cluster: set a valid token"}
 	}
@@ -153,10 +156,22 @@ func (s *Server) authenticateNode(ctx context.Context, r *http.Request) (identit
 	return identity{}, err
 }
 
+// returningNode returns the name and key in an expired certificate, if the request is one for its
+// renewal and the machine still belongs to the cluster with that key. TLS proves that it has the key.
+func (s *Server) returningNode(ctx context.Context, r *http.Request) (name, key string) {
+	if name, key = s.verifyNode(r, true); name == "" || r.URL.Path != clusterPath && r.URL.Path != nodePath {
+		return "", ""
+	}
+	if m, err := s.machines.Authenticate(ctx, name, key); err != nil || m.State != registry.Joined || m.Role != registry.Agent {
+		return "", ""
+	}
+	return name, key
+}
+
 // NodeFromCertificate returns the node in the client certificate of a request. It is empty if the
 // cluster does not accept the certificate, or if there is none.
 func (s *Server) NodeFromCertificate(r *http.Request) string {
-	name, key := s.verifyCertificate(r)
+	name, key := s.verifyNode(r, false)
 	if name == "" {
 		return ""
 	}
@@ -166,15 +181,25 @@ func (s *Server) NodeFromCertificate(r *http.Request) string {
 	return name
 }
 
-// verifyCertificate returns the name and key in a node's client certificate. They are empty unless
-// the cluster's CA signed it.
-func (s *Server) verifyCertificate(r *http.Request) (name, key string) {
-	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
+// verifyNode returns the name and key in a node's client certificate. They are empty unless the
+// cluster's CA signed it.
+func (s *Server) verifyNode(r *http.Request, mayBeExpired bool) (name, key string) {
+	leaf := s.verifyClient(r, mayBeExpired)
+	if leaf == nil || !slices.Contains(leaf.Subject.Organization, "system:nodes") {
 		return "", ""
+	}
+	return registry.Identity(leaf)
+}
+
+// verifyClient returns the client certificate of a request if a CA that the cluster trusts now has
+// signed it, and otherwise nil.
+func (s *Server) verifyClient(r *http.Request, mayBeExpired bool) *x509.Certificate {
+	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
+		return nil
 	}
 	text, err := os.ReadFile(pki.CAFiles(s.cfg.Paths(), pki.ClientCA).Cert)
 	if err != nil {
-		return "", ""
+		return nil
 	}
 	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
 	roots.AppendCertsFromPEM(text)
@@ -183,8 +208,11 @@ func (s *Server) verifyCertificate(r *http.Request) (name, key string) {
 	}
 	leaf := r.TLS.PeerCertificates[0]
 	opts := x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: s.now()}
-	if _, err := leaf.Verify(opts); err != nil || !slices.Contains(leaf.Subject.Organization, "system:nodes") {
-		return "", ""
+	if mayBeExpired && leaf.NotAfter.Before(opts.CurrentTime) {
+		opts.CurrentTime = leaf.NotAfter
 	}
-	return registry.Identity(leaf)
+	if _, err := leaf.Verify(opts); err != nil {
+		return nil
+	}
+	return leaf
 }

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -117,12 +116,6 @@ func (c *Client) Node(ctx context.Context, want NodeRequest) (NodeResponse, erro
 func (c *Client) Server(ctx context.Context, want ServerRequest) (ServerResponse, error) {
 	var response ServerResponse
 	return response, c.do(ctx, http.MethodPost, serverPath, want, &response)
-}
-
-// Epoch returns the epoch of the server's data.
-func (c *Client) Epoch(ctx context.Context) (fencing.Epoch, error) {
-	var response fencing.Epoch
-	return response, c.do(ctx, http.MethodGet, epochPath, nil, &response)
 }
 
 func (c *Client) do(ctx context.Context, method, path string, body, response any) error {

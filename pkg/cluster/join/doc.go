@@ -6,7 +6,8 @@
 //	POST /v1-kelp/node     signs the certificates of an agent
 //	POST /v1-kelp/server   the keys that all servers share, encrypted with the token
 //	POST /v1-kelp/labels   sets the labels and taints of the calling node
-//	GET  /v1-kelp/epoch    the restore generation of the server's data
+//	GET  /v1-kelp/epoch    the generation of the server's data
+//	POST /v1-kelp/epoch    notifies a server that it runs with an old copy of the data
 //
 // A machine sends its token only to a server whose CA it has verified, and private keys never leave
 // the machine that created them. Once a machine has a certificate, it uses that instead of the

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -12,12 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// expire replaces a node's certificate with one of the same CA and key that expired yesterday.
+// expire replaces a node's certificate with one of the same CA and key that has expired.
 func (h *hub) expire(t *testing.T, cfg config.Config) (serial *big.Int) {
 	t.Helper()
 	signer, err := pki.ReadPair(pki.CAFiles(h.cfg.Paths(), pki.ClientCA))
@@ -34,7 +37,7 @@ func (h *hub) expire(t *testing.T, cfg config.Config) (serial *big.Int) {
 		t.Fatal(err)
 	}
 	c := *own.Leaf
-	c.SerialNumber, c.NotBefore, c.NotAfter = big.NewInt(7), time.Now().AddDate(-1, 0, -1), time.Now().AddDate(0, 0, -1)
+	c.SerialNumber, c.NotBefore, c.NotAfter = big.NewInt(7), ca.Leaf.NotBefore, time.Now().Add(-time.Minute)
 	der, err := x509.CreateCertificate(rand.Reader, &c, ca.Leaf, own.Leaf.PublicKey, ca.PrivateKey)
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +48,7 @@ func (h *hub) expire(t *testing.T, cfg config.Config) (serial *big.Int) {
 	return c.SerialNumber
 }
 
-func TestNodeWithExpiredCertificateJoinsWithToken(t *testing.T) {
+func TestNodeWithExpiredCertificateNeedsNoTokenWhileItIsJoined(t *testing.T) {
 	t.Parallel()
 	h := newHub(t)
 	cfg := h.machine(t, "one", "192.0.2.11", h.token(t, token.Agent))
@@ -53,6 +56,9 @@ func TestNodeWithExpiredCertificateJoinsWithToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	serial := h.expire(t, cfg)
+	if _, err := h.tokens.Rotate(t.Context(), token.Agent, 0); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := enter(t, cfg); err != nil {
 		t.Fatal(err)
 	}
@@ -62,16 +68,22 @@ func TestNodeWithExpiredCertificateJoinsWithToken(t *testing.T) {
 		t.Errorf("the node has certificate %v, %v", pair.Leaf, err)
 	}
 
-	h.expire(t, cfg)
-	if _, err := h.tokens.Rotate(t.Context(), token.Agent, 0); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := enter(t, cfg); err == nil || !strings.Contains(err.Error(), "token") {
-		t.Errorf("with the token from before a rotation: %v", err)
-	}
-	cfg.Token = h.token(t, token.Agent)
-	if _, err := enter(t, cfg); err != nil {
-		t.Errorf("with the current token: %v", err)
+	for want, change := range map[registry.State]func(context.Context, *state.Store, string, time.Time) error{
+		registry.Leaving: registry.MarkLeaving, registry.Evicted: registry.Evict,
+	} {
+		h.expire(t, cfg)
+		if err := change(t.Context(), h.docs, "one", time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		h.awaitMachine(t, "one", func(m registry.Machine) bool { return m.State == want })
+		if _, err := enter(t, cfg); err == nil || !strings.Contains(err.Error(), "token") {
+			t.Errorf("%s, with the token from before a rotation: %v", want, err)
+		}
+		valid := cfg
+		valid.Token = h.token(t, token.Agent)
+		if _, err := enter(t, valid); err != nil {
+			t.Errorf("%s, with the current token: %v", want, err)
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -13,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +24,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
@@ -44,6 +47,10 @@ type hub struct {
 	responses bytes.Buffer // all of them
 	requests  int          // below /v1-kelp/
 	addServer error        // returned when another server joins
+
+	generation atomic.Value // fencing.Generation
+	responds   atomic.Bool  // whether machines respond at their registered addresses
+	notices    atomic.Int32 // of newer data
 }
 
 func testConfig(t *testing.T, name, address string) config.Config {
@@ -92,8 +99,12 @@ func newHub(t *testing.T) *hub {
 	machines := registry.NewController(h.cfg, h.docs)
 	s := NewServer(Options{
 		Config: h.cfg, PKI: engine, Documents: h.docs, Registry: machines,
-		AddServer: func(context.Context) error { return h.addServer },
+		AddServer:  func(context.Context) error { return h.addServer },
+		Responds:   func(context.Context, registry.Machine, netip.Addr) bool { return h.responds.Load() },
+		Generation: func() (fencing.Generation, error) { return h.generation.Load().(fencing.Generation), nil },
+		Superseded: func(context.Context, fencing.Known) error { h.notices.Add(1); return nil },
 	})
+	h.generation.Store(fencing.Generation{Stage: fencing.Shared})
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -112,6 +123,9 @@ func newHub(t *testing.T) *hub {
 	h.server = s
 	mux := http.NewServeMux()
 	s.Register(mux.Handle)
+	mux.HandleFunc("/ping", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set(fencing.Header, h.generation.Load().(fencing.Generation).Encode())
+	})
 	mux.HandleFunc("/cacerts", func(w http.ResponseWriter, r *http.Request) {
 		http.ServeFile(w, r, pki.CAFiles(h.cfg.Paths(), pki.ServerCA).Cert)
 	})
@@ -137,6 +151,7 @@ func (h *hub) record(next http.Handler) http.Handler {
 			h.requests++
 		}
 		h.responses.Write(recorder.Body.Bytes())
+		maps.Copy(w.Header(), recorder.Header())
 		w.WriteHeader(recorder.Code)
 		_, _ = io.Copy(w, recorder.Body) // a client that has disconnected retries
 	})

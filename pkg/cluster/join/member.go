@@ -15,7 +15,6 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -132,7 +131,7 @@ func (m *Member) try(ctx context.Context, known bool, do func(context.Context, *
 }
 
 // request sends a request to one server with this machine's certificate, or with the token if there
-// is no valid certificate or the server rejects it.
+// is none or the server rejects it.
 func (m *Member) request(ctx context.Context, server string, known bool, do func(context.Context, *Client) error) error {
 	ca, err := os.ReadFile(pki.CAFiles(m.paths, pki.ServerCA).Cert)
 	switch {
@@ -172,17 +171,6 @@ func send(ctx context.Context, server string, ca []byte, t token.Token, certific
 	return do(ctx, c)
 }
 
-// EpochOf returns the epoch of a server's data. The server is host:port. This machine identifies
-// itself as a node.
-func EpochOf(ctx context.Context, paths config.Paths, server string) (e fencing.Epoch, err error) {
-	m := &Member{paths: paths}
-	err = m.request(ctx, server, true, func(ctx context.Context, c *Client) (err error) {
-		e, err = c.Epoch(ctx)
-		return err
-	})
-	return e, err
-}
-
 // TLS returns the configuration for connections from this node to servers. It returns an error if
 // the node has no valid certificate.
 func TLS(paths config.Paths) (*tls.Config, error) { return (&Member{paths: paths}).TLS() }
@@ -195,17 +183,18 @@ func (m *Member) TLS() (*tls.Config, error) {
 	}
 	roots := x509.NewCertPool()
 	own := m.certificate()
-	if !roots.AppendCertsFromPEM(ca) || own == nil {
+	if !roots.AppendCertsFromPEM(ca) || own == nil || time.Now().After(own.Leaf.NotAfter) {
 		return nil, errors.New("this node has no valid certificate")
 	}
 	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{*own}, MinVersion: tls.VersionTLS12, VerifyConnection: pki.VerifyAPIServer}, nil
 }
 
-// certificate returns this node's client certificate, nil if it has no valid one.
+// certificate returns this node's client certificate, nil if it has none. Servers renew an
+// expired one if the machine still belongs to the cluster.
 func (m *Member) certificate() *tls.Certificate {
 	files := pki.FilesOf(m.paths, pki.Kubelet)
 	c, err := tls.LoadX509KeyPair(files.Cert, files.Key)
-	if err != nil || c.Leaf == nil || time.Now().After(c.Leaf.NotAfter) {
+	if err != nil || c.Leaf == nil {
 		return nil
 	}
 	return &c

@@ -39,10 +39,14 @@ func (m *Member) FetchCluster(ctx context.Context) (Cluster, error) {
 		defer cancel()
 	}
 	var cluster Cluster
-	err = m.try(limited, known, func(ctx context.Context, c *Client) (err error) {
+	var generation string
+	err = m.try(limited, known, m.current(known, &generation, func(ctx context.Context, c *Client) (err error) {
 		cluster, err = c.Cluster(ctx)
 		return err
-	})
+	}))
+	if err == nil {
+		err = m.see(generation, known)
+	}
 	var rejected *RejectedError
 	switch {
 	case err != nil && known && ctx.Err() == nil && !errors.As(err, &rejected):
@@ -86,13 +90,13 @@ func (m *Member) requestCertificates(ctx context.Context, cfg config.Config, tab
 		return err
 	}
 	want := NodeRequest{Name: cfg.Node.Name, IPs: cfg.Node.IPs, ExternalIPs: cfg.Node.ExternalIPs, Requests: requests}
-	return m.try(ctx, true, func(ctx context.Context, c *Client) error {
+	return m.try(ctx, true, m.current(true, nil, func(ctx context.Context, c *Client) error {
 		response, err := c.Node(ctx, want)
 		if err != nil {
 			return err
 		}
 		return pki.Install(table, response.Certificates)
-	})
+	}))
 }
 
 // JoinServers gets the keys that all servers share and installs them, which makes this machine a

@@ -15,6 +15,21 @@ const (
 	epochPath   = "/v1-kelp/epoch"
 )
 
+// startingAt is the parameter of epochPath with the address of a server that is starting.
+const startingAt = "starting"
+
+// serverUser is the name in the certificate of kelp itself, which only servers have.
+const serverUser = "system:kelp"
+
+// Report is what a server says about itself, also without quorum. Versions without stages send only
+// the epoch.
+type Report struct {
+	fencing.Generation
+	Server string `json:"server,omitempty"` // its name
+	// Registered is the API address in the record of the calling server, host:port.
+	Registered string `json:"registered,omitempty"`
+}
+
 // maxBody is the maximum size of a request, in bytes. Each certificate request in it has less than
 // 1 KB.
 const maxBody = 64 << 10
@@ -81,6 +96,9 @@ const (
 	// machine has.
 	codeEvicted = "machine-evicted"
 )
+
+// codeCopy is for a machine that has the name of another one that is running.
+const codeCopy = "machine-copied"
 
 // httpError is an error with an HTTP status. The machine gets its text and code.
 type httpError struct {

@@ -43,7 +43,7 @@ func (s *Server) registration(ctx context.Context, r request, want registry.Requ
 		}
 		want.NodeExists = err == nil
 	}
-	return want, nil
+	return want, s.checkOriginal(ctx, want)
 }
 
 // validate rejects names and addresses that no machine may have, and names that the client may not

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/netip"
 	"path"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -42,6 +44,12 @@ type Options struct {
 	AddServer func(context.Context) error
 	// Signed, if set, is called with the name of a node after its certificates were signed.
 	Signed func(ctx context.Context, node string)
+	// Responds reports whether a machine runs at one of its registered addresses.
+	Responds func(context.Context, registry.Machine, netip.Addr) bool
+	// Generation returns the generation of this server's data.
+	Generation func() (fencing.Generation, error)
+	// Superseded is called when another server reports that it has newer data.
+	Superseded func(context.Context, fencing.Known) error
 }
 
 // Server handles requests of machines that join.
@@ -85,6 +93,7 @@ func (s *Server) Register(handle func(pattern string, handler http.Handler)) {
 	handle("POST "+serverPath, s.handler(s.addServer))
 	handle("POST "+labels.Path, s.handler(s.setLabels))
 	handle("GET "+epochPath, http.HandlerFunc(s.getEpoch))
+	handle("POST "+epochPath, http.HandlerFunc(s.supersede))
 }
 
 // Ready returns nil when requests are handled.

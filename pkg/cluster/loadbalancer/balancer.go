@@ -32,6 +32,9 @@ type Options struct {
 	Prefer string
 	// Check returns an error if a server is not healthy.
 	Check func(ctx context.Context, server string) error
+	// Exclude, if set, is an error of Check after which a server gets no connections, even if there is
+	// no other one, until a check succeeds.
+	Exclude error
 }
 
 // Balancer forwards connections to servers. It is safe for concurrent use.
@@ -76,6 +79,11 @@ func (b *Balancer) Ready(ctx context.Context) error {
 	defer b.mu.Unlock()
 	if slices.ContainsFunc(slices.Concat(b.servers, b.former), (*server).healthy) {
 		return nil
+	}
+	for _, s := range b.servers {
+		if s.excluded != nil {
+			return s.excluded
+		}
 	}
 	return fmt.Errorf("none of the %d servers responds", len(b.servers))
 }
@@ -146,7 +154,7 @@ func (b *Balancer) forward(ctx context.Context, client net.Conn) {
 func (b *Balancer) addConns(ctx context.Context, s *server, conns ...net.Conn) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if ctx.Err() != nil || !slices.Contains(b.servers, s) && !slices.Contains(b.former, s) {
+	if ctx.Err() != nil || s.excluded != nil || !slices.Contains(b.servers, s) && !slices.Contains(b.former, s) {
 		return false
 	}
 	for _, c := range conns {
@@ -185,6 +193,7 @@ func (b *Balancer) candidates() []*server {
 	for i := range b.servers {
 		s := b.servers[(i+b.next)%len(b.servers)]
 		switch {
+		case s.excluded != nil:
 		case !s.healthy():
 			others = append(others, s)
 		case s.address == b.opts.Prefer:

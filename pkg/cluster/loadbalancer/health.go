@@ -2,6 +2,7 @@ package loadbalancer
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync"
@@ -80,7 +81,13 @@ func (b *Balancer) recordCheck(ctx context.Context, s *server, err error) []net.
 	entry := log.G(ctx).WithField("address", s.address)
 	switch {
 	case err == nil:
-		s.failed = 0
+		s.failed, s.excluded = 0, nil
+	case b.opts.Exclude != nil && errors.Is(err, b.opts.Exclude):
+		if s.excluded == nil {
+			entry.WithError(err).Warn("not using server")
+		}
+		s.failed, s.excluded = maxFailures, err
+		return s.takeConns()
 	case first: // a new server needs no second chance
 		s.failed = maxFailures
 		entry.WithError(err).Debug("server does not respond yet")

@@ -38,7 +38,9 @@ type server struct {
 	address string
 	failed  int  // checks in a row
 	checked bool // at least once
-	conns   map[net.Conn]struct{}
+	// excluded is why the server gets no connections, or nil.
+	excluded error
+	conns    map[net.Conn]struct{}
 }
 
 func (s *server) healthy() bool { return s.failed < maxFailures }
@@ -61,6 +63,19 @@ func closeAll(conns []net.Conn) {
 
 // Servers returns the addresses of the cluster's servers, host:port, in the order of SetServers.
 func (b *Balancer) Servers() []string { return b.addresses().servers }
+
+// Usable is like Servers, without those that are excluded.
+func (b *Balancer) Usable() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var usable []string
+	for _, s := range b.servers {
+		if s.excluded == nil {
+			usable = append(usable, s.address)
+		}
+	}
+	return usable
+}
 
 func (b *Balancer) addresses() addresses {
 	b.mu.Lock()

@@ -72,6 +72,8 @@ type Machine struct {
 	// Assigned is what controllers wrote into the machine's Node. After its Node was deleted, the
 	// machine can register again with the same values, and no others.
 	Assigned Assigned `json:"assigned,omitzero"`
+	// Copy is the last machine that wanted this record while this one was running.
+	Copy Copy `json:"copy,omitzero"`
 }
 
 // Configured are labels and taints of a Node that come from the machine's configuration.

@@ -174,6 +174,9 @@ func (m *Machine) register(want Request, now time.Time) {
 	if !slices.Contains(m.Keys, want.Key) {
 		m.Keys = append([]string{want.Key}, m.Keys[:min(len(m.Keys), 1)]...)
 	}
+	if slices.Equal(m.Copy.Addresses, want.Addresses) { // it has replaced the original
+		m.Copy = Copy{}
+	}
 	m.Name, m.Role, m.Addresses, m.External, m.Token = want.Name, want.Role, want.Addresses, want.External, cmp.Or(want.Token, m.Token)
 	m.API = cmp.Or(want.API, m.API)
 	if same && len(want.APINames) > 0 {

@@ -38,6 +38,8 @@ type Agent struct {
 	// TLS returns the configuration of a connection, with the cluster's CA and this node's current
 	// certificate.
 	TLS func() (*tls.Config, error)
+	// Addresses are those of this node. Servers compare them with its record.
+	Addresses []netip.Addr
 	// Allow reports whether servers may connect to an address through this node.
 	Allow func(netip.Addr) bool
 	// Handler, if set, handles requests of servers to kelp on this node.
@@ -159,6 +161,9 @@ func (a *Agent) dial(ctx context.Context, server string) (net.Conn, error) {
 	}
 	req.Header.Set("Connection", "Upgrade")
 	req.Header.Set("Upgrade", protocol)
+	for _, address := range a.Addresses {
+		req.Header.Add(addressesHeader, address.String())
+	}
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = conn.SetDeadline(deadline) // without a deadline it waits longer
 	}

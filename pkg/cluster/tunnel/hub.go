@@ -162,7 +162,9 @@ func (h *Hub) Dial(ctx context.Context, node, address string) (io.ReadWriteClose
 	} else if res.StatusCode != http.StatusOK {
 		reason, _ := io.ReadAll(io.LimitReader(res.Body, 1<<10)) // the status is enough without it
 		_ = res.Body.Close()
-		err = fmt.Errorf("%s: %s", res.Status, reason)
+		if err = fmt.Errorf("%s: %s", res.Status, reason); res.StatusCode == http.StatusForbidden {
+			err = fmt.Errorf("%w: %s", errForeignAddress, reason)
+		}
 	}
 	if !stop() && err == nil {
 		err = ctx.Err()

@@ -22,6 +22,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	trackClient(r)
 	switch path := r.URL.Path; {
 	case path == "/ping":
+		if s.opts.PingHeader != nil {
+			s.opts.PingHeader(w.Header())
+		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		_, _ = w.Write([]byte("pong\n"))
 	case path == "/cacerts":

@@ -51,6 +51,8 @@ type Options struct {
 	API *latest.Value[API]
 	// Machines is the machine registry. If it is nil, all nodes' certificates are accepted.
 	Machines *registry.Cache
+	// PingHeader, if set, adds to the header of responses to /ping.
+	PingHeader func(http.Header)
 }
 
 // OptionsFor returns the options for a configuration.

@@ -2,12 +2,15 @@ package etcd
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 
 	"github.com/containerd/log"
 	"github.com/sirupsen/logrus"
 	"go.uber.org/zap/zapcore"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // logCore writes the log of etcd to the logger of a context, one level lower.
@@ -24,6 +27,16 @@ const removedText = "permanently removed from the cluster"
 // otherClusterText is part of a message that is logged 20 times a second while a member of a
 // cluster from before a restore or reset connects. That server detects it and rejoins.
 const otherClusterText = "cluster ID mismatch"
+
+// lostEntriesText is part of the panic of a member that lacks entries that it has confirmed.
+// Upstream (raft 3.7): commitTo has no error for it. Remove when it has one.
+const lostEntriesText = "Was the raft log corrupted, truncated, or lost?"
+
+func lostEntriesFile(dir string) string { return filepath.Join(dir, "lost-entries") }
+
+// LostEntries reports whether the member in a directory has exited because the leader expects entries
+// that it lacks. It cannot catch up, and has to join again.
+func LostEntries(dir string) bool { return atomicfile.Exists(lostEntriesFile(dir)) }
 
 var _ zapcore.Core = (*logCore)(nil)
 
@@ -64,8 +77,12 @@ func (c *logCore) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	}
 	log.G(c.ctx).WithFields(encoder.Fields).Log(level, entry.Message)
 	if entry.Level >= zapcore.PanicLevel {
+		hint := hintFor(entry.Message + " " + text)
+		if strings.Contains(entry.Message, lostEntriesText) && atomicfile.Write(lostEntriesFile(c.dir), []byte(entry.Message+"\n"), 0o600) == nil {
+			hint = "this server has older data than it had confirmed, for example from a backup: start kelp again, and it rejoins the other servers"
+		}
 		// zap exits the process after this line.
-		log.G(c.ctx).WithField("path", c.dir).WithField("reason", hintFor(entry.Message+" "+text)).Error("etcd failed, exiting")
+		log.G(c.ctx).WithField("path", c.dir).WithField("reason", hint).Error("etcd failed, exiting")
 	}
 	return nil
 }

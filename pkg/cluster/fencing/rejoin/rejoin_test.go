@@ -1,4 +1,4 @@
-package server
+package rejoin
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -28,7 +29,10 @@ var otherMembers = []membership.Server{
 // testServer returns the configuration of a server that knows other servers and has some files.
 func testServer(t *testing.T, others []membership.Server, files func(config.Paths) []string) config.Config {
 	t.Helper()
-	cfg := testConfig(t)
+	cfg, err := config.Default().Complete(config.Host{Name: "node-1", IPv4: netip.MustParseAddr("192.0.2.10")})
+	if err != nil {
+		t.Fatal(err)
+	}
 	cfg.DataDir = t.TempDir()
 	for _, file := range files(cfg.Paths()) {
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -50,17 +54,24 @@ func testServer(t *testing.T, others []membership.Server, files func(config.Path
 func caKey(p config.Paths) string { return pki.CAFiles(p, pki.ServerCA).Key }
 func wal(p config.Paths) string   { return filepath.Join(p.Etcd, "member", "wal", "0.wal") }
 
-// fakeEpochs returns a client that gets these epochs, by server.
-func fakeEpochs(reported, confirmed map[string]fencing.Epoch) epochClient {
-	from := func(epochs map[string]fencing.Epoch) func(context.Context, membership.Server) (fencing.Epoch, error) {
-		return func(_ context.Context, s membership.Server) (fencing.Epoch, error) {
-			if e, known := epochs[s.Name]; known {
+// fakePeers returns peers that report and confirm these epochs, by server. They share their data.
+func fakePeers(cfg config.Config, reported, confirmed map[string]fencing.Epoch) Peers {
+	refused := errors.New("connection refused")
+	return Peers{
+		config: cfg, timeout: time.Millisecond,
+		reported: func(_ context.Context, s membership.Server) (join.Report, error) {
+			if e, known := reported[s.Name]; known {
+				return join.Report{Generation: fencing.Generation{Epoch: e, Stage: fencing.Shared}}, nil
+			}
+			return join.Report{}, refused
+		},
+		confirmed: func(_ context.Context, s membership.Server) (fencing.Epoch, error) {
+			if e, known := confirmed[s.Name]; known {
 				return e, nil
 			}
-			return fencing.Epoch{}, errors.New("connection refused")
-		}
+			return fencing.Epoch{}, refused
+		},
 	}
-	return epochClient{reported: from(reported), confirmed: from(confirmed), timeout: time.Millisecond}
 }
 
 // A server that has lost its data must not start a second cluster with the same keys. No other
@@ -93,7 +104,7 @@ func TestServerWithoutDataRejoinsTheOthers(t *testing.T) {
 				}
 				return files
 			})
-			if err := rejoin(t.Context(), cfg, fakeEpochs(nil, nil)); err != nil {
+			if err := fakePeers(cfg, nil, nil).Rejoin(t.Context(), fencing.Known{}); err != nil {
 				t.Fatal(err)
 			}
 			got := datastore.Joined(cfg) && !datastore.HasData(cfg) && datastore.Kind(cfg) == config.DatastoreEtcd
@@ -130,7 +141,7 @@ func TestDataIsDiscardedOnlyForAConfirmedEpoch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cfg := testServer(t, otherMembers, func(p config.Paths) []string { return []string{caKey(p), wal(p)} })
-			if err := rejoin(t.Context(), cfg, fakeEpochs(c.reported, c.confirmed)); err != nil {
+			if err := fakePeers(cfg, c.reported, c.confirmed).Rejoin(t.Context(), fencing.Known{}); err != nil {
 				t.Fatal(err)
 			}
 			current, err := fencing.Current(cfg.Paths())
@@ -152,20 +163,28 @@ func TestCompareFindsTheNewestEpochOfTheOwnHistory(t *testing.T) {
 	second := first.Next("reset", "three", now)
 	elsewhere := fencing.Epoch{}.Next("reset", "one", now).Next("reset", "one", now)
 	a, b, c := otherMembers[0], otherMembers[1], otherMembers[2]
+	type serverEpoch struct {
+		server membership.Server
+		epoch  fencing.Epoch
+	}
 	for name, test := range map[string]struct {
 		own    fencing.Epoch
 		others []serverEpoch
 		want   comparison
 	}{
-		"no server responds":       {first, nil, comparison{newest: first}},
-		"all are equal":            {first, []serverEpoch{{a, first}, {b, first}}, comparison{newest: first, servers: []membership.Server{a, b}}},
-		"the others are older":     {second, []serverEpoch{{a, first}, {b, fencing.Epoch{}}}, comparison{newest: second}},
-		"one is newer":             {fencing.Epoch{}, []serverEpoch{{a, fencing.Epoch{}}, {b, second}, {c, first}}, comparison{newest: second, superseded: true, servers: []membership.Server{b}}},
-		"one conflicts":            {first, []serverEpoch{{a, elsewhere}, {b, first}}, comparison{newest: first, servers: []membership.Server{b}, conflicts: []string{"a"}}},
-		"... and another is newer": {first, []serverEpoch{{a, elsewhere}, {b, second}}, comparison{newest: second, superseded: true, servers: []membership.Server{b}, conflicts: []string{"a"}}},
-		"two conflict":             {fencing.Epoch{}, []serverEpoch{{a, first}, {b, elsewhere}}, comparison{newest: first, forked: true, servers: []membership.Server{a}, conflicts: []string{"a", "b"}}},
+		"no server responds":       {first, nil, comparison{newest: fencing.Generation{Epoch: first}}},
+		"all are equal":            {first, []serverEpoch{{a, first}, {b, first}}, comparison{newest: fencing.Generation{Epoch: first}, servers: []membership.Server{a, b}}},
+		"the others are older":     {second, []serverEpoch{{a, first}, {b, fencing.Epoch{}}}, comparison{newest: fencing.Generation{Epoch: second}}},
+		"one is newer":             {fencing.Epoch{}, []serverEpoch{{a, fencing.Epoch{}}, {b, second}, {c, first}}, comparison{newest: fencing.Generation{Epoch: second}, superseded: true, servers: []membership.Server{b}}},
+		"one conflicts":            {first, []serverEpoch{{a, elsewhere}, {b, first}}, comparison{newest: fencing.Generation{Epoch: first}, servers: []membership.Server{b}, conflicts: []string{"a"}}},
+		"... and another is newer": {first, []serverEpoch{{a, elsewhere}, {b, second}}, comparison{newest: fencing.Generation{Epoch: second}, superseded: true, servers: []membership.Server{b}, conflicts: []string{"a"}}},
+		"two conflict":             {fencing.Epoch{}, []serverEpoch{{a, first}, {b, elsewhere}}, comparison{newest: fencing.Generation{Epoch: first}, forked: true, servers: []membership.Server{a}, conflicts: []string{"a", "b"}}},
 	} {
-		got := compare(test.own, test.others)
+		var others []response
+		for _, o := range test.others {
+			others = append(others, response{o.server, join.Report{Generation: fencing.Generation{Epoch: o.epoch}}})
+		}
+		got := compare(fencing.Generation{Epoch: test.own}, others)
 		if diff := cmp.Diff(test.want, got, cmp.AllowUnexported(comparison{}), cmpopts.EquateComparable(netip.Addr{})); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}

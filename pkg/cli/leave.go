@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/manifests"
+	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/server"
+)
+
+// exitTimeout is how long a server may take to notice that it was removed.
+const exitTimeout = 15 * time.Second
+
+func leave(c *cli.Context) error {
+	cfg, err := runningConfig(c)
+	if err != nil {
+		return err
+	}
+	if err := machines.Leave(c.Context, cfg); err != nil {
+		return err
+	}
+	paths := cfg.Paths()
+	fmt.Fprintf(c.App.Writer, "%s has left the cluster. To use the machine again, run kelp-killall.sh and delete %s.\n", cfg.Node.Name, paths.Membership())
+	fmt.Fprint(c.App.Writer, staysBehind(paths))
+	// After the timeout the service is stopped while kelp runs.
+	_ = poll.Until(c.Context, exitTimeout, func(ctx context.Context) error {
+		if _, err := localapi.Ask(ctx, paths.StatusSocket); err == nil {
+			return errors.New("kelp is running")
+		}
+		return nil
+	})
+	return errors.Join(server.MarkRemoved(cfg), stopService(c.Context))
+}
+
+// staysBehind lists the user's data that no other machine has.
+func staysBehind(paths config.Paths) string {
+	var text strings.Builder
+	for _, kind := range []struct {
+		heading, dir string
+		include      func(fs.DirEntry) bool
+	}{
+		{"These volumes stay on this machine, and pods can no longer use them:", paths.LocalStorage, fs.DirEntry.IsDir},
+		{"No server applies these manifests any more; copy them to another one first:", paths.Manifests, func(e fs.DirEntry) bool {
+			_, err := fs.Stat(manifests.FS, e.Name())
+			return err != nil // not a packaged one
+		}},
+	} {
+		entries, _ := os.ReadDir(kind.dir) // it may not exist
+		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+			return strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found" || !kind.include(e)
+		})
+		if len(entries) > 0 {
+			fmt.Fprintln(&text, kind.heading)
+		}
+		for _, e := range entries {
+			fmt.Fprintf(&text, "  %q\n", filepath.Join(kind.dir, e.Name()))
+		}
+	}
+	return text.String()
+}
+
+// stopService stops the service of a server, if there is one. The init system would restart it for ever.
+func stopService(ctx context.Context) error {
+	var stop []string
+	switch {
+	case atomicfile.Exists("/run/systemd/system") && exec.CommandContext(ctx, "systemctl", "cat", "kelp.service").Run() == nil:
+		stop = []string{"systemctl", "stop", "kelp.service"}
+	case atomicfile.Exists("/run/openrc") && atomicfile.Exists("/etc/init.d/kelp"):
+		stop = []string{"rc-service", "kelp", "stop"}
+	default:
+		return nil
+	}
+	if out, err := exec.CommandContext(ctx, stop[0], stop[1:]...).CombinedOutput(); err != nil {
+		return fmt.Errorf("the server has left, but %s failed: %w: %s", strings.Join(stop, " "), err, out)
+	}
+	return nil
+}

@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/agent"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
+	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/cluster/token"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/server"
+)
+
+// reinstallCommand is for install.sh, which replaces its file of settings at each run.
+func reinstallCommand() *cli.Command {
+	return &cli.Command{
+		Name: "reinstall", Hidden: true, Usage: "Prepare a file of settings to replace another one", ArgsUsage: "OLD NEW [TOKENFILE]",
+		Description: `Adds the settings of OLD that can never change to NEW. Fails if NEW or the token contradict the
+cluster that this machine belongs to.
+
+Examples:
+  # Keep the data directory in a new file
+  kelp node reinstall /etc/kelp/config.yaml.d/00-install.yaml new.yaml`,
+		Flags:  []cli.Flag{&cli.BoolFlag{Name: "agent", Usage: "Check the settings for an agent", DisableDefaultText: true}},
+		Action: reinstall,
+	}
+}
+
+func reinstall(c *cli.Context) error {
+	if c.NArg() != 2 && c.NArg() != 3 {
+		return errors.New("kelp node reinstall takes the old file, the new file and optionally a file with a token")
+	}
+	oldFile, newFile := c.Args().Get(0), c.Args().Get(1)
+	old, oldOrigins, _ := config.Load(config.LoadOptions{File: oldFile}) // what is missing or invalid is not in effect
+	next, origins, err := config.Load(config.LoadOptions{File: newFile})
+	if err != nil {
+		return err
+	}
+	record, err := identity.Read(next.Paths())
+	if err != nil {
+		return err
+	}
+	last, lastOrigins, lastErr := lastConfig(old)
+	if lastErr != nil && record.DataDir == "" {
+		return nil // kelp was never ready on this machine
+	}
+	next, kept := next.KeepFixed(origins, old, oldOrigins)
+	if _, set := origins["dataDir"]; set {
+		start := server.Identity(next, server.Recovery{})
+		if c.Bool("agent") {
+			start = agent.Identity(next)
+		}
+		if err := identity.Check(start); err != nil {
+			return err
+		}
+	}
+	if lastErr == nil {
+		if err := errors.Join(checkFixedSettings(last, lastOrigins, next, origins), checkSameCluster(last, next, c.Args().Get(2))); err != nil {
+			return err
+		}
+	}
+	for _, path := range kept {
+		fmt.Fprintf(c.App.ErrWriter, "note: keeping %s, which cannot be changed\n", path)
+	}
+	text, err := next.ExplicitYAML(origins)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(newFile, text, 0o600)
+}
+
+// checkFixedSettings returns an error for each setting that next sets and that can never change.
+func checkFixedSettings(last config.Config, lastOrigins config.Origins, next config.Config, origins config.Origins) error {
+	next.Node.Name = strings.ToLower(next.Node.Name)
+	var problems []error
+	for _, c := range config.Diff(last, lastOrigins, next, origins) {
+		moved := c.Setting == "dataDir" && atomicfile.Exists(next.Paths().LastConfig)
+		if _, set := origins[c.Setting]; set && c.TakesEffect == config.Never && !moved {
+			problems = append(problems, fmt.Errorf("%s cannot be changed from %q to %q", c.Setting, c.Old, c.New))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// checkSameCluster returns an error if next asks to join another cluster. A machine that belongs to
+// one does not join again.
+func checkSameCluster(last, next config.Config, tokenFile string) error {
+	if next.Server == "" || next.Server == last.Server {
+		return nil
+	}
+	known, _, err := membership.Read(last.Paths())
+	if err != nil {
+		return err
+	}
+	other := datastore.HasData(last) && !known.Joined() && len(known.Servers) == 0
+	next.TokenFile = cmp.Or(tokenFile, next.TokenFile)
+	if t, _, err := token.FromConfig(next); err == nil && t.Hash != "" {
+		same, err := pki.IsClusterHash(last.Paths(), t.Hash)
+		other = other || err == nil && !same
+	}
+	if !other {
+		return nil
+	}
+	return hinted{
+		fmt.Errorf("cannot join %s: this machine already belongs to a cluster of its own, with its data in %s", next.Server, last.DataDir),
+		"to delete that cluster's data and volumes on this machine, run kelp-uninstall.sh; then install again",
+	}
+}
