@@ -3,6 +3,7 @@
 package tests
 
 import (
+	"context"
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
@@ -60,6 +61,10 @@ func TestCopiesOfMachines(t *testing.T) {
 	two := ownHost(t, specNamed("copy-two"), "server", serverConfig(one, one.serverToken(t)))
 	three := ownHost(t, specNamed("copy-three"), "server", serverConfig(one, one.serverToken(t)))
 	two.start(t)
+	one.awaitVoters(t, 2*soon, 1, 1)
+	one.stopKelp(t)
+	one.backUpMachine(t, "/root/only-voter.tgz")
+	one.start(t)
 	three.start(t)
 	one.awaitVoters(t, 3*soon, 3, 0)
 	l := startLedger(t, one.clientThrough(t, agent))
@@ -75,14 +80,19 @@ func TestCopiesOfMachines(t *testing.T) {
 		three.start(t)
 		three.kubectl(t, "get", "secrets", "-A")
 	})
-	t.Run("first server is restored from before the others", func(t *testing.T) {
+	checkRejoin := func(t *testing.T, archive string) {
 		one.stopKelp(t)
-		one.restoreMachine(t, "/root/alone.tgz")
+		one.restoreMachine(t, archive)
 		one.run(t, "systemctl start --no-block kelp")
-		one.awaitLog(t, 3*soon, "other servers have newer data")
+		hosts.Eventually(t, 3*soon, "the old data is in a backup directory", func(ctx context.Context) error {
+			_, err := one.Shell(ctx, "ls -d "+dataDir+"/server/db/*.before-rejoin-*")
+			return err
+		})
 		two.awaitVoters(t, 4*soon, 3, 0)
 		l.awaitWrites(t, soon)
 		l.checkWrites(t, two.client(t))
 		one.awaitVoters(t, soon, 3, 0)
-	})
+	}
+	t.Run("first server is restored from before the others", func(t *testing.T) { checkRejoin(t, "/root/alone.tgz") })
+	t.Run("first server is restored as the only voter", func(t *testing.T) { checkRejoin(t, "/root/only-voter.tgz") })
 }

@@ -1,7 +1,12 @@
 package datastore
 
 import (
+	"context"
+	"fmt"
 	"path/filepath"
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
@@ -42,3 +47,27 @@ func MarkShared(cfg config.Config) error {
 }
 
 func sharedMarker(paths config.Paths) string { return filepath.Join(paths.Etcd, "shared") }
+
+// MarkVoters records whether this server is the only etcd voter, and reports whether it is one with
+// learners, which can be promoted at any moment.
+func (d *Datastore) MarkVoters(ctx context.Context, cfg config.Config) (growing bool, err error) {
+	client, err := d.readyClient()
+	if err != nil {
+		return false, err
+	}
+	list, err := client.MemberList(ctx)
+	if err != nil {
+		return false, fmt.Errorf("list etcd members: %w", err)
+	}
+	file := onlyVoterMarker(cfg.Paths())
+	if slices.ContainsFunc(list.Members, func(m *pb.Member) bool { return !m.IsLearner && m.Name != cfg.Node.Name }) {
+		return false, atomicfile.Remove(file)
+	}
+	_, err = atomicfile.WriteIfChanged(file, []byte("This etcd member is the only voter.\n"), 0o600)
+	return len(list.Members) > 1, err
+}
+
+// OnlyVoter reports whether this server's etcd member would elect itself without asking the others.
+func OnlyVoter(cfg config.Config) bool { return atomicfile.Exists(onlyVoterMarker(cfg.Paths())) }
+
+func onlyVoterMarker(paths config.Paths) string { return filepath.Join(paths.Etcd, "only-voter") }

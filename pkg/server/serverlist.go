@@ -25,6 +25,10 @@ import (
 // membersInterval is how often a server lists the etcd members. etcd has no watch for them.
 const membersInterval = 10 * time.Second
 
+// growingInterval replaces it on the only voter while there are learners. If that server stopped
+// before it had recorded their promotion, it would rejoin them.
+const growingInterval = time.Second
+
 // serverList stores the other servers of the cluster on disk, and updates the etcd load balancer.
 type serverList struct {
 	config    config.Config
@@ -35,12 +39,12 @@ type serverList struct {
 	// lockRestart returns state.ErrPending while another server restarts.
 	lockRestart func(context.Context) error
 	usesProxy   func(netip.Addr) bool // of this process
+
+	growing bool // see growingInterval
 }
 
 // Run updates the list until ctx is done.
 func (l *serverList) Run(ctx context.Context) error {
-	tick := time.NewTicker(membersInterval)
-	defer tick.Stop()
 	for {
 		machines, changed, err := l.machines.Servers(ctx)
 		if err == nil {
@@ -49,11 +53,15 @@ func (l *serverList) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			log.G(ctx).WithError(err).WithField("retry", membersInterval).Warn("failed to update the list of servers")
 		}
+		pause := membersInterval
+		if l.growing && err == nil {
+			pause = growingInterval
+		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-		case <-tick.C:
+		case <-time.After(pause):
 		}
 	}
 }
@@ -63,6 +71,9 @@ func (l *serverList) update(ctx context.Context, machines []registry.Machine) er
 	if datastore.Kind(l.config) == config.DatastoreEtcd {
 		urls, err := l.datastore.ClientURLs(ctx)
 		if err != nil {
+			return err
+		}
+		if l.growing, err = l.datastore.MarkVoters(ctx, l.config); err != nil {
 			return err
 		}
 		if members, err = hostsOf(urls); err != nil {

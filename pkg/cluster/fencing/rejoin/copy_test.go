@@ -49,15 +49,16 @@ func TestOldCopyOfTheFirstServerNeverServes(t *testing.T) {
 	}
 }
 
-func TestMemberThatLostEntriesRejoinsAQuorum(t *testing.T) {
+// The member has lost entries, or its data is from when it was the only voter.
+func TestMemberWithOldDataRejoinsAQuorum(t *testing.T) {
 	t.Parallel()
 	running := map[string]fencing.Epoch{"a": {}, "b": {}}
-	for _, confirmed := range []map[string]fencing.Epoch{running, nil} {
-		cfg := testServer(t, otherMembers, func(p config.Paths) []string {
-			return []string{caKey(p), wal(p), filepath.Join(p.Etcd, "lost-entries")}
-		})
-		if err := fakePeers(cfg, running, confirmed).Rejoin(t.Context(), fencing.Known{}); err != nil || datastore.HasData(cfg) != (confirmed == nil) {
-			t.Errorf("quorum %v: %v, has data: %t", confirmed, err, datastore.HasData(cfg))
+	for _, marker := range []string{"lost-entries", "only-voter"} {
+		for _, confirmed := range []map[string]fencing.Epoch{running, nil} {
+			cfg := testServer(t, otherMembers, func(p config.Paths) []string { return []string{caKey(p), wal(p), filepath.Join(p.Etcd, marker)} })
+			if err := fakePeers(cfg, running, confirmed).Rejoin(t.Context(), fencing.Known{}); err != nil || datastore.HasData(cfg) != (confirmed == nil) {
+				t.Errorf("%s, quorum %v: %v, has data: %t", marker, confirmed, err, datastore.HasData(cfg))
+			}
 		}
 	}
 }

@@ -60,10 +60,12 @@ func (p Peers) Rejoin(ctx context.Context, remembered fencing.Known) error {
 		return p.discardData(ctx, found, servers)
 	case outdated && !found.superseded:
 		return outdatedError(servers, errors.New("none of them responds with that data"))
-	case !found.superseded && !etcd.LostEntries(cfg.Paths().Etcd):
-		return nil
+	case found.superseded || etcd.LostEntries(cfg.Paths().Etcd):
+		return p.replaceData(ctx, found, servers, outdated || own.Alone())
+	case datastore.OnlyVoter(cfg) && p.confirm(ctx, found) == nil: // the others have a quorum without it
+		return p.discardData(ctx, found, servers)
 	}
-	return p.replaceData(ctx, found, servers, outdated || own.Alone())
+	return nil
 }
 
 // Others returns the other servers of the cluster. It reports whether this server's data is older than
