@@ -4,6 +4,8 @@ package tests
 
 import (
 	"context"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
@@ -50,6 +52,16 @@ func TestCopiesOfMachines(t *testing.T) {
 		}
 	})
 	one.start(t)
+	t.Run("install.sh cannot join another cluster", func(t *testing.T) {
+		script, err := os.ReadFile("../install.sh")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := one.Exec(t.Context(), string(script), "env", "INSTALL_KELP_BIN="+hosts.KelpPath, "KELP_URL=https://"+spare.Address+":6443", "KELP_TOKEN=a-secret-of-another-cluster", "sh", "-s", "server")
+		if err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "a cluster of its own") || !strings.Contains(r.Stderr, "nothing was changed") {
+			t.Errorf("exit status %d, %v: %s", r.Code, err, r.Stderr)
+		}
+	})
 	agent.start(t)
 	checkClone := func(t *testing.T, original *server, command string) {
 		original.cloneTo(t, spare)

@@ -47,3 +47,20 @@ func TestFatalErrorsIncludeAdvice(t *testing.T) {
 		}
 	}
 }
+
+// The message is that of commitTo in raft's log.go.
+func TestPanicAboutLostEntriesIsRecorded(t *testing.T) {
+	t.Parallel()
+	core := &logCore{ctx: t.Context(), dir: t.TempDir()}
+	for _, c := range []struct {
+		message string
+		want    bool
+	}{
+		{"failed to open WAL", false},
+		{"tocommit(6483) is out of range [lastIndex(6400)]. Was the raft log corrupted, truncated, or lost?", true},
+	} {
+		if err := core.Write(zapcore.Entry{Level: zapcore.PanicLevel, Message: c.message}, nil); err != nil || LostEntries(core.dir) != c.want {
+			t.Errorf("%s: recorded %t, %v", c.message, !c.want, err)
+		}
+	}
+}
