@@ -34,6 +34,9 @@ func TestLostMajority(t *testing.T) {
 	three.checkError(t, "has a leader", "server", "--cluster-reset")
 	one.kubectl(t, "create", "configmap", "latest")
 	one.stopKelp(t) // now etcd has no majority
+	if out := two.run(t, hosts.KelpPath+" snapshot save --name=alone 2>&1"); !strings.Contains(out, "no quorum") || !strings.Contains(out, "/alone-reset-two-") {
+		t.Errorf("without a majority, kelp snapshot save printed\n%s", out)
+	}
 	three.checkError(t, "has newer data", "server", "--cluster-reset")
 	// A server with older data runs during the reset, and tries to connect.
 	two.stopKelp(t)
