@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/urfave/cli/v2"
+	"google.golang.org/grpc/grpclog"
 
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -108,7 +109,16 @@ func Run(ctx context.Context, args []string) error {
 	if name := filepath.Base(args[0]); slices.Contains(tools, name) {
 		args = slices.Concat([]string{"kelp", name}, args[1:])
 	}
+	if !isDaemon(args) {
+		// gRPC warns of each attempt to reach a stopped etcd member. Commands report that themselves.
+		grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, io.Discard))
+	}
 	return execute(ctx, App(), args)
+}
+
+// isDaemon reports whether a command line runs a server or an agent, whose log has a filter.
+func isDaemon(args []string) bool {
+	return len(args) > 1 && (args[1] == "agent" || args[1] == "server" && !slices.Contains(args, "leave"))
 }
 
 // execute runs a command line, with flags before or after the arguments.
