@@ -28,6 +28,9 @@ func checkDNS(e Evidence) []Finding {
 	if e.DNS.Server == "" || slices.ContainsFunc([]string{"deployments", "services", "endpointslices"}, unread) {
 		return nil
 	}
+	if e.DNS.OutsideErr != "" {
+		return []Finding{outsideDNSFinding(e)}
+	}
 	d := coreDNS(e.Cluster)
 	if e.DNS.Err == "" && e.DNS.Latency < slowDNS {
 		return []Finding{good(subjectDNS, "%s resolves %s in %s", e.DNS.Server, e.DNS.Name, e.DNS.Latency.Round(100*time.Microsecond))}

@@ -104,6 +104,8 @@ type DNS struct {
 	Name    string
 	Err     string
 	Latency time.Duration
+
+	OutsideErr string // for names outside the cluster, if the host resolves them
 }
 
 // Connection is an attempt to connect to another node.

@@ -52,7 +52,9 @@ func observeDNS(ctx context.Context, cfg config.Config) DNS {
 		return err
 	}); err != nil {
 		d.Err = err.Error()
+		return d
 	}
+	d.OutsideErr = compareOutsideDNS(ctx, net.DefaultResolver, resolver)
 	return d
 }
 

@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"net"
+)
+
+// compareOutsideDNS returns the error of the cluster DNS for names outside the cluster, if the host
+// resolves them, and otherwise "". It asks for the servers of the root zone, which every resolver has
+// in its cache, and which tell nothing about this machine.
+func compareOutsideDNS(ctx context.Context, host, cluster *net.Resolver) string {
+	ask := func(r *net.Resolver) error {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		_, err := r.LookupNS(ctx, ".")
+		if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {
+			return nil // a resolver for private zones has responded
+		}
+		return err
+	}
+	if ask(host) != nil || ask(cluster) == nil {
+		return ""
+	}
+	// The first query can be slow: CoreDNS has yet to find a server that responds.
+	err := ask(cluster)
+	if err == nil || ctx.Err() != nil {
+		return ""
+	}
+	if e, ok := errors.AsType[*net.DNSError](err); ok {
+		return e.Err // without the address, which is that of the host's resolver
+	}
+	return err.Error()
+}
+
+func outsideDNSFinding(e Evidence) Finding {
+	return warning(subjectDNS, "the host resolves names outside the cluster, but pods do not: "+e.DNS.OutsideErr,
+		"CoreDNS gets no response from the servers in /run/kelp/resolv.conf of its node; pods cannot reach a server on a loopback address",
+		"let the DNS cache of the host also listen on the address of the node, or add another server to /etc/resolv.conf", dnsLogs(coreDNS(e.Cluster)))
+}
