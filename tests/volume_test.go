@@ -63,7 +63,10 @@ func checkPodWaitsForVolume(t *testing.T, s *server) {
 	s.kubectl(t, "-n", "keep", "delete", "pod", "second")
 	dir := s.run(t, "echo "+dataDir+"/storage/*_keep_disk")
 	s.run(t, "chmod 0600 "+dir+"/file && mv "+dir+" "+dataDir+"/storage/away")
-	s.apply(t, strings.Replace(fmt.Sprintf(podWithVolume, "third"), "  containers:", "  securityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 2000}\n  containers:", 1))
+	withGroup := func(name string) string {
+		return strings.Replace(fmt.Sprintf(podWithVolume, name), "  containers:", "  securityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 2000}\n  containers:", 1)
+	}
+	s.apply(t, withGroup("third"))
 	s.awaitEvent(t, "keep", "third", dir+" is missing")
 	s.awaitDiagnosis(t, soon, "problem", "volumes: the volume of PersistentVolumeClaim keep/disk is missing", dir)
 	s.run(t, "mv -T "+dataDir+"/storage/away "+dir)
@@ -71,6 +74,11 @@ func checkPodWaitsForVolume(t *testing.T, s *server) {
 	if got := s.kubectl(t, "-n", "keep", "exec", "third", "--", "cat", "/data/file"); got != "precious" {
 		t.Errorf("the pod reads %q from the volume that is back", got)
 	}
+	// The group applies also while the last pod still has the volume mounted.
+	s.run(t, "chmod 0600 "+dir+"/file")
+	s.apply(t, withGroup("fourth"))
+	s.awaitPod(t, "keep", "app=fourth", podUp)
+	s.kubectl(t, "-n", "keep", "exec", "fourth", "--", "cat", "/data/file")
 }
 
 // podWithVolumeOnNode is a pod on one node that writes to a volume without root.

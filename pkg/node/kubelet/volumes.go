@@ -129,5 +129,9 @@ func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (vol
 	if err := p.guard.check(directoryOf(spec)); err != nil {
 		return nil, err
 	}
-	return p.localPlugin.NewMounter(spec, pod)
+	mounter, err := p.localPlugin.NewMounter(spec, pod)
+	if _, ours := p.guard.storage.NameOf(directoryOf(spec)); err != nil || !ours {
+		return mounter, err
+	}
+	return sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}, nil
 }
