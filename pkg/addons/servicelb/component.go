@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 const (
@@ -42,10 +43,11 @@ type Options struct {
 
 // Controller gives Services of type LoadBalancer the nodes' addresses.
 type Controller struct {
-	cfg    config.Config
-	opts   Options
-	client kubernetes.Interface
-	ready  atomic.Bool
+	cfg     config.Config
+	opts    Options
+	client  kubernetes.Interface
+	ready   atomic.Bool
+	watches watchhealth.Monitor
 
 	services corelisters.ServiceLister
 	nodes    corelisters.NodeLister
@@ -61,12 +63,12 @@ func New(cfg config.Config, opts Options) *Controller {
 // ErrNotSynced is returned by Ready until all objects have been listed.
 var ErrNotSynced = errors.New("services have not been listed yet")
 
-// Ready returns nil when Services, nodes and endpoints have been listed.
+// Ready returns nil when Services, nodes and endpoints have been listed, and no watch keeps failing.
 func (c *Controller) Ready(context.Context) error {
-	if !c.ready.Load() {
-		return ErrNotSynced
+	if err := c.watches.Err(); err != nil || c.ready.Load() {
+		return err
 	}
-	return nil
+	return ErrNotSynced
 }
 
 // Run updates the status of Services until ctx is done.
@@ -76,6 +78,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	rest.UserAgent = "kelp-servicelb"
+	c.watches.Observe(rest)
 	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
 		return fmt.Errorf("create client: %w", err)
 	}
