@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/containerd/log"
 	"github.com/mholt/acmez/v3/acme"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -27,17 +28,19 @@ type storedAccount struct {
 	Key    []byte `json:"key"` // PEM
 }
 
-// account returns the cluster's account at the ACME server. It creates one if there is none with the
-// present email address, or if again is set because the server has lost it.
+// account returns the cluster's account at the ACME server. It creates one if there is none, or if again
+// is set because the server has lost it.
 func (s *acmeServer) account(ctx context.Context, again bool) (acme.Account, error) {
 	secret, err := s.secrets.Get(ctx, accountSecret, metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return acme.Account{}, fmt.Errorf("read ACME account: %w", err)
 	}
 	var known storedAccount
-	if err == nil && json.Unmarshal(secret.Data[accountKey], &known) == nil && known.Server == s.settings.Server && known.Email == s.settings.Email && !again {
+	if err == nil && json.Unmarshal(secret.Data[accountKey], &known) == nil && known.Server == s.settings.Server && !again {
 		if key, err := pki.ParseKey(known.Key); err == nil {
-			return acme.Account{Status: acme.StatusValid, Location: known.URL, PrivateKey: key}, nil
+			account := acme.Account{Status: acme.StatusValid, Location: known.URL, PrivateKey: key}
+			s.updateContact(ctx, account, known)
+			return account, nil
 		}
 	}
 	known = storedAccount{Server: s.settings.Server, Email: s.settings.Email}
@@ -49,18 +52,38 @@ func (s *acmeServer) account(ctx context.Context, again bool) (acme.Account, err
 		return acme.Account{}, fmt.Errorf("create ACME account: %w", err)
 	}
 	known.URL = created.Location
-	text, err := json.Marshal(known)
+	return created, s.storeAccount(ctx, known)
+}
+
+// updateContact sends a new email address to the server (RFC 8555, section 7.3.2). A new account would
+// need a new binding, and would not match CAA records. After a failure, the next order tries again.
+func (s *acmeServer) updateContact(ctx context.Context, account acme.Account, known storedAccount) {
+	if known.Email == s.settings.Email || s.settings.Email == "" {
+		return
+	}
+	known.Email, account.Status, account.Contact = s.settings.Email, "", []string{"mailto:" + s.settings.Email}
+	_, err := s.client.UpdateAccount(ctx, account)
+	if err == nil {
+		err = s.storeAccount(ctx, known)
+	}
 	if err != nil {
-		return acme.Account{}, fmt.Errorf("encode ACME account: %w", err)
+		log.G(ctx).WithError(err).Warn("failed to change the email address of the ACME account")
+	}
+}
+
+func (s *acmeServer) storeAccount(ctx context.Context, account storedAccount) error {
+	text, err := json.Marshal(account)
+	if err != nil {
+		return fmt.Errorf("encode ACME account: %w", err)
 	}
 	wanted := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: accountSecret}, Data: map[string][]byte{accountKey: text}}
 	if _, err = s.secrets.Update(ctx, wanted, metav1.UpdateOptions{}); apierrors.IsNotFound(err) {
 		_, err = s.secrets.Create(ctx, wanted, metav1.CreateOptions{})
 	}
 	if err != nil {
-		return acme.Account{}, fmt.Errorf("store ACME account: %w", err)
+		return fmt.Errorf("store ACME account: %w", err)
 	}
-	return created, nil
+	return nil
 }
 
 // register creates an account at the ACME server.

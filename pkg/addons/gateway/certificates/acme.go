@@ -1,6 +1,7 @@
 package certificates
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,7 @@ func (s *acmeServer) obtain(ctx context.Context, o order) (certificate, error) {
 		params.Replaces = o.last.leaf // the rate limits of Let's Encrypt do not apply to renewals
 	}
 	client := acmez.Client{Client: s.client, ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeHTTP01: s.solver}}
+	s.limits.created.Store(false) // of the account
 	chains, err := client.ObtainCertificate(ctx, params)
 	if isProblem(err, acme.ProblemTypeAccountDoesNotExist) {
 		if params.Account, err = s.account(ctx, true); err == nil {
@@ -70,15 +72,33 @@ func (s *acmeServer) obtain(ctx context.Context, o order) (certificate, error) {
 	return obtained, nil
 }
 
+// problemOf returns the error of the ACME server in an error. acmez wraps a pointer if an order becomes
+// invalid after its finalization, and otherwise a value.
+func problemOf(err error) (problem acme.Problem, found bool) {
+	var pointer *acme.Problem
+	if errors.As(err, &pointer) {
+		return *cmp.Or(pointer, &acme.Problem{}), true // nil if the server gives no reason
+	}
+	found = errors.As(err, &problem)
+	return problem, found
+}
+
 func isProblem(err error, kind string) bool {
-	var problem acme.Problem
-	return errors.As(err, &problem) && problem.Type == kind
+	problem, _ := problemOf(err)
+	return problem.Type == kind
+}
+
+// counts reports whether a failure counts towards the rate limits of the server: it has rejected a
+// request, or created an order, which may even have led to a certificate.
+func (s *acmeServer) counts(err error) bool {
+	_, rejected := problemOf(err)
+	return rejected || s != nil && s.limits.created.Load()
 }
 
 // reasonOf returns the explanation of the ACME server if an error contains one.
 func reasonOf(err error) string {
-	var problem acme.Problem
-	if !errors.As(err, &problem) || problem.Detail == "" {
+	problem, _ := problemOf(err)
+	if problem.Detail == "" {
 		return err.Error()
 	}
 	details := []string{problem.Detail}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mholt/acmez/v3/acme"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -182,14 +183,51 @@ func TestCertificatesOfACMEServer(t *testing.T) {
 
 	// The server asks for an early renewal, as it does before it revokes a certificate.
 	server.renewNow(t, first)
+	before := c.account(t)
+	server.settings.Email, server.settings.AuthFrom = "new@example.com", "expired" // a new account would need a binding
 	stop = c.lead(t, server.settings)
 	c.await(t, app, "the certificate is renewed", func(cert certificate) bool {
 		return ordered(cert) && cert.leaf.SerialNumber.Cmp(first.leaf.SerialNumber) != 0
 	})
 	stop()
+	if now := c.account(t); now.URL != before.URL || now.Email != "new@example.com" {
+		t.Errorf("after a change of the email address, the account is %s of %s, and was %s", now.URL, now.Email, before.URL)
+	}
 	challenges, err := secretsOf(t.Context(), c.kube, challengeSource)
 	if err != nil || len(challenges) != 0 {
 		t.Errorf("%d challenges are left, %v", len(challenges), err)
+	}
+}
+
+func (c *cluster) account(t *testing.T) (account storedAccount) {
+	t.Helper()
+	secret, err := c.kube.CoreV1().Secrets(metav1.NamespaceSystem).Get(t.Context(), accountSecret, metav1.GetOptions{})
+	if err != nil || json.Unmarshal(secret.Data[accountKey], &account) != nil {
+		t.Fatalf("read the account: %v", err)
+	}
+	return account
+}
+
+// The errors are those of acmez, from acme/order.go.
+func TestFailuresAfterAnOrderHaveABackOff(t *testing.T) {
+	t.Parallel()
+	orders := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusCreated) }))
+	defer orders.Close()
+	s := &acmeServer{limits: &limits{next: orders.Client().Transport}}
+	invalid := fmt.Errorf("final order is invalid: %w", &acme.Problem{Type: acme.ProblemTypeCAA, Detail: "CAA forbids it"})
+	if !s.counts(invalid) || reasonOf(invalid) != "CAA forbids it (caa)" || !s.counts(fmt.Errorf("final order is invalid: %w", (*acme.Problem)(nil))) {
+		t.Errorf("an invalid order is repeated at once, with the reason %q", reasonOf(invalid))
+	}
+	if s.counts(context.DeadlineExceeded) {
+		t.Error("an unreachable server delays the next order")
+	}
+	response, err := (&http.Client{Transport: s.limits}).Post(orders.URL, "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if !s.counts(context.DeadlineExceeded) {
+		t.Error("an order that is still processing is repeated at once")
 	}
 }
 

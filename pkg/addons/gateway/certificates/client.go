@@ -47,15 +47,19 @@ func newServer(settings config.ACME, kube kubernetes.Interface, solver acmez.Sol
 	return s, nil
 }
 
-// limits records until when the ACME server rejects requests.
+// limits records until when the ACME server rejects requests, and whether it has created anything.
 type limits struct {
-	next  http.RoundTripper
-	until atomic.Int64 // Unix time
+	next    http.RoundTripper
+	until   atomic.Int64 // Unix time
+	created atomic.Bool  // the server has created an account or an order
 }
 
 // RoundTrip implements http.RoundTripper.
 func (l *limits) RoundTrip(req *http.Request) (*http.Response, error) {
 	res, err := l.next.RoundTrip(req)
+	if err == nil && res.StatusCode == http.StatusCreated {
+		l.created.Store(true)
+	}
 	if err == nil && (res.StatusCode == http.StatusTooManyRequests || res.StatusCode == http.StatusServiceUnavailable) {
 		after := res.Header.Get("Retry-After")
 		if seconds, err := strconv.Atoi(after); err == nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // batchPeriod is how long changes are collected, such as those of an application with several
@@ -32,6 +33,7 @@ type Controller struct {
 	// changed wakes the loop that publishes certificates, and due the one that orders them.
 	changed, due wakeup.Signal
 	ready        atomic.Bool
+	watches      watchhealth.Monitor
 	message      atomic.Pointer[string]
 
 	client  kubernetes.Interface
@@ -60,12 +62,12 @@ func (c *Controller) Apply(_ context.Context, cfg config.Config) error {
 	return nil
 }
 
-// Ready returns nil when the host names have been listed.
+// Ready returns nil when the host names have been listed, and their watch does not keep failing.
 func (c *Controller) Ready(context.Context) error {
-	if !c.ready.Load() {
-		return errors.New("host names have not been listed yet")
+	if err := c.watches.Err(); err != nil || c.ready.Load() {
+		return err
 	}
-	return nil
+	return errors.New("host names have not been listed yet")
 }
 
 // Message returns how many orders have failed, or "" if there are none.
@@ -83,6 +85,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	rest.UserAgent = "kelp-gateway-certificates"
+	c.watches.Observe(rest)
 	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
 		return fmt.Errorf("create client: %w", err)
 	}

@@ -17,10 +17,11 @@ const reasonFailed = "CertificateFailed"
 
 // resources are the kinds of objects that define host names.
 var resources = map[string]schema.GroupVersionResource{
-	"Ingress":   {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
-	"Gateway":   {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "gateways"},
-	"HTTPRoute": {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"},
-	"GRPCRoute": {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "grpcroutes"},
+	"Ingress":      {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
+	"IngressRoute": {Group: "traefik.io", Version: "v1alpha1", Resource: "ingressroutes"},
+	"Gateway":      {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "gateways"},
+	"HTTPRoute":    {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"},
+	"GRPCRoute":    {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "grpcroutes"},
 }
 
 // record creates an event for the object that defines a host name.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	"github.com/mholt/acmez/v3/acme"
 
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
@@ -86,7 +85,7 @@ func (c *Controller) place(ctx context.Context, v view, o order) change {
 		return nil
 	}
 	failure := o.failed(v.acme.Server, reasonOf(err), time.Now(), server.notBefore())
-	if !errors.As(err, new(acme.Problem)) { // the ACME server has rejected nothing, so its limits do not apply
+	if !server.counts(err) {
 		failure.Retry = later(time.Now().Add(localRetry), server.notBefore()).UTC().Truncate(time.Second)
 	}
 	log.G(ctx).WithField("name", host).WithField("reason", failure.Reason).WithField("retry", time.Until(failure.Retry).Round(time.Second)).Warn("failed to obtain certificate")

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mholt/acmez/v3/acme"
@@ -29,6 +30,8 @@ const (
 	httpPort = "http"
 	// servedTimeout is how long all gateway pods may take to serve a challenge.
 	servedTimeout = 90 * time.Second
+	// unreachableWait is the time that pods get which this server cannot ask. Other orders wait as well.
+	unreachableWait = 5 * time.Second
 )
 
 // Errors of checkPods.
@@ -40,13 +43,14 @@ var (
 
 // solver makes the gateway pods serve the responses to HTTP-01 challenges.
 type solver struct {
-	client  kubernetes.Interface
-	pods    *http.Client
-	timeout time.Duration // of Wait
+	client          kubernetes.Interface
+	pods            *http.Client
+	timeout         time.Duration // of Wait
+	unreachableWait time.Duration
 }
 
 func newSolver(client kubernetes.Interface) *solver {
-	return &solver{client: client, timeout: servedTimeout, pods: &http.Client{
+	return &solver{client: client, timeout: servedTimeout, unreachableWait: unreachableWait, pods: &http.Client{
 		Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
@@ -79,17 +83,22 @@ func (s *solver) publish(ctx context.Context, set *documents.Set) error {
 // ACME server may reach them.
 func (s *solver) Wait(ctx context.Context, c acme.Challenge) error {
 	var last error
+	began := time.Now()
+	onlyUnreachable := func() bool { return errors.Is(last, errUnreachable) && !errors.Is(last, errNotServed) }
 	err := poll.Until(ctx, s.timeout, func(ctx context.Context) error {
 		err := s.checkPods(ctx, c)
 		if ctx.Err() == nil || last == nil { // keep the result of the last complete check
 			last = err
+		}
+		if onlyUnreachable() && time.Since(began) >= s.unreachableWait {
+			return nil
 		}
 		return err
 	})
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return err
-	case errors.Is(last, errUnreachable) && !errors.Is(last, errNotServed):
+	case onlyUnreachable():
 		return nil
 	}
 	return last
@@ -101,12 +110,16 @@ func (s *solver) checkPods(ctx context.Context, c acme.Challenge) error {
 	if err != nil {
 		return err
 	}
-	var failed []error
-	for _, address := range addresses {
-		if err := s.checkPod(ctx, address, c); err != nil {
-			failed = append(failed, fmt.Errorf("gateway pod %s: %w", address, err))
-		}
+	failed := make([]error, len(addresses))
+	var checks sync.WaitGroup
+	for i, address := range addresses {
+		checks.Go(func() {
+			if err := s.checkPod(ctx, address, c); err != nil {
+				failed[i] = fmt.Errorf("gateway pod %s: %w", address, err)
+			}
+		})
 	}
+	checks.Wait()
 	return errors.Join(failed...)
 }
 

@@ -54,8 +54,10 @@ func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
 	// This server may not reach a pod that the ACME server reaches.
 	// The pod stays open, because a parallel test could get its port and respond.
 	s.pods.Transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }}
-	s.timeout = 200 * time.Millisecond
-	if err := s.Wait(t.Context(), challenge); err != nil {
+	s.timeout, s.unreachableWait = time.Hour, 0 // it must not wait for the timeout
+	limited, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+	if err := s.Wait(limited, challenge); err != nil {
 		t.Errorf("with an unreachable pod: %v", err)
 	}
 	if err := c.kube.DiscoveryV1().EndpointSlices(routing.Namespace).Delete(t.Context(), "gateway-1", metav1.DeleteOptions{}); err != nil {
