@@ -1,10 +1,11 @@
 // Command kelp-gateway is the data plane of the gateway: it accepts the requests of clients and
 // forwards them to pods. One pod on each node runs it, in the image kelp.local/gateway:
 //
-//	/kelp-gateway [--access-log] [--trusted-proxies=CIDR]… [--cluster-networks=CIDR]…
+//	/kelp-gateway [--access-log] [--trusted-proxies=CIDR]… [--proxy-protocol=CIDR]… [--cluster-networks=CIDR]…
 //
 //	--access-log        write a line of JSON to the standard output for each request
-//	--trusted-proxies   accept the headers X-Forwarded-For and X-Forwarded-Proto from these addresses
+//	--trusted-proxies   accept X-Forwarded headers from these addresses
+//	--proxy-protocol    accept the PROXY protocol from these addresses
 //	--cluster-networks  addresses of pods and Services, to which external names cannot lead
 //
 // It reads its routes, certificates and endpoints from the API with the credentials of the pod. Its

@@ -54,6 +54,7 @@ func run(ctx context.Context) error {
 	accessLog := flag.Bool("access-log", false, "write a line of JSON to the standard output for each request")
 	var options proxy.Options
 	prefixes("trusted-proxies", "`CIDR` of a proxy from which the gateway accepts X-Forwarded headers; can be repeated", &options.TrustedProxies)
+	prefixes("proxy-protocol", "`CIDR` of a load balancer from which the gateway accepts the PROXY protocol; can be repeated", &options.ProxyProtocol)
 	prefixes("cluster-networks", "`CIDR` of pods or Services, to which Services of type ExternalName cannot lead; can be repeated", &options.ClusterNetworks)
 	flag.Parse()
 	config, err := rest.InClusterConfig()

@@ -39,7 +39,15 @@ func (s *Set) AddListener(l routing.Listener) error {
 // distinguishes them.
 func (s *Set) AddRoute(r routing.Route, part ...string) error {
 	identity := []string{r.Kind, r.Namespace, r.Name}
-	return s.addJSON(routing.KindRoute, r, append(identity, slices.DeleteFunc(part, func(p string) bool { return p == "" })...)...)
+	return s.addJSON(routing.KindRoute, r.Guarded(), append(identity, slices.DeleteFunc(part, func(p string) bool { return p == "" })...)...)
+}
+
+// AddReport adds the problems of an object to the Secret of its route, which AddRoute has added.
+func (s *Set) AddReport(r routing.Report) {
+	secret := s.secrets[s.nameOf(routing.KindRoute, r.Kind, r.Namespace, r.Name)]
+	if text, err := json.Marshal(r); err == nil && secret != nil && len(r.Problems) > 0 {
+		secret.Data[routing.ReportKey] = text
+	}
 }
 
 // AddChallenge adds the response to an ACME challenge.
@@ -60,20 +68,28 @@ func (s *Set) AddAutomaticCertificate(host string, data map[string][]byte) strin
 }
 
 func (s *Set) addJSON(kind string, document any, identity ...string) error {
+	tooLarge := fmt.Errorf("%s %s is too large for a Secret", kind, strings.Join(identity, "/"))
 	if remaining(reflect.ValueOf(document), maxDocument) <= 0 {
-		return fmt.Errorf("%s %s is too large for a Secret", kind, strings.Join(identity, "/"))
+		return tooLarge
 	}
 	data, err := json.Marshal(document)
 	if err != nil {
 		return fmt.Errorf("encode %s %s: %w", kind, strings.Join(identity, "/"), err)
 	}
+	if len(data) > maxDocument {
+		return tooLarge
+	}
 	s.add(kind, map[string][]byte{routing.Key: data}, identity...)
 	return nil
 }
 
-func (s *Set) add(kind string, data map[string][]byte, identity ...string) string {
+func (s *Set) nameOf(kind string, identity ...string) string {
 	hash := sha256.Sum256([]byte(s.Source + "\x00" + strings.Join(identity, "\x00")))
-	name := kind + "-" + hex.EncodeToString(hash[:10])
+	return kind + "-" + hex.EncodeToString(hash[:10])
+}
+
+func (s *Set) add(kind string, data map[string][]byte, identity ...string) string {
+	name := s.nameOf(kind, identity...)
 	if s.secrets == nil {
 		s.secrets = map[string]*corev1.Secret{}
 	}

@@ -2,8 +2,9 @@ package documents
 
 import "reflect"
 
-// maxDocument is the largest size of a document in bytes. The API server rejects larger Secrets.
-const maxDocument = 1 << 20
+// maxDocument is the largest size of a document in bytes. The API server rejects Secrets above 1 MiB,
+// and the report of a route needs space, too.
+const maxDocument = 1<<20 - 32<<10
 
 // remaining returns how many bytes of a limit the texts in a value leave. It stops at 0. In memory,
 // many rules can share a large text, such as a list of users. Their JSON would need gigabytes.

@@ -8,6 +8,5 @@
 // A change replaces the snapshot. Requests use the one that was current when they began, and
 // connections stay open. Only a new port needs a new server.
 //
-// Caddy's core provides the listeners, including those for HTTP/3. docs/adr/0007-gateway-data-plane.md
-// says why the gateway does not use Caddy's HTTP server and reverse proxy.
+// All requests pass httputil.ReverseProxy and http.Transport. See docs/adr/0007-gateway-data-plane.md.
 package proxy

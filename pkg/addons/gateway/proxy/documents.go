@@ -99,7 +99,9 @@ func (d *documents) apply(s *corev1.Secret) {
 	case routing.KindListener:
 		err = decode(s, d.listeners)
 	case routing.KindRoute:
-		err = decode(s, d.routes)
+		if err = decode(s, d.routes); err == nil {
+			d.routes[s.Name].Unguard()
+		}
 	case routing.KindChallenge:
 		err = decode(s, d.challenges)
 	case routing.KindCertificate:

@@ -51,10 +51,13 @@ type fixture struct {
 }
 
 // start starts a gateway with an HTTP and an HTTPS listener for any name.
-func start(t *testing.T) *fixture {
+func start(t *testing.T, changes ...func(*Options)) *fixture {
 	t.Helper()
 	f := &fixture{T: t, http: reservePort(t), https: reservePort(t), manage: reservePort(t), stopped: make(chan error, 1), log: &lines{}, slices: map[string][]*discoveryv1.EndpointSlice{}}
 	o := Options{Host: loopback, ManagementPort: int(f.manage), AccessLog: f.log, Goodbye: 100 * time.Millisecond}
+	for _, change := range changes {
+		change(&o)
+	}
 	var ctx context.Context
 	ctx, f.stop = context.WithCancel(context.Background())
 	var err error

@@ -15,7 +15,9 @@ const challengePrefix = "/.well-known/acme-challenge/"
 // ServeHTTP serves a request that a client sent to the port.
 func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s := p.current.Load()
-	p.trusted.restore(r)
+	if p.trusted.restore(r) {
+		r = rule.FromTrustedProxy(r)
+	}
 	recorder := p.metrics.Record(w, r, p.accessLog)
 	p.active.Add(1)
 	defer func() {

@@ -9,12 +9,14 @@ import (
 	stdlog "log"
 	"net"
 	"net/http"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/caddyserver/caddy/v2"
+	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
+	"golang.org/x/time/rate"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/telemetry"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
@@ -28,6 +30,8 @@ const (
 	// than that of load balancers, so that these do not use a connection that the gateway closes.
 	clientIdleTime = 10 * time.Minute
 	maxHeaderBytes = 64 << 10
+	// maxUnverifiedHandshakes is the number of QUIC handshakes per second without a check of the address.
+	maxUnverifiedHandshakes = 1000
 )
 
 // shared is what all ports have in common.
@@ -39,6 +43,7 @@ type shared struct {
 	active    atomic.Int64         // requests and WebSockets
 	draining  atomic.Bool
 	trusted   trustedProxies
+	balancers trustedProxies // those that can send the PROXY protocol
 }
 
 // silent ignores messages of net/http, which are about clients that make mistakes.
@@ -52,7 +57,8 @@ type port struct {
 	http     *http.Server
 	http3    *http3.Server // nil without TLS
 	listener net.Listener
-	quic     http3.QUICListener
+	quic     *quic.EarlyListener
+	udp      *quic.Transport
 	running  sync.WaitGroup
 }
 
@@ -68,17 +74,16 @@ func openPort(ctx context.Context, s *shared, number int32, protocol routing.Pro
 	if err := servehttp2.Enable(p.http); err != nil {
 		return nil, err
 	}
-	address := caddy.NetworkAddress{Network: "tcp", Host: s.host, StartPort: uint(number), EndPort: uint(number)}
-	listener, err := address.Listen(ctx, 0, net.ListenConfig{})
+	address := net.JoinHostPort(s.host, strconv.Itoa(int(number)))
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("listen on TCP port %d: %w", number, err)
 	}
-	p.listener = listener.(net.Listener) //nolint:forcetypeassert // true for TCP
+	p.listener = s.balancers.acceptProxyProtocol(listener)
 	if p.protocol == routing.HTTPS {
 		config := p.tlsConfig()
-		p.listener = tls.NewListener(p.listener, config)
-		address.Network = "udp"
-		if p.quic, err = address.ListenQUIC(ctx, 0, net.ListenConfig{}, config, nil, new(bool)); err != nil {
+		p.listener = tls.NewListener(recordingListener{p.listener}, config)
+		if err := p.listenQUIC(ctx, address, config); err != nil {
 			_ = p.listener.Close()
 			return nil, fmt.Errorf("listen on UDP port %d: %w", number, err)
 		}
@@ -89,15 +94,34 @@ func openPort(ctx context.Context, s *shared, number int32, protocol routing.Pro
 	return p, nil
 }
 
+// listenQUIC opens the socket for HTTP/3. It accepts no early data, which an attacker could replay.
+func (p *port) listenQUIC(ctx context.Context, address string, config *tls.Config) error {
+	socket, err := (&net.ListenConfig{}).ListenPacket(ctx, "udp", address)
+	if err != nil {
+		return err
+	}
+	// During a flood of handshakes, clients must first prove their address.
+	unverified := rate.NewLimiter(maxUnverifiedHandshakes, maxUnverifiedHandshakes)
+	p.udp = &quic.Transport{Conn: socket, VerifySourceAddress: func(net.Addr) bool { return !unverified.Allow() }}
+	if p.quic, err = p.udp.ListenEarly(http3.ConfigureTLSConfig(config), &quic.Config{}); err != nil {
+		_ = socket.Close()
+	}
+	return err
+}
+
+// stopAccepting frees the TCP port. Open connections stay.
+func (p *port) stopAccepting() { _ = p.listener.Close() }
+
 // close stops to accept connections, and waits until the requests have ended or ctx is done.
 func (p *port) close(ctx context.Context) error {
 	var failed error
 	var closing sync.WaitGroup
 	if p.http3 != nil {
 		closing.Go(func() {
-			_ = p.quic.Close() // only stops to accept: Caddy closes the socket at the second call
+			_ = p.quic.Close() // only stops to accept
 			failed = p.http3.Shutdown(ctx)
-			_ = p.quic.Close()
+			_ = p.udp.Close()
+			_ = p.udp.Conn.Close()
 		})
 	}
 	err := p.http.Shutdown(ctx)

@@ -45,6 +45,8 @@ type Options struct {
 	AccessLog io.Writer
 	// TrustedProxies contains the CIDRs of proxies whose headers about clients are correct.
 	TrustedProxies []netip.Prefix
+	// ProxyProtocol contains the CIDRs of load balancers that can send the PROXY protocol.
+	ProxyProtocol []netip.Prefix
 	// ClusterNetworks contains the CIDRs of pods and Services, to which external names cannot lead.
 	ClusterNetworks []netip.Prefix
 	// Host is the IP address on which all ports listen. Empty is all addresses.
@@ -108,7 +110,7 @@ func (g *gateway) run(ctx context.Context, o Options, watchObjects func(context.
 	defer stop()
 	watching.Go(func() { watchObjects(watch) })
 	watching.Go(func() { g.documents.changed.Loop(watch, settleTime, g.update) })
-	watching.Go(func() { g.chores(watch) })
+	watching.Go(func() { g.flushLog(watch) })
 
 	<-ctx.Done()
 	g.draining.Store(true)
@@ -137,7 +139,7 @@ func newGateway(ctx context.Context, o Options) (*gateway, error) {
 		documents: documents, endpoints: &endpoints{Services: services, changed: documents.changed}, ports: map[int32]*port{},
 		builder: &builder{services: services, clients: clients, mirrors: rule.NewMirrors(), metrics: telemetry.NewMetrics(), fallback: fallback},
 	}
-	g.host, g.metrics, g.trusted = o.Host, g.builder.metrics, o.TrustedProxies
+	g.host, g.metrics, g.trusted, g.balancers = o.Host, g.builder.metrics, o.TrustedProxies, o.ProxyProtocol
 	if o.AccessLog != nil {
 		g.accessLog = telemetry.NewAccessLog(o.AccessLog)
 	}
@@ -166,6 +168,7 @@ func (g *gateway) openPorts(ctx context.Context, s *snapshot) bool {
 	for number, p := range g.ports {
 		if t := s.table.Port(number); t == nil || t.Protocol != p.protocol {
 			delete(g.ports, number)
+			p.stopAccepting()                                                // the port may be opened again at once, with the other protocol
 			g.closing.Go(func() { _ = p.close(context.WithoutCancel(ctx)) }) // fails only if its context is done
 		}
 	}
@@ -199,18 +202,11 @@ func (g *gateway) drain(ctx context.Context) {
 	}
 }
 
-// chores closes idle connections and writes the access log.
-func (g *gateway) chores(ctx context.Context) {
-	interval := backend.IdleTime / 5
-	if g.accessLog != nil {
-		interval = time.Second
-	}
-	for ctx.Err() == nil {
-		poll.Pause(ctx, interval)
-		g.endpoints.CloseIdle(backend.IdleTime)
-		if g.accessLog != nil {
-			g.accessLog.Flush()
-		}
+// flushLog writes the access log once a second.
+func (g *gateway) flushLog(ctx context.Context) {
+	for g.accessLog != nil && ctx.Err() == nil {
+		poll.Pause(ctx, time.Second)
+		g.accessLog.Flush()
 	}
 }
 

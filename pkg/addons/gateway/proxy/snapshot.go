@@ -102,7 +102,7 @@ func (b *builder) compile(ctx context.Context, document *routing.Route, certific
 			c.Route, _ = table.NewRoute(&routing.Route{Kind: document.Kind, Namespace: document.Namespace, Name: document.Name}, nil)
 		}
 	}()
-	compiler := rule.Compiler{Services: b.services, Clients: b.clients, Mirrors: b.mirrors, Certificate: func(name string) *tls.Certificate {
+	compiler := rule.Compiler{Services: b.services, Clients: b.clients, Mirrors: b.mirrors, AuthTransport: b.clients.AuthTransport, Certificate: func(name string) *tls.Certificate {
 		c.certificates[name] = certificates[name]
 		return certificates[name]
 	}}

@@ -79,13 +79,17 @@ func (p *port) tlsConfig() *tls.Config {
 	usual := config.Clone()
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		s := p.current.Load()
-		l := p.hostOf(s, hello.ServerName).ClientCAs()
-		if l == nil {
+		host := p.hostOf(s, hello.ServerName)
+		if p.passThrough(hello, host) {
+			return nil, errPassedThrough
+		}
+		l := host.ClientCAs()
+		if l == nil && (host == nil || !host.ChecksClients) {
 			return usual, nil
 		}
 		special := usual.Clone()
 		special.SessionTicketsDisabled = true // a session for another name must not replace the certificate
-		if l.ClientCertificateOptional {
+		if l == nil || l.ClientCertificateOptional {
 			special.ClientAuth = tls.RequestClientCert
 		} else {
 			special.ClientAuth, special.ClientCAs = tls.RequireAndVerifyClientCert, s.tls.clients[l]

@@ -2,10 +2,13 @@ package proxy
 
 import (
 	"crypto/tls"
+	"net"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/pires/go-proxyproto"
 )
 
 // trustedProxies contains the addresses of proxies in front of the nodes.
@@ -16,26 +19,47 @@ func (t trustedProxies) contains(a netip.Addr) bool {
 }
 
 // restore sets the address of the client and whether it uses HTTPS, if a trusted proxy has sent the
-// request. The client is the last address that is not a proxy: it can add others before its own.
-func (t trustedProxies) restore(r *http.Request) {
+// request. The client is the last address that is not a proxy: it can add others before its own,
+// which restore removes. It reports whether the sender is trusted.
+func (t trustedProxies) restore(r *http.Request) bool {
 	if len(t) == 0 {
-		return
+		return false
 	}
 	if from, err := netip.ParseAddrPort(r.RemoteAddr); err != nil || !t.contains(from.Addr()) {
-		return
+		return false
 	}
 	addresses := strings.Split(strings.Join(r.Header["X-Forwarded-For"], ","), ",")
-	for _, text := range slices.Backward(addresses) {
+	first := len(addresses)
+	for i, text := range slices.Backward(addresses) {
 		a, err := netip.ParseAddr(strings.TrimSpace(text))
 		if err != nil {
 			break
 		}
-		r.RemoteAddr = netip.AddrPortFrom(a, 0).String()
+		first, r.RemoteAddr = i, netip.AddrPortFrom(a, 0).String()
 		if !t.contains(a) {
 			break
 		}
 	}
+	delete(r.Header, "X-Forwarded-For")
+	if first < len(addresses) {
+		r.Header.Set("X-Forwarded-For", strings.TrimSpace(strings.Join(addresses[first:], ",")))
+	}
 	if r.TLS == nil && strings.EqualFold(r.Header.Get("X-Forwarded-Proto"), "https") {
 		r.TLS = &tls.ConnectionState{}
 	}
+	return true
+}
+
+// acceptProxyProtocol returns a listener whose connections from these addresses can start with the
+// PROXY protocol. They need not, because health checks of load balancers often do not.
+func (t trustedProxies) acceptProxyProtocol(l net.Listener) net.Listener {
+	if len(t) == 0 {
+		return l
+	}
+	return &proxyproto.Listener{Listener: l, ReadHeaderTimeout: headerTimeout, ConnPolicy: func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
+		if from, ok := o.Upstream.(*net.TCPAddr); ok && t.contains(from.AddrPort().Addr()) {
+			return proxyproto.USE, nil
+		}
+		return proxyproto.SKIP, nil
+	}}
 }

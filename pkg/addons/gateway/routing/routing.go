@@ -83,6 +83,12 @@ type Route struct {
 	Issuer      Issuer       `json:"issuer,omitempty"`
 	Attachments []Attachment `json:"attachments"`
 	Rules       []Rule       `json:"rules"`
+	// Steps run before anything else in each rule. Pods of format 2 ignore them, so they must not limit
+	// access.
+	Steps []Step `json:"steps,omitempty"`
+	// AcrossHosts makes the rules compete with those for wildcards and for any name, as in Traefik. It
+	// applies to a hostname if all its routes have it.
+	AcrossHosts bool `json:"acrossHosts,omitempty"`
 }
 
 // Attachment makes a Route available on a Listener.
@@ -129,12 +135,27 @@ type Rule struct {
 	RedirectHTTPS int `json:"redirectHTTPS,omitempty"`
 	// StickyCookie is the name of a cookie that sends a client's requests to the same endpoint.
 	StickyCookie string `json:"stickyCookie,omitempty"`
+	// CookieAttributes are those of StickyCookie. Without them, it has Path=/, HttpOnly and SameSite=Lax.
+	CookieAttributes *Cookie `json:"cookieAttributes,omitempty"`
+
+	// Priority orders the rules of a host that have one, the highest first.
+	Priority int64 `json:"priority,omitempty"`
+	// Steps run after the checks above, and before the filters.
+	Steps []Step `json:"steps,omitempty"`
+	// Passthrough passes the TLS connections for the hostnames to the first backend, if no older route
+	// has them. The rule applies to the remaining requests, such as those without TLS.
+	Passthrough bool `json:"passthrough,omitempty"`
+	// Format3 replaces this rule. See Route.Guarded.
+	Format3 *Rule `json:"format3,omitempty"`
 }
 
 // BasicAuth lists the users of a Rule.
 type BasicAuth struct {
 	Realm    string `json:"realm,omitempty"`
 	Htpasswd string `json:"htpasswd"`
+	// RemoveHeader hides the password from the backend, and UserHeader names a header for the user.
+	RemoveHeader bool   `json:"removeHeader,omitempty"`
+	UserHeader   string `json:"userHeader,omitempty"`
 }
 
 // Retry repeats requests that failed.
@@ -157,10 +178,34 @@ const (
 
 // Match accepts a request that fulfills all its conditions.
 type Match struct {
-	Path    *ValueMatch  `json:"path,omitempty"` // Name is empty
-	Method  string       `json:"method,omitempty"`
-	Headers []ValueMatch `json:"headers,omitempty"` // names are case-insensitive
-	Query   []ValueMatch `json:"query,omitempty"`
+	Path       *ValueMatch        `json:"path,omitempty"` // Name is empty
+	Method     string             `json:"method,omitempty"`
+	Headers    []ValueMatch       `json:"headers,omitempty"` // names are case-insensitive
+	Query      []ValueMatch       `json:"query,omitempty"`
+	Conditions []RequestCondition `json:"conditions,omitempty"`
+}
+
+// Part is a part of a request.
+type Part string
+
+// Parts of a request. PartClient is the address of the client.
+const (
+	PartClient Part = ""
+	PartHost   Part = "host"
+	PartPath   Part = "path"
+	PartMethod Part = "method"
+	PartHeader Part = "header"
+	PartQuery  Part = "query"
+)
+
+// RequestCondition searches a part of a request for a regular expression, or compares the address of
+// the client with CIDRs.
+type RequestCondition struct {
+	Part    Part     `json:"part,omitempty"`
+	Name    string   `json:"name,omitempty"` // of a header or parameter
+	Pattern string   `json:"pattern,omitempty"`
+	Sources []string `json:"sources,omitempty"`
+	Not     bool     `json:"not,omitempty"`
 }
 
 // ValueMatch compares a value. An empty Type is Exact.

@@ -23,34 +23,25 @@ func ReportEndpoint(ctx context.Context, into *string) context.Context {
 	return context.WithValue(ctx, endpointKey{}, into)
 }
 
-// attempt sends a request to an endpoint. If early is set, Plain has returned true for the request.
-func (u *Upstream) attempt(r *http.Request, e *Endpoint, body *body, early func(int, http.Header)) (*http.Response, error) {
+// attempt sends a request to an endpoint.
+func (u *Upstream) attempt(r *http.Request, e *Endpoint, body *body) (*http.Response, error) {
 	ctx, limits := u.limit(r.Context())
 	if address, ok := ctx.Value(endpointKey{}).(*string); ok {
 		*address = e.Address
 	}
 	e.active.Add(1)
-	var response *http.Response
-	var err error
-	if early != nil {
-		if ctx != r.Context() {
-			r = r.WithContext(ctx)
-		}
-		response, err = e.pool.roundTrip(r, early)
-	} else {
-		r = r.WithContext(ctx)
-		url := *r.URL
-		url.Scheme, url.Host = u.clients.scheme, e.Address
-		r.URL = &url
-		if body != nil {
-			r.Body = body.reader(limits.progress)
-		}
-		transport := u.clients.http
-		if r.Header["Upgrade"] != nil {
-			transport = u.clients.upgrade
-		}
-		response, err = transport.RoundTrip(r)
+	r = r.WithContext(ctx)
+	url := *r.URL
+	url.Scheme, url.Host = u.clients.scheme, e.Address
+	r.URL = &url
+	if body != nil {
+		r.Body = body.reader(limits.progress)
 	}
+	transport := u.clients.http
+	if r.Header["Upgrade"] != nil {
+		transport = u.clients.upgrade
+	}
+	response, err := transport.RoundTrip(r)
 	if err != nil {
 		e.active.Add(-1)
 		if errors.As(err, new(dialError)) && ctx.Err() == nil {

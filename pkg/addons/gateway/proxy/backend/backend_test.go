@@ -139,7 +139,7 @@ func TestEndpointsOfServices(t *testing.T) {
 	s.Update(sliceOf("c", discoveryv1.AddressTypeIPv6, 80, "fd00::1 ready"))
 	check("with another slice", "10.0.0.1:80", "10.0.0.4:8080")
 	if set.Endpoints()[0] != first {
-		t.Error("an endpoint that remains has lost its connections")
+		t.Error("an endpoint that remains has lost its counters")
 	}
 	s.Delete(sliceOf("b", discoveryv1.AddressTypeIPv4, 8080))
 	s.Update(sliceOf("a", discoveryv1.AddressTypeIPv4, 80, "10.0.0.1 terminating"))
@@ -190,11 +190,7 @@ func read(t *testing.T, u *Upstream, method, body string) (string, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	send := u.RoundTrip
-	if u.Plain(r) {
-		send = func(r *http.Request) (*http.Response, error) { return u.Get(r, func(int, http.Header) {}) }
-	}
-	response, err := send(r)
+	response, err := u.RoundTrip(r)
 	if err != nil {
 		return "", err
 	}
@@ -257,31 +253,6 @@ func TestClosedIdleConnectionsAreReplaced(t *testing.T) {
 	if u.set.Endpoints()[0].active.Load() != 0 {
 		t.Error("there are active requests after the last response")
 	}
-	u.set.Endpoints()[0].pool.prune(0)
-	if n := len(u.set.Endpoints()[0].pool.idle); n != 0 {
-		t.Errorf("%d idle connections remain", n)
-	}
-}
-
-func TestInformationalResponses(t *testing.T) {
-	t.Parallel()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Link", "</style.css>")
-		w.WriteHeader(http.StatusEarlyHints)
-		_, _ = io.WriteString(w, "text")
-	}))
-	defer server.Close()
-	u := upstream(t, routing.Backend{}, server.Listener.Addr().String())
-	r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://app.example.com/", nil)
-	var early []string
-	response, err := u.Get(r, func(status int, h http.Header) { early = append(early, fmt.Sprint(status, h.Get("Link"))) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if text, _ := io.ReadAll(response.Body); string(text) != "text" || !slices.Equal(early, []string{"103</style.css>"}) {
-		t.Errorf("got %q after %q", text, early)
-	}
 }
 
 func TestTooLargeHeadersAreAnError(t *testing.T) {
@@ -291,8 +262,8 @@ func TestTooLargeHeadersAreAnError(t *testing.T) {
 	}))
 	defer server.Close()
 	u := upstream(t, routing.Backend{}, server.Listener.Addr().String())
-	if _, err := read(t, u, http.MethodGet, ""); !errors.Is(err, errHeaderTooLarge) {
-		t.Errorf("got %v, want %v", err, errHeaderTooLarge)
+	if _, err := read(t, u, http.MethodGet, ""); err == nil || !strings.Contains(err.Error(), "headers exceeded") {
+		t.Errorf("got %v, want an error about the size", err)
 	}
 }
 
@@ -352,7 +323,7 @@ func TestRequestsWithoutBodyHaveNoLength(t *testing.T) {
 	u := upstream(t, routing.Backend{}, server.Listener.Addr().String())
 	r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://app.example.com/", nil)
 	r.Header = http.Header{"Content-Length": {"100"}, "Transfer-Encoding": {"chunked"}, "Host": {"other.example.com"}}
-	response, err := u.Get(r, func(int, http.Header) {})
+	response, err := u.RoundTrip(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -377,7 +348,7 @@ func TestCanceledRequestEnds(t *testing.T) {
 	u := upstream(t, routing.Backend{}, server.Listener.Addr().String())
 	result := make(chan error, 1)
 	go func() {
-		response, err := u.Get(r, func(int, http.Header) {})
+		response, err := u.RoundTrip(r)
 		if err == nil {
 			_ = response.Body.Close()
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
-	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
@@ -23,11 +21,12 @@ const (
 	// connectTimeout is the default time to connect to an endpoint, which responds within
 	// milliseconds if its node runs.
 	connectTimeout = 3 * time.Second
-	// silence is how long an endpoint may not confirm that it has received data. A node that fails
-	// does not close its connections.
-	silence = 10 * time.Second
-	// IdleTime is how long an unused connection stays open. Many servers close them after a minute.
-	IdleTime = 50 * time.Second
+	// maxIdle is the number of connections to an endpoint that wait for the next request.
+	maxIdle = 512
+	// maxHeader is the maximum size of the headers of a response.
+	maxHeader = 1 << 20
+	// idleTime is how long an unused connection stays open. Many servers close them after a minute.
+	idleTime = 50 * time.Second
 )
 
 // dialError is the error of a connection that was not established. The request was not sent, so
@@ -38,24 +37,22 @@ func (e dialError) Unwrap() error { return e.error }
 
 type connectTimeoutKey struct{}
 
-var dialer = net.Dialer{
-	KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: silence, Interval: silence / 2, Count: 3},
-	Control: func(_, _ string, raw syscall.RawConn) error {
-		var failed error
-		err := raw.Control(func(fd uintptr) {
-			failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(silence.Milliseconds()))
-		})
-		return errors.Join(err, failed)
-	},
-}
+var dialer = net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: silence, Interval: silence / 2, Count: 3}}
 
 func dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return dialWith(ctx, &dialer, network, address)
+}
+
+func dialWith(ctx context.Context, dialer *net.Dialer, network, address string) (net.Conn, error) {
 	limit, _ := ctx.Value(connectTimeoutKey{}).(time.Duration)
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(limit, connectTimeout))
 	defer cancel()
 	c, err := dialer.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, dialError{err}
+	}
+	if tcp, ok := c.(*net.TCPConn); ok {
+		closeIfSilent(tcp, 0)
 	}
 	return c, nil
 }
@@ -65,17 +62,15 @@ type dialFunc func(ctx context.Context, network, address string) (net.Conn, erro
 
 // dialExternal returns the function that connects to the address of a Service of type ExternalName.
 func dialExternal(internal []netip.Prefix) dialFunc {
+	checking := dialer
+	checking.Control = func(_, resolved string, _ syscall.RawConn) error { // before any packet is sent
+		if remote, err := netip.ParseAddrPort(resolved); err != nil || !isExternal(remote.Addr(), internal) {
+			return fmt.Errorf("%s is an address of the node or of the cluster's pods and Services, and not allowed for external names", resolved)
+		}
+		return nil
+	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		remote, err := netip.ParseAddrPort(c.RemoteAddr().String())
-		if err != nil || !isExternal(remote.Addr(), internal) {
-			_ = c.Close()
-			return nil, dialError{fmt.Errorf("%s resolves to %s, which is an address of the node or of the cluster's pods and Services, and not allowed for external names", address, remote.Addr())}
-		}
-		return c, nil
+		return dialWith(ctx, &checking, network, address)
 	}
 }
 
@@ -84,27 +79,28 @@ func dialExternal(internal []netip.Prefix) dialFunc {
 // network policies allow only the gateway.
 func isExternal(a netip.Addr, internal []netip.Prefix) bool {
 	a = a.Unmap().WithZone("")
-	return !a.IsLoopback() && !a.IsLinkLocalUnicast() && !slices.ContainsFunc(internal, func(p netip.Prefix) bool { return p.Contains(a) })
+	return !a.IsLoopback() && !a.IsUnspecified() && !a.IsLinkLocalUnicast() && !slices.ContainsFunc(internal, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
 // newTransport returns a transport for one kind of backends.
 func newTransport() *http.Transport {
 	return &http.Transport{
-		DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: IdleTime,
+		DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: idleTime,
 		MaxResponseHeaderBytes: maxHeader, TLSHandshakeTimeout: connectTimeout, ExpectContinueTimeout: time.Second,
 	}
 }
 
 // Clients contains the connections to backends by their protocol.
 type Clients struct {
-	http1, http2, external, externalHTTP2 *http.Transport
-	tls                                   tlsClients
+	http1, http2, external, externalHTTP2, auth *http.Transport
+	tls, authTLS                                tlsClients
 }
 
 // NewClients returns Clients without connections. External names cannot lead to the internal networks.
 func NewClients(internal ...netip.Prefix) (*Clients, error) {
 	c := &Clients{http1: newTransport(), http2: newTransport(), external: newTransport(), externalHTTP2: newTransport()}
-	c.tls.external = dialExternal(internal)
+	c.auth, c.tls.external, c.authTLS.external = newTransport(), dialExternal(internal), dialExternal(nil)
+	c.auth.DialContext = c.authTLS.external
 	c.external.DialContext, c.externalHTTP2.DialContext = c.tls.external, c.tls.external
 	for _, t := range []*http.Transport{c.http2, c.externalHTTP2} {
 		t.Protocols = &http.Protocols{}
@@ -124,11 +120,6 @@ func useHTTP2(t *http.Transport) error {
 		return fmt.Errorf("enable HTTP/2 for backends: %w", err)
 	}
 	return nil
-}
-
-// isPlain reports whether requests without a body can use the connections of the endpoints.
-func isPlain(b *routing.Backend) bool {
-	return b.TLS == nil && b.Protocol == routing.BackendHTTP1 && b.Address == ""
 }
 
 // transports are the connections for a backend. WebSockets need HTTP/1.1.

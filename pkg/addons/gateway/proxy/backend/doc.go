@@ -7,8 +7,4 @@
 // The gateway connects to pods, and not to the ClusterIP, so it notices at once which of them does
 // not respond. If a connection fails, the request goes to another endpoint, which clients do not
 // notice. Such an endpoint gets no new requests for some seconds unless there is no other.
-//
-// Most requests have no body and go to a backend with HTTP/1.1. They use connections of their own
-// (type pool), which need no additional goroutines. That takes a fifth less processor time than
-// http.Transport, which serves all others.
 package backend

@@ -21,12 +21,11 @@ type Endpoint struct {
 
 	active atomic.Int64 // requests that wait for a response or receive it
 	avoid  atomic.Int64 // Unix time in nanoseconds until which other endpoints are preferred
-	pool   pool
 }
 
 func newEndpoint(address string) *Endpoint {
 	hash := sha256.Sum256([]byte(address))
-	return &Endpoint{Address: address, ID: hex.EncodeToString(hash[:8]), pool: pool{address: address}}
+	return &Endpoint{Address: address, ID: hex.EncodeToString(hash[:8])}
 }
 
 // Set contains the endpoints of a port of a Service. It follows the changes of the Service.

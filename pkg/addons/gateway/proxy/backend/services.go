@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -61,15 +60,7 @@ func (s *Services) Prune(used map[Port]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, found := range s.services {
-		maps.DeleteFunc(found.sets, func(name string, set *Set) bool {
-			unused := !used[Port{key.namespace, key.name, name}]
-			if unused {
-				for _, e := range set.Endpoints() {
-					e.pool.close()
-				}
-			}
-			return unused
-		})
+		maps.DeleteFunc(found.sets, func(name string, _ *Set) bool { return !used[Port{key.namespace, key.name, name}] })
 		s.forget(key)
 	}
 }
@@ -117,19 +108,6 @@ func (s *Services) Replace(objects []*discoveryv1.EndpointSlice) {
 	}
 }
 
-// CloseIdle closes connections that were not used for some time.
-func (s *Services) CloseIdle(unusedFor time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, found := range s.services {
-		for _, set := range found.sets {
-			for _, e := range set.Endpoints() {
-				e.pool.prune(unusedFor)
-			}
-		}
-	}
-}
-
 func (s *Services) state(key service) *state {
 	found := s.services[key]
 	if found == nil {
@@ -168,7 +146,7 @@ func trim(object *discoveryv1.EndpointSlice) slice {
 }
 
 // update computes the endpoints of the ports that routes use. Endpoints that remain keep their
-// connections.
+// counters.
 func (s *state) update() {
 	for name, set := range s.sets {
 		old := map[string]*Endpoint{}
@@ -181,13 +159,9 @@ func (s *state) update() {
 			if e == nil {
 				e = newEndpoint(address)
 			}
-			delete(old, address)
 			list = append(list, e)
 		}
 		set.current.Store(&list)
-		for _, e := range old {
-			e.pool.close()
-		}
 	}
 }
 

@@ -25,7 +25,6 @@ type Upstream struct {
 	set     *Set
 	fixed   *Endpoint // of a Service of type ExternalName
 	clients *transports
-	plain   bool
 	rule    *routing.Rule
 	retries int
 }
@@ -37,7 +36,7 @@ func NewUpstream(s *Services, c *Clients, rule *routing.Rule, b *routing.Backend
 	if err != nil {
 		return nil, err
 	}
-	u := &Upstream{clients: clients, plain: isPlain(b), rule: rule}
+	u := &Upstream{clients: clients, rule: rule}
 	if rule.Retry != nil {
 		u.retries = rule.Retry.Attempts
 	}
@@ -49,9 +48,6 @@ func NewUpstream(s *Services, c *Clients, rule *routing.Rule, b *routing.Backend
 	return u, nil
 }
 
-// Has reports whether the backend has an endpoint with this ID.
-func (u *Upstream) Has(id string) bool { return u.set != nil && u.set.Find(id) != nil }
-
 // pick returns the endpoint for the next attempt, or nil.
 func (u *Upstream) pick(r *http.Request, failed []*Endpoint) *Endpoint {
 	if u.fixed != nil {
@@ -60,36 +56,18 @@ func (u *Upstream) pick(r *http.Request, failed []*Endpoint) *Endpoint {
 		}
 		return u.fixed
 	}
-	if u.rule.StickyCookie != "" && len(failed) == 0 {
-		if cookie, err := r.Cookie(u.rule.StickyCookie); err == nil {
-			if e := u.set.Find(cookie.Value); e != nil && !e.avoided() {
-				return e
-			}
-		}
+	if e := u.Sticky(r); e != nil && len(failed) == 0 && !e.avoided() {
+		return e
 	}
 	return u.set.pick(failed)
 }
 
-// Plain reports whether Get can send a request: it has no body and only reads.
-func (u *Upstream) Plain(r *http.Request) bool {
-	return u.plain && r.ContentLength == 0 && idempotent(r.Method) && r.Header["Upgrade"] == nil
-}
-
-// Get sends a request. It passes the headers of informational responses to early.
-func (u *Upstream) Get(r *http.Request, early func(int, http.Header)) (*http.Response, error) {
-	return u.send(r, nil, early)
-}
-
 // RoundTrip implements http.RoundTripper.
-func (u *Upstream) RoundTrip(r *http.Request) (*http.Response, error) {
+func (u *Upstream) RoundTrip(r *http.Request) (response *http.Response, err error) {
 	body, err := newBody(r, u.retries > 0)
 	if err != nil {
 		return nil, err
 	}
-	return u.send(r, body, nil)
-}
-
-func (u *Upstream) send(r *http.Request, body *body, early func(int, http.Header)) (response *http.Response, err error) {
 	var failed []*Endpoint
 	for retries := 0; ; {
 		e := u.pick(r, failed)
@@ -99,7 +77,7 @@ func (u *Upstream) send(r *http.Request, body *body, early func(int, http.Header
 		if e == nil {
 			return nil, cmp.Or(err, ErrNoEndpoint)
 		}
-		response, err = u.attempt(r, e, body, early)
+		response, err = u.attempt(r, e, body)
 		if err == nil && u.retries == 0 { // the usual case
 			return u.stick(r, response, e), nil
 		}
@@ -140,19 +118,6 @@ func (u *Upstream) wait(r *http.Request, failed []*Endpoint) *Endpoint {
 		}
 	}
 	return nil
-}
-
-// stick sets the cookie that leads to the endpoint, unless the client has it.
-func (u *Upstream) stick(r *http.Request, response *http.Response, e *Endpoint) *http.Response {
-	if u.rule.StickyCookie == "" || u.fixed != nil {
-		return response
-	}
-	if cookie, err := r.Cookie(u.rule.StickyCookie); err == nil && cookie.Value == e.ID {
-		return response
-	}
-	cookie := http.Cookie{Name: u.rule.StickyCookie, Value: e.ID, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode}
-	response.Header.Add("Set-Cookie", cookie.String())
-	return response
 }
 
 func pause(ctx context.Context, d time.Duration) bool {

@@ -6,8 +6,6 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
-	"errors"
-	"fmt"
 	"net/http"
 	"runtime"
 	"strconv"
@@ -21,6 +19,7 @@ import (
 
 // users are the users of a rule with the hashes of their passwords.
 type users struct {
+	*routing.BasicAuth
 	challenge string
 	hashes    map[string]string
 	// accepted contains hashes of credentials that were checked, because bcrypt is slow on purpose.
@@ -33,45 +32,16 @@ func newUsers(auth *routing.BasicAuth) (*users, error) {
 	if realm == "" {
 		realm = "Authentication required"
 	}
-	u := &users{challenge: "Basic realm=" + strconv.Quote(realm) + `, charset="UTF-8"`, hashes: map[string]string{}}
-	for line := range strings.Lines(auth.Htpasswd) {
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		name, hash, ok := strings.Cut(line, ":")
-		if !ok {
-			return nil, errors.New("a line of the users for basic authentication has no colon") // it can be a password
-		}
-		if !supported(hash) {
-			return nil, fmt.Errorf("the password hash of user %s is not supported: create it with htpasswd -B", name)
-		}
-		u.hashes[name] = hash
-	}
-	if len(u.hashes) == 0 {
-		return nil, errors.New("basic authentication has no users")
-	}
-	return u, nil
+	hashes, err := routing.ParseUsers(auth.Htpasswd)
+	return &users{BasicAuth: auth, challenge: "Basic realm=" + strconv.Quote(realm) + `, charset="UTF-8"`, hashes: hashes}, err
 }
 
-const (
-	formatSHA1 = "{SHA}"
-	formatMD5  = "$apr1$"
-
-	// maxCost is the largest cost of a bcrypt hash. A check takes a second with it, and days with 31.
-	maxCost = 14
-	// maxPassword is the largest length of a password, because the time for MD5 grows with it.
-	maxPassword = 1024
-)
+// maxPassword is the largest length of a password, because the time for MD5 grows with it.
+const maxPassword = 1024
 
 // checks limits how many passwords are checked at the same time, so that clients who guess passwords
 // leave processors to others.
 var checks = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
-
-func supported(hash string) bool {
-	cost, err := bcrypt.Cost([]byte(hash))
-	return err == nil && cost <= maxCost || strings.HasPrefix(hash, formatSHA1) || strings.HasPrefix(hash, formatMD5)
-}
 
 // check reports whether a request has the name and password of a user.
 func (u *users) check(r *http.Request) bool {
@@ -97,20 +67,35 @@ func (u *users) check(r *http.Request) bool {
 	return true
 }
 
-func (u *users) deny(w http.ResponseWriter) {
-	w.Header().Set("Www-Authenticate", u.challenge)
-	Respond(w, http.StatusUnauthorized)
+// step rejects requests without the name and password of a user.
+func (u *users) step(x *exchange) bool {
+	if !u.check(x.r) {
+		x.w.Header().Set("Www-Authenticate", u.challenge)
+		return x.reject(http.StatusUnauthorized)
+	}
+	if u.UserHeader != "" {
+		name, _, _ := x.r.BasicAuth()
+		removeHeader(x.r.Header, u.UserHeader)
+		x.r.Header.Set(u.UserHeader, name)
+	}
+	if u.RemoveHeader {
+		delete(x.r.Header, "Authorization")
+	}
+	return true
 }
 
 func correct(hash, password string) bool {
 	var computed string
 	switch {
-	case strings.HasPrefix(hash, formatSHA1):
+	case strings.HasPrefix(hash, routing.FormatSHA1):
 		sum := sha1.Sum([]byte(password)) //nolint:gosec // a format of htpasswd
-		computed = formatSHA1 + base64.StdEncoding.EncodeToString(sum[:])
-	case strings.HasPrefix(hash, formatMD5):
-		salt, _, _ := strings.Cut(hash[len(formatMD5):], "$")
+		computed = routing.FormatSHA1 + base64.StdEncoding.EncodeToString(sum[:])
+	case strings.HasPrefix(hash, routing.FormatMD5):
+		salt, _, _ := strings.Cut(hash[len(routing.FormatMD5):], "$")
 		computed = apacheMD5(password, salt)
+	case strings.HasPrefix(hash, routing.FormatSalted):
+		salt, _, _ := strings.Cut(hash[len(routing.FormatSalted):], "$")
+		computed = routing.SaltedHash(password, salt)
 	default:
 		return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
 	}
@@ -120,7 +105,7 @@ func correct(hash, password string) bool {
 // apacheMD5 returns the hash that htpasswd -m creates.
 func apacheMD5(password, salt string) string {
 	inner := md5.Sum([]byte(password + salt + password)) //nolint:gosec // a format of htpasswd
-	text := password + formatMD5 + salt
+	text := password + routing.FormatMD5 + salt
 	for n := len(password); n > 0; n -= md5.Size {
 		text += string(inner[:min(n, md5.Size)])
 	}
@@ -166,5 +151,5 @@ func apacheMD5(password, salt string) string {
 		add(uint(sum[i])<<16|uint(sum[i+6])<<8|uint(sum[last]), 4)
 	}
 	add(uint(sum[11]), 2)
-	return formatMD5 + salt + "$" + string(encoded)
+	return routing.FormatMD5 + salt + "$" + string(encoded)
 }

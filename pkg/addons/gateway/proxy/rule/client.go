@@ -1,10 +1,14 @@
 package rule
 
 import (
+	"context"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/table"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
@@ -28,21 +32,60 @@ func isForwarded(name string) bool {
 	return strings.HasPrefix(name, "x-forwarded-") || name == "x-real-ip"
 }
 
+type trustedKey struct{}
+
+// FromTrustedProxy marks a request whose X-Forwarded headers are correct.
+func FromTrustedProxy(r *http.Request) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), trustedKey{}, true))
+}
+
+// clientOf returns the IP address of the client.
+func clientOf(r *http.Request) string {
+	client, _, err := net.SplitHostPort(r.RemoteAddr)
+	if err != nil {
+		return r.RemoteAddr
+	}
+	return client
+}
+
 // setForwarded sets the headers from which applications learn the address of the client and the URL.
-// It replaces those of the client, because any client can set them.
+// It keeps those of a trusted proxy, and replaces those of others, because any client can set them.
 func setForwarded(r *http.Request, m *table.Match) {
-	h := r.Header
+	h, trusted := r.Header, r.Context().Value(trustedKey{}) != nil
 	for name := range h { // such as X-Forwarded-Client-Cert
-		if strings.HasPrefix(name, "X-Forwarded-") || strings.Contains(name, "_") && isForwarded(name) {
+		if !trusted && (name == "Forwarded" || strings.HasPrefix(name, "X-Forwarded-")) || strings.Contains(name, "_") && isForwarded(name) {
 			delete(h, name)
 		}
 	}
-	client, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil {
-		client = r.RemoteAddr
-	}
 	scheme, port := urlOf(r, m.Listener)
-	values := [...]string{client, r.Host, strconv.Itoa(int(port)), scheme}
-	h["X-Forwarded-For"], h["X-Real-Ip"] = values[0:1:1], values[0:1:1]
-	h["X-Forwarded-Host"], h["X-Forwarded-Port"], h["X-Forwarded-Proto"] = values[1:2:2], values[2:3:3], values[3:4:4]
+	values := [...]string{clientOf(r), r.Host, strconv.Itoa(int(port)), scheme}
+	h["X-Real-Ip"] = values[0:1:1]
+	for i, name := range [...]string{"X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Port", "X-Forwarded-Proto"} {
+		if !trusted || h.Get(name) == "" {
+			h[name] = values[i : i+1 : i+1]
+		}
+	}
+}
+
+// hopHeaders belong to a connection, and are not forwarded.
+var hopHeaders = []string{"Connection", "Proxy-Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade"}
+
+// finishConnectionHeaders removes the headers that a client limits to its connection. This must happen
+// before the gateway sets headers, because the client could remove these, too. Only Upgrade remains.
+// With the protocol h2c, a client could send further requests that the rules do not apply to.
+func finishConnectionHeaders(h http.Header) {
+	upgrade := httpguts.HeaderValuesContainsToken(h["Connection"], "upgrade") && !httpguts.HeaderValuesContainsToken(h["Upgrade"], "h2c")
+	for _, list := range h["Connection"] {
+		for name := range strings.SplitSeq(list, ",") {
+			if name = http.CanonicalHeaderKey(strings.TrimSpace(name)); !slices.Contains(hopHeaders, name) {
+				delete(h, name)
+			}
+		}
+	}
+	delete(h, "Connection")
+	if upgrade {
+		h["Connection"] = []string{"Upgrade"}
+	} else {
+		delete(h, "Upgrade")
+	}
 }

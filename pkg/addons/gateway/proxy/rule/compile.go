@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
+	"slices"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/table"
@@ -19,13 +19,16 @@ type Compiler struct {
 	// Certificate returns a certificate for backends by the name of its Secret, or nil.
 	Certificate func(name string) *tls.Certificate
 	Mirrors     *Mirrors
+	// AuthTransport returns the connections to an authentication service.
+	AuthTransport func(*routing.BackendTLS) (http.RoundTripper, error)
+
+	limits map[string]*limit // of the current route
 }
 
 // rule is the handler of a rule.
 type rule struct {
 	*routing.Rule
-	sources  []netip.Prefix
-	users    *users
+	steps    []step
 	filters  filters
 	backends []*target
 	weights  uint32 // sum
@@ -47,10 +50,12 @@ type target struct {
 // status 500.
 func (c *Compiler) Compile(r *routing.Route) ([]table.Handler, error) {
 	handlers := make([]table.Handler, len(r.Rules))
+	c.limits = map[string]*limit{}
+	common, invalid := c.steps(r.Steps)
 	var failed []error
 	for i := range r.Rules {
-		compiled, err := c.rule(&r.Rules[i])
-		if err != nil {
+		compiled, err := c.rule(&r.Rules[i], common)
+		if err = errors.Join(invalid, err); err != nil {
 			failed = append(failed, fmt.Errorf("rule %d: %w", i+1, err))
 			compiled = &rule{Rule: &routing.Rule{Status: http.StatusInternalServerError}}
 		}
@@ -59,21 +64,37 @@ func (c *Compiler) Compile(r *routing.Route) ([]table.Handler, error) {
 	return handlers, errors.Join(failed...)
 }
 
-func (c *Compiler) rule(from *routing.Rule) (*rule, error) {
-	r := &rule{Rule: from, mirrors: c.Mirrors}
-	for _, text := range from.AllowedSources {
-		prefix, err := netip.ParsePrefix(text)
-		if err != nil {
-			return nil, fmt.Errorf("allowed source %q is not a CIDR", text)
-		}
-		r.sources = append(r.sources, prefix)
+// stepsOf returns the steps for the fields of a rule, followed by its other steps.
+func stepsOf(r *routing.Rule) []routing.Step {
+	var list []routing.Step
+	if len(r.AllowedSources) > 0 {
+		list = append(list, routing.Step{AllowedSources: r.AllowedSources})
 	}
-	var err error
-	if from.BasicAuth != nil {
-		if r.users, err = newUsers(from.BasicAuth); err != nil {
-			return nil, err
+	for _, f := range r.Filters {
+		if f.CORS != nil { // browsers send preflight requests without credentials
+			list = append(list, routing.Step{CORS: f.CORS})
 		}
 	}
+	if r.BasicAuth != nil {
+		list = append(list, routing.Step{BasicAuth: r.BasicAuth})
+	}
+	if r.MaxBodySize > 0 {
+		list = append(list, routing.Step{MaxBodySize: r.MaxBodySize})
+	}
+	return append(list, r.Steps...)
+}
+
+// rule compiles a rule. Common are the steps of its route.
+func (c *Compiler) rule(from *routing.Rule, common []step) (*rule, error) {
+	r := &rule{Rule: from, mirrors: c.Mirrors, steps: slices.Clone(common)}
+	if from.RedirectHTTPS != 0 {
+		r.steps = append(r.steps, toHTTPS(from.RedirectHTTPS))
+	}
+	own, err := c.steps(stepsOf(from))
+	if err != nil {
+		return nil, err
+	}
+	r.steps = append(r.steps, own...)
 	if r.filters, err = c.filters(from.Filters); err != nil {
 		return nil, err
 	}

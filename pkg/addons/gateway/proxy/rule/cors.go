@@ -43,6 +43,21 @@ func (c *cors) preflight(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
+// step answers preflight requests, and allows origins to read other responses.
+func (c *cors) step(x *exchange) bool {
+	if isPreflight(x.r) {
+		c.preflight(x.w, x.r)
+		return false
+	}
+	origin := x.r.Header.Get("Origin")
+	x.onResponse(func(h http.Header, _ int) {
+		if c.allow(h, origin) {
+			h.Add("Vary", "Origin")
+		}
+	})
+	return true
+}
+
 // allow sets the headers that allow an origin to read the response, and reports whether it may.
 func (c *cors) allow(h http.Header, origin string) bool {
 	if origin == "" || !slices.ContainsFunc(c.AllowOrigins, func(pattern string) bool { return matchesOrigin(pattern, origin) }) {

@@ -16,7 +16,6 @@ type filters struct {
 	redirect          *redirect
 	rewrites          []rewrite
 	mirrors           []mirror
-	cors              *cors
 }
 
 func (c *Compiler) filters(list []routing.Filter) (f filters, err error) {
@@ -32,8 +31,6 @@ func (c *Compiler) filters(list []routing.Filter) (f filters, err error) {
 			w := rewrite{host: filter.Rewrite.Hostname}
 			w.path, err = newPathChange(filter.Rewrite.Path)
 			f.rewrites = append(f.rewrites, w)
-		case filter.CORS != nil:
-			f.cors = newCORS(filter.CORS)
 		case filter.Mirror != nil:
 			m := mirror{numerator: filter.Mirror.Numerator, denominator: max(filter.Mirror.Denominator, 1)}
 			if m.target, err = c.target(&routing.Rule{BackendTimeout: mirrorTimeout}, &filter.Mirror.Backend); err == nil {

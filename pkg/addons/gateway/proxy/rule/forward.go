@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/backend"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/table"
 )
 
 // StatusClosed is the status in logs and metrics if the client did not wait for the response.
@@ -40,9 +41,9 @@ func (t *target) forwardTo(rule *filters) {
 	if t.status != 0 {
 		return
 	}
-	f := &forwarder{rule: rule, target: &t.filters, up: t.up}
+	f := &forwarder{rule: rule, target: &t.filters}
 	f.proxy = httputil.ReverseProxy{
-		Rewrite: keepHeaders, Transport: t.up, BufferPool: buffers, ErrorLog: silent, ModifyResponse: f.response, ErrorHandler: f.fail,
+		Rewrite: keepRequest, Transport: t.up, BufferPool: buffers, ErrorLog: silent, ModifyResponse: f.response, ErrorHandler: f.fail,
 	}
 	t.forwarder = f
 }
@@ -50,50 +51,48 @@ func (t *target) forwardTo(rule *filters) {
 // forwarder sends requests to a backend and changes the responses.
 type forwarder struct {
 	rule, target *filters
-	up           *backend.Upstream
 	proxy        httputil.ReverseProxy
 }
 
-// ServeHTTP implements http.Handler. Most requests only read and have no body. They do not need what
-// ReverseProxy does for others, such as a copy of the request.
+// ServeHTTP implements http.Handler.
 func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if f.up.Plain(r) {
-		f.get(w, r)
-	} else {
-		f.proxy.ServeHTTP(w, r)
-	}
+	f.proxy.ServeHTTP(newPassing(w, r), r)
 }
 
 func (f *forwarder) response(r *http.Response) error {
 	delete(r.Header, "Alt-Svc") // it is about the ports of the backend
-	f.change(r.Header, r.Request)
+	f.change(r.Header)
 	return nil
 }
 
-func (f *forwarder) change(h http.Header, r *http.Request) {
+func (f *forwarder) change(h http.Header) {
 	for i := range f.target.response {
 		f.target.response[i].apply(h)
 	}
 	for i := range f.rule.response {
 		f.rule.response[i].apply(h)
 	}
-	if f.rule.cors != nil && f.rule.cors.allow(h, r.Header.Get("Origin")) {
-		h.Add("Vary", "Origin")
-	}
 }
 
 // fail answers a request for which there is no response of the backend.
 func (f *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
-	f.change(w.Header(), r)
+	f.change(w.Header())
 	Respond(w, statusOf(r.Context(), err))
 }
 
 // forwardedHeaders are those that ReverseProxy removes. The gateway has set them already.
-var forwardedHeaders = []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"}
+var forwardedHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"}
 
-func keepHeaders(r *httputil.ProxyRequest) {
+func keepRequest(r *httputil.ProxyRequest) {
 	for _, name := range forwardedHeaders {
-		r.Out.Header[name] = r.In.Header[name]
+		if values := r.In.Header[name]; values != nil {
+			r.Out.Header[name] = values
+		}
+	}
+	// Go would escape characters such as | in a path that no filter has changed.
+	if sent, _, _ := strings.Cut(r.In.RequestURI, "?"); r.In.URL.RawPath != "" && sent != r.In.URL.RawPath &&
+		table.Escape(sent) == r.In.URL.RawPath && !strings.HasPrefix(sent, "//") && !strings.Contains(sent, " ") {
+		r.Out.URL.Opaque = sent
 	}
 	// Without changes, such as those to semicolons. Only HTTP/2 allows spaces.
 	r.Out.URL.RawQuery = strings.ReplaceAll(r.In.URL.RawQuery, " ", "%20")

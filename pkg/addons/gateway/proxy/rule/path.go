@@ -65,7 +65,7 @@ func (w *rewrite) apply(r *http.Request, m *table.Match) {
 // setPath sets an escaped path.
 func setPath(u *url.URL, escaped string) {
 	if path, err := url.PathUnescape(escaped); err == nil {
-		u.Path, u.RawPath = path, escaped
+		u.Path, u.RawPath = path, table.Escape(escaped)
 	} else {
 		u.Path, u.RawPath = escaped, ""
 	}

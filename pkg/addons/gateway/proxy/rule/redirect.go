@@ -26,9 +26,15 @@ func newRedirect(r *routing.Redirect) (*redirect, error) {
 	return &redirect{r, path}, err
 }
 
-// toHTTPS returns a redirect to the HTTPS port of the same host.
-func toHTTPS(status int) *redirect {
-	return &redirect{Redirect: &routing.Redirect{Scheme: schemeHTTPS, Status: status}}
+// toHTTPS redirects requests without TLS to the HTTPS port of the same host.
+func toHTTPS(status int) step {
+	d := &redirect{Redirect: &routing.Redirect{Scheme: schemeHTTPS, Status: status}}
+	return func(x *exchange) bool {
+		if x.r.TLS == nil {
+			d.serve(x.w, x.r, x.m)
+		}
+		return x.r.TLS != nil
+	}
 }
 
 func (d *redirect) serve(w http.ResponseWriter, r *http.Request, m *table.Match) {

@@ -95,7 +95,7 @@ func (s *suite) serve(rule routing.Rule, method, target, headers string) answer 
 	r := httptest.NewRequestWithContext(s.Context(), method, target, strings.NewReader(""))
 	r.Body = http.NoBody
 	for line := range strings.Lines(headers) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ": ")
 		switch name {
 		case "":
 		case "TLS":
@@ -134,7 +134,7 @@ func TestHeaderFilters(t *testing.T) {
 		RequestHeaders: &routing.HeaderChange{Set: []routing.Header{{Name: "Backend", Value: "web"}}},
 	})}}
 	old := "X-Header-Set: old\nX-Header-Add: old\nX-Header-Remove: old\nConnection: X-Hop\nX-Hop: yes\nX-Echo-Set-Header: X-Header-Set:old,X-Header-Add:old,X-Header-Remove:old,Connection:X-Hop,X-Hop:yes"
-	for _, body := range []string{"", "\nBody: with a body"} { // other code forwards requests with a body
+	for _, body := range []string{"", "\nBody: with a body"} {
 		got := s.serve(rule, http.MethodGet, site+"/", old+body)
 		for what, h := range map[string]http.Header{"request": got.Headers, "response": got.Header()} {
 			if set, added, removed, hop := h.Get("X-Header-Set"), h.Values("X-Header-Add"), h.Get("X-Header-Remove"), h.Get("X-Hop"); set != "set" || !slices.Equal(added, []string{"old", "added"}) || removed != "" || hop != "" {

@@ -4,37 +4,31 @@ import (
 	"cmp"
 	"context"
 	"math/rand/v2"
+	"net"
 	"net/http"
-	"net/netip"
-	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/table"
 )
 
 // Serve implements table.Handler.
 func (h *rule) Serve(w http.ResponseWriter, r *http.Request, m *table.Match) {
-	switch {
-	case h.RedirectHTTPS != 0 && r.TLS == nil:
-		toHTTPS(h.RedirectHTTPS).serve(w, r, m)
-	case len(h.sources) > 0 && !h.accepts(r.RemoteAddr):
-		Respond(w, http.StatusForbidden)
-	case h.filters.cors != nil && isPreflight(r): // browsers send it without credentials
-		h.filters.cors.preflight(w, r)
-	case h.users != nil && !h.users.check(r):
-		h.users.deny(w)
-	case h.MaxBodySize > 0 && r.ContentLength > h.MaxBodySize:
-		Respond(w, http.StatusRequestEntityTooLarge)
-	case h.filters.redirect != nil:
+	finishConnectionHeaders(r.Header)
+	setForwarded(r, m)
+	if len(h.steps) > 0 {
+		x := &exchange{w: w, r: r, m: m, host: r.Host, sent: *r.URL}
+		defer x.finish()
+		if !x.run(h.steps) {
+			return
+		}
+		w = x.w
+	}
+	if h.filters.redirect != nil {
 		h.filters.redirect.serve(w, r, m)
-	default:
+	} else {
 		h.forward(w, r, m)
 	}
-}
-
-func (h *rule) accepts(remote string) bool {
-	client, err := netip.ParseAddrPort(remote)
-	return err == nil && slices.ContainsFunc(h.sources, func(p netip.Prefix) bool { return p.Contains(client.Addr().Unmap().WithZone("")) })
 }
 
 // forward sends a request to one of the backends.
@@ -48,28 +42,36 @@ func (h *rule) forward(w http.ResponseWriter, r *http.Request, m *table.Match) {
 		Respond(w, status)
 		return
 	}
-	finishConnectionHeaders(r.Header)
 	if t.external && !noteHop(r.Header) {
 		Respond(w, http.StatusLoopDetected)
 		return
-	}
-	if h.MaxBodySize > 0 && r.Body != nil && r.Body != http.NoBody {
-		r.Body = http.MaxBytesReader(w, r.Body, h.MaxBodySize)
 	}
 	if h.RequestTimeout > 0 && r.Header["Upgrade"] == nil { // a WebSocket has no end
 		ctx, cancel := context.WithTimeout(r.Context(), h.RequestTimeout)
 		defer cancel()
 		r = r.WithContext(ctx)
 	}
-	setForwarded(r, m)
+	matched := r.URL.Path
 	h.filters.change(r, m)
 	t.filters.change(r, m)
+	if r.URL.Path != matched && table.HasDots(r.URL.Path) { // it could lead out of the new prefix
+		Respond(w, http.StatusBadRequest)
+		return
+	}
 	for _, mirrors := range [][]mirror{h.filters.mirrors, t.filters.mirrors} {
 		if len(mirrors) > 0 {
 			h.mirrors.send(r, mirrors)
 		}
 	}
 	t.ServeHTTP(w, r)
+}
+
+// Dial implements table.Dialer.
+func (h *rule) Dial(ctx context.Context) (net.Conn, error) {
+	if len(h.backends) == 0 || h.backends[0].up == nil {
+		return nil, backend.ErrNoEndpoint
+	}
+	return h.backends[0].up.Dial(ctx)
 }
 
 // hop identifies the gateway in the header Via, and maxHops is how often a request may pass it.
@@ -107,13 +109,9 @@ func (h *rule) choose(r *http.Request) *target {
 	if len(h.backends) == 1 {
 		return h.backends[0]
 	}
-	if h.StickyCookie != "" {
-		if cookie, err := r.Cookie(h.StickyCookie); err == nil {
-			for _, t := range h.backends {
-				if t.weight > 0 && t.up != nil && t.up.Has(cookie.Value) {
-					return t
-				}
-			}
+	for _, t := range h.backends {
+		if t.weight > 0 && t.up != nil && t.up.Sticky(r) != nil {
+			return t
 		}
 	}
 	n := rand.Uint32N(h.weights)

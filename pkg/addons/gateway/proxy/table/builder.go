@@ -27,7 +27,7 @@ func (b *builder) attach(r *Route, a routing.Attachment, l *routing.Listener) {
 	if len(accepted) == 0 {
 		accepted = []string{l.Hostname}
 	}
-	ingress := r.Kind == "Ingress"
+	ingress := r.Kind == "Ingress" || r.Kind == "IngressRoute"
 	for i, rule := range r.Rules {
 		for _, name := range hostnames(accepted, rule.Hostnames, ingress) {
 			c := candidate{l, r, i}
@@ -89,18 +89,27 @@ func (b *builder) host(name string) *Host {
 	}
 	slices.SortStableFunc(h.Listeners, func(a, b *routing.Listener) int { return len(b.Hostname) - len(a.Hostname) })
 	for wider := range widening(name) {
+		specific := len(h.matches) > 0
 		for _, c := range b.attached[wider] {
-			if !slices.Contains(h.Listeners, c.listener) {
-				continue // another listener of the parent has a more specific hostname
+			if !slices.Contains(h.Listeners, c.listener) || specific && !c.route.AcrossHosts {
+				continue // another listener of the parent, or another route, has a more specific hostname
 			}
 			for _, condition := range c.route.conditions[c.rule] {
 				h.matches = append(h.matches, Match{condition: condition, Listener: c.listener, Route: c.route, rule: c.rule})
 			}
+			h.ChecksClients = h.ChecksClients || slices.ContainsFunc(c.route.Rules[c.rule].Steps, func(s routing.Step) bool { return s.ClientCertificate != nil })
 		}
-		if len(h.matches) > 0 {
+		if slices.ContainsFunc(h.matches, func(m Match) bool { return !m.Route.AcrossHosts }) {
 			break
 		}
 	}
-	slices.SortStableFunc(h.matches, compare)
+	order(h.matches)
+	for _, m := range h.matches {
+		older := func(other Match) bool { return other.Route.Created.Before(m.Route.Created) }
+		if m.Route.Rules[m.rule].Passthrough && !slices.ContainsFunc(h.matches, older) {
+			h.Passthrough, _ = m.Route.handlers[m.rule].(Dialer)
+			break
+		}
+	}
 	return h
 }

@@ -21,6 +21,7 @@ type condition struct {
 	method  string
 	headers []valueMatch
 	query   []valueMatch
+	others  []requestCondition
 }
 
 type valueMatch struct {
@@ -100,6 +101,13 @@ func newCondition(m routing.Match) (*condition, error) {
 			*list.to = append(*list.to, compiled)
 		}
 	}
+	for _, from := range m.Conditions {
+		other, err := newRequestCondition(from)
+		if err != nil {
+			return nil, err
+		}
+		c.others = append(c.others, other)
+	}
 	return c, nil
 }
 
@@ -161,6 +169,11 @@ func (c *condition) accepts(r *request) bool {
 	for _, h := range c.headers {
 		values := r.Header[h.name]
 		if len(values) == 0 || !h.accepts(r, strings.Join(values, ",")) {
+			return false
+		}
+	}
+	for i := range c.others {
+		if !c.others[i].accepts(r) {
 			return false
 		}
 	}

@@ -8,6 +8,7 @@
 //  2. Of the routes attached to these listeners, those with the most specific hostname apply. A
 //     request for a path that they do not have gets the status 404.
 //  3. Of their matches, the one with priority by the rules of the Gateway API applies, see compare.
+//     Rules of ingress-nginx and Traefik have priorities of their own, see order.
 //
 // Hosts are computed in advance for each hostname in the documents, so the time for a request depends
 // only on the number of matches of its host.

@@ -22,7 +22,11 @@ type Host struct {
 	// Listeners contains the listener of each parent that accepts the hostname. Those with a more
 	// specific hostname are first.
 	Listeners []*routing.Listener
-	matches   []Match
+	// ChecksClients is set if a rule verifies the certificates of clients.
+	ChecksClients bool
+	// Passthrough gets the TLS connections, unless it is nil.
+	Passthrough Dialer
+	matches     []Match
 }
 
 func (p *Port) add(name string, h *Host) {
@@ -83,12 +87,12 @@ func (p *Port) Find(r *http.Request) (*Match, int) {
 	if h == nil {
 		return nil, http.StatusNotFound
 	}
-	var found *Match
-	request := request{Request: r, path: cleanPath(r.URL)}
-	for i := range h.matches {
-		if h.matches[i].accepts(&request) {
-			found = &h.matches[i]
-			break
+	path, other := cleanPath(r.URL)
+	request := request{Request: r, path: path}
+	found := h.find(&request)
+	if other != "" {
+		if request.path = other; !found.sameRule(h.find(&request)) {
+			return nil, http.StatusBadRequest
 		}
 	}
 	if request.steps > maxSteps {
@@ -101,6 +105,19 @@ func (p *Port) Find(r *http.Request) (*Match, int) {
 		return nil, http.StatusNotFound
 	}
 	return found, 0
+}
+
+func (h *Host) find(r *request) *Match {
+	for i := range h.matches {
+		if h.matches[i].accepts(r) {
+			return &h.matches[i]
+		}
+	}
+	return nil
+}
+
+func (m *Match) sameRule(other *Match) bool {
+	return m == other || m != nil && other != nil && m.Route == other.Route && m.rule == other.rule
 }
 
 // misdirected reports whether the TLS connection of a request was accepted by another listener than

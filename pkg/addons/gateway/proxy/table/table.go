@@ -2,7 +2,9 @@ package table
 
 import (
 	"cmp"
+	"context"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 
@@ -19,6 +21,11 @@ type Route struct {
 // Handler serves the requests of a rule.
 type Handler interface {
 	Serve(w http.ResponseWriter, r *http.Request, m *Match)
+}
+
+// Dialer is a Handler that can connect to its backend.
+type Dialer interface {
+	Dial(context.Context) (net.Conn, error)
 }
 
 // NewRoute returns a route with a handler for each rule. It ignores matches with invalid regular

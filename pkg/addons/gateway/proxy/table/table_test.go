@@ -100,7 +100,10 @@ func TestMatchPriority(t *testing.T) {
 
 func TestBackendsReceiveTheCheckedPath(t *testing.T) {
 	t.Parallel()
-	for target, want := range map[string]string{"/a/../b/": "/b/", "/a/..": "/", "//a//b": "//a//b", "/https://example.com/": "/https://example.com/", "/a%2Fb": "/a%2Fb", "/a/..%2Fb": "/b"} {
+	for target, want := range map[string]string{
+		"/a/../b/": "/b/", "/a/..": "/", "//a//b": "//a//b", "/https://example.com/": "/https://example.com/", "/a%2Fb": "/a%2Fb", "/a/..%2Fb": "/a/..%2Fb",
+		"/a/%2e%2E/b%2Fc": "/b%2Fc", "/a|b%2Fc": "/a%7Cb%2Fc", "/../a/./": "/a/", "/a//../b": "/b",
+	} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://x"+target, nil)
 		cleanPath(r.URL)
 		if got := r.URL.EscapedPath(); got != want {

@@ -1,0 +1,30 @@
+package routing
+
+import (
+	"net/http"
+	"slices"
+)
+
+// Guarded returns the route as it is stored. Gateway pods of format 2 run during an upgrade and after a
+// rollback, and ignore fields that they do not know. So a rule that needs such a field is stored inside
+// a rule with the status 503.
+func (r Route) Guarded() Route {
+	r.Rules = slices.Clone(r.Rules)
+	for i, rule := range r.Rules {
+		needsSteps := slices.ContainsFunc(rule.Steps, func(s Step) bool { return !s.Optional })
+		needsConditions := slices.ContainsFunc(rule.Matches, func(m Match) bool { return len(m.Conditions) > 0 })
+		if needsSteps || needsConditions {
+			r.Rules[i] = Rule{Name: rule.Name, Hostnames: rule.Hostnames, Matches: rule.Matches, Status: http.StatusServiceUnavailable, Format3: &rule}
+		}
+	}
+	return r
+}
+
+// Unguard reverses Guarded.
+func (r *Route) Unguard() {
+	for i, rule := range r.Rules {
+		if rule.Format3 != nil {
+			r.Rules[i] = *rule.Format3
+		}
+	}
+}
