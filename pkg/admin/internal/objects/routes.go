@@ -1,0 +1,95 @@
+package objects
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+)
+
+// routes returns the problems of Ingresses and of the routes of all kinds that the gateway serves.
+func (c Client) routes(ctx context.Context) ([]RouteProblem, error) {
+	documents, err := c.Kube.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.Label + "=" + routing.KindRoute})
+	if err != nil {
+		return nil, err
+	}
+	endpoints, err := c.Kube.DiscoveryV1().EndpointSlices("").List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, err
+	}
+	found := problemsOfDocuments(documents.Items, endpoints.Items)
+	for resource, kind := range map[string]string{"httproutes": "HTTPRoute", "grpcroutes": "GRPCRoute"} {
+		list, err := c.custom(ctx, schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource))
+		if err != nil {
+			return found, err
+		}
+		for _, o := range list {
+			var route struct {
+				Status gatewayv1.RouteStatus `json:"status"`
+			}
+			if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &route) == nil {
+				if problems := failedConditions(route.Status); len(problems) > 0 {
+					found = append(found, RouteProblem{kind, o.GetNamespace(), o.GetName(), true, problems})
+				}
+			}
+		}
+	}
+	return found, nil
+}
+
+// problemsOfDocuments returns the reports in documents, and the routes to Services without ready pods.
+func problemsOfDocuments(documents []corev1.Secret, endpoints []discoveryv1.EndpointSlice) (found []RouteProblem) {
+	ready := map[string]bool{}
+	for _, s := range endpoints {
+		if slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return e.Conditions.Ready == nil || *e.Conditions.Ready }) {
+			ready[s.Namespace+"/"+s.Labels[discoveryv1.LabelServiceName]] = true
+		}
+	}
+	for _, s := range documents {
+		var report routing.Report
+		var route routing.Route
+		if json.Unmarshal(s.Data[routing.ReportKey], &report) == nil && report.Failing {
+			found = append(found, RouteProblem(report))
+		} else if s.Labels[routing.Label] == routing.KindRoute && json.Unmarshal(s.Data[routing.Key], &route) == nil {
+			if empty := emptyServices(route, ready); len(empty) > 0 {
+				found = append(found, RouteProblem{route.Kind, route.Namespace, route.Name, false, empty})
+			}
+		}
+	}
+	return found
+}
+
+func emptyServices(route routing.Route, ready map[string]bool) (problems []string) {
+	route.Unguard()
+	for _, rule := range route.Rules {
+		for _, b := range rule.Backends {
+			if name := b.Namespace + "/" + b.Service; b.Weight > 0 && b.Status == 0 && b.Address == "" && !ready[name] {
+				problems = append(problems, fmt.Sprintf("the Service %s has no ready pod", name))
+			}
+		}
+	}
+	slices.Sort(problems)
+	return slices.Compact(problems)
+}
+
+// failedConditions returns why the gateway rejects a route of the Gateway API, or some of its requests.
+func failedConditions(status gatewayv1.RouteStatus) (problems []string) {
+	for _, parent := range status.Parents {
+		for _, c := range parent.Conditions {
+			negative := c.Type == string(gatewayv1.RouteConditionPartiallyInvalid)
+			if parent.ControllerName == routing.ControllerName && (c.Status == metav1.ConditionTrue) == negative && !slices.Contains(problems, c.Message) {
+				problems = append(problems, c.Message)
+			}
+		}
+	}
+	return problems
+}
