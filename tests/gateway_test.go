@@ -56,11 +56,11 @@ metadata:
   name: admin
   namespace: gateway
   annotations:
-    kubernetes.io/ingress.class: traefik
+    kubernetes.io/ingress.class: nginx
     nginx.ingress.kubernetes.io/auth-type: basic
     nginx.ingress.kubernetes.io/auth-secret: users
     nginx.ingress.kubernetes.io/rewrite-target: /$2
-    nginx.ingress.kubernetes.io/limit-rps: "5"
+    nginx.ingress.kubernetes.io/limit-rate: "5"
 spec:
   tls: [{hosts: [admin.example.com]}]
   rules:
@@ -128,9 +128,6 @@ func TestGateway(t *testing.T) {
 	})
 	t.Run("address of the Ingress", func(t *testing.T) { s.awaitIngressAddress(t, "shop", s.Address) })
 	t.Run("class and annotations", func(t *testing.T) {
-		site.await(t, "http://admin.example.com/panel/users", http.StatusNotFound)
-		s.runBlock(t, "ingress.md", "class", nil)
-		defer s.kubectl(t, "delete", "ingressclass", "traefik")
 		r := site.await(t, "http://admin.example.com/panel/users", http.StatusPermanentRedirect)
 		if to := r.Header.Get("Location"); to != "https://admin.example.com/panel/users" {
 			t.Errorf("redirected to %q", to)
@@ -139,10 +136,51 @@ func TestGateway(t *testing.T) {
 		if r := site.await(t, "https://alice:secret@admin.example.com/panel/users", http.StatusOK); r.Header.Get("Path") != "/users" {
 			t.Errorf("the application got the path %q, want /users", r.Header.Get("Path"))
 		}
-		s.awaitEvent(t, "gateway", "admin", "nginx.ingress.kubernetes.io/limit-rps")
+		s.awaitEvent(t, "gateway", "admin", "nginx.ingress.kubernetes.io/limit-rate")
 	})
+	t.Run("IngressRoute", func(t *testing.T) { s.serveIngressRoute(t, site) })
 	t.Run("constant load", func(t *testing.T) { s.changeUnderLoad(t, site) })
 	t.Run("disabled", func(t *testing.T) { s.disableGateway(t, site) })
+}
+
+// changedMiddleware replaces that of docs/traefik.md. Its Secret does not exist at first.
+const changedMiddleware = `
+apiVersion: traefik.io/v1alpha1
+kind: Middleware
+metadata: {name: strip, namespace: gateway}
+spec: {basicAuth: {secret: later}}
+`
+
+// classOfTraefik is the IngressClass that the chart of Traefik brings.
+const classOfTraefik = `
+apiVersion: networking.k8s.io/v1
+kind: IngressClass
+metadata: {name: traefik}
+spec: {controller: traefik.io/ingress-controller}
+`
+
+// serveIngressRoute checks that an IngressRoute follows its Middleware, the Secret of that, and its class.
+func (s *server) serveIngressRoute(t *testing.T, site *visitor) {
+	const url = "https://route.example.com/shop/cart"
+	s.kubectlInput(t, block(t, "traefik.md", "ingressroute"), "-n", "gateway", "apply", "-f", "-")
+	defer s.kubectl(t, "-n", "gateway", "delete", "ingressroute", "web")
+	if r := site.await(t, url, http.StatusOK); r.Header.Get("Path") != "/cart" {
+		t.Errorf("the application got the path %q, want /cart", r.Header.Get("Path"))
+	}
+	s.apply(t, changedMiddleware)
+	site.await(t, url, http.StatusServiceUnavailable)
+	s.awaitEvent(t, "gateway", "web", "does not exist")
+	if out := s.run(t, "kelp doctor || true"); !strings.Contains(out, "IngressRoute gateway/web cannot serve") {
+		t.Errorf("kelp doctor does not report the IngressRoute: %s", out)
+	}
+	s.kubectl(t, "-n", "gateway", "create", "secret", "generic", "later", "--from-literal=username=alice", "--from-literal=password=secret")
+	site.await(t, url, http.StatusUnauthorized)
+	s.apply(t, classOfTraefik)
+	site.await(t, url, http.StatusNotFound)
+	s.kubectl(t, "delete", "ingressclass", "traefik")
+	s.runBlock(t, "ingress.md", "class", nil)
+	defer s.kubectl(t, "delete", "ingressclass", "traefik")
+	site.await(t, "https://alice:secret@route.example.com/shop/cart", http.StatusOK)
 }
 
 // awaitIngressAddress waits until an Ingress has this address, or none if it is "".

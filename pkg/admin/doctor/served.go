@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
@@ -63,10 +64,14 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 		return "", nil
 	}
 	var classes []string
+	var all []*networkingv1.IngressClass
 	isDefault := false
 	for _, c := range e.Cluster.IngressClasses {
-		classes = append(classes, c.Name)
+		classes, all = append(classes, c.Name), append(all, &c)
 		isDefault = isDefault || c.Annotations[defaultIngressClass] == "true"
+	}
+	if ingress.Serves(o, all) && slices.ContainsFunc(all, func(c *networkingv1.IngressClass) bool { return c.Spec.Controller == routing.ControllerName }) {
+		return checkGateway(e) // also for the classes nginx and traefik, which need no IngressClass
 	}
 	const install = "remove gateway from components.disable, or install another ingress controller"
 	choose := kubectl(o, "patch", "ingress", o.Name, "--type=merge", "-p", `{"spec":{"ingressClassName":"CLASS"}}`)
@@ -93,9 +98,6 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 // checkIngressController returns why an Ingress with an existing class has no address. Some
 // controllers never set one, so this needs an Ingress of the same class that has one.
 func checkIngressController(e Evidence, o *networkingv1.Ingress, class networkingv1.IngressClass) (cause string, next []string) {
-	if class.Spec.Controller == routing.ControllerName {
-		return checkGateway(e)
-	}
 	reports := slices.ContainsFunc(e.Cluster.Ingresses, func(other networkingv1.Ingress) bool {
 		return len(other.Status.LoadBalancer.Ingress) > 0 && (other.Spec.IngressClassName == nil || *other.Spec.IngressClassName == class.Name)
 	})

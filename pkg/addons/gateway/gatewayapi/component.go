@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/log"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -20,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // fieldManager owns the fields that this package sets.
@@ -45,19 +47,21 @@ type Options struct {
 
 // Controller publishes routing documents for Gateways, and writes the statuses of the objects.
 type Controller struct {
-	opts  Options
-	ready atomic.Bool
+	opts    Options
+	ready   atomic.Bool
+	watches watchhealth.Monitor
 }
 
 // New returns a Controller that is not running.
 func New(opts Options) *Controller { return &Controller{opts: opts} }
 
-// Ready returns nil when the Gateway API is installed and its objects have been listed.
+// Ready returns nil when the Gateway API is installed, its objects have been listed, and no watch keeps
+// failing, such as after a chart has replaced the definitions with older ones.
 func (c *Controller) Ready(context.Context) error {
-	if !c.ready.Load() {
-		return errors.New("gateways have not been listed yet")
+	if err := c.watches.Err(); err != nil || c.ready.Load() {
+		return err
 	}
-	return nil
+	return errors.New("gateways have not been listed yet")
 }
 
 // clients are the clients of the API server.
@@ -65,16 +69,19 @@ type clients struct {
 	kube     kubernetes.Interface
 	gateway  versioned.Interface
 	metadata metadata.Interface
+	dynamic  dynamic.Interface
 }
 
-func connect(kubeconfig string) (clients, error) {
+func connect(kubeconfig string, watches *watchhealth.Monitor) (clients, error) {
 	config, err := kubeclient.Config(kubeconfig)
 	if err != nil {
 		return clients{}, err
 	}
 	config.UserAgent = fieldManager
+	watches.Observe(config)
 	var c clients
-	var problems [3]error
+	var problems [4]error
+	c.dynamic, problems[3] = dynamic.NewForConfig(config)
 	c.kube, problems[0] = kubernetes.NewForConfig(config)
 	c.gateway, problems[1] = versioned.NewForConfig(config)
 	c.metadata, problems[2] = metadata.NewForConfig(config)
@@ -87,7 +94,7 @@ func connect(kubeconfig string) (clients, error) {
 // Run installs the Gateway API, and publishes documents until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
 	defer c.ready.Store(false)
-	client, err := connect(c.opts.Kubeconfig)
+	client, err := connect(c.opts.Kubeconfig, &c.watches)
 	if err != nil {
 		return err
 	}

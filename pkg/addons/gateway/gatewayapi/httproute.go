@@ -1,6 +1,7 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -23,11 +24,9 @@ func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 			}
 			compiled.Matches = append(compiled.Matches, match)
 		}
-		filters, why := c.filters(from, rule.Filters, &result)
-		if why != "" {
-			unsupported = why
-		}
-		compiled.Filters = filters
+		steps, others, invalid := c.middlewares(from, rule.Filters, &result)
+		filters, why := c.filters(from, others, &result)
+		compiled.Steps, compiled.Filters, unsupported = steps, filters, cmp.Or(invalid, why, unsupported)
 		for _, ref := range rule.BackendRefs {
 			b, _ := c.backend(from, ref.BackendObjectReference, &result)
 			b.Weight = value(ref.Weight, 1)

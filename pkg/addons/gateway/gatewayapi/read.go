@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 )
 
 // state returns the objects for Compile. Without Gateways it has only the GatewayClasses.
@@ -35,6 +36,9 @@ func (c *cluster) state(ctx context.Context) (State, error) {
 	c.others.references.begin(ctx)
 	state.Namespace, state.Service = c.namespace, c.service
 	state.Secret, state.ConfigMap = c.others.references.secret, c.others.references.configMap
+	state.Traefik = traefik.Objects{
+		Middlewares: func(id string) []*traefik.Middleware { return traefik.WithID(c.others.middlewares, id) }, Secret: c.others.references.wholeSecret,
+	}
 	return state, nil
 }
 

@@ -34,6 +34,7 @@ type references struct {
 type content struct {
 	version   string
 	secret    *corev1.Secret
+	whole     *corev1.Secret // with all keys
 	configMap *corev1.ConfigMap
 }
 
@@ -104,11 +105,19 @@ func (r *references) read(kind, namespace, name string, lister cache.GenericList
 	return now
 }
 
-func (r *references) secret(namespace, name string) *corev1.Secret {
+func (r *references) readSecret(namespace, name string) content {
 	return r.read("Secret", namespace, name, r.secrets, func() (content, error) {
 		s, err := r.kube.CoreV1().Secrets(namespace).Get(r.ctx, name, metav1.GetOptions{})
-		return content{secret: checkedSecret(s)}, err
-	}).secret
+		return content{secret: checkedSecret(s), whole: s}, err
+	})
+}
+
+func (r *references) secret(namespace, name string) *corev1.Secret {
+	return r.readSecret(namespace, name).secret
+}
+
+func (r *references) wholeSecret(namespace, name string) *corev1.Secret {
+	return r.readSecret(namespace, name).whole
 }
 
 func (r *references) configMap(namespace, name string) *corev1.ConfigMap {

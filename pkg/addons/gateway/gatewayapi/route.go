@@ -14,11 +14,15 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
+// maxNotes is the length of the notes in a condition.
+const maxNotes = 4000
+
 // compiled are the rules of a route.
 type compiled struct {
 	rules      []routing.Rule
 	count      int      // number of rules of the object
 	invalid    []string // rules that contain values which kelp does not support, with the reason
+	notes      []string // what has no effect
 	references problem  // the first invalid reference
 	services   []string // Services that the route uses, by namespace and name
 }
@@ -45,6 +49,10 @@ func (r *compiled) conditions(o metav1.Object, refused problem) []metav1.Conditi
 	list := []metav1.Condition{
 		noted(condition(gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, refused), o),
 		condition(gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, r.references),
+	}
+	if refused.none() && len(r.notes) > 0 {
+		notes := strings.Join(r.notes, "; ")
+		list[0].Message = strings.ToValidUTF8(notes[:min(len(notes), maxNotes)], "")
 	}
 	if refused.none() && len(r.invalid) > 0 {
 		list = append(list, metav1.Condition{

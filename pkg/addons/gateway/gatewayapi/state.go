@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
@@ -37,6 +38,8 @@ type State struct {
 	Secret func(namespace, name string) *corev1.Secret
 	// ConfigMap returns a ConfigMap. It has the key ca.crt only if that contains certificates.
 	ConfigMap func(namespace, name string) *corev1.ConfigMap
+	// Traefik finds the Middlewares that filters name.
+	Traefik traefik.Objects
 
 	// GatewayServices are the Services in the namespace of the gateway pods.
 	GatewayServices []*corev1.Service

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/informers"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/metadata/metadatainformer"
@@ -18,6 +19,7 @@ import (
 	gatewayinformers "sigs.k8s.io/gateway-api/pkg/client/informers/externalversions"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
@@ -45,10 +47,11 @@ type cluster struct {
 
 // others caches the objects that Gateways and routes refer to.
 type others struct {
-	services   corelisters.ServiceLister
-	namespaces corelisters.NamespaceLister
-	documents  corelisters.SecretLister // of this package
-	references *references
+	services    corelisters.ServiceLister
+	namespaces  corelisters.NamespaceLister
+	documents   corelisters.SecretLister // of this package
+	references  *references
+	middlewares cache.Indexer
 }
 
 // factory starts informers.
@@ -97,6 +100,14 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	if err := c.watchKinds(ctx, otherResources); err != nil {
 		return err
 	}
+	if err := traefik.Install(ctx, c.dynamic); err != nil {
+		return err
+	}
+	custom := dynamicinformer.NewDynamicSharedInformerFactory(c.dynamic, 0)
+	middlewares, err := traefik.Informer(c.dynamic, custom, traefik.Middlewares)
+	if err != nil {
+		return err
+	}
 	core := informers.NewSharedInformerFactoryWithOptions(c.kube, 0, informers.WithTransform(trim))
 	own := informers.NewSharedInformerFactoryWithOptions(c.kube, 0, informers.WithNamespace(routing.Namespace), informers.WithTransform(trim),
 		informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.LabelSelector = routing.SourceLabel + "=" + source }))
@@ -106,6 +117,7 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	for informer, unchanged := range map[cache.SharedIndexInformer]func(old, now any) bool{
 		core.Core().V1().Services().Informer():   refs.unaffected("Service"),
 		core.Core().V1().Namespaces().Informer(): sameLabels,
+		middlewares:                              sameSpec,
 		secrets.Informer():                       refs.unaffected("Secret"),
 		configMaps.Informer():                    refs.unaffected("ConfigMap"),
 		own.Core().V1().Secrets().Informer():     func(any, any) bool { return false },
@@ -114,16 +126,17 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 			return fmt.Errorf("watch for changes: %w", err)
 		}
 	}
-	for _, f := range []factory{core, own, content} {
+	for _, f := range []factory{core, own, content, custom} {
 		c.factories = append(c.factories, f)
 		f.Start(ctx.Done())
 	}
 	core.WaitForCacheSync(ctx.Done())
 	own.WaitForCacheSync(ctx.Done())
 	content.WaitForCacheSync(ctx.Done())
+	custom.WaitForCacheSync(ctx.Done())
 	c.others = &others{
 		services: core.Core().V1().Services().Lister(), namespaces: core.Core().V1().Namespaces().Lister(),
-		documents: own.Core().V1().Secrets().Lister(), references: refs,
+		documents: own.Core().V1().Secrets().Lister(), references: refs, middlewares: middlewares.GetIndexer(),
 	}
 	return ctx.Err()
 }

@@ -5,34 +5,21 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
-// limitsAccess are annotations that limit who can use an application, and that kelp does not support.
-// Without them, any client could use it.
-var limitsAccess = []string{
-	nginxPrefix + "auth-url", nginxPrefix + "auth-tls-secret", traefikPrefix + "router.middlewares", traefikPrefix + "router.tls.options",
-}
+// tlsOptions names a TLSOption of Traefik, which can require certificates of clients.
+const tlsOptions = traefikPrefix + "router.tls.options"
 
-// restriction matches directives of nginx that limit access. kelp ignores snippets, unless they
-// contain one.
-var restriction = regexp.MustCompile(`(?m)(^|[\s;{])(allow|deny|return|auth_\w+|satisfy|limit_except|internal|secure_link\w*|access_by_\w+)\b`)
+var allAddresses = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)}
 
 // access reads who can use the application.
 func (c *compiler) access() {
-	for _, name := range limitsAccess {
-		if value := c.read(name); value != "" && value != "false" {
-			c.rejectf("%s limits access and is not supported", name)
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.all)) {
-		if strings.HasPrefix(name, nginxPrefix) && strings.HasSuffix(name, "-snippet") && restriction.MatchString(c.all[name]) {
-			c.rejectf("%s limits access, and snippets are not supported", name)
-		}
+	if c.read(tlsOptions) != "" {
+		c.rejectf("%s may limit access and is not supported", tlsOptions)
 	}
 	sources, err := allowedSources(append(c.list("whitelist-source-range"), c.list("allowlist-source-range")...), c.list("denylist-source-range"))
 	if err != nil {
@@ -42,6 +29,11 @@ func (c *compiler) access() {
 	if c.base.BasicAuth, err = c.basicAuth(); err != nil {
 		c.rejectf("%s", err)
 	}
+}
+
+// limitsAccess reports whether a rule can reject clients.
+func limitsAccess(r *routing.Rule) bool {
+	return len(r.AllowedSources) > 0 || r.BasicAuth != nil || slices.ContainsFunc(r.Steps, func(s routing.Step) bool { return !s.Optional })
 }
 
 // basicAuth returns the users of the Secret that the annotations name.
@@ -62,7 +54,7 @@ func (c *compiler) basicAuth() (*routing.BasicAuth, error) {
 		return nil, fmt.Errorf("auth-secret: Secret %s does not exist", name)
 	}
 	users := string(secret.Data["auth"])
-	if format == "auth-map" {
+	if format == "auth-map" && secret != assumedSecret {
 		users = ""
 		for _, user := range slices.Sorted(maps.Keys(secret.Data)) {
 			users += user + ":" + strings.TrimSpace(string(secret.Data[user])) + "\n"
@@ -71,7 +63,10 @@ func (c *compiler) basicAuth() (*routing.BasicAuth, error) {
 	if strings.TrimSpace(users) == "" {
 		return nil, fmt.Errorf("auth-secret: Secret %s contains no users; store the output of htpasswd in its key auth", name)
 	}
-	return &routing.BasicAuth{Realm: realm, Htpasswd: users}, nil
+	if _, err := routing.ParseUsers(users); err != nil {
+		return nil, fmt.Errorf("auth-secret: Secret %s: %w", name, err)
+	}
+	return &routing.BasicAuth{Realm: realm, Htpasswd: users, RemoveHeader: c.class.name == nginxClass}, nil
 }
 
 // allowedSources returns the CIDRs of allow without those of deny. Without allow, it starts with all
@@ -86,7 +81,7 @@ func allowedSources(allow, deny []string) ([]string, error) {
 		return texts(allowed), err
 	}
 	if len(allowed) == 0 {
-		allowed = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)}
+		allowed = allAddresses
 	}
 	var rest []netip.Prefix
 	for _, p := range allowed {
@@ -119,14 +114,11 @@ func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
 func parsePrefixes(list []string) ([]netip.Prefix, error) {
 	var prefixes []netip.Prefix
 	for _, text := range list {
-		p, err := netip.ParsePrefix(text)
-		if a, notAddress := netip.ParseAddr(text); notAddress == nil {
-			p, err = a.Prefix(a.BitLen())
-		}
+		p, err := routing.ParseCIDR(text)
 		if err != nil {
-			return nil, fmt.Errorf("%q is not a CIDR or IP address", text)
+			return nil, err
 		}
-		prefixes = append(prefixes, p.Masked())
+		prefixes = append(prefixes, p)
 	}
 	return prefixes, nil
 }

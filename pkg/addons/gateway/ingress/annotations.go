@@ -20,16 +20,10 @@ const (
 const (
 	authSecret      = "auth-secret"
 	backendCASecret = "proxy-ssl-secret"
+	clientCASecret  = "auth-tls-secret"
+	authHeaders     = "auth-proxy-set-headers"
 	customHeaders   = "custom-headers"
 )
-
-// withoutEffect matches annotations that kelp accepts and does not need. They tune buffers, logs and
-// connections of the other controllers, or cookies and certificates that kelp manages itself.
-var withoutEffect = regexp.MustCompile(`^(` +
-	regexp.QuoteMeta(nginxPrefix) + `(proxy-(buffer.*|request-buffering|max-temp-file-size|http-version|next-upstream.*|cookie-.*|ssl-(protocols|ciphers|server-name|verify-depth))` +
-	`|client-body-buffer-size|connection-proxy-header|enable-(access|rewrite)-log|service-upstream|http2-push-preload|preserve-trailing-slash` +
-	`|ssl-(ciphers|prefer-server-ciphers)|load-balance|affinity-(mode|canary-behavior)|session-cookie-.*|enable-(opentelemetry|opentracing)|open(telemetry|tracing)-.*)|` +
-	regexp.QuoteMeta(traefikPrefix) + `router\.(tls|tls\.certresolver|tls\.domains\..*|observability\..*))$`)
 
 // annotations reads the annotations of an Ingress, and collects problems. It reports annotations of
 // ingress-nginx and Traefik that were not read, so the code that reads one is all that supports it.
@@ -39,6 +33,8 @@ type annotations struct {
 	problems []string
 	// rejected is set if requests have to be rejected, because kelp cannot limit the access to them.
 	rejected bool
+	// failing is set if some requests are rejected, or not served.
+	failing bool
 }
 
 func (a *annotations) read(name string) string {
@@ -53,24 +49,45 @@ func (a *annotations) nginx(name string) string { return a.read(nginxPrefix + na
 func (a *annotations) traefik(name string) string { return a.read(traefikPrefix + name) }
 
 func (a *annotations) problemf(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); len(a.problems) < maxProblems && !slices.Contains(a.problems, text) {
+	text := fmt.Sprintf(format, args...)
+	if text = strings.ToValidUTF8(text[:min(len(text), maxProblemText)], ""); len(a.problems) < maxProblems && !slices.Contains(a.problems, text) {
 		a.problems = append(a.problems, text)
 	}
 }
 
-// rejectf reports a problem because of which requests have to be rejected.
+// failf reports a problem because of which some requests fail. It is first, because events are short.
+func (a *annotations) failf(format string, args ...any) {
+	others := a.problems
+	a.problems, a.failing = nil, true
+	a.problemf(format, args...)
+	for _, p := range others {
+		a.problemf("%s", p)
+	}
+}
+
+// rejectf reports a problem because of which all requests have to be rejected.
 func (a *annotations) rejectf(format string, args ...any) {
 	a.rejected = true
-	a.problemf("all requests get the status 503: "+format, args...)
+	a.failf("all requests get the status 503: "+format, args...)
+}
+
+// number returns a number that is not negative, or 0 if there is none.
+func (a *annotations) number(name string) int {
+	text := a.nginx(name)
+	n, err := strconv.ParseUint(text, 10, 31)
+	if err != nil && text != "" {
+		a.problemf("%s: %q is not a number", name, text)
+	}
+	return int(n)
 }
 
 // enabled returns the value of a switch.
 func (a *annotations) enabled(name string, otherwise bool) bool {
 	switch text := a.nginx(name); strings.ToLower(text) {
 	case "":
-	case "true", "on":
+	case "true", "on", "t", "1":
 		return true
-	case "false", "off":
+	case "false", "off", "f", "0":
 		return false
 	default:
 		a.problemf("%s: %q is not true or false", name, text)
@@ -124,7 +141,7 @@ func (a *annotations) unsupported() []string {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(a.all)) {
 		theirs := strings.HasPrefix(name, nginxPrefix) || strings.HasPrefix(name, traefikPrefix)
-		if theirs && !a.known[name] && !withoutEffect.MatchString(name) {
+		if theirs && !a.known[name] && !isHarmless(name, a.all[name]) {
 			list = append(list, name)
 		}
 	}

@@ -18,18 +18,30 @@ import (
 
 // backendOptions are the settings for connections to backends.
 type backendOptions struct {
-	protocol string // such as HTTPS; empty if the Service decides
-	tls      routing.BackendTLS
+	protocol    string // such as HTTPS; empty if the Service decides
+	tls         routing.BackendTLS
+	passthrough bool
 }
 
 func (c *compiler) readBackendOptions() {
 	c.backend = backendOptions{protocol: strings.ToUpper(c.nginx("backend-protocol")), tls: routing.BackendTLS{SkipVerify: true}}
 	verify, name, reference := c.enabled("proxy-ssl-verify", false), c.nginx("proxy-ssl-name"), c.nginx(backendCASecret)
 	c.backend.tls.ServerName = name
+	if !slices.Contains([]string{"", "HTTP", "HTTPS", "GRPC", "GRPCS", "FCGI", "AJP"}, c.backend.protocol) {
+		c.problemf("backend-protocol: %q is not HTTP, HTTPS, GRPC or GRPCS", c.backend.protocol)
+	}
+	if c.backend.passthrough = c.enabled("ssl-passthrough", false); c.backend.passthrough && c.class.name == nginxClass {
+		c.backend.protocol = cmp.Or(c.backend.protocol, "HTTPS")
+	}
+	secret := c.found.secrets[localName(c.in, reference)]
+	if checkCertificate(secret) == nil {
+		c.backend.tls.ClientCertificate = c.set.AddCertificate(routing.KindCertificate, secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey], ingressKind, c.in.Namespace, c.in.Name)
+	} else if reference != "" && secret == nil && !verify {
+		c.problemf("%s: %q is not a Secret in the namespace of the Ingress", backendCASecret, reference)
+	}
 	if !verify {
 		return
 	}
-	secret := c.found.secrets[localName(c.in, reference)]
 	if secret == nil || len(secret.Data["ca.crt"]) == 0 {
 		c.rejectf("%s: %q is not a Secret in the namespace of the Ingress with the key ca.crt", backendCASecret, reference)
 		return
@@ -37,11 +49,27 @@ func (c *compiler) readBackendOptions() {
 	c.backend.tls.SkipVerify, c.backend.tls.CAs = false, string(secret.Data["ca.crt"])
 }
 
+// passThrough makes a rule pass TLS connections to its backend, if the Ingress asks for it and the
+// gateway need not see the requests. An external name could lead back to the gateway, in a loop.
+func (c *compiler) passThrough(rule *routing.Rule, host, path string, to routing.Backend) {
+	switch {
+	case !c.backend.passthrough:
+	case c.class.name != nginxClass:
+		c.problemf("ssl-passthrough has an effect only in the class nginx")
+	case limitsAccess(rule) || len(c.locations) > 0:
+		c.problemf("ssl-passthrough has no effect, because the gateway must check the requests")
+	case host == "" || len(path) > 1 || to.Address != "":
+		c.problemf("ssl-passthrough has an effect only for the path / of a host name, and a Service with pods")
+	default:
+		rule.Passthrough = true
+	}
+}
+
 // backendFor returns the backend of a path. If it does not exist, its requests get the status 503.
 func (c *compiler) backendFor(b networkingv1.IngressBackend) routing.Backend {
 	backend, err := c.resolve(b)
 	if err != nil {
-		c.problemf("requests get the status 503: %s", err)
+		c.failf("requests get the status 503: %s", err)
 		return routing.Backend{Weight: 1, Namespace: c.in.Namespace, Status: http.StatusServiceUnavailable}
 	}
 	return backend
@@ -79,10 +107,17 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 	return backend, err
 }
 
-// protocol returns how to connect to a port. Without an annotation, it depends on the Service as in
-// Traefik: its port 443, and ports whose name starts with https, use TLS.
+// protocol returns how to connect to a port. Without an annotation, ingress-nginx uses HTTP. For other
+// classes it depends on the Service as in Traefik: its port 443, and ports whose name starts with https,
+// use TLS.
 func (c *compiler) protocol(s *corev1.Service, port corev1.ServicePort) (routing.BackendProtocol, *routing.BackendTLS, error) {
-	name := cmp.Or(c.backend.protocol, strings.ToUpper(s.Annotations[traefikPrefix+"service.serversscheme"]))
+	name := c.backend.protocol
+	if c.class.name != nginxClass || c.class.declared {
+		name = cmp.Or(name, strings.ToUpper(s.Annotations[traefikPrefix+"service.serversscheme"]))
+	}
+	if c.class.name == nginxClass {
+		name = cmp.Or(name, "HTTP")
+	}
 	if name == "" && port.AppProtocol != nil {
 		name = strings.ToUpper(strings.TrimPrefix(*port.AppProtocol, "kubernetes.io/"))
 	}
@@ -113,13 +148,4 @@ func externalAddress(s *corev1.Service, port int32, domain string) (string, erro
 		return "", fmt.Errorf("the external name %s of Service %s is not a DNS name outside the cluster", s.Spec.ExternalName, s.Name)
 	}
 	return net.JoinHostPort(name+".", strconv.Itoa(int(port))), nil // the dot prevents the search domains of the cluster
-}
-
-// stickyCookie returns the name of the cookie that Traefik's annotations of a Service enable.
-func (c *compiler) stickyCookie(service string) string {
-	s := c.found.services[service]
-	if s == nil || s.Annotations[traefikPrefix+"service.sticky.cookie"] != "true" {
-		return ""
-	}
-	return cmp.Or(s.Annotations[traefikPrefix+"service.sticky.cookie.name"], defaultCookie)
 }

@@ -52,7 +52,7 @@ func (r *reconciler) certificates() []string {
 			continue
 		}
 		users := r.referring(object)
-		i := slices.IndexFunc(users, func(in *networkingv1.Ingress) bool { return hasCertificate(in, name) })
+		i := slices.IndexFunc(users, func(s source) bool { return hasCertificate(s.Ingress, name) })
 		for _, s := range r.publishedFor(object) {
 			if i >= 0 {
 				list = append(list, certificate{s.Name, users[i].CreationTimestamp.Time})
@@ -75,12 +75,8 @@ func hasCertificate(in *networkingv1.Ingress, secret string) bool {
 // publishCertificate publishes the certificate in a Secret if an Ingress uses it.
 func (r *reconciler) publishCertificate(ctx context.Context, namespace, name string) error {
 	object, set := key(secretKind, namespace, name), newSet()
-	for _, in := range r.referring(object) {
-		served, err := r.serves(in)
-		if err != nil {
-			return err
-		}
-		if !served || !hasCertificate(in, name) {
+	for _, s := range r.referring(object) {
+		if _, served := r.classOf(s); !served || !hasCertificate(s.Ingress, name) {
 			continue
 		}
 		secret, err := r.client.CoreV1().Secrets(namespace).Get(ctx, name, metav1.GetOptions{})

@@ -31,6 +31,9 @@ func TestServes(t *testing.T) {
 		"class of kelp":                 {ptr.To("kelp"), "", []*networkingv1.IngressClass{kelp, nginx}, true},
 		"another class of kelp":         {ptr.To("traefik"), "", []*networkingv1.IngressClass{kelp, traefik}, true},
 		"class of another controller":   {ptr.To("nginx"), "", []*networkingv1.IngressClass{kelp, nginx}, false},
+		"nginx without its class":       {ptr.To("nginx"), "", []*networkingv1.IngressClass{kelp}, true},
+		"traefik in an annotation":      {nil, "traefik", []*networkingv1.IngressClass{kelp, nginx}, true},
+		"nginx with another class name": {nil, "nginx", []*networkingv1.IngressClass{kelp, class("public", "k8s.io/ingress-nginx", 0)}, false},
 		"missing class":                 {ptr.To("other"), "", []*networkingv1.IngressClass{kelp}, false},
 		"annotation":                    {nil, "kelp", []*networkingv1.IngressClass{kelp}, true},
 		"annotation for another one":    {nil, "nginx", []*networkingv1.IngressClass{kelp, nginx}, false},
@@ -44,7 +47,7 @@ func TestServes(t *testing.T) {
 		if test.annotation != "" {
 			in.Annotations = map[string]string{classAnnotation: test.annotation}
 		}
-		if got := serves(in, test.classes); got != test.want {
+		if got := Serves(in, test.classes); got != test.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -1,8 +1,8 @@
 package ingress
 
 import (
-	"cmp"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,7 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 )
 
 // objects are the objects that an Ingress refers to, by name. Those that do not exist are missing.
@@ -19,33 +21,51 @@ type objects struct {
 	services   map[string]*corev1.Service
 	secrets    map[string]*corev1.Secret
 	configMaps map[string]*corev1.ConfigMap
+	traefik    traefik.Objects
+}
+
+func newObjects(domain string) objects {
+	return objects{domain: domain, services: map[string]*corev1.Service{}, secrets: map[string]*corev1.Secret{}, configMaps: map[string]*corev1.ConfigMap{}}
 }
 
 // compiler computes the route of an Ingress.
 type compiler struct {
 	*annotations
 	in      *networkingv1.Ingress
+	class   class
 	found   objects
 	base    routing.Rule // what applies to all rules
 	backend backendOptions
 	paths   pathOptions
 	hosts   map[string]bool // host names of the rules; "" is any name
 	route   routing.Route
+	set     *documents.Set // gets the certificate for backends
+
+	// The steps of each rule are before, auth and after. Certificate is a part of before.
+	before, after, certificate []routing.Step
+	auth                       *routing.ForwardAuth
+	locations                  []routing.Rule // of snippets
 }
 
-func newCompiler(in *networkingv1.Ingress, found objects) *compiler {
+func newCompiler(in *networkingv1.Ingress, class class, found objects) *compiler {
 	return &compiler{
-		annotations: &annotations{all: in.Annotations, known: map[string]bool{}}, in: in, found: found, hosts: map[string]bool{},
+		annotations: &annotations{all: in.Annotations, known: map[string]bool{}}, in: in, class: class, found: found, set: newSet(), hosts: map[string]bool{},
 		route: routing.Route{Kind: ingressKind, Namespace: in.Namespace, Name: in.Name, Created: in.CreationTimestamp.UTC()},
 	}
 }
 
 // compile returns the route of the Ingress, and its problems for the user.
 func (c *compiler) compile() (routing.Route, []string) {
-	if c.enabled("canary", false) {
-		// It has the host and paths of another Ingress.
-		return c.route, []string{"it is not served, because canary is not supported: use an HTTPRoute with weights"}
+	c.dropForeign(c.class)
+	switch {
+	case c.enabled("canary", false): // it has the host and paths of another Ingress
+		c.failf("it is not served, because canary is not supported: use an HTTPRoute with weights")
+		return c.route, c.problems
+	case tooLarge(c.in):
+		c.failf("it is not served, because it has too many hosts and paths: divide it")
+		return c.route, c.problems
 	}
+	c.route.AcrossHosts = c.class.name == traefikClass
 	var err error
 	if c.route.Issuer, err = routing.IssuerOf(c.in.Annotations); err != nil {
 		c.problemf("%s", err)
@@ -54,24 +74,33 @@ func (c *compiler) compile() (routing.Route, []string) {
 	c.traffic()
 	c.readBackendOptions()
 	c.readPathOptions()
+	c.readSteps()
 	listeners := c.listeners()
 	for _, r := range c.rules() {
 		c.addHost(r)
 	}
 	if b := c.in.Spec.DefaultBackend; b != nil {
-		c.add(c.ruleFor(""), "", c.backendFor(*b))
+		c.addDefault("", *b)
 	}
 	c.attach(listeners)
 	c.checkCertificates()
 	if names := c.unsupported(); len(names) > 0 {
 		c.problemf("annotations that kelp does not support: %s", strings.Join(names, ", "))
 	}
-	if c.rejected {
-		for i, r := range c.route.Rules {
-			c.route.Rules[i] = routing.Rule{Hostnames: r.Hostnames, Matches: r.Matches, Status: http.StatusServiceUnavailable}
-		}
-	}
+	c.closeIfRejected()
 	return c.route, c.problems
+}
+
+// closeIfRejected replaces all rules if kelp cannot limit the access to them.
+func (c *compiler) closeIfRejected() {
+	for i := 0; c.rejected && i < len(c.route.Rules); i++ {
+		r := &c.route.Rules[i]
+		*r = routing.Rule{Hostnames: r.Hostnames, Matches: r.Matches, Priority: r.Priority, Status: http.StatusServiceUnavailable}
+	}
+}
+
+func (c *compiler) report() routing.Report {
+	return routing.Report{Kind: c.route.Kind, Namespace: c.in.Namespace, Name: c.in.Name, Failing: c.failing, Problems: c.problems}
 }
 
 // rules returns the rules of the Ingress. What applies to any host is repeated for the hosts with TLS,
@@ -102,6 +131,7 @@ func (c *compiler) addHost(r networkingv1.IngressRule) {
 		rule := c.ruleFor(r.Host)
 		rule.Matches = []routing.Match{{Path: &routing.ValueMatch{Type: routing.Exact, Value: "/"}}}
 		rule.Filters = append(rule.Filters, routing.Filter{Redirect: &routing.Redirect{Path: &routing.PathChange{Full: &root}, Status: http.StatusFound}})
+		rule.Priority = c.priority(r.Host, networkingv1.HTTPIngressPath{Path: "/app-root/"}, rule.Matches[0].Path) // before the path /
 		c.add(rule, r.Host)
 	}
 	if r.HTTP != nil {
@@ -109,38 +139,65 @@ func (c *compiler) addHost(r networkingv1.IngressRule) {
 			c.addPath(r.Host, p)
 		}
 	}
+	for _, l := range c.locations {
+		c.add(l, r.Host)
+	}
 	if b := c.in.Spec.DefaultBackend; b != nil && r.Host != "" {
-		c.add(c.ruleFor(r.Host), r.Host, c.backendFor(*b))
+		c.addDefault(r.Host, *b)
 	}
 	c.addOtherWWW(r.Host)
 }
 
+// addDefault adds the rule for the requests of a host that no other rule accepts.
+func (c *compiler) addDefault(host string, b networkingv1.IngressBackend) {
+	rule := c.ruleFor(host)
+	if c.class.name == traefikClass || c.ranked() {
+		rule.Priority = math.MinInt32
+	}
+	limitCookie(&rule, "/")
+	c.add(rule, host, c.backendFor(b))
+}
+
 func (c *compiler) addPath(host string, p networkingv1.HTTPIngressPath) {
-	match, rewrite, err := c.paths.match(p)
-	if err != nil {
-		c.problemf("path %s: %s", p.Path, err)
+	rule, rewrite := c.ruleFor(host), routing.Rewrite{Hostname: c.paths.vhost}
+	match, err := c.match(p)
+	if err == nil {
+		rewrite.Path, err = c.rewrite(&rule, p, match)
+	}
+	if err != nil && limitsAccess(&rule) {
+		// Another rule could serve the path without the checks.
+		fixed, _ := cutExpression(p.Path)
+		c.failf("requests for %s get the status 503: path %s: %s", fixed, p.Path, err)
+		c.add(routing.Rule{Matches: []routing.Match{{Path: routing.TextPrefix(fixed)}}, Status: http.StatusServiceUnavailable, Priority: c.priority(host, p, &routing.ValueMatch{})}, host)
+		return
+	} else if err != nil {
+		c.failf("path %s: %s", p.Path, err)
 		return
 	}
-	rule := c.ruleFor(host)
-	rule.Matches = []routing.Match{{Path: &match}}
-	if redirect := c.paths.redirect; redirect != nil {
-		rule.Filters = append(rule.Filters, routing.Filter{Redirect: redirect})
+	rule.Matches, rule.Priority = []routing.Match{{Path: match}}, c.priority(host, p, match)
+	if c.paths.redirect != nil {
+		if c.paths.filter != nil {
+			rule.Filters = append(rule.Filters, routing.Filter{Redirect: c.paths.filter})
+		}
+		if c.paths.filter == nil || c.class.name == nginxClass {
+			rule.Steps = append(rule.Steps, *c.paths.redirect)
+		}
 		c.add(rule, host)
 		return
-	}
-	if host := c.paths.vhost; host != "" {
-		rewrite.Hostname = host
 	}
 	if rewrite != (routing.Rewrite{}) {
 		rule.Filters = append(rule.Filters, routing.Filter{Rewrite: &rewrite})
 	}
-	c.add(rule, host, c.backendFor(p.Backend))
+	limitCookie(&rule, p.Path)
+	backend := c.backendFor(p.Backend)
+	c.passThrough(&rule, host, p.Path, backend)
+	c.add(rule, host, backend)
 }
 
 // ruleFor returns a rule for a host with the settings of all rules.
 func (c *compiler) ruleFor(host string) routing.Rule {
 	rule := c.base
-	rule.Filters = slices.Clone(c.base.Filters)
+	rule.Filters, rule.Steps = slices.Clone(c.base.Filters), c.stepsFor(host)
 	if c.paths.forceHTTPS || c.paths.redirectHTTPS && c.hasTLS(host) {
 		rule.RedirectHTTPS = http.StatusPermanentRedirect
 	}
@@ -158,7 +215,7 @@ func (c *compiler) add(rule routing.Rule, host string, backends ...routing.Backe
 		}
 	}
 	for _, b := range backends {
-		rule.StickyCookie = cmp.Or(rule.StickyCookie, c.stickyCookie(b.Service))
+		c.readService(&rule, b.Service)
 	}
 	rule.Backends = backends
 	c.route.Rules = append(c.route.Rules, rule)
@@ -191,26 +248,6 @@ func (c *compiler) attach(listeners []string) {
 	}
 }
 
-// listeners returns the listeners that serve the Ingress. Traefik's names for them are entry points.
-func (c *compiler) listeners() []string {
-	text := c.traefik("router.entrypoints")
-	if text == "" {
-		return listenerNames
-	}
-	var list []string
-	for name := range strings.SplitSeq(text, ",") {
-		switch strings.TrimSpace(name) {
-		case "web", listenerHTTP:
-			list = append(list, listenerHTTP)
-		case "websecure", listenerHTTPS:
-			list = append(list, listenerHTTPS)
-		default:
-			c.problemf("router.entrypoints: %q is not web or websecure", strings.TrimSpace(name))
-		}
-	}
-	return list
-}
-
 // checkCertificates reports Secrets that are not certificates. cert-manager creates them later.
 func (c *compiler) checkCertificates() {
 	for name := range c.in.Annotations {
@@ -220,7 +257,7 @@ func (c *compiler) checkCertificates() {
 	}
 	checked := map[string]bool{"": true}
 	for _, t := range c.in.Spec.TLS {
-		if checked[t.SecretName] {
+		if checked[t.SecretName] || c.found.secrets[t.SecretName] == assumedSecret {
 			continue
 		}
 		checked[t.SecretName] = true

@@ -21,7 +21,8 @@ import (
 func load(t *testing.T, text []byte) (*networkingv1.Ingress, objects) {
 	t.Helper()
 	in := &networkingv1.Ingress{}
-	found := objects{domain: "cluster.local", services: map[string]*corev1.Service{}, secrets: map[string]*corev1.Secret{}, configMaps: map[string]*corev1.ConfigMap{}}
+	found := newObjects("cluster.local")
+	found.traefik = (&Files{}).traefikObjects()
 	for _, document := range bytes.Split(text, []byte("\n---\n")) {
 		decode := func(o any) {
 			if err := yaml.UnmarshalStrict(document, o); err != nil {
@@ -48,6 +49,12 @@ func load(t *testing.T, text []byte) (*networkingv1.Ingress, objects) {
 	return in, found
 }
 
+func compilerFor(t *testing.T, text []byte) *compiler {
+	t.Helper()
+	in, found := load(t, text)
+	return newCompiler(in, class{name: "kelp"}, found)
+}
+
 // The golden files contain the routing documents and the problems for the Ingresses in testdata.
 func TestCompile(t *testing.T) {
 	t.Parallel()
@@ -60,7 +67,7 @@ func TestCompile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		route, problems := newCompiler(load(t, text)).compile()
+		route, problems := compilerFor(t, text).compile()
 		var out bytes.Buffer
 		encoder := json.NewEncoder(&out)
 		encoder.SetEscapeHTML(false)
@@ -99,7 +106,7 @@ func compileWith(t *testing.T, annotations map[string]string) (routing.Route, st
 		}
 		in.Annotations[name] = value
 	}
-	route, problems := newCompiler(in, found).compile()
+	route, problems := newCompiler(in, class{name: "kelp"}, found).compile()
 	return route, strings.Join(problems, "\n")
 }
 
@@ -108,26 +115,26 @@ func compileWith(t *testing.T, annotations map[string]string) (routing.Route, st
 func TestUnsupportedAccessLimitsRejectRequests(t *testing.T) {
 	t.Parallel()
 	for name, annotations := range map[string]map[string]string{
-		"external authentication":   {"auth-url": "https://auth.example.com"},
-		"client certificates":       {"auth-tls-secret": "shop/ca"},
-		"digest authentication":     {"auth-type": "digest", "auth-secret": "empty"},
-		"missing users":             {"auth-type": "basic", "auth-secret": "missing"},
-		"no users":                  {"auth-type": "basic", "auth-secret": "empty"},
-		"users of another one":      {"auth-type": "basic", "auth-secret": "bank/users"},
-		"invalid address":           {"whitelist-source-range": "10.0.0.0/8,office"},
-		"all addresses denied":      {"denylist-source-range": "0.0.0.0/0,::/0"},
-		"snippet":                   {"server-snippet": "location /metrics { deny all; }"},
-		"unverified backend":        {"proxy-ssl-verify": "on"},
-		"middleware of Traefik":     {traefikPrefix + "router.middlewares": "shop-auth@kubernetescrd"},
-		"client options of Traefik": {traefikPrefix + "router.tls.options": "shop-mtls@kubernetescrd"},
+		"authentication by any host": {"auth-url": "https://$host/auth"},
+		"client certificates":        {"auth-tls-secret": "shop/ca"},
+		"digest authentication":      {"auth-type": "digest", "auth-secret": "empty"},
+		"missing users":              {"auth-type": "basic", "auth-secret": "missing"},
+		"no users":                   {"auth-type": "basic", "auth-secret": "empty"},
+		"users of another one":       {"auth-type": "basic", "auth-secret": "bank/users"},
+		"invalid address":            {"whitelist-source-range": "10.0.0.0/8,office"},
+		"all addresses denied":       {"denylist-source-range": "0.0.0.0/0,::/0"},
+		"snippet":                    {"server-snippet": "limit_except GET { deny all; }"},
+		"unverified backend":         {"proxy-ssl-verify": "on"},
+		"middleware of Traefik":      {traefikPrefix + "router.middlewares": "shop-auth@kubernetescrd"},
+		"client options of Traefik":  {traefikPrefix + "router.tls.options": "shop-mtls@kubernetescrd"},
 	} {
 		route, problems := compileWith(t, annotations)
 		if len(route.Rules) != 1 || route.Rules[0].Status != 503 || len(route.Rules[0].Backends) > 0 || !strings.Contains(problems, "all requests get the status 503: ") {
 			t.Errorf("%s: %+v, %s", name, route.Rules, problems)
 		}
 	}
-	if route, problems := compileWith(t, map[string]string{"configuration-snippet": `more_set_headers "X-A: b";`}); route.Rules[0].Status != 0 || !strings.Contains(problems, "configuration-snippet") {
-		t.Errorf("a snippet with a header: %+v, %s", route.Rules, problems)
+	if route, problems := compileWith(t, map[string]string{"configuration-snippet": `sub_filter allow deny;`}); route.Rules[0].Status != 0 || !strings.Contains(problems, "sub_filter") {
+		t.Errorf("a snippet that limits nothing: %+v, %s", route.Rules, problems)
 	}
 	if route, problems := compileWith(t, map[string]string{"canary": "true"}); len(route.Rules)+len(route.Attachments) > 0 || problems == "" {
 		t.Errorf("a canary Ingress is served: %+v", route)
@@ -139,7 +146,7 @@ func TestOtherNamespacesAreNotAccessible(t *testing.T) {
 	t.Parallel()
 	in, _ := load(t, []byte(simple))
 	in.Annotations = map[string]string{}
-	for _, name := range []string{authSecret, backendCASecret, customHeaders} {
+	for _, name := range []string{authSecret, backendCASecret, clientCASecret, authHeaders, customHeaders} {
 		in.Annotations[nginxPrefix+name] = "bank/users"
 	}
 	if got := strings.Join(references(in), " "); got != "Service/shop/web" {
@@ -154,7 +161,7 @@ func TestOtherNamespacesAreNotAccessible(t *testing.T) {
 func TestInvalidValuesAreReported(t *testing.T) {
 	t.Parallel()
 	for name, value := range map[string]string{
-		"proxy-body-size": "8 MB", "proxy-read-timeout": "1m", "ssl-redirect": "maybe", "affinity": "ip", "permanent-redirect": "/elsewhere", "temporal-redirect": "https://$host/",
+		"proxy-body-size": "8 MB", "proxy-read-timeout": "1m", "ssl-redirect": "maybe", "affinity": "ip", "permanent-redirect": "/elsewhere", "temporal-redirect": "https://$geoip_city/",
 		"permanent-redirect-code": "200", "cors-max-age": "long", "custom-headers": "bank/headers", "backend-protocol": "FCGI",
 		traefikPrefix + "router.entrypoints": "internal", traefikPrefix + "router.pathmatcher": "Header",
 	} {
@@ -193,10 +200,10 @@ func TestAnnotationsAreDocumented(t *testing.T) {
 	}
 	_, table, _ := strings.Cut(string(page), "| ingress-nginx | Traefik | effect |")
 	table, _, _ = strings.Cut(table, "\n\n")
-	c := newCompiler(load(t, []byte(simple)))
+	c := compilerFor(t, []byte(simple))
 	c.compile()
 	supported := c.known
-	for _, name := range append([]string{nginxPrefix + "canary"}, limitsAccess...) {
+	for _, name := range []string{nginxPrefix + "canary", tlsOptions} {
 		delete(supported, name)
 	}
 	for line := range strings.Lines(table) {

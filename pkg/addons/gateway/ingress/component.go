@@ -7,10 +7,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // workers is the number of objects that are processed at the same time.
@@ -26,50 +29,65 @@ type Options struct {
 
 // Controller publishes routing documents for Ingresses, and writes their status.
 type Controller struct {
-	opts  Options
-	ready atomic.Bool
+	opts    Options
+	ready   atomic.Bool
+	watches watchhealth.Monitor
 }
 
 // New returns a Controller that is not running.
 func New(opts Options) *Controller { return &Controller{opts: opts} }
 
-// Ready returns nil when Ingresses and what they refer to have been listed.
+// Ready returns nil when Ingresses and what they refer to have been listed, and no watch keeps failing.
 func (c *Controller) Ready(context.Context) error {
-	if !c.ready.Load() {
-		return errors.New("ingresses have not been listed yet")
+	if err := c.watches.Err(); err != nil || c.ready.Load() {
+		return err
 	}
-	return nil
+	return errors.New("ingresses have not been listed yet")
 }
 
-func (c *Controller) connect() (kubernetes.Interface, metadata.Interface, error) {
+// clients are the clients of the API server.
+type clients struct {
+	kube     kubernetes.Interface
+	metadata metadata.Interface
+	dynamic  dynamic.Interface
+}
+
+func (c *Controller) connect() (all clients, err error) {
 	config, err := kubeclient.Config(c.opts.Kubeconfig)
 	if err != nil {
-		return nil, nil, err
+		return all, err
 	}
 	config.UserAgent = "kelp-ingress"
-	client, err := kubernetes.NewForConfig(config)
-	if err != nil {
-		return nil, nil, fmt.Errorf("create client: %w", err)
+	c.watches.Observe(config)
+	var problems [3]error
+	all.kube, problems[0] = kubernetes.NewForConfig(config)
+	all.metadata, problems[1] = metadata.NewForConfig(config)
+	all.dynamic, problems[2] = dynamic.NewForConfig(config)
+	if err := errors.Join(problems[:]...); err != nil {
+		return all, fmt.Errorf("create clients: %w", err)
 	}
-	names, err := metadata.NewForConfig(config)
-	if err != nil {
-		return nil, nil, fmt.Errorf("create metadata client: %w", err)
-	}
-	return client, names, nil
+	return all, nil
 }
 
 // Run publishes documents until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
-	client, names, err := c.connect()
+	all, err := c.connect()
 	if err != nil {
 		return err
 	}
-	r, stop, err := watch(ctx, client, names)
+	if err := traefik.Install(ctx, all.dynamic); err != nil {
+		return err
+	}
+	r, stop, err := watch(ctx, all)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	r.domain = c.opts.ClusterDomain
+	if ctx.Err() != nil { // the caches are incomplete
+		r.queue.ShutDown()
+		return nil
+	}
 	c.ready.Store(true)
 	defer c.ready.Store(false)
 	var running sync.WaitGroup

@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,9 +41,16 @@ func TestLargeIngressesAreRejected(t *testing.T) {
 
 func TestLargeAnnotationsAreRejected(t *testing.T) {
 	t.Parallel()
-	options := pathOptions{target: "/" + strings.Repeat("$1", 1000)}
-	if _, _, err := options.match(networkingv1.HTTPIngressPath{Path: "/(.*)"}); err == nil {
+	if s := newSite(t, ingressWith("kelp", "n/rewrite-target: /"+strings.Repeat("$1", 1000), "Specific /(.*) web")); !strings.Contains(s.problems, "groups") {
 		t.Error("the new path can be a thousand times as long")
+	}
+	many := slices.Repeat([]string{"Prefix /a web"}, 500)
+	if s := newSite(t, ingressWith("kelp", "n/configuration-snippet: '"+strings.Repeat("add_header a b;", 400)+"'", many...)); !strings.Contains(s.problems, "too long") {
+		t.Errorf("each path has a copy of a long snippet: %q", s.problems)
+	}
+	large := middleware("m", "headers: {referrerPolicy: "+strings.Repeat("a", 100_000)+"}")
+	if s := newSite(t, ingressRoute("", slices.Repeat([]string{"Host('a.test') -> web, middlewares: [{name: m}]"}, 50)...)+large); !strings.Contains(s.problems, "too large") {
+		t.Errorf("each route has a copy of a large Middleware: %q", s.problems)
 	}
 	var denied []string
 	for i := range 200 {

@@ -1,16 +1,15 @@
 package ingress
 
 import (
-	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/ingress/snippet"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
@@ -18,39 +17,47 @@ import (
 type pathOptions struct {
 	redirectHTTPS bool // if the host has TLS
 	forceHTTPS    bool
-	regex         bool              // paths are regular expressions
-	traefik       routing.MatchType // of paths with the type ImplementationSpecific
-	target        string            // replaces the path
-	vhost         string            // replaces the host name
+	regex         bool   // paths are regular expressions
+	matcher       string // of Traefik, for paths with the type ImplementationSpecific
+	priority      int64
+	target        string // replaces the path
+	vhost         string // replaces the host name
 	appRoot       string
 	otherWWW      bool // redirect from the name with www. to the one without, or the other way round
 	aliases       []string
-	redirect      *routing.Redirect
+	// redirect answers all requests. Pods of format 2 use the filter instead, or else reject them.
+	redirect *routing.Step
+	filter   *routing.Redirect
 }
 
 func (c *compiler) readPathOptions() {
 	c.paths = pathOptions{
-		redirectHTTPS: c.enabled("ssl-redirect", true), forceHTTPS: c.enabled("force-ssl-redirect", false),
-		regex: c.enabled("use-regex", false), target: c.nginx("rewrite-target"), vhost: c.nginx("upstream-vhost"), appRoot: c.nginx("app-root"),
-		otherWWW: c.enabled("from-to-www-redirect", false), aliases: c.aliases(), traefik: routing.Prefix,
+		redirectHTTPS: c.enabled("ssl-redirect", c.class.name != traefikClass), forceHTTPS: c.enabled("force-ssl-redirect", false),
+		regex: c.enabled("use-regex", false), target: c.nginx("rewrite-target"), vhost: c.plain("upstream-vhost"), appRoot: c.plain("app-root"),
+		otherWWW: c.enabled("from-to-www-redirect", false), aliases: c.aliases(), matcher: c.traefik("router.pathmatcher"),
 	}
-	switch matcher := c.traefik("router.pathmatcher"); matcher {
-	case "", "PathPrefix":
-	case "Path":
-		c.paths.traefik = routing.Exact
-	case "PathRegexp":
-		c.paths.traefik = routing.RegularExpression
-	default:
-		c.problemf("router.pathmatcher: %q is not Path, PathPrefix or PathRegexp", matcher)
+	// In ingress-nginx, one path that is rewritten makes all of them regular expressions.
+	rewrites := slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool {
+		return r.HTTP != nil && slices.ContainsFunc(r.HTTP.Paths, c.paths.rewrites)
+	})
+	c.paths.regex = c.paths.regex || strings.Contains(c.paths.target, "$") || rewrites && c.class.name == nginxClass
+	if !slices.Contains([]string{"", "Path", "PathPrefix", "PathRegexp"}, c.paths.matcher) {
+		c.problemf("router.pathmatcher: %q is not Path, PathPrefix or PathRegexp", c.paths.matcher)
 	}
-	c.paths.redirect = c.redirect("permanent-redirect", http.StatusMovedPermanently)
-	if temporal := c.redirect("temporal-redirect", http.StatusFound); temporal != nil {
-		c.paths.redirect = temporal
+	if text := c.traefik("router.priority"); text != "" && c.class.name != traefikClass {
+		c.problemf("router.priority has an effect only in the class traefik")
+	} else if text != "" {
+		var err error
+		if c.paths.priority, err = strconv.ParseInt(text, 10, 64); err != nil {
+			c.problemf("router.priority: %q is not a number", text)
+		}
 	}
+	c.readRedirect("permanent-redirect", http.StatusMovedPermanently)
+	c.readRedirect("temporal-redirect", http.StatusFound)
 }
 
-// redirect returns the redirect of an annotation, or nil.
-func (c *compiler) redirect(name string, status int) *routing.Redirect {
+// readRedirect reads an annotation that redirects all requests.
+func (c *compiler) readRedirect(name string, status int) {
 	target, code := c.nginx(name), c.nginx(name+"-code")
 	if n, err := strconv.Atoi(code); err == nil && n >= 300 && n <= 308 {
 		status = n
@@ -58,13 +65,24 @@ func (c *compiler) redirect(name string, status int) *routing.Redirect {
 		c.problemf("%s-code: %q is not the status of a redirect", name, code)
 	}
 	if target == "" {
-		return nil
+		return
 	}
+	location, err := routing.ParseTemplate(target)
+	if err != nil || !snippet.IsURL(target) {
+		c.problemf("%s: %q is not a URL, or has a variable that is not supported", name, target)
+		return
+	}
+	c.paths.filter = simpleRedirect(target, status)
+	c.paths.redirect = &routing.Step{Optional: c.paths.filter != nil, Respond: &routing.Response{Status: status, Location: location}}
+}
+
+// simpleRedirect returns the filter for a target without a query and with few variables, or nil. Unlike
+// nginx, it keeps the query of the request.
+func simpleRedirect(target string, status int) *routing.Redirect {
 	target, keepPath := strings.CutSuffix(target, "$request_uri")
 	target, keepScheme := strings.CutPrefix(target, "$scheme:")
 	u, err := url.Parse(target)
 	if err != nil || u.Host == "" || strings.Contains(target, "$") || u.RawQuery != "" || keepPath && strings.Trim(u.Path, "/") != "" {
-		c.problemf("%s: %q is not a URL without variables and query; only $request_uri at the end is supported", name, c.all[nginxPrefix+name])
 		return nil
 	}
 	r := &routing.Redirect{Hostname: u.Hostname(), Status: status}
@@ -80,47 +98,6 @@ func (c *compiler) redirect(name string, status int) *routing.Redirect {
 	}
 	return r
 }
-
-// match returns the condition for a path, and the change of the path.
-func (o pathOptions) match(p networkingv1.HTTPIngressPath) (routing.ValueMatch, routing.Rewrite, error) {
-	var rewrite routing.Rewrite
-	path, kind := "/"+strings.TrimPrefix(p.Path, "/"), routing.Prefix
-	if p.PathType != nil && *p.PathType == networkingv1.PathTypeExact {
-		kind = routing.Exact
-	} else if p.PathType == nil || *p.PathType == networkingv1.PathTypeImplementationSpecific {
-		kind = o.traefik
-	}
-	// In ingress-nginx, the target refers to groups of the path.
-	if kind != routing.Exact && (o.regex || strings.Contains(o.target, "$")) {
-		kind = routing.RegularExpression
-	}
-	m := routing.ValueMatch{Type: kind, Value: path}
-	if kind == routing.RegularExpression {
-		m.Value = pattern(p.Path)
-		if _, err := routing.CompileExpression(m.Value, true); err != nil {
-			return m, rewrite, fmt.Errorf("not a regular expression: %w", err)
-		}
-	}
-	if o.target == "" {
-		return m, rewrite, nil
-	}
-	if strings.Count(o.target, "$") > maxGroups {
-		return m, rewrite, fmt.Errorf("rewrite-target refers to more than %d groups", maxGroups)
-	}
-	target := group.ReplaceAllString(o.target, "$${$1}")
-	rewrite.Path = &routing.PathChange{Full: &target}
-	if kind == routing.RegularExpression {
-		rewrite.Path.Pattern = m.Value
-	}
-	return m, rewrite, nil
-}
-
-// group matches a reference of nginx to a group, which has one digit.
-var group = regexp.MustCompile(`\$([0-9])`)
-
-// pattern returns the regular expression for a path. As in ingress-nginx, it ignores case, and matches
-// the beginning of a path.
-func pattern(path string) string { return "(?i)^(?:" + strings.TrimPrefix(path, "^") + ").*" }
 
 // addOtherWWW redirects requests for the host with www. to the one without, or the other way round.
 func (c *compiler) addOtherWWW(host string) {

@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -20,22 +21,25 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
-// reconciler publishes the documents of the objects in its queue: of Ingresses, of the Secrets with
-// their certificates, and of the listeners.
+// reconciler publishes the documents of the objects in its queue: of Ingresses and IngressRoutes, of
+// the Secrets with their certificates, and of the listeners.
 type reconciler struct {
-	client    kubernetes.Interface
-	domain    string
-	queue     workqueue.TypedRateLimitingInterface[string]
-	ingresses cache.Indexer
-	published cache.Indexer
-	services  corelisters.ServiceLister
-	classes   networkinglisters.IngressClassLister
+	client      kubernetes.Interface
+	domain      string
+	queue       workqueue.TypedRateLimitingInterface[string]
+	sources     map[string]cache.Indexer // Ingresses and IngressRoutes, by kind
+	middlewares cache.Indexer
+	uses        uses
+	published   cache.Indexer
+	services    corelisters.ServiceLister
+	classes     networkinglisters.IngressClassLister
 
 	mu       sync.Mutex
-	problems map[string]*problem // by key of the Ingress
+	problems map[string]problem // by key of the source
 }
 
 // next processes an object of the queue. It returns false when the queue is shut down.
@@ -61,49 +65,71 @@ func (r *reconciler) reconcile(ctx context.Context, object string) error {
 	switch kind, namespace, name := parse(object); {
 	case kind == ingressKind && namespace == "":
 		return r.publishListener(ctx, name)
-	case kind == ingressKind:
-		return r.reconcileIngress(ctx, object)
+	case r.sources[kind] != nil:
+		return r.reconcileSource(ctx, object)
 	case kind == secretKind:
 		return r.publishCertificate(ctx, namespace, name)
 	}
 	return nil
 }
 
-// reconcileIngress publishes the route of an Ingress, and updates its status and events.
-func (r *reconciler) reconcileIngress(ctx context.Context, object string) error {
-	_, namespace, name := parse(object)
-	cached, exists, err := r.ingresses.GetByKey(namespace + "/" + name)
+// reconcileSource publishes the route of an Ingress or IngressRoute, and updates its status and events.
+func (r *reconciler) reconcileSource(ctx context.Context, object string) error {
+	kind, namespace, name := parse(object)
+	cached, exists, err := r.sources[kind].GetByKey(namespace + "/" + name)
 	if err != nil {
-		return fmt.Errorf("get ingress %s/%s: %w", namespace, name, err)
+		return fmt.Errorf("get %s: %w", object, err)
 	}
+	r.uses.forget(object)
 	if !exists {
 		r.forget(object)
 		return r.publish(ctx, object, newSet())
 	}
-	in := cached.(*networkingv1.Ingress)
-	served, err := r.serves(in)
-	if err != nil {
-		return err
-	}
-	set := newSet()
-	switch {
-	case served && tooLarge(in):
-		r.report(ctx, in, []string{"it is not served, because it has too many hosts and paths: divide it"})
-	case served:
-		found, err := r.read(ctx, in)
-		if err != nil {
+	s, set := sourceOf(cached), newSet()
+	class, served := r.classOf(s)
+	var problems []string
+	if served {
+		if set, problems, err = r.compile(ctx, s, class); err != nil {
 			return err
 		}
-		route, problems := newCompiler(in, found).compile()
-		if err := set.AddRoute(route); err != nil {
-			problems = append(problems, "it is not served: "+err.Error())
+	} else if s.route != nil && r.lacksClass(s.route) {
+		// Unlike an Ingress, it has no status that shows this.
+		c := newCompiler(s.Ingress, class, objects{})
+		c.route.Kind = traefik.IngressRouteKind
+		c.failf(createClass, classOfRoute(s.route))
+		if set, problems = c.set, c.problems; set.AddRoute(c.route) == nil {
+			set.AddReport(c.report())
 		}
-		r.report(ctx, in, problems)
 	}
-	if err := r.publish(ctx, object, set); err != nil {
+	r.report(ctx, s, problems)
+	if err := r.publish(ctx, object, set); err != nil || s.route != nil {
 		return err
 	}
-	return r.writeStatus(ctx, in, served)
+	return r.writeStatus(ctx, s.Ingress, served)
+}
+
+// compile returns the documents and the problems of an object.
+func (r *reconciler) compile(ctx context.Context, s source, class class) (*documents.Set, []string, error) {
+	found, err := r.read(ctx, s.Ingress)
+	if err != nil {
+		return nil, nil, err
+	}
+	found.traefik = r.traefikObjects(ctx, s.key(), &err)
+	c := newCompiler(s.Ingress, class, found)
+	if s.route != nil {
+		c.compileRoute(s.route)
+	} else {
+		c.compile()
+	}
+	if tooLarge := c.set.AddRoute(c.route); tooLarge != nil {
+		c.rejectf("%s", tooLarge)
+		if c.closeIfRejected(); c.set.AddRoute(c.route) != nil {
+			c.route.Rules, c.route.Attachments, c.problems = nil, nil, []string{"it is not served: " + tooLarge.Error()}
+			err = errors.Join(err, c.set.AddRoute(c.route))
+		}
+	}
+	c.set.AddReport(c.report())
+	return c.set, c.problems, err
 }
 
 func newSet() *documents.Set { return &documents.Set{Source: names.Ingress} }
@@ -123,28 +149,39 @@ func (r *reconciler) publishedFor(object string) []*corev1.Secret {
 	return secrets
 }
 
-func (r *reconciler) serves(in *networkingv1.Ingress) (bool, error) {
-	classes, err := r.classes.List(labels.Everything())
-	if err != nil {
-		return false, fmt.Errorf("list ingress classes: %w", err)
-	}
-	return in.DeletionTimestamp == nil && serves(in, classes), nil
+// classOf returns the class of an object, and whether the gateway serves it.
+func (r *reconciler) classOf(s source) (class, bool) {
+	classes, _ := r.classes.List(labels.Everything()) // a cache returns no errors
+	return s.class(classes)
 }
 
-// referring returns the Ingresses that refer to an object, oldest first.
-func (r *reconciler) referring(object string) []*networkingv1.Ingress {
-	found, _ := r.ingresses.ByIndex(byReference, object) // fails only for unknown indexes
-	list := make([]*networkingv1.Ingress, len(found))
-	for i, o := range found {
-		list[i] = o.(*networkingv1.Ingress)
+// lacksClass reports whether no controller can serve an IngressRoute, because its class does not exist
+// and there is no Traefik.
+func (r *reconciler) lacksClass(route *traefik.IngressRoute) bool {
+	classes, _ := r.classes.List(labels.Everything()) // a cache returns no errors
+	return route.DeletionTimestamp == nil && !slices.ContainsFunc(classes, func(c *networkingv1.IngressClass) bool {
+		return c.Name == classOfRoute(route) || c.Spec.Controller == traefikController
+	})
+}
+
+// referring returns the sources that refer to an object, oldest first.
+func (r *reconciler) referring(object string) (list []source) {
+	for _, store := range r.sources {
+		found, _ := store.ByIndex(byReference, object) // fails only for unknown indexes
+		for _, o := range found {
+			list = append(list, sourceOf(o))
+		}
 	}
-	slices.SortFunc(list, func(a, b *networkingv1.Ingress) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	slices.SortFunc(list, func(a, b source) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	return list
 }
 
 // read returns the objects that an Ingress refers to. Those that do not exist are missing.
 func (r *reconciler) read(ctx context.Context, in *networkingv1.Ingress) (objects, error) {
-	found := objects{domain: r.domain, services: map[string]*corev1.Service{}, secrets: map[string]*corev1.Secret{}, configMaps: map[string]*corev1.ConfigMap{}}
+	found := newObjects(r.domain)
+	if tooLarge(in) {
+		return found, nil
+	}
 	for _, object := range references(in) {
 		var err error
 		switch kind, namespace, name := parse(object); kind {

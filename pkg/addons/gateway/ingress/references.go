@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 // Kinds of the objects in the queue.
@@ -36,34 +37,43 @@ func parse(key string) (kind, namespace, name string) {
 func references(in *networkingv1.Ingress) []string {
 	var list []string
 	add := func(kind, name string) {
-		if name != "" {
+		if validName(name) {
 			list = append(list, key(kind, in.Namespace, name))
 		}
 	}
-	backend := func(b networkingv1.IngressBackend) {
-		if b.Service != nil {
-			add(serviceKind, b.Service.Name)
-		}
-	}
-	if in.Spec.DefaultBackend != nil {
-		backend(*in.Spec.DefaultBackend)
-	}
-	for _, r := range in.Spec.Rules {
-		if r.HTTP != nil {
-			for _, p := range r.HTTP.Paths {
-				backend(p.Backend)
-			}
-		}
+	for _, s := range servicesOf(in) {
+		add(serviceKind, s.Name)
 	}
 	for _, t := range in.Spec.TLS {
 		add(secretKind, t.SecretName)
 	}
-	for _, name := range []string{authSecret, backendCASecret} {
+	for _, name := range []string{authSecret, backendCASecret, clientCASecret} {
 		add(secretKind, localName(in, in.Annotations[nginxPrefix+name]))
 	}
-	add(configMapKind, localName(in, in.Annotations[nginxPrefix+customHeaders]))
+	for _, name := range []string{customHeaders, authHeaders} {
+		add(configMapKind, localName(in, in.Annotations[nginxPrefix+name]))
+	}
 	slices.Sort(list)
 	return slices.Compact(list)
+}
+
+// validName reports whether an object can have a name. The client rejects a request for another one, and
+// the route would never be published.
+func validName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }
+
+// servicesOf returns the backends of an Ingress that are Services.
+func servicesOf(in *networkingv1.Ingress) (list []*networkingv1.IngressServiceBackend) {
+	if in.Spec.DefaultBackend != nil {
+		list = append(list, in.Spec.DefaultBackend.Service)
+	}
+	for _, r := range in.Spec.Rules {
+		if r.HTTP != nil {
+			for _, p := range r.HTTP.Paths {
+				list = append(list, p.Backend.Service)
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(s *networkingv1.IngressServiceBackend) bool { return s == nil })
 }
 
 // localName returns the name of a reference such as NAME or NAMESPACE/NAME, or "" if the namespace is

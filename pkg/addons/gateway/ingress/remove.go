@@ -17,10 +17,11 @@ import (
 // Remove deletes the published documents, and the addresses of the gateway from the status of
 // Ingresses.
 func (c *Controller) Remove(ctx context.Context) error {
-	client, _, err := c.connect()
+	all, err := c.connect()
 	if err != nil {
 		return err
 	}
+	client := all.kube
 	secrets := client.CoreV1().Secrets(routing.Namespace)
 	list, err := secrets.List(ctx, metav1.ListOptions{LabelSelector: routing.SourceLabel + "=" + names.Ingress})
 	if err != nil {

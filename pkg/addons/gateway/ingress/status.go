@@ -3,8 +3,6 @@ package ingress
 import (
 	"context"
 	"fmt"
-	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -15,17 +13,11 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
-const (
-	// fieldManager owns the status of Ingresses that kelp serves.
-	fieldManager = "kelp-ingress"
-	// reportDelay is how long a problem must last before it is reported. kubectl apply can create an
-	// Ingress before its Service.
-	reportDelay = 5 * time.Second
-)
+// fieldManager owns the status of Ingresses that kelp serves.
+const fieldManager = "kelp-ingress"
 
 // writeStatus writes the addresses of the gateway to the status of an Ingress. If kelp no longer
 // serves the Ingress, it removes those that it has written.
@@ -78,49 +70,4 @@ func applyStatus(ctx context.Context, client kubernetes.Interface, in *networkin
 		return fmt.Errorf("update status of ingress %s/%s: %w", in.Namespace, in.Name, err)
 	}
 	return nil
-}
-
-// problem is what is wrong with an Ingress.
-type problem struct {
-	text     string
-	since    time.Time
-	reported bool
-}
-
-// report creates an event about the problems of an Ingress, once for each content.
-func (r *reconciler) report(ctx context.Context, in *networkingv1.Ingress, problems []string) {
-	object, text := key(ingressKind, in.Namespace, in.Name), strings.Join(problems, "; ")
-	if text == "" {
-		r.forget(object)
-		return
-	}
-	if r.isDue(object, text) {
-		kubeclient.Record(ctx, r.client, kubeclient.Event{
-			Object:  corev1.ObjectReference{APIVersion: "networking.k8s.io/v1", Kind: ingressKind, Namespace: in.Namespace, Name: in.Name, UID: in.UID},
-			Warning: true, Reason: "NotSupported", Message: text, Component: names.Ingress, Once: true,
-		})
-	}
-}
-
-// isDue reports whether a problem has to be reported now. If it is new, the Ingress is processed again
-// later.
-func (r *reconciler) isDue(object, text string) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	known := r.problems[object]
-	if known == nil || known.text != text {
-		r.problems[object] = &problem{text: text, since: time.Now()}
-		r.queue.AddAfter(object, reportDelay)
-		return false
-	}
-	due := !known.reported && time.Since(known.since) >= reportDelay
-	known.reported = known.reported || due
-	return due
-}
-
-// forget removes the problems of an Ingress.
-func (r *reconciler) forget(object string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.problems, object)
 }

@@ -1,7 +1,6 @@
 package ingress
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,31 +12,22 @@ import (
 )
 
 // Defaults of ingress-nginx.
-const (
-	defaultCookie = "INGRESSCOOKIE"
-	corsMaxAge    = 1728000
-)
+const corsMaxAge = 1728000
 
 var (
 	corsMethods = []string{"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"}
 	corsHeaders = []string{"DNT", "Keep-Alive", "User-Agent", "X-Requested-With", "If-Modified-Since", "Cache-Control", "Content-Type", "Range", "Authorization"}
 )
 
-// connectionHeaders belong to the connection between the gateway and the client.
-var connectionHeaders = []string{"connection", "content-length", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade"}
-
 // traffic reads limits, headers and cookies.
 func (c *compiler) traffic() {
 	c.base.MaxBodySize = c.bytes("proxy-body-size")
 	c.base.ConnectTimeout = c.seconds("proxy-connect-timeout")
 	c.base.IdleTimeout = max(c.seconds("proxy-read-timeout"), c.seconds("proxy-send-timeout"))
-	affinity, cookie := c.nginx("affinity"), c.nginx("session-cookie-name")
-	if affinity == "cookie" {
-		c.base.StickyCookie = cmp.Or(cookie, defaultCookie)
-	} else if affinity != "" {
-		c.problemf("affinity: %q is not cookie", affinity)
-	}
-	if prefix := c.nginx("x-forwarded-prefix"); prefix != "" {
+	c.readAffinity()
+	if prefix := c.plain("x-forwarded-prefix"); prefix != "" && c.class.name == nginxClass && c.nginx("rewrite-target") == "" {
+		c.problemf("x-forwarded-prefix has no effect without rewrite-target, as in ingress-nginx")
+	} else if prefix != "" {
 		c.filter(routing.Filter{RequestHeaders: &routing.HeaderChange{Set: []routing.Header{{Name: "X-Forwarded-Prefix", Value: prefix}}}})
 	}
 	if headers := c.responseHeaders(); len(headers) > 0 {
@@ -46,6 +36,16 @@ func (c *compiler) traffic() {
 	if cors := c.cors(); cors != nil {
 		c.filter(routing.Filter{CORS: cors})
 	}
+}
+
+// plain returns the value of an annotation that becomes a header, if it has no variables of nginx.
+func (c *compiler) plain(name string) string {
+	value := c.nginx(name)
+	if strings.Contains(value, "$") || !httpguts.ValidHeaderFieldValue(value) {
+		c.problemf("%s: %q has a variable or an invalid character", name, value)
+		return ""
+	}
+	return value
 }
 
 func (c *compiler) filter(f routing.Filter) { c.base.Filters = append(c.base.Filters, f) }
@@ -96,7 +96,7 @@ func (c *compiler) responseHeaders() []routing.Header {
 	var headers []routing.Header
 	for _, header := range slices.Sorted(maps.Keys(config.Data)) {
 		value := config.Data[header]
-		if !httpguts.ValidHeaderFieldName(header) || !httpguts.ValidHeaderFieldValue(value) || slices.Contains(connectionHeaders, strings.ToLower(header)) {
+		if !routing.CanSetHeader(header, value) {
 			c.problemf("%s: ConfigMap %s has the invalid header %q", customHeaders, name, header)
 			continue
 		}

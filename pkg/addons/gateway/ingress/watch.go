@@ -1,7 +1,9 @@
 package ingress
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -9,16 +11,17 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/informers"
 	coreinformers "k8s.io/client-go/informers/core/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
@@ -36,11 +39,22 @@ const (
 )
 
 // watch lists all objects, and returns a reconciler whose queue gets the keys of those that change.
-func watch(ctx context.Context, client kubernetes.Interface, metadataClient metadata.Interface) (r *reconciler, stop func(), err error) {
+func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err error) {
+	client, metadataClient := all.kube, all.metadata
+	custom := dynamicinformer.NewDynamicSharedInformerFactory(all.dynamic, 0)
+	routes, err := traefik.Informer(all.dynamic, custom, traefik.IngressRoutes)
+	if err != nil {
+		return nil, nil, err
+	}
+	middlewares, err := traefik.Informer(all.dynamic, custom, traefik.Middlewares)
+	if err != nil {
+		return nil, nil, err
+	}
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
 	others := metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(trim))
 	ingresses, services, classes := factory.Networking().V1().Ingresses().Informer(), factory.Core().V1().Services(), factory.Networking().V1().IngressClasses()
-	if err := ingresses.AddIndexers(cache.Indexers{byReference: func(o any) ([]string, error) { return references(o.(*networkingv1.Ingress)), nil }}); err != nil {
+	index := cache.Indexers{byReference: func(o any) ([]string, error) { return references(sourceOf(o).Ingress), nil }}
+	if err := errors.Join(ingresses.AddIndexers(index), routes.AddIndexers(index)); err != nil {
 		return nil, nil, fmt.Errorf("index ingresses: %w", err)
 	}
 	published := factory.InformerFor(&corev1.Secret{}, func(client kubernetes.Interface, resync time.Duration) cache.SharedIndexInformer {
@@ -50,12 +64,15 @@ func watch(ctx context.Context, client kubernetes.Interface, metadataClient meta
 		})
 	})
 	r = &reconciler{
-		client: client, ingresses: ingresses.GetIndexer(), services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
-		queue:    workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),
-		problems: map[string]*problem{},
+		client: client, services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
+		queue:       workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),
+		sources:     map[string]cache.Indexer{ingressKind: ingresses.GetIndexer(), traefik.IngressRouteKind: routes.GetIndexer()},
+		middlewares: middlewares.GetIndexer(), problems: map[string]problem{},
 	}
 	for informer, changed := range map[cache.SharedIndexInformer]func(before, after any){
-		ingresses:           r.ingressChanged,
+		ingresses:           r.sourceChanged,
+		routes:              r.sourceChanged,
+		middlewares:         r.middlewareChanged,
 		services.Informer(): r.serviceChanged,
 		classes.Informer():  r.classChanged,
 		published:           r.publishedChanged,
@@ -68,12 +85,14 @@ func watch(ctx context.Context, client kubernetes.Interface, metadataClient meta
 	}
 	factory.Start(ctx.Done())
 	others.Start(ctx.Done())
+	custom.Start(ctx.Done())
+	custom.WaitForCacheSync(ctx.Done())
 	factory.WaitForCacheSync(ctx.Done())
 	others.WaitForCacheSync(ctx.Done())
 	for _, name := range listenerNames {
 		r.queue.Add(key(ingressKind, name))
 	}
-	return r, func() { factory.Shutdown(); others.Shutdown() }, nil
+	return r, func() { factory.Shutdown(); others.Shutdown(); custom.Shutdown() }, nil
 }
 
 // handler calls changed with the object before and after each change. One of them is nil if the
@@ -91,18 +110,23 @@ func handler(changed func(before, after any)) cache.ResourceEventHandler {
 	}
 }
 
-func (r *reconciler) ingressChanged(before, after any) {
-	old, _ := before.(*networkingv1.Ingress)
-	now, _ := after.(*networkingv1.Ingress)
-	sameSpec := old != nil && now != nil && old.Generation == now.Generation && equality.Semantic.DeepEqual(old.Annotations, now.Annotations)
-	for _, in := range []*networkingv1.Ingress{old, now} {
-		if in == nil {
+func (r *reconciler) sourceChanged(before, after any) {
+	old, now := sourceOf(before), sourceOf(after)
+	sameSpec := before != nil && after != nil && old.route == nil && old.Generation == now.Generation && equality.Semantic.DeepEqual(old.Annotations, now.Annotations)
+	for _, s := range []source{old, now} {
+		if s.Ingress == nil {
 			continue
 		}
-		r.queue.Add(key(ingressKind, in.Namespace, in.Name))
+		r.queue.Add(s.key())
 		if !sameSpec {
-			r.addCertificates(in)
+			r.addCertificates(s.Ingress)
 		}
+	}
+}
+
+func (r *reconciler) middlewareChanged(before, after any) {
+	if m, ok := cmp.Or(after, before).(*traefik.Middleware); ok {
+		r.uses.each(key(traefik.MiddlewareKind, traefik.ID(m.Namespace, m.Name)), r.queue.Add)
 	}
 }
 
@@ -126,10 +150,12 @@ func (r *reconciler) classChanged(any, any) { r.addAll(r.addCertificates) }
 
 // addAll adds all Ingresses to the queue.
 func (r *reconciler) addAll(each func(*networkingv1.Ingress)) {
-	for _, o := range r.ingresses.List() {
-		in := o.(*networkingv1.Ingress)
-		r.queue.Add(key(ingressKind, in.Namespace, in.Name))
-		each(in)
+	for _, store := range r.sources {
+		for _, o := range store.List() {
+			s := sourceOf(o)
+			r.queue.Add(s.key())
+			each(s.Ingress)
+		}
 	}
 }
 
@@ -169,9 +195,10 @@ func (r *reconciler) referredChanged(kind string) func(before, after any) {
 // none.
 func (r *reconciler) addReferring(object string) bool {
 	list := r.referring(object)
-	for _, in := range list {
-		r.queue.Add(key(ingressKind, in.Namespace, in.Name))
+	for _, s := range list {
+		r.queue.Add(s.key())
 	}
+	r.uses.each(object, r.queue.Add)
 	return len(list) > 0
 }
 

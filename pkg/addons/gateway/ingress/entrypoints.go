@@ -1,0 +1,52 @@
+package ingress
+
+import (
+	"slices"
+	"strings"
+)
+
+// listeners returns the listeners that serve the Ingress. In Traefik, each annotation about TLS limits
+// it to HTTPS.
+func (c *compiler) listeners() []string {
+	var entryPoints []string
+	if text := c.traefik("router.entrypoints"); text != "" {
+		entryPoints = strings.Split(text, ",")
+	}
+	enabled, resolver := c.traefik("router.tls"), c.traefik("router.tls.certresolver")
+	tls := strings.EqualFold(enabled, "true") || resolver != ""
+	for name := range c.all {
+		if strings.HasPrefix(name, traefikPrefix+"router.tls.domains.") { // kelp gets a certificate for each host
+			tls = c.read(name) != "" || tls
+		}
+	}
+	list := c.listenersOf(entryPoints, tls && c.class.name == traefikClass)
+	if tls && slices.Contains(list, listenerHTTP) && !c.paths.forceHTTPS && (!c.paths.redirectHTTPS || len(c.in.Spec.TLS) == 0) {
+		c.problemf("router.tls limits an Ingress to HTTPS only in the class traefik: set that class, or router.entrypoints: websecure")
+	}
+	return list
+}
+
+// listenersOf returns the listeners for entry points of Traefik, which have the names of k3s.
+func (a *annotations) listenersOf(entryPoints []string, onlyHTTPS bool) []string {
+	var list []string
+	for _, name := range entryPoints {
+		switch name = strings.TrimSpace(name); name {
+		case "web", listenerHTTP:
+			list = append(list, listenerHTTP)
+		case "websecure", listenerHTTPS:
+			list = append(list, listenerHTTPS)
+		default:
+			a.problemf("the entry point %q is not web or websecure", name)
+		}
+	}
+	if len(entryPoints) == 0 {
+		list = slices.Clone(listenerNames)
+	}
+	if onlyHTTPS {
+		list = slices.DeleteFunc(list, func(l string) bool { return l == listenerHTTP })
+	}
+	if len(list) == 0 {
+		a.failf("it is not served, because it has no entry point: use web for HTTP, and websecure for HTTPS")
+	}
+	return list
+}
