@@ -42,7 +42,7 @@ func App() *cli.App {
 		Flags:       []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "Print the versions of kelp, Kubernetes and Go", DisableDefaultText: true}, cli.HelpFlag},
 		Commands: slices.Concat(
 			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), snapshotCommand(), etcdCommand(), addonCommand(), upgradeCommand()),
-			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), checkCommand(), configCommand(), argsCommand()),
+			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), checkCommand(), configCommand(), argsCommand(), ingressCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
 			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), packagingCommand(), versionCommand()),
 			[]*cli.Command{helpCommand()},

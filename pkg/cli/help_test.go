@@ -50,14 +50,13 @@ func TestExamplesAreValid(t *testing.T) {
 			}
 			list, flags := app.Commands, app.Flags
 			for _, word := range words[slices.Index(words, "kelp")+1:] {
-				name, isFlag := strings.CutPrefix(word, "-")
-				name, _, _ = strings.Cut(strings.TrimPrefix(name, "-"), "=")
+				name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
 				if next := commandNamed(list, word); next != nil {
 					list, flags = next.Subcommands, next.Flags
 					if next.SkipFlagParsing {
 						break
 					}
-				} else if isFlag && !slices.ContainsFunc(flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) }) {
+				} else if isFlag(word) && !slices.ContainsFunc(flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) }) {
 					t.Errorf("%s: unknown flag %s in the example %s", line, word, text)
 				}
 			}

@@ -36,6 +36,7 @@ var jsonOutputs = map[string]any{
 	"kelp config show":            configOutput{},
 	"kelp doctor":                 doctor.Report{},
 	"kelp etcd members":           []voters.Member{},
+	"kelp ingress check":          ingressOutput{},
 	"kelp node list":              []status.Node{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},
 	"kelp snapshot list":          []backup.Entry{},
