@@ -16,6 +16,11 @@ if command -v deb-systemd-helper >/dev/null; then
 fi
 for dir in /etc/kelp /var/lib/kelp /var/lib/kubelet /var/log/pods /var/log/containers /var/lib/cni; do
 	[ -d $dir ] || continue
+	# find would not stop at a bind mount of the same file system.
+	if awk -v dir="$dir/" 'index($2, dir) == 1 { found = 1 } END { exit !found }' /proc/self/mounts; then
+		echo "kelp: kept $dir, because a file system is mounted in it" >&2
+		continue
+	fi
 	find $dir -xdev -mindepth 1 -delete || true
 	rmdir $dir 2>/dev/null || true
 done
