@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 const (
@@ -48,8 +49,9 @@ type Options struct {
 
 // Controller installs the charts of HelmCharts.
 type Controller struct {
-	opts  Options
-	ready atomic.Bool
+	opts    Options
+	ready   atomic.Bool
+	watches watchhealth.Monitor
 
 	// The fields below are set by Run.
 
@@ -62,18 +64,18 @@ type Controller struct {
 // New returns a controller that is not running yet.
 func New(opts Options) *Controller { return &Controller{opts: opts} }
 
-// Ready returns nil when HelmCharts have been listed.
+// Ready returns nil when HelmCharts have been listed, and no watch keeps failing.
 func (c *Controller) Ready(context.Context) error {
 	if !c.ready.Load() {
 		return errors.New("HelmCharts have not been listed yet")
 	}
-	return nil
+	return c.watches.Err()
 }
 
 // Run installs, upgrades and uninstalls charts until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
 	var err error
-	if c.connection, err = connect(c.opts.Kubeconfig, c.opts.Servers); err != nil {
+	if c.connection, err = connect(c.opts.Kubeconfig, &c.watches, c.opts.Servers); err != nil {
 		return err
 	}
 	if err := c.awaitKinds(ctx); err != nil {

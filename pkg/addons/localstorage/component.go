@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // Time between attempts. It grows from minRetry to maxRetry.
@@ -33,19 +34,20 @@ type Options struct {
 
 // Provisioner provisions and deletes volumes for the whole cluster.
 type Provisioner struct {
-	opts  Options
-	ready atomic.Bool
+	opts    Options
+	ready   atomic.Bool
+	watches watchhealth.Monitor
 }
 
 // New returns a provisioner that is not running yet.
 func New(opts Options) *Provisioner { return &Provisioner{opts: opts} }
 
-// Ready returns nil when volumes have been listed.
+// Ready returns nil when volumes have been listed, and no watch keeps failing.
 func (p *Provisioner) Ready(context.Context) error {
 	if !p.ready.Load() {
 		return errors.New("volumes have not been listed yet")
 	}
-	return nil
+	return p.watches.Err()
 }
 
 // Run provisions and deletes volumes until ctx is done. It can be called again.
@@ -55,6 +57,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 		return err
 	}
 	config.UserAgent = "kelp-local-storage"
+	p.watches.Observe(config)
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return fmt.Errorf("create client: %w", err)
