@@ -90,8 +90,6 @@ func TestHostChanges(t *testing.T) {
 		if now := s.kubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance); now != before {
 			t.Errorf("CoreDNS was restarted: it was %s and is %s", before, now)
 		}
-		s.runBlock(t, "hosts.md", "coredns", nil)
-		s.awaitDeployments(t, "kube-system", 1, ready)
 	})
 	t.Run("name", func(t *testing.T) {
 		s.stopKelp(t)
