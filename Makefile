@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-.PHONY: deps deps-test build dist advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: deps deps-test build dist advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -70,6 +70,9 @@ test-main: deps-test build ## run the main scenarios on test hosts, as root
 
 test-e2e: deps-test build ## run all scenarios on test hosts, as root; for one of them: E2E=name
 	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=90m -run='$(E2E)'
+
+test-chaos: deps-test build ## run a random sequence of faults on a cluster; set SEED and STEPS
+	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
 
 test-hosts: deps-test build ## test the test hosts, and containerd without the rest of kelp, as root
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/hosts ./pkg/node
