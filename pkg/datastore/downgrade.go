@@ -2,7 +2,6 @@ package datastore
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -13,10 +12,8 @@ import (
 	"github.com/containerd/log"
 	bolt "go.etcd.io/bbolt"
 	etcdversion "go.etcd.io/etcd/api/v3/version"
-	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/schema"
-	"go.uber.org/zap"
 	"golang.org/x/mod/semver"
 
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
@@ -36,29 +33,17 @@ type EtcdData struct {
 // Seconds after all members have a new minor release, etcd raises that version. The result is zero
 // for all other data, and if the member is running or damaged: its start reports that.
 func NewerEtcdData(paths config.Paths, than string) (found EtcdData) {
-	// bbolt panics for some damaged files.
-	defer func() {
-		if recover() != nil {
-			found = EtcdData{}
-		}
-	}()
-	db, err := bolt.Open(datadir.ToBackendFileName(paths.Etcd), 0o600, &bolt.Options{ReadOnly: true, Timeout: time.Second})
-	if err != nil {
-		return found
-	}
-	defer db.Close()
 	own := semver.MajorMinor("v" + than)
-	_ = db.View(func(tx *bolt.Tx) error { // the function returns no error
+	viewEtcd(paths, func(tx *bolt.Tx) {
 		meta, cluster, members := tx.Bucket(schema.Meta.Name()), tx.Bucket(schema.Cluster.Name()), tx.Bucket(schema.Members.Name())
 		if own == "" || meta == nil || cluster == nil || members == nil {
-			return nil
+			return
 		}
 		for _, text := range [][]byte{meta.Get(schema.MetaStorageVersionName), cluster.Get(schema.ClusterClusterVersionKeyName)} {
 			if v := semver.MajorMinor("v" + string(text)); semver.Compare(v, own) > 0 {
 				found = EtcdData{Version: v[1:], Members: members.Stats().KeyN}
 			}
 		}
-		return nil
 	})
 	return found
 }
@@ -116,9 +101,6 @@ func rebuildEtcd(cfg config.Config) error {
 		return err
 	}
 	m := EtcdInputs(cfg, paths)
-	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
-		SnapshotPath: file, SkipHashCheck: true, OutputDataDir: staged,
-		Name: m.Name, PeerURLs: []string{m.PeerURL()}, InitialCluster: m.Name + "=" + m.PeerURL(), InitialClusterToken: rand.Text(),
-		RevisionBump: revisionGap, MarkCompacted: true,
-	})
+	m.Dir = staged
+	return memberFrom(file, m, revisionGap)
 }

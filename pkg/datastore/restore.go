@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/sirupsen/logrus"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
@@ -76,7 +77,7 @@ func scratchBuilder(ctx context.Context, cfg config.Config, kind config.Datastor
 
 // ReadOffline calls do with the data on the disk of a server that is stopped. It reads a copy of
 // the etcd data, which works without the other members. The copy contains all committed entries,
-// and possibly some that were not committed.
+// and possibly some that were not committed. That of a learner contains those that it has applied.
 func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context, *Datastore, *clientv3.Client) error) error {
 	kind := Kind(cfg)
 	if kind != config.DatastoreEtcd {
@@ -92,10 +93,14 @@ func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context
 	if err != nil {
 		return err
 	}
-	if err := copyPrivate(b.paths.Etcd, cfg.Paths().Etcd); err != nil {
+	if isLearner(cfg.Paths(), cfg.Node.Name) { // etcd panics if ForceNew leaves no voter
+		err = memberFrom(datadir.ToBackendFileName(cfg.Paths().Etcd), b.member, 0)
+	} else {
+		err, b.member.ForceNew = copyPrivate(b.paths.Etcd, cfg.Paths().Etcd), true
+	}
+	if err != nil {
 		return fmt.Errorf("copy etcd data: %w", err)
 	}
-	b.member.ForceNew = true
 	// The copy must not connect to the other members. With another CA for peers it cannot.
 	b.member.Peer.CA = pki.CAFiles(cfg.Paths(), pki.ServerCA).Cert
 	d := newEtcd(b.member, b.paths)
