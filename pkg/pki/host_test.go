@@ -14,6 +14,7 @@ func TestRegisteredNameIsKept(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
+	cfg.Kubeconfig.Path = cfg.DataDir + "/kubeconfig"
 	h, err := DetectHost(cfg.Paths())
 	if err != nil || h.Node != "" {
 		t.Fatalf("before the first start the node is %q, %v", h.Node, err)

@@ -19,6 +19,7 @@ func dataDir(t *testing.T) config.Config {
 	cfg := config.Default()
 	cfg.DataDir = filepath.Join(t.TempDir(), "kelp")
 	cfg.Node.Name = "main"
+	cfg.Kubeconfig.Path = filepath.Join(t.TempDir(), "kubeconfig")
 	return cfg
 }
 
