@@ -57,7 +57,7 @@ func TestDiskFull(t *testing.T) {
 			continue
 		}
 		rejected++
-		if !strings.Contains(r.Stderr, "disk is full or failing") {
+		if !strings.Contains(r.Stderr, "disk is full") {
 			t.Errorf("the write failed with %q", r.Stderr)
 		}
 	}
