@@ -130,6 +130,7 @@ func (s *server) hasImage(ctx context.Context) error {
 
 // otherPages runs the code blocks that have one command per line.
 func (p *pagesTest) otherPages(t *testing.T) {
+	p.one.write(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
 	for _, b := range []struct{ page, name string }{
 		{"manifests.md", "manifests"}, {"manifests.md", "packaged"}, {"metrics.md", "metrics"}, {"metrics.md", "top"}, {"backup.md", "look"}, {"encryption.md", "keys"}, {"encryption.md", "disable-encryption"},
 		{"troubleshooting.md", "first"}, {"troubleshooting.md", "start"}, {"troubleshooting.md", "api"}, {"troubleshooting.md", "nodes"},
