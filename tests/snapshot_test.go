@@ -201,7 +201,7 @@ func checkInvalidSnapshots(t *testing.T, s *server, file string) {
 		{"is truncated", "head -c 9000 " + file + " >" + broken},
 		{"is truncated", "zstd -dcq " + file + " | head -c 20480 | zstd -qf -o " + broken},
 		{"is corrupt", "zstd -dcq " + file + " | sed s/kube-system/kube-sYstem/ | zstd -qf -o " + broken},
-		{"newer than this kelp supports", "mkdir -p /root/n; zstd -dcq " + file + " | tar -xC /root/n; sed -i 's/\"format\":1/\"format\":9/' /root/n/metadata.json; tar -cC /root/n metadata.json keys.sealed pages/00000001 summary.json | zstd -qf -o " + broken},
+		{"newer than this kelp supports", "mkdir -p /root/n; zstd -dcq " + file + " | tar -xC /root/n; sed -i 's/\"format\":[0-9]*/\"format\":9/' /root/n/metadata.json; tar -cC /root/n metadata.json keys.sealed pages/00000001 summary.json | zstd -qf -o " + broken},
 		{"is not a kelp snapshot", "tar -cC /etc hostname | zstd -qf -o " + broken},
 		{"no such file", "rm -f " + broken},
 		{"but this kelp has", forge(file, `s/"kubernetes":"[^"]*"/"kubernetes":"v1.99.0"/`)},
