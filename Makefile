@@ -55,8 +55,8 @@ TESTFLAGS := -vet=off -ldflags='-s -w'
 test-unit: ## run the unit tests and the rules, which need no root and no network
 	go test $(TESTFLAGS) ./...
 
-test-race: ## run the unit tests of kelp's packages with the race detector
-	go test $(TESTFLAGS) -race -timeout=30m ./cmd/... ./pkg/...
+test-race: ## run the unit tests of kelp's packages with the race detector; tests/races.txt lists those of upstream
+	GORACE="suppressions=$(CURDIR)/tests/races.txt" go test $(TESTFLAGS) -race -timeout=30m ./cmd/... ./pkg/...
 
 # How long each fuzz test runs.
 FUZZTIME ?= 10s

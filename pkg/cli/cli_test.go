@@ -63,7 +63,7 @@ func TestLinksRunTools(t *testing.T) {
 	} {
 		cmd := exec.CommandContext(t.Context(), filepath.Join(dir, name), tc.args...)
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), asKelp + "=1", "HOME=" + dir}
-		out, err := cmd.CombinedOutput()
+		out, err := cmd.Output()
 		if err != nil || !strings.HasPrefix(string(out), tc.want) {
 			t.Errorf("%s %v: error %v, want the prefix %q of\n%s", name, tc.args, err, tc.want, out)
 		}

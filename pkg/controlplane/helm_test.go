@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -92,7 +94,7 @@ func chartsFollowTheirObjects(t testing.TB, p *plane, cfg config.Config) {
 	c.awaitState("Failed", "greeting/templates/greeting.yaml:4:")
 	c.awaitText("config")
 	c.apply("HelmChartConfig", `{valuesContent: "size: 3000000000"}`)
-	c.awaitState("Failed", "more memory than")
+	c.awaitState("Failed", outOfMemory())
 
 	// The hook never ends. kelp is killed meanwhile, and another leader repairs the release.
 	c.apply("HelmChartConfig", `{valuesContent: "{hook: true, text: interrupted}"}`)
@@ -214,4 +216,13 @@ func (c *charts) awaitRelease(status string) {
 		}
 		return err
 	})
+}
+
+// outOfMemory returns a part of the error of an operation that exceeds its limit. The race detector
+// allocates first, and has its own message.
+func outOfMemory() string {
+	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return "ThreadSanitizer"
+	}
+	return "more memory than"
 }

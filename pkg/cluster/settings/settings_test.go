@@ -71,10 +71,11 @@ func TestServersApplySettingsOfFirstServer(t *testing.T) {
 	done := make(chan error, 2)
 	go func() { done <- Sync(ctx, first, documentsOf(first, connect), own) }()
 	go func() { done <- Sync(ctx, second, documentsOf(second, connect), latest.Of(second.ClusterSettings())) }()
-	first.Snapshots.Retain = 7
-	first.Components.Disable = []string{"coredns"}
-	first.Network.ClusterDomain = "other.test" // can never change
-	own.Set(first.ClusterSettings())
+	changed := first
+	changed.Snapshots.Retain = 7
+	changed.Components.Disable = []string{"coredns"}
+	changed.Network.ClusterDomain = "other.test" // can never change
+	own.Set(changed.ClusterSettings())
 	if err := poll.Until(ctx, time.Minute, func(context.Context) error {
 		known := stored(t, second)
 		if got := fmt.Sprint(known.Settings["snapshots.retain"], known.Settings["components.disable"]); got != "[7] [coredns]" {
