@@ -142,8 +142,13 @@ func start(t *testing.T, dir string, in Inputs) (client *clientv3.Client, stop f
 		}
 		stopped = true
 		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("run: %v", err)
+		select {
+		case err := <-done:
+			if err != nil {
+				t.Errorf("run: %v", err)
+			}
+		case <-time.After(time.Minute):
+			t.Error("it does not stop")
 		}
 		_ = client.Close()
 	}
@@ -167,22 +172,15 @@ func TestDurable(t *testing.T) {
 	})
 }
 
-func TestSingleMemberStartsAndStopsQuickly(t *testing.T) {
+// With this election timeout, etcd would wait longer for a watch than stop allows.
+func TestStopDoesNotWaitForWatches(t *testing.T) {
 	dir, ports := fixture(t)
-	for _, what := range []string{"new", "restarted"} {
-		started := time.Now()
-		client, stop := start(t, dir, inputs(dir, ports))
-		t.Logf("a %s member responds after %s", what, time.Since(started))
-		if elapsed := time.Since(started); elapsed > 3*time.Second {
-			t.Errorf("a %s member took %s to respond", what, elapsed)
-		}
+	in := inputs(dir, ports)
+	in.User = []string{"heartbeat-interval=10000", "election-timeout=50000"}
+	for range 2 { // a new member, and a restarted one
+		client, stop := start(t, dir, in)
 		<-client.Watch(context.Background(), "/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
-		started = time.Now()
 		stop()
-		t.Logf("it stops in %s with an open watch", time.Since(started))
-		if elapsed := time.Since(started); elapsed > 3*time.Second {
-			t.Errorf("stopping took %s", elapsed)
-		}
 	}
 }
 

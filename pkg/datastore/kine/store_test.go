@@ -98,8 +98,13 @@ func start(t testing.TB, opts Options) (client *clientv3.Client, stop func()) {
 		}
 		stopped = true
 		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("run: %v", err)
+		select {
+		case err := <-done:
+			if err != nil {
+				t.Errorf("run: %v", err)
+			}
+		case <-time.After(time.Minute):
+			t.Error("it does not stop")
 		}
 		_ = client.Close()
 	}
@@ -154,11 +159,7 @@ func TestStopDoesNotWaitForWatches(t *testing.T) {
 	client, stop := start(t, options(shortDir(t)))
 	watch := client.Watch(context.Background(), "/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
 	<-watch
-	started := time.Now()
-	stop()
-	if elapsed := time.Since(started); elapsed > time.Second {
-		t.Errorf("stopping took %s", elapsed)
-	}
+	stop() // fails if it waits, because the watch never ends
 }
 
 func TestDamagedDatabaseIsRejected(t *testing.T) {

@@ -39,7 +39,8 @@ func readOldRevision(t *testing.T, s store) {
 	first := s.create(t, "a", "1")
 	second, _ := s.update(t, "a", "2", first)
 	s.remove(t, "a", second)
-	for revision, want := range map[int64]string{first: "1", second: "2", second + 1: ""} {
+	removed := s.list(t).Header.Revision // leases of other tests may have expired before
+	for revision, want := range map[int64]string{first: "1", second: "2", removed: ""} {
 		if got := s.get(t, "a", clientv3.WithRev(revision)); got != want {
 			t.Errorf("value at revision %d: %q, want %q", revision, got, want)
 		}
