@@ -202,6 +202,9 @@ type Snapshots struct {
 
 	// Take scheduled snapshots on every server, not only on the leader.
 	EveryServer bool `yaml:"everyServer" flag:"snapshot-every-server" scope:"cluster" change:"restart"`
+
+	// Add the data of all local-path volumes to scheduled snapshots. Requires restic on all nodes.
+	Volumes bool `yaml:"volumes" flag:"snapshot-volumes" scope:"cluster" change:"live"`
 }
 
 // S3 configures the upload of snapshots.
@@ -221,7 +224,7 @@ type S3 struct {
 	// Secret in kube-system with the credentials: accessKey and secretKey, or the keys of k3s.
 	AuthFrom string `yaml:"authFrom" flag:"s3-auth-from" alias:"etcd-s3-config-secret" scope:"cluster" change:"restart"`
 
-	// AWS credentials file. Required to restore a snapshot from S3 on a new machine.
+	// AWS credentials file. Unlike a Secret, it also works for a restore on a new machine.
 	CredentialsFile string `yaml:"credentialsFile" flag:"s3-credentials-file" scope:"node" change:"restart"`
 
 	// Access key ID, if it is in no file or Secret.
@@ -232,6 +235,9 @@ type S3 struct {
 
 	// Session token of temporary credentials.
 	SessionToken string `yaml:"sessionToken" flag:"s3-session-token" alias:"etcd-s3-session-token" scope:"node" change:"restart" secret:"true"`
+
+	// Get credentials from the metadata service of the EC2 instance, if no others are set.
+	InstanceRole bool `yaml:"instanceRole" flag:"s3-instance-role" scope:"cluster" change:"restart"`
 
 	// Do not verify the certificate of the S3 endpoint.
 	SkipTLSVerify bool `yaml:"skipTLSVerify" flag:"s3-skip-tls-verify" alias:"etcd-s3-skip-ssl-verify" scope:"cluster" change:"restart"`

@@ -36,6 +36,7 @@ type Paths struct {
 	Reset          string // last cluster reset
 	Swap           string // pending renames of a restore
 	Restored       string // last restored snapshot
+	Recovery       string // steps of a restore that remain for the running server
 	Snapshots      string // default directory of snapshots
 	Removed        string // exists if the server was removed from its cluster
 	VersionFile    string // last version that wrote to the data directory
@@ -101,6 +102,7 @@ func (c Config) Paths() Paths {
 		Reset:          data("server", "db", "reset.json"),
 		Swap:           data("server", "db", "swap.json"),
 		Restored:       data("server", "db", "restored.json"),
+		Recovery:       data("server", "db", "recovery.json"),
 		Snapshots:      data("server", "snapshots"),
 		Removed:        data("server", "removed"),
 		VersionFile:    data("version.json"),

@@ -53,8 +53,8 @@ func (k *checker) s3() {
 		k.addf("s3.endpoint", "%q is not a host such as s3.amazonaws.com or http://10.0.0.9:9000", s.Endpoint)
 	}
 	switch {
-	case k.setHere("s3.bucket") && s.AuthFrom == "" && s.CredentialsFile == "" && s.AccessKey == "":
-		k.addf("s3.bucket", "missing credentials; set s3.authFrom or s3.credentialsFile")
+	case k.setHere("s3.bucket") && s.AuthFrom == "" && s.CredentialsFile == "" && s.AccessKey == "" && !s.InstanceRole:
+		k.addf("s3.bucket", "missing credentials; set s3.authFrom or s3.credentialsFile, or s3.instanceRole on EC2")
 	case (s.AccessKey == "") != (s.SecretKey == ""):
 		k.addf("s3.accessKey", "requires s3.secretKey, and the other way round")
 	case s.CredentialsFile != "" && !filepath.IsAbs(s.CredentialsFile):

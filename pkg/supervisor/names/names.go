@@ -27,6 +27,7 @@ const (
 	Snapshots        = "snapshots"
 	SnapshotSchedule = "snapshot-schedule"
 	SnapshotUpload   = "snapshot-upload"
+	SnapshotRestore  = "snapshot-restore"
 )
 
 // Cluster membership, certificates and upgrades.
