@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,11 +20,14 @@ const (
 	s3Secret = "a-secret-key-that-is-in-no-log"
 )
 
+// s3Servers counts the S3 servers, whose hosts need different names.
+var s3Servers atomic.Int32
+
 // bootS3Server boots a host with an S3 server that uses TLS.
 func bootS3Server(t *testing.T) *server {
 	t.Helper()
 	program := buildProgram(t, "../scripts/modules/versitygw", "versitygw", "github.com/versity/versitygw/cmd/versitygw")
-	h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: "s3-store", Bind: map[string]string{"/usr/local/bin/versitygw": program}})
+	h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: fmt.Sprint("s3-store-", s3Servers.Add(1)), Bind: map[string]string{"/usr/local/bin/versitygw": program}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +70,7 @@ func TestSnapshotsInS3(t *testing.T) {
 	store := bootS3Server(t)
 	const timeout = 30 * time.Second
 	config := fmt.Sprintf("s3: {bucket: backups, folder: clusters/one, endpoint: '%s:7070', authFrom: s3, caFile: /etc/kelp/s3-ca.crt, timeout: %s}\n", store.Address, timeout)
-	s := ownServer(t, specNamed("s3-one"), config)
+	s := ownServer(t, specNamed("s3-one"), config+"network: {serviceCIDRs: [10.60.0.0/16]}\n")
 	ca := store.run(t, "cat /etc/db/ca.crt")
 	s.write(t, "/etc/kelp/s3-ca.crt", ca+"\n")
 	s.start(t)
@@ -114,9 +118,20 @@ func TestSnapshotsInS3(t *testing.T) {
 	other.write(t, "/etc/kelp/s3-ca.crt", ca+"\n")
 	other.write(t, "/etc/kelp/s3", "[default]\naws_access_key_id = "+s3Access+"\naws_secret_access_key = "+s3Secret+"\n")
 	other.write(t, "/root/token", s.serverToken(t)+"\n")
-	other.runCommands(t, "backup.md", "s3", map[string]string{"SNAPSHOT": filepath.Base(file)})
+	store.run(t, "rm /var/tmp/store/backups/clusters/one/"+filepath.Base(second)+"*")
+	other.runCommands(t, "backup.md", "s3", nil)
 	if !other.hasConfigMap(t, "kept") || other.hasConfigMap(t, "meanwhile") {
 		t.Error("the datastore does not have the data of the snapshot")
+	}
+	other.awaitOutput(t, "kelp kubectl get service kubernetes -o jsonpath={.spec.clusterIP}", "10.60.0.1")
+	// The variable stays set, and the folder has a newer snapshot.
+	other.saveSnapshot(t, "three")
+	awaitUploads(t, store, 2)
+	other.kubectl(t, "create", "configmap", "later")
+	other.stopKelp(t)
+	other.start(t)
+	if !other.hasConfigMap(t, "later") {
+		t.Error("the second start has restored a snapshot, too")
 	}
 }
 

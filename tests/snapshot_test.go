@@ -82,14 +82,17 @@ func TestSnapshots(t *testing.T) {
 	s.kubectl(t, "create", "configmap", "later")
 	s.apply(t, fmt.Sprintf(pinnedPod, "snap", "default"))
 	s.run(t, "cp "+file+" /root/copy.snapshot.zst")
-	if out := s.run(t, hosts.KelpPath+" snapshot verify"); !strings.Contains(out, "is valid: restored revision") {
-		t.Errorf("kelp snapshot verify printed %q", out)
+	for line := range strings.Lines(s.run(t, hosts.KelpPath+" snapshot verify "+file+" 2>&1") + "\n") {
+		if !strings.Contains(line, "is valid: restored revision") {
+			t.Errorf("kelp snapshot verify printed %q", line)
+		}
 	}
 	if out := s.run(t, "stat -c %a "+file+" "+snapshotsDir); out != "600\n700" {
 		t.Errorf("the snapshot and its directory have the modes %q, want 600 and 700", out)
 	}
-	s.run(t, "mkdir /root/plain; zstd -dq "+file+" -o /root/plain/s")
-	checkNoKeyInFiles(t, s, "/root/plain")
+	if out := s.run(t, "zstd -dcq "+file+" | grep -aoE 'age-encryption.org|kube-system|PRIVATE KEY|all of them' | sort -u"); out != "age-encryption.org" {
+		t.Errorf("the snapshot shows %q", out)
+	}
 	s.awaitScheduled(t, file)
 
 	t.Run("invalid files are rejected", func(t *testing.T) { checkInvalidSnapshots(t, s, file) })
@@ -98,6 +101,10 @@ func TestSnapshots(t *testing.T) {
 		s.deleteOwnedManifest(t)
 		s.runCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": filepath.Base(file)})
 		s.checkOwnedObjects(t, s.awaitOwnedObjects(t))
+		s.runCommands(t, "manifests.md", "orphans", map[string]string{"ADDON": "owned.snap"})
+		if out := s.kubectl(t, "-n", "owned", "get", "configmap", "data", "--ignore-not-found"); out != "" {
+			t.Errorf("kelp addon delete did not delete %s", out)
+		}
 		if !s.hasConfigMap(t, "kept") || s.hasConfigMap(t, "later") {
 			t.Error("the datastore does not have the data of the snapshot")
 		}
@@ -199,13 +206,13 @@ func checkInvalidSnapshots(t *testing.T, s *server, file string) {
 	for _, c := range []struct{ text, script string }{
 		{"is empty", ": >" + broken},
 		{"is truncated", "head -c 9000 " + file + " >" + broken},
-		{"is truncated", "zstd -dcq " + file + " | head -c 20480 | zstd -qf -o " + broken},
-		{"is corrupt", "zstd -dcq " + file + " | sed s/kube-system/kube-sYstem/ | zstd -qf -o " + broken},
-		{"newer than this kelp supports", "mkdir -p /root/n; zstd -dcq " + file + " | tar -xC /root/n; sed -i 's/\"format\":[0-9]*/\"format\":9/' /root/n/metadata.json; tar -cC /root/n metadata.json keys.sealed pages/00000001 summary.json | zstd -qf -o " + broken},
+		{"is truncated", "zstd -dcq " + file + " | head -c 2048 | zstd -qf -o " + broken},
+		{"is corrupt", "zstd -dcq " + file + " | head -c -1 | zstd -qf -o " + broken},
+		{"is corrupt", "zstd -dcq " + file + ` | sed '1s/"kelp":"./"kelp":"X/' | zstd -qf -o ` + broken},
+		{"newer than this kelp supports", "zstd -dcq " + file + ` | sed '1s/"format":[0-9]/"format":9/' | zstd -qf -o ` + broken},
 		{"is not a kelp snapshot", "tar -cC /etc hostname | zstd -qf -o " + broken},
 		{"no such file", "rm -f " + broken},
-		{"but this kelp has", forge(file, `s/"kubernetes":"[^"]*"/"kubernetes":"v1.99.0"/`)},
-		{"is not authentic: it was modified", forge(file, `s/"reason":"[^"]*"/"reason":"forged"/`)},
+		{"is not authentic: it was modified", "zstd -dcq " + file + " | sed 's/^-> scrypt ......../-> scrypt AAAAAAAA/' | zstd -qf -o " + broken},
 	} {
 		s.run(t, c.script)
 		s.checkError(t, c.text, "snapshot", "restore", broken)
@@ -223,20 +230,8 @@ func checkInvalidSnapshots(t *testing.T, s *server, file string) {
 	s.checkError(t, "kelp is running", "snapshot", "restore", file)
 }
 
-// forge returns a script that changes the metadata of a snapshot and updates its hash, as an
-// attacker with access to the bucket could.
-func forge(file, change string) string {
-	return `
-rm -rf /root/m; mkdir /root/m; cd /root/m; zstd -dcq ` + file + ` | tar -x
-sed -i '` + change + `' metadata.json
-revision=$(sed 's/.*"revision":\([0-9]*\).*/\1/' summary.json)
-sum=$( (for n in metadata.json keys.sealed pages/*; do stat -c '%n %s' "$n"; cat "$n"; done; printf %s "$revision") | sha256sum | cut -d' ' -f1)
-sed -i "s/\"sha256\":\"[^\"]*\"/\"sha256\":\"$sum\"/" summary.json
-tar -cf /root/broken.snapshot.zst metadata.json keys.sealed pages/* summary.json`
-}
-
 // checkRestoreOnNewServer restores the snapshot to etcd on a machine that has only the file and the
-// server token.
+// server token. It replaces the old server, with its settings and its manifest.
 func checkRestoreOnNewServer(t *testing.T, s *server, file string) {
 	content := s.run(t, "base64 -w0 "+file)
 	if _, err := base64.StdEncoding.DecodeString(content); err != nil {
@@ -253,13 +248,13 @@ func checkRestoreOnNewServer(t *testing.T, s *server, file string) {
 		other.write(t, "/root/token", wrong+"\n")
 		other.checkError(t, "cannot be decrypted with this token: pass the server token from the time of the snapshot", "snapshot", "restore", "--token-file=/root/token", "/root/s.snapshot.zst")
 	}
+	other.write(t, "/root/token", token+"\n")
 	other.checkError(t, "network.clusterCIDRs 10.42.0.0/16", "snapshot", "restore", "--token-file=/root/token", "--cluster-cidr=10.99.0.0/16", "/root/s.snapshot.zst")
 	if left := other.run(t, "ls "+dataDir+"/server 2>/dev/null || true"); left != "" {
 		t.Errorf("failed restores left the files %q", left)
 	}
-	other.write(t, "/root/token", token+"\n")
 	other.run(t, "mv /root/s.snapshot.zst /root/cluster.snapshot.zst")
-	other.runCommands(t, "backup.md", "new", map[string]string{"OLD_NODE": "snap"})
+	other.runCommands(t, "backup.md", "new", nil)
 	if !other.hasConfigMap(t, "kept") || other.hasConfigMap(t, "later") {
 		t.Error("the datastore does not have the data of the snapshot")
 	}
@@ -273,9 +268,9 @@ func checkRestoreOnNewServer(t *testing.T, s *server, file string) {
 	// The pods move to the new machine.
 	other.awaitDeployments(t, "shop", 1, 2*podUp)
 	other.checkOwnedObjects(t, other.awaitOwnedObjects(t))
-	other.awaitDiagnosis(t, soon, "warning", "manifests: ", `manifests of server "snap" no longer exist`, "the server left the cluster", "kelp addon delete owned.snap")
-	other.runCommands(t, "manifests.md", "orphans", map[string]string{"ADDON": "owned.snap"})
-	if out := other.kubectl(t, "-n", "owned", "get", "configmap", "data", "--ignore-not-found"); out != "" {
-		t.Errorf("kelp addon delete did not delete %s", out)
+	other.awaitOutput(t, "kelp kubectl get nodes -o name", "node/snap-new")
+	other.awaitOutput(t, "kelp kubectl -n kube-system get addons -o name | grep -o 'owned.*'", "owned.snap-new")
+	if out := other.run(t, "kelp config"); !strings.Contains(out, "@every 20s") {
+		t.Errorf("the new server does not have the schedule of the cluster:\n%s", out)
 	}
 }

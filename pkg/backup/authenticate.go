@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -25,6 +26,11 @@ func newSeal(cfg config.Config) (seal snapshotfile.Seal, caHash string, err erro
 		return seal, "", fmt.Errorf("read sealing keys: %w", err)
 	}
 	seal.MAC = func(sum string) ([]byte, error) { return pki.MAC(keys, macPurpose, sum) }
+	all, err := passphrases(keys)
+	if err != nil {
+		return seal, "", err
+	}
+	seal.Passphrase = all[0]
 	return seal, caHash, nil
 }
 
@@ -36,25 +42,35 @@ func authenticate(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, err
 	if s.Format == 1 {
 		return authenticateFormat1(cfg, s)
 	}
-	has, err := bundle.Installed(cfg.Paths())
+	own, err := ownKeys(cfg.Paths())
 	if err != nil {
 		return nil, err
 	}
-	if has {
-		older, err := authenticateOwn(cfg, s)
-		if !older {
-			return nil, err
-		}
-		if _, given, _ := token.ServerFromConfig(cfg); !given {
-			return nil, err
-		}
+	invalid := checkMAC(s, own)
+	if invalid == nil {
+		return nil, nil
 	}
-	keys, err := openKeys(cfg, s, "this machine does not have the cluster's keys")
+	keys, err := keysFromToken(cfg, s, invalid)
 	if err != nil {
 		return nil, err
 	}
 	return keys, checkMAC(s, keys.SealingKeys())
 }
+
+// ownKeys returns the sealing keys of this machine, none if it is no server.
+func ownKeys(p config.Paths) ([]byte, error) {
+	if has, err := bundle.Installed(p); err != nil || !has {
+		return nil, err
+	}
+	keys, err := os.ReadFile(pki.SealingFile(p))
+	if err != nil {
+		return nil, fmt.Errorf("read sealing keys: %w", err)
+	}
+	return keys, nil
+}
+
+// errNoToken is wrapped by the error for a snapshot that needs a token which is not configured.
+var errNoToken = errors.New("pass the server token from the time of the snapshot with --token-file")
 
 // openKeys decrypts the keys in a snapshot with the configured token. Why is the reason to need it.
 func openKeys(cfg config.Config, s *snapshotfile.Snapshot, why string) (bundle.Keys, error) {
@@ -63,7 +79,7 @@ func openKeys(cfg config.Config, s *snapshotfile.Snapshot, why string) (bundle.K
 	case err != nil:
 		return nil, err
 	case !given:
-		return nil, fmt.Errorf("snapshot %s: %s: pass the server token from the time of the snapshot with --token-file", s.File, why)
+		return nil, fmt.Errorf("snapshot %s: %s: %w", s.File, why, errNoToken)
 	case t.Hash != "" && t.Hash != s.CAHash:
 		return nil, fmt.Errorf("snapshot %s and the token belong to different clusters: CA hash %.12s… in the snapshot, %.12s… in the token", s.File, s.CAHash, t.Hash)
 	}
@@ -74,31 +90,29 @@ func openKeys(cfg config.Config, s *snapshotfile.Snapshot, why string) (bundle.K
 	return keys, nil
 }
 
-// authenticateOwn verifies a snapshot with this server's keys. Older reports whether the snapshot
-// was made before kelp certificate rotate-ca --distrust-old replaced the keys.
-func authenticateOwn(cfg config.Config, s *snapshotfile.Snapshot) (older bool, err error) {
-	keys, err := os.ReadFile(pki.SealingFile(cfg.Paths()))
-	if err != nil {
-		return false, fmt.Errorf("read sealing keys: %w", err)
-	}
-	invalid := checkMAC(s, keys)
-	if invalid == nil {
-		return false, nil
+// keysFromToken returns the keys in a snapshot that the keys of this machine do not match. On a server,
+// that is only valid for a snapshot from before kelp certificate rotate-ca --distrust-old. For a newer
+// one of its cluster, the error is invalid.
+func keysFromToken(cfg config.Config, s *snapshotfile.Snapshot, invalid error) (bundle.Keys, error) {
+	if has, err := bundle.Installed(cfg.Paths()); err != nil {
+		return nil, err
+	} else if !has {
+		return openKeys(cfg, s, "this machine does not have the cluster's keys")
 	}
 	ca, err := pki.ClusterHash(cfg.Paths())
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	have, err := pki.ReadGeneration(cfg.Paths())
 	switch {
 	case err != nil:
-		return false, err
+		return nil, err
 	case ca == s.CAHash:
-		return false, invalid
+		return nil, invalid
 	case slices.Contains(have.FormerHashes, s.CAHash):
-		return true, fmt.Errorf("snapshot %s was made before the old CAs were distrusted, so a holder of the old keys could have modified it: to restore it anyway, pass the server token from the time of the snapshot with --token-file", s.File)
+		return openKeys(cfg, s, "it was made before the old CAs were distrusted, so a holder of the old keys could have modified it; to restore it anyway")
 	}
-	return false, errOtherCluster(cfg, s, ca)
+	return nil, errOtherCluster(cfg, s, ca)
 }
 
 func errOtherCluster(cfg config.Config, s *snapshotfile.Snapshot, ca string) error {

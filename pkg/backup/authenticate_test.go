@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
@@ -28,17 +30,28 @@ func machine(t *testing.T) config.Config {
 	return cfg
 }
 
+// newServer returns a machine with the keys and the token of a new cluster.
+func newServer(t *testing.T) config.Config {
+	t.Helper()
+	cfg := machine(t)
+	if err := errors.Join(pki.New(cfg).Ensure(t.Context()), token.Ensure(cfg)); err != nil {
+		t.Fatal(err)
+	}
+	return cfg
+}
+
+// open decrypts and authenticates a snapshot.
+func open(cfg config.Config, file string) (bundle.Keys, error) {
+	s, keys, err := decrypt(cfg, file)
+	if err != nil {
+		return nil, err
+	}
+	return authenticateDecrypted(cfg, s, keys)
+}
+
 func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 	t.Parallel()
-	server, stranger, fresh := machine(t), machine(t), machine(t)
-	for _, cfg := range []config.Config{server, stranger} {
-		if err := pki.New(cfg).Ensure(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := token.Ensure(cfg); err != nil {
-			t.Fatal(err)
-		}
-	}
+	server, stranger, fresh := newServer(t), newServer(t), machine(t)
 	fresh.TokenFile = server.Paths().TokenFile
 	client := kinetest.Start(t)()
 	save := func(node string, seal snapshotfile.Seal, caHash string) *snapshotfile.Snapshot {
@@ -52,7 +65,7 @@ func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 		if _, err := snapshotfile.Write(t.Context(), f, records.Source{Client: client}, snapshotfile.Options{Metadata: snapshotfile.Metadata{Node: node, CAHash: caHash}, Seal: seal, Compress: true}); err != nil {
 			t.Fatal(err)
 		}
-		s, err := snapshotfile.Open(file)
+		s, err := snapshotfile.Open(file, snapshotfile.Passphrases(seal.Passphrase))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,13 +76,13 @@ func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	genuine := save("one", seal, caHash)
-	if keys, err := authenticate(server, genuine); err != nil || keys != nil {
+	if keys, err := open(server, genuine.File); err != nil || keys != nil {
 		t.Errorf("a server: %d keys, %v", len(keys), err)
 	}
-	if keys, err := authenticate(fresh, genuine); err != nil || len(keys.SealingKeys()) == 0 {
+	if keys, err := open(fresh, genuine.File); err != nil || len(keys.SealingKeys()) == 0 {
 		t.Errorf("a new machine with the server token: %d keys, %v", len(keys), err)
 	}
-	if _, err := authenticate(stranger, genuine); err == nil || !strings.Contains(err.Error(), "belongs to another cluster") {
+	if _, err := open(stranger, genuine.File); err == nil || !strings.Contains(err.Error(), "belongs to another cluster") {
 		t.Errorf("another cluster's server: %v", err)
 	}
 	// An attacker with access to the bucket has the sealed keys and the MAC of a valid snapshot.
@@ -82,9 +95,9 @@ func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 		"MAC of another snapshot": func(string) ([]byte, error) { return genuine.MAC, nil },
 		"MAC with other keys":     theirs.MAC,
 	} {
-		forged := save("two", snapshotfile.Seal{Keys: genuine.Sealed, MAC: mac}, caHash)
+		forged := save("two", snapshotfile.Seal{Keys: genuine.Sealed, MAC: mac, Passphrase: seal.Passphrase}, caHash)
 		for _, cfg := range []config.Config{server, fresh} {
-			if _, err := authenticate(cfg, forged); err == nil || !strings.Contains(err.Error(), "is not authentic") {
+			if _, err := open(cfg, forged.File); err == nil || !strings.Contains(err.Error(), "is not authentic") {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -93,13 +106,7 @@ func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 
 func TestSnapshotFromBeforeDistrustNeedsOldToken(t *testing.T) {
 	t.Parallel()
-	server := machine(t)
-	if err := pki.New(server).Ensure(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := token.Ensure(server); err != nil {
-		t.Fatal(err)
-	}
+	server := newServer(t)
 	then := filepath.Join(t.TempDir(), "token")
 	text, err := os.ReadFile(server.Paths().TokenFile)
 	if err != nil {
@@ -112,15 +119,12 @@ func TestSnapshotFromBeforeDistrustNeedsOldToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &snapshotfile.Snapshot{File: "s", Sealed: seal.Keys, Metadata: snapshotfile.Metadata{CAHash: caHash}, Summary: snapshotfile.Summary{SHA256: "abc"}}
-	if s.MAC, err = seal.MAC(s.SHA256); err != nil {
-		t.Fatal(err)
-	}
+	s := writeAndOpen(t, snapshotfile.Options{Metadata: snapshotfile.Metadata{CAHash: caHash}, Seal: seal})
 	for _, next := range []func(pki.SharedKeys) (pki.SharedKeys, error){
 		func(a pki.SharedKeys) (pki.SharedKeys, error) { return a.Rotate(nil, time.Now().Add(-time.Hour)) },
 		pki.SharedKeys.DistrustOld,
 	} {
-		if _, err := authenticate(server, s); err != nil {
+		if _, err := open(server, s.File); err != nil {
 			t.Errorf("while the old CAs are trusted: %v", err)
 		}
 		have, err := pki.ReadSharedKeys(server.Paths())
@@ -137,14 +141,14 @@ func TestSnapshotFromBeforeDistrustNeedsOldToken(t *testing.T) {
 	if err := token.UpdateCAHash(server); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := authenticate(server, s); err == nil || !strings.Contains(err.Error(), "pass the server token from the time of the snapshot") {
+	if _, err := open(server, s.File); err == nil || !strings.Contains(err.Error(), "pass the server token from the time of the snapshot") {
 		t.Errorf("without a token: %v", err)
 	}
 	server.TokenFile = then
 	if err := token.Check(server); err != nil {
 		t.Errorf("token with the hash of an old CA: %v", err)
 	}
-	keys, err := authenticate(server, s)
+	keys, err := open(server, s.File)
 	if err != nil || len(keys.SealingKeys()) == 0 {
 		t.Fatalf("with the token: %d keys, %v", len(keys), err)
 	}

@@ -16,7 +16,18 @@ import (
 func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 	t.Parallel()
 	old := entry("downloaded", Scheduled, "one", 0)
-	seal := snapshotfile.Seal{MAC: func(string) ([]byte, error) { return []byte("mac"), nil }}
+	server := newServer(t)
+	seal, _, err := newSeal(server)
+	if err != nil {
+		t.Fatal(err)
+	}
+	verify := func(path string) (Entry, error) {
+		s, _, err := decrypt(server, path)
+		if err != nil {
+			return Entry{}, err
+		}
+		return updateDescription(s, noon)
+	}
 	var file bytes.Buffer
 	if _, err := snapshotfile.Write(t.Context(), &file, records.Source{Client: kinetest.Start(t)()}, snapshotfile.Options{Metadata: old.Metadata, Seal: seal, Compress: true}); err != nil {
 		t.Fatal(err)
@@ -29,7 +40,7 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 		}
 		http.ServeContent(w, r, "", noon, bytes.NewReader(file.Bytes()))
 	})
-	cfg.DataDir = t.TempDir()
+	cfg.DataDir = server.DataDir
 	b, err := OpenBucket(t.Context(), cfg.S3, NoAPI)
 	if err != nil {
 		t.Fatal(err)
@@ -38,13 +49,13 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 	if _, err := b.Download(t.Context(), cfg, old.Name, d.Path(old.Name)); err != nil {
 		t.Fatal(err)
 	}
-	if e, err := Verify(d.Path(old.Name), noon); err != nil || e.Uploaded != b.URL(old.Name) {
+	if e, err := verify(d.Path(old.Name)); err != nil || e.Uploaded != b.URL(old.Name) {
 		t.Errorf("after verification, the copy is %q: %v", e.Uploaded, err)
 	}
 	if err := os.WriteFile(d.Path("copied"+compressed), file.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(d.Path("copied"+compressed), noon); err != nil {
+	if _, err := verify(d.Path("copied" + compressed)); err != nil {
 		t.Fatal(err)
 	}
 	lost := entry("lost-cluster", Scheduled, "one", 0)

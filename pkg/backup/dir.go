@@ -33,6 +33,8 @@ type Entry struct {
 	Location string    `json:"location"`           // the path
 	Uploaded string    `json:"uploaded,omitempty"` // the URL of the copy in the object store
 	Problem  string    `json:"problem,omitempty"`
+	// Missing says what could not be added to the snapshot.
+	Missing []string `json:"missing,omitempty"`
 }
 
 // Dir is a directory of snapshots.
@@ -110,17 +112,13 @@ func readDescription(path string) (Entry, error) {
 	return e, nil
 }
 
-// Verify reads a complete snapshot and writes its description.
-func Verify(path string, now time.Time) (Entry, error) {
-	s, err := snapshotfile.Open(path)
-	if err != nil {
-		return Entry{}, err
-	}
-	before, err := readDescription(path)
+// updateDescription writes the description of a snapshot that was verified again.
+func updateDescription(s *snapshotfile.Snapshot, now time.Time) (Entry, error) {
+	before, err := readDescription(s.File)
 	if err != nil || before.SHA256 != s.Summary.SHA256 {
 		before = fetched("") // someone has copied it here
 	}
-	return writeDescription(s, path, now, before)
+	return writeDescription(s, s.File, now, before)
 }
 
 // fetched returns what is known about a snapshot that a user has brought to this server. It is pinned,
@@ -137,7 +135,7 @@ func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time, befo
 		return Entry{}, fmt.Errorf("get size of snapshot: %w", err)
 	}
 	e := Entry{
-		Name: strings.TrimSuffix(filepath.Base(path), partialSuffix), Metadata: s.Metadata, Summary: s.Summary,
+		Name: strings.TrimSuffix(filepath.Base(path), partialSuffix), Metadata: s.Metadata, Summary: s.Summary, Missing: s.Missing,
 		Size: info.Size(), Verified: now.UTC().Truncate(time.Second), Location: strings.TrimSuffix(path, partialSuffix),
 	}
 	e.Pinned, e.Uploaded = e.Pinned || before.Pinned, before.Uploaded

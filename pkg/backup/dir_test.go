@@ -151,7 +151,7 @@ func TestFirstDue(t *testing.T) {
 	} {
 		cfg := config.Default()
 		cfg.Snapshots.Dir = t.TempDir()
-		s := NewScheduler(cfg, "")
+		s := NewScheduler(cfg, "", "")
 		s.now = func() time.Time { return now }
 		for _, e := range c.existing {
 			drop(t, s.dir, e)

@@ -23,7 +23,7 @@ func oldServer(t *testing.T, format int) (config.Config, *snapshotfile.Snapshot)
 	if err := formats.MigrateDirectory(t.Context(), cfg); err != nil {
 		t.Fatal(err)
 	}
-	s, err := snapshotfile.Open(filepath.Join(cfg.DataDir, formatstest.Snapshot))
+	s, err := snapshotfile.Open(filepath.Join(cfg.DataDir, formatstest.Snapshot), snapshotfile.Passphrases())
 	if err != nil || s.Format != format {
 		t.Fatalf("snapshot of format %d: %+v, %v", format, s, err)
 	}
@@ -37,14 +37,19 @@ func withToken(cfg, of config.Config) config.Config {
 
 func writeAndOpen(t *testing.T, opts snapshotfile.Options) *snapshotfile.Snapshot {
 	t.Helper()
+	return writeFrom(t, records.Source{Client: kinetest.Start(t)()}, opts)
+}
+
+func writeFrom(t *testing.T, source records.Source, opts snapshotfile.Options) *snapshotfile.Snapshot {
+	t.Helper()
 	file := filepath.Join(t.TempDir(), "snapshot")
 	if err := write(file, func(f *os.File) error {
-		_, err := snapshotfile.Write(t.Context(), f, records.Source{Client: kinetest.Start(t)()}, opts)
+		_, err := snapshotfile.Write(t.Context(), f, source, opts)
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
-	s, err := snapshotfile.Open(file)
+	s, err := snapshotfile.Open(file, snapshotfile.Passphrases(opts.Seal.Passphrase))
 	if err != nil {
 		t.Fatal(err)
 	}

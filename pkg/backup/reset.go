@@ -13,7 +13,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -43,7 +42,7 @@ func reset(ctx context.Context, cfg config.Config, others []membership.Server) e
 	if err := checkOtherServers(ctx, cfg, others, saved.Revision); err != nil {
 		return fmt.Errorf("reset cluster: %w; no data was changed", err)
 	}
-	s, err := snapshotfile.Open(saved.Location)
+	s, _, err := decrypt(cfg, saved.Location)
 	if err != nil {
 		return err
 	}

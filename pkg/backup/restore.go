@@ -10,18 +10,15 @@ import (
 
 	"github.com/containerd/log"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	utilversion "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
-	"github.com/kelp-project/kelp/pkg/version"
 )
 
 // RestoreRecord describes the last restore.
@@ -34,6 +31,23 @@ type RestoreRecord struct {
 	// Repeatable is set by the first start without a restore flag. From then on the flag may
 	// restore the same snapshot again.
 	Repeatable bool `json:"settled,omitempty"`
+	// Source is the name, path or URL that the user gave.
+	Source string `json:"source,omitempty"`
+	// Removed are the machines that this and earlier restores have found to be lost.
+	Removed []string `json:"removed,omitempty"`
+
+	Report Report `json:"-"`
+}
+
+// RestoreOptions are the choices of the user.
+type RestoreOptions struct {
+	Source     string         // the argument of Fetch
+	ConfigFile string         // the path of the configuration file, "" for the default
+	Origins    config.Origins // of the configuration
+	// KeepServers keeps the other servers in the cluster after a restore on a new machine.
+	KeepServers bool
+	// RemoveAgents treats all agents as lost.
+	RemoveAgents bool
 }
 
 // FinishRecovery records that a server started without a flag for a restore or reset. A flag of a
@@ -59,34 +73,41 @@ func LastRestore(paths config.Paths) (r RestoreRecord, ok bool, err error) {
 // Restore replaces the datastore by the content of a snapshot. kelp must be stopped. It first
 // checks everything that can be checked, then builds and verifies the new datastore next to the old
 // one, and swaps them. The old data is kept in a backup directory. A machine without the cluster's
-// keys needs the server token in the configuration.
-func Restore(ctx context.Context, cfg config.Config, file string) (RestoreRecord, error) {
-	s, err := snapshotfile.Open(file)
+// keys needs the server token in the configuration. A new machine also gets the settings and files of
+// the snapshot, so the caller must load its configuration again.
+func Restore(ctx context.Context, cfg config.Config, file string, opts RestoreOptions) (RestoreRecord, error) {
+	s, keys, err := check(cfg, file)
 	if err != nil {
 		return RestoreRecord{}, err
 	}
-	keys, err := check(cfg, s)
-	if err != nil {
-		return RestoreRecord{}, err
-	}
-	log.G(ctx).WithField("path", file).WithField("revision", s.Revision).WithField("count", s.Summary.Keys).Info("restoring snapshot")
 	last, _, err := LastRestore(cfg.Paths())
 	if err != nil {
 		return RestoreRecord{}, err
 	}
+	m := &setup{cfg: cfg, snapshot: s, opts: opts}
+	if err := m.plan(last); err != nil {
+		return RestoreRecord{}, err
+	}
+	if err := settings(m.cfg, s); err != nil {
+		return RestoreRecord{}, err
+	}
+	log.G(ctx).WithField("path", file).WithField("revision", s.Revision).WithField("count", s.Summary.Keys).Info("restoring snapshot")
 	undo, err := install(cfg.Paths(), keys)
 	if err == nil && s.Format == 1 {
 		log.G(ctx).WithField("path", file).Warn("snapshot has format 1, which has no authentication code: kelp cannot detect whether its objects were modified")
 		err = formats.KeepRestoredKey(cfg.Paths(), keys[serviceAccountKey])
 	}
-	if err != nil {
-		return RestoreRecord{}, errors.Join(err, undo())
+	r := RestoreRecord{File: file, SHA256: s.SHA256, Source: opts.Source}
+	r.Removed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(last.Removed, lostNames(m.lost)))))
+	var next fencing.Epoch
+	if err == nil {
+		r.Revision, next, err = m.build(ctx, max(s.Revision, last.Revision))
 	}
-	r, err := restore(ctx, cfg, s, max(s.Revision, last.Revision))
 	if err != nil {
-		err = errors.Join(err, undo())
+		return RestoreRecord{}, errors.Join(err, m.undo(), undo())
 	}
-	return r, err
+	r.At, r.Report = next.At, m.report
+	return swap(ctx, m.cfg, next, r) // the next start completes it, and needs the keys and files
 }
 
 // install writes the keys that authenticate returned. A server keeps its own keys, and adds those
@@ -102,10 +123,40 @@ func install(p config.Paths, keys bundle.Keys) (undo func() error, err error) {
 	return func() error { return bundle.Remove(p) }, keys.Install(p)
 }
 
-func restore(ctx context.Context, cfg config.Config, s *snapshotfile.Snapshot, revision int64) (RestoreRecord, error) {
+// build writes everything that the restored cluster needs, next to the old data. It returns the revision
+// of the new datastore and its restore generation.
+func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencing.Epoch, err error) {
+	cfg, s := m.cfg, m.snapshot
 	if err := pki.New(cfg).Ensure(ctx); err != nil { // for the etcd member
-		return RestoreRecord{}, err
+		return 0, next, err
 	}
+	live, err := saveCurrent(ctx, cfg)
+	if err != nil {
+		return 0, next, err
+	}
+	if err = m.apply(); err == nil {
+		revision, err = datastore.Build(ctx, cfg, datastore.Kind(cfg), datastore.Content{Revision: max(revision, live.Revision), Keys: s.Keys()})
+	}
+	if err != nil {
+		return 0, next, fmt.Errorf("restore snapshot %s: %w; no data was changed", s.File, err)
+	}
+	last, err := fencing.Current(cfg.Paths())
+	if err != nil {
+		return 0, next, err
+	}
+	if s.Epoch.Supersedes(last) { // a new machine has none
+		last = s.Epoch
+	}
+	next = last.Next("restore", cfg.Node.Name, time.Now())
+	if len(m.lost) > 0 {
+		err = atomicfile.WriteJSON(cfg.Paths().Recovery, removal{Epoch: next.ID, Machines: m.lost})
+	}
+	return revision, next, err
+}
+
+// saveCurrent saves a snapshot of the data that a restore replaces, if that is possible. It fails only
+// if ctx ends.
+func saveCurrent(ctx context.Context, cfg config.Config) (Entry, error) {
 	var live Entry
 	err := preflight.CheckNotNewer(cfg) // this version cannot read the data of a newer one
 	if newer := datastore.NewerEtcdData(cfg.Paths(), datastore.EtcdVersion()); newer.Version != "" {
@@ -114,27 +165,16 @@ func restore(ctx context.Context, cfg config.Config, s *snapshotfile.Snapshot, r
 	if err == nil {
 		live, err = SaveOffline(ctx, cfg, BeforeRestore)
 	}
-	switch {
-	case ctx.Err() != nil:
-		return RestoreRecord{}, ctx.Err()
-	case err != nil:
+	if err != nil && ctx.Err() == nil {
 		log.G(ctx).WithError(err).Warn("failed to save a snapshot of the current data, keeping its files only")
 	}
+	return live, ctx.Err()
+}
+
+// swap replaces the datastore by the one that was built, and writes the record.
+func swap(ctx context.Context, cfg config.Config, next fencing.Epoch, r RestoreRecord) (_ RestoreRecord, err error) {
 	kind := datastore.Kind(cfg)
-	at, err := datastore.Build(ctx, cfg, kind, datastore.Content{Revision: max(revision, live.Revision), Keys: s.Keys()})
-	if err != nil {
-		return RestoreRecord{}, fmt.Errorf("restore snapshot %s: %w; no data was changed", s.File, err)
-	}
-	last, err := fencing.Current(cfg.Paths())
-	if err != nil {
-		return RestoreRecord{}, err
-	}
-	if s.Epoch.Supersedes(last) { // a new machine has none
-		last = s.Epoch
-	}
-	now := time.Now()
-	r := RestoreRecord{File: s.File, SHA256: s.SHA256, Revision: at, At: now.UTC().Truncate(time.Second)}
-	if r.Kept, err = datastore.Swap(cfg, kind, last, "restore", now); err != nil {
+	if r.Kept, err = datastore.SwapTo(cfg, kind, next); err != nil {
 		return RestoreRecord{}, err
 	}
 	log.G(ctx).WithField("path", strings.Join(r.Kept, " ")).WithField("name", kind).Info("restored snapshot, old data is in the backup directories")
@@ -158,52 +198,8 @@ func SaveOffline(ctx context.Context, cfg config.Config, reason string) (e Entry
 		return Entry{}, nil
 	}
 	err = datastore.ReadOffline(ctx, cfg, func(ctx context.Context, ds *datastore.Datastore, client *clientv3.Client) error {
-		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), Exclusive: true})
+		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), Exclusive: true, stopped: true})
 		return err
 	})
 	return e, err
-}
-
-// check returns an error if the snapshot cannot be restored on this machine. It returns the
-// cluster's keys if the machine lacks them.
-func check(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, error) {
-	if datastore.Kind(cfg) == config.DatastoreExternal {
-		return nil, errors.New("snapshots cannot be restored into an external datastore: use its own tools, or remove datastore.endpoint to restore into a local datastore")
-	}
-	if err := errors.Join(versions(s), settings(cfg, s)); err != nil {
-		return nil, err
-	}
-	return authenticate(cfg, s)
-}
-
-// versions returns an error if the snapshot was made with a newer minor release of Kubernetes,
-// whose objects this one may not support.
-func versions(s *snapshotfile.Snapshot) error {
-	mine, err := utilversion.ParseGeneric(version.KubernetesVersion)
-	if err != nil {
-		return fmt.Errorf("parse version %s: %w", version.KubernetesVersion, err)
-	}
-	its, err := utilversion.ParseGeneric(s.Kubernetes)
-	if err != nil {
-		return fmt.Errorf("snapshot %s: parse Kubernetes version %q: %w", s.File, s.Kubernetes, err)
-	}
-	if its.Major() > mine.Major() || its.Minor() > mine.Minor() {
-		return fmt.Errorf("snapshot %s was made with Kubernetes %s, but this kelp has %s: restore it with kelp %s", s.File, s.Kubernetes, version.KubernetesVersion, s.Kelp)
-	}
-	return nil
-}
-
-// settings returns an error if the configuration contradicts the cluster's settings, such as
-// address ranges, which are part of the restored objects.
-func settings(cfg config.Config, s *snapshotfile.Snapshot) error {
-	var problems []error
-	mine := cfg.ClusterSettings()
-	for _, f := range config.Fields() {
-		its, found := s.Settings[f.Path]
-		if !found || f.Scope != "cluster" || f.Change != "never" || strings.HasPrefix(f.Path, "datastore.") || slices.Equal(its, mine[f.Path]) {
-			continue
-		}
-		problems = append(problems, fmt.Errorf("snapshot %s: the cluster has %s %s, but this machine is configured with %s: use the cluster's value", s.File, f.Path, strings.Join(its, ","), strings.Join(mine[f.Path], ",")))
-	}
-	return errors.Join(problems...)
 }

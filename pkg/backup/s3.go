@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -19,9 +21,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 const (
@@ -123,17 +124,33 @@ func (b *Bucket) Upload(ctx context.Context, file, name string) error {
 	if err != nil {
 		return fmt.Errorf("get size of snapshot: %w", err)
 	}
-	for _, suffix := range []string{descriptionSuffix, ""} {
-		// The store verifies the checksum, so the keys need no permission to read the copy.
-		opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
-		if _, err := b.client.FPutObject(ctx, b.cfg.Bucket, b.key(name+suffix), file+suffix, opts); err != nil {
-			if suffix == "" && info.Size() > partSize {
-				b.removeParts(ctx, name)
-			}
-			return fmt.Errorf("upload snapshot to %s: %w", b.URL(name+suffix), err)
+	description, err := publicDescription(file)
+	if err != nil {
+		return err
+	}
+	// The store verifies the checksum, so the keys need no permission to read the copy.
+	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
+	if _, err := b.client.PutObject(ctx, b.cfg.Bucket, b.key(name+descriptionSuffix), bytes.NewReader(description), int64(len(description)), opts); err != nil {
+		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name+descriptionSuffix), err)
+	}
+	if _, err := b.client.FPutObject(ctx, b.cfg.Bucket, b.key(name), file, opts); err != nil {
+		if info.Size() > partSize {
+			b.removeParts(ctx, name)
 		}
+		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name), err)
 	}
 	return nil
+}
+
+// publicDescription returns the description of a snapshot for the bucket, where it is not encrypted:
+// without settings and names of objects.
+func publicDescription(file string) ([]byte, error) {
+	var e Entry
+	if _, err := atomicfile.ReadJSON(file+descriptionSuffix, &e); err != nil {
+		return nil, err
+	}
+	e.Settings, e.Missing = nil, nil
+	return json.MarshalIndent(e, "", "  ")
 }
 
 // removeParts removes the parts of failed uploads. minio-go tries that with the context of the upload,
@@ -144,39 +161,6 @@ func (b *Bucket) removeParts(ctx context.Context, name string) {
 	if err := b.client.RemoveIncompleteUpload(ctx, b.cfg.Bucket, b.key(name)); err != nil {
 		log.G(ctx).WithError(err).WithField("address", b.URL(name)).Warn("failed to remove parts of incomplete upload")
 	}
-}
-
-// Download downloads a snapshot to a file, and verifies it before it gets that name. A server also
-// authenticates it.
-func (b *Bucket) Download(ctx context.Context, cfg config.Config, name, file string) (Entry, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
-	defer cancel()
-	defer os.Remove(file + partialSuffix)
-	if err := b.client.FGetObject(ctx, b.cfg.Bucket, b.key(name), file+partialSuffix, minio.GetObjectOptions{}); err != nil {
-		return Entry{}, fmt.Errorf("download snapshot from %s: %w", b.URL(name), err)
-	}
-	if err := os.Chmod(file+partialSuffix, 0o600); err != nil {
-		return Entry{}, fmt.Errorf("set permissions of snapshot: %w", err)
-	}
-	s, err := snapshotfile.Open(file + partialSuffix)
-	if err != nil {
-		return Entry{}, err
-	}
-	if has, err := bundle.Installed(cfg.Paths()); err != nil {
-		return Entry{}, err
-	} else if has {
-		if _, err := authenticate(cfg, s); err != nil {
-			return Entry{}, err
-		}
-	}
-	e, err := writeDescription(s, file+partialSuffix, time.Now(), fetched(b.URL(name)))
-	if err != nil {
-		return Entry{}, err
-	}
-	if err := os.Rename(file+partialSuffix, file); err != nil {
-		return Entry{}, fmt.Errorf("rename snapshot: %w", err)
-	}
-	return e, nil
 }
 
 // List returns the copies, the oldest first according to their names.
@@ -209,30 +193,4 @@ func nameTime(name string) string {
 // NoAPI is the kube argument of OpenBucket while kelp is stopped. It returns an error.
 func NoAPI() (kubernetes.Interface, error) {
 	return nil, errors.New("the credentials of the object store are in a Secret, which cannot be read while kelp is stopped: pass a file with --s3-credentials-file")
-}
-
-// Fetch downloads a snapshot if file is s3://bucket/folder/name, with the configured object store,
-// and returns the path of the local file. Other paths are returned unchanged.
-func Fetch(ctx context.Context, cfg config.Config, file string, kube func() (kubernetes.Interface, error)) (string, error) {
-	rest, remote := strings.CutPrefix(file, "s3://")
-	if !remote {
-		return file, nil
-	}
-	store := cfg.S3
-	bucket, key, ok := strings.Cut(rest, "/")
-	if !ok || bucket == "" || key == "" {
-		return "", fmt.Errorf("invalid URL %q: want s3://bucket/folder/name", file)
-	}
-	store.Bucket, store.Folder = bucket, strings.TrimSuffix(path.Dir(key), ".")
-	b, err := OpenBucket(ctx, store, kube)
-	if err != nil {
-		return "", err
-	}
-	dir := Dir(cfg.SnapshotDir())
-	if err := dir.Make(); err != nil {
-		return "", err
-	}
-	local := dir.Path(path.Base(key))
-	_, err = b.Download(ctx, cfg, path.Base(key), local)
-	return local, err
 }

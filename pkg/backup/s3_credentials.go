@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -16,8 +17,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
-// readCredentials returns the credentials of the object store: from a file, the configuration or a
-// Secret. A Secret can also contain the other settings and the CA, as in k3s.
+// readCredentials returns the credentials of the object store: from a file, the configuration, a
+// Secret or the role of the instance. A Secret can also contain the other settings and the CA, as in k3s.
 func readCredentials(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (*credentials.Credentials, config.S3, []byte, error) {
 	switch {
 	case cfg.CredentialsFile != "":
@@ -27,6 +28,10 @@ func readCredentials(ctx context.Context, cfg config.S3, kube func() (kubernetes
 		return credentials.NewFileAWSCredentials(cfg.CredentialsFile, ""), cfg, nil, nil
 	case cfg.AccessKey != "":
 		return credentials.NewStaticV4(cfg.AccessKey, cfg.SecretKey, cfg.SessionToken), cfg, nil, nil
+	case cfg.AuthFrom == "" && cfg.InstanceRole:
+		return instanceRole(), cfg, nil, nil
+	case cfg.AuthFrom == "":
+		return nil, cfg, nil, errors.New("no credentials for the object store: pass a file with --s3-credentials-file, or use --s3-instance-role on EC2")
 	}
 	client, err := kube()
 	if err != nil {

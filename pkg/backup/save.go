@@ -33,6 +33,9 @@ const (
 	BeforeUpgrade = "before-upgrade"
 )
 
+// timeInName is the layout of the time in the name of a snapshot, which has it in lower case.
+const timeInName = "20060102T150405Z"
+
 // Request describes a snapshot to save.
 type Request struct {
 	Name   string // the prefix of the name
@@ -45,7 +48,10 @@ type Request struct {
 	// WithoutQuorum allows a snapshot of this server's own etcd member if there is no quorum. It is
 	// called with the reason before that.
 	WithoutQuorum func(error)
+	// ConfigFile is the path of this server's configuration file, "" for the default.
+	ConfigFile string
 
+	stopped  bool      // kelp does not run on this server
 	local    bool      // the client reads from this server's own etcd member
 	previous *previous // the version that must be able to restore it, if that is not this one
 }
@@ -82,18 +88,22 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}
 	m := snapshotfile.Metadata{
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: cfg.Node.Name,
-		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Settings: cfg.ClusterSettings(), Epoch: current,
+		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Epoch: current,
 	}
 	source := ds.Source(client, !r.Exclusive)
 	source.Local = r.local
 	if m.Cluster, err = clusterID(ctx, source); err != nil {
 		return Entry{}, err
 	}
+	if m.Settings, err = clusterSettings(ctx, source, cfg); err != nil {
+		return Entry{}, err
+	}
 	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: cfg.Snapshots.Compress}
+	opts.Files = func(add func(snapshotfile.File) error) ([]string, error) { return allFiles(ctx, cfg, source, r, add) }
 	if err := r.previous.adapt(cfg, &opts); err != nil {
 		return Entry{}, err
 	}
-	name := fmt.Sprintf("%s-%s-%s%s", r.Name, m.Node, strings.ToLower(now.UTC().Format("20060102T150405Z")), extension)
+	name := fmt.Sprintf("%s-%s-%s%s", r.Name, m.Node, strings.ToLower(now.UTC().Format(timeInName)), extension)
 	if cfg.Snapshots.Compress {
 		name += strings.TrimPrefix(compressed, extension)
 	}
@@ -108,7 +118,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}); err != nil {
 		return Entry{}, fmt.Errorf("write snapshot: %w", err)
 	}
-	read, err := snapshotfile.OpenContext(ctx, path+partialSuffix, !r.Exclusive)
+	read, err := snapshotfile.OpenContext(ctx, path+partialSuffix, snapshotfile.Passphrases(seal.Passphrase), !r.Exclusive)
 	if err != nil {
 		return Entry{}, fmt.Errorf("verify snapshot: %w", err)
 	}

@@ -28,6 +28,7 @@ const (
 type Scheduler struct {
 	current    *latest.Value[config.Config]
 	kubeconfig string
+	configFile string
 	dir        Dir
 	now        func() time.Time
 	save       func(context.Context, config.Config, Request) (Entry, error)
@@ -42,8 +43,8 @@ type Scheduler struct {
 }
 
 // NewScheduler returns a Scheduler. The kubeconfig is that of kelp itself.
-func NewScheduler(cfg config.Config, kubeconfig string) *Scheduler {
-	return &Scheduler{current: latest.Of(cfg), kubeconfig: kubeconfig, dir: Dir(cfg.SnapshotDir()), now: time.Now, save: Save}
+func NewScheduler(cfg config.Config, kubeconfig, configFile string) *Scheduler {
+	return &Scheduler{current: latest.Of(cfg), kubeconfig: kubeconfig, configFile: configFile, dir: Dir(cfg.SnapshotDir()), now: time.Now, save: Save}
 }
 
 // Apply changes the configuration, except for the directory.
@@ -229,7 +230,7 @@ func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
 	limited, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	started, cfg := s.now(), s.cfg()
-	e, err := s.save(limited, cfg, Request{Name: cfg.Snapshots.Name, Reason: Scheduled, Dir: s.dir})
+	e, err := s.save(limited, cfg, Request{Name: cfg.Snapshots.Name, Reason: Scheduled, Dir: s.dir, ConfigFile: s.configFile})
 	if ctx.Err() == nil {
 		s.count(s.now().Sub(started), err)
 	}

@@ -21,7 +21,7 @@ func TestFailedSnapshotIsReportedUntilNextSuccess(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.Node.Name, cfg.Snapshots.Dir = "one", t.TempDir()
-	s, c := NewScheduler(cfg, ""), fakeCluster("one", "gone")
+	s, c := NewScheduler(cfg, "", ""), fakeCluster("one", "gone")
 	kube := fake.NewClientset()
 	kube.PrependReactor("create", "events", func(a clienttesting.Action) (bool, runtime.Object, error) {
 		e := a.(clienttesting.CreateAction).GetObject().(*corev1.Event)

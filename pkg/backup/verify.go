@@ -11,14 +11,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // VerifyRestore reads and authenticates a snapshot, restores it into a scratch directory, and
 // compares the content of a datastore that is started there. The live datastore may be running.
 func VerifyRestore(ctx context.Context, cfg config.Config, file string) (Entry, error) {
-	s, err := snapshotfile.Open(file)
+	s, keys, err := decrypt(cfg, file)
 	if err != nil {
 		return Entry{}, err
 	}
@@ -28,7 +27,7 @@ func VerifyRestore(ctx context.Context, cfg config.Config, file string) (Entry, 
 	if _, given, _ := token.FromConfig(cfg); s.Format == 1 && !given && atomicfile.Exists(cfg.Paths().TokenFile) {
 		cfg.TokenFile = cfg.Paths().TokenFile // nothing is restored, so the user need not consent
 	}
-	if _, err := authenticate(cfg, s); err != nil {
+	if _, err := authenticateDecrypted(cfg, s, keys); err != nil {
 		return Entry{}, err
 	}
 	const scratchPrefix = "drill-"
@@ -48,5 +47,5 @@ func VerifyRestore(ctx context.Context, cfg config.Config, file string) (Entry, 
 	if err := errors.Join(err, os.RemoveAll(scratch)); err != nil {
 		return Entry{}, fmt.Errorf("test restore of snapshot %s: %w", file, err)
 	}
-	return Verify(file, time.Now())
+	return updateDescription(s, time.Now())
 }

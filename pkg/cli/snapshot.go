@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -16,7 +17,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/process"
-	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
@@ -93,22 +93,7 @@ Examples:
   kelp snapshot verify`,
 				Flags: withConfigFlags(), Action: verifySnapshots,
 			},
-			{
-				Name: "restore", Usage: "Restore a snapshot while kelp is stopped", ArgsUsage: "NAME|FILE|s3://BUCKET/KEY",
-				Description: `Replaces the datastore, and keeps a backup and a snapshot of the old one. Start kelp afterwards. A
-new machine needs the cluster's server token. With several servers: stop kelp on all of them,
-restore on one and start it, then start the others, which rejoin.
-
-Examples:
-  # Restore a snapshot on this server
-  systemctl stop kelp
-  kelp snapshot restore before-change-server-1-20270102t030405z.snapshot.zst
-  systemctl start kelp
-
-  # Restore a cluster on a new machine
-  kelp snapshot restore --token-file /root/token s3://backups/clusters/one/kelp-server-1-20270102t030405z.snapshot.zst`,
-				Flags: withConfigFlags(), Action: restoreSnapshot,
-			},
+			restoreCommand(),
 		},
 	}
 }
@@ -137,9 +122,12 @@ func saveSnapshot(c *cli.Context) error {
 	warn := func(reason error) {
 		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
 	}
-	e, err := backup.Save(c.Context, cfg, backup.Request{Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn})
+	e, err := backup.Save(c.Context, cfg, backup.Request{Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn, ConfigFile: configFile(c)})
 	if err != nil {
 		return err
+	}
+	for _, missing := range e.Missing {
+		fmt.Fprintf(c.App.ErrWriter, "warning: the snapshot lacks %s\n", missing)
 	}
 	if given(c, "output") == "json" {
 		return printJSON(c.App.Writer, e)
@@ -148,6 +136,10 @@ func saveSnapshot(c *cli.Context) error {
 }
 
 func printEntry(w io.Writer, e backup.Entry) error {
+	if e.Problem != "" {
+		_, err := fmt.Fprintf(w, "%s: %s\n", e.Location, e.Problem)
+		return err
+	}
 	_, err := fmt.Fprintf(w, "%s: revision %d, %d keys, %s\n", e.Location, e.Revision, e.Summary.Keys, megabytes(e.Size))
 	return err
 }
@@ -178,7 +170,7 @@ func listSnapshots(c *cli.Context) error {
 func snapshotListing(now time.Time) listing[backup.Entry] {
 	return listing[backup.Entry]{
 		columns: []string{"NAME", "AGE", "SIZE", "REVISION", "KEYS", "REASON", "VERIFIED", "LOCATION"},
-		wide:    []string{"UPLOADED"},
+		wide:    []string{"UPLOADED", "MISSING"},
 		row: func(e backup.Entry) []string {
 			verified := "never"
 			switch {
@@ -189,7 +181,7 @@ func snapshotListing(now time.Time) listing[backup.Entry] {
 			}
 			return []string{
 				e.Name, now.Sub(e.Created).Round(time.Second).String(), megabytes(e.Size), strconv.FormatInt(e.Revision, 10),
-				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, orDash(e.Uploaded),
+				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, orDash(e.Uploaded), orDash(strings.Join(e.Missing, "; ")),
 			}
 		},
 		name: func(e backup.Entry) string { return e.Name },
@@ -244,6 +236,10 @@ func verifySnapshots(c *cli.Context) error {
 			names = append(names, e.Name)
 		}
 	}
+	// The temporary datastore and its gRPC server log how they start and stop.
+	ctx, cancel := process.Setup(config.Log{Level: config.LogError, Format: cfg.Log.Format}, cfg.Debug)
+	defer cancel()
+	c.Context = ctx
 	lowerPriority(c.Context)
 	var problems []error
 	for _, name := range names {
@@ -255,29 +251,4 @@ func verifySnapshots(c *cli.Context) error {
 		fmt.Fprintf(c.App.Writer, "%s is valid: restored revision %d with %d keys\n", name, e.Revision, e.Summary.Keys)
 	}
 	return errors.Join(problems...)
-}
-
-func restoreSnapshot(c *cli.Context) error {
-	cfg, dir, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
-	if c.NArg() != 1 {
-		return hinted{errors.New("kelp snapshot restore takes one snapshot"), "kelp snapshot list shows them"}
-	}
-	ctx, cancel := process.Setup(cfg.Log, cfg.Debug)
-	defer cancel()
-	file, err := backup.Fetch(ctx, cfg, c.Args().First(), backup.NoAPI)
-	if err != nil {
-		return err
-	}
-	r, err := server.Restore(ctx, cfg, dir.Path(file))
-	if err != nil {
-		return err
-	}
-	fmt.Fprintf(c.App.Writer, "restored %s. Start kelp now. Backups of the old data:\n", r.File)
-	for _, path := range r.Kept {
-		fmt.Fprintln(c.App.Writer, "  "+path)
-	}
-	return nil
 }

@@ -73,7 +73,7 @@ func take(t *testing.T, m machine, d *Datastore, file string, compress bool) (*s
 		}
 		sum, err := snapshotfile.Write(ctx, f, d.Source(client, false), snapshotfile.Options{
 			Metadata: snapshotfile.Metadata{Cluster: "c", Node: m.cfg.Node.Name, Reason: "test", Created: time.Now()},
-			Seal:     snapshotfile.Seal{Keys: []byte("sealed"), MAC: func(sum string) ([]byte, error) { return []byte(sum), nil }},
+			Seal:     snapshotfile.Seal{Keys: []byte("sealed"), Passphrase: "key", MAC: func(sum string) ([]byte, error) { return []byte(sum), nil }},
 			Compress: compress,
 		})
 		stop()
@@ -93,7 +93,7 @@ func take(t *testing.T, m machine, d *Datastore, file string, compress bool) (*s
 	}); err != nil {
 		t.Fatal(err)
 	}
-	s, err := snapshotfile.Open(file)
+	s, err := snapshotfile.Open(file, snapshotfile.Passphrases("key"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,7 +220,7 @@ func TestInvalidSnapshotsAreRejected(t *testing.T) {
 			if err := os.WriteFile(broken, content, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if s, err := snapshotfile.Open(broken); err == nil && !same(t, s, file) {
+			if s, err := snapshotfile.Open(broken, snapshotfile.Passphrases("key")); err == nil && !same(t, s, file) {
 				t.Errorf("compressed %v, %s: accepted", compress, name)
 			}
 		}
@@ -230,7 +230,7 @@ func TestInvalidSnapshotsAreRejected(t *testing.T) {
 // same reports whether two files have the same content. A change in the padding of tar is harmless.
 func same(t *testing.T, s *snapshotfile.Snapshot, file string) bool {
 	t.Helper()
-	whole, err := snapshotfile.Open(file)
+	whole, err := snapshotfile.Open(file, snapshotfile.Passphrases("key"))
 	if err != nil {
 		t.Fatal(err)
 	}

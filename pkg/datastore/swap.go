@@ -17,12 +17,17 @@ import (
 // This server becomes the first member of its cluster, even if it had joined others. Swap returns
 // the paths where the old data is kept.
 func Swap(cfg config.Config, kind config.DatastoreKind, last fencing.Epoch, reason string, now time.Time) (backups []string, err error) {
+	return SwapTo(cfg, kind, last.Next(reason, cfg.Node.Name, now))
+}
+
+// SwapTo is like Swap, for a caller that must know the new restore generation before the swap.
+func SwapTo(cfg config.Config, kind config.DatastoreKind, next fencing.Epoch) (backups []string, err error) {
 	paths := cfg.Paths()
 	live := paths.SQLite
 	if kind == config.DatastoreEtcd {
 		live = paths.Etcd
 	}
-	return replaceData(paths, last.Next(reason, cfg.Node.Name, now), reason, now, live)
+	return replaceData(paths, next, next.Reason, next.At, live)
 }
 
 // Join prepares this server, which must be stopped, to get its data from the etcd members of other

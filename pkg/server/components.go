@@ -35,7 +35,7 @@ import (
 // components lists what a server runs.
 func components(s *subsystems) []supervisor.Component {
 	return slices.Concat(processComponents(s), datastoreComponents(s), afterMigrations(s, slices.Concat(
-		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), leaderComponents(s), nodeComponents(s))))
+		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), restoreComponents(s), leaderComponents(s), nodeComponents(s))))
 }
 
 func processComponents(s *subsystems) []supervisor.Component {

@@ -49,6 +49,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{statusPrefix + metricsPath, p.status, get},
 		{nodesPath, http.HandlerFunc(p.serveStatus), get},
 		{localstorage.ServerPath, p.forServers(localstorage.ServerPath, localstorage.NodePath, localstorage.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodGet, http.MethodPut, http.MethodDelete}},
+		filesEndpoint(s),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
 	}

@@ -15,16 +15,15 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 // Restore replaces the datastore of this server with a snapshot. kelp must not be running.
-func Restore(ctx context.Context, cfg config.Config, file string) (r backup.RestoreRecord, err error) {
+func Restore(ctx context.Context, cfg config.Config, file string, opts backup.RestoreOptions) (r backup.RestoreRecord, err error) {
 	err = whileStopped(ctx, cfg, func() (err error) {
-		if r, err = backup.Restore(ctx, cfg, file); err != nil {
+		if r, err = backup.Restore(ctx, cfg, file, opts); err != nil {
 			return err
 		}
 		return forgetOldData(cfg.Paths())
@@ -61,11 +60,17 @@ func forgetOldData(paths config.Paths) error {
 type Recovery struct {
 	Restore string // the snapshot to restore, "" for none
 	Reset   bool   // make this server the only etcd member
+
+	options  *backup.RestoreOptions
+	finished bool // restoreFirst has called run
 }
 
 // run restores or resets. Otherwise, also if an earlier start has done that already, it compares
 // this server's data with that of the other servers.
 func (r Recovery) run(ctx context.Context, cfg config.Config) error {
+	if r.finished {
+		return nil
+	}
 	peers := rejoin.NewPeers(cfg)
 	if err := peers.CheckCopy(ctx); err != nil {
 		return err
@@ -90,7 +95,7 @@ func (r Recovery) recover(ctx context.Context, cfg config.Config, remembered fen
 		return false, errors.New("--restore and --cluster-reset are mutually exclusive: a restore resets the cluster, too")
 	case r.Restore != "":
 		process.NotifyStatus("restoring snapshot")
-		return restoreOnce(ctx, cfg, r.Restore)
+		return restoreOnce(ctx, cfg, *r.options)
 	case r.Reset:
 		process.NotifyStatus("resetting cluster to this server")
 		others, _, err := rejoin.Others(cfg, remembered)
@@ -104,29 +109,32 @@ func (r Recovery) recover(ctx context.Context, cfg config.Config, remembered fen
 
 // restoreOnce restores a snapshot unless an earlier start has done so: the flag may be permanent,
 // as in a systemd unit, and a second restore would discard newer data.
-func restoreOnce(ctx context.Context, cfg config.Config, file string) (done bool, err error) {
+func restoreOnce(ctx context.Context, cfg config.Config, opts backup.RestoreOptions) (done bool, err error) {
 	last, known, err := backup.LastRestore(cfg.Paths())
 	if err != nil {
 		return false, err
 	}
 	known = known && !last.Repeatable
-	restored := known && strings.HasPrefix(file, "s3://") && path.Base(last.File) == path.Base(file)
+	file := opts.Source
+	// The newest snapshot of a folder is soon another one.
+	restored := known && strings.HasPrefix(file, "s3://") && (last.Source == file || path.Base(last.File) == path.Base(file))
 	if !restored {
-		if file, err = backup.Fetch(ctx, cfg, file, backup.NoAPI); err != nil {
+		if file, err = backup.Fetch(ctx, cfg, file); err != nil {
 			return false, err
 		}
 	}
 	if known && !restored {
-		s, err := snapshotfile.Open(file)
-		if err != nil {
+		if restored, err = last.WasRestored(cfg, file); err != nil {
 			return false, err
 		}
-		restored = s.SHA256 == last.SHA256
 	}
 	if restored {
 		log.G(ctx).WithField("path", file).Warn("snapshot was already restored by an earlier start, ignoring --restore")
 		return false, nil
 	}
-	_, err = backup.Restore(ctx, cfg, file)
+	r, err := backup.Restore(ctx, cfg, file, opts)
+	if text := strings.TrimSpace(r.Report.String()); text != "" {
+		log.G(ctx).WithField("output", text).Info("report of the restore")
+	}
 	return err == nil, err
 }

@@ -29,11 +29,9 @@ const startMemory = 168 << 20
 // component requests that. The source is where the configuration comes from. The guard is nil
 // unless this version is on trial.
 func Run(ctx context.Context, cfg config.Config, source reload.Source, r Recovery, guard *bootguard.Guard) error {
-	// The checks of a start reject the data of a newer release, and a restore is the way back.
-	if r.Restore != "" && preflight.CheckNotNewer(cfg) != nil {
-		if err := whileStopped(ctx, cfg, func() error { return r.run(ctx, cfg) }); err != nil {
-			return err
-		}
+	cfg, err := r.restoreFirst(ctx, cfg, &source)
+	if err != nil {
+		return err
 	}
 	s := &start{options: options{config: cfg, source: source, onTrial: guard != nil}, recovery: r}
 	return daemon.Run(ctx, cfg, daemon.Role{

@@ -103,7 +103,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 		Connect: s.datastore.Client, LocalURL: s.datastore.LocalURL(), Dir: filepath.Dir(paths.Etcd), Etcd: datastore.Kind(cfg) == config.DatastoreEtcd,
 	})
 	s.documents = newDocuments(cfg, s.datastore)
-	s.snapshots = backup.NewScheduler(cfg, s.kubeconfig)
+	s.snapshots = backup.NewScheduler(cfg, s.kubeconfig, opts.source.File)
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
 	s.machines = registry.NewController(cfg, s.documents)

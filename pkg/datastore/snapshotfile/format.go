@@ -11,13 +11,18 @@ import (
 //
 // Format 1 has no MAC, and its hash does not separate the entries. The first release with format 2
 // writes the number 1, too, and reads no other one. So a file with that number has format 2 if it
-// has a MAC.
-const Format = 2
+// has a MAC. Format 3 is encrypted, and has files.
+const Format = 3
+
+// encryptedSince is the first format with encrypted content.
+const encryptedSince = 3
 
 // The entries of the archive.
 const (
 	metadataEntry = "metadata.json"
 	sealedEntry   = "keys.sealed"
+	filePrefix    = "files/"
+	missingEntry  = "missing.json"
 	pagePrefix    = "pages/"
 	summaryEntry  = "summary.json"
 )
@@ -48,6 +53,13 @@ type Metadata struct {
 	Epoch fencing.Epoch `json:"epoch,omitzero"`
 }
 
+// header is the part of Metadata that is not encrypted. Each release reads its first two fields.
+type header struct {
+	Format int    `json:"format"`
+	Kelp   string `json:"kelp"`
+	CAHash string `json:"authority"`
+}
+
 // Summary describes the content of a snapshot.
 type Summary struct {
 	Revision int64  `json:"revision"`
@@ -64,16 +76,22 @@ type Seal struct {
 	Keys []byte
 	// MAC returns the authentication code for the SHA-256 of a snapshot. It is nil for format 1.
 	MAC func(sha256 string) ([]byte, error)
+	// Passphrase encrypts everything but the header and Keys. It must be a random key: see workFactor.
+	Passphrase string
 }
 
 // InvalidError is returned for a snapshot that cannot be used.
 type InvalidError struct {
 	File   string
 	Reason string
+	cause  error
 }
 
 // Error returns the file and the reason.
 func (e *InvalidError) Error() string { return fmt.Sprintf("snapshot %s %s", e.File, e.Reason) }
+
+// Unwrap returns the cause, if it is known.
+func (e *InvalidError) Unwrap() error { return e.cause }
 
 // Hint returns how to find another snapshot.
 func (e *InvalidError) Hint() string { return "list other snapshots with: kelp snapshot list" }

@@ -3,6 +3,7 @@ package snapshotfile
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,42 +22,75 @@ type Options struct {
 	Metadata Metadata
 	Seal     Seal
 	Compress bool // with zstd
-	// Number1 writes the number 1 as the format, for the releases that read no other one.
+	// Files passes the files of the snapshot to add, and returns what is missing. It may be nil.
+	Files func(add func(File) error) (missing []string, err error)
+	// Number1 writes format 2 with the number 1, for the releases that read no other one. Without a
+	// MAC, it writes format 1. Neither is encrypted or has files.
 	Number1 bool
 }
 
 // Write writes a snapshot of the current content of a datastore.
-func Write(ctx context.Context, to io.Writer, from records.Source, opts Options) (Summary, error) {
-	if !opts.Compress {
-		return write(ctx, to, from, opts)
-	}
-	z, err := zstd.NewWriter(to, zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(true))
-	if err != nil {
-		return Summary{}, fmt.Errorf("compress: %w", err)
-	}
-	s, err := write(ctx, z, from, opts)
-	if err := errors.Join(err, z.Close()); err != nil {
-		return Summary{}, err
-	}
-	return s, nil
-}
-
-func write(ctx context.Context, to io.Writer, from records.Source, opts Options) (Summary, error) {
-	w := &writer{tar: tar.NewWriter(to), sum: newDigest(Format)}
-	opts.Metadata.Format = Format
+func Write(ctx context.Context, to io.Writer, from records.Source, opts Options) (s Summary, err error) {
+	w := &writer{sum: newDigest(Format)}
 	if opts.Number1 {
 		opts.Metadata.Format = 1
+		if opts.Seal.MAC == nil {
+			w.sum, opts.Seal.MAC = newDigest(1), func(string) ([]byte, error) { return nil, nil }
+		}
+		err = compress(to, opts.Compress, func(to io.Writer) error {
+			if err := w.writeHead(to, opts.Metadata, opts.Seal.Keys); err != nil {
+				return err
+			}
+			s, err = w.writeKeys(ctx, from, opts.Seal)
+			return err
+		})
+		return s, err
 	}
-	if opts.Number1 && opts.Seal.MAC == nil {
-		w.sum, opts.Seal.MAC = newDigest(1), func(string) ([]byte, error) { return nil, nil }
+	opts.Metadata.Format = Format
+	content := func(to io.Writer) error {
+		w.tar = tar.NewWriter(to)
+		if err := errors.Join(w.writeJSON(metadataEntry, opts.Metadata), w.writeFiles(opts.Files)); err != nil {
+			return err
+		}
+		s, err = w.writeKeys(ctx, from, opts.Seal)
+		return err
 	}
-	head, err := json.Marshal(opts.Metadata)
+	// The outer layer of zstd saves nothing, but the file is what its extension says.
+	err = compress(to, opts.Compress, func(to io.Writer) error {
+		if err := w.writeHead(to, header{Format, opts.Metadata.Kelp, opts.Metadata.CAHash}, opts.Seal.Keys); err != nil {
+			return err
+		}
+		if err := w.tar.Close(); err != nil {
+			return fmt.Errorf("write header: %w", err)
+		}
+		return encrypt(to, opts.Seal.Passphrase, func(to io.Writer) error { return compress(to, opts.Compress, content) })
+	}, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(outerWindow))
+	return s, err
+}
+
+// outerWindow is the memory of the outer layer of zstd, in bytes.
+const outerWindow = 64 << 10
+
+// compress calls fill with a writer that compresses, if that is enabled.
+func compress(to io.Writer, enabled bool, fill func(io.Writer) error, opts ...zstd.EOption) error {
+	if !enabled {
+		return fill(to)
+	}
+	z, err := zstd.NewWriter(to, append(opts, zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(true))...)
 	if err != nil {
-		return Summary{}, fmt.Errorf("encode metadata: %w", err)
+		return fmt.Errorf("compress: %w", err)
 	}
-	if err := errors.Join(w.writeEntry(metadataEntry, head), w.writeEntry(sealedEntry, opts.Seal.Keys)); err != nil {
-		return Summary{}, err
-	}
+	return cmp.Or(fill(z), z.Close())
+}
+
+// writeHead starts an archive with the two entries that each format starts with.
+func (w *writer) writeHead(to io.Writer, metadata any, sealed []byte) error {
+	w.tar = tar.NewWriter(to)
+	return errors.Join(w.writeJSON(metadataEntry, metadata), w.writeEntry(sealedEntry, sealed))
+}
+
+// writeKeys writes the keys of a datastore and the summary, and ends the archive.
+func (w *writer) writeKeys(ctx context.Context, from records.Source, seal Seal) (_ Summary, err error) {
 	var s Summary
 	var page bytes.Buffer
 	if err := records.Pages(ctx, from, func(revision int64, keys []*mvccpb.KeyValue) error {
@@ -78,14 +112,10 @@ func write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 		return Summary{}, err
 	}
 	s.SHA256 = w.sum.finish(s.Revision)
-	if s.MAC, err = opts.Seal.MAC(s.SHA256); err != nil {
+	if s.MAC, err = seal.MAC(s.SHA256); err != nil {
 		return Summary{}, fmt.Errorf("authenticate snapshot: %w", err)
 	}
-	tail, err := json.Marshal(s)
-	if err != nil {
-		return Summary{}, fmt.Errorf("encode summary: %w", err)
-	}
-	if err := errors.Join(w.writeEntry(summaryEntry, tail), w.tar.Close()); err != nil {
+	if err := errors.Join(w.writeJSON(summaryEntry, s), w.tar.Close()); err != nil {
 		return Summary{}, err
 	}
 	return s, nil
@@ -105,6 +135,14 @@ func (w *writer) writePage(content *bytes.Buffer) error {
 	defer content.Reset()
 	w.pages++
 	return w.writeEntry(fmt.Sprintf("%s%08d", pagePrefix, w.pages), content.Bytes())
+}
+
+func (w *writer) writeJSON(name string, value any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", name, err)
+	}
+	return w.writeEntry(name, text)
 }
 
 func (w *writer) writeEntry(name string, content []byte) error {

@@ -1,0 +1,98 @@
+package backup
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// Arguments and keys of YAML files refer to an input if their name matches inputName and not outputName:
+// audit-policy-file, ca_file, kubeConfigFile, the path of an admission plugin, but not audit-log-path.
+var (
+	inputName  = regexp.MustCompile(`(?i)(file|config|path|certificate|certificate-authority|key)$`)
+	outputName = regexp.MustCompile(`(?i)log-?(file|path)$`)
+)
+
+// volatile are the directories whose files belong to a running machine.
+var volatile = []string{"/proc/", "/sys/", "/dev/", "/run/", "/var/run/"}
+
+// references finds files. It reads them below root.
+type references struct {
+	root  string
+	found []string
+}
+
+// referencedFiles returns the absolute paths of the files that a configuration refers to, also through
+// other files, and that exist below root. Tokens and the certificates of an external datastore are not
+// among them: no restore uses these.
+func referencedFiles(cfg config.Config, root string) []string {
+	r := &references{root: root}
+	for _, file := range []string{cfg.Containerd.Registries, cfg.S3.CredentialsFile, cfg.S3.CAFile, cfg.Gateway.ACME.CAFile} {
+		r.add(file)
+	}
+	for _, dropIns := range [][2]string{{cfg.Kubelet.ConfigDir, ".conf"}, {cfg.Containerd.ConfigDir, ".toml"}} {
+		entries, _ := os.ReadDir(filepath.Join(root, dropIns[0])) // the directory is optional
+		for _, e := range entries {
+			if filepath.Ext(e.Name()) == dropIns[1] {
+				r.add(filepath.Join(dropIns[0], e.Name()))
+			}
+		}
+	}
+	for _, list := range argumentLists(&cfg) {
+		for _, argument := range *list {
+			name, value, _ := strings.Cut(argument, "=")
+			r.addIfInput(name, value)
+		}
+	}
+	return r.found
+}
+
+// argumentLists returns the arguments of all components, by the path of their setting.
+func argumentLists(cfg *config.Config) map[string]*[]string {
+	a := &cfg.Args
+	return map[string]*[]string{
+		"args.apiserver": &a.APIServer, "args.controllerManager": &a.ControllerManager, "args.scheduler": &a.Scheduler,
+		"args.kubelet": &a.Kubelet, "args.proxy": &a.Proxy, "args.etcd": &a.Etcd,
+	}
+}
+
+func (r *references) addIfInput(name, value string) {
+	if inputName.MatchString(name) && !outputName.MatchString(name) {
+		r.add(value)
+	}
+}
+
+func (r *references) add(file string) {
+	file = filepath.Clean(file)
+	if !filepath.IsAbs(file) || slices.Contains(r.found, file) || slices.ContainsFunc(volatile, func(dir string) bool { return strings.HasPrefix(file, dir) }) {
+		return
+	}
+	if info, err := os.Stat(filepath.Join(r.root, file)); err != nil || !info.Mode().IsRegular() {
+		return
+	}
+	r.found = append(r.found, file)
+	content, _ := readRegular(filepath.Join(r.root, file), config.MaxFileSize) // a larger one is no configuration
+	for decoder := yaml.NewDecoder(bytes.NewReader(content)); ; {
+		var document yaml.Node
+		if decoder.Decode(&document) != nil {
+			return
+		}
+		r.search(&document)
+	}
+}
+
+func (r *references) search(n *yaml.Node) {
+	for i, child := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 1 && child.Kind == yaml.ScalarNode {
+			r.addIfInput(n.Content[i-1].Value, child.Value)
+		}
+		r.search(child)
+	}
+}

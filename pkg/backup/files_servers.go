@@ -1,0 +1,139 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"path/filepath"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/records"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// FilesPath is the path on API servers for the files that a server adds to snapshots. Only servers may
+// read it.
+const FilesPath = "/v1-kelp/snapshot-files"
+
+// The limits for the connection to a server that may be down, and for all of its files. The API server
+// ends a request after a minute.
+const (
+	dialTimeout  = 5 * time.Second
+	filesTimeout = time.Minute
+)
+
+// part is a JSON value in the response for FilesPath: a file, or the end.
+type part struct {
+	Name    string   `json:"name,omitempty"`
+	Content []byte   `json:"content,omitempty"`
+	End     bool     `json:"end,omitempty"`
+	Missing []string `json:"missing,omitempty"` // at the end
+}
+
+// ServeFiles sends the files of this server to another one that saves a snapshot. The caller must check
+// that the client is a server.
+func (s *Scheduler) ServeFiles(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/jsonl")
+	out := json.NewEncoder(w)
+	missing, err := ownFiles(s.cfg(), s.configFile, func(f snapshotfile.File) error { return out.Encode(part{Name: f.Name, Content: f.Content}) })
+	if err == nil {
+		_ = out.Encode(part{End: true, Missing: missing}) // the client may have disconnected
+	}
+}
+
+// allFiles calls add for the files of all servers, and returns what is missing. A server that does not
+// respond does not prevent the snapshot.
+func allFiles(ctx context.Context, cfg config.Config, from records.Source, r Request, add func(snapshotfile.File) error) (missing []string, err error) {
+	machines, err := machinesOf(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	var writeErr error
+	collect := func(server string, read func(add func(snapshotfile.File) error) ([]string, error)) {
+		files, err := read(func(f snapshotfile.File) error {
+			writeErr = add(snapshotfile.File{Name: server + "/" + f.Name, Content: f.Content})
+			return writeErr
+		})
+		if err != nil {
+			missing = append(missing, fmt.Sprintf("the files of server %s: %v", server, err))
+		}
+		for _, file := range files {
+			missing = append(missing, fmt.Sprintf("a file of server %s: %s", server, file))
+		}
+	}
+	collect(cfg.Node.Name, func(add func(snapshotfile.File) error) ([]string, error) { return ownFiles(cfg, r.ConfigFile, add) })
+	for _, m := range machines {
+		if m.Role != registry.Server || m.Name == cfg.Node.Name || writeErr != nil {
+			continue
+		}
+		collect(m.Name, func(add func(snapshotfile.File) error) ([]string, error) {
+			if r.stopped || r.local {
+				return nil, errors.New("the snapshot was saved without the other servers")
+			}
+			client, err := serverClient(cfg)
+			if err != nil {
+				return nil, err
+			}
+			return remoteFiles(ctx, client, "https://"+m.API, add)
+		})
+	}
+	return missing, writeErr
+}
+
+func serverClient(cfg config.Config) (*http.Client, error) {
+	c, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	if err != nil {
+		return nil, err
+	}
+	c.Dial, c.Proxy = (&net.Dialer{Timeout: dialTimeout}).DialContext, http.ProxyURL(nil)
+	return rest.HTTPClientFor(c)
+}
+
+// remoteFiles is like ownFiles, for the server with a base URL.
+func remoteFiles(ctx context.Context, client *http.Client, server string, add func(snapshotfile.File) error) (missing []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, filesTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, server+FilesPath, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	req.Close = true // the next snapshot is hours away
+	res, err := client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	switch res.StatusCode {
+	case http.StatusOK:
+	case http.StatusNotFound:
+		return nil, errors.New("its version of kelp does not send them: upgrade it")
+	default:
+		return nil, fmt.Errorf("it responds with %s", res.Status)
+	}
+	for in := json.NewDecoder(res.Body); ; {
+		var p part
+		switch err := in.Decode(&p); {
+		case errors.Is(err, io.EOF):
+			return nil, io.ErrUnexpectedEOF
+		case err != nil:
+			return nil, err
+		case p.End:
+			return p.Missing, nil
+		case !filepath.IsLocal(p.Name) || filepath.Clean(p.Name) != p.Name:
+			return nil, fmt.Errorf("it has sent the invalid name %q", p.Name)
+		}
+		if err := add(snapshotfile.File{Name: p.Name, Content: p.Content}); err != nil {
+			return nil, err
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	utilversion "k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/version"
+)
+
+// check reads and authenticates a snapshot that this version can restore on this machine. It returns
+// the cluster's keys if the machine lacks them.
+func check(cfg config.Config, file string) (*snapshotfile.Snapshot, bundle.Keys, error) {
+	if datastore.Kind(cfg) == config.DatastoreExternal {
+		return nil, nil, errors.New("snapshots cannot be restored into an external datastore: use its own tools, or remove datastore.endpoint to restore into a local datastore")
+	}
+	s, keys, err := decrypt(cfg, file)
+	if err == nil {
+		err = versions(s)
+	}
+	if err == nil {
+		keys, err = authenticateDecrypted(cfg, s, keys)
+	}
+	return s, keys, err
+}
+
+// versions returns an error if the snapshot was made with a newer minor release of Kubernetes,
+// whose objects this one may not support.
+func versions(s *snapshotfile.Snapshot) error {
+	mine, err := utilversion.ParseGeneric(version.KubernetesVersion)
+	if err != nil {
+		return fmt.Errorf("parse version %s: %w", version.KubernetesVersion, err)
+	}
+	its, err := utilversion.ParseGeneric(s.Kubernetes)
+	if err != nil {
+		return fmt.Errorf("snapshot %s: parse Kubernetes version %q: %w", s.File, s.Kubernetes, err)
+	}
+	if its.Major() > mine.Major() || its.Minor() > mine.Minor() {
+		return fmt.Errorf("snapshot %s was made with Kubernetes %s, but this kelp has %s: restore it with kelp %s", s.File, s.Kubernetes, version.KubernetesVersion, s.Kelp)
+	}
+	return nil
+}
+
+// settings returns an error if the configuration contradicts the cluster's settings, such as
+// address ranges, which are part of the restored objects.
+func settings(cfg config.Config, s *snapshotfile.Snapshot) error {
+	var problems []error
+	mine := cfg.ClusterSettings()
+	for _, f := range config.Fields() {
+		its, found := s.Settings[f.Path]
+		if !found || f.Scope != "cluster" || f.Change != "never" || strings.HasPrefix(f.Path, "datastore.") || slices.Equal(its, mine[f.Path]) {
+			continue
+		}
+		problems = append(problems, fmt.Errorf("snapshot %s: the cluster has %s %s, but this machine is configured with %s: use the cluster's value", s.File, f.Path, strings.Join(its, ","), strings.Join(mine[f.Path], ",")))
+	}
+	return errors.Join(problems...)
+}

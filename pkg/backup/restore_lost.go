@@ -1,0 +1,133 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/containerd/log"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// removalTimeout limits one attempt to remove a machine.
+const removalTimeout = time.Minute
+
+// lostMachine is a machine in a snapshot that no longer exists.
+type lostMachine struct {
+	Name string `json:"name"`
+	// Joined tells it apart from a machine that joins with its name after the restore.
+	Joined time.Time `json:"joined"`
+	// Manifests are its files that this server applies from now on.
+	Manifests []string `json:"manifests,omitempty"`
+}
+
+// removal is what a restore leaves to the running server.
+type removal struct {
+	// Epoch is the ID of the restore generation. It is another one if the restore was not completed.
+	Epoch    string        `json:"epoch"`
+	Machines []lostMachine `json:"machines"`
+}
+
+// chooseLost returns the machines that a restore on the node own removes.
+func chooseLost(all []registry.Machine, own string, opts RestoreOptions, serverIsLost func(name string) bool) (lost []lostMachine) {
+	for _, m := range all {
+		server := m.Role == registry.Server && !opts.KeepServers && serverIsLost(m.Name)
+		if m.Name != own && (server || m.Role == registry.Agent && opts.RemoveAgents) {
+			lost = append(lost, lostMachine{Name: m.Name, Joined: m.Joined})
+		}
+	}
+	return lost
+}
+
+func lostNames(lost []lostMachine) (names []string) {
+	for _, m := range lost {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+// HasLostMachines reports whether a restore has left work for RemoveLostMachines.
+func HasLostMachines(paths config.Paths) bool { return atomicfile.Exists(paths.Recovery) }
+
+// RemoveLostMachines evicts the machines that the last restore has found to be lost. It needs the API
+// server, and can be repeated.
+func RemoveLostMachines(ctx context.Context, cfg config.Config, documents *state.Store) error {
+	var r removal
+	if _, err := atomicfile.ReadJSON(cfg.Paths().Recovery, &r); err != nil {
+		return err
+	}
+	current, err := fencing.Current(cfg.Paths())
+	if err != nil {
+		return err
+	}
+	if current.ID != r.Epoch {
+		r.Machines = nil
+	}
+	for _, m := range r.Machines {
+		if err := m.remove(ctx, cfg, documents); err != nil {
+			return fmt.Errorf("remove lost machine %s: %w", m.Name, err)
+		}
+	}
+	return atomicfile.Remove(cfg.Paths().Recovery)
+}
+
+func (m lostMachine) remove(ctx context.Context, cfg config.Config, documents *state.Store) error {
+	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
+	defer cancel()
+	switch now, err := registry.Get(ctx, documents, m.Name); {
+	case errors.Is(err, registry.ErrUnknown), err == nil && !now.Joined.Equal(m.Joined):
+		return nil
+	case err != nil:
+		return err
+	}
+	if _, err := machines.Evict(ctx, cfg, m.Name); err != nil {
+		return err
+	}
+	log.G(ctx).WithField("node", m.Name).Info("removed lost machine")
+	return m.deleteAddons(ctx, cfg)
+}
+
+// deleteAddons deletes the Addons of the manifests that have moved to this server, without their
+// objects. Otherwise no change of the files could prune these.
+func (m lostMachine) deleteAddons(ctx context.Context, cfg config.Config) error {
+	if len(m.Manifests) == 0 {
+		return nil
+	}
+	rest, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	if err != nil {
+		return err
+	}
+	_, client, err := kubeclient.Both(rest)
+	if err != nil {
+		return err
+	}
+	addons := client.Resource(resource.GroupVersion().WithResource("addons")).Namespace(metav1.NamespaceSystem)
+	list, err := addons.List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list addons: %w", err)
+	}
+	for _, a := range list.Items {
+		server, _, _ := unstructured.NestedString(a.Object, "spec", "server")
+		file, _, _ := unstructured.NestedString(a.Object, "spec", "file")
+		if server != m.Name || !slices.Contains(m.Manifests, file) {
+			continue
+		}
+		if err := addons.Delete(ctx, a.GetName(), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+			return fmt.Errorf("delete addon %s: %w", a.GetName(), err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package backup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/records"
+)
+
+func writeFiles(t *testing.T, files map[string]string) {
+	t.Helper()
+	for file, content := range files {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// savedCluster returns the server one of a cluster with a second server and an agent, and a snapshot
+// that it has saved alone. The server's configuration is in the directory etc.
+func savedCluster(t *testing.T, etc string) (config.Config, *snapshotfile.Snapshot) {
+	t.Helper()
+	cfg, connect := newServer(t), kinetest.Start(t)
+	paths := cfg.Paths()
+	writeFiles(t, map[string]string{
+		paths.LastConfig: fmt.Sprintf("node: {ips: [192.0.2.1], labels: [disk=ssd]}\ncontainerd: {registries: %[1]s/registries.yaml}\n"+
+			"args: {apiserver: [audit-policy-file=%[1]s/audit.yaml, audit-log-path=%[1]s/audit.log]}", etc),
+		etc + "/config.yaml": "# mine", etc + "/config.yaml.d/a.yaml": "# more", etc + "/audit.yaml": "kind: Policy", etc + "/audit.log": "{}",
+		etc + "/registries.yaml": "configs: {example.com: {tls: {ca_file: " + etc + "/ca.crt}}}", etc + "/ca.crt": "a CA",
+		paths.Manifests + "/apps/web.yaml": "kind: Web", paths.Manifests + "/both.yaml": "old", paths.Manifests + "/coredns.yaml": "packaged",
+		paths.Manifests + "/coredns.yaml.skip": "", paths.Manifests + "/.git/x.json": "hidden", paths.Charts + "/shop-1.0.0.tgz": "chart",
+	})
+	documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return connect(), nil }, Paths: paths})
+	for i, m := range []registry.Request{{Name: "one", Role: registry.Server}, {Name: "two", Role: registry.Server}, {Name: "worker", Role: registry.Agent}} {
+		m.Addresses, m.Key = []netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}, m.Name
+		if err := registry.Register(t.Context(), documents, m, noon); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// The service has flags that the command which saves the snapshot lacks.
+	if err := state.Update(t.Context(), documents, "settings", func(s *map[string][]string) error {
+		*s = map[string][]string{"network.clusterCIDRs": {"10.50.0.0/16"}, "snapshots.retain": {"7"}}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	source := records.Source{Client: connect()}
+	seal, caHash, sealErr := newSeal(cfg)
+	running, err := clusterSettings(t.Context(), source, cfg)
+	if err := errors.Join(sealErr, err); err != nil {
+		t.Fatal(err)
+	}
+	return cfg, writeFrom(t, source, snapshotfile.Options{
+		Metadata: snapshotfile.Metadata{Cluster: "the-id", Node: "one", CAHash: caHash, Kubernetes: "v1.37.2", Settings: running}, Seal: seal,
+		Files: func(add func(snapshotfile.File) error) ([]string, error) {
+			return allFiles(t.Context(), cfg, source, Request{ConfigFile: etc + "/config.yaml", stopped: true}, add)
+		},
+	})
+}
+
+func filesBelow(t *testing.T, dir string) string {
+	t.Helper()
+	var found []string
+	if err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			found = append(found, name)
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(found, " ")
+}
+
+func TestNewMachineGetsSettingsAndFilesOfTheSnapshot(t *testing.T) {
+	t.Parallel()
+	etc, fresh := t.TempDir(), machine(t)
+	_, s := savedCluster(t, etc)
+	if err := os.RemoveAll(etc); err != nil {
+		t.Fatal(err)
+	}
+	fresh.Node.Name, fresh.Node.IPs = "new", []netip.Addr{netip.MustParseAddr("192.0.2.9")}
+	paths := fresh.Paths()
+	writeFiles(t, map[string]string{paths.Manifests + "/both.yaml": "new"})
+	m := &setup{cfg: fresh, snapshot: s, opts: RestoreOptions{ConfigFile: etc + "/config.yaml"}}
+	if err := errors.Join(m.plan(RestoreRecord{}), m.apply()); err != nil {
+		t.Fatal(err)
+	}
+	for dir, want := range map[string]string{
+		etc: "audit.yaml ca.crt config.yaml registries.yaml", paths.Manifests: "apps/web.yaml both.yaml coredns.yaml.skip", paths.Charts: "shop-1.0.0.tgz",
+		filepath.Join(filesDir(paths), "one", hostDir, etc): "audit.yaml ca.crt config.yaml config.yaml.d/a.yaml registries.yaml",
+	} {
+		if got := filesBelow(t, dir); got != want {
+			t.Errorf("%s has %q, want %q", dir, got, want)
+		}
+	}
+	got, _, err := config.Load(config.LoadOptions{File: etc + "/config.yaml"})
+	if err != nil || got.Snapshots.Retain != 7 || got.Network.ClusterCIDRs[0].String() != "10.50.0.0/16" || len(got.Node.Labels) != 1 || len(got.Node.IPs) != 0 {
+		t.Errorf("the next start loads\n%v: %v", got, err)
+	}
+	for _, want := range []string{"node.ips: 192.0.2.1 (belongs to the old machine)", "both.yaml exists with other content", "the files of server two", "cluster:\n  one\n  two\n", "  worker\n"} {
+		if !strings.Contains(m.report.String(), want) {
+			t.Errorf("the report lacks %q:\n%s", want, m.report)
+		}
+	}
+	if !slices.Equal(m.lost[0].Manifests, []string{"apps/web.yaml", "coredns.yaml.skip"}) {
+		t.Errorf("this server takes over the manifests %q", m.lost[0].Manifests)
+	}
+	if err := m.undo(); err != nil || filesBelow(t, etc) != "" || filesBelow(t, paths.DataDir) != "server/manifests/both.yaml" {
+		t.Errorf("a failed restore leaves %q and %q: %v", filesBelow(t, etc), filesBelow(t, paths.DataDir), err)
+	}
+}
+
+func TestWhichMachinesARestoreRemoves(t *testing.T) {
+	t.Parallel()
+	_, s := savedCluster(t, t.TempDir())
+	for name, c := range map[string]struct {
+		node    string
+		hasData bool
+		peer    string // a server that the machine knows
+		before  []string
+		opts    RestoreOptions
+		want    string
+	}{
+		"new machine":                      {node: "new", want: "one two"},
+		"new machine with an old name":     {node: "two", want: "one"},
+		"agents are lost, too":             {node: "new", opts: RestoreOptions{RemoveAgents: true}, want: "one two worker"},
+		"the other servers still exist":    {node: "one", opts: RestoreOptions{KeepServers: true}},
+		"server of the cluster":            {node: "one", hasData: true},
+		"server that lost its datastore":   {node: "one", peer: "two"},
+		"second restore":                   {node: "new", hasData: true, before: []string{"one", "two"}, want: "one two"},
+		"second restore after a new joins": {node: "new", hasData: true, before: []string{"one", "two"}, peer: "two", want: "one"},
+	} {
+		m := &setup{cfg: machine(t), snapshot: s, opts: c.opts}
+		m.cfg.Node.Name = c.node
+		if c.hasData {
+			writeFiles(t, map[string]string{m.cfg.Paths().SQLiteFile: ""})
+		}
+		if c.peer != "" {
+			known, _ := json.Marshal(membership.Cluster{Servers: []membership.Server{{Name: c.peer}}})
+			writeFiles(t, map[string]string{m.cfg.Paths().ClusterFile: string(known)})
+		}
+		if err := m.plan(RestoreRecord{Removed: c.before}); err != nil || strings.Join(lostNames(m.lost), " ") != c.want {
+			t.Errorf("%s: removes %q, want %q: %v", name, lostNames(m.lost), c.want, err)
+		}
+		if changes := len(m.report.Settings) > 0; changes != (!c.hasData && c.peer == "") {
+			t.Errorf("%s: writes the settings %q", name, m.report.Settings)
+		}
+	}
+}
+
+func TestFilesOfAnotherServerAreCompleteOrReported(t *testing.T) {
+	t.Parallel()
+	cfg := machine(t)
+	writeFiles(t, map[string]string{cfg.Paths().Charts + "/a.tgz": "\x00\xff", cfg.Paths().Charts + "/large.tgz": ""})
+	if err := os.Truncate(cfg.Paths().Charts+"/large.tgz", snapshotfile.MaxFile+1); err != nil {
+		t.Fatal(err)
+	}
+	for want, serve := range map[string]http.HandlerFunc{
+		"large.tgz: not a regular file of at most 64 MiB": NewScheduler(cfg, "", filepath.Join(t.TempDir(), "config.yaml")).ServeFiles,
+		"upgrade it":     http.NotFound,
+		"unexpected EOF": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"name":"a"}`) },
+		"invalid name":   func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"name":"../a"}`) },
+	} {
+		server, files := httptest.NewServer(serve), map[string]string{}
+		missing, err := remoteFiles(t.Context(), server.Client(), server.URL, func(f snapshotfile.File) error {
+			files[f.Name] = string(f.Content)
+			return nil
+		})
+		server.Close()
+		if !strings.Contains(fmt.Sprint(missing, err), want) || err == nil && files["charts/a.tgz"] != "\x00\xff" {
+			t.Errorf("got the files %q without %q: %v; want %q", files, missing, err, want)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// Report is what a restore has done besides replacing the datastore, and what it leaves to the user.
+type Report struct {
+	Settings   []string // paths of the settings in ConfigFile
+	ConfigFile string
+	Files      int      // installed manifests, chart archives and files that settings refer to
+	FilesDir   string   // has the files of all servers, "" if the snapshot has none
+	LeftOut    []string // settings and files, each with the reason
+	Missing    []string // what the snapshot lacks
+
+	Removed []string // machines that the next start removes
+	Agents  []string // agents that stay, if they cannot know the address of this server
+	Server  string   // its URL
+}
+
+func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, cfg config.Config) {
+	own := registry.APIAddress(cfg)
+	r.Removed, r.Server = lostNames(lost), "https://"+own
+	// Agents know the address of each server in the snapshot.
+	reachable := slices.ContainsFunc(all, func(m registry.Machine) bool {
+		return m.Role == registry.Server && (m.API == own || m.Name != cfg.Node.Name && !slices.Contains(r.Removed, m.Name))
+	})
+	for _, m := range all {
+		if m.Role == registry.Agent && !reachable && m.Name != cfg.Node.Name && !slices.Contains(r.Removed, m.Name) {
+			r.Agents = append(r.Agents, m.Name)
+		}
+	}
+}
+
+// String returns the report as paragraphs for the user. It is empty if there is nothing to report.
+func (r Report) String() string {
+	var b strings.Builder
+	list := func(heading string, items []string) {
+		if len(items) > 0 {
+			fmt.Fprintf(&b, "\n%s:\n  %s\n", heading, strings.Join(items, "\n  "))
+		}
+	}
+	list("Wrote these settings to "+r.ConfigFile, r.Settings)
+	if r.Files > 0 {
+		fmt.Fprintf(&b, "\nInstalled manifests, chart archives and files that the settings refer to: %d\n", r.Files)
+	}
+	list("Left out", r.LeftOut)
+	list("The snapshot lacks", r.Missing)
+	if r.FilesDir != "" {
+		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
+	}
+	list("The next start removes these lost machines from the cluster", r.Removed)
+	list("These agents stay in the cluster", r.Agents)
+	if len(r.Agents) > 0 {
+		fmt.Fprintf(&b, "Unless they connect through a name or a load balancer that now leads here, run on each of them:\n"+
+			"  mkdir -p %[1]s\n  echo 'server: \"%[2]s\"' >%[1]s/99-server.yaml\n  systemctl restart kelp-agent\n"+
+			"For an agent that is lost, run on this server:\n  kelp node evict NAME\n", config.DropIns(config.DefaultFile), r.Server)
+	}
+	return b.String()
+}

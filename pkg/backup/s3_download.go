@@ -1,0 +1,131 @@
+package backup
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/containerd/log"
+	"github.com/minio/minio-go/v7"
+
+	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+// A request of a download is repeated for maxOutage, or for s3.timeout if that is shorter. The pauses
+// double from minRetryPause to maxRetryPause.
+const (
+	maxOutage     = 3 * time.Minute
+	minRetryPause = 250 * time.Millisecond
+	maxRetryPause = 15 * time.Second
+)
+
+// Download downloads a snapshot to a file, and verifies it before it gets that name. A server also
+// authenticates it. A machine without the cluster's keys and the token cannot verify an encrypted one.
+func (b *Bucket) Download(ctx context.Context, cfg config.Config, name, file string) (Entry, error) {
+	partial := file + partialSuffix
+	defer os.Remove(partial)
+	if err := write(partial, func(f *os.File) error { return b.copyTo(ctx, name, f) }); err != nil {
+		return Entry{}, fmt.Errorf("download snapshot from %s: %w", b.URL(name), err)
+	}
+	isServer, err := bundle.Installed(cfg.Paths())
+	if err != nil {
+		return Entry{}, err
+	}
+	s, keys, err := decrypt(cfg, partial)
+	if err == nil && isServer {
+		_, err = authenticateDecrypted(cfg, s, keys)
+	}
+	var e Entry
+	switch {
+	case err == nil:
+		e, err = writeDescription(s, partial, time.Now(), fetched(b.URL(name)))
+	case !isServer && errors.Is(err, errNoToken):
+		e, err = Entry{Name: name, Location: file, Problem: "not verified: " + errNoToken.Error()}, nil
+	}
+	if err != nil {
+		return Entry{}, err
+	}
+	if err := os.Rename(partial, file); err != nil {
+		return Entry{}, fmt.Errorf("rename snapshot: %w", err)
+	}
+	return e, nil
+}
+
+// copyTo writes a copy to an empty file. After a broken connection, it continues where it was.
+func (b *Bucket) copyTo(ctx context.Context, name string, f *os.File) error {
+	var written int64
+	return b.retry(ctx, func(ctx context.Context) (bool, error) {
+		var opts minio.GetObjectOptions
+		if written > 0 {
+			if err := opts.SetRange(written, 0); err != nil {
+				return false, err
+			}
+		}
+		body, _, header, err := minio.Core{Client: b.client}.GetObject(ctx, b.cfg.Bucket, b.key(name), opts)
+		if err != nil {
+			return false, err
+		}
+		defer body.Close()
+		if header.Get("Content-Range") == "" { // the store has ignored the range
+			if _, err := io.CopyN(io.Discard, body, written); err != nil {
+				return false, err
+			}
+		}
+		n, err := io.Copy(f, body)
+		written += n
+		return n > 0, err
+	})
+}
+
+// retry calls try until it succeeds, fails for good, or has made no progress for a while.
+func (b *Bucket) retry(ctx context.Context, try func(context.Context) (progress bool, err error)) error {
+	timeout := time.Duration(b.cfg.Timeout)
+	since, pause := time.Now(), minRetryPause
+	for {
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		progress, err := try(limited)
+		cancel()
+		if progress {
+			since, pause = time.Now(), minRetryPause
+		}
+		if err == nil || ctx.Err() != nil || !temporary(err) || time.Since(since) >= min(timeout, maxOutage) {
+			return err
+		}
+		log.G(ctx).WithError(err).WithField("retry", pause).Warn("failed to read from the object store")
+		poll.Pause(ctx, pause)
+		pause = min(2*pause, maxRetryPause)
+	}
+}
+
+// temporary reports whether a request may succeed later without a change of the configuration.
+func temporary(err error) bool {
+	var response minio.ErrorResponse
+	var lookup *net.DNSError
+	switch {
+	case errors.As(err, &response):
+		status := response.StatusCode
+		return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || response.Code == "RequestTimeout"
+	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*tls.CertificateVerificationError)), errors.Is(err, http.ErrSchemeMismatch):
+		return false
+	case errors.As(err, &lookup):
+		return !lookup.IsNotFound
+	}
+	return errors.As(err, new(net.Error)) || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+// exists reports whether the bucket has an object with a key.
+func (b *Bucket) exists(ctx context.Context, key string) bool {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	_, err := b.client.StatObject(ctx, b.cfg.Bucket, key, minio.StatObjectOptions{})
+	return err == nil
+}

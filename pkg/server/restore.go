@@ -1,0 +1,49 @@
+package server
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
+)
+
+// restoreFirst restores the snapshot of --restore before the checks of a start, where these cannot come
+// first. They reject the data of a newer release, from which a restore is the way back. On a machine
+// without data, they need the settings in the snapshot. It returns the configuration to start with.
+func (r *Recovery) restoreFirst(ctx context.Context, cfg config.Config, source *reload.Source) (_ config.Config, err error) {
+	r.options = &backup.RestoreOptions{Source: r.Restore, ConfigFile: source.File, Origins: source.Origins}
+	hadData := datastore.HasData(cfg)
+	if r.Restore == "" || hadData && preflight.CheckNotNewer(cfg) == nil {
+		return cfg, nil
+	}
+	if err := whileStopped(ctx, cfg, func() error { return r.run(ctx, cfg) }); err != nil {
+		return cfg, err
+	}
+	r.finished = true
+	if !hadData {
+		cfg, source.Origins, err = source.Load(nil)
+	}
+	return cfg, err
+}
+
+// restoreComponents lists the steps that a restore has left to this start, if any.
+func restoreComponents(s *subsystems) []supervisor.Component {
+	if !backup.HasLostMachines(s.config.Paths()) {
+		return nil
+	}
+	return []supervisor.Component{{
+		Name: names.SnapshotRestore, After: []string{names.APIServer, names.MachineRegistry}, Once: true,
+		Run: func(ctx context.Context) error { return backup.RemoveLostMachines(ctx, s.config, s.documents) },
+	}}
+}
+
+// filesEndpoint serves this server's files to the one that saves a snapshot.
+func filesEndpoint(s *subsystems) endpoint {
+	return endpoint{backup.FilesPath, onlyServers(http.HandlerFunc(s.snapshots.ServeFiles)), []string{http.MethodGet}}
+}
