@@ -49,6 +49,8 @@ type Paths struct {
 	Charts             string // archives of Helm charts
 	Images             string // image archives to import
 	ImagesImported     string // digests of imported image archives
+	ImageStore         string // images that a server stores for the cluster
+	ImageNames         string // last list of those images that this node has received
 	Bin                string // unpacked binaries such as runc
 	CNIBin             string // unpacked CNI plugins
 	CNIConf            string // CNI configuration
@@ -115,6 +117,8 @@ func (c Config) Paths() Paths {
 		Charts:             data("charts"),
 		Images:             data("images"),
 		ImagesImported:     data("agent", "images-imported.json"),
+		ImageStore:         data("server", "images"),
+		ImageNames:         data("agent", "image-names.json"),
 		Bin:                data("bin"),
 		CNIBin:             data("bin", "cni"),
 		CNIConf:            data("agent", "cni", "net.d"),

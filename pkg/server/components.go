@@ -111,6 +111,7 @@ func clusterComponents(s *subsystems) []supervisor.Component {
 		},
 		{Name: names.ServerList, After: []string{names.Datastore}, Run: servers.Run},
 		{Name: names.CAAdoption, Essential: true, After: []string{names.Datastore, names.JoinToken}, Once: true, Run: follower.CatchUp},
+		{Name: names.ImageStore, After: []string{names.Datastore}, Run: s.images.Run, Message: s.images.Message},
 		{Name: names.CARotation, After: []string{names.APIServer}, Run: follower.Run},
 	}
 	if datastore.Kind(s.config) == config.DatastoreEtcd {

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/election"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -70,6 +71,7 @@ type subsystems struct {
 	machines   *registry.Controller
 	join       *join.Server
 	tunnels    *tunnel.Hub
+	images     *imagestore.Server
 	encryption *secretsencryption.Controller
 	packaged   *manifests.Packaged
 	websites   *certificates.Controller
@@ -116,6 +118,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 		},
 	})
 	s.tunnels = tunnel.NewHub(s.tunnelOwner)
+	s.images = imagestore.NewServer(cfg, s.documents, s.join)
 	s.encryption = newEncryption(s)
 	s.packaged = manifests.NewPackaged(cfg, s.kubeconfig)
 	s.websites = certificates.New(s.kubeconfig, cfg.Gateway.ACME)

@@ -56,6 +56,7 @@ const (
 	GatewayAPI          = "gateway-api"          // computes what the gateway serves for Gateways
 	GatewayCertificates = "gateway-certificates" // HTTPS certificates for host names
 	Helm                = "helm"                 // installs the charts of HelmCharts
+	ImageStore          = "image-store"          // stores and serves the images of kelp image import
 	Ingress             = "ingress"              // computes what the gateway serves for Ingresses
 	LocalStorage        = "local-storage"
 	Manifests           = "manifests"

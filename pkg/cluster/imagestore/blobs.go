@@ -1,0 +1,172 @@
+package imagestore
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/containerd/containerd/v2/core/content"
+	"github.com/containerd/log"
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	"golang.org/x/sync/singleflight"
+	"k8s.io/apimachinery/pkg/util/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+const (
+	// verifiedFor is how long an unchanged blob is served without another check. Nodes pull a new image
+	// at about the same time.
+	verifiedFor = time.Minute
+	// ingestDir is the directory of a content store with the blobs that are being written.
+	ingestDir = "ingest"
+)
+
+// blobs are the manifests, configurations and layers on this server.
+type blobs struct {
+	disk
+	verifying singleflight.Group
+	verified  *cache.Expiring
+	damaged   func() // called after a damaged blob was deleted
+
+	mu    sync.Mutex
+	store content.Store // nil until the first write
+}
+
+// blobFile returns the file of a blob in a content store. The digest must be valid.
+func blobFile(store string, d digest.Digest) string {
+	return filepath.Join(store, ocispec.ImageBlobsDir, d.Algorithm().String(), d.Encoded())
+}
+
+// has reports whether a blob exists with its size. It does not read it.
+func (b *blobs) has(d ocispec.Descriptor) bool {
+	info, err := os.Stat(blobFile(b.dir, d.Digest))
+	return err == nil && info.Size() == d.Size
+}
+
+// read opens a blob after it has verified all of it, so that no client receives a damaged part. It
+// deletes a damaged blob, and returns fs.ErrNotExist for it.
+func (b *blobs) read(ctx context.Context, d digest.Digest) (*os.File, error) {
+	file, err := os.Open(blobFile(b.dir, d))
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err == nil {
+		version := fmt.Sprint(d, info.Size(), info.ModTime().UnixNano())
+		_, err, _ = b.verifying.Do(version, func() (any, error) {
+			if _, ok := b.verified.Get(version); ok {
+				return nil, nil
+			}
+			err := b.verify(ctx, file, info, d)
+			if err == nil {
+				b.verified.Set(version, nil, verifiedFor)
+			}
+			return nil, err
+		})
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+func (b *blobs) verify(ctx context.Context, file *os.File, info fs.FileInfo, want digest.Digest) error {
+	got, err := want.Algorithm().FromReader(io.NewSectionReader(file, 0, info.Size()))
+	if got == want || err != nil && !errors.Is(err, syscall.EIO) {
+		return err
+	}
+	log.G(ctx).WithField("path", file.Name()).Error("deleting damaged blob of an imported image")
+	if now, err := os.Stat(file.Name()); err == nil && os.SameFile(info, now) { // an import may have replaced it
+		if err := atomicfile.Remove(file.Name()); err != nil {
+			return err
+		}
+	}
+	b.damaged()
+	return fmt.Errorf("blob %s was damaged: %w", want, fs.ErrNotExist)
+}
+
+// write stores a blob if its content has the digest. It replaces one of another size.
+func (b *blobs) write(ctx context.Context, d ocispec.Descriptor, from io.Reader) error {
+	store, err := b.writable()
+	if err == nil && !b.has(d) {
+		err = atomicfile.Remove(blobFile(b.dir, d.Digest))
+	}
+	if err != nil {
+		return err
+	}
+	ref := rand.Text()
+	defer func() { _ = store.Abort(ctx, ref) }() // the next start deletes it, too
+	return content.WriteBlob(ctx, store, ref, from, d)
+}
+
+// writable returns the content store. It creates its directories again if someone has deleted them.
+func (b *blobs) writable() (store content.Store, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.store == nil || !atomicfile.Exists(filepath.Join(b.dir, ingestDir)) {
+		b.store, err = b.open(b.dir)
+	}
+	return b.store, err
+}
+
+// move moves a blob from another content store on the disk. It replaces a damaged one.
+func (b *blobs) move(store string, d digest.Digest) error {
+	target := blobFile(b.dir, d)
+	if err := os.MkdirAll(filepath.Dir(target), 0o700); err != nil {
+		return err
+	}
+	if err := os.Rename(blobFile(store, d), target); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(filepath.Dir(target))
+}
+
+// walk calls visit for each blob of an image. Then it reads each manifest to find the next blobs, so
+// visit must have stored it. The error is fs.ErrNotExist if this server lacks a manifest.
+func (b *blobs) walk(ctx context.Context, image Image, visit func(ocispec.Descriptor) error) error {
+	var missing error
+	for _, m := range image.Manifests {
+		if err := visit(m.descriptor()); err != nil {
+			return err
+		}
+		children, err := b.children(ctx, m)
+		if errors.Is(err, fs.ErrNotExist) {
+			missing = err
+		} else if err != nil {
+			return err
+		}
+		for _, d := range children {
+			if err := visit(d); err != nil {
+				return err
+			}
+		}
+	}
+	return missing
+}
+
+func (b *blobs) children(ctx context.Context, m Manifest) ([]ocispec.Descriptor, error) {
+	if m.Platform == "" {
+		return nil, nil
+	}
+	file, err := b.read(ctx, m.Digest)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var manifest ocispec.Manifest
+	if err := json.NewDecoder(file).Decode(&manifest); err != nil {
+		return nil, fmt.Errorf("decode manifest %s: %w", m.Digest, err)
+	}
+	return append(manifest.Layers, manifest.Config), nil
+}

@@ -1,0 +1,62 @@
+package imagestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+)
+
+// sources are the other servers, from which this one gets blobs. It is not safe for concurrent use.
+type sources struct {
+	client client
+	peers  []peer // in the order in which they are asked
+}
+
+// sources returns the other servers, starting with the one that has a name.
+func (s *Server) sources(first string) (*sources, error) {
+	peers, err := otherServers(s.cfg, false)
+	from := &sources{s.client, peers}
+	if i := slices.IndexFunc(peers, func(p peer) bool { return p.name == first }); i >= 0 {
+		from.prefer(i)
+	}
+	return from, err
+}
+
+func (s *sources) prefer(i int) { s.peers[0], s.peers[i] = s.peers[i], s.peers[0] }
+
+// get returns the response of the first server that has a blob, which the next call asks first.
+func (s *sources) get(ctx context.Context, d digest.Digest) (*http.Response, error) {
+	reasons := []string{fmt.Sprintf("blob %s is missing", d)}
+	for i, p := range s.peers {
+		response, err := s.client.do(ctx, p, http.MethodGet, blobsPath+d.String(), nil)
+		if err == nil {
+			s.prefer(i)
+			return response, nil
+		}
+		reasons = append(reasons, fmt.Sprintf("server %s: %v", p.name, err))
+	}
+	return nil, errors.New(strings.Join(reasons, "; "))
+}
+
+// copy stores a blob of another server. The function report may be nil.
+func (s *sources) copy(ctx context.Context, d ocispec.Descriptor, to *blobs, report func(read int64)) error {
+	response, err := s.get(ctx, d.Digest)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	err = to.write(ctx, d, &counter{Reader: response.Body, report: report})
+	if full, ok := errors.AsType[*diskFullError](err); ok {
+		return full
+	}
+	if err != nil {
+		return fmt.Errorf("copy blob %s from server %s: %w", d.Digest, s.peers[0].name, err)
+	}
+	return nil
+}
