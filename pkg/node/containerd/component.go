@@ -93,7 +93,7 @@ func (c *Containerd) Run(ctx context.Context) error {
 		return fmt.Errorf("create directories of containerd: %w", err)
 	}
 	restore := klogVerbosity()
-	srv, err := server.New(inner, conf)
+	srv, err := server.New(withClusterImages(inner, c.cfg), conf)
 	restore()
 	if err != nil {
 		return supervisor.RestartRequired(fmt.Errorf("initialise plugins of containerd: %w", err))

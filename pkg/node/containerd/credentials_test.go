@@ -228,6 +228,8 @@ func (o *offline) ImageStatus(_ context.Context, r *cri.ImageStatusRequest) (*cr
 	return &cri.ImageStatusResponse{Image: &cri.Image{Id: "sha256:1", Pinned: strings.Contains(r.Image.Image, "imported")}}, nil
 }
 
+func (*offline) UpdateImage(context.Context, string) error { return nil }
+
 func TestPullRules(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -240,7 +242,7 @@ func TestPullRules(t *testing.T) {
 		{"kelp.local/imported:1", "", true},
 	} {
 		service, got := &offline{}, ""
-		_, err := puller{service}.PullImage(t.Context(), &cri.PullImageRequest{Image: &cri.ImageSpec{Image: c.image}, Auth: &cri.AuthConfig{Username: "me"}})
+		_, err := puller{service, withImported(t)}.PullImage(t.Context(), &cri.PullImageRequest{Image: &cri.ImageSpec{Image: c.image}, Auth: &cri.AuthConfig{Username: "me"}})
 		if len(service.pulls) > 0 {
 			got = service.pulls[0].Auth.ServerAddress
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"strings"
+	"time"
 
 	"github.com/containerd/containerd/v2/plugins"
 	"github.com/containerd/log"
@@ -11,10 +13,17 @@ import (
 	"github.com/containerd/plugin/registry"
 	"github.com/distribution/reference"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 )
 
-// packagedRegistry is the registry in the names of kelp's own images. It does not exist.
-const packagedRegistry = "kelp.local"
+const (
+	// podAnnotation is an annotation that the kubelet adds to each pod. It passes those of the pod with
+	// the request that precedes the start of a container, and not with others.
+	podAnnotation = "kubernetes.io/config.source"
+	// statusTimeout is how long that request waits for the pull of an imported image.
+	statusTimeout = 10 * time.Second
+)
 
 // Upstream (containerd 2.4): the CRI plugin has no hook for pulls, so its image service is replaced
 // in its exported field. Remove when containerd has one. If the field is gone, the plugin fails, and
@@ -28,18 +37,19 @@ func init() {
 				if err != nil {
 					return nil, err
 				}
-				return service, wrapImageService(service)
+				cluster, _ := ic.Context.Value(clusterImagesKey{}).(*clusterImages) // Run sets it
+				return service, wrapImageService(service, cluster)
 			}
 		}
 		return false
 	})
 }
 
-func wrapImageService(service any) error {
+func wrapImageService(service any, cluster *clusterImages) error {
 	if s := reflect.Indirect(reflect.ValueOf(service)); s.Kind() == reflect.Struct {
 		if field := s.FieldByName("ImageServiceServer"); field.CanSet() {
-			if images, ok := field.Interface().(cri.ImageServiceServer); ok {
-				field.Set(reflect.ValueOf(puller{images}))
+			if images, ok := field.Interface().(imageService); ok && cluster != nil {
+				field.Set(reflect.ValueOf(puller{images, cluster}))
 				return nil
 			}
 		}
@@ -48,25 +58,50 @@ func wrapImageService(service any) error {
 }
 
 // puller is containerd's image service with kelp's rules for pulls.
-type puller struct{ cri.ImageServiceServer }
+type puller struct {
+	imageService
+	cluster *clusterImages
+}
 
-// PullImage gives the credentials of the request only to the registry in the name of the image, not
-// to its mirrors. If an image that kelp has imported cannot be pulled, it succeeds with that one. The
-// kubelet pulls such an image if a pod has pulled the same content with a secret, under any name.
+// ImageStatus treats an image of kelp image import as one that each node has: before a container
+// starts, it gets the content that the name has now. So all pull policies work, also Never. If that
+// fails or takes long, the image is absent, and the kubelet pulls it or asks again.
+func (p puller) ImageStatus(ctx context.Context, r *cri.ImageStatusRequest) (*cri.ImageStatusResponse, error) {
+	ref := r.GetImage().GetImage()
+	if r.GetImage().GetAnnotations()[podAnnotation] == "" || strings.HasPrefix(ref, imagestore.PackagedRegistry+"/") {
+		return p.imageService.ImageStatus(ctx, r)
+	}
+	if image := p.cluster.source.Peek(ctx, ref); image != nil {
+		limited, cancel := context.WithTimeout(ctx, statusTimeout)
+		defer cancel()
+		if _, err := p.cluster.ensure(limited, p.imageService, image); err != nil {
+			return &cri.ImageStatusResponse{}, nil
+		}
+	}
+	return p.imageService.ImageStatus(ctx, r)
+}
+
+// PullImage pulls an image of kelp image import only from the servers. For others, it gives the
+// credentials of the request only to the registry in the name of the image, not to its mirrors. If an
+// image from an archive on this node cannot be pulled, it succeeds with that one. The kubelet pulls
+// such an image if a pod has pulled the same content with a secret, under any name.
 func (p puller) PullImage(ctx context.Context, r *cri.PullImageRequest) (*cri.PullImageResponse, error) {
 	named, err := reference.ParseNormalizedNamed(r.GetImage().GetImage())
 	if err != nil {
-		return p.ImageServiceServer.PullImage(ctx, r) // it reports the error
+		return p.imageService.PullImage(ctx, r) // it reports the error
 	}
 	if r.GetAuth() != nil && r.Auth.ServerAddress == "" {
 		r.Auth.ServerAddress = "https://" + apiHost(reference.Domain(named))
 	}
-	if reference.Domain(named) == packagedRegistry {
+	if reference.Domain(named) == imagestore.PackagedRegistry {
 		if local := p.imported(ctx, r); local != nil {
 			return local, nil
 		}
+	} else if image := p.cluster.source.Find(ctx, named.String()); image != nil {
+		id, err := p.cluster.ensure(ctx, p.imageService, image)
+		return &cri.PullImageResponse{ImageRef: id}, err
 	}
-	pulled, err := p.ImageServiceServer.PullImage(ctx, r)
+	pulled, err := p.imageService.PullImage(ctx, r)
 	if err != nil {
 		if local := p.imported(ctx, r); local != nil {
 			log.G(ctx).WithError(err).WithField("name", named.String()).Warn("failed to pull image; using the imported one")
@@ -78,7 +113,7 @@ func (p puller) PullImage(ctx context.Context, r *cri.PullImageRequest) (*cri.Pu
 
 // imported returns the image of the request if it is pinned, as those that kelp imports are, or nil.
 func (p puller) imported(ctx context.Context, r *cri.PullImageRequest) *cri.PullImageResponse {
-	status, err := p.ImageStatus(ctx, &cri.ImageStatusRequest{Image: r.GetImage()})
+	status, err := p.imageService.ImageStatus(ctx, &cri.ImageStatusRequest{Image: r.GetImage()})
 	if err != nil || !status.GetImage().GetPinned() {
 		return nil
 	}
