@@ -118,6 +118,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	running.Go(func() { e.Storage = observeStorage(ctx, e.Config, client, found.Nodes) })
 	if e.Server {
 		running.Go(func() { e.Cluster.Tunnels = observeTunnels(ctx, client, found.Nodes) })
+		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
 	running.Wait()

@@ -36,6 +36,7 @@ type Evidence struct {
 	Cluster     objects.Cluster
 	DNS         DNS
 	Connections []Connection
+	Images      Images
 	Writes      []Write
 	Storage     []Storage
 }
