@@ -26,6 +26,7 @@ var argumentNames = map[string]func(*cli.Context) []string{
 	"kelp node evict":         nodeNames,
 	"kelp token delete":       tokenNames,
 	"kelp addon delete":       addonNames,
+	"kelp image delete":       imageNames,
 }
 
 func certificateNames(c *cli.Context) (names []string) {

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
@@ -36,6 +37,7 @@ var jsonOutputs = map[string]any{
 	"kelp config show":            configOutput{},
 	"kelp doctor":                 doctor.Report{},
 	"kelp etcd members":           []voters.Member{},
+	"kelp image list":             []imagestore.Status{},
 	"kelp ingress check":          ingressOutput{},
 	"kelp node list":              []status.Node{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},

@@ -1,0 +1,127 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/containerd/log"
+	"github.com/urfave/cli/v2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+func importImages(c *cli.Context) error {
+	if c.NArg() != 1 {
+		return hinted{errors.New("kelp image import takes one file"), "use - for the standard input"}
+	}
+	cfg, err := loadOnServer(c)
+	if err != nil {
+		return err
+	}
+	archive, err := openArchive(c.Args().First(), c.App.Reader)
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	architectures, err := nodeArchitectures(c.Context, cfg)
+	if err != nil {
+		return hinted{err, "kelp status shows whether kelp server runs"}
+	}
+	log.L.Logger.SetLevel(log.ErrorLevel) // containerd's content store warns of features that a disk lacks
+	progress := &progressLine{w: c.App.ErrWriter, terminal: isTerminal(c.App.ErrWriter), quiet: c.Bool("quiet")}
+	opts := imagestore.ImportOptions{Name: c.String("name"), Progress: progress.show}
+	if !c.Bool("force") {
+		opts.Architectures = architectures
+	}
+	documents := openState(cfg)
+	defer documents.Close()
+	result, err := imagestore.NewAdmin(cfg).Import(c.Context, documents, archive, opts)
+	progress.clear()
+	if err != nil { // it can quote the archive
+		return fmt.Errorf("import image: %s", printable.Line(err.Error()))
+	}
+	for _, image := range result.Images {
+		fmt.Fprintf(c.App.Writer, "Image %s imported: %s, %s, %s\n", image.Name, image.Target().Digest, strings.Join(image.Platforms(), " "), megabytes(image.Size))
+		for _, architecture := range image.Lacks(architectures) {
+			fmt.Fprintf(c.App.ErrWriter, "warning: nodes with the architecture %s cannot run %s\n", printable.Line(architecture), image.Name)
+		}
+	}
+	if result.Copies < result.Servers {
+		fmt.Fprintf(c.App.Writer, "Stored on %d of %d servers; the others copy it in the background\n", result.Copies, result.Servers)
+	}
+	return nil
+}
+
+func openArchive(name string, stdin io.Reader) (io.ReadCloser, error) {
+	if name == "-" {
+		if file, ok := stdin.(*os.File); ok && isTerminal(file) {
+			return nil, hinted{errors.New("the standard input is a terminal"), "pipe an archive to the command, and use ssh without -t"}
+		}
+		return io.NopCloser(stdin), nil
+	}
+	info, err := os.Stat(name)
+	switch {
+	case err != nil:
+		return nil, hinted{fmt.Errorf("read %s: %w", name, errors.Unwrap(err)), "pass an archive, such as the output of docker save"}
+	case info.IsDir():
+		return nil, hinted{fmt.Errorf("%s is a directory", name), "for an OCI layout, run tar -cC DIRECTORY . | kelp image import -"}
+	}
+	return os.Open(name)
+}
+
+// nodeArchitectures returns the architectures of the nodes, sorted.
+func nodeArchitectures(ctx context.Context, cfg config.Config) ([]string, error) {
+	client, err := apiClient(cfg)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{ResourceVersion: "0"})
+	if err != nil {
+		return nil, fmt.Errorf("list nodes: %w", err)
+	}
+	var list []string
+	for _, n := range nodes.Items {
+		if a := n.Status.NodeInfo.Architecture; a != "" && !slices.Contains(list, a) {
+			list = append(list, a)
+		}
+	}
+	slices.Sort(list)
+	return list, nil
+}
+
+// progressLine shows lines such as "Step: details". A terminal has one line that changes. Other
+// outputs, such as that of ssh, get a line for each step and then one every few seconds.
+type progressLine struct {
+	w               io.Writer
+	terminal, quiet bool
+	step            string
+	shown           time.Time
+}
+
+func (p *progressLine) show(line string) {
+	interval, format := 2*time.Second, "%s\n"
+	if p.terminal {
+		interval, format = time.Second/5, "\r\x1b[K%s"
+	}
+	step, _, _ := strings.Cut(line, ":")
+	if p.quiet || step == p.step && time.Since(p.shown) < interval {
+		return
+	}
+	p.step, p.shown = step, time.Now()
+	fmt.Fprintf(p.w, format, line)
+}
+
+func (p *progressLine) clear() {
+	if p.terminal && p.step != "" {
+		fmt.Fprint(p.w, "\r\x1b[K")
+	}
+}
