@@ -100,6 +100,9 @@ func TestGuide(t *testing.T) {
 	// The pause image of the guide is not available offline. The test later tags kelp's with its
 	// name.
 	files["/etc/kelp/containerd.conf.d/guide.toml"] = guide.Without(drop, guidePause)
+	// The host shares the disk of this machine, which may have less free space than the guide wants.
+	const kubelet = "/etc/kelp/kubelet.conf.d/guide.conf"
+	files[kubelet] = strings.NewReplacer(".available: 15%", ".available: 2%", ".available: 10%", ".available: 1%").Replace(files[kubelet])
 	s.writeAll(t, files)
 	t.Logf("ready after %s", s.start(t).Round(10*time.Millisecond))
 	t.Run("kubelet", s.guideKubelet)
@@ -154,7 +157,7 @@ func (s *server) guideKubelet(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := got.Kubeletconfig
-	if c.ShutdownGracePeriod != "30s" || c.ShutdownGracePeriodCriticalPods != "10s" || c.EvictionHard["imagefs.available"] != "15%" || c.EvictionSoft["memory.available"] != "300Mi" ||
+	if c.ShutdownGracePeriod != "30s" || c.ShutdownGracePeriodCriticalPods != "10s" || c.EvictionHard["imagefs.available"] != "2%" || c.EvictionSoft["memory.available"] != "300Mi" ||
 		c.KubeReserved["memory"] != "128Mi" || c.ImageGCHighThresholdPercent != 85 || c.NodeStatusReportFrequency != "5m0s" || c.CgroupDriver != "systemd" ||
 		!slices.Equal(c.ClusterDNS, []string{"10.96.0.10"}) || !strings.HasPrefix(c.VolumePluginDir, "/usr/libexec/") {
 		t.Errorf("the kubelet has the configuration %+v", c)
