@@ -1,7 +1,6 @@
 package manifests
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -11,6 +10,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
 // maxFile is the maximum size of a manifest in bytes.
@@ -26,7 +27,7 @@ type Document struct {
 // Parse returns all objects of a YAML or JSON manifest, including those in lists. The error
 // contains all problems, with document and line; the valid objects are returned anyway.
 func Parse(name string, data []byte) ([]Document, error) {
-	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
+	data = textfile.Decode(data)
 	if !utf8.Valid(data) {
 		return nil, fmt.Errorf("%s: not a UTF-8 text file", name)
 	}
@@ -34,6 +35,10 @@ func Parse(name string, data []byte) ([]Document, error) {
 	var problems []error
 	for i, part := range split(string(data)) {
 		objects, err := parseDocument(part.text)
+		// As for kubectl, a value can contain anything.
+		if m := textfile.FindInYAML([]byte(part.text)); m != nil && (err != nil || !m.InValue) {
+			objects, err = nil, fmt.Errorf("line %d: %s", m.Line, m.Text)
+		}
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%s: document %d, line %d: %w", name, i+1, part.line, shiftLines(err, part.line-1)))
 		}
@@ -65,7 +70,7 @@ func split(text string) []part {
 	for line := range strings.Lines(text) {
 		number++
 		trimmed := strings.TrimRight(line, "\r\n")
-		if trimmed == "---" || strings.HasPrefix(trimmed, "--- ") {
+		if trimmed == "---" || strings.HasPrefix(trimmed, "--- ") || strings.HasPrefix(trimmed, "---\t") {
 			flush()
 			continue
 		}

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/textfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -26,11 +28,11 @@ func fromSettings(name, text, file string) (t Token, ok bool, err error) {
 		if err != nil {
 			return Token{}, false, fmt.Errorf("read %sFile: %w", name, err)
 		}
-		text = string(content)
+		text = string(textfile.Decode(content))
 	} else if text == "" {
 		return Token{}, false, nil
 	}
-	if t, err = Parse(text); err != nil {
+	if t, err = parseTyped(text); err != nil {
 		return Token{}, false, fmt.Errorf("read %s: %w", source, err)
 	}
 	return t, true, nil
@@ -79,6 +81,7 @@ func Check(cfg config.Config) error {
 	} else if same {
 		want.Hash = "" // it may be that of an old CA, which the cluster no longer trusts
 	}
+	current.Secret = strings.TrimPrefix(current.Secret, "\ufeff") // earlier versions stored the byte order mark of a file
 	if !want.Matches(current) {
 		return fmt.Errorf("the configured token differs from the cluster's token in %s: remove token and tokenFile from the configuration, or set them to that token", path)
 	}

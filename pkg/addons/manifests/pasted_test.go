@@ -1,0 +1,27 @@
+package manifests
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestParseNamesMistakesOfPastedManifests(t *testing.T) {
+	t.Parallel()
+	const head = "# a comment\napiVersion: v1\nkind: ConfigMap\nmetadata:\n"
+	for text, want := range map[string]string{
+		head + "\tname: a\n":                           "line 5: found a tab",
+		head + "\u00a0\u00a0name: a\n":                 "line 5: found a no-break space",
+		head + "  name: a\ndata:\n  \u00a0key: b\n":    "line 7: found a no-break space",
+		"```yaml\n" + head + "  name: a\n```\n":        "line 1: found a Markdown code fence",
+		head + "  name: a\ndata:\n  text: “quoted”\n":  "",
+		head + "  name: a\ndata:\n  md: |\n    ```\n":  "",
+		"\xff\xfe" + utf16LE(head+"  name: a\r\n\r\n"): "",
+	} {
+		docs, err := Parse("a.yaml", []byte(text))
+		if want == "" && (err != nil || len(docs) != 1) || want != "" && (err == nil || len(docs) > 0 || !strings.Contains(err.Error(), want)) {
+			t.Errorf("%q: got %d objects and %v, want %q", text, len(docs), err, want)
+		}
+	}
+}
+
+func utf16LE(ascii string) string { return strings.Join(strings.Split(ascii, ""), "\x00") + "\x00" }
