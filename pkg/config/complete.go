@@ -8,19 +8,6 @@ import (
 	"strings"
 )
 
-// MissingAddressError is returned if the machine has no address of an IP family of the cluster.
-type MissingAddressError struct{ Family string }
-
-// Error returns the message.
-func (e *MissingAddressError) Error() string {
-	return "node.ips: this machine has no " + e.Family + " address that other nodes can reach"
-}
-
-// Hint returns the fix.
-func (e *MissingAddressError) Hint() string {
-	return "add an address to a network interface, or set --node-ip"
-}
-
 // RenamedError is returned if the configured name is not that of the node that the machine has
 // registered.
 type RenamedError struct{ Configured, Registered string }
@@ -73,25 +60,6 @@ func (c Config) Complete(h Host) (Config, error) {
 		err = &RenamedError{Configured: c.Node.Name, Registered: h.Node}
 	}
 	return c, err
-}
-
-// nodeIPs returns the host's addresses in the order of the pod CIDRs: the first IP family is the
-// primary one.
-func (c Config) nodeIPs(h Host) (ips []netip.Addr, err error) {
-	for _, p := range c.Network.ClusterCIDRs {
-		a, family := h.IPv4, "IPv4"
-		if p.Addr().Is6() {
-			a, family = h.IPv6, "IPv6"
-		}
-		switch {
-		case slices.Contains(ips, a): // two CIDRs of a family, reported by Validate
-		case a.IsValid():
-			ips = append(ips, a)
-		case err == nil:
-			err = &MissingAddressError{Family: family}
-		}
-	}
-	return ips, err
 }
 
 // clusterDNS returns the DNS addresses: the tenth of each service CIDR by default.

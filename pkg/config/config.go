@@ -95,7 +95,7 @@ type Node struct {
 	// Name of the node (default: the host name at the first start).
 	Name string `yaml:"name" flag:"node-name" scope:"node" change:"never"`
 
-	// IP addresses of the node, one per IP family (default: from the default route).
+	// IP addresses of the node, one per IP family (default: from network.interface or the default route).
 	IPs []netip.Addr `yaml:"ips" flag:"node-ip" alias:"i" scope:"node" change:"restart"`
 
 	// External IP addresses of the node.
@@ -325,6 +325,9 @@ type Containerd struct {
 
 	// Snapshotter of containerd: overlayfs or native.
 	Snapshotter Snapshotter `yaml:"snapshotter" flag:"snapshotter" scope:"node" change:"never"`
+
+	// Runtime of pods without a runtimeClassName, such as nvidia or crun (default: runc).
+	DefaultRuntime string `yaml:"defaultRuntime" flag:"default-runtime" scope:"node" change:"restart"`
 }
 
 // Args contains additional arguments for components, as name=value or --name=value.

@@ -76,8 +76,9 @@ func check(path string) error {
 	if err != nil {
 		return err
 	}
-	if cfg, err = cfg.Complete(machine); err != nil {
+	cfg, incomplete := cfg.Complete(machine)
+	if err := cfg.Validate(origins); err != nil {
 		return err
 	}
-	return cfg.Validate(origins)
+	return incomplete
 }

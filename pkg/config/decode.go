@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
 // decoder merges a YAML file into a Config. It reads nodes instead of decoding into the struct, so
@@ -27,20 +29,21 @@ type decoder struct {
 // file; cfg is incomplete then.
 func decode(file string, text []byte, cfg *Config, origins Origins) error {
 	d := &decoder{file: file, cfg: cfg, origins: origins, lines: map[string]int{}}
+	text = textfile.Decode(text)
+	if m := textfile.FindInYAML(text); m != nil {
+		d.findDataDir(text)
+		return fmt.Errorf("%s:%d: %s", file, m.Line, m.Text)
+	}
 	stream := yaml.NewDecoder(bytes.NewReader(text))
-	var doc, second yaml.Node
+	var doc yaml.Node
 	if err := stream.Decode(&doc); errors.Is(err, io.EOF) {
 		return nil // empty, or comments only
 	} else if err != nil {
-		if m := dataDirLine.FindSubmatch(text); m != nil {
-			cfg.DataDir = string(m[1])
-		}
+		d.findDataDir(text)
 		return d.syntaxError(err)
 	}
-	if err := stream.Decode(&second); err == nil {
-		d.fail(&second, "unexpected second YAML document; a configuration file contains one")
-	} else if !errors.Is(err, io.EOF) {
-		return d.syntaxError(err)
+	if err := d.rest(stream); err != nil {
+		return err
 	}
 	switch root := resolve(doc.Content[0]); {
 	case root.Kind == yaml.MappingNode:
@@ -52,6 +55,21 @@ func decode(file string, text []byte, cfg *Config, origins Origins) error {
 	return errors.Join(d.errs...)
 }
 
+// rest reads the documents after the first one. They must be empty, as after a final ---.
+func (d *decoder) rest(stream *yaml.Decoder) error {
+	for {
+		var doc yaml.Node
+		switch err := stream.Decode(&doc); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return d.syntaxError(err)
+		case !isNull(doc.Content[0]):
+			d.fail(&doc, "unexpected second YAML document; a configuration file contains one")
+		}
+	}
+}
+
 func (d *decoder) fail(at *yaml.Node, format string, args ...any) {
 	d.errs = append(d.errs, fmt.Errorf("%s:%d: %s", d.file, max(at.Line, 1), fmt.Sprintf(format, args...)))
 }
@@ -59,6 +77,12 @@ func (d *decoder) fail(at *yaml.Node, format string, args ...any) {
 // dataDirLine matches the data directory in a file with a syntax error. kelp finds the last valid
 // configuration there.
 var dataDirLine = regexp.MustCompile(`(?m)^(?:dataDir|data-dir):[ \t]*["']?(/[^"'\s]*)`)
+
+func (d *decoder) findDataDir(text []byte) {
+	if m := dataDirLine.FindSubmatch(text); m != nil {
+		d.cfg.DataDir = string(m[1])
+	}
+}
 
 var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(?s:(.*))$`)
 
@@ -115,6 +139,9 @@ func (d *decoder) k3sSetting(key, value *yaml.Node, name string) bool {
 	if _, known := k3sSettings[name]; !known {
 		return false
 	}
+	if isNull(value) {
+		return true
+	}
 	texts, ok := d.texts(Field{Path: name, List: true, Commas: true}, value)
 	if ok {
 		d.origins.isK3s(name, texts, Origin{File: d.file, Line: key.Line})
@@ -154,6 +181,9 @@ func (d *decoder) setting(f Field, key, value *yaml.Node, extend bool) {
 		return
 	}
 	d.lines[f.Path] = key.Line
+	if f.List && isNull(value) {
+		return // a template had no items, or all are commented out
+	}
 	texts, ok := d.texts(f, value)
 	if !ok {
 		return

@@ -3,19 +3,21 @@ package config
 import (
 	"fmt"
 	"math"
-	"net"
 	"net/netip"
 	"os"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 )
 
 // Host contains the defaults that depend on the machine.
 type Host struct {
-	Name string     // host name
-	Node string     // name of the node that this machine has registered, or ""
-	IPv4 netip.Addr // of the default route, else the first global one; zero if there is none
-	IPv6 netip.Addr // the same for IPv6
+	Name       string        // host name
+	Node       string        // name of the node that this machine has registered, or ""
+	Registered []netip.Addr  // addresses of that node, one per IP family
+	IPv4       netip.Addr    // of the default route; zero if there is none
+	IPv6       netip.Addr    // the same for IPv6
+	Addresses  []HostAddress // of all interfaces
 }
 
 // DetectHost returns the name and addresses of this machine. A missing IP family is not an error:
@@ -25,50 +27,25 @@ func DetectHost() (Host, error) {
 	if err != nil {
 		return Host{}, fmt.Errorf("read host name: %w", err)
 	}
-	h := Host{Name: name}
-	h.IPv4 = addressOf(netlink.FAMILY_V4)
-	h.IPv6 = addressOf(netlink.FAMILY_V6)
+	names, err := interfaceNames()
+	if err != nil {
+		return Host{}, err
+	}
+	h := Host{Name: name, Addresses: usableAddresses(names)}
+	h.IPv4, h.IPv6 = h.defaultRouteAddress(netlink.FAMILY_V4, names), h.defaultRouteAddress(netlink.FAMILY_V6, names)
 	return h, nil
 }
 
-// addressOf returns the source address of the default route, else the first global address of any
-// interface.
-func addressOf(family int) netip.Addr {
-	if a := defaultRouteAddress(family); a.IsValid() {
-		return a
+// InterfaceOf returns the name of the interface with an address, or "" if the machine does not have it.
+func (h Host) InterfaceOf(a netip.Addr) string {
+	if i := slices.IndexFunc(h.Addresses, func(have HostAddress) bool { return have.Addr == a }); i >= 0 {
+		return h.Addresses[i].Interface
 	}
-	addrs, err := netlink.AddrList(nil, family)
-	if err != nil {
-		return netip.Addr{}
-	}
-	return firstGlobal(addrs)
+	return ""
 }
 
-// HostAddresses returns the addresses of all interfaces.
-func HostAddresses() ([]netip.Addr, error) {
-	list, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil, fmt.Errorf("list addresses: %w", err)
-	}
-	var found []netip.Addr
-	for _, a := range list {
-		if p, err := netip.ParsePrefix(a.String()); err == nil {
-			found = append(found, p.Addr().Unmap())
-		}
-	}
-	return found, nil
-}
-
-// OnDefaultRoute reports whether the default route of the address's family uses the address.
-func OnDefaultRoute(a netip.Addr) bool {
-	family := netlink.FAMILY_V4
-	if a.Is6() {
-		family = netlink.FAMILY_V6
-	}
-	return defaultRouteAddress(family) == a
-}
-
-func defaultRouteAddress(family int) netip.Addr {
+// defaultRouteAddress returns the source address of the best default route.
+func (h Host) defaultRouteAddress(family int, names map[int]string) netip.Addr {
 	routes, err := netlink.RouteListFiltered(family, &netlink.Route{Dst: nil}, netlink.RT_FILTER_DST)
 	if err != nil {
 		return netip.Addr{}
@@ -78,57 +55,32 @@ func defaultRouteAddress(family int) netip.Addr {
 		if r.Priority >= bestMetric {
 			continue
 		}
-		if a := routeAddress(r, family); a.IsValid() {
+		a, ok := global(r.Src)
+		if !ok {
+			name := names[linkOf(r)]
+			a = h.first(family == netlink.FAMILY_V6, func(a HostAddress) bool { return a.Interface == name })
+		}
+		if a.IsValid() {
 			best, bestMetric = a, r.Priority
 		}
 	}
 	return best
 }
 
-// routeAddress returns the source address of a route, else the first global address of its
-// interface or, for a multipath route, of the interface of its first next hop.
-func routeAddress(r netlink.Route, family int) netip.Addr {
-	if a, ok := global(r.Src); ok {
-		return a
-	}
-	index := r.LinkIndex
+// linkOf returns the index of the interface of a route, or of its first next hop.
+func linkOf(r netlink.Route) int {
 	if len(r.MultiPath) > 0 {
-		index = r.MultiPath[0].LinkIndex
+		return r.MultiPath[0].LinkIndex
 	}
-	link, err := netlink.LinkByIndex(index)
-	if err != nil {
-		return netip.Addr{}
-	}
-	addrs, err := netlink.AddrList(link, family)
-	if err != nil {
-		return netip.Addr{}
-	}
-	return firstGlobal(addrs)
+	return r.LinkIndex
 }
 
-func firstGlobal(addrs []netlink.Addr) netip.Addr {
-	for _, candidate := range addrs {
-		// Temporary addresses (privacy extensions) expire.
-		if candidate.Flags&(ifaTemporary|ifaDeprecated|ifaTentative) != 0 || candidate.IPNet == nil {
-			continue
-		}
-		if a, ok := global(candidate.IP); ok {
-			return a
+// first returns the first lasting address of an IP family that matches, or the zero value.
+func (h Host) first(is6 bool, matches func(HostAddress) bool) netip.Addr {
+	for _, a := range h.Addresses {
+		if a.Is6() == is6 && !a.Transient && matches(a) {
+			return a.Addr
 		}
 	}
 	return netip.Addr{}
-}
-
-// Flags of an address, from linux/if_addr.h.
-const (
-	ifaTemporary  = 0x01
-	ifaDeprecated = 0x20
-	ifaTentative  = 0x40
-)
-
-// global converts an address and reports whether other machines can reach it.
-func global(ip net.IP) (netip.Addr, bool) {
-	a, ok := netip.AddrFromSlice(ip)
-	a = a.Unmap()
-	return a, ok && a.IsGlobalUnicast()
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
@@ -141,9 +142,13 @@ func (o Origins) applyK3s(cfg *Config) error {
 			continue
 		}
 		s, values := k3sSettings[name], strings.Split(from.K3s, "\n")
-		if s.isSwitch && values[0] != "true" && values[0] != "false" {
-			errs = append(errs, fmt.Errorf("%s: %s: %q is not true or false", from, name, from.K3s))
-			continue
+		if s.isSwitch {
+			on, err := parseBool(from.K3s)
+			if err != nil {
+				errs = append(errs, fmt.Errorf("%s: %s: %w", from, name, err))
+				continue
+			}
+			values = []string{strconv.FormatBool(on)}
 		}
 		path, notice, err := s.apply(cfg, values)
 		if err != nil {

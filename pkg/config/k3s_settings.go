@@ -65,7 +65,6 @@ var k3sSettings = map[string]k3sSetting{
 	"etcd-snapshot-reconcile-interval":  ignored("kelp updates Snapshots at once"),
 	"cluster-reset-restore-path":        accepts("use kelp snapshot restore", ""),
 	"default-local-storage-path":        accepts("volumes are in the directory storage of the data directory; mount the disk there", "/var/lib/kelp/storage"),
-	"default-runtime":                   accepts(containerdDrop, "runc"),
 	"nonroot-devices":                   unsupported(containerdDrop),
 	"container-runtime-endpoint":        accepts("kelp uses its embedded containerd; remove the setting", ""),
 	"image-service-endpoint":            accepts("kelp uses its embedded containerd; remove the setting", ""),

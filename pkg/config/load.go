@@ -24,6 +24,8 @@ type LoadOptions struct {
 	File string
 	// Replacement is used instead of the content of File, if set. Drop-ins are still read.
 	Replacement *Text
+	// DropIn is used instead of the drop-in with its name, which need not exist.
+	DropIn *Text
 	// NoFile disables the configuration file and drop-ins.
 	NoFile bool
 	// Env contains environment variables as NAME=VALUE.
@@ -45,7 +47,7 @@ func Load(opts LoadOptions) (Config, Origins, error) {
 	cfg, origins := Default(), Origins{}
 	var errs []error
 	if !opts.NoFile {
-		errs = append(errs, loadFiles(opts.File, opts.Replacement, &cfg, origins))
+		errs = append(errs, loadFiles(opts, &cfg, origins))
 	}
 	errs = append(errs, loadEnv(opts.Env, &cfg, origins), loadFlags(opts.Flags, &cfg, origins), origins.applyK3s(&cfg))
 	return cfg, origins, errors.Join(errs...)
@@ -54,8 +56,8 @@ func Load(opts LoadOptions) (Config, Origins, error) {
 // DropIns returns the directory of the drop-ins of a configuration file.
 func DropIns(file string) string { return file + ".d" }
 
-func loadFiles(file string, replacement *Text, cfg *Config, origins Origins) error {
-	main, named := file, file != ""
+func loadFiles(opts LoadOptions, cfg *Config, origins Origins) error {
+	main, named, replacement := opts.File, opts.File != "", opts.Replacement
 	if !named {
 		main = DefaultFile
 	}
@@ -65,16 +67,35 @@ func loadFiles(file string, replacement *Text, cfg *Config, origins Origins) err
 	} else if err := loadFile(main, cfg, origins); named || !errors.Is(err, fs.ErrNotExist) {
 		errs = append(errs, err)
 	}
-	entries, err := os.ReadDir(DropIns(main))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		errs = append(errs, fmt.Errorf("read drop-ins: %w", err))
-	}
-	for _, e := range entries { // ReadDir sorts by name
-		if ext := filepath.Ext(e.Name()); !e.IsDir() && (ext == ".yaml" || ext == ".yml") {
-			errs = append(errs, loadFile(filepath.Join(DropIns(main), e.Name()), cfg, origins))
+	files, err := dropInFiles(DropIns(main), opts.DropIn)
+	errs = append(errs, err)
+	for _, file := range files {
+		if opts.DropIn != nil && file == opts.DropIn.Name {
+			errs = append(errs, decode(file, opts.DropIn.Data, cfg, origins))
+		} else {
+			errs = append(errs, loadFile(file, cfg, origins))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// dropInFiles returns the sorted paths of the drop-ins in a directory, with one that may not exist yet.
+func dropInFiles(dir string, added *Text) ([]string, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("read drop-ins: %w", err)
+	}
+	var files []string
+	for _, e := range entries {
+		if ext := filepath.Ext(e.Name()); !e.IsDir() && (ext == ".yaml" || ext == ".yml") {
+			files = append(files, filepath.Join(dir, e.Name()))
+		}
+	}
+	if added != nil && filepath.Dir(added.Name) == dir {
+		files = append(files, added.Name)
+	}
+	slices.Sort(files)
+	return slices.Compact(files), nil
 }
 
 func loadFile(path string, cfg *Config, origins Origins) error {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -125,6 +126,9 @@ func (f Field) nodeOf(texts []string) *yaml.Node {
 
 func scalar(text string, kind Kind) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Value: text, Tag: "!!str"}
+	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) {
+		n.Style = yaml.DoubleQuotedStyle // without quotes, some of these characters count as mistakes
+	}
 	switch kind {
 	case KindBool:
 		n.Tag = "!!bool"

@@ -15,6 +15,8 @@ func (k *checker) node() {
 	n := k.cfg.Node
 	if problems := validation.IsDNS1123Subdomain(n.Name); len(problems) > 0 {
 		k.addf("node.name", "%q is not a valid node name: %s", n.Name, short(problems[0]))
+	} else if len(n.Name) > validation.LabelValueMaxLength && !k.cfg.Components.DisableAgent {
+		k.addf("node.name", "%q has %d characters, but the label kubernetes.io/hostname of a node can have %d; set a shorter name", n.Name, len(n.Name), validation.LabelValueMaxLength)
 	}
 	for i, a := range n.IPs {
 		if !a.IsGlobalUnicast() {

@@ -50,10 +50,11 @@ func parse(t reflect.Type, text string) (reflect.Value, error) {
 	case *string:
 		*dst = text
 	case *bool:
-		if text != "true" && text != "false" {
-			return v, fmt.Errorf("%q is not true or false", text)
+		on, err := parseBool(text)
+		if err != nil {
+			return v, err
 		}
-		*dst = text == "true"
+		*dst = on
 	case *int:
 		n, err := strconv.ParseUint(text, 10, 31)
 		if err != nil {
@@ -87,6 +88,17 @@ func parse(t reflect.Type, text string) (reflect.Value, error) {
 		}
 	}
 	return v, nil
+}
+
+// parseBool accepts the booleans of YAML 1.1, which Ansible and k3s use, and those of Go's flags.
+func parseBool(text string) (bool, error) {
+	switch strings.ToLower(text) {
+	case "true", "t", "yes", "y", "on", "1":
+		return true, nil
+	case "false", "f", "no", "n", "off", "0":
+		return false, nil
+	}
+	return false, fmt.Errorf("%q is not true or false", text)
 }
 
 // parseAll converts texts to a value of the field's type: one text for a single value, any number

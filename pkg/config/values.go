@@ -110,10 +110,11 @@ func nameList[T ~string](values ...T) []string {
 
 func enum[T enumeration](dst *T, text []byte) error {
 	values := (*dst).Values()
-	if !slices.Contains(values, string(text)) {
+	lower := strings.ToLower(string(text))
+	if !slices.Contains(values, lower) {
 		return fmt.Errorf("%q is not one of %s", text, strings.Join(values, ", "))
 	}
-	*dst = T(text)
+	*dst = T(lower)
 	return nil
 }
 
@@ -144,9 +145,15 @@ type FileMode fs.FileMode
 // MarshalText returns the mode as four octal digits.
 func (m FileMode) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%04o", uint32(m)), nil }
 
-// UnmarshalText parses an octal mode such as 0600 or 600.
+// UnmarshalText parses an octal mode such as 0600, 0o600 or 600.
 func (m *FileMode) UnmarshalText(text []byte) error {
-	bits, err := strconv.ParseUint(string(text), 8, 32)
+	// Ansible and other tools read 0640 as a number and write 416, which would let everyone read the file.
+	for _, usual := range []int{0o600, 0o640, 0o644, 0o660, 0o664} {
+		if string(text) == strconv.Itoa(usual) {
+			return fmt.Errorf("%s is the decimal form of a file mode; did you mean \"%04o\"?", text, usual)
+		}
+	}
+	bits, err := strconv.ParseUint(strings.TrimPrefix(string(text), "0o"), 8, 32)
 	if err != nil || bits > 0o777 {
 		return fmt.Errorf("%q is not a file mode such as 0600", text)
 	}

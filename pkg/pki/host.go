@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -32,6 +34,24 @@ func DetectHost(p config.Paths) (config.Host, error) {
 	}
 	if chain, err := ParseChain(text); err == nil { // a damaged certificate is issued again
 		h.Node = strings.TrimPrefix(chain[0].Subject.CommonName, userPrefix)
+		h.Registered = registeredAddresses(p)
 	}
 	return h, nil
+}
+
+// registeredAddresses returns the addresses of the node, one per IP family. In the serving certificate
+// of the kubelet, they precede the external ones.
+func registeredAddresses(p config.Paths) (found []netip.Addr) {
+	text, _ := os.ReadFile(FilesOf(p, KubeletServing).Cert)
+	chain, err := ParseChain(text)
+	if err != nil {
+		return nil
+	}
+	for _, ip := range chain[0].IPAddresses {
+		a, _ := netip.AddrFromSlice(ip)
+		if a = a.Unmap(); a.IsGlobalUnicast() && !slices.ContainsFunc(found, func(other netip.Addr) bool { return other.Is6() == a.Is6() }) {
+			found = append(found, a)
+		}
+	}
+	return found
 }

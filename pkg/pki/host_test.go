@@ -3,6 +3,7 @@ package pki
 import (
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +20,8 @@ func TestRegisteredNameIsKept(t *testing.T) {
 	if err != nil || h.Node != "" {
 		t.Fatalf("before the first start the node is %q, %v", h.Node, err)
 	}
-	h.Name, h.IPv4 = "web-1", netip.MustParseAddr("192.0.2.1")
+	h = config.Host{Name: "web-1", IPv4: netip.MustParseAddr("192.0.2.1")}
+	cfg.Node.ExternalIPs = []netip.Addr{netip.MustParseAddr("192.0.1.1")}
 	first, err := cfg.Complete(h)
 	if err != nil {
 		t.Fatal(err)
@@ -29,6 +31,9 @@ func TestRegisteredNameIsKept(t *testing.T) {
 	}
 	if h, err = DetectHost(cfg.Paths()); err != nil || h.Node != "web-1" {
 		t.Fatalf("the node is %q, %v", h.Node, err)
+	}
+	if !slices.Equal(h.Registered, first.Node.IPs) {
+		t.Errorf("the registered addresses are %v, want %v", h.Registered, first.Node.IPs)
 	}
 	h.Name, h.IPv4 = "renamed", first.Node.IPs[0]
 	if again, err := cfg.Complete(h); err != nil || again.Node.Name != "web-1" {

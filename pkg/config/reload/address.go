@@ -17,8 +17,13 @@ func (r *Reloader) followAddress(ctx context.Context, desired config.Config, ori
 	if !r.origins[setting].Computed || !origins[setting].Computed || !moved(r.running.Node.IPs, desired.Node.IPs, host) {
 		return
 	}
-	if slices.ContainsFunc(desired.Node.IPs, func(a netip.Addr) bool { return !config.OnDefaultRoute(a) }) {
-		return // the network is down, and the address is that of a bridge for containers, for example
+	// Without a default route the network may only be down, and the address be that of another one.
+	now, _ := config.DetectHost()
+	unrouted := func(a netip.Addr) bool {
+		return a != now.IPv4 && a != now.IPv6 && !slices.Contains(r.running.Node.IPs, a)
+	}
+	if desired.Network.Interface == "" && slices.ContainsFunc(desired.Node.IPs, unrouted) {
+		return
 	}
 	log.G(ctx).WithField("address", desired.Node.IPs).Info("addresses of this machine have changed, restarting")
 	r.opts.Restart()

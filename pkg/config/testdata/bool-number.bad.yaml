@@ -1,2 +1,2 @@
-# want: bool-number.bad.yaml:2: debug: "1" is not true or false
-debug: 1
+# want: bool-number.bad.yaml:2: debug: "2" is not true or false
+debug: 2

@@ -1,3 +1,3 @@
-# want: invalid-yaml.bad.yaml:3: invalid YAML: found character that cannot start any token
+# want: invalid-yaml.bad.yaml:3: found a tab; indent with spaces
 node:
 	name: a
