@@ -1,6 +1,7 @@
 package containerd
 
 import (
+	"cmp"
 	"path/filepath"
 	"time"
 
@@ -128,7 +129,7 @@ func criImages(cfg config.Config) map[string]any {
 func criRuntime(cfg config.Config, in Inputs) map[string]any {
 	return map[string]any{
 		"containerd": map[string]any{
-			"default_runtime_name": defaultRuntime,
+			"default_runtime_name": cmp.Or(cfg.Containerd.DefaultRuntime, runc),
 			"runtimes":             runtimeTable(cfg.Paths(), in),
 		},
 		"cni":                    cni(cfg),

@@ -17,7 +17,10 @@ func (c *Containerd) Effective() (*srvconfig.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return conf, apply(conf, c.cfg, dropIns)
+	if err := apply(conf, c.cfg, dropIns); err != nil {
+		return conf, err
+	}
+	return conf, checkDefaultRuntime(conf, c.cfg.Containerd.DefaultRuntime)
 }
 
 // Check returns what is wrong with the drop-ins.
@@ -33,7 +36,7 @@ func (c *Containerd) CgroupDriver() string {
 	if err != nil {
 		conf = Config(c.cfg, c.in)
 	}
-	on, _ := valueAt(conf.Plugins, []string{pluginCRIRuntime, "containerd", "runtimes", defaultRuntime, "options", "SystemdCgroup"})
+	on, _ := valueAt(conf.Plugins, []string{pluginCRIRuntime, "containerd", "runtimes", runc, "options", "SystemdCgroup"})
 	if on == true {
 		return "systemd"
 	}

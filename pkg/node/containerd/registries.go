@@ -18,6 +18,8 @@ import (
 	"github.com/containerd/containerd/v2/core/remotes/docker"
 	"github.com/rancher/wharfie/pkg/registries"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
 // unknownKey matches the YAML decoder's error for an unknown key.
@@ -30,12 +32,19 @@ var anyLine = regexp.MustCompile(`line (\d+): (.*)`)
 // line.
 func ParseRegistries(file string, data []byte) (registries.Registry, error) {
 	var reg registries.Registry
+	data = textfile.Decode(data)
+	if m := textfile.FindInYAML(data); m != nil {
+		return reg, fmt.Errorf("%s:%d: %s", file, m.Line, m.Text)
+	}
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	dec.KnownFields(true)
 	if err := dec.Decode(&reg); err != nil && !errors.Is(err, io.EOF) {
 		return reg, errors.Join(locate(file, err)...)
 	}
-	var doc yaml.Node
+	var doc, second yaml.Node
+	if dec.Decode(&second) == nil && len(second.Content) > 0 && second.Content[0].Kind == yaml.MappingNode {
+		return reg, fmt.Errorf("%s:%d: unexpected second YAML document; remove the line with ---", file, second.Line)
+	}
 	if err := yaml.Unmarshal(data, &doc); err != nil {
 		return reg, fmt.Errorf("%s: %w", file, err)
 	}
