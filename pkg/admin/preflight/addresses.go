@@ -5,18 +5,25 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // Interfaces are the names of the network interfaces of the machine, and its addresses.
 type Interfaces struct {
 	Names     []string
 	Addresses []netip.Addr
+	Host      config.Host
 }
 
-func observeInterfaces() (Interfaces, error) {
-	var found Interfaces
+func observeInterfaces(paths config.Paths) (Interfaces, error) {
+	host, err := pki.DetectHost(paths)
+	found := Interfaces{Host: host}
+	if err != nil {
+		return found, err
+	}
 	list, err := net.Interfaces()
 	if err != nil {
 		return found, fmt.Errorf("list network interfaces: %w", err)
@@ -51,6 +58,13 @@ func checkInterfaces(cfg config.Config, have Interfaces, err error) []Finding {
 	}
 	if name := cfg.Network.Interface; name != "" && !slices.Contains(have.Names, name) {
 		add(fmt.Sprintf("network.interface: this machine has no interface %s", name), "set one that ip link lists, or remove network.interface")
+	}
+	for _, a := range cfg.Node.IPs {
+		// Routers can lead to an address of a loopback or dummy interface through any other one.
+		on, name := have.Host.InterfaceOf(a), cfg.Network.Interface
+		if on != "" && on != name && slices.Contains(have.Names, name) && on != "lo" && !strings.HasPrefix(on, "dummy") {
+			add(fmt.Sprintf("node.ips: %s is an address of %s, but network.interface is %s", a, on, name), "remove one of the two settings; for a public address, use node.externalIPs")
+		}
 	}
 	if len(found) == 0 {
 		found = append(found, good(check, "this machine has the configured addresses"))

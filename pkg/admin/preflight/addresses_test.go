@@ -11,7 +11,8 @@ import (
 func TestAddressesOfOtherMachinesAreErrors(t *testing.T) {
 	t.Parallel()
 	own, other := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
-	have := Interfaces{Names: []string{"lo", "eth0"}, Addresses: []netip.Addr{own}}
+	have := Interfaces{Names: []string{"lo", "eth0", "wg0"}, Addresses: []netip.Addr{own}}
+	have.Host.Addresses = []config.HostAddress{{Addr: own, Interface: "eth0"}}
 	for name, c := range map[string]struct {
 		change func(*config.Config)
 		want   string
@@ -25,6 +26,10 @@ func TestAddressesOfOtherMachinesAreErrors(t *testing.T) {
 		"another bind address": {
 			func(c *config.Config) { c.API.BindAddress = other },
 			"api.bindAddress: 192.0.2.2 is not an address of this machine: set an address of this machine, or remove api.bindAddress",
+		},
+		"address of another interface": {
+			func(c *config.Config) { c.Node.IPs, c.Network.Interface = []netip.Addr{own}, "wg0" },
+			"node.ips: 192.0.2.1 is an address of eth0, but network.interface is wg0: remove one of the two settings; for a public address, use node.externalIPs",
 		},
 		"another interface": {
 			func(c *config.Config) { c.Network.Interface = "eth1" },
@@ -52,5 +57,23 @@ func TestNewErrorsAreThoseOfTheConfiguration(t *testing.T) {
 	}
 	if err := before.newErrors(now); err != nil {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestOverlapsPreventOnlyTheFirstStart(t *testing.T) {
+	t.Parallel()
+	vpn := []config.Destination{{Prefix: netip.MustParsePrefix("10.43.7.0/24"), What: "the route of a VPN"}}
+	cfg, _ := config.Default().Complete(config.Host{Name: "a"})
+	joining := cfg
+	joining.Server = "https://192.0.2.1:6443"
+	const want = "network.serviceCIDRs: 10.43.0.0/16 overlaps the route of a VPN: choose unused ranges with --cluster-cidr and --service-cidr"
+	if got := texts(checkRanges(cfg, config.Host{}, vpn), Error); got != want {
+		t.Errorf("before the first start: %q", got)
+	}
+	if found := checkRanges(cfg, config.Host{Node: "a"}, vpn); len(found) != 1 || found[0].Level != Warning {
+		t.Errorf("later: %v", found)
+	}
+	if found := checkRanges(joining, config.Host{}, vpn); found != nil {
+		t.Errorf("without the ranges of the cluster: %v", found)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	semver "k8s.io/apimachinery/pkg/util/version"
+
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -124,6 +126,7 @@ func TestCheckPacketFilters(t *testing.T) {
 	}{
 		{PacketFilters{}, Good, "kube-proxy will use nftables"},
 		{PacketFilters{NFT: missing, IPTables: true}, Warning, "kube-proxy will use iptables, because nftables does not work: nft is not installed: install nftables: it is faster, and pods with network policies do not start without it"},
+		{PacketFilters{Linux: semver.MajorMinor(5, 10)}, Error, "kube-proxy needs iptables, because Linux 5.10 is older than 5.13: install iptables"},
 		{PacketFilters{NFT: errors.New("nft too old")}, Error, "neither nft nor iptables works: nft too old: install nftables"},
 	} {
 		if got := texts(checkPacketFilters(c.filters), c.level); !strings.Contains(got, c.want) {

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
-	semver "k8s.io/apimachinery/pkg/util/version"
 )
 
 // KernelBuild describes the configuration of the kernel.
@@ -19,9 +18,6 @@ type KernelBuild struct {
 	Options map[string]string // by name without CONFIG_, nil if unknown
 	Source  string            // file with the options
 }
-
-// minKernel is the first version that kube-proxy supports in nftables mode.
-var minKernel = semver.MustParseGeneric("5.13")
 
 // kernelOptions are the options that kelp needs and cannot test otherwise.
 var kernelOptions = []struct {
@@ -82,12 +78,7 @@ func readOptions(path string) (map[string]string, error) {
 
 func checkKernelBuild(b KernelBuild) []Finding {
 	const check = "kernel"
-	var found []Finding
-	if v, err := semver.ParseGeneric(b.Release); err == nil && v.LessThan(minKernel) {
-		found = append(found, warning(check, fmt.Sprintf("Linux %s is too old for kube-proxy's nftables mode, which needs %s", b.Release, minKernel), "use a newer kernel"))
-	} else {
-		found = append(found, good(check, "Linux "+b.Release))
-	}
+	found := []Finding{good(check, "Linux "+b.Release)}
 	if b.Options == nil {
 		return found
 	}

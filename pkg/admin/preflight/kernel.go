@@ -11,6 +11,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+	semver "k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/kubernetes/pkg/util/kernel"
 	"sigs.k8s.io/knftables"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -122,17 +124,26 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 type PacketFilters struct {
 	NFT      error // of running nft
 	IPTables bool
+	Linux    *semver.Version // nil if it is unknown
 }
+
+// nftablesKernel is the first version that kube-proxy supports in nftables mode.
+var nftablesKernel = semver.MustParseGeneric(kernel.NFTablesKubeProxyKernelVersion)
 
 func observePacketFilters() PacketFilters {
 	_, nft := knftables.New(knftables.IPv4Family, "kelp-preflight")
 	_, iptables := exec.LookPath("iptables")
-	return PacketFilters{NFT: nft, IPTables: iptables == nil}
+	linux, _ := kernel.GetVersion()
+	return PacketFilters{NFT: nft, IPTables: iptables == nil, Linux: linux}
 }
 
 func checkPacketFilters(p PacketFilters) []Finding {
 	const check = "packet filter"
-	switch {
+	switch old := p.Linux != nil && p.Linux.LessThan(nftablesKernel); {
+	case old && !p.IPTables:
+		return []Finding{failure(check, fmt.Sprintf("kube-proxy needs iptables, because Linux %s is older than %s", p.Linux, nftablesKernel), "install iptables")}
+	case old && p.NFT == nil:
+		return []Finding{good(check, fmt.Sprintf("kube-proxy will use iptables, because Linux %s is older than %s", p.Linux, nftablesKernel))}
 	case p.NFT == nil:
 		return []Finding{good(check, "kube-proxy will use nftables")}
 	case p.IPTables:

@@ -186,7 +186,6 @@ func TestCheckKernelBuild(t *testing.T) {
 	}{
 		"complete":      {build: all()},
 		"no list":       {build: KernelBuild{Release: "6.1.0"}},
-		"old":           {build: KernelBuild{Release: "4.19.0-25-cloud"}, warns: "Linux 4.19.0-25-cloud is too old"},
 		"no limits":     {build: all("CFS_BANDWIDTH"), warns: "lacks CONFIG_CFS_BANDWIDTH (/proc/config.gz), which is needed for CPU limits"},
 		"no containers": {build: all("PID_NS"), errors: "lacks CONFIG_PID_NS (/proc/config.gz), which is needed for containers"},
 	} {

@@ -138,8 +138,9 @@ func inspect(cfg config.Config, role Role) Report {
 	listeners, err := observeListeners("/proc", func(l Listener) bool { return slices.ContainsFunc(needed, l.conflicts) })
 	add(checkPorts(needed, listeners, err, r.Holder)...)
 	add(checkMachine(observeMachine("/proc"), role)...)
-	interfaces, err := observeInterfaces()
+	interfaces, err := observeInterfaces(cfg.Paths())
 	add(checkInterfaces(cfg, interfaces, err)...)
+	add(checkRanges(cfg, interfaces.Host, config.Reachable())...)
 	if !cfg.Components.DisableAgent {
 		if r.Holder == 0 {
 			add(checkSocket(cfg, inUse(cfg.Paths().ContainerdSocket))...)

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -39,7 +40,20 @@ func Complete(loaded config.Config, cluster map[string][]string, origins config.
 	if err := completed.Validate(origins.WithComputed(cfg, completed)); err != nil {
 		return cfg, err
 	}
+	if host.Node == "" && incomplete == nil {
+		return completed, checkRanges(completed)
+	}
 	return completed, incomplete
+}
+
+// checkRanges returns an error if the machine would lose a network or a server by joining the cluster.
+func checkRanges(cfg config.Config) error {
+	for _, o := range cfg.Overlaps(config.Reachable(), atomicfile.Exists(cfg.Paths().Flannel)) {
+		if o.Hides() {
+			return fmt.Errorf("cannot join the cluster: its %w; remove that from this machine, or give it other addresses", o)
+		}
+	}
+	return nil
 }
 
 // Sync writes the settings of the server that created the cluster to the cluster state, and stores
