@@ -36,6 +36,9 @@ func runAgent(c *cli.Context) error { return startAgent(c, nil) }
 
 // startAgent runs an agent. Usage is an error about the flags of a service, or nil.
 func startAgent(c *cli.Context, usage error) (err error) {
+	if waited, err := awaitAddress(c, usage); waited {
+		return err
+	}
 	entered := enter(c)
 	defer func() { entered.Guard.RecordFailure(err) }()
 	source, logReverted := configSource(c)

@@ -62,6 +62,9 @@ func serve(c *cli.Context) error { return startServer(c, nil) }
 
 // startServer runs a server. Usage is an error about the flags of a service, or nil.
 func startServer(c *cli.Context, usage error) (err error) {
+	if waited, err := awaitAddress(c, usage); waited {
+		return err
+	}
 	entered := enter(c)
 	defer func() { entered.Guard.RecordFailure(err) }()
 	source, logReverted := configSource(c)
