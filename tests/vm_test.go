@@ -4,6 +4,7 @@ package tests
 
 import (
 	"context"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -91,6 +92,9 @@ if [ "$boot" = 0 ]; then
 	until_is "the exit status of the greedy pod" 137 pod greedy .status.containerStatuses[0].state.terminated.exitCode
 	say "greedy killed, $(pod greedy .status.containerStatuses[0].state.terminated.reason)"
 	say "controllers $(cat /sys/fs/cgroup/kubepods*/cgroup.controllers)"
+	modprobe wireguard
+	/root/network.test -test.v -test.run=WireGuard | tee /dev/stderr | grep '^--- PASS' >/dev/null || fail "packets through WireGuard"
+	say "wireguard"
 	# Cut the power right after an acknowledged write.
 	sync /root/boots /root
 	retry create_configmap durable || fail "create"
@@ -138,8 +142,8 @@ ExecStart=/root/smoke
 TimeoutStartSec=infinity
 `
 
-// kelp runs on a machine with another kernel and cgroup version 2, where memory limits work. It
-// survives a power failure, a clock that jumps in both directions, and the expiry of all
+// kelp runs on a machine with another kernel and cgroup version 2, where memory limits and WireGuard
+// work. It survives a power failure, a clock that jumps in both directions, and the expiry of all
 // certificates.
 func TestVirtualMachineWithCgroupV2(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), vmLimit)
@@ -160,11 +164,15 @@ func TestVirtualMachineWithCgroupV2(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	networkTests := filepath.Join(t.TempDir(), "network.test")
+	if out, err := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", networkTests, "../pkg/node/network").CombinedOutput(); err != nil {
+		t.Fatalf("build the tests of the network: %v\n%s", err, out)
+	}
 	started := time.Now()
 	m, err := vm.Start(ctx, vm.Spec{
 		Dir:    cache,
 		Memory: 3072,
-		Files:  map[string]string{hosts.KelpPath: binary, "/var/lib/kelp/images/web.tar": archive},
+		Files:  map[string]string{hosts.KelpPath: binary, "/var/lib/kelp/images/web.tar": archive, "/root/network.test": networkTests},
 		Texts: map[string]string{
 			"/etc/systemd/system/kelp.service":  strings.NewReplacer("TimeoutStartSec=5min", "TimeoutStartSec=10min", "WatchdogSec=2min", "WatchdogSec=20min", "Restart=no", "Restart=on-failure").Replace(hosts.Unit("server")),
 			"/etc/systemd/system/smoke.service": vmUnit,
@@ -190,7 +198,7 @@ func TestVirtualMachineWithCgroupV2(t *testing.T) {
 			steps = append(steps, step)
 		}
 	}
-	for _, want := range []string{"boot 0", "cgroup cgroup2fs", "ready ", "limits ", "greedy killed", "boot 1", "back", "went forward", "renewed", "went back"} {
+	for _, want := range []string{"boot 0", "cgroup cgroup2fs", "ready ", "limits ", "greedy killed", "wireguard", "boot 1", "back", "went forward", "renewed", "went back"} {
 		if !containsStep(steps, want) {
 			t.Errorf("the script did not print %q; the console:\n%s", want, strings.Join(console, "\n"))
 			break

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 	"sigs.k8s.io/knftables"
 
+	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/pipe"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -60,6 +61,9 @@ func (k *KubeletRedirects) Run(ctx context.Context) error {
 	for ; ctx.Err() == nil; poll.Pause(ctx, updateInterval) {
 		tx := nft.NewTransaction()
 		if kubelets := k.tunneled(); len(kubelets) > 0 {
+			if (netevents.Table{Family: unix.NFPROTO_INET, Name: tableName}).Missing() {
+				last = "" // another program has removed it
+			}
 			for _, gateway := range k.Gateways() {
 				if ports[gateway] != 0 {
 					continue

@@ -24,15 +24,15 @@ type Table struct {
 func Missing(ctx context.Context, tables []Table, missing func()) error {
 	const committed = unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_NEWGEN // ends each transaction
 	return Watch(ctx, unix.NETLINK_NETFILTER, []uint{unix.NFNLGRP_NFTABLES}, func(m syscall.NetlinkMessage) {
-		if (m.Header.Type == committed || m.Header.Type == Lost) && slices.ContainsFunc(tables, Table.missing) {
+		if (m.Header.Type == committed || m.Header.Type == Lost) && slices.ContainsFunc(tables, Table.Missing) {
 			missing()
 		}
 	})
 }
 
-// missing reports whether the kernel does not have the table or the rules. Messages about deletion
+// Missing reports whether the kernel does not have the table or the rules. Messages about deletion
 // are not enough: a transaction that replaces a table deletes it, too.
-func (t Table) missing() bool {
+func (t Table) Missing() bool {
 	kind, name := unix.NFT_MSG_GETTABLE, nl.NewRtAttr(unix.NFTA_TABLE_NAME, nl.ZeroTerminated(t.Name))
 	if t.Chain != "" {
 		kind, name = unix.NFT_MSG_GETCHAIN, nl.NewRtAttr(unix.NFTA_CHAIN_TABLE, nl.ZeroTerminated(t.Name))

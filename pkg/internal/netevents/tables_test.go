@@ -26,7 +26,7 @@ func TestMissingTable(t *testing.T) {
 		{unix.NFPROTO_INET, "here", "none"}:  true,
 		{unix.NFPROTO_INET, "there", "full"}: true,
 	} {
-		if got := table.missing(); got != want {
+		if got := table.Missing(); got != want {
 			t.Errorf("%v: missing is %v", table, got)
 		}
 	}

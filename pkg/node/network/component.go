@@ -95,6 +95,9 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 	defer cancel()
 	wg.Go(func() { rules.restore(ctx) })
 	wg.Go(func() { restorePods(ctx, node, filepath.Join(ipamDir(n.cfg), networkName)) })
+	if n.in.NFTables {
+		wg.Go(func() { restoreHostPorts(ctx, n.cfg.Paths().CNIBin, filepath.Join(ipamDir(n.cfg), networkName)) })
+	}
 	wg.Go(func() { restoreSettings(ctx, procSys, settings(n.cfg, ext.IfaceName)) })
 	return n.runFlannel(ctx, conf, ext, func(mtu int) error {
 		defer n.ready.Store(true)

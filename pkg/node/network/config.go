@@ -67,12 +67,20 @@ func Conflist(cfg config.Config, in Inputs, node Node) ([]byte, error) {
 // is on a tmpfs, because no pod has an address after a reboot.
 func ipamDir(cfg config.Config) string { return filepath.Join(cfg.Paths().RunDir, "cni") }
 
+// keepaliveSeconds is the interval of WireGuard's keepalive. Without packets, routers and firewalls
+// forget a node behind them after as little as 30 seconds, and other nodes cannot reach it.
+const keepaliveSeconds = 25
+
 // NetConf returns flannel's configuration.
 func NetConf(cfg config.Config, in Inputs) ([]byte, error) {
+	backend := map[string]any{"Type": backendType(cfg.Network.Backend)}
+	if cfg.Network.Backend == config.BackendWireGuard {
+		backend["PersistentKeepaliveInterval"] = keepaliveSeconds
+	}
 	conf := map[string]any{
 		"EnableIPv4":     false,
 		"EnableNFTables": in.NFTables,
-		"Backend":        map[string]any{"Type": backendType(cfg.Network.Backend)},
+		"Backend":        backend,
 	}
 	for _, c := range cfg.Network.ClusterCIDRs {
 		if c.Addr().Is4() {

@@ -56,6 +56,13 @@ func externalInterface(cfg config.Config, conf *subnet.Config) (*backend.Externa
 	if err != nil {
 		return nil, fmt.Errorf("find interface %s for packets to other nodes: %w", by, err)
 	}
+	// flannel sends from the first address of the interface, which can be a floating or a temporary one.
+	if a := net.ParseIP(public.PublicIP); a != nil {
+		ext.IfaceAddr = a
+	}
+	if a := net.ParseIP(public.PublicIPv6); a != nil {
+		ext.IfaceV6Addr = a
+	}
 	return ext, nil
 }
 

@@ -67,9 +67,8 @@ func runIn(t *testing.T, command string) string {
 	return string(out)
 }
 
-// startBackend runs a backend in a network with an interface uplink. It returns a channel with the
-// error of runBackend, and a function that stops it and waits.
-func startBackend(t *testing.T, b config.NetworkBackend, busy bool) (ended <-chan error, stop func()) {
+// backendInputs returns the configuration of a backend on the interface uplink.
+func backendInputs(t *testing.T, b config.NetworkBackend, local net.IP) (*subnet.Config, *backend.ExternalInterface) {
 	t.Helper()
 	cfg := config.Default()
 	cfg.Network.Backend = b
@@ -85,8 +84,14 @@ func startBackend(t *testing.T, b config.NetworkBackend, busy bool) (ended <-cha
 	if err != nil {
 		t.Fatal(err)
 	}
-	local := net.IPv4(192, 0, 2, 1)
-	ext := &backend.ExternalInterface{Iface: uplink, IfaceName: "uplink", IfaceAddr: local, ExtAddr: local}
+	return conf, &backend.ExternalInterface{Iface: uplink, IfaceName: "uplink", IfaceAddr: local, ExtAddr: local}
+}
+
+// startBackend runs a backend in a network with an interface uplink. It returns a channel with the
+// error of runBackend, and a function that stops it and waits.
+func startBackend(t *testing.T, b config.NetworkBackend, busy bool) (ended <-chan error, stop func()) {
+	t.Helper()
+	conf, ext := backendInputs(t, b, net.IPv4(192, 0, 2, 1))
 	result := make(chan error, 1)
 	ctx, cancel := withStop(t)
 	var wg sync.WaitGroup

@@ -1,0 +1,125 @@
+package network
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+
+	"github.com/containerd/log"
+	"github.com/containernetworking/cni/libcni"
+	"github.com/containernetworking/cni/pkg/invoke"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/netevents"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+)
+
+// hostPortTable is the nftables table of the CNI plugin portmap, which never deletes it.
+const hostPortTable = "cni_hostport"
+
+// restoreHostPorts sets the rules for the host ports of pods again when another program has deleted
+// their table, also while kelp was stopped, until ctx ends. Reserved is the directory of the CNI plugin
+// host-local.
+func restoreHostPorts(ctx context.Context, plugins, reserved string) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	deleted := wakeup.New()
+	wg.Go(func() {
+		err := netevents.Watch(ctx, unix.NETLINK_NETFILTER, []uint{unix.NFNLGRP_NFTABLES}, func(m syscall.NetlinkMessage) {
+			if hostPortsDeleted(m) {
+				deleted.Send()
+			}
+		})
+		if err != nil {
+			log.G(ctx).WithError(err).Warn("failed to watch rules of host ports; they are not restored when another program removes them")
+		}
+	})
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-deleted:
+		}
+		poll.Pause(ctx, restoreDelay)
+		if err := mapHostPorts(ctx, filepath.Join(plugins, "portmap"), reserved); err != nil && ctx.Err() == nil {
+			log.G(ctx).WithError(err).Warn("failed to restore rules of host ports")
+		}
+	}
+}
+
+func hostPortsDeleted(m syscall.NetlinkMessage) bool {
+	switch m.Header.Type {
+	case unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_DELTABLE:
+		return string(netevents.Attribute(m, nl.SizeofNfgenmsg, unix.NFTA_TABLE_NAME)) == hostPortTable+"\x00"
+	case netevents.Lost:
+		return netevents.Table{Family: unix.NFPROTO_IPV4, Name: hostPortTable}.Missing() && netevents.Table{Family: unix.NFPROTO_IPV6, Name: hostPortTable}.Missing()
+	}
+	return false
+}
+
+// attachment is what the CNI library of containerd stores about a pod's interface.
+type attachment struct {
+	Config         []byte          `json:"config"` // of the network when the pod was created
+	NetNS          string          `json:"netns"`
+	Result         json.RawMessage `json:"result"`
+	CapabilityArgs portMappings    `json:"capabilityArgs"`
+}
+
+type portMappings struct {
+	PortMappings []json.RawMessage `json:"portMappings"`
+}
+
+// portmapInput returns the input of the CNI plugin portmap, as the CNI library builds it.
+func (a attachment) portmapInput() ([]byte, error) {
+	list, err := libcni.ConfListFromBytes(a.Config)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(list.Plugins, func(p *libcni.PluginConfig) bool { return p.Network.Type == "portmap" })
+	if i < 0 {
+		return nil, errors.New("its network has no plugin portmap")
+	}
+	plugin, err := libcni.InjectConf(list.Plugins[i], map[string]any{"name": list.Name, "cniVersion": list.CNIVersion, "runtimeConfig": a.CapabilityArgs, "prevResult": a.Result})
+	if err != nil {
+		return nil, err
+	}
+	return plugin.Bytes, nil
+}
+
+// mapHostPorts runs portmap for each pod with host ports, as containerd did when it created the pod.
+func mapHostPorts(ctx context.Context, portmap, reserved string) error {
+	const podInterface = "eth0"
+	pods, err := podAddresses(reserved)
+	if err != nil {
+		return err
+	}
+	var failed []error
+	done := map[string]bool{}
+	for _, sandbox := range pods {
+		var a attachment
+		text, err := os.ReadFile(filepath.Join(libcni.CacheDir, "results", networkName+"-"+sandbox+"-"+podInterface))
+		if err != nil || done[sandbox] || json.Unmarshal(text, &a) != nil || len(a.CapabilityArgs.PortMappings) == 0 {
+			continue // without the file, the pod is being created or deleted
+		}
+		done[sandbox] = true
+		input, err := a.portmapInput()
+		for _, command := range []string{"DEL", "ADD"} { // ADD does not replace rules
+			if err == nil {
+				args := &invoke.Args{Command: command, ContainerID: sandbox, NetNS: a.NetNS, IfName: podInterface, Path: filepath.Dir(portmap)}
+				err = invoke.ExecPluginWithoutResult(ctx, portmap, input, args, nil)
+			}
+		}
+		if err != nil {
+			failed = append(failed, fmt.Errorf("map host ports of pod sandbox %s: %w", sandbox, err))
+		}
+	}
+	return errors.Join(failed...)
+}
