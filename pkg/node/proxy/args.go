@@ -2,12 +2,15 @@ package proxy
 
 import (
 	"io"
+	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 	cliflag "k8s.io/component-base/cli/flag"
 	"k8s.io/kubernetes/cmd/kube-proxy/app"
+	"k8s.io/kubernetes/pkg/cluster/ports"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
@@ -44,7 +47,11 @@ func Args(cfg config.Config, in Inputs) (*arguments.Set, error) {
 	s.Config("detect-local-mode", "ClusterCIDR")
 	s.Default("healthz-bind-address", "127.0.0.1:10256")
 	s.Default("metrics-bind-address", "127.0.0.1:10249")
-	s.Default("nodeport-addresses", "primary")
+	s.Default("nodeport-addresses", "all")
+	if !in.NFTables {
+		// It would set route_localnet, with which neighbors can reach the loopback addresses.
+		s.Default("iptables-localhost-nodeports", "false")
+	}
 	s.Config("profiling", strconv.FormatBool(cfg.Debug))
 	// 0 does not change the kernel's value.
 	if !in.ConntrackLimits {
@@ -67,7 +74,21 @@ func Args(cfg config.Config, in Inputs) (*arguments.Set, error) {
 	}
 	fs := flagSet(app.NewOptions())
 	fs.VisitAll(func(f *pflag.Flag) { s.Suggest(f.Name) })
-	return s, s.Merge(cfg.Args.Proxy, func(name string) bool { return fs.Lookup(name) != nil })
+	return s, s.Merge(withPorts(cfg.Args.Proxy), func(name string) bool { return fs.Lookup(name) != nil })
+}
+
+// withPorts adds the default ports to bind addresses without one. kube-proxy does that only after the
+// point at which kelp validates its arguments.
+func withPorts(args []string) []string {
+	args = slices.Clone(args)
+	for i, arg := range args {
+		name, value, _ := strings.Cut(arg, "=")
+		port := map[string]uint16{"healthz-bind-address": ports.ProxyHealthzPort, "metrics-bind-address": ports.ProxyStatusPort}[strings.TrimPrefix(name, "--")]
+		if a, err := netip.ParseAddr(value); err == nil && port != 0 {
+			args[i] = name + "=" + netip.AddrPortFrom(a, port).String()
+		}
+	}
+	return args
 }
 
 func flagSet(o *app.Options) *pflag.FlagSet {

@@ -21,7 +21,7 @@ func TestGolden(t *testing.T) {
 	t.Parallel()
 	dual := single()
 	dual.Network.ClusterCIDRs = append(dual.Network.ClusterCIDRs, netip.MustParsePrefix("2001:db8:42::/56"))
-	dual.Args.Proxy = []string{"nodeport-addresses=all", "masquerade-all"}
+	dual.Args.Proxy = []string{"nodeport-addresses=primary", "masquerade-all"}
 	full := Inputs{Kubeconfig: "/kubeconfigs/kubelet.kubeconfig", NFTables: true, ConntrackLimits: true, ConntrackTimeouts: true}
 	poor := Inputs{Kubeconfig: "/kubeconfigs/kubelet.kubeconfig"}
 	for name, c := range map[string]struct {

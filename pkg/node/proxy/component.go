@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"k8s.io/component-base/configz"
 	"k8s.io/kubernetes/cmd/kube-proxy/app"
 	proxyconfig "k8s.io/kubernetes/pkg/proxy/apis/config"
+	"k8s.io/kubernetes/pkg/util/kernel"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
@@ -38,7 +40,8 @@ type Proxy struct {
 
 // New returns a Proxy that is not running.
 func New(cfg config.Config, in Inputs) *Proxy {
-	return &Proxy{cfg: cfg, in: in}
+	linux, _ := kernel.GetVersion() // nil after an error
+	return &Proxy{cfg: cfg, in: in.withKernel(linux)}
 }
 
 // Merged returns kube-proxy's arguments, including the user's.
@@ -105,15 +108,32 @@ func (p *Proxy) Run(ctx context.Context) error {
 	configz.Delete(proxyconfig.GroupName) // from a failed run
 	address, _ := set.Get("healthz-bind-address")
 	p.healthz.Store(&address)
+	return p.run(ctx, o)
+}
+
+// run runs kube-proxy with complete options, and tells it about changes of the host.
+func (p *Proxy) run(ctx context.Context, o *app.Options) error {
+	following, stop := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer stop()
+	follow := make(chan func(), 1)
+	if err := beforeRun(o, func(s *app.ProxyServer) { follow <- extend(following, p.cfg, s) }); err != nil {
+		return err
+	}
 	ended := make(chan error, 1)
 	// This goroutine may outlive Run: upstream's Run waits forever on nil channels, unless a
 	// bind error is fatal.
 	go func() { ended <- o.Run(ctx) }()
-	select {
-	case <-ctx.Done():
-		return nil
-	case err := <-ended:
-		return fmt.Errorf("run kube-proxy: %w", err)
+	for {
+		select {
+		case f := <-follow:
+			wg.Go(f)
+		case <-ctx.Done():
+			return nil
+		case err := <-ended:
+			return fmt.Errorf("run kube-proxy: %w", err)
+		}
 	}
 }
 
