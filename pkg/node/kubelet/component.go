@@ -45,6 +45,7 @@ type Kubelet struct {
 	guard atomic.Pointer[csiGuard] // while the kubelet runs
 
 	upstreams upstreams // of CoreDNS
+	rejection rejection // of the Node
 
 	mu     sync.Mutex
 	client kubernetes.Interface
@@ -134,7 +135,7 @@ func (k *Kubelet) Ready(ctx context.Context) error {
 	}
 	node, err := client.CoreV1().Nodes().Get(ctx, k.cfg.Node.Name, metav1.GetOptions{})
 	if err != nil {
-		return fmt.Errorf("get node %s: %w", k.cfg.Node.Name, err)
+		return k.rejection.explain(k.cfg.Node.Name, err)
 	}
 	if err := k.leaseRenewed(ctx, client, node); err != nil {
 		return err

@@ -42,13 +42,13 @@ type registration struct {
 }
 
 // keepRegistered creates this machine's Node again when it is deleted, until ctx ends. It calls
-// registered each time.
-func keepRegistered(ctx context.Context, kubeconfig, name string, registered func()) error {
+// Inputs.Registered each time.
+func (k *Kubelet) keepRegistered(ctx context.Context, kubeconfig, name string) error {
 	client, err := kubeclient.New(kubeconfig)
 	if err != nil {
 		return err
 	}
-	r := &registration{client: client, name: name, registered: registered}
+	r := &registration{client: k.rejection.client(client), name: name, registered: k.in.Registered}
 	return r.watch(ctx)
 }
 

@@ -136,10 +136,11 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer) error 
 		external := &externalIPs{addresses: k.cfg.Node.ExternalIPs}
 		deps.KubeClient, deps.HeartbeatClient = external.client(deps.KubeClient), external.client(deps.HeartbeatClient)
 	}
+	deps.KubeClient = k.rejection.client(deps.KubeClient)
 	wg.Go(func() { guard.run(ctx) })
 	configz.Delete(configzName) // from a failed run
 	wg.Go(func() {
-		if err := keepRegistered(ctx, server.KubeConfig, server.HostnameOverride, k.in.Registered); err != nil {
+		if err := k.keepRegistered(ctx, server.KubeConfig, server.HostnameOverride); err != nil {
 			log.G(ctx).WithError(err).Error("failed to watch node; it is not registered again when it is deleted")
 		}
 	})
