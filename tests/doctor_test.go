@@ -16,14 +16,15 @@ import (
 )
 
 // diagnosis is the output of kelp doctor -o json.
-type diagnosis struct {
-	Answers []struct {
-		Level, Subject, Text, Cause string
-		Next                        []string
-	}
+type diagnosis struct{ Answers []finding }
+
+type finding struct {
+	Level, Subject, Text, Cause string
+	Next                        []string
+	Effects                     []finding
 }
 
-// contains reports whether a finding of this level contains all parts, in this order.
+// contains reports whether a finding of this level, or an effect, contains all parts, in this order.
 func (d diagnosis) contains(level string, parts ...string) bool {
 	for _, a := range d.Answers {
 		text := fmt.Sprintf("%s: %s because %s → %s", a.Subject, a.Text, a.Cause, strings.Join(a.Next, " → "))
@@ -32,7 +33,7 @@ func (d diagnosis) contains(level string, parts ...string) bool {
 			_, after, there := strings.Cut(text, part)
 			text, found = after, found && there
 		}
-		if found {
+		if found || (diagnosis{a.Effects}).contains(level, parts...) {
 			return true
 		}
 	}

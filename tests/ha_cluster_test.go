@@ -276,6 +276,9 @@ func (c *haCluster) firstIsReplaced(t *testing.T) {
 	if r, err := two.Exec(t.Context(), "", hosts.KelpPath, "status"); err != nil || !strings.Contains(r.Stdout, " of ") || strings.Contains(r.Stdout, "all ready") {
 		t.Errorf("with a server down, kelp status says %s%s, %v", r.Stdout, r.Stderr, err)
 	}
+	if out := two.run(t, "{ kelp status; kelp doctor; kelp etcd members; } 2>&1 || true"); strings.Contains(out, "addrConn.createTransport") {
+		t.Errorf("with a server down, commands print warnings of gRPC:\n%s", out)
+	}
 	two.awaitDiagnosis(t, soon, "problem", "datastore: etcd member one: ", "on one: kelp doctor")
 	c.agent.stopKelp(t)
 	c.agent.start(t)

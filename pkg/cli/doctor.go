@@ -51,15 +51,19 @@ func runDoctor(c *cli.Context) error {
 	limited, cancel := context.WithTimeout(c.Context, time.Second) // kelp may hang
 	defer cancel()
 	invalid := ""
+	var late []doctor.Finding
 	if err != nil {
 		invalid = err.Error()
+		if errors.As(err, new(*config.MissingAddressError)) {
+			invalid, late = "", []doctor.Finding{doctor.MissingAddress(err)}
+		}
 		if last, _, lastErr := lastConfig(cfg); lastErr == nil { // else the settings that could be read
 			cfg = last
 		}
 	} else if answer, err := callReload(limited, http.MethodGet, reload.StatePath, reload.Request{}); err == nil {
 		invalid = answer.State.Problem
 	}
-	e := doctor.Collect(c.Context, cfg, invalid, func() []doctor.Finding { return hostFindings(cfg) })
+	e := doctor.Collect(c.Context, cfg, invalid, func() []doctor.Finding { return append(late, hostFindings(cfg)...) })
 	report := doctor.Diagnose(e)
 	if file := given(c, "bundle"); file != "" {
 		self, err := os.Executable()

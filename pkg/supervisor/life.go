@@ -106,7 +106,7 @@ func (s *Supervisor) returned(p *part, err error) error {
 	if s.retries(p, err) {
 		failed = Failing
 	}
-	s.set(p, func(st *Status) { st.State, st.LastError = failed, err.Error() })
+	s.set(p, func(st *Status) { st.State, st.LastError, st.Failure = failed, err.Error(), err.Error() })
 	return fmt.Errorf("%s: %w", p.Name, err)
 }
 
@@ -165,7 +165,7 @@ func (s *Supervisor) becomeReady(p *part) {
 	now := time.Now()
 	took := now.Sub(p.status.Started)
 	p.status.State, p.status.Since, p.status.ReadyAfter, p.status.LastError = Ready, now, took.Seconds(), ""
-	p.ready, p.worked = true, true
+	p.ready, p.worked, p.status.Failure = true, true, ""
 	s.move()
 	s.mu.Unlock()
 	level := logrus.DebugLevel

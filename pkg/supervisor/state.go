@@ -37,6 +37,7 @@ type Status struct {
 	ReadyAfter      float64   `json:"readyAfter,omitempty"` // seconds from Started to ready; 0 if it is not ready yet
 	ReadinessLosses int       `json:"lapses,omitempty"`     // how often it stopped being ready
 	LastError       string    `json:"lastError,omitempty"`  // of the last failed probe, or of Run
+	Failure         string    `json:"failure,omitempty"`    // error of the last Run, until the component is ready again
 	Once            bool      `json:"once,omitempty"`       // see Component.Once
 }
 

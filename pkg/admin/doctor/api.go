@@ -14,13 +14,18 @@ const slowAPI = time.Second
 
 // checkAPI reports why the API server is unreachable or slow.
 func checkAPI(e Evidence) []Finding {
-	switch {
-	case e.API.Available():
+	if e.API.Available() {
 		return checkAvailableAPI(e)
+	}
+	return []Finding{checkUnavailableAPI(e).shows(apiDown)}
+}
+
+func checkUnavailableAPI(e Evidence) Finding {
+	switch {
 	case e.Status == nil:
-		return []Finding{problem(subjectAPI, "the API server is unreachable", kelpState(e), "solve the problem of kelp first")}
+		return problem(subjectAPI, "the API server is unreachable", kelpState(e), "solve the problem of kelp first")
 	case e.API.URL == "":
-		return []Finding{problem(subjectAPI, "cannot connect to the API server", e.API.Err, "kelp status")}
+		return problem(subjectAPI, "cannot connect to the API server", e.API.Err, "kelp status")
 	}
 	text := fmt.Sprintf("the API server at %s is unreachable", e.API.URL)
 	expired, waiting := expiredCertificate(e), strings.Join(e.component(names.APIServer).WaitingFor, ", ")
@@ -29,17 +34,17 @@ func checkAPI(e Evidence) []Finding {
 	}
 	switch {
 	case !e.Server && expired != "":
-		return []Finding{problem(subjectAPI, text, fmt.Sprintf("certificate %s expired: %s", expired, e.API.Err), componentLog(e, names.CertificateRenewal), restartKelp(e))}
+		return problem(subjectAPI, text, fmt.Sprintf("certificate %s expired: %s", expired, e.API.Err), componentLog(e, names.CertificateRenewal), restartKelp(e))
 	case !e.Server:
-		return []Finding{checkServers(e, text)}
+		return checkServers(e, text)
 	case e.Datastore.Err != "":
-		return []Finding{problem(subjectAPI, text, "the datastore does not respond: "+e.Datastore.Err, "solve the problem of the datastore first")}
+		return problem(subjectAPI, text, "the datastore does not respond: "+e.Datastore.Err, "solve the problem of the datastore first")
 	case expired != "":
-		return []Finding{problem(subjectAPI, text, fmt.Sprintf("certificate %s expired", expired), "kelp certificate rotate "+expired)}
+		return problem(subjectAPI, text, fmt.Sprintf("certificate %s expired", expired), "kelp certificate rotate "+expired)
 	case waiting != "":
-		return []Finding{problem(subjectAPI, text, "it is waiting for "+waiting, "kelp status", journal(e))}
+		return problem(subjectAPI, text, "it is waiting for "+waiting, "kelp status", journal(e))
 	}
-	return []Finding{problem(subjectAPI, text, e.API.Err, "kelp status", journal(e))}
+	return problem(subjectAPI, text, e.API.Err, "kelp status", journal(e))
 }
 
 // rejectsCertificate reports whether a request failed because of a certificate.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -60,6 +61,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		e.Certificates = list
 	})
 	if e.Server {
+		running.Go(func() { e.Peers = before(ctx, func() []reach.Peer { return reach.Peers(ctx, cfg) }, nil) })
 		running.Go(func() {
 			e.Datastore = before(ctx, func() Datastore { return observeDatastore(ctx, cfg) }, Datastore{Err: errDisk.Error()})
 		})

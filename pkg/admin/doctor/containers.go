@@ -51,7 +51,7 @@ func checkCrash(p *corev1.Pod, s corev1.ContainerStatus, t *corev1.ContainerStat
 
 // importImage returns how to get an image onto the node of a pod without a registry.
 func importImage(e Evidence, p *corev1.Pod) string {
-	return "copy an archive of the image to " + e.Config.Paths().Images + " on " + p.Spec.NodeName
+	return "run kelp image import FILE on a server, or copy an archive of the image to " + e.Config.Paths().Images + " on " + p.Spec.NodeName
 }
 
 // unitOf returns the name of the systemd unit of a node.
@@ -79,6 +79,8 @@ func pullCause(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cause strin
 		return s.Image + ": " + message, next
 	}
 	switch {
+	case has("from the servers"):
+		return fmt.Sprintf("%s: node %s cannot get this imported image: %s", s.Image, p.Spec.NodeName, message), []string{"kelp image list"}
 	case has("proxyconnect"):
 		return fmt.Sprintf("%s: the HTTP proxy of node %s does not respond: %s", s.Image, p.Spec.NodeName, message), []string{"check HTTPS_PROXY and NO_PROXY in the systemd unit of kelp on the node", offline}
 	case has("toomanyrequests", "429 too many"):

@@ -59,6 +59,9 @@ func lastChange(d *appsv1.Deployment) time.Time {
 
 // checkPermissions reports control plane users without their roles.
 func checkPermissions(e Evidence) []Finding {
+	if st := e.Status; len(e.Cluster.Denied) > 0 && st != nil && st.ReadyAfter == 0 && e.Now.Sub(st.Started) < time.Minute {
+		return []Finding{unknown(subjectControllers, "permissions were not checked: the API server creates the roles while kelp starts")}
+	}
 	var list []Finding
 	for _, user := range slices.Sorted(maps.Keys(e.Cluster.Denied)) {
 		text := fmt.Sprintf("%s is not allowed to %s", strings.TrimPrefix(user, "system:"), strings.Join(e.Cluster.Denied[user], ", "))

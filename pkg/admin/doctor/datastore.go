@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,7 +47,7 @@ func checkDatastore(e Evidence) []Finding {
 	}
 	list := append(checkMembers(e), checkAlarms(d)...)
 	if d.Err != "" {
-		return append(list, checkUnresponsive(e))
+		return append(list, checkUnresponsive(e).shows(datastoreDown).follows(diskUnusable, datastoreDown))
 	}
 	list = append(list, checkLatency(e)...)
 	if d.Size > largeDatabase {
@@ -71,7 +70,7 @@ func checkDatastore(e Evidence) []Finding {
 func checkUnresponsive(e Evidence) Finding {
 	const text = "the datastore does not respond"
 	d := e.Datastore
-	slow := slowDisk(e)
+	slow := slowDisk(e, readLimit/4)
 	cause := d.Err
 	fault := diskFault(e)
 	switch {
@@ -83,6 +82,8 @@ func checkUnresponsive(e Evidence) Finding {
 		cause = noLeader(e)
 	case len(slow) > 0 && stalls(e):
 		return problem(subjectDatastore, text, strings.Join(slow, "; ")+"; "+d.Err, diskActivity, "kelp check", componentLog(e, names.Datastore))
+	case len(e.Load.shortages()) > 0 && strings.Contains(d.Err, "deadline"):
+		return problem(subjectDatastore, text, slowCause(e)+"; "+d.Err, "top", componentLog(e, names.Datastore))
 	}
 	if d.Kind == config.DatastoreEtcd {
 		return problem(subjectDatastore, text, cause, "kelp etcd members", componentLog(e, names.Datastore), "if most servers are permanently lost: kelp server --cluster-reset")
@@ -93,11 +94,15 @@ func checkUnresponsive(e Evidence) Finding {
 // diskFault returns the preflight check that found the disk of the datastore full or read-only.
 func diskFault(e Evidence) Finding {
 	for _, f := range e.Host {
-		if f.Level == Problem && (f.Subject == "data directory" || f.Subject == "datastore directory") {
+		if f.Level == Problem && isDiskCheck(f) {
 			return f
 		}
 	}
 	return Finding{}
+}
+
+func isDiskCheck(f Finding) bool {
+	return f.Subject == "data directory" || f.Subject == "datastore directory"
 }
 
 // stalls reports whether the disk is so slow that requests time out.
@@ -116,48 +121,7 @@ func checkAlarms(d Datastore) []Finding {
 		case strings.Contains(alarm, "CORRUPT"):
 			cause, next = "the data of the members differs", "kelp snapshot save, then remove the affected server and join it again"
 		}
-		list = append(list, problem(subjectDatastore, "etcd raised the alarm "+alarm, cause, next))
-	}
-	return list
-}
-
-// slowDisk returns the measurements that show a slow disk.
-func slowDisk(e Evidence) []string {
-	d := e.Datastore
-	var causes []string
-	if d.Fsync > slowFsync {
-		causes = append(causes, fmt.Sprintf("the disk is slow: 1%% of etcd's fsyncs take over %s, recommended is %s", d.Fsync.Round(100*time.Microsecond), slowFsync))
-	}
-	if d.Commit > slowCommit {
-		causes = append(causes, fmt.Sprintf("the disk is slow: 1%% of etcd's commits take over %s, recommended is %s", d.Commit.Round(100*time.Microsecond), slowCommit))
-	}
-	for _, f := range e.Host {
-		if f.Subject == diskSpeed && f.Level == Warning && len(causes) == 0 {
-			causes = append(causes, "the disk is slow: "+f.Text)
-		}
-	}
-	return causes
-}
-
-// checkLatency reports a datastore that responds slowly. One slow moment is not a problem.
-func checkLatency(e Evidence) []Finding {
-	d := e.Datastore
-	causes := slowDisk(e)
-	if d.RoundTrip > slowRoundTrip {
-		causes = append(causes, fmt.Sprintf("the network between servers is slow: a round trip takes %s", d.RoundTrip.Round(time.Millisecond)))
-	}
-	cause := strings.Join(causes, "; ")
-	var list []Finding
-	switch read := slowest(d.Reads); {
-	case read > slowRead:
-		list = append(list, warning(subjectDatastore, fmt.Sprintf("the datastore is slow: a read takes %s", read.Round(time.Millisecond)),
-			cmp.Or(cause, slowCause(e)), diskActivity, "kelp check", "top"))
-	case cause != "":
-		list = append(list, warning(subjectDatastore, "the datastore is slower than recommended", cause, diskActivity, "kelp check"))
-	}
-	if d.LeaderChanges > manyLeaderChanges {
-		list = append(list, warning(subjectDatastore, fmt.Sprintf("the etcd leader changed %d times since this server started", d.LeaderChanges),
-			cause, "kelp etcd members", componentLog(e, names.Datastore)))
+		list = append(list, problem(subjectDatastore, "etcd raised the alarm "+alarm, cause, next).follows(diskUnusable))
 	}
 	return list
 }

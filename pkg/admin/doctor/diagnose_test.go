@@ -111,7 +111,7 @@ func (f fault) check(t *testing.T, name string) {
 	f.change(&e)
 	r := Diagnose(e)
 	var all strings.Builder
-	for _, a := range r.Findings {
+	for _, a := range withEffects(r) {
 		line := fmt.Sprintf("%s: %s | %s | %s", a.Subject, a.Text, a.Cause, strings.Join(a.Next, " ; "))
 		if a.Level == f.level && inOrder(line, f.want) {
 			return

@@ -19,7 +19,8 @@ const (
 	// coreDNSStart is how long the first start of CoreDNS may take on a slow machine.
 	coreDNSStart = 30 * time.Second
 
-	coreDNSLogs = "kelp kubectl -n kube-system logs deploy/coredns"
+	lostResponses = "CoreDNS is ready, but its responses do not arrive: "
+	coreDNSLogs   = "kelp kubectl -n kube-system logs deploy/coredns"
 )
 
 // checkDNS reports why the cluster DNS does not resolve names.
@@ -45,7 +46,11 @@ func checkDNS(e Evidence) []Finding {
 		}
 	}
 	cause, next := dnsCause(e, d)
-	return []Finding{problem(subjectDNS, text, cause, next...)}
+	f := problem(subjectDNS, text, cause, next...)
+	if strings.HasPrefix(cause, lostResponses) {
+		f = f.follows(podNetwork)
+	}
+	return []Finding{f}
 }
 
 // coreDNS returns the deployment of CoreDNS, or nil if it does not exist.
@@ -92,7 +97,7 @@ func dnsCause(e Evidence, d *appsv1.Deployment) (cause string, next []string) {
 		}
 		return "CoreDNS responds with an error: " + e.DNS.Err, next
 	}
-	return "CoreDNS is ready, but its responses do not arrive: " + e.DNS.Err, []string{dnsLogs(d), componentStatus(names.KubeProxy), componentStatus(names.Network)}
+	return lostResponses + e.DNS.Err, []string{dnsLogs(d), componentStatus(names.KubeProxy), componentStatus(names.Network)}
 }
 
 func hasReadyEndpoint(c objects.Cluster) bool {

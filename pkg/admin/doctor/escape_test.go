@@ -60,7 +60,7 @@ var inQuotes = regexp.MustCompile(`'[^']*'`)
 func TestSuggestedCommandsRunNothingElse(t *testing.T) {
 	t.Parallel()
 	quoted := 0
-	for _, a := range Diagnose(attacked()).Findings {
+	for _, a := range withEffects(Diagnose(attacked())) {
 		for _, next := range a.Next {
 			if strings.Contains(inQuotes.ReplaceAllString(next, ""), "touch") {
 				t.Errorf("%s: %q runs a command that a tenant wrote", a.Text, next)

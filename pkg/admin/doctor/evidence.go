@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -26,6 +27,7 @@ type Evidence struct {
 
 	// Servers are the attempts to connect to the API of the other servers of the cluster.
 	Servers []Connection
+	Peers   []reach.Peer // what the other servers report about themselves
 	Load    Load
 
 	Certificates    []pki.Status
@@ -60,8 +62,9 @@ type Unit struct {
 	Enabled  bool   // it starts at boot
 	Result   string // of the last run
 	Restarts string
-	Run          // the last one, according to its journal
-	Before   Run // the one before it
+	Status   string // the line of systemctl status
+	Run             // the last one, according to its journal
+	Before   Run    // the one before it
 }
 
 // API is the response of the API server to /readyz.

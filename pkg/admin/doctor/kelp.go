@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -19,12 +20,12 @@ func checkKelp(e Evidence) []Finding {
 		list = append(list, problem(subjectKelp, "the configuration is invalid", e.ConfigErr, "correct it; kelp config show prints the settings in effect"))
 	}
 	if e.Status == nil {
-		return append(list, checkStopped(e))
+		return append(list, checkStopped(e).shows(kelpDown).follows(diskUnusable))
 	}
 	st := *e.Status
 	for _, c := range st.Components {
 		if !c.OK() && c.State != supervisor.Waiting {
-			list = append(list, checkComponent(e, c))
+			list = append(list, checkComponent(e, c).ofComponent(c))
 		}
 	}
 	if len(list) == 0 && !st.Ready {
@@ -40,13 +41,13 @@ func checkKelp(e Evidence) []Finding {
 }
 
 func checkComponent(e Evidence, c supervisor.Status) Finding {
-	if c.State == supervisor.Failing {
+	if c.State == supervisor.Failing || c.State == supervisor.Starting && c.Failure != "" {
 		retry := "kelp is retrying it"
 		if left := c.NextTry.Sub(e.Now); left > 0 {
 			retry = "kelp retries it in " + duration.HumanDuration(left)
 		}
 		text := fmt.Sprintf("component %s failed; the other components keep running", c.Name)
-		return problem(subjectKelp, text, c.LastError, retry+", or as soon as its configuration changes", componentLog(e, c.Name))
+		return problem(subjectKelp, text, cmp.Or(c.Failure, c.LastError), retry+", or as soon as its configuration changes", componentLog(e, c.Name))
 	}
 	cause := c.LastError
 	if cause == "" && c.State == supervisor.Starting {
@@ -67,7 +68,9 @@ const degradedGrace = 10 * time.Second
 func checkStopped(e Evidence) Finding {
 	u := e.Unit
 	text := "kelp is not running"
-	switch {
+	switch reason, waits := strings.CutPrefix(u.Status, "waiting for an address: "); {
+	case waits && u.Active != "inactive" && u.Active != "failed":
+		return problem(subjectKelp, "kelp is waiting for an address", reason, "ip address", "kelp starts by itself when the machine has the address").shows(addressAwaited)
 	case hangs(e):
 		text = "kelp does not respond on its status socket: " + e.StatusErr
 	case u.Name == "":
@@ -118,4 +121,9 @@ func kelpState(e Evidence) string {
 		return "kelp is running but does not respond"
 	}
 	return "kelp is not running"
+}
+
+// MissingAddress returns the finding about an address that the configuration needs and the machine lacks.
+func MissingAddress(err error) Finding {
+	return problem("addresses", "this machine lacks an address for its node", err.Error(), "ip address").follows(addressAwaited)
 }

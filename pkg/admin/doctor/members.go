@@ -42,12 +42,12 @@ func checkMembers(e Evidence) []Finding {
 			unreachable++
 		}
 		name := cmp.Or(m.Name, "(joining)")
-		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd member %s: %s", name, m.Problem), memberCause(e, m), on(name, "kelp doctor")))
+		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd member %s: %s", name, m.Problem), memberCause(e, m), on(name, "kelp doctor")).about(name))
 	}
 	quorum := total/2 + 1
 	switch left := total - unreachable; {
 	case total > 0 && left < quorum:
-		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd lost quorum: %d of %d voters are unreachable", unreachable, total), "", "start kelp on them; if they are permanently lost, run on a remaining server: kelp server --cluster-reset"))
+		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd lost quorum: %d of %d voters are unreachable", unreachable, total), "", "start kelp on them; if they are permanently lost, run on a remaining server: kelp server --cluster-reset").shows(datastoreDown))
 	case unreachable > 0 && left == quorum:
 		list = append(list, warning(subjectDatastore, fmt.Sprintf("%d of %d etcd voters are unreachable: etcd loses quorum if another one fails", unreachable, total), "", "kelp etcd members"))
 	case total == 2:

@@ -19,7 +19,7 @@ import (
 func checkNodes(e Evidence) []Finding {
 	nodes := e.Cluster.Nodes
 	if len(nodes) == 0 && e.Cluster.Errs["nodes"] == "" {
-		return []Finding{checkNoNodes(e)}
+		return []Finding{checkNoNodes(e).shows(noReadyNode).follows(kubeletDown, kelpDown)}
 	}
 	var list []Finding
 	healthy := 0
@@ -90,9 +90,9 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 	case c == nil:
 		list = append(list, problem(subjectNodes, fmt.Sprintf("node %s is not ready", n.Name), "its kubelet has not reported a status yet", on(n.Name, "kelp doctor")))
 	case c.Status == corev1.ConditionUnknown:
-		list = append(list, checkUnreachable(e, n, c))
+		list = append(list, ofNode(e, n, checkUnreachable(e, n, c)).shows(machineDown(n.Name)))
 	case c.Status == corev1.ConditionFalse:
-		list = append(list, checkNotReady(e, n, c))
+		list = append(list, ofNode(e, n, checkNotReady(e, n, c)))
 	}
 	for _, p := range pressures {
 		if c := objects.Condition(n, p.condition); c != nil && c.Status == corev1.ConditionTrue {
@@ -107,6 +107,17 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 			on(n.Name, componentStatus(names.Tunnel)), componentLog(e, names.EgressSelector)))
 	}
 	return append(list, checkVersion(e, n)...)
+}
+
+// ofNode returns the finding about a node that is not ready with what it shows and follows from.
+func ofNode(e Evidence, n *corev1.Node, f Finding) Finding {
+	if !slices.ContainsFunc(e.Cluster.Nodes, func(other corev1.Node) bool { return objects.IsReady(&other) }) {
+		f = f.shows(noReadyNode)
+	}
+	if n.Name == e.Config.Node.Name {
+		f = f.follows(kelpDown, runtimeDown, kubeletDown)
+	}
+	return f.shows(nodeDown(n.Name))
 }
 
 // checkUnreachable reports why a kubelet stopped sending heartbeats.

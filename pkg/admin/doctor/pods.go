@@ -48,7 +48,8 @@ func checkPod(e Evidence, p *corev1.Pod) (f Finding, kind string) {
 	case p.Status.Phase == corev1.PodSucceeded, p.Status.Phase == corev1.PodFailed:
 		return Finding{}, "" // its owner handles failures
 	case p.Spec.NodeName == "":
-		return checkUnscheduled(e, p)
+		f, kind = checkUnscheduled(e, p)
+		return f.follows(noReadyNode), kind
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		switch w, t := s.State.Waiting, s.State.Terminated; {
@@ -85,7 +86,7 @@ func checkTerminating(e Evidence, p *corev1.Pod) (Finding, string) {
 	case nodeNotReady(e, p):
 		node := p.Spec.NodeName
 		return problem(subjectPods, text, fmt.Sprintf("node %s is not ready", node), "solve the problem of the node first",
-			"if the machine is permanently lost: "+command("kelp", "kubectl", "delete", "node", node)), "terminating"
+			"if the machine is permanently lost: "+command("kelp", "kubectl", "delete", "node", node)).follows(nodeDown(node)), "terminating"
 	}
 	running := slices.ContainsFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.State.Running != nil })
 	cause := newestEvent(e, "Pod", p, func(v *corev1.Event) bool { return v.Reason == "FailedKillPod" })
@@ -99,7 +100,7 @@ func checkTerminating(e Evidence, p *corev1.Pod) (Finding, string) {
 func checkStarting(e Evidence, p *corev1.Pod) (Finding, string) {
 	text := fmt.Sprintf("%s is Pending on node %s", podName(p), p.Spec.NodeName)
 	if nodeNotReady(e, p) {
-		return problem(subjectPods, text, "the node is not ready", "solve the problem of the node first"), "node"
+		return problem(subjectPods, text, "the node is not ready", "solve the problem of the node first").follows(nodeDown(p.Spec.NodeName)), "node"
 	}
 	message := newestEvent(e, "Pod", p, func(v *corev1.Event) bool {
 		return v.Reason == "FailedMount" || v.Reason == "FailedAttachVolume" || v.Reason == "FailedCreatePodSandBox"

@@ -28,6 +28,10 @@ type Finding struct {
 	Text    string   `json:"text"`
 	Cause   string   `json:"cause,omitempty"`
 	Next    []string `json:"next,omitempty"` // commands and instructions
+	// Effects are the findings that follow from this one. The report does not list them separately.
+	Effects []Finding `json:"effects,omitempty"`
+
+	facts, needs []fact // what it shows, and what would explain it
 }
 
 func good(subject, format string, values ...any) Finding {
@@ -94,6 +98,9 @@ func (r Report) Print(w io.Writer) error {
 			if f.Cause != "" {
 				t.Row("", "", "cause: "+f.Cause)
 			}
+			if len(f.Effects) > 0 {
+				t.Row("", "", "effects: "+effects(f))
+			}
 			for _, next := range f.Next {
 				t.Row("", "", "→ "+next)
 			}
@@ -102,6 +109,19 @@ func (r Report) Print(w io.Writer) error {
 	t.Row()
 	t.Row(fmt.Sprintf("%s on %s: %s", r.Time.Format(time.DateTime), r.Node, r.Summary()))
 	return t.Flush()
+}
+
+// effects returns the first effects of a finding on one line.
+func effects(f Finding) string {
+	const most = 3
+	var texts []string
+	for _, effect := range f.Effects[:min(most, len(f.Effects))] {
+		texts = append(texts, effect.Text)
+	}
+	if more := len(f.Effects) - most; more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(texts, "; ")
 }
 
 // groups merges findings that differ only in the object.

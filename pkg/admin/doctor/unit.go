@@ -19,7 +19,7 @@ func unitName(server bool) string {
 func observeUnit(ctx context.Context, server bool) Unit {
 	var found []Unit
 	for _, name := range []string{unitName(true), unitName(false)} {
-		out, err := exec.CommandContext(ctx, "systemctl", "show", name, "--property=LoadState,ActiveState,UnitFileState,Result,NRestarts").Output()
+		out, err := exec.CommandContext(ctx, "systemctl", "show", name, "--property=LoadState,ActiveState,UnitFileState,Result,NRestarts,StatusText").Output()
 		if err != nil {
 			return Unit{}
 		}
@@ -60,6 +60,6 @@ func parseUnit(text string) (u Unit, loaded bool) {
 			values[key] = value
 		}
 	}
-	u = Unit{Active: values["ActiveState"], Enabled: values["UnitFileState"] == "enabled", Result: values["Result"], Restarts: values["NRestarts"]}
+	u = Unit{Active: values["ActiveState"], Enabled: values["UnitFileState"] == "enabled", Result: values["Result"], Restarts: values["NRestarts"], Status: values["StatusText"]}
 	return u, values["LoadState"] == "loaded"
 }

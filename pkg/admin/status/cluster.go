@@ -36,6 +36,8 @@ type Node struct {
 	Version string `json:"version,omitempty"`
 	Address string `json:"address,omitempty"`
 	Etcd    string `json:"etcd,omitempty"` // leader, voter or learner, and a problem
+	// Problems are components that are not ready, on servers and on this machine, and missing resources.
+	Problems []string `json:"problems,omitempty"`
 }
 
 // Datastore summarizes the datastore.
@@ -172,7 +174,7 @@ func (c *Cluster) sortNodes() {
 func newNode(n *corev1.Node) Node {
 	node := Node{
 		Name: n.Name, Server: objects.IsServer(n), Ready: objects.IsReady(n), State: "not ready",
-		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n),
+		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n), Problems: conditionProblems(n),
 	}
 	if node.Ready {
 		node.State = "ready"

@@ -32,6 +32,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		found   objects.Cluster
 		members []voters.Member
 		down    map[string]bool
+		peers   []reach.Peer
 		running sync.WaitGroup
 	)
 	running.Go(func() { down = unreachableServers(ctx, cfg) })
@@ -43,6 +44,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	})
 	if server {
 		c.Datastore.Kind = datastore.Kind(cfg)
+		running.Go(func() { peers = reach.Peers(ctx, cfg) })
 		running.Go(func() {
 			var err error
 			if members, err = etcdMembers(ctx, cfg); err != nil {
@@ -56,6 +58,10 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	running.Wait()
 	c.add(found, members)
 	c.markDown(down)
+	for _, p := range peers {
+		c.addProblems(p.Name, true, p.Problems)
+	}
+	c.addProblems(cfg.Node.Name, server, componentProblems(components))
 	return c
 }
 

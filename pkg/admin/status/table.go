@@ -23,6 +23,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	if len(c.Nodes) > 0 {
 		t.Row("cluster", c.counts())
 	}
+	c.printProblems(t)
 	if c.Datastore.Kind != "" {
 		t.Row("datastore", c.Datastore.line())
 	}
@@ -60,7 +61,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 
 // counts returns the number of machines by role, how many are ready, and their versions.
 func (c Cluster) counts() string {
-	servers, ready := 0, 0
+	servers, ready, troubled := 0, 0, 0
 	var versions []string
 	for _, n := range c.Nodes {
 		if n.Server {
@@ -68,6 +69,9 @@ func (c Cluster) counts() string {
 		}
 		if n.Ready {
 			ready++
+		}
+		if len(n.Problems) > 0 {
+			troubled++
 		}
 		if n.Version != "" && !slices.Contains(versions, n.Version) {
 			versions = append(versions, n.Version)
@@ -78,8 +82,11 @@ func (c Cluster) counts() string {
 	switch {
 	case ready < len(c.Nodes):
 		state = fmt.Sprintf("%d of %d ready", ready, len(c.Nodes))
-	case c.Problem != "": // there may be others
+	case c.Problem != "" || c.Datastore.Problem != "" || troubled > 0: // there may be others, or they do not work
 		state = fmt.Sprintf("%d ready", ready)
+	}
+	if troubled > 0 {
+		state += fmt.Sprintf(", %d with problems", troubled)
 	}
 	return strings.Join([]string{count(servers, "server"), count(len(c.Nodes)-servers, "agent"), state, strings.Join(versions, " and ")}, ", ")
 }
@@ -178,6 +185,9 @@ func PrintMachine(w io.Writer, st localapi.Status, all bool, now time.Time) erro
 // message returns why a component is in its state.
 func message(c supervisor.Status) string {
 	switch {
+	case c.State == supervisor.Starting && c.Failure != "": // its probe only says that it is not ready
+		first, _, _ := strings.Cut(c.Failure, "\n")
+		return "retrying after: " + first
 	case c.LastError != "":
 		first, _, _ := strings.Cut(c.LastError, "\n")
 		return first

@@ -1,0 +1,82 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
+)
+
+// stalledWrite is a duration of a write that a busy CPU does not explain.
+const stalledWrite = 250 * time.Millisecond
+
+// slowDisk returns the measurements that show a disk that is slow enough to explain a delay. A request
+// needs a few writes.
+func slowDisk(e Evidence, delay time.Duration) []string {
+	var causes []string
+	for _, m := range []struct {
+		what        string
+		took, limit time.Duration
+	}{{"fsyncs", e.Datastore.Fsync, slowFsync}, {"commits", e.Datastore.Commit, slowCommit}} {
+		if m.took > m.limit && m.took >= min(delay/10, stalledWrite) && (m.took >= stalledWrite || trustsTimes(e)) {
+			causes = append(causes, fmt.Sprintf("the disk is slow: 1%% of etcd's %s take over %s, recommended is %s", m.what, m.took.Round(100*time.Microsecond), m.limit))
+		}
+	}
+	for _, f := range e.Host {
+		explains := diskHangs(f) || e.Load.waitsForDisk() || delay == 0 && trustsTimes(e)
+		if f.Subject == diskSpeed && f.Level == Warning && explains && len(causes) == 0 {
+			causes = append(causes, "the disk is slow: "+f.Text)
+		}
+	}
+	return causes
+}
+
+// trustsTimes reports whether the duration of a write is that of the disk, and not a wait for the CPU.
+func trustsTimes(e Evidence) bool { return len(e.Load.shortages()) == 0 || e.Load.waitsForDisk() }
+
+// diskHangs reports whether a write of the preflight check did not finish.
+func diskHangs(f Finding) bool { return f.Subject == diskSpeed && strings.Contains(f.Text, " hangs: ") }
+
+// checkLatency reports a datastore that responds slowly. One slow moment is not a problem.
+func checkLatency(e Evidence) []Finding {
+	d := e.Datastore
+	var delay time.Duration
+	if read := slowest(d.Reads); read > slowRead {
+		delay = read
+	}
+	causes, next := slowDisk(e, delay), []string{"kelp check"}
+	if len(causes) > 0 {
+		next = []string{diskActivity, "kelp check"}
+	}
+	if d.RoundTrip > slowRoundTrip && len(e.Load.shortages()) == 0 {
+		causes = append(causes, fmt.Sprintf("the network between servers is slow: a round trip takes %s", d.RoundTrip.Round(time.Millisecond)))
+	}
+	cause := strings.Join(causes, "; ")
+	var list []Finding
+	switch {
+	case delay > 0:
+		all := strings.Join(slices.Concat(causes, e.Load.shortages()), "; ")
+		list = append(list, warning(subjectDatastore, fmt.Sprintf("the datastore is slow: a read takes %s", delay.Round(time.Millisecond)), cmp.Or(all, slowCause(e)), append(next, "top")...))
+	case cause != "":
+		list = append(list, warning(subjectDatastore, "the datastore is slower than recommended", cause, next...))
+	}
+	if d.LeaderChanges > manyLeaderChanges {
+		list = append(list, warning(subjectDatastore, fmt.Sprintf("the etcd leader changed %d times since this server started", d.LeaderChanges),
+			cause, "kelp etcd members", componentLog(e, names.Datastore)))
+	}
+	return list
+}
+
+// withoutFalseDiskSpeed replaces a warning about the speed of the disk that was measured on a machine
+// without free CPU or memory.
+func withoutFalseDiskSpeed(e Evidence, list []Finding) []Finding {
+	for i, f := range list {
+		if f.Subject == diskSpeed && f.Level == Warning && !diskHangs(f) && !trustsTimes(e) {
+			list[i] = unknown(diskSpeed, "not measured reliably, because "+e.Load.shortages()[0])
+		}
+	}
+	return list
+}

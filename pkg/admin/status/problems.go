@@ -1,0 +1,79 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/supervisor"
+)
+
+// maxProblems limits the lines about problems of machines.
+const maxProblems = 10
+
+// conditionProblems returns the resources that a node lacks.
+func conditionProblems(n *corev1.Node) []string {
+	var problems []string
+	for _, kind := range []corev1.NodeConditionType{corev1.NodeDiskPressure, corev1.NodeMemoryPressure, corev1.NodePIDPressure} {
+		if c := objects.Condition(n, kind); c != nil && c.Status == corev1.ConditionTrue {
+			problems = append(problems, fmt.Sprintf("%s: %s", kind, c.Message))
+		}
+	}
+	return problems
+}
+
+// componentProblems returns the components that are not ready, without those that wait for others.
+func componentProblems(components []supervisor.Status) []string {
+	var problems, waiting []string
+	for _, c := range components {
+		text := fmt.Sprintf("%s %s: %s", c.Name, c.State, cmp.Or(message(c), "not ready yet"))
+		if c.State == supervisor.Waiting {
+			waiting = append(waiting, text)
+		} else if !c.OK() {
+			problems = append(problems, text)
+		}
+	}
+	if len(problems) == 0 {
+		return waiting[:min(1, len(waiting))]
+	}
+	return problems
+}
+
+// addProblems adds problems to a machine. A server without a Node gets a row for them.
+func (c *Cluster) addProblems(name string, server bool, problems []string) {
+	if len(problems) == 0 {
+		return
+	}
+	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == name })
+	if i < 0 && len(c.Nodes) == 0 {
+		return // nothing claims that it is ready
+	} else if i < 0 {
+		c.Nodes = append(c.Nodes, Node{Name: name, Server: server, State: "no node"})
+		i = len(c.Nodes) - 1
+	}
+	c.Nodes[i].Problems = slices.Concat(problems, c.Nodes[i].Problems)
+	c.sortNodes()
+}
+
+// printProblems adds a row with the first problem of each machine.
+func (c Cluster) printProblems(t printable.Table) {
+	shown := 0
+	for _, n := range c.Nodes {
+		if len(n.Problems) == 0 {
+			continue
+		}
+		if shown++; shown > maxProblems {
+			t.Row("problem", "more machines have problems: run kelp doctor")
+			return
+		}
+		text := n.Name + ": " + n.Problems[0]
+		if more := len(n.Problems) - 1; more > 0 {
+			text += fmt.Sprintf(" (and %d more)", more)
+		}
+		t.Row("problem", text)
+	}
+}
