@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -61,7 +62,14 @@ func Setup(cfg config.Log, debug bool) (context.Context, context.CancelFunc) {
 	if err := errors.Join(raiseLimits(), completePath(), takeNotifySocket()); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to set up limits, PATH or the systemd notification socket")
 	}
-	return ctx, func() { cancel(nil) }
+	var rotating sync.WaitGroup
+	if os.Getenv("RC_SVCNAME") != "" {
+		rotating.Go(func() { rotateServiceLog(ctx) })
+	}
+	return ctx, func() {
+		cancel(nil)
+		rotating.Wait()
+	}
 }
 
 // exitInOrder replaces os.Exit in klog. Unless the exit handler rejects the exit, it cancels
