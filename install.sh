@@ -14,6 +14,8 @@
 #	INSTALL_KELP_URL          URL of a directory made with "make dist"
 #	INSTALL_KELP_BIN          install this file instead, also if it is compressed (.gz or .zst); the
 #	                          .sha256 and .sig files next to it are used if they exist
+#	INSTALL_KELP_BIN_DIR      directory for the program, by default /usr/local/bin or, if that is
+#	                          read-only, /opt/bin
 #	INSTALL_KELP_VERSION      install from URL/VERSION/ instead of URL/
 #	INSTALL_KELP_CHANNEL      install the version in the file URL/channels/CHANNEL
 #	INSTALL_KELP_SHA256       expected checksum of the program, instead of the one at URL
@@ -26,8 +28,8 @@
 # K3S_URL, K3S_TOKEN, INSTALL_K3S_EXEC and other variables of k3s work, too.
 #
 # Nothing changes until all new files are downloaded and verified. If a step before the start
-# fails, the machine is restored. "kelp upgrade" upgrades a running kelp, and rolls back if the new
-# version does not become ready.
+# fails, or kelp rejects the new settings, the machine is restored. "kelp upgrade" upgrades a
+# running kelp, and rolls back if the new version does not become ready.
 set -eu
 umask 022
 
@@ -103,7 +105,7 @@ sum() {
 # read_k3s reads the variables of the installer of k3s, unless those of kelp are set. kelp reads the
 # other K3S_ variables itself.
 read_k3s() {
-	for name in INSTALL_K3S_EXEC INSTALL_K3S_SKIP_START INSTALL_K3S_SKIP_ENABLE K3S_URL K3S_TOKEN K3S_TOKEN_FILE; do
+	for name in INSTALL_K3S_BIN_DIR INSTALL_K3S_EXEC INSTALL_K3S_SKIP_START INSTALL_K3S_SKIP_ENABLE K3S_URL K3S_TOKEN K3S_TOKEN_FILE; do
 		own=$(echo "$name" | sed 's/K3S/KELP/')
 		eval "value=\${$name:-} set=\${$own:-}"
 		# shellcheck disable=SC2154 # set by eval
@@ -111,16 +113,35 @@ read_k3s() {
 			info "$name: read as $own"
 			eval "export $own=\$value"
 		fi
-		unset "$name"
+		[ "$name=$value" = K3S_URL= ] || unset "$name" # check_variables reports an empty one
 	done
-	if [ -n "${INSTALL_K3S_SKIP_DOWNLOAD:-}" ] && [ -z "${INSTALL_KELP_BIN:-}" ]; then
-		info "INSTALL_K3S_SKIP_DOWNLOAD: using the installed $bin/kelp"
-		export INSTALL_KELP_BIN="$bin/kelp"
-	fi
 	for name in $(env | sed -n 's/^\(INSTALL_K3S_[A-Z0-9_]*\)=.*/\1/p'); do
-		[ "$name" = INSTALL_K3S_SKIP_DOWNLOAD ] || info "$name: ignored, it is for k3s"
+		[ "$name" != INSTALL_K3S_SKIP_DOWNLOAD ] || continue # for choose_bin
+		info "$name: ignored, it is for k3s"
 		unset "$name"
 	done
+}
+
+# check_variables fails for variables that would be ignored, and sets switches to true or false.
+check_variables() {
+	for name in $(env | sed -n 's/^INSTALL_KELP_\([A-Z0-9_]*\)=..*/\1/p'); do
+		eval "value=\$INSTALL_KELP_$name"
+		case $name in
+		URL | BIN | BIN_DIR | VERSION | CHANNEL | SHA256 | PUBLIC_KEY | EXEC) ;;
+		TIMEOUT) case $value in *[!0-9]*) die "INSTALL_KELP_TIMEOUT: \"$value\" is not a number of seconds" ;; esac ;;
+		SKIP_START | SKIP_ENABLE)
+			case $(echo "$value" | tr '[:upper:]' '[:lower:]') in
+			true | yes | on | 1) export "INSTALL_KELP_$name=true" ;;
+			false | no | off | 0) export "INSTALL_KELP_$name=false" ;;
+			*) die "INSTALL_KELP_$name: \"$value\" is not true or false" ;;
+			esac
+			;;
+		*) die "unknown variable INSTALL_KELP_$name: the start of this script lists the variables" ;;
+		esac
+	done
+	if [ "${KELP_URL-${K3S_URL-unset}}" = '' ] && [ "${1:-}" != server ]; then
+		die "KELP_URL is empty: set it to the URL of a server, or pass the argument server to create a cluster"
+	fi
 }
 
 # set_role sets role from the first argument. Without it, the role is agent if KELP_URL is set or
@@ -169,9 +190,40 @@ detect_host() {
 	[ ! -e /usr/bin/kelp ] || die "kelp is already installed as a package: upgrade the package, or remove it first"
 }
 
+# choose_bin sets bin to the directory of the program. An installation keeps its directory.
+choose_bin() {
+	wanted=${INSTALL_KELP_BIN_DIR:-}
+	wanted=${wanted%/}
+	case $wanted in
+	*[!A-Za-z0-9._/+-]* | [!/]*) die "INSTALL_KELP_BIN_DIR: \"$wanted\" is not an absolute path without spaces and special characters" ;;
+	/usr/bin | /bin) die "INSTALL_KELP_BIN_DIR: $wanted is for packages: choose another directory" ;;
+	esac
+	if installed $service; then
+		current=$(sed -n 's#^\(ExecStart\|command\)=\(/.*\)/kelp\( .*\)\{0,1\}$#\2#p' "$(service_file $service)")
+		bin=${current:-$bin}
+		if [ -n "$wanted" ] && [ "$wanted" != "$bin" ] && [ -e "$bin/kelp" ]; then
+			die "kelp is installed in $bin, not in $wanted: unset INSTALL_KELP_BIN_DIR, or run $bin/kelp-killall.sh, delete $bin/kelp and install again"
+		fi
+	elif [ -z "$wanted" ] && read_only "$bin"; then
+		wanted=/opt/bin
+		info "$bin is read-only: using $wanted; to choose another directory, set INSTALL_KELP_BIN_DIR"
+	fi
+	bin=${wanted:-$bin}
+	if [ -n "${INSTALL_K3S_SKIP_DOWNLOAD:-}" ] && [ -z "${INSTALL_KELP_BIN:-}" ]; then
+		info "INSTALL_K3S_SKIP_DOWNLOAD: using the installed $bin/kelp"
+		INSTALL_KELP_BIN=$bin/kelp
+	fi
+}
+
+# read_only DIRECTORY returns true if a directory, or its nearest parent, is on a read-only file system.
+read_only() {
+	[ -d "$1" ] || { read_only "$(dirname "$1")"; return; }
+	LC_ALL=C touch -c -r "$1" "$1" 2>&1 | grep -q 'Read-only'
+}
+
 # choose_source sets from to the URL of the files.
 choose_source() {
-	from=$url
+	from=$url asked=${INSTALL_KELP_VERSION:-}
 	[ -z "${INSTALL_KELP_BIN:-}" ] || return 0
 	if unsafe "$url" && [ -z "${INSTALL_KELP_SHA256:-}${INSTALL_KELP_PUBLIC_KEY:-}" ]; then
 		die "$url is plain HTTP, where an attacker can change the program and its checksum: use HTTPS, or set INSTALL_KELP_SHA256 or INSTALL_KELP_PUBLIC_KEY"
@@ -186,6 +238,7 @@ choose_source() {
 	'') return ;;
 	*[!A-Za-z0-9.+_-]*) die "\"$version\" is not a version" ;;
 	esac
+	asked=$version
 	from=$from/$(echo "$version" | sed 's/+/%2B/g')
 }
 
@@ -239,6 +292,9 @@ get_program() {
 	mkdir "$work/files"
 	"$kelp" packaging "$work/files" 2>"$work/error" || die "$program does not run on this machine: $(cat "$work/error")"
 	read -r version <"$work/files/version"
+	case ${asked:-} in
+	v[0-9]*.*.*) [ "$version" = "$asked" ] || [ "${version%%+*}" = "$asked" ] || die "$program is version $version, not $asked" ;;
+	esac
 }
 
 check_signature() {
@@ -276,8 +332,11 @@ stage() {
 }
 
 stage_packaging() {
+	if [ "$bin" != /usr/local/bin ]; then # it is not in the PATH of services
+		sed -i -e "s#^bin=/usr/local/bin\$#bin=$bin#" -e "s#^ExecStart=kelp #ExecStart=$bin/kelp #" -e "s#^command=.*#command=$bin/kelp#" "$work"/files/kelp*
+	fi
 	for script in kelp-killall.sh kelp-uninstall.sh; do
-		stage "$work/files/$script" $bin/$script 755
+		stage "$work/files/$script" "$bin/$script" 755
 	done
 	case $init in
 	systemd)
@@ -322,13 +381,14 @@ stage_settings() {
 }
 
 # keep_cluster adds the installed settings that can never change to the given ones, such as the data
-# directory. It fails if the given ones contradict the cluster that this machine belongs to.
+# directory. It fails if the given ones contradict the cluster that this machine belongs to, or if
+# other settings of the machine override them or make them invalid.
 keep_cluster() {
 	"$kelp" node reinstall --help 2>/dev/null | grep -q TOKENFILE || return 0 # a version without this command
 	set -- $settings "$work/given"
 	if [ "$role" = agent ]; then set -- --agent "$@"; fi
 	if [ -f "$work/token" ]; then set -- "$@" "$work/token"; fi
-	"$kelp" node reinstall "$@" || die "the settings do not match the data on this machine"
+	"$kelp" node reinstall "$@" || die "kelp would not run with these settings on this machine"
 }
 
 # stage_proxy writes the proxy variables to the environment file of the service, and keeps its other
@@ -388,11 +448,11 @@ upgrade_running() {
 	[ "$("$bin/kelp" --version 2>/dev/null | sed -n '1s/.* //p')" != "$version" ] || return 0
 	"$bin/kelp" upgrade --help >/dev/null 2>&1 || return 0 # a version without this command
 	wait
-	"$bin/kelp" upgrade --sha256="$want" --timeout="${INSTALL_KELP_TIMEOUT:-300}s" "$(next $bin/kelp)" >&2 || die "failed to upgrade kelp"
-	rm -f "$(next $bin/kelp)"
+	"$bin/kelp" upgrade --sha256="$want" --timeout="${INSTALL_KELP_TIMEOUT:-300}s" "$(next "$bin/kelp")" >&2 || die "failed to upgrade kelp"
+	rm -f "$(next "$bin/kelp")"
 	others=
 	for target in $staged; do
-		[ "$target" = $bin/kelp ] || others="$others $target"
+		[ "$target" = "$bin/kelp" ] || others="$others $target"
 	done
 	staged=$others upgraded=yes
 }
@@ -409,16 +469,22 @@ install_files() {
 		mv -f "$(next "$target")" "$target"
 	done
 	for name in kubectl ctr crictl; do
-		command -v $name >/dev/null && continue
+		if command -v $name >/dev/null || [ -L "$bin/$name" ] || [ -e "$bin/$name" ]; then continue; fi
 		placed="$placed $bin/$name"
-		ln -s kelp $bin/$name
+		ln -s kelp "$bin/$name"
 	done
 	if [ $init = systemd ]; then systemctl daemon-reload; fi
 }
 
-# start_at_boot enables the service.
+# start_at_boot enables or disables the service.
 start_at_boot() {
-	[ "${INSTALL_KELP_SKIP_ENABLE:-}" != true ] || return 0
+	if [ "${INSTALL_KELP_SKIP_ENABLE:-}" = true ]; then
+		case $init in
+		systemd) systemctl disable --quiet $service.service ;;
+		openrc) [ ! -e /etc/runlevels/default/$service ] || rc-update --quiet delete $service default ;;
+		esac
+		return
+	fi
 	case $init in
 	systemd) systemctl is-enabled --quiet $service.service 2>/dev/null || systemctl enable --quiet $service.service ;;
 	openrc) [ -e /etc/runlevels/default/$service ] || rc-update --quiet add $service default ;;
@@ -434,15 +500,16 @@ clean_up() {
 			if [ -e "$(old "$target")" ]; then mv -f "$(old "$target")" "$target"; else rm -f "$target"; fi
 		done
 		if [ -n "$placed" ] && [ $init = systemd ]; then systemctl daemon-reload || true; fi
+		if [ $rejected = yes ]; then restart_service || true; fi
 	fi
 	for target in $staged $bin/kelp; do
 		rm -f "$(next "$target")" "$(old "$target")"
 	done
 	if [ $complete = no ]; then
 		for dir in $created; do rmdir "$dir" 2>/dev/null || true; done
-		[ $status = 0 ] || [ $reran = yes ] || info "nothing was changed"
+		[ $status = 0 ] || [ $reran = yes ] || [ $upgraded = yes ] || info "nothing was changed"
 	fi
-	rm -rf "$work" "$(next $bin/kelp)".*
+	rm -rf "$work" "$(next "$bin/kelp")".*
 	exit $status
 }
 
@@ -458,16 +525,30 @@ property() { systemctl show --property="$1" --value $service.service; }
 
 # restart_kelp starts or restarts kelp and waits until it is ready.
 restart_kelp() {
-	deadline=$(($(date +%s) + ${INSTALL_KELP_TIMEOUT:-300}))
 	case $init in
 	systemd)
 		before=$(property InvocationID)
-		systemctl restart --no-block $service.service
+		restart_service
 		wait_for_unit
 		;;
-	openrc) rc-service $service restart >&2 || failed "kelp failed to start" ;;
+	openrc) restart_service || failed "kelp failed to start" ;;
 	esac
 	wait_until_ready
+}
+
+restart_service() {
+	case $init in
+	systemd) systemctl restart --no-block $service.service ;;
+	openrc) rc-service $service restart >&2 ;;
+	esac
+}
+
+# outdated returns true if the running kelp is another version than the installed one, or has settings
+# that need a restart, as after INSTALL_KELP_SKIP_START.
+outdated() {
+	"$bin/kelp" status >"$work/status" 2>&1 || true
+	grep -q '^configuration: .*needs restart: ' "$work/status" && return
+	grep -q ', PID ' "$work/status" && ! grep -qF "kelp $version, PID " "$work/status"
 }
 
 # wait_for_unit waits until the unit is active, and prints its status every few seconds.
@@ -492,12 +573,19 @@ wait_for_unit() {
 wait_until_ready() {
 	left=$((deadline - $(date +%s)))
 	[ $left -gt 0 ] || left=1
-	$bin/kelp status --wait --timeout=${left}s >"$work/status" 2>&1 || {
+	"$bin/kelp" status --wait --timeout=${left}s >"$work/status" 2>&1 || {
 		cat "$work/status" >&2
 		failed "kelp is not ready after ${INSTALL_KELP_TIMEOUT:-300} seconds"
 	}
 	if grep 'invalid, ignored' "$work/status" >&2; then
+		case "$placed " in
+		' ' | *" $bin/kelp "*) ;; # the old program may not open the data any more
+		*) complete=no rejected=yes ;;
+		esac
 		die "kelp runs with its last valid configuration, not with the new settings: correct them and run this script again"
+	fi
+	if grep -q ', PID ' "$work/status" && ! grep -qF "kelp $version, PID " "$work/status"; then
+		die "the service runs another version than $version: see $(service_file $service) and what overrides it"
 	fi
 }
 
@@ -533,9 +621,10 @@ join_command() {
 
 # print_next_steps prints how to use the cluster and how to add machines.
 print_next_steps() {
-	$bin/kelp config >"$work/config" || true
+	"$bin/kelp" config >"$work/config" || true
 	echo "kelp $version is ready: $role $(setting node.name)"
 	[ $first = yes ] || return 0
+	case :$PATH: in *":$bin:"*) ;; *) info "$bin is not in PATH: add it, or run $bin/kelp" ;; esac
 	if [ "$role" = agent ]; then
 		echo "List the nodes:   kelp kubectl get nodes   (on a server)"
 		return
@@ -562,7 +651,7 @@ install_kelp() {
 	stage_settings "$@"
 	stage_proxy
 	check_host "$@"
-	restart=no first=no upgraded=no
+	restart=no first=no
 	installed $service || first=yes
 	if [ -n "$staged" ]; then
 		show_changes
@@ -574,14 +663,17 @@ install_kelp() {
 	for target in $staged; do
 		case $target in *.sh) ;; *) restart=yes ;; esac
 	done
+	deadline=$(($(date +%s) + ${INSTALL_KELP_TIMEOUT:-300}))
 	if [ "${INSTALL_KELP_SKIP_START:-}" = true ]; then
 		info "installed kelp $version; not started or restarted, because INSTALL_KELP_SKIP_START is true"
-	elif [ $restart = yes ] || ! runs; then
+	elif [ $restart = yes ] || ! runs || outdated; then
 		restart_kelp
 		print_next_steps
-	elif [ $upgraded = yes ]; then
+	elif [ -n "$staged" ] || [ $upgraded = yes ]; then
+		wait_until_ready
 		print_next_steps
-	elif [ -z "$staged" ]; then
+	else
+		wait_until_ready
 		info "kelp $version is already installed with these settings and running: nothing was changed"
 	fi
 }
@@ -589,7 +681,7 @@ install_kelp() {
 main() {
 	url=${INSTALL_KELP_URL:-$default_url}
 	url=${url%/}
-	staged='' placed='' created='' complete=no init=none reran=no
+	staged='' placed='' created='' complete=no init=none reran=no rejected=no upgraded=no
 	work=$(mktemp -d)
 	trap clean_up EXIT
 	trap 'exit 130' INT TERM HUP
@@ -615,9 +707,11 @@ main() {
 		shift
 		count=$((count - 1))
 	done
+	check_variables "$@"
 	become_root "$@"
 	detect_host
 	set_role "$@"
+	choose_bin
 	case ${1:-} in server | agent) shift ;; esac
 	install_kelp "$@"
 }

@@ -29,7 +29,7 @@ func runInstall(t *testing.T, commands string) (string, error) {
 			t.Fatal(err)
 		}
 	}
-	out, err := exec.CommandContext(t.Context(), "sh", "-euc", `. "$1/functions"; bin=$1 work=$1; `+commands, "sh", dir).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "sh", "-euc", `. "$1/functions"; bin=$1 work=$1 PATH=$1:$PATH; `+commands, "sh", dir).CombinedOutput()
 	return string(out), err
 }
 
@@ -142,5 +142,42 @@ func TestInstallReadsVariablesOfK3s(t *testing.T) {
 	}
 	if strings.Count(out, "secret") != 1 {
 		t.Errorf("the token is printed:\n%s", out)
+	}
+}
+
+func TestInstallRejectsVariablesThatItWouldIgnore(t *testing.T) {
+	t.Parallel()
+	for variables, want := range map[string]string{
+		"INSTALL_KELP_SKIP_START=Yes":   "true",
+		"INSTALL_KELP_SKIP_START=0":     "false",
+		"INSTALL_KELP_SKIP_START=later": "is not true or false",
+		"INSTALL_KELP_VERSOIN=v1":       "unknown variable INSTALL_KELP_VERSOIN",
+		"INSTALL_KELP_TIMEOUT=5m":       "is not a number of seconds",
+		"KELP_URL= KELP_TOKEN=t":        "KELP_URL is empty",
+		"K3S_URL= K3S_TOKEN=t":          "KELP_URL is empty",
+	} {
+		out, err := runInstall(t, "export "+variables+`; read_k3s 2>/dev/null; check_variables; echo "$INSTALL_KELP_SKIP_START"`)
+		if valid := want == "true" || want == "false"; valid != (err == nil) || !strings.Contains(out, want) {
+			t.Errorf("%s: %v, %s", variables, err, out)
+		}
+	}
+}
+
+func TestInstallChoosesAndKeepsItsDirectory(t *testing.T) {
+	t.Parallel()
+	const run = `dir=$1 service=kelp bin=/usr/local/bin; service_file() { echo "$dir/unit"; }; `
+	const installed = `echo "ExecStart=$dir/kelp server" >"$dir/unit"; `
+	for name, c := range map[string]struct{ before, want string }{
+		"default":           {"read_only() { false; }", "/usr/local/bin\n"},
+		"read-only":         {"read_only() { true; }", "/opt/bin\n"},
+		"chosen":            {"INSTALL_KELP_BIN_DIR=/srv/bin/", "/srv/bin\n"},
+		"relative":          {"INSTALL_KELP_BIN_DIR=bin", "is not an absolute path"},
+		"installed":         {installed + ":", "DIR\n"},
+		"with OpenRC":       {`echo "command=$dir/kelp" >"$dir/unit"`, "DIR\n"},
+		"another directory": {installed + "INSTALL_KELP_BIN_DIR=/srv/bin", "not in /srv/bin"},
+	} {
+		if out, _ := runInstall(t, run+c.before+`; choose_bin; echo "$bin" | sed "s#$dir#DIR#"`); !strings.Contains(out, c.want) {
+			t.Errorf("%s: got %s, want %s", name, out, c.want)
+		}
 	}
 }

@@ -93,7 +93,7 @@ remove_services() {
 		fi
 		if [ -e /etc/init.d/$name ]; then
 			rc-update --quiet delete $name default || true
-			rm -f /etc/init.d/$name /var/log/$name.log
+			rm -f /etc/init.d/$name /var/log/$name.log /var/log/$name.log.1
 		fi
 	done
 	if [ -d /run/systemd/system ]; then
@@ -179,7 +179,7 @@ wipe_node() {
 	# The kubelet writes this file for graceful node shutdown.
 	rm -f /etc/systemd/logind.conf.d/99-kubelet.conf
 	# Other software can have kubelet plugins there.
-	[ ! -d /usr/libexec/kubernetes ] || find /usr/libexec/kubernetes -xdev -depth -type d -empty -delete
+	[ ! -d /usr/libexec/kubernetes ] || find /usr/libexec/kubernetes -xdev -depth -type d -empty -delete 2>/dev/null || true
 }
 
 remove_program() {
@@ -199,7 +199,7 @@ main() {
 	leave
 	agent=no
 	[ ! -e /etc/systemd/system/kelp-agent.service ] && [ ! -e /etc/init.d/kelp-agent ] || agent=yes
-	KELP_DATA_DIR=$data $bin/kelp-killall.sh
+	PATH=$bin:$PATH KELP_DATA_DIR=$data $bin/kelp-killall.sh
 	find_kept
 	remove_services
 	wipe_data

@@ -97,6 +97,8 @@ func TestInstall(t *testing.T) {
 	}
 	t.Run("second run", func(t *testing.T) { checkSecondInstall(t, first, web) })
 	t.Run("other settings", func(t *testing.T) { checkChangedSettings(t, first, web) })
+	t.Run("settings without effect", func(t *testing.T) { checkSettingsWithoutEffect(t, first, web) })
+	t.Run("read-only /usr", func(t *testing.T) { checkReadOnlyUsr(t, second, web, first) })
 	t.Run("agent", func(t *testing.T) { installAgent(t, first, second, web, printed) })
 	t.Run("reboot", func(t *testing.T) { checkReboot(t, first) })
 	t.Run("uninstall", func(t *testing.T) {
@@ -225,6 +227,39 @@ func checkChangedSettings(t *testing.T, s *server, web *fileServer) {
 	}
 	if out := s.run(t, get+"sh - 2>&1"); !strings.Contains(out, "nothing was changed") {
 		t.Errorf("a run without settings printed\n%s", out)
+	}
+}
+
+// checkSettingsWithoutEffect runs install.sh with settings that an installed server would not use.
+func checkSettingsWithoutEffect(t *testing.T, s *server, web *fileServer) {
+	get, pid := "curl -sfL "+web.url+"/install.sh | ", s.pid(t)
+	s.write(t, "/etc/kelp/config.yaml.d/50-own.yaml", "log-level: info\n")
+	defer s.run(t, "rm /etc/kelp/config.yaml.d/50-own.yaml")
+	for want, script := range map[string]string{
+		"from /etc/kelp/config.yaml.d/50-own.yaml:1": get + "sh -s - --log-level=warn",
+		"differs from the cluster's token":           get + "KELP_TOKEN=another sh -",
+		"already belongs to a cluster":               get + "KELP_URL=https://127.0.0.1:1 KELP_TOKEN=another sh -s - server",
+		"max-podz":                                   get + "sh -s - --kubelet-arg=max-podz=1",
+		"KELP_RESTORE":                               get + "KELP_RESTORE=/root/a.snapshot sh -",
+		"not in /opt/bin":                            get + "INSTALL_KELP_BIN_DIR=/opt/bin sh -",
+	} {
+		s.checkInstallFails(t, script, want)
+	}
+	if now := s.pid(t); now != pid {
+		t.Errorf("kelp restarted: the process was %s and is %s", pid, now)
+	}
+}
+
+// checkReadOnlyUsr installs an agent on a host whose /usr is read-only, and removes it again.
+func checkReadOnlyUsr(t *testing.T, s *server, web *fileServer, cluster *server) {
+	get := "curl -sfL " + web.url + "/install.sh | "
+	s.run(t, "mount --rbind /usr /usr; mount -o remount,bind,ro /usr")
+	defer s.run(t, "/opt/bin/kelp-uninstall.sh; umount --recursive --lazy /usr; rmdir /opt/bin")
+	s.run(t, get+"KELP_URL=https://"+cluster.Address+":6443 KELP_TOKEN="+cluster.agentToken(t)+" KELP_NODE_NAME=read-only sh -")
+	defer cluster.run(t, "kelp node evict read-only")
+	cluster.awaitNode(t, "read-only", soon)
+	if out := s.run(t, get+"sh - 2>&1"); !strings.Contains(out, "nothing was changed") {
+		t.Errorf("a second run printed\n%s", out)
 	}
 }
 

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -24,7 +27,7 @@ func reinstallCommand() *cli.Command {
 	return &cli.Command{
 		Name: "reinstall", Hidden: true, Usage: "Prepare a file of settings to replace another one", ArgsUsage: "OLD NEW [TOKENFILE]",
 		Description: `Adds the settings of OLD that can never change to NEW. Fails if NEW or the token contradict the
-cluster that this machine belongs to.
+cluster that this machine belongs to, or if the service would not run with the settings of NEW.
 
 Examples:
   # Keep the data directory in a new file
@@ -38,7 +41,10 @@ func reinstall(c *cli.Context) error {
 	if c.NArg() != 2 && c.NArg() != 3 {
 		return errors.New("kelp node reinstall takes the old file, the new file and optionally a file with a token")
 	}
-	oldFile, newFile := c.Args().Get(0), c.Args().Get(1)
+	if names := config.UnknownVariables(os.Environ()); len(names) > 0 {
+		return hinted{fmt.Errorf("not a setting, and without effect on the service: %s", strings.Join(names, ", ")), "unset it; kelp server --help lists the settings"}
+	}
+	oldFile, newFile, tokenFile := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2)
 	old, oldOrigins, _ := config.Load(config.LoadOptions{File: oldFile}) // what is missing or invalid is not in effect
 	next, origins, err := config.Load(config.LoadOptions{File: newFile})
 	if err != nil {
@@ -49,33 +55,54 @@ func reinstall(c *cli.Context) error {
 		return err
 	}
 	last, lastOrigins, lastErr := lastConfig(old)
-	if lastErr != nil && record.DataDir == "" {
-		return nil // kelp was never ready on this machine
-	}
-	next, kept := next.KeepFixed(origins, old, oldOrigins)
-	if _, set := origins["dataDir"]; set {
-		start := server.Identity(next, server.Recovery{})
-		if c.Bool("agent") {
-			start = agent.Identity(next)
-		}
-		if err := identity.Check(start); err != nil {
+	var kept []string
+	if lastErr == nil || record.DataDir != "" { // kelp was ready on this machine
+		next, kept = next.KeepFixed(origins, old, oldOrigins)
+		if err := checkDataDir(next, origins, c.Bool("agent")); err != nil {
 			return err
 		}
-	}
-	if lastErr == nil {
-		if err := errors.Join(checkFixedSettings(last, lastOrigins, next, origins), checkSameCluster(last, next, c.Args().Get(2))); err != nil {
-			return err
-		}
-	}
-	for _, path := range kept {
-		fmt.Fprintf(c.App.ErrWriter, "note: keeping %s, which cannot be changed\n", path)
 	}
 	text, err := next.ExplicitYAML(origins)
 	if err != nil {
 		return err
 	}
+	service := serviceOptions(map[bool]string{false: "kelp", true: "kelp-agent"}[c.Bool("agent")], config.Text{Name: oldFile, Data: text})
+	err = checkInEffect(service)
+	if lastErr == nil {
+		err = errors.Join(checkFixedSettings(last, lastOrigins, next, origins), checkSameCluster(c.Context, last, next, tokenFile), checkRole(last, c.Bool("agent")), err)
+	}
+	if moved := origins["dataDir"].File != "" && next.DataDir != last.DataDir; err == nil && lastErr == nil && !moved {
+		err = checkAccepted(c.Context, service, tokenFile)
+	}
+	if err != nil {
+		return err
+	}
+	for _, path := range kept {
+		fmt.Fprintf(c.App.ErrWriter, "note: keeping %s, which cannot be changed\n", path)
+	}
 	return atomicfile.Write(newFile, text, 0o600)
 }
+
+// checkDataDir returns an error if the settings name a data directory that a start would reject.
+func checkDataDir(next config.Config, origins config.Origins, isAgent bool) error {
+	if _, set := origins["dataDir"]; !set {
+		return nil
+	}
+	if isAgent {
+		return identity.Check(agent.Identity(next))
+	}
+	return identity.Check(server.Identity(next, server.Recovery{}))
+}
+
+// checkRole returns an error if an agent would run on the data of a server.
+func checkRole(last config.Config, isAgent bool) error {
+	if isAgent && datastore.HasCluster(last) {
+		return hinted{fmt.Errorf("cannot install an agent: %s has the data of a server", last.DataDir), uninstallHint}
+	}
+	return nil
+}
+
+const uninstallHint = "to delete that cluster's data and volumes on this machine, run kelp-uninstall.sh; then install again"
 
 // checkFixedSettings returns an error for each setting that next sets and that can never change.
 func checkFixedSettings(last config.Config, lastOrigins config.Origins, next config.Config, origins config.Origins) error {
@@ -92,25 +119,33 @@ func checkFixedSettings(last config.Config, lastOrigins config.Origins, next con
 
 // checkSameCluster returns an error if next asks to join another cluster. A machine that belongs to
 // one does not join again.
-func checkSameCluster(last, next config.Config, tokenFile string) error {
-	if next.Server == "" || next.Server == last.Server {
+func checkSameCluster(ctx context.Context, last, next config.Config, tokenFile string) error {
+	// An agent that has missed a rotation of the CAs needs a token with an unknown one.
+	if next.Server == "" || next.Server == last.Server && !datastore.HasCluster(last) {
 		return nil
 	}
 	known, _, err := membership.Read(last.Paths())
 	if err != nil {
 		return err
 	}
-	other := datastore.HasData(last) && !known.Joined() && len(known.Servers) == 0
+	other := next.Server != last.Server && datastore.HasData(last) && !known.Joined() && len(known.Servers) == 0
 	next.TokenFile = cmp.Or(tokenFile, next.TokenFile)
-	if t, _, err := token.FromConfig(next); err == nil && t.Hash != "" {
+	if t, _, err := token.FromConfig(next); err == nil && t.Hash != "" && (next.Server != last.Server || tokenFile != "" && !sameContent(tokenFile, last.TokenFile)) {
 		same, err := pki.IsClusterHash(last.Paths(), t.Hash)
 		other = other || err == nil && !same
 	}
-	if !other {
+	if !other && !isOtherCluster(ctx, last.Paths(), next.Server) {
 		return nil
 	}
 	return hinted{
 		fmt.Errorf("cannot join %s: this machine already belongs to a cluster of its own, with its data in %s", next.Server, last.DataDir),
-		"to delete that cluster's data and volumes on this machine, run kelp-uninstall.sh; then install again",
+		uninstallHint,
 	}
+}
+
+// sameContent reports whether two files exist and are equal.
+func sameContent(a, b string) bool {
+	one, errA := os.ReadFile(a)
+	other, errB := os.ReadFile(b)
+	return errA == nil && errB == nil && bytes.Equal(one, other)
 }

@@ -31,7 +31,7 @@ func TestReinstallRejectsWhatCannotTakeEffect(t *testing.T) {
 		t.Fatal(err)
 	}
 	next.Server = "https://192.0.2.1:6443"
-	if err := checkSameCluster(last, next, ""); err == nil {
+	if err := checkSameCluster(t.Context(), last, next, ""); err == nil {
 		t.Error("a server with a cluster of its own can join another one")
 	}
 }
