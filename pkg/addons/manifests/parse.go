@@ -33,7 +33,7 @@ func Parse(name string, data []byte) ([]Document, error) {
 	}
 	var docs []Document
 	var problems []error
-	for i, part := range split(string(data)) {
+	for i, part := range split(lineEnds.Replace(string(data))) {
 		objects, err := parseDocument(part.text)
 		// As for kubectl, a value can contain anything.
 		if m := textfile.FindInYAML([]byte(part.text)); m != nil && (err != nil || !m.InValue) {
@@ -48,6 +48,9 @@ func Parse(name string, data []byte) ([]Document, error) {
 	}
 	return docs, errors.Join(problems...)
 }
+
+// lineEnds converts all line ends of YAML to the one that split knows.
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 type part struct {
 	text string

@@ -24,4 +24,14 @@ func TestParseNamesMistakesOfPastedManifests(t *testing.T) {
 	}
 }
 
+func TestParseFindsDocumentsWithAnyLineEnd(t *testing.T) {
+	t.Parallel()
+	const object = "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n"
+	for _, end := range []string{"\r\n", "\r"} {
+		if docs, err := Parse("a.yaml", []byte(strings.ReplaceAll(object+"---\n"+object, "\n", end))); err != nil || len(docs) != 2 {
+			t.Errorf("%q: got %d objects, %v", end, len(docs), err)
+		}
+	}
+}
+
 func utf16LE(ascii string) string { return strings.Join(strings.Split(ascii, ""), "\x00") + "\x00" }
