@@ -4,7 +4,6 @@ package tests
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -15,55 +14,13 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/google/go-containerregistry/pkg/authn"
-	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
-	"github.com/google/go-containerregistry/pkg/v1/remote"
 
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
 const registryPassword = "open sesame"
-
-// startRegistry serves a registry with the image of the test application until the end of the test.
-// It requires a user name and a password.
-func startRegistry(t *testing.T, repository string) (address string) {
-	t.Helper()
-	listener, err := env.lab.Listen(t.Context(), "tcp", hosts.Gateway+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	content := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if user, password, _ := r.BasicAuth(); user != "ali" || password != registryPassword {
-			w.Header().Set("WWW-Authenticate", `Basic realm="registry"`)
-			w.WriteHeader(http.StatusUnauthorized)
-			return
-		}
-		content.ServeHTTP(w, r)
-	})}
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(listener) }()
-	t.Cleanup(func() {
-		_ = server.Close() // the goroutine returns the error
-		if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
-			t.Errorf("serve the registry: %v", err)
-		}
-	})
-
-	address = listener.Addr().String()
-	tag, err := name.NewTag(address+"/"+repository, name.Insecure)
-	if err != nil {
-		t.Fatalf("parse image name: %v", err)
-	}
-	transport := &http.Transport{DialContext: env.lab.Dial}
-	auth := &authn.Basic{Username: "ali", Password: registryPassword}
-	if err := remote.Write(tag, env.image, remote.WithTransport(transport), remote.WithAuth(auth), remote.WithContext(t.Context())); err != nil {
-		t.Fatalf("push image: %v", err)
-	}
-	return address
-}
 
 // kelp applies registries.yaml without a restart. The doctor reports why an image cannot be pulled.
 func TestRegistryMirrorWithCredentials(t *testing.T) {
@@ -119,23 +76,15 @@ func TestRegistryMirrorWithCredentials(t *testing.T) {
 // that asks for a login, too. Afterwards, the image still starts under the name of its archive.
 func (s *server) pullWithSecret(t *testing.T, registry string) {
 	t.Helper()
-	listener, err := env.lab.Listen(t.Context(), "tcp", hosts.Gateway+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var asked atomic.Bool
-	mirror := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	mirror := serveInLab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if asked.Store(true); r.Header.Get("Authorization") != "" {
 			t.Error("the mirror got the password for the registry")
 		}
 		w.Header().Set("WWW-Authenticate", `Basic realm="mirror"`)
 		w.WriteHeader(http.StatusUnauthorized)
 	}))
-	_ = mirror.Listener.Close() // replaced by ours
-	mirror.Listener = listener
-	mirror.Start()
-	defer mirror.Close()
-	s.write(t, "/etc/kelp/registries.yaml", fmt.Sprintf("mirrors: {%q: {endpoint: [%q, %q]}}\n", registry, mirror.URL, "http://"+registry))
+	s.write(t, "/etc/kelp/registries.yaml", fmt.Sprintf("mirrors: {%q: {endpoint: [%q, %q]}}\n", registry, mirror, "http://"+registry))
 	s.kubectl(t, "create", "secret", "docker-registry", "pull", "--docker-server="+registry, "--docker-username=ali", "--docker-password="+registryPassword)
 	s.kubectl(t, "run", "private", "--image="+registry+"/team/web:3", "--labels=app=private", `--overrides={"spec":{"imagePullSecrets":[{"name":"pull"}]}}`)
 	s.awaitPod(t, "default", "app=private", podUp)
