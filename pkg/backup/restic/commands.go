@@ -1,0 +1,106 @@
+package restic
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var validID = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+
+// ValidID reports whether text is the ID of a snapshot, or its short form.
+func ValidID(text string) bool { return validID.MatchString(text) }
+
+// Init creates the repository.
+func (r Repository) Init(ctx context.Context) error {
+	_, err := r.run(ctx, command{args: []string{"init"}})
+	return err
+}
+
+// Snapshot is the result of a backup.
+type Snapshot struct {
+	ID    string // older versions of restic report the short form
+	Bytes int64  // the size of the files
+}
+
+// Backup saves a directory under its own name, with its owner and mode. Files that are deleted
+// meanwhile are left out. It returns an error if it cannot read any other file.
+func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Snapshot, error) {
+	// With a constant host, the previous snapshot is the parent also after a move to another node.
+	args := []string{"backup", "--json", "--one-file-system", "--host=kelp"}
+	for _, tag := range tags {
+		args = append(args, "--tag="+tag)
+	}
+	out, err := r.run(ctx, command{args: append(args, "--", filepath.Base(dir)), dir: filepath.Dir(dir), confined: dir, readOnly: true})
+	switch {
+	case errors.Is(err, errIncomplete) && out.unreadable != "":
+		return Snapshot{}, fmt.Errorf("restic backup: %w: %s", err, out.unreadable)
+	case err != nil && !errors.Is(err, errIncomplete):
+		return Snapshot{}, err
+	case !ValidID(out.summary.SnapshotID):
+		return Snapshot{}, errors.New("restic backup reported no snapshot")
+	}
+	return Snapshot{ID: out.summary.SnapshotID, Bytes: out.summary.Processed}, nil
+}
+
+// Restore writes the directory of a snapshot into target, which must exist. Unless the program
+// RestoresChanges, target must be empty. With sparse, zeros become holes if it RestoresHoles.
+func (r Repository) Restore(ctx context.Context, id, target string, sparse bool) error {
+	args := []string{"restore", "--json", "--target=" + target}
+	if sparse && r.Program.RestoresHoles() {
+		args = append(args, "--sparse")
+	}
+	if r.Program.RestoresChanges() {
+		args = append(args, "--delete")
+	}
+	_, err := r.run(ctx, command{args: append(args, "--", id), confined: target})
+	return err
+}
+
+// Snapshots returns the full IDs of all snapshots.
+func (r Repository) Snapshots(ctx context.Context) ([]string, error) {
+	out, err := r.run(ctx, command{args: []string{"list", "snapshots", "--no-lock"}})
+	return out.ids, err
+}
+
+// Except returns the full IDs that are none of the others, which may be short.
+func Except(ids, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		return slices.ContainsFunc(others, func(other string) bool { return strings.HasPrefix(id, other) })
+	})
+}
+
+// Prune deletes all snapshots but those in keep, and the data that no snapshot needs.
+func (r Repository) Prune(ctx context.Context, keep []string) error {
+	ids, err := r.Snapshots(ctx)
+	if err != nil {
+		return err
+	}
+	args := []string{"prune"}
+	if others := Except(ids, keep); len(others) > 0 {
+		args = append([]string{"forget", "--prune"}, others...)
+	}
+	_, err = r.run(ctx, command{args: args})
+	return err
+}
+
+// Check returns an error if one of the snapshots in want is missing, or if the structure of the
+// repository or a random sample of its data is damaged. The sample is a percentage.
+func (r Repository) Check(ctx context.Context, want []string, sample int) error {
+	r.CacheDir = "" // it would hide damage
+	ids, err := r.Snapshots(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range want {
+		if len(Except(ids, []string{id})) == len(ids) {
+			return fmt.Errorf("restic snapshot %s is missing", id)
+		}
+	}
+	_, err = r.run(ctx, command{args: []string{"check", fmt.Sprintf("--read-data-subset=%d%%", sample)}})
+	return err
+}

@@ -1,0 +1,70 @@
+package restic
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"time"
+)
+
+// InstallHint says how to get restic.
+const InstallHint = "install the package restic, version 0.14 or later"
+
+// ErrMissing is returned by Find if the machine has no restic.
+var ErrMissing = errors.New("restic is not installed")
+
+// The minor versions that added what kelp uses.
+const (
+	oldest        = 14
+	withSparse    = 15
+	withOverwrite = 17
+)
+
+// Program is an installed restic.
+type Program struct {
+	Path    string
+	Version string
+
+	major, minor int
+}
+
+// Find returns the restic in dir, or else the one in PATH. It returns an error if that is too old.
+func Find(ctx context.Context, dir string) (Program, error) {
+	path, err := exec.LookPath(filepath.Join(dir, "restic"))
+	if err != nil {
+		if path, err = exec.LookPath("restic"); err != nil {
+			return Program{}, ErrMissing
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, path, "version").Output()
+	if err != nil {
+		return Program{}, fmt.Errorf("run %s version: %w", path, err)
+	}
+	return parseVersion(path, string(out))
+}
+
+func parseVersion(path, output string) (Program, error) {
+	p := Program{Path: path}
+	if _, err := fmt.Sscanf(output, "restic %s", &p.Version); err != nil {
+		return Program{}, fmt.Errorf("%s is not restic: it reports no version", path)
+	}
+	if _, err := fmt.Sscanf(p.Version, "%d.%d", &p.major, &p.minor); err != nil {
+		return Program{}, fmt.Errorf("%s reports the invalid version %q", path, p.Version)
+	}
+	if !p.atLeast(oldest) {
+		return Program{}, fmt.Errorf("restic %s in %s is too old", p.Version, path)
+	}
+	return p, nil
+}
+
+func (p Program) atLeast(minor int) bool { return p.major > 0 || p.minor >= minor }
+
+// RestoresHoles reports whether Restore can write sparse files.
+func (p Program) RestoresHoles() bool { return p.atLeast(withSparse) }
+
+// RestoresChanges reports whether Restore can update an earlier copy.
+func (p Program) RestoresChanges() bool { return p.atLeast(withOverwrite) }
