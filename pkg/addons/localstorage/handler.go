@@ -36,7 +36,7 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case http.MethodPut:
 		done = "created volume"
 		if r.URL.Query().Get(othersQuery) == "true" {
-			err = v.checkDisk()
+			err = volumedir.At(v.dir).CheckDisk()
 		}
 		if err == nil {
 			path, err = v.Create(name)

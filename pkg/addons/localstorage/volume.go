@@ -17,20 +17,18 @@ import (
 // Names that are compatible with rancher/local-path-provisioner.
 const (
 	// ProvisionerName is the provisioner of the StorageClass.
-	ProvisionerName = "rancher.io/local-path"
+	ProvisionerName = volumedir.Provisioner
 	// provisionedBy is the annotation for the provisioner of a PersistentVolume.
-	provisionedBy = "pv.kubernetes.io/provisioned-by"
+	provisionedBy = volumedir.ProvisionedBy
 	// classVolumeType and claimVolumeType are the annotations for the volume type: hostPath or
 	// local.
 	classVolumeType = "defaultVolumeType"
 	claimVolumeType = "volumeType"
 )
 
-// directoryOf returns the name of the directory for a claim. The name of the PersistentVolume makes
-// it unique, so the rest can be truncated.
+// directoryOf returns the name of the directory for a claim.
 func directoryOf(o controller.ProvisionOptions) string {
-	name := strings.Join([]string{o.PVName, o.PVC.Namespace, o.PVC.Name}, "_")
-	return name[:min(len(name), volumedir.MaxName)]
+	return volumedir.Name(o.PVName, o.PVC.Namespace, o.PVC.Name)
 }
 
 // check returns an error if a claim is not supported.
@@ -56,10 +54,7 @@ func check(o controller.ProvisionOptions) error {
 	return err
 }
 
-// volumeOf returns the PersistentVolume for a directory on the selected node. The affinity requires
-// the hostname label that the kubelet sets, which is the name of the node. It does not use the
-// current value of the label, because a node could change it to provide a path to pods on other
-// nodes.
+// volumeOf returns the PersistentVolume for a directory on the selected node.
 func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVolume, error) {
 	source, err := sourceOf(o, path)
 	if err != nil {
@@ -69,19 +64,18 @@ func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVol
 	if o.StorageClass.ReclaimPolicy != nil {
 		policy = *o.StorageClass.ReclaimPolicy
 	}
-	return &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: o.PVName, Annotations: map[string]string{volumedir.NodeAnnotation: o.SelectedNodeName}},
+	pv := &corev1.PersistentVolume{
+		ObjectMeta: metav1.ObjectMeta{Name: o.PVName},
 		Spec: corev1.PersistentVolumeSpec{
 			PersistentVolumeReclaimPolicy: policy,
 			AccessModes:                   o.PVC.Spec.AccessModes,
 			VolumeMode:                    &mode,
 			Capacity:                      corev1.ResourceList{corev1.ResourceStorage: o.PVC.Spec.Resources.Requests[corev1.ResourceStorage]},
 			PersistentVolumeSource:        source,
-			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-				MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{o.SelectedNodeName}}},
-			}}}},
 		},
-	}, nil
+	}
+	volumedir.Place(pv, o.SelectedNodeName, path)
+	return pv, nil
 }
 
 func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolumeSource, error) {

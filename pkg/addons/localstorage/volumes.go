@@ -12,12 +12,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
-const (
-	// storageMode allows pods to open their volumes, but not to list others.
-	storageMode fs.FileMode = 0o701
-	// volumeMode allows pods to write as any user.
-	volumeMode fs.FileMode = 0o777
-)
+// volumeMode allows pods to write as any user.
+const volumeMode fs.FileMode = 0o777
 
 // Volumes manages the directories of volumes on a node.
 type Volumes struct{ dir string }
@@ -31,11 +27,8 @@ func (v Volumes) Create(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := os.MkdirAll(v.dir, storageMode); err != nil {
-		return "", fmt.Errorf("create storage directory: %w", err)
-	}
-	if err := os.Chmod(v.dir, storageMode); err != nil {
-		return "", fmt.Errorf("set mode of storage directory: %w", err)
+	if err := volumedir.At(v.dir).Make(); err != nil {
+		return "", err
 	}
 	storage, err := os.OpenRoot(v.dir)
 	if err != nil {
@@ -57,16 +50,6 @@ func (v Volumes) Create(name string) (string, error) {
 	return path, volumedir.At(v.dir).Mark(name)
 }
 
-// checkDisk returns an error if the disk of the volumes seems not to be mounted. It would hide a new
-// volume later.
-func (v Volumes) checkDisk() error {
-	absent, err := volumedir.At(v.dir).Absent()
-	if err == nil && absent {
-		return fmt.Errorf("all volumes in %s are missing: mount its disk, or run kelp doctor for other ways out", v.dir)
-	}
-	return err
-}
-
 // Remove removes a volume and its data. It returns an error if the path is not in the storage
 // directory. If ctx is done before the end, a later call continues.
 func (v Volumes) Remove(ctx context.Context, name, path string) error {
@@ -77,18 +60,7 @@ func (v Volumes) Remove(ctx context.Context, name, path string) error {
 	if path != own {
 		return fmt.Errorf("remove volume %s: not in the storage directory %s of this node", path, v.dir)
 	}
-	storage, err := os.OpenRoot(v.dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return volumedir.At(v.dir).Forget(name)
-	}
-	if err != nil {
-		return fmt.Errorf("open storage directory: %w", err)
-	}
-	defer storage.Close()
-	if err := removeTree(ctx, storage, name); err != nil {
-		return fmt.Errorf("remove volume %s: %w", path, err)
-	}
-	return volumedir.At(v.dir).Forget(name)
+	return volumedir.At(v.dir).Remove(ctx, name)
 }
 
 // path returns the path of a volume, or an error for an invalid name.

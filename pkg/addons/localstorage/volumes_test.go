@@ -163,7 +163,7 @@ func TestRemoveDeepTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 5 * maxDepth {
+	for range 500 {
 		if err := unix.Mkdirat(at, "d", 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 const (
@@ -12,6 +13,10 @@ const (
 	// NodeAnnotation is the annotation for the node of a PersistentVolume, as in
 	// rancher/local-path-provisioner.
 	NodeAnnotation = "local.path.provisioner/selected-node"
+	// Provisioner is the provisioner of the StorageClass, and ProvisionedBy the annotation of a
+	// PersistentVolume that names it.
+	Provisioner   = "rancher.io/local-path"
+	ProvisionedBy = "pv.kubernetes.io/provisioned-by"
 )
 
 // Inventory is what a node reports about its storage directory.
@@ -38,4 +43,27 @@ func PathOf(pv *corev1.PersistentVolume) string {
 		return filepath.Clean(pv.Spec.Local.Path)
 	}
 	return ""
+}
+
+// Name returns the name of the directory for a claim. The name of the PersistentVolume makes it
+// unique, so the rest can be truncated.
+func Name(pv, namespace, claim string) string {
+	name := pv + "_" + namespace + "_" + claim
+	return name[:min(len(name), MaxName)]
+}
+
+// Place makes a PersistentVolume of the type hostPath or local lead to a directory on a node. The
+// affinity requires the hostname label that the kubelet sets, which is the name of the node. It does
+// not use the current value of the label, because a node could change it to provide a path to pods on
+// other nodes.
+func Place(pv *corev1.PersistentVolume, node, path string) {
+	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, NodeAnnotation, node)
+	if pv.Spec.HostPath != nil {
+		pv.Spec.HostPath.Path = path
+	} else {
+		pv.Spec.Local.Path = path
+	}
+	pv.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+		MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}},
+	}}}}
 }

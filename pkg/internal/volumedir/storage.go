@@ -1,6 +1,7 @@
 package volumedir
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,9 @@ import (
 const MaxName = 255
 
 const markerSuffix = ".volume"
+
+// storageMode allows pods to open their volumes, but not to list others.
+const storageMode fs.FileMode = 0o701
 
 // validName matches <PersistentVolume>_<namespace>_<claim>.
 var validName = regexp.MustCompile(`^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}_[a-z0-9-]+_[a-z0-9.-]+$`)
@@ -63,6 +67,51 @@ func (s Storage) Mark(name string) error {
 		}
 	}
 	return nil
+}
+
+// Make creates the storage directory if needed.
+func (s Storage) Make() error {
+	if err := os.MkdirAll(s.dir, storageMode); err != nil {
+		return fmt.Errorf("create storage directory: %w", err)
+	}
+	if err := os.Chmod(s.dir, storageMode); err != nil {
+		return fmt.Errorf("set mode of storage directory: %w", err)
+	}
+	return nil
+}
+
+// Remove removes a volume and its data. If ctx is done before the end, a later call continues.
+func (s Storage) Remove(ctx context.Context, name string) error {
+	if err := s.removeBelow(ctx, name); err != nil {
+		return fmt.Errorf("remove volume %s: %w", filepath.Join(s.dir, name), err)
+	}
+	if err := s.Forget(name); err != nil {
+		return err
+	}
+	return s.Release(name)
+}
+
+// removeBelow removes a directory below the storage directory, if it exists.
+func (s Storage) removeBelow(ctx context.Context, name string) error {
+	storage, err := os.OpenRoot(s.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer storage.Close()
+	return removeTree(ctx, storage, name)
+}
+
+// CheckDisk returns an error if the disk of the volumes seems not to be mounted. It would hide a new
+// volume later.
+func (s Storage) CheckDisk() error {
+	absent, err := s.Absent()
+	if err == nil && absent {
+		return fmt.Errorf("all volumes in %s are missing: mount its disk, or run kelp doctor for other ways out", s.dir)
+	}
+	return err
 }
 
 // Forget removes the record and the marker of a deleted volume.

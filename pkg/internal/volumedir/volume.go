@@ -25,11 +25,13 @@ const (
 type Volume struct {
 	Path  string `json:"path"`
 	State State  `json:"state"`
+	// Held is set while a restore or a move keeps pods from mounting it.
+	Held bool `json:"held,omitempty"`
 }
 
 // Inspect returns the state of a volume. It changes nothing.
 func (s Storage) Inspect(name string) (Volume, error) {
-	v := Volume{Path: filepath.Join(s.dir, name), State: Present}
+	v := Volume{Path: filepath.Join(s.dir, name), State: Present, Held: atomicfile.Exists(s.holdFile(name))}
 	info, err := os.Stat(v.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -73,8 +75,11 @@ func (v Volume) Problem() string {
 
 // Err returns the problem of a volume with the ways out, or nil.
 func (v Volume) Err() error {
+	if v.Held {
+		return fmt.Errorf("volume %s is being restored or moved: kelp volume list shows the progress, and kelp volume cancel releases it", v.Path)
+	}
 	if v.State == Present {
 		return nil
 	}
-	return fmt.Errorf("%s: mount its disk; or restore the directory, or create an empty one with mode 0777, and run touch %s; or delete the claim", v.Problem(), Marker(v.Path))
+	return fmt.Errorf("%s: mount its disk; or run kelp volume restore; or restore the directory, or create an empty one with mode 0777, and run touch %s; or delete the claim", v.Problem(), Marker(v.Path))
 }

@@ -1,4 +1,4 @@
-package localstorage
+package volumedir
 
 import (
 	"context"
