@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
@@ -45,6 +46,7 @@ type subsystems struct {
 	options
 	balancer *loadbalancer.Balancer
 	tunnels  *tunnel.Agent
+	volumes  *volumes.Worker
 	reloader *reload.Reloader
 	status   http.Handler // health checks and metrics
 }
@@ -69,6 +71,8 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.status = metrics.Endpoints(s.snapshot, metricsSources(s))
 	handler.Handle("/", s.status)
 	handler.Handle(localstorage.NodePath, localstorage.NewVolumes(cfg.Paths().LocalStorage))
+	s.volumes = volumes.NewWorker(volumes.MachineOf(cfg), nil)
+	handler.Handle(volumes.NodePath, s.volumes)
 	handler.HandleFunc(servicelb.NodePath, servicelb.Listeners)
 	return s, nil
 }

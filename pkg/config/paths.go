@@ -70,6 +70,9 @@ type Paths struct {
 	ClusterFile        string // settings and servers of the cluster; exists after the machine joined
 	LastConfig         string // last valid configuration, with secrets, 0600
 	LocalStorage       string // volumes of the StorageClass local-path
+	VolumeCache        string // restic's copy of the indexes of volume backups
+	VolumeHooks        string // hooks that must run if kelp ends during a backup
+	VolumeRecovery     string // volumes that the next start restores after a snapshot restore
 	CertificateBackups string // certificates that a rotation replaced
 }
 
@@ -138,6 +141,9 @@ func (c Config) Paths() Paths {
 		ClusterFile:        data("agent", "cluster.json"),
 		LastConfig:         data("agent", "last-config.yaml"),
 		LocalStorage:       data("storage"),
+		VolumeCache:        data("agent", "restic-cache"),
+		VolumeHooks:        run("volume-hooks"),
+		VolumeRecovery:     data("server", "db", "volume-recovery.json"),
 		CertificateBackups: data("server", "tls-backups"),
 	}
 }

@@ -35,7 +35,7 @@ import (
 // components lists what a server runs.
 func components(s *subsystems) []supervisor.Component {
 	return slices.Concat(processComponents(s), datastoreComponents(s), afterMigrations(s, slices.Concat(
-		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), restoreComponents(s), leaderComponents(s), nodeComponents(s))))
+		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), restoreComponents(s), volumeJobs(s), leaderComponents(s), nodeComponents(s))))
 }
 
 func processComponents(s *subsystems) []supervisor.Component {
@@ -147,7 +147,7 @@ func snapshotSchedule(s *subsystems) supervisor.Component {
 // them can stop and start again.
 func leaderComponents(s *subsystems) []supervisor.Component {
 	kind := datastore.Kind(s.config)
-	list := slices.Concat(controllers(s), addons(s), gatewayComponents(s))
+	list := slices.Concat(controllers(s), addons(s), gatewayComponents(s), volumeOperations(s))
 	if !s.config.Snapshots.EveryServer {
 		list = append(list, snapshotSchedule(s))
 	}

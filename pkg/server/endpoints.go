@@ -50,6 +50,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{nodesPath, http.HandlerFunc(p.serveStatus), get},
 		{localstorage.ServerPath, p.forServers(localstorage.ServerPath, localstorage.NodePath, localstorage.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodGet, http.MethodPut, http.MethodDelete}},
 		filesEndpoint(s),
+		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
 	}

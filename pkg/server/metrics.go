@@ -16,6 +16,7 @@ func metricsSources(s *subsystems) metrics.Sources {
 	sources := metrics.Sources{
 		Starts: s.starts, Configuration: s.reloader.State, Requests: s.join.Requests, Tokens: s.join.Tokens,
 		Datastore: string(kind), Snapshots: func() metrics.Snapshots { return metrics.Snapshots(s.snapshots.Counts()) },
+		Volumes: volumeMetrics(s),
 		Tunnels: func() int { return len(s.tunnels.Nodes()) },
 		Leads:   func() bool { return kind == config.DatastoreSQLite || s.election.IsLeader() },
 		// The certificates are two dozen files.

@@ -65,6 +65,7 @@ type subsystems struct {
 	maintenance  *maintenance.Manager
 	documents    *state.Store
 	snapshots    *backup.Scheduler
+	volumes      volumeBackups
 
 	election   *election.Candidate
 	nodes      *nodecache.Cache
@@ -117,6 +118,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 			return rejoin.StepBack(ctx, cfg, newer, s.restart)
 		},
 	})
+	s.volumes = newVolumeBackups(s)
 	s.tunnels = tunnel.NewHub(s.tunnelOwner)
 	s.images = imagestore.NewServer(cfg, s.documents, s.join)
 	s.encryption = newEncryption(s)

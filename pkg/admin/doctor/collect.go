@@ -121,6 +121,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	if e.Server {
 		running.Go(func() { e.Cluster.Tunnels = observeTunnels(ctx, client, found.Nodes) })
 		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
+		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
 	running.Wait()

@@ -41,6 +41,7 @@ type Evidence struct {
 	Images      Images
 	Writes      []Write
 	Storage     []Storage
+	Volumes     Volumes
 }
 
 // component returns the status of a component of this machine, or an empty one if it is unknown.

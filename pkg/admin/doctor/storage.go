@@ -81,7 +81,8 @@ func missingVolume(node, namespace, claim string, v volumedir.Volume) Finding {
 	accept := command("touch", volumedir.Marker(v.Path))
 	return problem(subjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s/%s is missing on node %s, so its pods do not start", namespace, claim, node), v.Problem(),
 		"if its disk is not mounted, mount it: "+on(node, command("findmnt", "--target", filepath.Dir(v.Path))),
-		"or restore the directory from a backup, then "+on(node, accept),
+		"or restore its newest backup: "+command("kelp", "volume", "restore", namespace+"/"+claim),
+		"or restore the directory yourself, then "+on(node, accept),
 		"or continue without the data: "+on(node, command("mkdir", "-p", "-m", "0777", v.Path)+" && "+accept),
 		"or delete the claim and its pods: "+command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim))
 }

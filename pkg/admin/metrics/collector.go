@@ -43,6 +43,7 @@ type Sources struct {
 	Requests      func() map[counters.Key]uint64
 	Tokens        func() map[counters.Key]uint64
 	Snapshots     func() Snapshots
+	Volumes       func() []Volume
 	Datastore     string // its type, empty on an agent
 	Usage         func() Usage
 	Leads         func() bool
@@ -88,6 +89,7 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	counts(s, joinRequests, c.Requests)
 	counts(s, tokenUses, c.Tokens)
 	c.snapshots(s)
+	c.volumes(s)
 	c.datastore(s)
 	c.connections(s)
 }

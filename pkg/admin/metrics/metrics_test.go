@@ -44,6 +44,9 @@ func full() Sources {
 		Snapshots: func() Snapshots {
 			return Snapshots{Valid: 6, Saved: 7, Failed: 8, Duration: 9 * time.Second, Newest: now.Add(-time.Hour), Size: 10, Failing: true}
 		},
+		Volumes: func() []Volume {
+			return []Volume{{Namespace: "shop", Claim: "data", BackedUp: time.Unix(15, 0), Overdue: true, Used: 16, Requested: 17}}
+		},
 		Datastore: "etcd",
 		Usage: func() Usage {
 			return Usage{Size: 100, InUse: 75, Quota: 1000, DiskFree: 11, DiskSize: 12, HasLeader: true, Voters: 3, Learners: 1}
@@ -78,6 +81,7 @@ func TestEveryMetricIsServed(t *testing.T) {
 		"kelp_snapshots 6", "kelp_snapshots_made_total 7", "kelp_snapshot_failures_total 8", "kelp_snapshot_duration_seconds 9",
 		"kelp_snapshot_newest_size_bytes 10", "kelp_snapshot_failed 1",
 		`kelp_datastore_info{kind="etcd"} 1`, "kelp_datastore_fragmentation_ratio 0.25", "kelp_datastore_quota_bytes 1000",
+		`kelp_volume_backup_timestamp_seconds{namespace="shop",persistentvolumeclaim="data"} 15`, `kelp_volume_used_bytes{namespace="shop",persistentvolumeclaim="data"} 16`,
 		"kelp_etcd_has_leader 1", `kelp_etcd_members{role="voter"} 3`, `kelp_etcd_members{role="learner"} 1`,
 		"kelp_leader 1", `kelp_balancer_server_healthy{balancer="api",server="192.0.2.1:6443"} 1`, "kelp_tunnel_connections 14",
 	} {

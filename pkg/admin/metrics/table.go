@@ -59,6 +59,11 @@ var (
 	snapshotFailures = counter("kelp_snapshot_failures_total", "Number of scheduled snapshots that failed since kelp started.")
 	snapshotDuration = gauge("kelp_snapshot_duration_seconds", "Duration of the last scheduled snapshot, in seconds; 0 without one.")
 
+	volumeBackupTime  = gauge("kelp_volume_backup_timestamp_seconds", "Time of the newest backup of the local volume, as a Unix timestamp; 0 without one. Only the leader reports volumes.", "namespace", "persistentvolumeclaim")
+	volumeUnprotected = gauge("kelp_volume_backup_overdue", "1 if the last backup of the volume failed, its repository is damaged, or it missed two scheduled snapshots.", "namespace", "persistentvolumeclaim")
+	volumeUsed        = gauge("kelp_volume_used_bytes", "Space that the volume used at its newest backup, in bytes.", "namespace", "persistentvolumeclaim")
+	volumeRequested   = gauge("kelp_volume_requested_bytes", "Size that the claim of the volume requests, in bytes.", "namespace", "persistentvolumeclaim")
+
 	datastoreInfo     = gauge("kelp_datastore_info", "Type of the datastore as a label; the value is always 1.", "kind")
 	datastoreSize     = gauge("kelp_datastore_size_bytes", "Size of the database on this server, in bytes.")
 	datastoreInUse    = gauge("kelp_datastore_in_use_bytes", "Part of the database on this server that is in use, in bytes.")

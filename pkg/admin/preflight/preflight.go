@@ -94,6 +94,7 @@ func Inspect(cfg config.Config, role Role) Report {
 		add(checkSecurity(cfg, observeSecurity("/"))...)
 	}
 	add(checkSoftware(cfg, observeSoftware("/proc", "/etc"))...)
+	add(checkRestic(cfg)...)
 	add(checkProxies(observeProxies("/proc", r.Holder))...)
 	dir := datastoreDir(cfg, role)
 	if d, err := observeDisk(dir); err == nil && d.Usable() {

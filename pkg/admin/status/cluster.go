@@ -22,6 +22,7 @@ type Cluster struct {
 	Leader      string      `json:"leader,omitempty"` // server that holds the leader lease, if there are several
 	Certificate Certificate `json:"certificate,omitzero"`
 	Snapshots   Snapshots   `json:"snapshot,omitzero"`
+	Volumes     Volumes     `json:"volumes,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	// Hostname is the name of this machine if it was renamed after its node was registered.
 	Hostname string `json:"hostname,omitempty"`

@@ -54,6 +54,9 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	}
 	if c.Problem = apiProblem(components); c.Problem == "" {
 		running.Go(func() { found, c.Problem = list(ctx, cfg, server) })
+		if server {
+			running.Go(func() { c.Volumes = getVolumes(ctx, cfg) })
+		}
 	}
 	running.Wait()
 	c.add(found, members)

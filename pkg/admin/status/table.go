@@ -33,6 +33,9 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	if c.Datastore.Kind != "" && c.Problem == "" || c.Snapshots != (Snapshots{}) {
 		t.Row("snapshots", c.Snapshots.line(now))
 	}
+	if c.Volumes.Total > 0 {
+		t.Row("volumes", c.Volumes.line())
+	}
 	if c.Upgrade.Name != "" {
 		t.Row("cluster upgrade", c.Upgrade.line())
 	}

@@ -28,6 +28,8 @@ const (
 	SnapshotSchedule = "snapshot-schedule"
 	SnapshotUpload   = "snapshot-upload"
 	SnapshotRestore  = "snapshot-restore"
+	VolumeJobs       = "volume-jobs"       // copies the data of this machine's volumes
+	VolumeOperations = "volume-operations" // backs up, restores and moves volumes
 )
 
 // Cluster membership, certificates and upgrades.

@@ -1,0 +1,81 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+)
+
+// Volumes are the local volumes of the cluster, with their sizes and backups.
+type Volumes struct {
+	List   []volumes.Status
+	Restic map[string]string // why a node cannot run restic
+	Err    string
+}
+
+func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.PersistentVolume) (v Volumes) {
+	if !slices.ContainsFunc(all, func(pv corev1.PersistentVolume) bool { return volumedir.NodeOf(&pv) != "" }) {
+		return v
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	defer cancel()
+	cluster, err := volumes.Open(cfg)
+	if err == nil {
+		defer cluster.Close()
+		v.List, err = cluster.List(ctx, cfg.Snapshots)
+	}
+	if err != nil {
+		return Volumes{Err: err.Error()}
+	}
+	v.Restic = cluster.Measure(ctx, v.List)
+	return v
+}
+
+// checkVolumeBackups reports volumes that are lost, have no recent backup, or have outgrown their claim.
+func checkVolumeBackups(e Evidence) (list []Finding) {
+	if e.Volumes.Err != "" {
+		return []Finding{unknown(subjectVolumes, "the sizes and backups of volumes were not checked: "+e.Volumes.Err)}
+	}
+	for _, node := range slices.Sorted(maps.Keys(e.Volumes.Restic)) {
+		if slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool {
+			return s.Node == node && !s.Excluded && (e.Config.Snapshots.Volumes || s.Unprotected != "" || s.Operation != "")
+		}) {
+			list = append(list, problem(subjectVolumes, "node "+node+" cannot back up or restore its volumes", e.Volumes.Restic[node], on(node, "apt-get install restic")))
+		}
+	}
+	for _, s := range e.Volumes.List {
+		list = append(list, checkVolume(s)...)
+	}
+	return list
+}
+
+func checkVolume(s volumes.Status) (list []Finding) {
+	name := "the volume of PersistentVolumeClaim " + s.Claim
+	switch {
+	case s.Operation != "":
+		list = append(list, warning(subjectVolumes, name+" is being restored or moved", s.Operation, "to cancel that: "+command("kelp", "volume", "cancel", s.Claim)))
+	case s.Lost && s.Last != nil:
+		list = append(list, problem(subjectVolumes, name+" is on node "+s.Node+", which has left the cluster", s.Failed, "restore it on another node: kelp volume restore --lost"))
+	case s.Lost:
+		namespace, claim, _ := strings.Cut(s.Claim, "/")
+		list = append(list, warning(subjectVolumes, name+" is on node "+s.Node+", which has left the cluster", "it has no backup",
+			"join a machine with that name and the volume's directory",
+			"or continue without the data: "+command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim)))
+	case s.Unprotected != "":
+		list = append(list, warning(subjectVolumes, name+" has no recent backup", s.Unprotected, "correct the cause, then: "+command("kelp", "volume", "backup", s.Claim)))
+	}
+	if s.Oversized() {
+		list = append(list, warning(subjectVolumes, name+" is larger than requested",
+			fmt.Sprintf("it uses %s on node %s, and the claim requests %s", volumes.Size(s.Used), s.Node, volumes.Size(s.Requested)),
+			"the size is not enforced: delete data, or check that the node's disk has room"))
+	}
+	return list
+}

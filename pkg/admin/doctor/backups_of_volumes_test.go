@@ -1,0 +1,28 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+)
+
+func TestVolumeBackupsAreDiagnosed(t *testing.T) {
+	t.Parallel()
+	for want, s := range map[string]volumes.Status{
+		"[]":                         {Node: "bare"}, // no backups are configured, so restic is not needed
+		"apt-get install restic":     {Node: "bare", Unprotected: "snapshot one lacks it"},
+		"has no recent backup":       {Unprotected: "it was never backed up"},
+		"kelp volume restore --lost": {Lost: true, Last: &volumes.Backup{}},
+		"it has no backup":           {Lost: true},
+		"kelp volume cancel":         {Lost: true, Operation: "restore"},
+		"it uses 2Ki":                {Used: 2048, Requested: 1024},
+	} {
+		s.Claim = "shop/data"
+		e := Evidence{Volumes: Volumes{List: []volumes.Status{s}, Restic: map[string]string{"bare": "restic is not installed"}}}
+		if got := fmt.Sprint(checkVolumeBackups(e)); !strings.Contains(got, want) {
+			t.Errorf("%+v: %q is not in %s", s, want, got)
+		}
+	}
+}

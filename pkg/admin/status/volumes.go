@@ -1,0 +1,68 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// volumesTimeout limits the requests for volumes, which are a small part of the status.
+const volumesTimeout = 3 * time.Second
+
+// Volumes counts the local volumes of a cluster that backs them up.
+type Volumes struct {
+	Total       int `json:"total"`
+	BackedUp    int `json:"backedUp"`
+	Unprotected int `json:"unprotected,omitempty"` // without a recent backup
+	Oversized   int `json:"oversized,omitempty"`   // at their last backup
+	Busy        int `json:"busy,omitempty"`        // being restored or moved
+	Lost        int `json:"lost,omitempty"`        // on a node that has left the cluster
+}
+
+// getVolumes returns the zero value if volumes are not backed up, or if that cannot be read.
+func getVolumes(ctx context.Context, cfg config.Config) Volumes {
+	ctx, cancel := context.WithTimeout(ctx, volumesTimeout)
+	defer cancel()
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return Volumes{}
+	}
+	defer cluster.Close()
+	list, _ := cluster.ListIfUsed(ctx, cfg.Snapshots) // other lines report the datastore and the API
+	return countVolumes(list)
+}
+
+func countVolumes(list []volumes.Status) Volumes {
+	v := Volumes{Total: len(list)}
+	for _, s := range list {
+		for count, applies := range map[*int]bool{
+			&v.BackedUp: s.Last != nil, &v.Unprotected: s.Unprotected != "", &v.Oversized: s.Oversized(), &v.Busy: s.Operation != "", &v.Lost: s.Lost && s.Operation == "",
+		} {
+			if applies {
+				*count++
+			}
+		}
+	}
+	return v
+}
+
+func (v Volumes) line() string {
+	parts := []string{fmt.Sprintf("%d of %d have a backup", v.BackedUp, v.Total)}
+	add := func(count int, text string) {
+		if count > 0 {
+			parts = append(parts, fmt.Sprint(count, " ", text))
+		}
+	}
+	add(v.Unprotected, "without a recent backup")
+	add(v.Oversized, "larger than requested")
+	add(v.Busy, "being restored or moved")
+	add(v.Lost, "on a node that has left")
+	if len(parts) == 1 {
+		return parts[0]
+	}
+	return strings.Join(parts, ", ") + ": see kelp volume list"
+}

@@ -1,0 +1,159 @@
+package volumes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+)
+
+// backupRun is the backup of all volumes of a set.
+type backupRun struct {
+	*controller
+	op      *operation
+	request BackupRequest
+	known   map[string][]repository // by volume, at the start
+	total   int
+
+	mu  sync.Mutex
+	set Set
+}
+
+// backUp creates the set of an operation. Volumes that an earlier leader has added are not copied again.
+func (c *controller) backUp(ctx, wanted context.Context, op *operation) error {
+	b := &backupRun{controller: c, op: op, request: *op.Backup, known: map[string][]repository{}}
+	b.set = Set{Name: b.request.Name, Location: b.request.To, Standalone: b.request.Standalone, Started: op.Submitted}
+	var byNode map[string][]volume
+	err := c.retry(wanted, func() (err error) {
+		if err = b.store(wanted); err == nil {
+			byNode, err = b.plan(wanted)
+		}
+		return err
+	})
+	var nodes errgroup.Group
+	nodes.SetLimit(parallel)
+	for _, list := range byNode {
+		nodes.Go(func() error { b.onNode(wanted, list); return nil })
+	}
+	_ = nodes.Wait() // failures are in the set
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	slices.SortFunc(b.set.Lacking, func(a, b Lack) int { return cmp.Compare(a.Claim, b.Claim) })
+	b.set.Finished = time.Now()
+	if err := errors.Join(err, context.Cause(wanted), c.retry(ctx, func() error { return b.store(ctx) })); err != nil {
+		return err
+	}
+	log.G(ctx).WithField("name", b.set.Name).WithField("count", b.set.Volumes).WithField("size", b.set.Bytes).Info("backed up volumes")
+	return nil
+}
+
+func (b *backupRun) store(ctx context.Context) error {
+	return state.Update(ctx, b.documents, setsDir+"/"+b.set.Name, func(now *Set) error {
+		if now.Finished.IsZero() {
+			*now = b.set
+		}
+		return nil
+	})
+}
+
+// plan returns the volumes that the set still needs, by node.
+func (b *backupRun) plan(ctx context.Context) (map[string][]volume, error) {
+	all, err := b.volumes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	repositories, err := b.repositories(ctx)
+	if err != nil {
+		return nil, err
+	}
+	done := map[string]Backup{}
+	for _, r := range repositories {
+		b.known[r.Volume] = append(b.known[r.Volume], r)
+		if i := slices.IndexFunc(r.Backups, func(x Backup) bool { return x.Set == b.set.Name }); i >= 0 {
+			done[r.Volume] = r.Backups[i]
+		}
+	}
+	byNode := map[string][]volume{}
+	for _, v := range all {
+		if named := b.request.Claims; len(named) == 0 && !v.wanted() || len(named) > 0 && !slices.Contains(named, v.name()) {
+			continue
+		}
+		b.total++
+		if earlier, found := done[v.pv.Name]; found {
+			b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+earlier.Bytes
+		} else {
+			byNode[v.node()] = append(byNode[v.node()], v)
+		}
+	}
+	return byNode, nil
+}
+
+// onNode backs up the volumes of a node, one group after another.
+func (b *backupRun) onNode(ctx context.Context, left []volume) {
+	var down error
+	if gone, _ := b.gone(ctx, left[0].node()); gone { // after an error, the jobs find out
+		down = fmt.Errorf("node %s %w: run kelp volume restore --lost", left[0].node(), errGone)
+	}
+	for len(left) > 0 && ctx.Err() == nil {
+		members, results, err := left[:1], map[string]outcome{}, down
+		if down == nil {
+			_ = b.retry(ctx, func() error {
+				if members, err = b.copyGroup(ctx, left, results); errors.Is(err, errUnreachable) {
+					down = err
+					return nil
+				}
+				return err
+			})
+		}
+		for _, v := range members {
+			result, found := results[v.pv.Name]
+			if !found {
+				result.err = cmp.Or(err, context.Cause(ctx))
+			}
+			b.add(ctx, v, result)
+		}
+		left = slices.DeleteFunc(slices.Clone(left), func(v volume) bool { return slices.Contains(members, v) })
+	}
+}
+
+// outcome is the backup of a volume, or why there is none.
+type outcome struct {
+	backup Backup
+	err    error
+}
+
+// add adds a volume to the set, or to what it lacks.
+func (b *backupRun) add(ctx context.Context, v volume, result outcome) {
+	if ctx.Err() != nil && result.err != nil {
+		return
+	}
+	if result.err != nil {
+		log.G(ctx).WithError(result.err).WithField("name", v.name()).WithField("node", v.node()).Warn("failed to back up volume")
+		b.event(ctx, v.name(), true, "VolumeBackupFailed", fmt.Sprintf("snapshot %s lacks this volume: %v", b.request.Name, result.err))
+	} else if requested := v.shape().Bytes; result.backup.Used > requested {
+		b.event(ctx, v.name(), true, "VolumeLargerThanRequested", fmt.Sprintf("the volume uses %s, and its claim requests %s", Size(result.backup.Used), Size(requested)))
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if result.err != nil {
+		b.set.Lacking = append(b.set.Lacking, Lack{Claim: v.name(), Node: v.node(), Reason: reason(result.err.Error())})
+	} else {
+		b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+result.backup.Bytes
+	}
+}
+
+func (b *backupRun) showProgress(ctx context.Context, v volume, r report) {
+	b.mu.Lock()
+	done := b.set.Volumes + len(b.set.Lacking)
+	b.mu.Unlock()
+	b.show(ctx, b.op, "%d of %d volumes done, backing up %s%s", done, b.total, v.name(), copiedSoFar(r))
+}

@@ -1,0 +1,126 @@
+package volumes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// Bucket is the object store of a server's configuration.
+type Bucket struct {
+	Client   *minio.Client
+	Endpoint string // as in s3.endpoint
+	Region   string
+}
+
+// bucketAge is how long a client is used. Then its credentials are read again.
+const bucketAge = time.Minute
+
+// Stores opens the repositories that a server can reach.
+type Stores struct {
+	open func(context.Context) (Bucket, error)
+
+	mu     sync.Mutex
+	bucket Bucket
+	opened time.Time
+}
+
+// NewStores returns the Stores of a server. It calls open when a repository is in a bucket.
+func NewStores(open func(context.Context) (Bucket, error)) *Stores { return &Stores{open: open} }
+
+// of returns the store of a repository.
+func (s *Stores) of(ctx context.Context, at Location, name string, a access) (store, error) {
+	bucket, folder, ok := at.bucket()
+	if !ok {
+		return directory{path: filepath.Join(at.Path, Folder, name), mayFill: a == accessDelete}, nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.bucket.Client == nil || time.Since(s.opened) > bucketAge {
+		b, err := s.open(ctx)
+		if err != nil {
+			return nil, err
+		}
+		s.bucket, s.opened = b, time.Now()
+	}
+	return objects{client: s.bucket.Client, bucket: bucket, prefix: path.Join(folder, Folder, name) + "/"}, nil
+}
+
+// objects is a store in a bucket.
+type objects struct {
+	client         *minio.Client
+	bucket, prefix string
+}
+
+// explain adds the object to an error, and turns that for a missing one into fs.ErrNotExist.
+func (o objects) explain(name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		err = fs.ErrNotExist
+	}
+	return fmt.Errorf("s3://%s/%s%s: %w", o.bucket, o.prefix, name, err)
+}
+
+func (o objects) put(ctx context.Context, name string, content io.Reader, size int64) error {
+	// One request without a buffer. restic repeats it if it fails.
+	_, err := o.client.PutObject(ctx, o.bucket, o.prefix+name, content, size, minio.PutObjectOptions{
+		ContentType: "application/octet-stream", DisableMultipart: true, DisableContentSha256: true,
+	})
+	return o.explain(name, err)
+}
+
+func (o objects) get(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	var opts minio.GetObjectOptions
+	if length > 0 {
+		opts.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
+	} else if offset > 0 {
+		opts.Set("Range", fmt.Sprintf("bytes=%d-", offset))
+	}
+	body, _, _, err := minio.Core{Client: o.client}.GetObject(ctx, o.bucket, o.prefix+name, opts)
+	return body, o.explain(name, err)
+}
+
+func (o objects) size(ctx context.Context, name string) (int64, error) {
+	info, err := o.client.StatObject(ctx, o.bucket, o.prefix+name, minio.StatObjectOptions{})
+	return info.Size, o.explain(name, err)
+}
+
+func (o objects) list(ctx context.Context, dir string, each func(string, int64) error) error {
+	if dir != "" {
+		dir += "/"
+	}
+	for object := range o.client.ListObjectsIter(ctx, o.bucket, minio.ListObjectsOptions{Prefix: o.prefix + dir, Recursive: true}) {
+		if object.Err != nil {
+			return o.explain(dir, object.Err)
+		}
+		if strings.HasSuffix(object.Key, "/") {
+			continue // some stores list directories
+		}
+		if err := each(strings.TrimPrefix(object.Key, o.prefix), object.Size); err != nil {
+			return err
+		}
+	}
+	return ctx.Err() // the iterator ends without an error then
+}
+
+func (o objects) remove(ctx context.Context, name string) error {
+	if err := o.explain(name, o.client.RemoveObject(ctx, o.bucket, o.prefix+name, minio.RemoveObjectOptions{})); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+func (o objects) destroy(ctx context.Context) error {
+	return o.list(ctx, "", func(name string, _ int64) error { return o.remove(ctx, name) })
+}

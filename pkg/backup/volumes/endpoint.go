@@ -1,0 +1,139 @@
+package volumes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net/http"
+	"regexp"
+
+	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+)
+
+// repositoryPath is the path of the repositories on servers. The names of a repository and of a
+// grant follow.
+const repositoryPath = "/v1-kelp/volume-repositories/"
+
+// secretsFile is the path below a grant at which a machine gets its secrets.
+const secretsFile = "secrets"
+
+// validRepository matches the names of repositories.
+var validRepository = regexp.MustCompile(`^[a-z0-9-]{1,100}$`)
+
+// errNotGranted reports a request that the current grant of a repository does not allow.
+var errNotGranted = errors.New("this machine has no such access to the repository")
+
+// secrets are what a machine needs for a job, and must not be in the audit log.
+type secrets struct {
+	Password string    `json:"password"`
+	Pods     []podPlan `json:"pods,omitempty"`
+}
+
+// Endpoint serves repositories to the restic of machines, in restic's REST protocol.
+type Endpoint struct {
+	Documents *state.Store
+	Stores    *Stores
+	// Identify returns the machine in the client certificate of a request, "" if there is none.
+	Identify func(*http.Request) string
+}
+
+// Register registers the endpoint with a function like http.ServeMux.Handle.
+func (e *Endpoint) Register(handle func(pattern string, h http.Handler)) {
+	handle(repositoryPath+"{repository}/{grant}/{file...}", e)
+}
+
+// ServeHTTP implements http.Handler.
+func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	machine := e.Identify(r)
+	if machine == "" {
+		http.Error(w, "only machines of the cluster can use repositories, with their certificate", http.StatusUnauthorized)
+		return
+	}
+	granted := func() (repository, error) {
+		return e.granted(r.Context(), r.PathValue("repository"), r.PathValue("grant"), machine)
+	}
+	repo, err := granted()
+	var files store
+	if err == nil {
+		files, err = e.Stores.of(r.Context(), repo.Location, repo.Name, repo.Grant.Access)
+	}
+	switch {
+	case err != nil:
+	case r.PathValue("file") == secretsFile:
+		err = e.serveSecrets(w, r, repo, files)
+	default:
+		err = session{files, repo.Grant.Access, func() error { _, err := granted(); return err }}.serve(w, r)
+	}
+	if err == nil {
+		return
+	}
+	status := statusOf(err)
+	if status >= http.StatusInternalServerError && repo.Grant != nil && r.Context().Err() == nil {
+		e.recordProblem(r.Context(), repo, err)
+	}
+	http.Error(w, err.Error(), status)
+}
+
+// granted returns a repository if a machine has its current grant.
+func (e *Endpoint) granted(ctx context.Context, name, id, machine string) (repository, error) {
+	if !validRepository.MatchString(name) {
+		return repository{}, errNotGranted
+	}
+	r, err := state.Get[repository](ctx, e.Documents, repository{Name: name}.document())
+	if err != nil {
+		return repository{}, err
+	}
+	if r.Grant == nil || r.Grant.ID != id || r.Grant.Machine != machine {
+		return repository{}, errNotGranted
+	}
+	return r, nil
+}
+
+// serveSecrets also checks the storage, because restic would try for up to a quarter of an hour.
+func (e *Endpoint) serveSecrets(w http.ResponseWriter, r *http.Request, repo repository, files store) error {
+	if _, err := files.size(r.Context(), configFile); err != nil && (repo.Created || !errors.Is(err, fs.ErrNotExist)) {
+		return err
+	}
+	password, err := e.Documents.Open(repo.document(), passwordField, repo.Password)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(secrets{Password: string(password), Pods: repo.Grant.Pods}) // the client may have disconnected
+	return nil
+}
+
+// recordProblem passes the first error of the storage to the leader.
+func (e *Endpoint) recordProblem(ctx context.Context, repo repository, problem error) {
+	if repo.Grant.Problem != "" {
+		return
+	}
+	log.G(ctx).WithError(problem).WithField("name", repo.Claim).Warn("failed to access volume backups")
+	_ = state.Update(ctx, e.Documents, repo.document(), func(now *repository) error { // the job fails without it, too
+		if now.Grant == nil || now.Grant.ID != repo.Grant.ID {
+			return errNotGranted
+		}
+		now.Grant.Problem = problem.Error()
+		return nil
+	})
+}
+
+func statusOf(err error) int {
+	switch {
+	case errors.Is(err, errNotGranted):
+		return http.StatusForbidden
+	case errors.Is(err, errBadRequest):
+		return http.StatusBadRequest
+	case errors.Is(err, errRange):
+		return http.StatusRequestedRangeNotSatisfiable
+	case errors.Is(err, fs.ErrNotExist):
+		return http.StatusNotFound
+	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
+		return http.StatusInsufficientStorage
+	}
+	return http.StatusInternalServerError
+}

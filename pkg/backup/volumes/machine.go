@@ -1,0 +1,141 @@
+package volumes
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/backup/restic"
+	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// secretsTimeout limits the request for the secrets of a job, for which a server checks its bucket.
+const secretsTimeout = time.Minute
+
+// errNoRepository reports a repository that is no longer in its storage.
+var errNoRepository = errors.New("the repository is missing")
+
+// Machine is what jobs need to know about this machine.
+type Machine struct {
+	name     string
+	paths    config.Paths
+	caFile   string
+	identity pki.Files // of the node, which servers have even without an agent
+	// serverURL returns where this machine reaches a server.
+	serverURL func(name string) (string, error)
+	// exec runs a hook.
+	exec func(context.Context, hook) error
+	// cgroups is where the cgroup file systems are mounted.
+	cgroups string
+}
+
+// MachineOf returns the Machine with a configuration.
+func MachineOf(cfg config.Config) Machine {
+	paths := cfg.Paths()
+	return Machine{
+		name: cfg.Node.Name, paths: paths, caFile: pki.CAFiles(paths, pki.ServerCA).Cert, identity: pki.FilesOf(paths, pki.Kubelet),
+		exec: execThrough(paths.ContainerdSocket), cgroups: "/sys/fs/cgroup",
+		serverURL: func(name string) (string, error) {
+			if name == cfg.Node.Name {
+				return pki.ServerURL(cfg), nil
+			}
+			known, _, err := membership.Read(paths)
+			if err != nil {
+				return "", err
+			}
+			i := slices.IndexFunc(known.Servers, func(s membership.Server) bool { return s.Name == name })
+			if i < 0 {
+				return "", fmt.Errorf("the backups are on %s, which is not a server of the cluster", name)
+			}
+			return "https://" + known.Servers[i].API, nil
+		},
+	}
+}
+
+// findRestic returns this machine's restic.
+func (m Machine) findRestic(ctx context.Context) (restic.Program, error) {
+	p, err := restic.Find(ctx, m.paths.Bin)
+	if err != nil {
+		return p, fmt.Errorf("%w on %s: %s", err, m.name, restic.InstallHint)
+	}
+	return p, nil
+}
+
+// open returns the repository of a target, and the pods to prepare for a backup.
+func (t *task) open(ctx context.Context, at target) (restic.Repository, []podPlan, error) {
+	r := restic.Repository{CAFile: t.caFile, Urgent: t.Urgent, Progress: t.progress}
+	var err error
+	if r.Program, err = t.findRestic(ctx); err != nil {
+		return r, nil, err
+	}
+	server, err := t.serverURL(at.Location.Server)
+	if err != nil {
+		return r, nil, err
+	}
+	for _, file := range []string{t.identity.Cert, t.identity.Key} {
+		pem, err := os.ReadFile(file)
+		if err != nil {
+			return r, nil, fmt.Errorf("read node certificate: %w", err)
+		}
+		r.Identity = append(append(r.Identity, pem...), '\n')
+	}
+	url := server + repositoryPath + at.Repository + "/" + at.Grant + "/"
+	s, err := fetchSecrets(ctx, url+secretsFile, r.CAFile, r.Identity)
+	if err != nil {
+		return r, nil, fmt.Errorf("open backups through server %s: %w", at.Location.Server, err)
+	}
+	r.URL, r.Password = "rest:"+url, s.Password
+	if checkSpace(filepath.Dir(t.paths.VolumeCache), 0) == nil { // a node with a full disk needs its backup most
+		r.CacheDir = t.paths.VolumeCache
+	}
+	return r, s.Pods, nil
+}
+
+func fetchSecrets(ctx context.Context, url, caFile string, identity []byte) (s secrets, err error) {
+	ca, err := os.ReadFile(caFile)
+	if err != nil {
+		return s, err
+	}
+	own, err := tls.X509KeyPair(identity, identity)
+	if err != nil {
+		return s, err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	client := http.Client{Timeout: secretsTimeout, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
+		RootCAs: roots, Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12, VerifyConnection: pki.VerifyAPIServer,
+	}}}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	if err != nil {
+		return s, err
+	}
+	res, err := client.Do(req)
+	if err != nil {
+		return s, errors.Unwrap(err) // without the URL
+	}
+	defer res.Body.Close()
+	if res.StatusCode == http.StatusOK {
+		return s, json.NewDecoder(res.Body).Decode(&s)
+	}
+	text, _ := io.ReadAll(io.LimitReader(res.Body, 1<<10)) // the status is enough without it
+	reason := strings.TrimSpace(string(text))
+	switch {
+	case res.StatusCode != http.StatusNotFound:
+		return s, errors.New(reason)
+	case res.Header.Get("Content-Type") == "application/json":
+		return s, errors.New("its version of kelp has no volume backups: upgrade it")
+	}
+	return s, fmt.Errorf("%w: %s", errNoRepository, reason)
+}

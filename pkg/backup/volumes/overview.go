@@ -1,0 +1,173 @@
+package volumes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/robfig/cron/v3"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// Status is a local volume with its backups.
+type Status struct {
+	Claim     string `json:"claim"` // namespace/name
+	Volume    string `json:"volume"`
+	Node      string `json:"node"`
+	Requested int64  `json:"requested"` // bytes
+	// Used is the space on the disk, in bytes: now if it was measured, else at the last backup, else -1.
+	Used     int64   `json:"used"`
+	Excluded bool    `json:"excluded,omitempty"`
+	Lost     bool    `json:"lost,omitempty"` // its node has left the cluster
+	Last     *Backup `json:"lastBackup,omitempty"`
+	// Unprotected is why the volume has no recent backup although it should, or "".
+	Unprotected string `json:"unprotected,omitempty"`
+	// Operation is the progress of a restore or move, and Failed why the last one failed.
+	Operation string `json:"operation,omitempty"`
+	Failed    string `json:"failed,omitempty"`
+
+	directory string
+}
+
+// Oversized reports whether the volume uses more than its claim requests.
+func (s Status) Oversized() bool { return s.Used > s.Requested }
+
+// ListIfUsed is List, but returns nothing if the cluster has never backed up or moved a volume.
+func (c *Cluster) ListIfUsed(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
+	if !cfg.Volumes {
+		// The last operation is never deleted.
+		if operations, err := c.operations(ctx); len(operations) == 0 {
+			return nil, err
+		}
+	}
+	return c.List(ctx, cfg)
+}
+
+// List returns the volumes, sorted by claim. It sends no requests to nodes.
+func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
+	volumes, err := c.volumes(ctx)
+	if err != nil || len(volumes) == 0 {
+		return nil, err
+	}
+	h := history{now: time.Now(), config: cfg, newest: map[string]stored{}}
+	if h.sets, err = c.Sets(ctx); err != nil {
+		return nil, err
+	}
+	if h.operations, err = c.operations(ctx); err != nil {
+		return nil, err
+	}
+	all, err := c.repositories(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range slices.Backward(backupsOf(all, func(repository) bool { return true })) {
+		h.newest[b.repository.Volume] = b
+	}
+	var list []Status
+	gone := map[string]bool{}
+	for _, v := range volumes {
+		if _, known := gone[v.node()]; !known {
+			if gone[v.node()], err = c.gone(ctx, v.node()); err != nil {
+				return nil, err
+			}
+		}
+		s := h.statusOf(v)
+		s.Lost = gone[v.node()]
+		list = append(list, s)
+	}
+	return list, nil
+}
+
+// history is what the cluster state says about volumes.
+type history struct {
+	now        time.Time
+	config     config.Snapshots
+	sets       []Set
+	operations map[string]operation
+	newest     map[string]stored // by volume
+}
+
+func (h history) statusOf(v volume) Status {
+	s := Status{Claim: v.name(), Volume: v.pv.Name, Node: v.node(), Requested: v.shape().Bytes, Used: -1, Excluded: !v.wanted(), directory: v.directory()}
+	if b, found := h.newest[v.pv.Name]; found {
+		s.Last, s.Used = &b.Backup, b.Used
+	}
+	switch op := h.operations[transferName(s.Claim)]; {
+	case op.active():
+		s.Operation = string(op.Kind)
+		if op.Progress != "" {
+			s.Operation += ": " + op.Progress
+		}
+	case op.Error != "" && h.now.Sub(op.Finished) < keepFinished && op.Error != errCanceled.Error():
+		s.Failed = fmt.Sprintf("the %s failed: %s", op.Kind, op.Error)
+	}
+	if !s.Excluded {
+		s.Unprotected = h.unprotected(v)
+	}
+	return s
+}
+
+// unprotected returns why a volume has no recent backup: the last attempt failed, its repository is
+// damaged, or two scheduled snapshots have passed.
+func (h history) unprotected(v volume) string {
+	last, found := h.newest[v.pv.Name]
+	since := v.claim.CreationTimestamp.Time
+	if found {
+		since = last.Time
+	}
+	for _, set := range slices.Backward(h.sets) {
+		if i := slices.IndexFunc(set.Lacking, func(l Lack) bool { return l.Claim == v.name() }); i >= 0 && set.Finished.After(since) {
+			return fmt.Sprintf("snapshot %s lacks it: %s", set.Name, set.Lacking[i].Reason)
+		}
+	}
+	if last.repository.Problem != "" {
+		return "its repository is damaged: " + last.repository.Problem
+	}
+	schedule, err := cron.ParseStandard(h.config.Schedule)
+	if err != nil || !h.config.Volumes || h.config.Disable || h.now.Before(schedule.Next(schedule.Next(since)).Add(time.Duration(h.config.Jitter))) {
+		return ""
+	}
+	if !found {
+		return "it was never backed up"
+	}
+	return "its last backup is from " + since.UTC().Format(time.RFC3339)
+}
+
+// Measure sets the space that the volumes use now, if their nodes respond before ctx is done. It
+// returns why nodes cannot run restic, by node.
+func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string {
+	hasty := *c
+	hasty.patience = 0
+	byNode := map[string][]*Status{}
+	for i := range list {
+		if s := &list[i]; !s.Lost {
+			byNode[s.Node] = append(byNode[s.Node], s)
+		}
+	}
+	var mu sync.Mutex
+	problems := map[string]string{}
+	var nodes errgroup.Group
+	nodes.SetLimit(32)
+	for node, volumes := range byNode {
+		nodes.Go(func() error {
+			r, _ := hasty.call(ctx, node, job{Kind: jobMeasure}, nil) // the sizes of the last backups remain
+			for _, s := range volumes {
+				if used, found := r.Used[s.directory]; found {
+					s.Used = used
+				}
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if r.Restic != "" {
+				problems[node] = reason(r.Restic)
+			}
+			return nil
+		})
+	}
+	_ = nodes.Wait() // none fails
+	return problems
+}

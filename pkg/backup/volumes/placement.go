@@ -1,0 +1,124 @@
+package volumes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// place returns the node for a volume: the one that the user named, else its previous one, else the
+// one that suits best.
+func (c *Cluster) place(ctx context.Context, named, previous string, volumes []volume) (string, error) {
+	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return "", fmt.Errorf("list nodes: %w", err)
+	}
+	if named != "" {
+		if !slices.ContainsFunc(nodes.Items, func(n corev1.Node) bool { return n.Name == named }) {
+			return "", fmt.Errorf("there is no node %q: kelp node list shows them", named)
+		}
+		return named, nil
+	}
+	if gone, err := c.gone(ctx, previous); err != nil || !gone {
+		return previous, err
+	}
+	return emptiest(nodes.Items, volumes)
+}
+
+// emptiest returns the ready node with the fewest volumes. It prefers those that accept all pods.
+func emptiest(nodes []corev1.Node, volumes []volume) (string, error) {
+	cost := map[string]int{}
+	for _, v := range volumes {
+		cost[v.node()]++
+	}
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return !isReady(&n) })
+	if len(nodes) == 0 {
+		return "", errors.New("no node is ready")
+	}
+	for _, n := range nodes {
+		if n.Spec.Unschedulable || slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }) {
+			cost[n.Name] += len(volumes) + 1
+		}
+	}
+	return slices.MinFunc(nodes, func(a, b corev1.Node) int { return cmp.Or(cost[a.Name]-cost[b.Name], cmp.Compare(a.Name, b.Name)) }).Name, nil
+}
+
+// RestoreLost restores the volumes of all nodes that have left the cluster from their newest backups,
+// or from those of r.Snapshot. The volumes of one node stay together, because a pod may use several.
+func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, progress func(string)) ([]Result, error) {
+	all, err := c.repositories(ctx)
+	if err != nil {
+		return nil, err
+	}
+	volumes, err := c.volumes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var results []Result
+	var begun []operation
+	targets := map[string]string{}
+	for _, v := range volumes {
+		t, err := c.transferOf(ctx, v)
+		if v.ephemeral() || err == nil && !t.Lost {
+			continue
+		}
+		var b stored
+		if err == nil {
+			b, err = c.choose(ctx, backupsOf(all, func(x repository) bool { return x.Volume == v.pv.Name }), r.Snapshot)
+		}
+		if err == nil && targets[t.Source] == "" {
+			targets[t.Source], err = c.place(ctx, r.Node, t.Source, volumes)
+		}
+		var op operation
+		if err == nil {
+			t.Target, t.Repository, t.Backup = targets[t.Source], b.repository.Name, b.Backup
+			op, err = c.begin(ctx, kindRestore, t)
+		}
+		if err != nil {
+			results = append(results, Result{Claim: v.name(), Err: err})
+		} else {
+			begun = append(begun, op)
+		}
+	}
+	for _, op := range begun {
+		results = append(results, c.result(ctx, op, nil, func(text string) { progress(op.Transfer.Claim + ": " + text) }))
+	}
+	return results, ctx.Err()
+}
+
+// Cancel ends the restore or move of a claim, unless that has replaced the data, and waits for its end.
+// Without one, it releases the volume, which stays held if a snapshot from before the operation is
+// restored. Progress may be nil.
+func (c *Cluster) Cancel(ctx context.Context, claim string, progress func(string)) error {
+	op, err := c.operation(ctx, transferName(claim))
+	if err != nil {
+		return err
+	}
+	if op.active() {
+		if err := c.update(ctx, &op, func(o *operation) { o.Cancel = true }); err != nil {
+			return err
+		}
+		switch op, err = c.wait(ctx, op, progress); {
+		case op.active():
+			return err
+		case op.Error == "":
+			return fmt.Errorf("too late: the %s has finished", op.Kind)
+		}
+		return nil
+	}
+	volumes, err := c.volumes(ctx)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
+	if i < 0 {
+		return errors.New("it has no local volume")
+	}
+	_, err = c.call(ctx, volumes[i].node(), job{Kind: jobRelease, Targets: []target{{Directory: volumes[i].directory()}}}, nil)
+	return err
+}

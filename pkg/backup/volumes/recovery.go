@@ -1,0 +1,161 @@
+package volumes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// Recovery is what to do with the volumes after the restore of a snapshot.
+type Recovery struct {
+	// Epoch is the ID of the epoch that the restore starts. Under another one, the restore has failed.
+	Epoch string `json:"epoch"`
+	// Snapshot is the name of its set, or "". Volumes that it lacks come from their newest backup.
+	Snapshot string `json:"snapshot,omitempty"`
+	// From is where the snapshot file was. Repositories that are there are used from there.
+	From Location `json:"from"`
+	// Lost are the machines that the restore removes. Their volumes come to this node.
+	Lost []string `json:"lost,omitempty"`
+	// RollBack also replaces the volumes that still exist.
+	RollBack bool `json:"rollBack,omitempty"`
+}
+
+// RequestRecovery stores a Recovery for the next start of this server.
+func RequestRecovery(paths config.Paths, r Recovery) error {
+	return atomicfile.WriteJSON(paths.VolumeRecovery, r)
+}
+
+// Recover submits the restores of a requested Recovery, if there is one. It tries until it succeeds or
+// ctx is done.
+func Recover(ctx context.Context, cfg config.Config, documents *state.Store, stores *Stores) error {
+	paths := cfg.Paths()
+	r := recovery{stores: stores, hasNode: !cfg.Components.DisableAgent}
+	if found, err := atomicfile.ReadJSON(paths.VolumeRecovery, &r.Recovery); err != nil || !found {
+		return err
+	}
+	epoch, err := fencing.Current(paths)
+	if err != nil {
+		return err
+	}
+	if r.own, err = DirectoryOf(cfg); err != nil {
+		return err
+	}
+	for logged := ""; epoch.ID == r.Epoch; poll.Pause(ctx, readTimeout/5) {
+		if r.Cluster, err = Connect(documents, pki.KubeconfigOf(paths, pki.Kelp)); err == nil {
+			err = r.submitAll(ctx)
+		}
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err == nil {
+			break
+		}
+		if err.Error() != logged {
+			logged = err.Error()
+			log.G(ctx).WithError(err).Warn("failed to start restore of volumes, retrying")
+		}
+	}
+	return atomicfile.Remove(paths.VolumeRecovery)
+}
+
+// recovery is a Recovery on the server that restored the snapshot.
+type recovery struct {
+	Recovery
+	*Cluster
+	stores  *Stores
+	own     Location // the snapshot directory of this server
+	hasNode bool
+}
+
+// submitAll submits a restore for each volume with a backup. It is safe to repeat.
+func (r recovery) submitAll(ctx context.Context) error {
+	all, err := r.repositories(ctx)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	if gone, err := r.gone(ctx, r.own.Server); gone || err != nil {
+		return errors.Join(errors.New("this server is not registered yet"), err)
+	}
+	for name, repo := range all {
+		if repo.Location, err = r.locate(ctx, repo); err != nil {
+			return fmt.Errorf("find backups of %s: %w", repo.Claim, err)
+		}
+		all[name] = repo
+		if err := r.change(ctx, repo, func(now *repository) { now.Location, now.Grant = repo.Location, nil }); ignoreDeleted(err) != nil {
+			return err
+		}
+	}
+	volumes, err := r.volumes(ctx)
+	if err != nil {
+		return err
+	}
+	var failed []error
+	for _, v := range volumes {
+		if backups := backupsOf(all, func(x repository) bool { return x.Volume == v.pv.Name }); len(backups) > 0 && !v.ephemeral() {
+			failed = append(failed, r.submitOne(ctx, v, backups))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// locate returns where a repository is now.
+func (r recovery) locate(ctx context.Context, repo repository) (Location, error) {
+	has := func(at Location) (bool, error) {
+		files, err := r.stores.of(ctx, at, repo.Name, accessRead)
+		if err == nil {
+			_, err = files.size(ctx, configFile)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return false, nil
+		}
+		return err == nil, err
+	}
+	at, from := repo.Location, Location{Server: r.own.Server, Path: r.From.Path}
+	if from.Path != "" && !from.same(at) && repo.Move == "" {
+		if found, err := has(from); found || err != nil {
+			return from, err
+		}
+	}
+	switch {
+	case at.InBucket():
+		at.Server = r.own.Server
+	case slices.Contains(r.Lost, at.Server):
+		return r.own, nil // the error of the restore then names the place to which the user must copy it
+	}
+	return at, nil
+}
+
+func (r recovery) submitOne(ctx context.Context, v volume, backups []stored) error {
+	op, err := r.operation(ctx, transferName(v.name()))
+	if err != nil || op.Accepted && op.Epoch == r.Epoch {
+		return err // submitted before, or the user was faster
+	}
+	t, err := r.transferOf(ctx, v)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(backups, func(b stored) bool { return b.Set == r.Snapshot })
+	b := backups[max(i, 0)]
+	t.Step, t.Recovery, t.Repository, t.Backup, t.Target = stepInspect, true, b.repository.Name, b.Backup, t.Source
+	// A backup that is older than the snapshot replaces nothing.
+	t.IfMissing = !r.RollBack || i < 0 && r.Snapshot != ""
+	if t.Lost = t.Lost || slices.Contains(r.Lost, t.Source); t.Lost {
+		if t.Target = r.own.Server; !r.hasNode {
+			return nil // kelp volume restore --lost does it when the cluster has a node
+		}
+	}
+	op = newOperation(kindRestore)
+	op.Name, op.Transfer, op.Accepted, op.Epoch = transferName(t.Claim), &t, true, r.Epoch
+	return r.submit(ctx, op)
+}

@@ -1,0 +1,186 @@
+package volumes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/uuid"
+
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+)
+
+// RestoreRequest describes a restore. Claims are namespace/name.
+type RestoreRequest struct {
+	Claim    string
+	Snapshot string // "" for the newest backup
+	Node     string // "" for the node of the volume, or any if that is gone
+	To       string // a claim without a volume that gets the data instead, or ""
+}
+
+// Result is how a restore or move has ended.
+type Result struct {
+	Claim, Node string
+	Backup      Backup // of a restore
+	Note        string // what is left to do, or ""
+	Err         error
+}
+
+// Restore replaces the data of a claim with a backup. It creates the claim if that does not exist.
+func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, progress func(string)) Result {
+	t, err := c.planRestore(ctx, r)
+	if err != nil {
+		return Result{Claim: r.Claim, Err: err}
+	}
+	op, err := c.begin(ctx, kindRestore, t)
+	return c.result(ctx, op, err, progress)
+}
+
+func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t transfer, err error) {
+	all, err := c.repositories(ctx)
+	if err != nil {
+		return t, err
+	}
+	volumes, err := c.volumes(ctx)
+	if err != nil {
+		return t, err
+	}
+	b, err := c.choose(ctx, backupsOf(all, func(x repository) bool { return x.Claim == r.Claim }), r.Snapshot)
+	if err != nil {
+		return t, err
+	}
+	claim := cmp.Or(r.To, r.Claim)
+	switch i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim }); {
+	case i >= 0 && r.To != "":
+		return t, fmt.Errorf("claim %s has a volume already: choose another name", claim)
+	case i >= 0:
+		t, err = c.transferOf(ctx, volumes[i])
+	default:
+		t, err = c.transferToNew(ctx, claim, b.repository.Shape)
+	}
+	if err != nil {
+		return t, err
+	}
+	t.Repository, t.Backup = b.repository.Name, b.Backup
+	t.Target, err = c.place(ctx, r.Node, t.Shape.Node, volumes)
+	return t, err
+}
+
+// choose returns the backup of a snapshot, or without a name the newest one whose server still exists.
+func (c *Cluster) choose(ctx context.Context, backups []stored, snapshot string) (stored, error) {
+	backups, lost := inSnapshot(backups, snapshot)
+	for _, b := range backups {
+		at := b.repository.Location
+		if gone, err := c.gone(ctx, at.Server); err != nil || !gone || at.InBucket() {
+			return b, err
+		}
+		lost = fmt.Errorf("its backup is in %s on server %s, which %w", at.Path, at.Server, errGone)
+	}
+	return stored{}, lost
+}
+
+// inSnapshot returns the backups that belong to a snapshot, or all without a name. It returns an error if
+// there are none.
+func inSnapshot(backups []stored, snapshot string) ([]stored, error) {
+	if len(backups) == 0 {
+		return nil, errors.New("it has no backup")
+	}
+	short := func(name string) string { name, _, _ = strings.Cut(name, ".snapshot"); return name }
+	found := slices.DeleteFunc(slices.Clone(backups), func(b stored) bool { return snapshot != "" && short(b.Set) != short(snapshot) })
+	if len(found) == 0 {
+		return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].repository.Claim)
+	}
+	return found, nil
+}
+
+// transferOf returns a transfer for a claim that has a volume.
+func (c *Cluster) transferOf(ctx context.Context, v volume) (t transfer, err error) {
+	if v.ephemeral() {
+		return t, errors.New("the claim belongs to a pod, and would be deleted with it")
+	}
+	t = transfer{Claim: v.name(), Volume: v.pv.Name, Directory: v.directory(), Shape: v.shape(), Source: v.node(), SourcePath: v.path()}
+	t.Lost, err = c.gone(ctx, v.node())
+	return t, err
+}
+
+// transferToNew returns a transfer for a claim that does not exist, or has no volume yet.
+func (c *Cluster) transferToNew(ctx context.Context, claim string, s shape) (transfer, error) {
+	namespace, name, _ := strings.Cut(claim, "/")
+	t := transfer{Claim: claim, Volume: "pvc-" + string(uuid.NewUUID()), Shape: s}
+	t.Directory = volumedir.Name(t.Volume, namespace, name)
+	api := c.kube.CoreV1().PersistentVolumeClaims(namespace)
+	existing, err := api.Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		_, err = api.Create(ctx, t.newClaim(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	case err == nil && existing.Spec.VolumeName != "":
+		err = fmt.Errorf("claim %s is bound to %s, which is not a local volume: use --to with another name", claim, existing.Spec.VolumeName)
+	}
+	return t, err
+}
+
+// Move moves the volume of a claim to a node.
+func (c *Cluster) Move(ctx context.Context, claim, node string, progress func(string)) Result {
+	if op, err := c.operation(ctx, transferName(claim)); err == nil && op.active() && op.Kind == kindMove && op.Transfer.Target == node {
+		return c.result(ctx, op, nil, progress)
+	}
+	t, err := c.planMove(ctx, claim, node)
+	if err != nil || t.Source == t.Target {
+		return Result{Claim: claim, Node: node, Err: err}
+	}
+	op, err := c.begin(ctx, kindMove, t)
+	return c.result(ctx, op, err, progress)
+}
+
+func (c *Cluster) planMove(ctx context.Context, claim, node string) (t transfer, err error) {
+	volumes, err := c.volumes(ctx)
+	if err != nil {
+		return t, err
+	}
+	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
+	if i < 0 {
+		return t, errors.New("it has no local volume")
+	}
+	if t, err = c.transferOf(ctx, volumes[i]); err != nil {
+		return t, err
+	}
+	if t.Lost {
+		return t, fmt.Errorf("its node %s %w: use kelp volume restore", t.Source, errGone)
+	}
+	t.Target, err = c.place(ctx, node, "", volumes)
+	return t, err
+}
+
+// begin submits a transfer. If the same one runs already, it returns that. A user's restore replaces
+// a recovery that has not succeeded.
+func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (operation, error) {
+	op := newOperation(kind)
+	t.Step = stepInspect
+	op.Name, op.Transfer = transferName(t.Claim), &t
+	var busy busyError
+	if err := c.submit(ctx, op); !errors.As(err, &busy) {
+		return op, err
+	}
+	switch other := busy.running.Transfer; {
+	case other.Recovery && kind == kindRestore && other.reversible():
+		if err := c.Cancel(ctx, t.Claim, nil); err != nil {
+			return op, err
+		}
+		return op, c.submit(ctx, op)
+	case busy.running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID:
+		return busy.running, nil
+	}
+	return op, busy
+}
+
+func (c *Cluster) result(ctx context.Context, op operation, err error, progress func(string)) Result {
+	if err == nil {
+		op, err = c.wait(ctx, op, progress)
+	}
+	return Result{Claim: op.Transfer.Claim, Node: op.Transfer.Target, Backup: op.Transfer.Backup, Note: op.Transfer.Note, Err: err}
+}

@@ -1,0 +1,150 @@
+package volumes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// store has the files of one repository, in restic's own layout. A missing file is fs.ErrNotExist.
+type store interface {
+	// put stores a file completely or not at all.
+	put(ctx context.Context, name string, content io.Reader, size int64) error
+	// get returns a file from an offset on. A negative length means all the rest.
+	get(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
+	size(ctx context.Context, name string) (int64, error)
+	// list calls each with the files in a directory and below it, by their names in the repository.
+	list(ctx context.Context, dir string, each func(name string, size int64) error) error
+	// remove removes a file, if it exists.
+	remove(ctx context.Context, name string) error
+	// destroy removes all files.
+	destroy(ctx context.Context) error
+}
+
+// partialPrefix starts the names of files that are being written.
+const partialPrefix = ".partial-"
+
+// maxReserve is the most space that backups leave free on a disk, in bytes.
+const maxReserve = 1 << 30
+
+// directory is a store on this server's disk.
+type directory struct {
+	path string
+	// mayFill allows writes to a disk that is almost full, because a prune writes before it deletes.
+	mayFill bool
+}
+
+// checkSpace returns an error unless a disk has room for size bytes and a reserve. The datastore and
+// other volumes may be on the same disk.
+func checkSpace(dir string, size int64) error {
+	var disk unix.Statfs_t
+	if err := unix.Statfs(dir, &disk); err != nil {
+		return fmt.Errorf("get free space of %s: %w", dir, err)
+	}
+	free, need := int64(disk.Bavail)*disk.Bsize, size+min(int64(disk.Blocks)*disk.Bsize/20, maxReserve)
+	if free < need {
+		return fmt.Errorf("%s has %s free and needs %s: %w", dir, Size(free), Size(need), unix.ENOSPC)
+	}
+	return nil
+}
+
+func (d directory) put(_ context.Context, name string, content io.Reader, size int64) error {
+	path := filepath.Join(d.path, name)
+	if err := makeDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	if !d.mayFill {
+		if err := checkSpace(d.path, size); err != nil {
+			return err
+		}
+	}
+	// At the top, where restic never looks.
+	f, err := os.CreateTemp(d.path, partialPrefix)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	if _, err = io.Copy(f, content); err == nil {
+		err = f.Sync()
+	}
+	if err := errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(filepath.Dir(path))
+}
+
+// makeDir creates a directory and its parents, so that they survive a power failure.
+func makeDir(dir string) error {
+	if atomicfile.Exists(dir) {
+		return nil
+	}
+	if err := makeDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return atomicfile.SyncDir(filepath.Dir(dir))
+}
+
+func (d directory) get(_ context.Context, name string, offset, _ int64) (io.ReadCloser, error) {
+	f, err := os.Open(filepath.Join(d.path, name))
+	if err != nil {
+		return nil, err
+	}
+	if _, err := f.Seek(offset, io.SeekStart); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+func (d directory) size(_ context.Context, name string) (int64, error) {
+	info, err := os.Stat(filepath.Join(d.path, name))
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
+func (d directory) list(_ context.Context, dir string, each func(string, int64) error) error {
+	return filepath.WalkDir(filepath.Join(d.path, dir), func(path string, e fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil && !e.IsDir() {
+			if info, err = e.Info(); err == nil {
+				return each(strings.TrimPrefix(path, d.path+"/"), info.Size())
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+func (d directory) remove(_ context.Context, name string) error {
+	return atomicfile.Remove(filepath.Join(d.path, name))
+}
+
+func (d directory) destroy(context.Context) error { return os.RemoveAll(d.path) }
+
+// removePartial removes the files that a crash has left unfinished.
+func (d directory) removePartial() {
+	entries, _ := os.ReadDir(d.path) // restic reports an unreadable repository
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), partialPrefix) {
+			_ = os.Remove(filepath.Join(d.path, e.Name())) // the next prune tries again
+		}
+	}
+}

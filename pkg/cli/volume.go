@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"github.com/urfave/cli/v2"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+func volumeCommand() *cli.Command {
+	flags := func(more ...cli.Flag) []cli.Flag {
+		return withConfigFlags(append(more, &cli.StringFlag{Name: "namespace", Aliases: []string{"n"}, Usage: "`NAMESPACE` of claims that are named without one", DefaultText: "default"})...)
+	}
+	snapshot := func() cli.Flag {
+		return &cli.StringFlag{Name: "snapshot", Usage: "Use the backup in the snapshot with this `NAME`", DefaultText: "the newest"}
+	}
+	return &cli.Command{
+		Name: "volume", Usage: "List, back up, restore and move local volumes",
+		Subcommands: []*cli.Command{{
+			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, or the backups of one", ArgsUsage: "[CLAIM]",
+			Description: `A claim is NAMESPACE/NAME, or NAME with --namespace. Run this on a server, as root.
+
+Examples:
+  # List the volumes with their size and last backup
+  kelp volume list
+
+  # List the backups of a claim
+  kelp volume list shop/data`,
+			Flags: flags(listFlag()), Action: withVolumes(0, 1, listVolumes),
+		}, {
+			Name: "backup", Usage: "Back up volumes without a snapshot of the datastore", ArgsUsage: "[CLAIM...]",
+			Description: `Without a claim, backs up all volumes that are not excluded. The backup is kept until you run
+kelp volume forget. Exits with status 1 if a volume failed.
+
+Examples:
+  # Back up a volume before a change
+  kelp volume backup shop/data`,
+			Flags: flags(), Action: withVolumes(0, -1, backUpVolumes),
+		}, {
+			Name: "forget", Usage: "Delete backups that kelp volume backup has made", ArgsUsage: "NAME...",
+			Description: `The newest backup of a volume that still exists is kept until there is another one.
+
+Examples:
+  # Delete a backup
+  kelp volume forget volumes-20270102t030405z`,
+			Flags: withConfigFlags(), Action: withVolumes(1, -1, forgetVolumes),
+		}, {
+			Name: "restore", Usage: "Replace the data of a volume with a backup", ArgsUsage: "[CLAIM]",
+			Description: `Builds the new directory, deletes the pods that use the claim, swaps the directories and deletes
+the old one. Pods without a controller are created again, and so is a claim that was deleted. The
+restore continues if you interrupt the command.
+
+Examples:
+  # Go back to the newest backup
+  kelp volume restore shop/data
+
+  # Restore an older backup into a new claim
+  kelp volume restore shop/data --snapshot kelp-server-1-20270102t030405z.snapshot.zst --to data-old
+
+  # Put the volumes of evicted nodes on other nodes
+  kelp volume restore --lost`,
+			Flags: flags(snapshot(),
+				&cli.StringFlag{Name: "node", Usage: "Put the volume on this `NODE`", DefaultText: "its node, or any if that is gone"},
+				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
+				&cli.BoolFlag{Name: "lost", Usage: "Restore all volumes of nodes that have left the cluster", DisableDefaultText: true}),
+			Action: withVolumes(0, 1, restoreVolume),
+		}, {
+			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
+			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, and deletes the old
+copy last. The move continues if you interrupt the command.
+
+Examples:
+  # Move a volume and its pods to worker-2
+  kelp volume move shop/data worker-2`,
+			Flags: flags(), Action: withVolumes(2, 2, moveVolume),
+		}, {
+			Name: "cancel", Usage: "Cancel the restore or move of a volume", ArgsUsage: "CLAIM",
+			Description: `The pods start again with the data that they had.
+
+Examples:
+  # Cancel a move
+  kelp volume cancel shop/data`,
+			Flags: flags(), Action: withVolumes(1, 1, cancelVolume),
+		}, {
+			Name: "credentials", Usage: "Print what restic needs to read the backups of a volume", ArgsUsage: "CLAIM",
+			Description: `Prints the repository and its password as commands for a shell. For a bucket, restic also needs
+your access keys.
+
+Examples:
+  # List the backups with restic
+  eval "$(kelp volume credentials shop/data)" && restic snapshots`,
+			Flags: flags(snapshot(), outputFlag("shell", "json")), Action: withVolumes(1, 1, volumeCredentials),
+		}},
+	}
+}
+
+// volumeCall is a call of a subcommand of kelp volume.
+type volumeCall struct {
+	cli     *cli.Context
+	config  config.Config
+	cluster *volumes.Cluster
+}
+
+// withVolumes returns an action that takes least to most arguments, or any number for -1.
+func withVolumes(least, most int, do func(context.Context, volumeCall) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if c.NArg() < least || most >= 0 && c.NArg() > most {
+			return hinted{fmt.Errorf("%s takes %s", commandLine(c), c.Command.ArgsUsage), "kelp volume list shows the claims"}
+		}
+		cfg, err := loadOnServer(c)
+		if err != nil {
+			return err
+		}
+		cluster, err := volumes.Open(cfg)
+		if err != nil {
+			return err
+		}
+		defer cluster.Close()
+		limited, cancel := context.WithTimeout(c.Context, requestTimeout)
+		defer cancel()
+		if _, err := cluster.Sets(limited); err != nil { // later requests wait for the datastore
+			return explainTimeout(err)
+		}
+		ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		if err = do(ctx, volumeCall{c, cfg, cluster}); err != nil && ctx.Err() != nil {
+			return hinted{errors.New("interrupted; the servers continue"), "kelp volume list shows the progress"}
+		}
+		return err
+	}
+}
+
+// claim returns the claim in the first argument, as namespace/name.
+func (v volumeCall) claim() (string, error) {
+	return claimName(v.cli.Args().First(), v.cli.String("namespace"))
+}
+
+// claimName returns namespace/name for a name that may lack the namespace.
+func claimName(text, otherwise string) (string, error) {
+	namespace, name, both := strings.Cut(text, "/")
+	if !both {
+		if namespace, name = otherwise, text; namespace == "" {
+			namespace = "default"
+		}
+	}
+	if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(name)) > 0 {
+		return "", fmt.Errorf("invalid claim %q: want NAMESPACE/NAME or NAME", text)
+	}
+	return namespace + "/" + name, nil
+}
+
+func (v volumeCall) progress(text string) { fmt.Fprintln(v.cli.App.ErrWriter, printable.Line(text)) }
+
+func (v volumeCall) printf(format string, args ...any) {
+	fmt.Fprintln(v.cli.App.Writer, printable.Line(fmt.Sprintf(format, args...)))
+}

@@ -1,0 +1,135 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	human "k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+)
+
+// measureTimeout is how long nodes may take to measure their volumes.
+const measureTimeout = 10 * time.Second
+
+var volumeListing = listing[volumes.Status]{
+	columns: []string{"CLAIM", "NODE", "USED", "REQUESTED", "LAST BACKUP", "METHOD", "STATUS"},
+	wide:    []string{"VOLUME", "SNAPSHOT"},
+	row: func(s volumes.Status) []string {
+		used, age, last := "-", "never", volumes.Backup{}
+		if s.Used >= 0 {
+			used = volumes.Size(s.Used)
+		}
+		if s.Last != nil {
+			age, last = human.HumanDuration(time.Since(s.Last.Time))+" ago", *s.Last
+		}
+		return []string{s.Claim, s.Node, used, volumes.Size(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set)}
+	},
+	name: func(s volumes.Status) string { return s.Claim },
+}
+
+func volumeState(s volumes.Status) string {
+	var notes []string
+	add := func(applies bool, text string) {
+		if applies {
+			notes = append(notes, text)
+		}
+	}
+	add(s.Operation != "", s.Operation)
+	add(s.Lost && s.Operation == "", "its node has left the cluster")
+	add(s.Failed != "", s.Failed)
+	add(s.Unprotected != "", s.Unprotected)
+	add(s.Oversized(), "larger than requested")
+	add(s.Excluded, "excluded")
+	return cmp.Or(strings.Join(notes, "; "), "ok")
+}
+
+var copyListing = listing[volumes.Copy]{
+	columns: []string{"SNAPSHOT", "CREATED", "SIZE", "METHOD"},
+	wide:    []string{"RESTIC ID", "REPOSITORY"},
+	row: func(c volumes.Copy) []string {
+		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), volumes.Size(c.Bytes), c.Method, c.ID[:min(len(c.ID), 8)], c.Repository.Path}
+	},
+	name: func(c volumes.Copy) string { return c.Set },
+}
+
+func listVolumes(ctx context.Context, v volumeCall) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout+measureTimeout)
+	defer cancel()
+	format := given(v.cli, "output")
+	if v.cli.NArg() > 0 {
+		claim, err := v.claim()
+		if err != nil {
+			return err
+		}
+		copies, err := v.cluster.Copies(ctx, claim)
+		if err != nil {
+			return explainTimeout(err)
+		}
+		return copyListing.print(v.cli.App.Writer, format, copies)
+	}
+	list, err := v.cluster.List(ctx, v.config.Snapshots)
+	if err != nil {
+		return explainTimeout(err)
+	}
+	if namespace := v.cli.String("namespace"); namespace != "" {
+		list = slices.DeleteFunc(list, func(s volumes.Status) bool { return !strings.HasPrefix(s.Claim, namespace+"/") })
+	}
+	if format != "name" {
+		limited, cancel := context.WithTimeout(ctx, measureTimeout)
+		defer cancel()
+		v.cluster.Measure(limited, list)
+	}
+	return volumeListing.print(v.cli.App.Writer, format, list)
+}
+
+// resticAccess is the JSON output of kelp volume credentials.
+type resticAccess struct {
+	Repository string `json:"repository"`
+	Password   string `json:"password"`
+	ID         string `json:"id"`               // of the restic snapshot
+	Server     string `json:"server,omitempty"` // that has the directory
+	Region     string `json:"region,omitempty"`
+}
+
+func (v volumeCall) kube() (kubernetes.Interface, error) { return apiClient(v.config) }
+
+func volumeCredentials(ctx context.Context, v volumeCall) error {
+	claim, err := v.claim()
+	if err != nil {
+		return err
+	}
+	c, password, err := v.cluster.Credentials(ctx, claim, v.cli.String("snapshot"))
+	if err != nil {
+		return fmt.Errorf("claim %s: %w", claim, err)
+	}
+	a := resticAccess{Repository: c.Repository.Path, Password: password, ID: c.ID, Server: c.Repository.Server}
+	if c.Repository.InBucket() {
+		bucket, err := backup.VolumeBucket(ctx, v.config.S3, v.kube)
+		if err != nil {
+			return fmt.Errorf("the backups are in %s: %w", c.Repository.Path, err)
+		}
+		a.Repository, a.Server, a.Region = bucket.URL(c.Repository), "", bucket.Region
+	}
+	if given(v.cli, "output") == "json" {
+		return printJSON(v.cli.App.Writer, a)
+	}
+	if a.Server != "" {
+		v.printf("# The directory is on %s.", a.Server)
+	} else {
+		v.printf("# Also set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+	}
+	v.printf("# The backup of %s is the restic snapshot %s.", c.Set, a.ID)
+	for _, variable := range [][2]string{{"RESTIC_REPOSITORY", a.Repository}, {"RESTIC_PASSWORD", a.Password}, {"AWS_DEFAULT_REGION", a.Region}} {
+		if variable[1] != "" {
+			fmt.Fprintf(v.cli.App.Writer, "export %s='%s'\n", variable[0], strings.ReplaceAll(variable[1], "'", `'\''`))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,260 @@
+//go:build e2e
+
+package tests
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/tests/hosts"
+)
+
+// shopWithVolume counts into two files. A copy is consistent if the second is at most one behind.
+const shopWithVolume = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, namespace: shop}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 1Mi}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop, namespace: shop}
+spec:
+  strategy: {type: Recreate}
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata:
+      labels: {app: shop}
+      annotations:
+        backup.kelp.io/freeze: "true"
+        backup.kelp.io/freeze-timeout: 3m
+        backup.kelp.io/pre-command: touch /data/locked
+        post.hook.backup.velero.io/command: '["rm", "-f", "/data/locked"]'
+    spec:
+      terminationGracePeriodSeconds: 3
+      containers:
+      - name: shop
+        image: ` + webImage + `
+        imagePullPolicy: Never
+        command: [sh, -c, 'while :; do echo >>/data/a; echo >>/data/z; usleep 100000; done']
+        volumeMounts: [{name: data, mountPath: /data}]
+      volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
+`
+
+const (
+	shopData = dataDir + "/storage/pvc-*_shop_data"
+	// volumeLimit bounds an operation that is interrupted several times.
+	volumeLimit = 5 * time.Minute
+)
+
+// volumeCluster is a server and an agent that back up to a bucket.
+type volumeCluster struct {
+	server, agent, store *server
+	// checksum is that of the large file in the volume.
+	checksum string
+}
+
+// Volumes are backed up, restored and moved, also if kelp is killed meanwhile or a disk is full.
+func TestVolumeBackups(t *testing.T) {
+	needHosts(t, 3)
+	c := &volumeCluster{store: bootS3Server(t)}
+	s := ownServer(t, specNamed("vol-server"), fmt.Sprintf(
+		"snapshots: {volumes: true}\ns3: {bucket: backups, folder: one, endpoint: '%s:7070', accessKey: %s, secretKey: %s, caFile: /etc/kelp/s3-ca.crt}\n",
+		c.store.Address, s3Access, s3Secret))
+	s.write(t, "/etc/kelp/s3-ca.crt", c.store.run(t, "cat /etc/db/ca.crt")+"\n")
+	s.start(t)
+	c.server, c.agent = s, ownHost(t, specNamed("vol-agent"), "agent", agentConfig(s, s.agentToken(t)))
+	c.agent.start(t)
+	s.awaitNode(t, c.agent.Name, joined)
+	s.makeNamespace(t, "shop")
+	s.kubectl(t, "cordon", s.Name)
+	s.apply(t, shopWithVolume)
+	s.awaitPod(t, "shop", "app=shop", 2*podUp)
+	s.kubectl(t, "uncordon", s.Name)
+	c.checksum = c.agent.run(t, "cd "+shopData+" && head -c 20M /dev/urandom >large && ln -s /etc link && chown 70:71 . large && sha256sum large")
+
+	if !t.Run("backup", c.backUp) {
+		return
+	}
+	t.Run("restore", c.restore)
+	t.Run("agent is refused", c.refuseAgent)
+	t.Run("kill during backup and prune", c.killDuringBackup)
+	t.Run("full disk", c.fillDisk)
+	t.Run("kill during move and restore", c.killDuringMove)
+	t.Run("lost node", c.loseNode)
+	t.Run("without kelp", c.readWithoutKelp)
+}
+
+// expectOn waits for the pod, and checks its node and its data.
+func (c *volumeCluster) expectOn(t *testing.T, on *server) {
+	t.Helper()
+	if pod := c.server.awaitPod(t, "shop", "app=shop", 2*podUp); pod.Spec.NodeName != on.Name {
+		t.Fatalf("the pod runs on %s, want %s", pod.Spec.NodeName, on.Name)
+	}
+	want := c.checksum + "\n70:71\n70:71\n/etc"
+	if got := c.server.kubectl(t, "-n", "shop", "exec", "deployment/shop", "--", "sh", "-c", "cd /data && sha256sum large && stat -c %u:%g . large && readlink link"); got != want {
+		t.Errorf("the pod sees %q, want %q", got, want)
+	}
+	on.awaitOutput(t, "ls -A "+dataDir+"/storage | grep -c 'staging\\|hold' || true", "0")
+}
+
+func expectIn(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is not in\n%s", part, text)
+		}
+	}
+}
+
+func (c *volumeCluster) backUp(t *testing.T) {
+	s := c.server
+	c.agent.run(t, "mv /usr/bin/restic /root/restic")
+	s.checkError(t, "restic is not installed on vol-agent: install the package restic", "volume", "backup")
+	out, _ := c.agent.kelp(t, "check")
+	expectIn(t, out, "install the package restic")
+	s.awaitDiagnosis(t, soon, "problem", "node vol-agent cannot back up or restore its volumes")
+	s.awaitEvent(t, "shop", "data", "VolumeBackupFailed")
+	out, _ = s.kelp(t, "status")
+	expectIn(t, out, "1 without a recent backup")
+	c.agent.run(t, "mv /root/restic "+dataDir+"/bin/restic")
+
+	expectIn(t, s.runBlock(t, "volume-backups.md", "backup", nil), "Backed up 1 of 1 volumes", "s3://backups/one", "hooks+freeze", "larger than requested")
+	c.agent.run(t, "cd "+shopData+" && test ! -e locked")
+	s.awaitEvent(t, "shop", "data", "VolumeLargerThanRequested")
+	hosts.Eventually(t, ready, "the metrics show the volume", func(ctx context.Context) error {
+		_, err := s.Shell(ctx, `kelp kubectl get --raw /v1-kelp/metrics | grep 'kelp_volume_backup_overdue{.*"data"} 0'`)
+		return err
+	})
+}
+
+func (c *volumeCluster) restore(t *testing.T) {
+	c.agent.run(t, "cd "+shopData+" && echo damaged >large")
+	c.server.runBlock(t, "volume-backups.md", "restore", nil)
+	c.expectOn(t, c.agent)
+	c.server.awaitOutput(t, "kelp kubectl -n shop get pvc data-old -o jsonpath={.status.phase}", "Bound")
+	// The copy is from between the hooks, and from one moment.
+	c.agent.run(t, "cd "+shopData+"-old && test -e locked && behind=$(($(wc -l <a) - $(wc -l <z))) && test $behind = 0 -o $behind = 1")
+	pv := c.server.kubectl(t, "-n", "shop", "get", "pvc", "data-old", "-o", "jsonpath={.spec.volumeName}")
+	c.server.kubectl(t, "-n", "shop", "delete", "pvc", "data-old")
+	awaitVolumeRemoved(t, c.server, c.agent, pv, dataDir+"/storage/"+pv+"_shop_data-old")
+}
+
+// refuseAgent checks that an agent's certificate opens no repository without a job, and starts no job.
+func (c *volumeCluster) refuseAgent(t *testing.T) {
+	repository := c.store.run(t, "ls /var/tmp/store/backups/one/volumes | head -1")
+	tls := dataDir + "/agent/tls/"
+	for _, path := range []string{"volume-repositories/" + repository + "/any/secrets", "volume-repositories/" + repository + "/any/snapshots/", "volume-jobs/vol-server/any"} {
+		if got := c.agent.run(t, "curl -sk -o /dev/null -w '%{http_code}' --cert "+tls+"kubelet.crt --key "+tls+"kubelet.key https://"+c.server.Address+":6443/v1-kelp/"+path); got != "403" {
+			t.Errorf("the agent gets the status %s for %s", got, path)
+		}
+	}
+	c.agent.run(t, "! grep -rsF "+s3Secret+" /etc/kelp "+dataDir+"/agent/*.*")
+}
+
+// inBackground starts kelp volume. The first function waits until it has printed a text or has ended, and
+// the second until it has succeeded.
+func (c *volumeCluster) inBackground(t *testing.T, args string) (await func(text string), succeed func()) {
+	c.server.run(t, "rm -f /root/out; systemd-run -q sh -c '"+hosts.KelpPath+" volume "+args+" >/root/out 2>&1; echo status $? >>/root/out'")
+	await = func(text string) {
+		t.Helper()
+		hosts.Eventually(t, volumeLimit, "kelp volume "+args+" prints "+text, func(ctx context.Context) error {
+			_, err := c.server.Shell(ctx, "grep -q '"+text+"\\|^status ' /root/out || { cat /root/out >&2; false; }")
+			return err
+		})
+	}
+	return await, func() {
+		t.Helper()
+		await("^status ")
+		out := c.server.run(t, "cat /root/out")
+		if t.Log(out); !strings.HasSuffix(out, "status 0") {
+			t.Fatalf("kelp volume %s failed", args)
+		}
+	}
+}
+
+// crashAndStart kills kelp, and starts it again.
+func (s *server) crashAndStart(t *testing.T) {
+	t.Helper()
+	if err := s.Kill9(t.Context(), "kelp"); err != nil {
+		t.Fatal(err)
+	}
+	s.start(t)
+}
+
+func (c *volumeCluster) killDuringBackup(t *testing.T) {
+	first := c.server.run(t, "kelp volume list shop/data -o name")
+	uid := string(c.server.awaitPod(t, "shop", "app=shop", podUp).UID)
+	state := c.agent.run(t, "find /sys/fs/cgroup/ -regex '.*pod"+strings.ReplaceAll(uid, "-", ".")+"[^/]*/\\(freezer.state\\|cgroup.freeze\\)' | sort | head -1")
+	_, succeed := c.inBackground(t, "backup")
+	c.agent.run(t, `timeout 200 sh -c 'until grep -qx "FROZEN\|1" `+state+`; do sleep 0.05; done' && systemctl kill --kill-whom=main --signal=KILL kelp && systemctl stop kelp`)
+	c.agent.awaitOutput(t, `grep -cx "THAWED\|0" `+state, "1")
+	c.agent.start(t)
+	succeed()
+	c.agent.run(t, "cd "+shopData+" && test ! -e locked")
+
+	c.server.run(t, "kelp volume forget "+first+" && timeout 200 sh -c 'until pgrep -x restic; do sleep 0.05; done'")
+	c.server.crashAndStart(t)
+	hosts.Eventually(t, volumeLimit, "one restic snapshot is left", func(ctx context.Context) error {
+		_, err := c.store.Shell(ctx, "cd /var/tmp/store/backups/one/volumes; ls */snapshots/* >&2; test $(ls */snapshots/* | wc -l) = 1")
+		return err
+	})
+}
+
+// fillDisk moves the volume to a node without room for it.
+func (c *volumeCluster) fillDisk(t *testing.T) {
+	storage := dataDir + "/storage"
+	c.server.run(t, "mkdir -p "+storage+" && mount -t tmpfs -o size=8M none "+storage)
+	defer c.server.run(t, "umount -l "+storage)
+	before := c.server.awaitPod(t, "shop", "app=shop", podUp).UID
+	c.server.checkError(t, "no space left on device", "volume", "move", "shop/data", c.server.Name)
+	c.server.checkError(t, "no space left on device", "volume", "restore", "shop/data", "--node", c.server.Name)
+	if left := c.server.run(t, "ls -A "+storage); left != "" || c.server.awaitPod(t, "shop", "app=shop", podUp).UID != before {
+		t.Errorf("the failed operations have replaced the pod, or left %q", left)
+	}
+}
+
+func (c *volumeCluster) killDuringMove(t *testing.T) {
+	c.agent.run(t, "cd "+shopData+" && touch after-backup")
+	await, succeed := c.inBackground(t, "move shop/data "+c.server.Name)
+	await("first pass")
+	c.agent.crashAndStart(t)
+	await("waiting for pod")
+	c.server.crashAndStart(t)
+	await("second pass: copying to")
+	c.server.crashAndStart(t)
+	succeed()
+	c.expectOn(t, c.server)
+	c.server.run(t, "cd "+shopData+" && test -e after-backup && test -z \"$(ls "+dataDir+"/server/snapshots/volumes)\"")
+	c.agent.run(t, "test -z \"$(ls -A "+dataDir+"/storage)\"")
+
+	await, succeed = c.inBackground(t, "restore shop/data")
+	await("waiting for pod")
+	c.server.crashAndStart(t)
+	succeed()
+	c.expectOn(t, c.server)
+	c.server.run(t, "cd "+shopData+" && test ! -e after-backup")
+}
+
+// loseNode moves the volume back to the agent, and evicts that.
+func (c *volumeCluster) loseNode(t *testing.T) {
+	agent := placeholders{"worker-2", c.agent.Name}
+	c.server.runBlock(t, "volume-backups.md", "move", agent)
+	c.expectOn(t, c.agent)
+	c.agent.stopKelp(t)
+	c.server.runBlock(t, "volume-backups.md", "lost", agent)
+	c.expectOn(t, c.server)
+}
+
+func (c *volumeCluster) readWithoutKelp(t *testing.T) {
+	c.store.run(t, "! ls /var/tmp/store/backups/one/volumes/*/locks/*")
+	c.server.run(t, fmt.Sprintf("cd /root; export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s SSL_CERT_FILE=/etc/kelp/s3-ca.crt\n", s3Access, s3Secret)+block(t, "volume-backups.md", "restic"))
+	if got := c.server.run(t, "cd /root/restored/pvc-*_shop_data && sha256sum large"); got != c.checksum {
+		t.Errorf("restic has restored %q, want %q", got, c.checksum)
+	}
+}
