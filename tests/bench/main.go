@@ -20,7 +20,7 @@ import (
 
 const (
 	allSystems = "kelp-sqlite,kelp-etcd,separate,cluster"
-	allSteps   = "idle,writes,gateway,pods,restart,snapshot"
+	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
 )
 
 // The pages that contain results.

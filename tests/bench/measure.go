@@ -38,6 +38,7 @@ type Figures struct {
 	WriteP99        float64 `json:"apiWriteP99Milliseconds"`
 
 	Gateway GatewayFigures `json:"gateway,omitzero"`
+	Volume  VolumeFigures  `json:"volume,omitzero"`
 
 	Snapshot    float64 `json:"snapshotOf100MBSeconds,omitempty"`
 	FilledP99   float64 `json:"apiWriteP99With100MBMilliseconds,omitempty"`
@@ -72,7 +73,7 @@ func (m *subject) measure(ctx context.Context, f *Figures) error {
 	for _, step := range []struct {
 		name    string
 		measure func(context.Context, *Figures) error
-	}{{"idle", m.measureIdle}, {"writes", m.measureWrites}, {"gateway", m.measureGateway}, {"pods", m.measurePods}, {"restart", m.restart}, {"snapshot", m.snapshot}} {
+	}{{"idle", m.measureIdle}, {"writes", m.measureWrites}, {"gateway", m.measureGateway}, {"pods", m.measurePods}, {"restart", m.restart}, {"volumes", m.measureVolumes}, {"snapshot", m.snapshot}} {
 		if !slices.Contains(m.steps, step.name) {
 			continue
 		}

@@ -62,7 +62,7 @@ var rows = []row{
 func (r Report) Table() string {
 	text := r.header()
 	if len(r.Figures) > 0 {
-		text += r.table(rows)
+		text += r.table(slices.Concat(rows, volumeRows))
 	}
 	if r.Cluster != nil {
 		text += "\n" + r.Cluster.table()
