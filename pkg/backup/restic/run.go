@@ -1,6 +1,7 @@
 package restic
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -45,9 +46,17 @@ const exitIncomplete = 3
 
 func (r Repository) run(ctx context.Context, c command) (*output, error) {
 	out := &output{progress: r.Progress}
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	complaint := func(line []byte) {
+		// restic 0.14 asks for each missing file again and again, for a minute.
+		if out.complaint(line); c.args[0] == "check" && bytes.HasSuffix(line, []byte("does not exist")) {
+			abort(fmt.Errorf("restic check: %s", line))
+		}
+	}
 	cmd := exec.CommandContext(ctx, r.Program.Path)
 	cmd.Dir, cmd.WaitDelay = c.dir, 5*time.Second
-	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: out.complaint}
+	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: complaint}
 	// Without kelp's environment, which has its proxy and may have settings for the user's restic.
 	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + os.TempDir()}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
