@@ -152,7 +152,10 @@ func (p *settingsPlan) dropOne(problems []string) bool {
 		}
 		others := slices.DeleteFunc(slices.Clone(p.taken), func(path string) bool { return path == c.Setting })
 		_, left := p.merged(others)
-		solved := slices.DeleteFunc(slices.Clone(problems), func(problem string) bool { return slices.Contains(left, problem) })
+		// A mistake in a setting of the user is an error, also if an old setting reveals it.
+		solved := slices.DeleteFunc(slices.Clone(problems), func(problem string) bool {
+			return slices.Contains(left, problem) || !strings.HasPrefix(problem, "snapshot: ")
+		})
 		if len(left) < len(problems) && len(solved) > 0 {
 			p.taken = others
 			p.leaveOut(c.Setting, c.New, strings.TrimPrefix(solved[0], "snapshot: "+c.Setting+": "))

@@ -57,6 +57,7 @@ func TestWhichSettingsANewMachineGets(t *testing.T) {
 			old: "s3: {bucket: b, credentialsFile: /etc/s3}\nsnapshots: {retain: 3}", format2: true,
 			written: "snapshots.retain", leftOut: []string{"s3.bucket: b (missing credentials"},
 		},
+		"mistake of the user":  {old: "s3: {bucket: b, authFrom: s3}", flags: map[string][]string{"s3-credentials-file": {"keys"}}, err: "not an absolute path"},
 		"machine without IPv6": {old: "network: {clusterCIDRs: [10.42.0.0/16, 'fd00:42::/56'], serviceCIDRs: [10.43.0.0/16, 'fd00:43::/112']}", err: "no IPv6 address"},
 	} {
 		old, oldOrigins := loadText(t, c.old, nil, oldHost)
