@@ -37,6 +37,14 @@ type Entry struct {
 	Missing []string `json:"missing,omitempty"`
 }
 
+// lacks returns the first thing that is missing, and how many more there are.
+func (e Entry) lacks() string {
+	if len(e.Missing) > 1 {
+		return fmt.Sprintf("%s (and %d more)", e.Missing[0], len(e.Missing)-1)
+	}
+	return strings.Join(e.Missing, "")
+}
+
 // Dir is a directory of snapshots.
 type Dir string
 

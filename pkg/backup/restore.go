@@ -48,6 +48,8 @@ type RestoreOptions struct {
 	KeepServers bool
 	// RemoveAgents treats all agents as lost.
 	RemoveAgents bool
+	// RollBackVolumes also replaces the data of volumes that still exist.
+	RollBackVolumes bool
 }
 
 // FinishRecovery records that a server started without a flag for a restore or reset. A flag of a
@@ -151,7 +153,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 	if len(m.lost) > 0 {
 		err = atomicfile.WriteJSON(cfg.Paths().Recovery, removal{Epoch: next.ID, Machines: m.lost})
 	}
-	return revision, next, err
+	return revision, next, errors.Join(err, m.requestVolumes(next))
 }
 
 // saveCurrent saves a snapshot of the data that a restore replaces, if that is possible. It fails only
@@ -198,7 +200,7 @@ func SaveOffline(ctx context.Context, cfg config.Config, reason string) (e Entry
 		return Entry{}, nil
 	}
 	err = datastore.ReadOffline(ctx, cfg, func(ctx context.Context, ds *datastore.Datastore, client *clientv3.Client) error {
-		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), Exclusive: true, stopped: true})
+		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), Exclusive: true, stopped: true, started: time.Now()})
 		return err
 	})
 	return e, err

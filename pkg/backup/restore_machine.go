@@ -46,7 +46,7 @@ func (m *setup) plan(last RestoreRecord) error {
 		return err
 	}
 	m.isNew = !datastore.HasData(m.cfg) && !joined
-	m.report.Missing = m.snapshot.Missing
+	m.report.Missing, m.report.Volumes, m.report.RollBack = m.snapshot.Missing, m.snapshot.Volumes, m.opts.RollBackVolumes
 	if m.isNew {
 		if err := m.planSettings(machines); err != nil {
 			return err

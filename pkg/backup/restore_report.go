@@ -7,6 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
 // Report is what a restore has done besides replacing the datastore, and what it leaves to the user.
@@ -17,6 +18,8 @@ type Report struct {
 	FilesDir   string   // has the files of all servers, "" if the snapshot has none
 	LeftOut    []string // settings and files, each with the reason
 	Missing    []string // what the snapshot lacks
+	Volumes    *snapshotfile.Volumes
+	RollBack   bool // volumes that exist are replaced
 
 	Removed []string // machines that the next start removes
 	Agents  []string // agents that stay, if they cannot know the address of this server
@@ -54,12 +57,29 @@ func (r Report) String() string {
 	if r.FilesDir != "" {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
 	}
+	b.WriteString(r.volumes())
 	list("The next start removes these lost machines from the cluster", r.Removed)
 	list("These agents stay in the cluster", r.Agents)
 	if len(r.Agents) > 0 {
 		fmt.Fprintf(&b, "Unless they connect through a name or a load balancer that now leads here, run on each of them:\n"+
 			"  mkdir -p %[1]s\n  echo 'server: \"%[2]s\"' >%[1]s/99-server.yaml\n  systemctl restart kelp-agent\n"+
-			"For an agent that is lost, run on this server:\n  kelp node evict NAME\n", config.DropIns(config.DefaultFile), r.Server)
+			"For an agent that is lost, run on this server:\n  kelp node evict NAME\n  kelp volume restore --lost\n", config.DropIns(config.DefaultFile), r.Server)
 	}
 	return b.String()
+}
+
+// volumes returns the paragraph about volumes.
+func (r Report) volumes() string {
+	const progress = " That needs the package restic; kelp volume list shows the progress.\n"
+	switch {
+	case r.Volumes != nil && r.RollBack:
+		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start replaces their data."+progress, r.Volumes.Count)
+	case r.Volumes != nil:
+		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start restores those that are lost, and the others keep their data."+progress, r.Volumes.Count)
+	case r.RollBack:
+		return "\nThe snapshot has no volumes. The next start replaces the data of each volume by its last backup before the snapshot, if it has one." + progress
+	case len(r.Removed) > 0:
+		return "\nThe snapshot has no volumes. The next start restores each lost volume from its last backup before the snapshot, if it has one.\n"
+	}
+	return ""
 }

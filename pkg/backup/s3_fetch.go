@@ -143,6 +143,8 @@ func chooseNewest(list []described, caHash string) (string, error) {
 		return list[i].name, nil
 	}
 	own := slices.DeleteFunc(slices.Clone(list), func(d described) bool { return d.Cluster != list[i].Cluster })
+	// A name has the time before the volumes were backed up.
+	slices.SortStableFunc(own, func(a, b described) int { return b.Created.Compare(a.Created) })
 	newest := own[0]
 	for _, d := range own[1:] {
 		if d.Epoch.ID != newest.Epoch.ID && !newest.Epoch.At.IsZero() && d.Created.After(newest.Epoch.At) {

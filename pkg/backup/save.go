@@ -50,6 +50,14 @@ type Request struct {
 	WithoutQuorum func(error)
 	// ConfigFile is the path of this server's configuration file, "" for the default.
 	ConfigFile string
+	// Volumes adds the data of all volumes. Progress reports their steps, and may be nil.
+	Volumes  bool
+	Progress func(string)
+
+	started        time.Time     // is in the name
+	volumesTimeout time.Duration // 0 for none
+	volumes        *snapshotfile.Volumes
+	lacking        []string // volumes
 
 	stopped  bool      // kelp does not run on this server
 	local    bool      // the client reads from this server's own etcd member
@@ -68,9 +76,26 @@ func Save(ctx context.Context, cfg config.Config, r Request) (Entry, error) {
 	if err != nil {
 		return Entry{}, fmt.Errorf("save snapshot: %w", err)
 	}
-	r.local = local
 	defer client.Close()
+	r.local, r.started = local, time.Now()
+	if r.Volumes {
+		r.volumes, r.lacking = saveVolumes(ctx, cfg, r)
+	}
+	if r.Reason == Scheduled {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, saveTimeout)
+		defer cancel()
+	}
 	return save(ctx, cfg, ds, client, r)
+}
+
+// fileName returns the name of the snapshot's file.
+func (r Request) fileName(cfg config.Config) string {
+	name := fmt.Sprintf("%s-%s-%s", r.Name, cfg.Node.Name, strings.ToLower(r.started.UTC().Format(timeInName)))
+	if cfg.Snapshots.Compress {
+		return name + compressed
+	}
+	return name + extension
 }
 
 func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, client *clientv3.Client, r Request) (Entry, error) {
@@ -88,7 +113,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}
 	m := snapshotfile.Metadata{
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: cfg.Node.Name,
-		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Epoch: current,
+		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
 	}
 	source := ds.Source(client, !r.Exclusive)
 	source.Local = r.local
@@ -99,14 +124,14 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 		return Entry{}, err
 	}
 	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: cfg.Snapshots.Compress}
-	opts.Files = func(add func(snapshotfile.File) error) ([]string, error) { return allFiles(ctx, cfg, source, r, add) }
+	opts.Files = func(add func(snapshotfile.File) error) ([]string, error) {
+		missing, err := allFiles(ctx, cfg, source, r, add)
+		return append(missing, r.lacking...), err
+	}
 	if err := r.previous.adapt(cfg, &opts); err != nil {
 		return Entry{}, err
 	}
-	name := fmt.Sprintf("%s-%s-%s%s", r.Name, m.Node, strings.ToLower(now.UTC().Format(timeInName)), extension)
-	if cfg.Snapshots.Compress {
-		name += strings.TrimPrefix(compressed, extension)
-	}
+	name := r.fileName(cfg)
 	path := r.Dir.Path(name)
 	if _, err := os.Stat(path); err == nil {
 		return Entry{}, fmt.Errorf("snapshot %s already exists: try again", name)

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -68,16 +69,20 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 	}
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
-	for last := ""; ; {
+	var backups forgetter
+	for last, compared := "", ""; ; {
 		_, _, changed := s.current.Peek()
 		list, err := s.prune(ctx)
 		if err == nil {
 			s.setNewest(list)
-			if now := fmt.Sprint(list); now != last {
+			now := fingerprint(list)
+			if now != last {
 				if err = c.sync(ctx, list); err == nil {
 					last = now
 				}
 			}
+			backups.run(ctx, s.cfg(), list, now != compared, s.now())
+			compared = now
 		}
 		if err != nil && ctx.Err() == nil {
 			log.G(ctx).WithError(err).Debug("failed to update snapshot objects")
@@ -89,6 +94,12 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		case <-changed:
 		}
 	}
+}
+
+// fingerprint returns a text that changes with the list. It is never empty.
+func fingerprint(list []Entry) string {
+	text, _ := json.Marshal(list) // the entries were decoded from JSON
+	return "=" + string(text)
 }
 
 // prune deletes the snapshots that exceed the retention, and returns the others.
@@ -144,7 +155,11 @@ func (s *Scheduler) Summary() string {
 	if s.newest.Name == "" {
 		return "none on this server"
 	}
-	return fmt.Sprintf("newest %s, %s old", s.newest.Name, s.now().Sub(s.newest.Created).Round(time.Second))
+	text := fmt.Sprintf("newest %s, %s old", s.newest.Name, s.now().Sub(s.newest.Created).Round(time.Second))
+	if len(s.newest.Missing) > 0 {
+		text += ", lacks " + s.newest.lacks()
+	}
+	return text
 }
 
 // Ready returns the error of the last scheduled snapshot.
@@ -227,10 +242,13 @@ func (s *Scheduler) withJitter(at time.Time) time.Time {
 
 // saveScheduled saves a snapshot, and reports the result in the log and as an event.
 func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
-	limited, cancel := context.WithTimeout(ctx, saveTimeout)
-	defer cancel()
 	started, cfg := s.now(), s.cfg()
-	e, err := s.save(limited, cfg, Request{Name: cfg.Snapshots.Name, Reason: Scheduled, Dir: s.dir, ConfigFile: s.configFile})
+	r := Request{Name: cfg.Snapshots.Name, Reason: Scheduled, Dir: s.dir, ConfigFile: s.configFile, Volumes: cfg.Snapshots.Volumes, volumesTimeout: saveTimeout}
+	// A volume that takes days must not stop the snapshots of the datastore.
+	if schedule, err := cron.ParseStandard(cfg.Snapshots.Schedule); err == nil {
+		r.volumesTimeout = max(saveTimeout, schedule.Next(started).Sub(started))
+	}
+	e, err := s.save(ctx, cfg, r)
 	if ctx.Err() == nil {
 		s.count(s.now().Sub(started), err)
 	}
@@ -245,5 +263,9 @@ func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
 	log.G(ctx).WithField("path", e.Location).WithField("revision", e.Revision).WithField("size", e.Size).
 		WithField("duration", s.now().Sub(started).Round(time.Millisecond).String()).Info("saved snapshot")
 	c.recordEvent(ctx, false, "SnapshotSaved", fmt.Sprintf("saved snapshot %s at revision %d", e.Name, e.Revision))
+	if len(e.Missing) > 0 {
+		log.G(ctx).WithField("path", e.Location).WithField("count", len(e.Missing)).WithField("reason", e.Missing[0]).Warn("snapshot is incomplete")
+		c.recordEvent(ctx, true, "SnapshotIncomplete", fmt.Sprintf("snapshot %s lacks %s", e.Name, e.lacks()))
+	}
 	return nil
 }

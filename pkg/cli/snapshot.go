@@ -33,9 +33,13 @@ below "snapshots" in the configuration.
 
 Examples:
   # Save a snapshot before a change
-  kelp snapshot save --name before-change`,
+  kelp snapshot save --name before-change
+
+  # Save a snapshot with the data of all volumes
+  kelp snapshot save --volumes`,
 				Flags: withConfigFlags(
 					&cli.StringFlag{Name: "name", Usage: "Prefix of the snapshot's name", DefaultText: "on-demand"},
+					&cli.BoolFlag{Name: "volumes", Usage: "Add the data of all local-path volumes", DisableDefaultText: true},
 					outputFlag("table", "json")),
 				Action: saveSnapshot,
 			},
@@ -86,7 +90,8 @@ Examples:
 			{
 				Name: "verify", Usage: "Restore snapshots to a temporary directory and check them", ArgsUsage: "[NAME|FILE...]",
 				Description: `Without a name, verifies all snapshots. Does not affect the running cluster. Needs as much free
-space in the data directory as the datastore uses.
+space in the data directory as the datastore uses. While kelp runs, also checks the backups of
+volumes, and reads a sample of their data.
 
 Examples:
   # Verify all snapshots
@@ -122,7 +127,9 @@ func saveSnapshot(c *cli.Context) error {
 	warn := func(reason error) {
 		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
 	}
-	e, err := backup.Save(c.Context, cfg, backup.Request{Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn, ConfigFile: configFile(c)})
+	e, err := backup.Save(c.Context, cfg, backup.Request{
+		Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn, ConfigFile: configFile(c), Volumes: c.Bool("volumes"), Progress: progressTo(c),
+	})
 	if err != nil {
 		return err
 	}
@@ -130,9 +137,9 @@ func saveSnapshot(c *cli.Context) error {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the snapshot lacks %s\n", missing)
 	}
 	if given(c, "output") == "json" {
-		return printJSON(c.App.Writer, e)
+		return cmp.Or(printJSON(c.App.Writer, e), checkVolumesSaved(c, e))
 	}
-	return printEntry(c.App.Writer, e)
+	return cmp.Or(printEntry(c.App.Writer, e), checkVolumesSaved(c, e))
 }
 
 func printEntry(w io.Writer, e backup.Entry) error {
@@ -140,7 +147,11 @@ func printEntry(w io.Writer, e backup.Entry) error {
 		_, err := fmt.Fprintf(w, "%s: %s\n", e.Location, e.Problem)
 		return err
 	}
-	_, err := fmt.Fprintf(w, "%s: revision %d, %d keys, %s\n", e.Location, e.Revision, e.Summary.Keys, megabytes(e.Size))
+	text := fmt.Sprintf("%s: revision %d, %d keys, %s", e.Location, e.Revision, e.Summary.Keys, megabytes(e.Size))
+	if e.Volumes != nil {
+		text += ", volumes: " + volumesOf(e)
+	}
+	_, err := fmt.Fprintln(w, text)
 	return err
 }
 
@@ -169,7 +180,7 @@ func listSnapshots(c *cli.Context) error {
 
 func snapshotListing(now time.Time) listing[backup.Entry] {
 	return listing[backup.Entry]{
-		columns: []string{"NAME", "AGE", "SIZE", "REVISION", "KEYS", "REASON", "VERIFIED", "LOCATION"},
+		columns: []string{"NAME", "AGE", "SIZE", "REVISION", "KEYS", "REASON", "VERIFIED", "LOCATION", "VOLUMES"},
 		wide:    []string{"UPLOADED", "MISSING"},
 		row: func(e backup.Entry) []string {
 			verified := "never"
@@ -181,7 +192,7 @@ func snapshotListing(now time.Time) listing[backup.Entry] {
 			}
 			return []string{
 				e.Name, now.Sub(e.Created).Round(time.Second).String(), megabytes(e.Size), strconv.FormatInt(e.Revision, 10),
-				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, orDash(e.Uploaded), orDash(strings.Join(e.Missing, "; ")),
+				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, volumesOf(e), orDash(e.Uploaded), orDash(strings.Join(e.Missing, "; ")),
 			}
 		},
 		name: func(e backup.Entry) string { return e.Name },
@@ -242,6 +253,7 @@ func verifySnapshots(c *cli.Context) error {
 	c.Context = ctx
 	lowerPriority(c.Context)
 	var problems []error
+	var valid []backup.Entry
 	for _, name := range names {
 		e, err := backup.VerifyRestore(c.Context, cfg, dir.Path(name))
 		if err != nil {
@@ -249,6 +261,7 @@ func verifySnapshots(c *cli.Context) error {
 			continue
 		}
 		fmt.Fprintf(c.App.Writer, "%s is valid: restored revision %d with %d keys\n", name, e.Revision, e.Summary.Keys)
+		valid = append(valid, e)
 	}
-	return errors.Join(problems...)
+	return errors.Join(append(problems, verifySnapshotVolumes(c, cfg, valid))...)
 }

@@ -22,6 +22,8 @@ rejoin.
 A new machine needs the cluster's server token. It also gets the settings, manifests and chart
 archives in the snapshot, and replaces all servers. The URL of a folder means its newest snapshot.
 
+The next start restores the volumes that are missing or were on lost machines, if they have a backup.
+
 Examples:
   # Restore a snapshot on this server
   systemctl stop kelp
@@ -32,7 +34,8 @@ Examples:
   kelp snapshot restore --token-file /root/token --s3-credentials-file /etc/kelp/s3 s3://backups/clusters/one`,
 		Flags: withConfigFlags(
 			&cli.BoolFlag{Name: "keep-servers", Usage: "On a new machine, keep the other servers in the cluster, because they still exist", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost", DisableDefaultText: true}),
+			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost, and restore their volumes on this node", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true}),
 		Action: restoreSnapshot,
 	}
 }
@@ -47,7 +50,7 @@ func restoreSnapshot(c *cli.Context) error {
 	}
 	opts := backup.RestoreOptions{
 		Source: c.Args().First(), ConfigFile: configFile(c), Origins: restoreOrigins(c, cfg),
-		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"),
+		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
 	}
 	ctx, cancel := process.Setup(cfg.Log, cfg.Debug)
 	defer cancel()

@@ -51,6 +51,16 @@ type Metadata struct {
 	// Epoch is the restore generation of the data. A restore starts a newer one, on new machines
 	// too.
 	Epoch fencing.Epoch `json:"epoch,omitzero"`
+	// Volumes is nil if the snapshot was saved without volumes.
+	Volumes *Volumes `json:"volumes,omitempty"`
+}
+
+// Volumes describes the backups of volumes that belong to a snapshot. Their data is not in the file.
+type Volumes struct {
+	Name    string `json:"name"` // of their record in the cluster state
+	Count   int    `json:"count"`
+	Lacking int    `json:"lacking"` // how many more could not be backed up
+	Bytes   int64  `json:"bytes"`   // of their files
 }
 
 // header is the part of Metadata that is not encrypted. Each release reads its first two fields.

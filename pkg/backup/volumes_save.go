@@ -1,0 +1,78 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// openState returns the cluster state of a running server. The caller must close it.
+func openState(cfg config.Config) *state.Store {
+	ds := datastore.New(cfg)
+	return state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
+}
+
+// kubeOf returns the kube argument of OpenBucket for a running server.
+func kubeOf(cfg config.Config) func() (kubernetes.Interface, error) {
+	return func() (kubernetes.Interface, error) { return kubeclient.New(pki.KubeconfigOf(cfg.Paths(), pki.Kelp)) }
+}
+
+// saveVolumes backs up all volumes for a snapshot. That comes before the datastore is read, which then
+// has the keys and the records of the backups. No failure prevents the snapshot: it lists what is missing.
+func saveVolumes(ctx context.Context, cfg config.Config, r Request) (_ *snapshotfile.Volumes, missing []string) {
+	if r.local {
+		return nil, []string{"all volumes: " + errNoQuorum.Error()}
+	}
+	if r.volumesTimeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, r.volumesTimeout)
+		defer cancel()
+	}
+	documents := openState(cfg)
+	defer documents.Close()
+	var set volumes.Set
+	to, err := VolumeLocation(ctx, cfg, kubeOf(cfg))
+	if err == nil {
+		set, err = volumes.NewClient(documents).Backup(ctx, volumes.BackupRequest{Name: objectName(r.fileName(cfg)), To: to}, r.Progress)
+	}
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil, []string{fmt.Sprintf("all volumes: their backup is still running after %s", r.volumesTimeout.Round(time.Second))}
+	case err != nil:
+		return nil, []string{"all volumes: " + err.Error()}
+	}
+	for _, l := range set.Lacking {
+		missing = append(missing, fmt.Sprintf("the volume of %s on node %s: %s", l.Claim, l.Node, l.Reason))
+	}
+	return &snapshotfile.Volumes{Name: set.Name, Count: set.Volumes, Lacking: len(set.Lacking), Bytes: set.Bytes}, missing
+}
+
+// requestVolumes makes the first start in a restore generation restore the volumes that are missing.
+func (m *setup) requestVolumes(next fencing.Epoch) error {
+	dir, err := filepath.Abs(filepath.Dir(m.snapshot.File))
+	if err != nil {
+		return fmt.Errorf("find directory of the snapshot: %w", err)
+	}
+	r := volumes.Recovery{Epoch: next.ID, From: volumes.Location{Server: m.cfg.Node.Name, Path: dir}, Lost: lostNames(m.lost), RollBack: m.opts.RollBackVolumes}
+	if u, remote, _ := parseURL(m.opts.Source); remote {
+		r.From.Path = strings.TrimSuffix(s3Scheme+u.bucket+"/"+u.folder, "/")
+	}
+	if v := m.snapshot.Volumes; v != nil {
+		r.Snapshot = v.Name
+	}
+	return volumes.RequestRecovery(m.cfg.Paths(), r)
+}

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// setsTimeout is how long kelp snapshot verify waits for a datastore, which may be stopped.
+const setsTimeout = 5 * time.Second
+
+// volumesOf returns the number and size of the volumes in a snapshot.
+func volumesOf(e backup.Entry) string {
+	switch v := e.Volumes; {
+	case v == nil:
+		return "-"
+	case v.Lacking > 0:
+		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, volumes.Size(v.Bytes))
+	default:
+		return fmt.Sprintf("%d (%s)", v.Count, volumes.Size(v.Bytes))
+	}
+}
+
+// checkVolumesSaved returns an error if a snapshot that was to have all volumes lacks some.
+func checkVolumesSaved(c *cli.Context, e backup.Entry) error {
+	if c.Bool("volumes") && (e.Volumes == nil || e.Volumes.Lacking > 0) {
+		return hinted{fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume"}
+	}
+	return nil
+}
+
+// progressTo returns a function that prints the progress of a long operation.
+func progressTo(c *cli.Context) func(string) {
+	return func(text string) { fmt.Fprintln(c.App.ErrWriter, text) }
+}
+
+// verifySnapshotVolumes checks the backups of volumes in some snapshots, or all backups if the command
+// names no snapshot.
+func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []backup.Entry) error {
+	var wanted []string
+	for _, e := range snapshots {
+		if e.Volumes != nil && e.Volumes.Count > 0 {
+			wanted = append(wanted, e.Volumes.Name)
+		}
+	}
+	if c.Args().Present() && len(wanted) == 0 {
+		return nil
+	}
+	documents := openState(cfg)
+	defer documents.Close()
+	client := volumes.NewClient(documents)
+	limited, cancel := context.WithTimeout(c.Context, setsTimeout)
+	defer cancel()
+	sets, err := client.Sets(limited)
+	switch {
+	case err != nil && len(wanted) == 0:
+		return nil
+	case err != nil:
+		return fmt.Errorf("verify backups of volumes: %w", explainTimeout(err))
+	}
+	for _, name := range wanted {
+		if !slices.ContainsFunc(sets, func(s volumes.Set) bool { return s.Name == name }) {
+			fmt.Fprintf(c.App.ErrWriter, "warning: the volumes of %s were not verified: they were deleted, or the cluster was restored to an earlier time\n", name)
+		}
+	}
+	if !c.Args().Present() {
+		wanted = nil
+	}
+	results, err := client.Verify(c.Context, wanted, progressTo(c))
+	for _, r := range results {
+		if r.Problem != "" {
+			err = errors.Join(err, fmt.Errorf("the backups of volume %s in %s are invalid: %s", r.Claim, r.Repository, r.Problem))
+			continue
+		}
+		fmt.Fprintf(c.App.Writer, "the backups of volume %s in %s are valid\n", r.Claim, r.Repository)
+	}
+	return err
+}
