@@ -23,9 +23,9 @@ func volumesOf(e backup.Entry) string {
 	case v == nil:
 		return "-"
 	case v.Lacking > 0:
-		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, volumes.Size(v.Bytes))
+		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, megabytes(v.Bytes))
 	default:
-		return fmt.Sprintf("%d (%s)", v.Count, volumes.Size(v.Bytes))
+		return fmt.Sprintf("%d (%s)", v.Count, megabytes(v.Bytes))
 	}
 }
 
