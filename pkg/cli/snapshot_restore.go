@@ -15,14 +15,14 @@ import (
 func restoreCommand() *cli.Command {
 	return &cli.Command{
 		Name: "restore", Usage: "Restore a snapshot while kelp is stopped", ArgsUsage: "NAME|FILE|s3://BUCKET/FOLDER[/NAME]",
-		Description: `Replaces the datastore, and keeps a backup and a snapshot of the old one. Start kelp afterwards. With
-several servers: stop kelp on all of them, restore on one and start it, then start the others, which
-rejoin.
+		Description: `Replaces the datastore, and keeps a backup and a snapshot of the old one. Start kelp afterwards.
+With several servers: stop kelp on all of them, restore on one and start it, then start the others,
+which rejoin.
 
 A new machine needs the cluster's server token. It also gets the settings, manifests and chart
 archives in the snapshot, and replaces all servers. The URL of a folder means its newest snapshot.
 
-The next start restores the volumes that are missing or were on lost machines, if they have a backup.
+The next start restores volumes that are missing or were on lost machines, if they have a backup.
 
 Examples:
   # Restore a snapshot on this server
