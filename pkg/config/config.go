@@ -116,6 +116,9 @@ type API struct {
 	// Address of this API server for other nodes (default: the bind address or node IP).
 	AdvertiseAddress netip.Addr `yaml:"advertiseAddress" flag:"advertise-address" scope:"node" change:"restart"`
 
+	// Free IP address in the subnet of the servers, at which one ready server serves the API.
+	VirtualAddress netip.Addr `yaml:"virtualAddress" flag:"virtual-address" scope:"cluster" change:"live"`
+
 	// Port to listen on.
 	HTTPSPort uint16 `yaml:"httpsPort" flag:"https-listen-port" scope:"node" change:"restart"`
 
@@ -149,7 +152,7 @@ type Network struct {
 	// Send packets between nodes to their external IP addresses, if they have some.
 	UseExternalIPs bool `yaml:"useExternalIPs" flag:"network-external-ip" alias:"flannel-external-ip" scope:"cluster" change:"restart"`
 
-	// IP addresses and CIDRs that your router sends to the nodes, for Services and Gateways.
+	// IP addresses and CIDRs for Services and Gateways, in a subnet of the nodes or routed to them.
 	LoadBalancerAddresses []AddressRange `yaml:"loadBalancerAddresses" flag:"load-balancer-addresses" scope:"cluster" change:"restart"`
 }
 

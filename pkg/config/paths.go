@@ -67,6 +67,7 @@ type Paths struct {
 	KubeletConfig      string // generated KubeletConfiguration
 	StaticPods         string // manifests of static pods
 	Flannel            string // subnet file of flannel
+	Floating           string // floating addresses, their candidates and who has them; lost on reboot
 	ClusterFile        string // settings and servers of the cluster; exists after the machine joined
 	LastConfig         string // last valid configuration, with secrets, 0600
 	LocalStorage       string // volumes of the StorageClass local-path
@@ -138,6 +139,7 @@ func (c Config) Paths() Paths {
 		KubeletConfig:      data("agent", "kubelet.yaml"),
 		StaticPods:         data("agent", "static-pods"),
 		Flannel:            run("flannel"),
+		Floating:           run("floating.json"),
 		ClusterFile:        data("agent", "cluster.json"),
 		LastConfig:         data("agent", "last-config.yaml"),
 		LocalStorage:       data("storage"),

@@ -100,6 +100,9 @@ func (f Field) schema() object {
 		one = object{"type": "integer", "minimum": 1, "maximum": 65535}
 	case KindAddress:
 		one["pattern"] = patternAddress
+		if !f.List {
+			one["pattern"] = "^$|" + patternAddress
+		}
 	case KindPrefix:
 		one["pattern"] = patternPrefix
 	case KindAddresses:

@@ -40,6 +40,7 @@ func (k *checker) network() {
 	}
 	k.nodePorts()
 	k.loadBalancerAddresses()
+	k.virtualAddress()
 	if n.UseExternalIPs && n.Backend == BackendHostGW {
 		k.addf("network.useExternalIPs", "cannot be combined with the backend host-gw, which needs direct routes; use wireguard-native or vxlan")
 	}

@@ -68,6 +68,9 @@ func parse(t reflect.Type, text string) (reflect.Value, error) {
 		}
 		*dst = uint16(n)
 	case *netip.Addr:
+		if text == "" { // no address, as it is printed
+			break
+		}
 		a, err := netip.ParseAddr(text)
 		if err != nil || a.Zone() != "" {
 			return v, fmt.Errorf("%q is not an IP address", text)

@@ -71,6 +71,7 @@ const (
 	Binaries              = "binaries" // unpacks runc, the shim and the CNI plugins
 	Containerd            = "containerd"
 	DefaultServiceAccount = "default-serviceaccount"
+	FloatingAddresses     = "floating-addresses" // announces api.virtualAddress and addresses of Services
 	Images                = "images"
 	Kubelet               = "kubelet"
 	KubeProxy             = "kube-proxy"

@@ -1,0 +1,167 @@
+package floating
+
+import "time"
+
+const (
+	// tick is the time between two steps.
+	tick = 100 * time.Millisecond
+	// announceInterval and offerInterval are how often a holder announces or offers its address.
+	announceInterval, offerInterval = time.Second, 500 * time.Millisecond
+	// checkInterval is how often a holder probes its address, to find machines that have it, too, and
+	// do not announce it.
+	checkInterval = 2 * time.Second
+	// overdue is the time without a claim after which the others probe the address.
+	overdue = 1200 * time.Millisecond
+	// probeInterval is the time between the first fastProbes probes without a response.
+	probeInterval, fastProbes = 200 * time.Millisecond, 10
+	// silence is the time without a claim after which an address is free. At least neededProbes must
+	// have had no response.
+	silence, neededProbes = 2 * time.Second, 4
+	// takeDelay is how much longer each rank waits for a free address, and acceptDelay for an
+	// offered one. Ranks from lastRank on wait equally long.
+	takeDelay, acceptDelay, lastRank = 300 * time.Millisecond, 150 * time.Millisecond, 4
+	// offerValidity is how long an offer counts.
+	offerValidity = 3 * offerInterval
+	// patience is how long a holder waits for another one with a lower rank to release the address.
+	// That one cannot while kelp is stopped there.
+	patience = 1500 * time.Millisecond
+	// stall is the time between two steps after which what the machine knows is outdated.
+	stall = 2 * time.Second
+)
+
+// contest is what one machine knows about one address.
+type contest struct {
+	holding bool
+	willing bool      // at the last step
+	stepped time.Time // the last step
+
+	owner   string    // MAC address of the other machine that claimed the address last
+	claimed time.Time // when it did, or when this machine began to listen
+	rivalry time.Time // since when both have the address
+
+	offerer string    // MAC address of the machine that offered the address last
+	offered time.Time // when it did
+	vacant  time.Time // since when it offers it, without a successor
+
+	probed     time.Time
+	unanswered int       // probes since the last claim
+	spoke      time.Time // the last announcement or offer of this machine
+}
+
+// situation is what the machine observes about itself.
+type situation struct {
+	connected bool // it has a working interface in the subnet of the address
+	assigned  bool // that interface has the address
+	willing   bool // it is a candidate, and can serve the address
+	rank      int
+}
+
+// claim is a message of another machine that has the address.
+type claim struct {
+	from  string // MAC address
+	offer bool   // it wants a candidate to take the address
+	// stronger is set if the sender has a higher rank, or is no candidate.
+	stronger bool
+}
+
+// action is what the machine has to do after a step.
+type action struct {
+	hold                   bool // have the address on the interface
+	announce, offer, probe bool
+}
+
+// newContest returns the state at a start. The machine still has the address after a restart.
+func newContest(now time.Time, assigned bool) contest {
+	return contest{holding: assigned, stepped: now, claimed: now}
+}
+
+// hear returns the state after a claim.
+func (c contest) hear(now time.Time, m claim) contest {
+	offering := m.from == c.offerer && now.Sub(c.offered) < offerValidity
+	switch {
+	case m.offer:
+		return c.hearOffer(now, m, offering)
+	case offering: // its kernel responds until it has heard of its successor
+		return c
+	case c.holding:
+		if c.rivalry.IsZero() || now.Sub(c.claimed) > 2*checkInterval {
+			c.rivalry = now
+		}
+		c.holding = c.willing && !m.stronger && now.Sub(c.rivalry) < patience
+		c.spoke = time.Time{} // the rival releases the address when it hears the announcement
+	}
+	c.owner, c.claimed, c.unanswered, c.vacant = m.from, now, 0, time.Time{}
+	return c
+}
+
+func (c contest) hearOffer(now time.Time, m claim, repeated bool) contest {
+	c.offerer, c.offered = m.from, now
+	if c.holding && (c.willing || !m.stronger) {
+		c.spoke = time.Time{}
+		return c
+	}
+	if other := c.holder(now); other != "" && other != m.from {
+		return c // it has a successor
+	}
+	if !repeated || c.vacant.IsZero() {
+		c.vacant = now
+	}
+	c.holding, c.owner, c.claimed, c.unanswered = false, m.from, now, 0
+	return c
+}
+
+// holder returns the MAC address of the other machine that has the address, or "".
+func (c contest) holder(now time.Time) string {
+	if c.holding || now.Sub(c.claimed) >= silence {
+		return ""
+	}
+	return c.owner
+}
+
+// step returns the next state, and what to do.
+func (c contest) step(now time.Time, s situation) (contest, action) {
+	if !s.connected {
+		return newContest(now, false), action{}
+	}
+	if now.Sub(c.stepped) > stall { // the address may have expired, and responses may be unread
+		c = newContest(now, c.holding && s.assigned)
+	}
+	if s.willing != c.willing {
+		c.spoke = time.Time{}
+	}
+	c.stepped, c.willing = now, s.willing
+	if !c.holding && s.willing && c.free(now, time.Duration(min(s.rank, lastRank))) {
+		c.holding, c.spoke, c.probed, c.rivalry, c.vacant = true, time.Time{}, now, time.Time{}, time.Time{}
+	}
+	a := action{hold: c.holding, probe: c.mustProbe(now)}
+	if a.probe {
+		c.probed, c.unanswered = now, min(c.unanswered+1, fastProbes)
+	}
+	a.announce = c.holding && s.willing && now.Sub(c.spoke) >= announceInterval
+	a.offer = c.holding && !s.willing && now.Sub(c.spoke) >= offerInterval
+	if a.announce || a.offer {
+		c.spoke = now
+	}
+	return c, a
+}
+
+// free reports whether it is the turn of this rank to take the address.
+func (c contest) free(now time.Time, rank time.Duration) bool {
+	if !c.vacant.IsZero() && now.Sub(c.offered) < offerValidity {
+		return now.Sub(c.vacant) >= rank*acceptDelay
+	}
+	return now.Sub(c.claimed) >= silence+rank*takeDelay && c.unanswered >= neededProbes
+}
+
+func (c contest) mustProbe(now time.Time) bool {
+	interval := probeInterval
+	switch {
+	case c.holding:
+		interval = checkInterval
+	case c.owner != "" && now.Sub(c.claimed) < overdue:
+		return false
+	case c.unanswered >= fastProbes:
+		interval = overdue
+	}
+	return now.Sub(c.probed) >= interval
+}

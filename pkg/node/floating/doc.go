@@ -1,0 +1,18 @@
+// Package floating keeps addresses reachable while machines fail: api.virtualAddress, and those of
+// network.loadBalancerAddresses that are in a subnet of the nodes.
+//
+//	machines ── Report ──► leader ── candidates ──► ConfigMap ──► Announcer ── ARP, NDP ──► network
+//
+// The API only distributes the candidates of each address. Which of them has it is decided on the
+// network, so it needs no lease and no quorum:
+//
+//   - The holder assigns the address to its interface and announces it each second. The kernel
+//     responds for the address, also while kelp restarts.
+//   - Without announcements, the other candidates probe the address. If there is no response, they
+//     take it in the order of their ranks.
+//   - A holder that cannot serve the address offers it, and keeps it until another one has taken it.
+//   - Of two holders, the one with the lower rank releases the address. All give way to a machine
+//     that is no candidate.
+//
+// The type contest has these rules as pure functions.
+package floating

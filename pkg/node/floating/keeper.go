@@ -1,0 +1,177 @@
+package floating
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/containerd/log"
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/netevents"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+)
+
+// handoverTimeout is how long a stop waits for other machines to take the addresses.
+const handoverTimeout = 1500 * time.Millisecond
+
+// target is an address as it concerns this machine.
+type target struct {
+	Address
+	// Able is whether the machine can serve it now.
+	Able bool
+	// Observe is whether the machine finds its holder even if it is no candidate.
+	Observe bool
+}
+
+// keeper takes, announces and releases addresses on this machine.
+type keeper struct {
+	node    string
+	filter  *filter
+	targets func() []target
+	// observed is called after each step.
+	observed func(context.Context, host, []Status)
+	// leaving reports whether kelp stops without starting again.
+	leaving func(context.Context) bool
+	// changed gets a signal when targets has another result.
+	changed wakeup.Signal
+
+	inspected atomic.Bool // whether host is up to date
+	sockets   sockets
+
+	mu      sync.Mutex // held during a step, and for each claim
+	host    host
+	entries map[netip.Addr]*entry
+	stepped time.Time
+}
+
+// run keeps the addresses until ctx is done. It releases those of an earlier run that are no
+// targets any more.
+func (k *keeper) run(ctx context.Context, earlier []netip.Addr) error {
+	k.entries, k.sockets.open, k.sockets.got = map[netip.Addr]*entry{}, map[socketKey]*openSocket{}, k.hear
+	for _, ip := range earlier {
+		k.entries[ip] = &entry{}
+	}
+	defer k.sockets.closeAll()
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return k.filter.watch(ctx) })
+	group.Go(func() error { return k.watchHost(ctx) })
+	k.changed.Loop(ctx, tick, func(ctx context.Context) time.Duration { return k.step(ctx, k.targets()) })
+	k.handOver(context.WithoutCancel(ctx))
+	return group.Wait()
+}
+
+// watchHost notices changes of interfaces and addresses, except for the renewal of floating ones.
+func (k *keeper) watchHost(ctx context.Context) error {
+	groups := []uint{unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR}
+	return netevents.Watch(ctx, unix.NETLINK_ROUTE, groups, func(m syscall.NetlinkMessage) {
+		const flags = 2 // the offset in struct ifaddrmsg
+		if m.Header.Type != unix.RTM_NEWADDR || len(m.Data) <= flags || m.Data[flags]&(unix.IFA_F_DEPRECATED|unix.IFA_F_PERMANENT) != unix.IFA_F_DEPRECATED {
+			k.inspected.Store(false)
+			k.changed.Send()
+		}
+	})
+}
+
+// hear passes the claim of another machine to the contest of its address.
+func (k *keeper) hear(index int, ip netip.Addr, c claim) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	e := k.entries[ip]
+	if e == nil || e.link != index || slices.Contains(k.host.macs, c.from) {
+		return
+	}
+	sender := e.target.nodeWith(c.from)
+	c.stronger = sender == "" || outranks(ip, sender, k.node)
+	e.contest = e.contest.hear(time.Now(), c)
+}
+
+// step acts once for each target. It returns the time until the next step, 0 if none is needed.
+func (k *keeper) step(ctx context.Context, targets []target) time.Duration {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.inspected.Swap(true) || time.Since(k.stepped) > stall {
+		h, err := inspectHost()
+		if err != nil { // also if an interface has changed meanwhile
+			log.G(ctx).WithError(err).Debug("failed to inspect network interfaces")
+			k.inspected.Store(false)
+			return tick
+		}
+		k.host = h
+	}
+	k.stepped = time.Now()
+	protected := k.track(ctx, targets)
+	unprotected := k.filter.ensure(ctx, rulesFor(protected))
+	var list []Status
+	for _, t := range targets {
+		if e := k.entries[t.IP]; e != nil {
+			e.report(ctx, k.advance(e, time.Now(), unprotected))
+			list = append(list, e.status)
+		}
+	}
+	k.sockets.closeUnused()
+	k.observed(ctx, k.host, list)
+	if len(k.entries) == 0 && unprotected == nil {
+		return 0
+	}
+	return tick
+}
+
+// track updates the entries, and releases addresses without one. It returns the addresses that
+// the machine has or may take.
+func (k *keeper) track(ctx context.Context, targets []target) (protected []Address) {
+	tracked := map[netip.Addr]bool{}
+	for _, t := range targets {
+		_, assigned := k.host.floating[t.IP]
+		e := k.entries[t.IP]
+		involved := assigned || t.rankOf(k.node) >= 0 || e != nil && e.contest.holding
+		if !involved && !t.Observe {
+			continue
+		}
+		if e == nil || !e.target.IP.IsValid() {
+			e = &entry{contest: newContest(time.Now(), assigned)}
+			k.entries[t.IP] = e
+		}
+		e.target, tracked[t.IP] = t, true
+		if involved && !k.host.fixed[t.IP] {
+			protected = append(protected, t.Address)
+		}
+	}
+	for ip, e := range k.entries {
+		if !tracked[ip] {
+			e.report(ctx, Status{Address: ip, Problem: problemOf(k.host.unassign(ip))})
+			delete(k.entries, ip)
+		}
+	}
+	return protected
+}
+
+// handOver offers the addresses that the machine cannot serve after the stop, and waits until other
+// machines have them. It keeps the others for their lifetime, and takes none.
+func (k *keeper) handOver(ctx context.Context) {
+	targets := slices.Clone(k.targets())
+	leaving := slices.ContainsFunc(targets, func(t target) bool { return !t.forAPI() && k.holds(t.IP) }) && k.leaving(ctx)
+	for i, t := range targets {
+		targets[i].Able = t.Able && k.holds(t.IP) && !t.forAPI() && !leaving
+	}
+	waiting := func(t target) bool {
+		return !t.Able && k.holds(t.IP) && slices.ContainsFunc(t.Candidates, func(c Candidate) bool { return c.Node != k.node })
+	}
+	for start := time.Now(); slices.ContainsFunc(targets, waiting) && time.Since(start) < handoverTimeout; poll.Pause(ctx, tick/2) {
+		k.step(ctx, targets)
+	}
+}
+
+// holds reports whether the machine has assigned an address.
+func (k *keeper) holds(ip netip.Addr) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, assigned := k.host.floating[ip]
+	return assigned
+}

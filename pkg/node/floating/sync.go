@@ -1,0 +1,124 @@
+package floating
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/containerd/log"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
+)
+
+const (
+	// writeTimeout limits the writes of one update. A new plan waits for them.
+	writeTimeout = 5 * time.Second
+	// writeRetry is the time between attempts to write the reports.
+	writeRetry = 5 * time.Second
+)
+
+// reports has the texts of this machine's reports.
+type reports struct {
+	node   string // about the addresses of Services
+	server string // about the address of the API
+}
+
+// syncer exchanges the plan and the reports of this machine with the API.
+type syncer struct {
+	*Announcer
+	client kubernetes.Interface
+	store  *Store
+	nodes  corelisters.NodeLister // nil if the machine takes no addresses of Services
+	failed bool                   // at the last attempt
+}
+
+// sync reads the plan and writes the reports until ctx is done.
+func (a *Announcer) sync(ctx context.Context) error {
+	const path = "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3D" + ConfigMap
+	if err := nodewatch.UntilAllowed(ctx, a.opts.Kubeconfig, path); ctx.Err() != nil {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	client, err := kubeclient.New(a.opts.Kubeconfig)
+	if err != nil {
+		return err
+	}
+	a.syncWith(ctx, client)
+	return nil
+}
+
+func (a *Announcer) syncWith(ctx context.Context, client kubernetes.Interface) {
+	store, stop := OpenStore(ctx, client, a.resync.Send)
+	defer stop()
+	s := &syncer{Announcer: a, client: client, store: store}
+	if a.opts.ProxyReady != nil && len(a.machine.pool) > 0 {
+		factory := factoryFor(client, metav1.NamespaceAll, a.machine.node)
+		nodes := factory.Core().V1().Nodes()
+		defer start(ctx, factory, nodes.Informer(), a.resync.Send)()
+		s.nodes = nodes.Lister()
+	}
+	if ctx.Err() == nil {
+		a.resync.Loop(ctx, 0, s.exchange)
+	}
+}
+
+func (s *syncer) exchange(ctx context.Context) (again time.Duration) {
+	plan := s.store.Read()
+	var own *reports
+	s.update(ctx, func() {
+		if plan.Services == nil { // the leader writes them again if the ConfigMap was deleted
+			plan.Services = s.state.Plan.Services
+		}
+		s.state.Plan, own = plan, s.reports
+	})
+	if own == nil {
+		return 0
+	}
+	limited, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	err := errors.Join(s.reportNode(limited, own.node), s.reportServer(limited, plan, own.server))
+	if err != nil && !s.failed && ctx.Err() == nil {
+		log.G(ctx).WithError(err).WithField("retry", writeRetry).Warn("failed to report subnets for floating addresses")
+	}
+	if s.failed = err != nil; s.failed {
+		return writeRetry
+	}
+	return 0
+}
+
+// reportNode writes the annotation of this machine's Node, as soon as that exists.
+func (s *syncer) reportNode(ctx context.Context, text string) error {
+	if s.nodes == nil {
+		return nil
+	}
+	name := s.machine.node
+	if n, err := s.nodes.Get(name); err != nil || n.Annotations[reportAnnotation] == text {
+		return nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":%s}}`, patchOf(reportAnnotation, text))
+	if _, err := s.client.CoreV1().Nodes().Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		return fmt.Errorf("annotate node %s: %w", name, err)
+	}
+	return nil
+}
+
+// reportServer writes the report of this server, and deletes those of removed servers.
+func (s *syncer) reportServer(ctx context.Context, plan Plan, text string) error {
+	if !s.machine.server || s.opts.Removed(s.machine.node) {
+		return nil
+	}
+	err := s.store.write(ctx, serverPrefix+s.machine.node, text)
+	for name := range plan.Servers {
+		if s.opts.Removed(name) {
+			err = errors.Join(err, s.store.write(ctx, serverPrefix+name, ""))
+		}
+	}
+	return err
+}
