@@ -629,7 +629,8 @@ print_next_steps() {
 		echo "List the nodes:   kelp kubectl get nodes   (on a server)"
 		return
 	fi
-	address=$(setting api.advertiseAddress)
+	address=$(setting api.virtualAddress)
+	case $address in [0-9a-f]*[.:]*) ;; *) address=$(setting api.advertiseAddress) ;; esac
 	case $address in *:*) address="[$address]" ;; esac
 	api=https://$address:$(setting api.httpsPort)
 	# Do not print a token: CI systems and cloud-init store the output in logs.

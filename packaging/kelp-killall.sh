@@ -152,6 +152,15 @@ interfaces() {
 	done
 }
 
+# floating_addresses removes the floating addresses that this machine has.
+floating_addresses() {
+	command -v ip >/dev/null && [ -f $run/floating.json ] || return 0
+	ip -o address show deprecated dynamic | while read -r _ interface _ address _; do
+		grep -qF "\"${address%/*}\"" $run/floating.json || continue
+		ip address delete "$address" dev "$interface" || say "cannot remove address $address"
+	done
+}
+
 # routes deletes the routes of the backend host-gw to the pods of other nodes.
 routes() {
 	command -v ip >/dev/null || return 0
@@ -166,7 +175,7 @@ routes() {
 # nft_rules deletes the tables of kube-proxy, kelp, flannel and the CNI plugins.
 nft_rules() {
 	command -v nft >/dev/null || return 0
-	for table in kube-proxy kelp_antispoof kelp_policy kelp_tunnel flannel-ipv4 flannel-ipv6 cni_hostport cni_plugins_masquerade; do
+	for table in kube-proxy kelp_antispoof kelp_floating kelp_policy kelp_tunnel flannel-ipv4 flannel-ipv6 cni_hostport cni_plugins_masquerade; do
 		for kind in ip ip6 inet; do
 			nft delete table "$kind" "$table" 2>/dev/null || true
 		done
@@ -211,6 +220,7 @@ cgroups() {
 }
 
 stop_kelp
+floating_addresses
 limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
 stop_pods
 unmount

@@ -32,7 +32,7 @@ certificate, which you cannot revoke before it expires. Give the user or a group
 RBAC.
 
 Examples:
-  # Print the administrator's kubeconfig, with the first address in api.tlsSANs
+  # Print the administrator's kubeconfig, with api.virtualAddress or the first name in api.tlsSANs
   kelp kubeconfig > kelp.yaml
 
   # Use the address of a load balancer

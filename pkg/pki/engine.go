@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/containerd/log"
@@ -29,10 +30,12 @@ const (
 
 // Engine issues and renews the certificates of a configuration.
 type Engine struct {
-	cfg   config.Config
+	cfg  config.Config
+	now  func() time.Time
+	rand io.Reader
+
+	mu    sync.Mutex // held by locked
 	table []Entry
-	now   func() time.Time
-	rand  io.Reader
 }
 
 // New returns an Engine. It neither reads nor writes files.
@@ -56,6 +59,14 @@ func (e *Engine) Ensure(ctx context.Context) error {
 		}
 		return e.apply(ctx, plan, found)
 	})
+}
+
+// Reissue is like Ensure, with the names and addresses of a changed configuration from now on.
+func (e *Engine) Reissue(ctx context.Context, cfg config.Config) error {
+	e.mu.Lock()
+	e.table = Table(cfg)
+	e.mu.Unlock()
+	return e.Ensure(ctx)
 }
 
 // Run renews certificates when they are due, until ctx ends.
@@ -174,6 +185,8 @@ func split(plan []Action) (cas, leaves []Action) {
 
 // wait returns the time until the next certificate is due for renewal, at most checkInterval.
 func (e *Engine) wait() time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	next := checkInterval
 	found, err := Read(e.table)
 	if err != nil {
@@ -192,6 +205,8 @@ func (e *Engine) wait() time.Duration {
 
 // locked calls do while no other process changes certificates, such as kelp certificate rotate.
 func (e *Engine) locked(do func() error) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	dir := e.cfg.Paths().TLS
 	if err := makePrivateDir(dir); err != nil {
 		return err

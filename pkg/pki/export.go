@@ -31,6 +31,9 @@ type Export struct {
 // most likely one first.
 func externalHosts(cfg config.Config) []string {
 	hosts := slices.Concat(cfg.API.TLSSANs, config.Texts(cfg.Node.ExternalIPs))
+	if cfg.API.VirtualAddress.IsValid() {
+		hosts = slices.Insert(hosts, 0, cfg.API.VirtualAddress.String())
+	}
 	if cfg.API.AdvertiseAddress.IsValid() {
 		hosts = append(hosts, cfg.API.AdvertiseAddress.String())
 	}
@@ -38,7 +41,8 @@ func externalHosts(cfg config.Config) []string {
 }
 
 // ExternalAddress returns the address at which other machines most likely reach the API server,
-// host:port: the first name in api.tlsSANs, the external address of the node, or the advertised one.
+// host:port: api.virtualAddress, the first name in api.tlsSANs, the external address of the node, or
+// the advertised one.
 func ExternalAddress(cfg config.Config) string {
 	hosts := slices.DeleteFunc(externalHosts(cfg), func(host string) bool { return strings.Contains(host, "*") })
 	return net.JoinHostPort(hosts[0], strconv.Itoa(int(cfg.API.HTTPSPort)))

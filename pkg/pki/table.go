@@ -140,6 +140,9 @@ func apiAddresses(cfg config.Config, loopback []netip.Addr) []netip.Addr {
 	if cfg.API.AdvertiseAddress.IsValid() {
 		addresses = append(addresses, cfg.API.AdvertiseAddress)
 	}
+	if cfg.API.VirtualAddress.IsValid() {
+		addresses = append(addresses, cfg.API.VirtualAddress)
+	}
 	if b := cfg.API.BindAddress; b.IsValid() && !b.IsUnspecified() {
 		addresses = append(addresses, b)
 	}

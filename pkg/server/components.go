@@ -45,6 +45,7 @@ func processComponents(s *subsystems) []supervisor.Component {
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.Certificates, Essential: true, Once: true, Run: s.pki.Ensure},
 		{Name: names.CertificateRenewal, After: []string{names.Certificates}, Run: s.pki.Run},
+		node.FloatingAddresses(s.announcer, names.Certificates),
 	}
 }
 
@@ -214,7 +215,7 @@ func addons(s *subsystems) []supervisor.Component {
 		},
 		{
 			Name: names.ServiceLB, After: []string{names.APIServer},
-			Run: lb.Run, Ready: lb.Ready, Enabled: s.serviceLB,
+			Run: lb.Run, Ready: lb.Ready, Enabled: s.serviceLB, OnDisable: lb.Withdraw,
 		},
 		{
 			Name: names.Helm, After: []string{names.APIServer},

@@ -36,6 +36,7 @@ func appliers(s *subsystems) []reload.Applier {
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
+		virtualAddressApplier(s),
 		switchApplier(names.SnapshotSchedule, "snapshots.disable", s.scheduledSnapshots, func(c config.Config) bool { return !c.Snapshots.Disable }),
 		switchApplier(names.ClusterDNS, disable, s.clusterDNS, func(c config.Config) bool { return !c.Disabled(coreDNS) }),
 		switchApplier(names.ServiceLB, disable, s.serviceLB, func(c config.Config) bool { return !c.Disabled(names.ServiceLB) }),

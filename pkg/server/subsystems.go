@@ -33,6 +33,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
 	"github.com/kelp-project/kelp/pkg/node"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/clock"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -73,6 +74,7 @@ type subsystems struct {
 	join       *join.Server
 	tunnels    *tunnel.Hub
 	images     *imagestore.Server
+	announcer  *floating.Announcer
 	encryption *secretsencryption.Controller
 	packaged   *manifests.Packaged
 	websites   *certificates.Controller
@@ -121,6 +123,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.volumes = newVolumeBackups(s)
 	s.tunnels = tunnel.NewHub(s.tunnelOwner)
 	s.images = imagestore.NewServer(cfg, s.documents, s.join)
+	s.announcer = newAnnouncer(s)
 	s.encryption = newEncryption(s)
 	s.packaged = manifests.NewPackaged(cfg, s.kubeconfig)
 	s.websites = certificates.New(s.kubeconfig, cfg.Gateway.ACME)

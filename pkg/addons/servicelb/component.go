@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 )
 
 const (
@@ -53,6 +54,7 @@ type Controller struct {
 	nodes    corelisters.NodeLister
 	slices   cache.Indexer // has sliceIndex
 	reports  *reports
+	plan     *floating.Store // nil without network.loadBalancerAddresses
 }
 
 // New returns a controller that is not yet running.
@@ -93,6 +95,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	defer stop()
+	defer c.openPlan(ctx, changed.Send)()
 	c.ready.Store(true)
 	changed.Loop(ctx, batchPeriod, c.update)
 	return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"net/netip"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -36,23 +35,11 @@ func newPool(v view) *pool {
 		}
 	}
 	for _, s := range v.services {
-		if a, ok := p.requested(s); ok {
+		for _, a := range p.requested(s) {
 			p.taken[a] = true
 		}
 	}
 	return p
-}
-
-// Requested returns the address that a Service requests with spec.loadBalancerIP.
-func Requested(s *corev1.Service) string {
-	return s.Spec.LoadBalancerIP
-}
-
-// requested returns the address of the pool that a Service requests. Other requests are ignored, as
-// in k3s.
-func (p *pool) requested(s *corev1.Service) (netip.Addr, bool) {
-	a, err := netip.ParseAddr(Requested(s))
-	return a, err == nil && p.contains(a) && slices.Contains(s.Spec.IPFamilies, familyOf(a))
 }
 
 func (p *pool) contains(a netip.Addr) bool {
@@ -74,14 +61,15 @@ func familyOf(a netip.Addr) corev1.IPFamily {
 // place decides about a Service that requests an address of the pool, or has one. It returns false
 // for other Services.
 func (p *pool) place(s *corev1.Service) (d decision, decided bool) {
-	requested, fixed := p.requested(s)
+	requested := p.requested(s)
+	fixed := len(requested) > 0
 	group := s.Annotations[OwnAddress]
 	current := p.current(s)
 	switch {
 	case len(p.view.addresses) == 0 || !fixed && group == "" && len(current) == 0:
 		return decision{}, false
 	case fixed:
-		return p.claim(s, []netip.Addr{requested}), true
+		return p.claim(s, requested), true
 	case len(current) > 0:
 		return p.claim(s, current), true
 	}

@@ -29,7 +29,7 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 		v.reports = c.reports.of(ctx, nodes)
 		decisions = decide(v)
 	}
-	var problems []error
+	problems := []error{c.announce(ctx, v, decisions)}
 	for s, d := range decisions {
 		waiting = waiting || len(d.conflicts) > 0 || len(d.unknown) > 0
 		// After a conflict the loop runs again with the newer Service.

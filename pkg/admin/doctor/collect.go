@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -73,6 +74,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		running.Go(func() { e.observeCluster(ctx, client) })
 	}
 	running.Wait()
+	e.Floating = floating.Statuses(cfg.Paths(), e.Cluster.Nodes)
 	return e
 }
 

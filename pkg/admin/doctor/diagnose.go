@@ -31,14 +31,14 @@ const (
 func Diagnose(e Evidence) Report {
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkCertificates, checkDatastore, checkAPI, checkMachines, checkPeers} {
+	for _, check := range []func(Evidence) []Finding{checkKelp, checkCertificates, checkDatastore, checkAPI, checkMachines, checkPeers, checkFloating} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	if !e.API.Available() {
 		r.Findings = append(r.Findings, unknown(subjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
 		return r.causesFirst(e)
 	}
-	for _, check := range []func(Evidence) []Finding{checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkStorage, checkImages, checkVolumeBackups, checkPods, checkServed, checkWebsites, checkManifests, checkCharts, checkSnapshots, checkRequests} {
+	for _, check := range []func(Evidence) []Finding{checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkStorage, checkImages, checkVolumeBackups, checkPods, checkServed, checkOtherLoadBalancers, checkWebsites, checkManifests, checkCharts, checkSnapshots, checkRequests} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	return r.causesFirst(e)

@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -39,6 +40,7 @@ type Evidence struct {
 	DNS         DNS
 	Connections []Connection
 	Images      Images
+	Floating    []floating.Status
 	Writes      []Write
 	Storage     []Storage
 	Volumes     Volumes

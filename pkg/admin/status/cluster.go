@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -24,6 +25,8 @@ type Cluster struct {
 	Snapshots   Snapshots   `json:"snapshot,omitzero"`
 	Volumes     Volumes     `json:"volumes,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
+	// Floating says which machine has each floating address.
+	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.
 	Hostname string `json:"hostname,omitempty"`
 }

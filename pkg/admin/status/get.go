@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
@@ -65,6 +66,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		c.addProblems(p.Name, true, p.Problems)
 	}
 	c.addProblems(cfg.Node.Name, server, componentProblems(components))
+	c.Floating = floating.Statuses(cfg.Paths(), found.Nodes)
 	return c
 }
 

@@ -59,6 +59,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 		}
 		t.Row(n.Name, role, n.State, cmp.Or(n.Version, "-"), cmp.Or(n.Address, "-"), cmp.Or(n.Etcd, "-"))
 	}
+	c.printFloating(t)
 	return t.Flush()
 }
 

@@ -33,19 +33,23 @@ type Controller struct {
 	cfg   config.Config
 	store *state.Store
 	nodes *latest.Value[corelisters.NodeLister]
+	names *latest.Value[[]string] // in the certificate of this server's API server
 }
 
 // NewController returns the controller of a server.
 func NewController(cfg config.Config, s *state.Store) *Controller {
-	return &Controller{Machines: NewCache(s), cfg: cfg, store: s, nodes: latest.New[corelisters.NodeLister]()}
+	return &Controller{Machines: NewCache(s), cfg: cfg, store: s, nodes: latest.New[corelisters.NodeLister](), names: latest.Of(pki.APINames(cfg))}
 }
+
+// SetAPINames changes the APINames in the record of this server, at its next check.
+func (c *Controller) SetAPINames(names []string) { c.names.Set(names) }
 
 // Run registers this server, with or without a kubelet, and reads the registry until ctx ends. It
 // returns a RejectedError if this server was evicted.
 func (c *Controller) Run(ctx context.Context) error {
 	own := Request{
 		Name: c.cfg.Node.Name, Role: Server, Addresses: c.cfg.Node.IPs, External: c.cfg.Node.ExternalIPs, API: APIAddress(c.cfg),
-		APINames: pki.APINames(c.cfg), Proof: OwnCertificate,
+		Proof: OwnCertificate,
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
@@ -88,8 +92,10 @@ func (c *Controller) registerServer(ctx context.Context, own Request) error {
 		return fmt.Errorf("read this server's certificate %s: %w", path, err)
 	}
 	own.Key = KeyHash(chain[0].RawSubjectPublicKeyInfo)
+	own.APINames, _, _ = c.names.Peek()
 	m, known := c.Machines.ByName(own.Name)
-	if known && m.State == Joined && slices.Equal(m.Addresses, own.Addresses) && slices.Equal(m.External, own.External) && len(m.Keys) > 0 && m.Keys[0] == own.Key {
+	sameAddresses := slices.Equal(m.Addresses, own.Addresses) && slices.Equal(m.External, own.External) && slices.Equal(m.APINames, own.APINames)
+	if known && m.State == Joined && sameAddresses && len(m.Keys) > 0 && m.Keys[0] == own.Key {
 		return nil
 	}
 	return Register(ctx, c.store, own, time.Now())

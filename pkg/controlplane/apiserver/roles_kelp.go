@@ -17,6 +17,12 @@ func kelpRoles() []rbacv1.ClusterRole {
 			{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"networkpolicies"}, Verbs: []string{"list", "watch"}},
 		},
 	}, {
+		// A node watches for which floating addresses it is a candidate.
+		ObjectMeta: metav1.ObjectMeta{Name: "kelp:floating-addresses"},
+		Rules: []rbacv1.PolicyRule{{
+			APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{"kelp-floating-addresses"}, Verbs: []string{"list", "watch"},
+		}},
+	}, {
 		// A node watches for its turn in a cluster upgrade.
 		ObjectMeta: metav1.ObjectMeta{Name: "kelp:upgrades"},
 		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{"kelp.io"}, Resources: []string{"upgrades"}, Verbs: []string{"get", "list", "watch"}}},
@@ -53,6 +59,7 @@ func kelpBindings() []rbacv1.ClusterRoleBinding {
 		bind("kelp:kubelet-client", "system:kubelet-api-admin", rbacv1.GroupKind, "kelp:kubelet-client"),
 		bind("kelp:network", "kelp:network", rbacv1.GroupKind, nodes),
 		bind("kelp:node-proxier", "system:node-proxier", rbacv1.GroupKind, nodes), // kube-proxy, too
+		bind("kelp:floating-addresses", "kelp:floating-addresses", rbacv1.GroupKind, nodes),
 		bind("kelp:upgrades", "kelp:upgrades", rbacv1.GroupKind, nodes),
 		bind("kelp:monitoring", "kelp:monitoring", rbacv1.GroupKind, "system:monitoring"),
 	}

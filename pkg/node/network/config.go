@@ -46,8 +46,8 @@ func Conflist(cfg config.Config, in Inputs, node Node) ([]byte, error) {
 	conf := map[string]any{
 		"cniVersion": "1.0.0",
 		"name":       networkName,
-		"plugins": []map[string]any{
-			{
+		"plugins": []any{
+			map[string]any{
 				"type": "kelp-ptp",
 				"mtu":  node.MTU,
 				"ipam": map[string]any{
@@ -56,8 +56,8 @@ func Conflist(cfg config.Config, in Inputs, node Node) ([]byte, error) {
 					"dataDir": ipamDir(cfg),
 				},
 			},
-			{"type": "portmap", "backend": rules, "capabilities": map[string]bool{"portMappings": true}},
-			{"type": "bandwidth", "capabilities": map[string]bool{"bandwidth": true}},
+			portmap(cfg, rules),
+			map[string]any{"type": "bandwidth", "capabilities": map[string]bool{"bandwidth": true}},
 		},
 	}
 	return indent(conf, "CNI configuration")

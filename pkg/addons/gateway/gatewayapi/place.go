@@ -79,7 +79,8 @@ func requestedAddress(g *gateway) (requested string, refused problem) {
 func (c *compiler) hasOwnAddress(g *gateway, requested string) bool {
 	inPool := func(text string) bool {
 		a, err := netip.ParseAddr(text)
-		return err == nil && slices.ContainsFunc(c.state.Addresses, func(r addressRange) bool { return r.Contains(a) })
+		shared := slices.Contains(ingressOf(c.ports.shared), text)
+		return err == nil && !shared && slices.ContainsFunc(c.state.Addresses, func(r addressRange) bool { return r.Contains(a) })
 	}
 	switch {
 	case len(c.state.Addresses) == 0:

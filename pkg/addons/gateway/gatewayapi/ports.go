@@ -168,6 +168,8 @@ func (p *ports) service(s site, l *listener, port int32) *corev1.Service {
 		} else {
 			service.Annotations[servicelb.OwnAddress] = s.gateway.parent()
 		}
+	} else {
+		servicelb.CopyRequest(service, p.shared)
 	}
 	service.Labels[routing.SourceLabel] = source
 	return service

@@ -1,0 +1,44 @@
+package servicelb
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// addressAnnotations are the annotations with which a Service requests addresses from MetalLB and
+// kube-vip: one of each IP family, separated by a comma.
+var addressAnnotations = []string{"metallb.io/loadBalancerIPs", "metallb.universe.tf/loadBalancerIPs", "kube-vip.io/loadbalancerIPs"}
+
+// requested returns the addresses of the pool that a Service requests, the first one of each of its
+// IP families. Other requests are ignored, as in k3s.
+func (p *pool) requested(s *corev1.Service) []netip.Addr {
+	var texts []string
+	for _, name := range addressAnnotations {
+		texts = append(texts, strings.Split(s.Annotations[name], ",")...)
+	}
+	texts = append(texts, s.Spec.LoadBalancerIP)
+	var found []netip.Addr
+	for _, family := range s.Spec.IPFamilies {
+		for _, text := range texts {
+			if a, err := netip.ParseAddr(strings.TrimSpace(text)); err == nil && p.contains(a) && familyOf(a) == family {
+				found = append(found, a)
+				break
+			}
+		}
+	}
+	return found
+}
+
+// CopyRequest makes a Service request the same addresses as another one in its namespace.
+func CopyRequest(to, from *corev1.Service) {
+	to.Spec.LoadBalancerIP = from.Spec.LoadBalancerIP
+	for _, name := range append(slices.Clone(addressAnnotations), OwnAddress) {
+		if value := from.Annotations[name]; value != "" {
+			metav1.SetMetaDataAnnotation(&to.ObjectMeta, name, value)
+		}
+	}
+}
