@@ -78,6 +78,7 @@ func (c *chaos) partition(t *testing.T, s *server) {
 func (c *chaos) isDown(t *testing.T, s *server, bringBack func(*testing.T)) {
 	c.down, c.bringBack = s, bringBack
 	c.writer.awaitWrite(t)
+	c.checkFloating(t)
 	other := c.servers[slices.IndexFunc(c.servers, func(o *server) bool { return o != s })]
 	if r, err := other.Exec(t.Context(), "", hosts.KelpPath, "status"); err != nil || strings.Contains(r.Stdout, "all ready") {
 		t.Errorf("without %s, the status is %s (%v)", s.Name, r.Stdout, err)

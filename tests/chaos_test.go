@@ -48,6 +48,7 @@ func TestChaos(t *testing.T) {
 	}
 	c.heal(t)
 	c.checkOneCluster(t)
+	c.checkFloating(t)
 }
 
 func numberFrom(t *testing.T, variable string, otherwise uint64) uint64 {
@@ -66,7 +67,7 @@ func pick[T any](c *chaos, from []T) T { return from[c.random.IntN(len(from))] }
 
 // newChaos starts three servers, and an agent with a writer and a volume.
 func newChaos(t *testing.T, seed uint64) *chaos {
-	one := ownServer(t, specNamed("chaos-1"), "disable: [helm, metrics-server]\n")
+	one := ownServer(t, specNamed("chaos-1"), "disable: [helm, metrics-server]\n"+withChaosAddresses)
 	c := &chaos{random: rand.New(rand.NewPCG(seed, 0)), servers: []*server{one}, backups: map[*server]bool{}}
 	one.start(t)
 	c.agent = ownHost(t, specNamed("chaos-agent"), "agent", agentConfig(one, one.agentToken(t)))
@@ -79,6 +80,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	c.agent.start(t)
 	one.makeNamespace(t, "keep")
 	one.apply(t, strings.Replace(fmt.Sprintf(podWithVolume, "db"), "  containers:", "  nodeSelector: {kubernetes.io/hostname: chaos-agent}\n  containers:", 1))
+	one.apply(t, chaosService)
 	one.awaitPod(t, "keep", "app=db", podUp)
 	one.kubectl(t, "-n", "keep", "exec", "db", "--", "sh", "-c", "echo precious >/data/file")
 	c.writer = startChaosWriter(t, one.clientThrough(t, c.agent))

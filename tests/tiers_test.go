@@ -12,7 +12,7 @@ import (
 
 // mainScenarios are the scenarios with hosts of their own that make test runs, next to those on the
 // shared server. They show the main job of kelp. make test-full runs all others, too.
-var mainScenarios = []string{"TestReadme", "TestInstall", "TestAgent", "TestThreeServers", "TestSnapshots", "TestRecoveryFromBucket", "TestUpgrade"}
+var mainScenarios = []string{"TestReadme", "TestInstall", "TestAgent", "TestThreeServers", "TestFloatingAddresses", "TestSnapshots", "TestRecoveryFromBucket", "TestUpgrade"}
 
 // fullOnly leaves the test to make test-full.
 func fullOnly(t *testing.T) {

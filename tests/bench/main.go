@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	allSystems = "kelp-sqlite,kelp-etcd,separate,cluster"
+	allSystems = "kelp-sqlite,kelp-etcd,separate,cluster,floating"
 	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
 )
 
@@ -109,11 +109,16 @@ func (b *bench) scale(ctx context.Context, o options, report *Report) error {
 func (b *bench) compare(ctx context.Context, o options, report *Report) (err error) {
 	for _, name := range strings.Split(o.systems, ",") {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", name)
-		if name == "cluster" {
+		switch name {
+		case "cluster":
 			if report.Cluster, err = b.measureCluster(ctx); err != nil {
 				return fmt.Errorf("measure a cluster: %w", err)
 			}
-		} else {
+		case "floating":
+			if report.Floating, err = b.measureFloating(ctx); err != nil {
+				return fmt.Errorf("measure floating addresses: %w", err)
+			}
+		default:
 			f, err := b.measure(ctx, name)
 			if err != nil {
 				return fmt.Errorf("measure %s: %w", name, err)

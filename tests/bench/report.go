@@ -15,6 +15,8 @@ type Report struct {
 	Figures []Figures `json:"figures"`
 	// Cluster has the results for three servers and an agent, or is nil.
 	Cluster *ClusterFigures `json:"cluster,omitempty"`
+	// Floating has the results for floating addresses, or is nil.
+	Floating *FloatingFigures `json:"floating,omitempty"`
 	// Scale has the results for one server with many nodes.
 	Scale []ScaleFigures `json:"scale,omitempty"`
 }
@@ -66,6 +68,9 @@ func (r Report) Table() string {
 	}
 	if r.Cluster != nil {
 		text += "\n" + r.Cluster.table()
+	}
+	if r.Floating != nil {
+		text += "\n" + r.Floating.table()
 	}
 	if len(r.Scale) > 0 {
 		text += scaleTable(r.Scale)
