@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
@@ -93,11 +92,11 @@ func TestTwoNetworks(t *testing.T) {
 		agent.run(t, "curl -sSf --max-time 20 http://10.99.0.1:10249/metrics >/dev/null")
 	})
 	t.Run("nft flush ruleset", func(t *testing.T) {
-		const tables = "nft list tables | sort"
+		const tables = "nft list tables | grep -E 'kelp|flannel|cni_hostport|kube-proxy' | grep -v 'ip6 [kc]' | sort" // the cluster has only IPv4
 		before := agent.run(t, tables)
 		agent.run(t, "nft flush ruleset")
 		awaitPorts(t, "10.99.0.2")
-		agent.awaitOutput(t, tables+" | grep -v 'ip6 kube-proxy'", strings.ReplaceAll(before, "\ntable ip6 kube-proxy", ""))
+		agent.awaitOutput(t, tables, before)
 	})
 	t.Run("new default route and a restart", func(t *testing.T) {
 		agent.run(t, addVPN)
