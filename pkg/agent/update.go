@@ -54,7 +54,7 @@ func (u *updater) watchServers(ctx context.Context) error {
 	}); err != nil {
 		return fmt.Errorf("watch API servers: %w", err)
 	}
-	factory.Start(ctx.Done())
+	factory.StartWithContext(ctx)
 	<-ctx.Done()
 	factory.Shutdown()
 	return nil

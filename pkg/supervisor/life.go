@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // supervise waits for the dependencies of a component and runs it until it has stopped for good. It
@@ -63,6 +64,8 @@ func (s *Supervisor) run(p *part) error {
 		st.State, st.Started, st.NextTry, st.ReadyAfter = Starting, time.Now(), time.Time{}, 0
 		p.worked = false
 	})
+	var running context.Context
+	running, p.watches = watchhealth.New(p.ctx)
 	probing, stopProbing := context.WithCancel(p.ctx)
 	defer stopProbing()
 	var probes sync.WaitGroup
@@ -72,7 +75,7 @@ func (s *Supervisor) run(p *part) error {
 	var err error
 	// All goroutines of the component inherit the label. It identifies the component in profiles
 	// and in requests to exit the process.
-	pprof.Do(p.ctx, pprof.Labels(Label, p.Name), func(ctx context.Context) { err = s.runOnce(ctx, p) })
+	pprof.Do(running, pprof.Labels(Label, p.Name), func(ctx context.Context) { err = s.runOnce(ctx, p) })
 	stopProbing()
 	probes.Wait()
 	return s.returned(p, err)
@@ -110,16 +113,21 @@ func (s *Supervisor) returned(p *part, err error) error {
 	return fmt.Errorf("%s: %w", p.Name, err)
 }
 
-// probe marks a component as ready when its probe first succeeds, and continues to probe it.
+// probe marks a component as ready when its probe first succeeds, and continues to probe it. A watch
+// that keeps failing makes any component degraded.
 func (s *Supervisor) probe(ctx context.Context, p *part) {
 	if p.Ready == nil {
 		s.becomeReady(p)
-		return
+		select { // it needs no timer until then
+		case <-p.watches.Failed():
+		case <-ctx.Done():
+		}
+	} else {
+		if err := poll.Forever(ctx, func(ctx context.Context) error { return s.try(ctx, p, 1) }); err != nil || ctx.Err() != nil {
+			return
+		}
+		s.becomeReady(p)
 	}
-	if err := poll.Forever(ctx, func(ctx context.Context) error { return s.try(ctx, p, 1) }); err != nil || ctx.Err() != nil {
-		return
-	}
-	s.becomeReady(p)
 	for poll.Pause(ctx, watchInterval); ctx.Err() == nil; poll.Pause(ctx, watchInterval) {
 		s.watch(ctx, p, s.try(ctx, p, timeoutThreshold))
 	}
@@ -128,7 +136,7 @@ func (s *Supervisor) probe(ctx context.Context, p *part) {
 // try calls the readiness probe and stores its error in the status. It makes further attempts only
 // after a timeout, which a short load peak can cause in a healthy component.
 func (s *Supervisor) try(ctx context.Context, p *part, attempts int) (err error) {
-	for range attempts {
+	for i := 0; i < attempts && p.Ready != nil; i++ {
 		started := time.Now()
 		limited, cancel := context.WithTimeout(ctx, probeTimeout)
 		s.setProbed(p, started)
@@ -138,6 +146,9 @@ func (s *Supervisor) try(ctx context.Context, p *part, attempts int) (err error)
 		if err == nil || time.Since(started) < probeTimeout {
 			break
 		}
+	}
+	if err != nil || s.status(p).State != Starting { // a watch does not delay the start
+		err = errors.Join(err, p.watches.Err())
 	}
 	if err != nil && ctx.Err() == nil {
 		s.set(p, func(st *Status) { st.LastError = err.Error() })

@@ -3,6 +3,8 @@ package supervisor
 import (
 	"context"
 	"slices"
+
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // resolve returns the components with their waits, switches and leadership applied to Run, Ready,
@@ -32,6 +34,7 @@ func (c Component) withWaits() Component {
 				return nil // stopped while waiting
 			}
 		}
+		defer watchhealth.Forget(ctx) // it is disabled, or no longer the leader
 		return run(ctx)
 	}
 	return c

@@ -10,6 +10,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // Label is the profiling label with the name of a goroutine's component.
@@ -72,6 +73,8 @@ type part struct {
 	ended    chan struct{}
 	returned chan struct{}
 	once     sync.Once // closes ended
+	// watches records the watches of the current call of Run.
+	watches *watchhealth.Monitor
 }
 
 // end records that Run has returned or will not be called.

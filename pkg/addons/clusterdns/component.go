@@ -63,7 +63,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	if c.client, err = kubeclient.New(c.opts.Kubeconfig); err != nil {
 		return err
 	}
-	nodes, err := c.opts.Nodes.Open()
+	nodes, err := c.opts.Nodes.Open(ctx)
 	if err != nil {
 		return err
 	}

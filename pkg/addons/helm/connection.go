@@ -12,7 +12,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // fieldManager owns the status and finalizer of HelmCharts.
@@ -26,13 +25,12 @@ type connection struct {
 	servers  *nodeclient.Client
 }
 
-func connect(kubeconfig string, watches *watchhealth.Monitor, servers func(context.Context, kubernetes.Interface) ([]string, error)) (*connection, error) {
+func connect(kubeconfig string, servers func(context.Context, kubernetes.Interface) ([]string, error)) (*connection, error) {
 	config, err := kubeclient.Config(kubeconfig)
 	if err != nil {
 		return nil, err
 	}
 	config.UserAgent = fieldManager
-	watches.Observe(config)
 	c := &connection{}
 	if c.kube, c.dynamic, err = kubeclient.Both(config); err != nil {
 		return nil, err

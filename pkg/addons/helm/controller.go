@@ -49,9 +49,8 @@ type Options struct {
 
 // Controller installs the charts of HelmCharts.
 type Controller struct {
-	opts    Options
-	ready   atomic.Bool
-	watches watchhealth.Monitor
+	opts  Options
+	ready atomic.Bool
 
 	// The fields below are set by Run.
 
@@ -64,18 +63,18 @@ type Controller struct {
 // New returns a controller that is not running yet.
 func New(opts Options) *Controller { return &Controller{opts: opts} }
 
-// Ready returns nil when HelmCharts have been listed, and no watch keeps failing.
+// Ready returns nil when HelmCharts have been listed.
 func (c *Controller) Ready(context.Context) error {
 	if !c.ready.Load() {
 		return errors.New("HelmCharts have not been listed yet")
 	}
-	return c.watches.Err()
+	return nil
 }
 
 // Run installs, upgrades and uninstalls charts until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
 	var err error
-	if c.connection, err = connect(c.opts.Kubeconfig, &c.watches, c.opts.Servers); err != nil {
+	if c.connection, err = connect(c.opts.Kubeconfig, c.opts.Servers); err != nil {
 		return err
 	}
 	if err := c.awaitKinds(ctx); err != nil {
@@ -101,7 +100,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		return fmt.Errorf("watch releases: %w", err)
 	}
 	all.Go(func() { releases.RunWithContext(ctx) })
-	factory.Start(ctx.Done())
+	watchhealth.StartMetadata(ctx, factory)
 	defer factory.Shutdown()
 	factory.WaitForCacheSync(ctx.Done())
 	c.ready.Store(true)

@@ -13,7 +13,7 @@ import (
 // Detach removes the finalizers of all HelmCharts, so that they can be deleted while the component is
 // disabled. Their releases stay.
 func (c *Controller) Detach(ctx context.Context) error {
-	clients, err := connect(c.opts.Kubeconfig, &c.watches, func(context.Context, kubernetes.Interface) ([]string, error) { return nil, nil })
+	clients, err := connect(c.opts.Kubeconfig, func(context.Context, kubernetes.Interface) ([]string, error) { return nil, nil })
 	if err != nil {
 		return err
 	}

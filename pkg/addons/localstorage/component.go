@@ -15,7 +15,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // Time between attempts. It grows from minRetry to maxRetry.
@@ -34,20 +33,19 @@ type Options struct {
 
 // Provisioner provisions and deletes volumes for the whole cluster.
 type Provisioner struct {
-	opts    Options
-	ready   atomic.Bool
-	watches watchhealth.Monitor
+	opts  Options
+	ready atomic.Bool
 }
 
 // New returns a provisioner that is not running yet.
 func New(opts Options) *Provisioner { return &Provisioner{opts: opts} }
 
-// Ready returns nil when volumes have been listed, and no watch keeps failing.
+// Ready returns nil when volumes have been listed.
 func (p *Provisioner) Ready(context.Context) error {
 	if !p.ready.Load() {
 		return errors.New("volumes have not been listed yet")
 	}
-	return p.watches.Err()
+	return nil
 }
 
 // Run provisions and deletes volumes until ctx is done. It can be called again.
@@ -57,7 +55,6 @@ func (p *Provisioner) Run(ctx context.Context) error {
 		return err
 	}
 	config.UserAgent = "kelp-local-storage"
-	p.watches.Observe(config)
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return fmt.Errorf("create client: %w", err)
@@ -80,7 +77,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	)
 	c.ControllerWaitGroup(&workers)
 	defer workers.Wait()
-	factory.Start(ctx.Done())
+	factory.StartWithContext(ctx)
 	defer factory.Shutdown()
 	factory.WaitForCacheSync(ctx.Done())
 	p.ready.Store(true)

@@ -21,7 +21,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 )
 
@@ -44,11 +43,10 @@ type Options struct {
 
 // Controller gives Services of type LoadBalancer the nodes' addresses.
 type Controller struct {
-	cfg     config.Config
-	opts    Options
-	client  kubernetes.Interface
-	ready   atomic.Bool
-	watches watchhealth.Monitor
+	cfg    config.Config
+	opts   Options
+	client kubernetes.Interface
+	ready  atomic.Bool
 
 	services corelisters.ServiceLister
 	nodes    corelisters.NodeLister
@@ -65,10 +63,10 @@ func New(cfg config.Config, opts Options) *Controller {
 // ErrNotSynced is returned by Ready until all objects have been listed.
 var ErrNotSynced = errors.New("services have not been listed yet")
 
-// Ready returns nil when Services, nodes and endpoints have been listed, and no watch keeps failing.
+// Ready returns nil when Services, nodes and endpoints have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if err := c.watches.Err(); err != nil || c.ready.Load() {
-		return err
+	if c.ready.Load() {
+		return nil
 	}
 	return ErrNotSynced
 }
@@ -80,7 +78,6 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	rest.UserAgent = "kelp-servicelb"
-	c.watches.Observe(rest)
 	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
 		return fmt.Errorf("create client: %w", err)
 	}
@@ -104,7 +101,7 @@ func (c *Controller) Run(ctx context.Context) error {
 // watch starts the watches, and returns when all objects have been listed. It calls changed only for
 // changes on which addresses depend: a rollout of a Deployment is none.
 func (c *Controller) watch(ctx context.Context, changed func()) (stop func(), err error) {
-	nodes, err := c.opts.Nodes.Open()
+	nodes, err := c.opts.Nodes.Open(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -127,8 +124,8 @@ func (c *Controller) watch(ctx context.Context, changed func()) (stop func(), er
 		stop()
 		return nil, fmt.Errorf("watch for changes: %w", err)
 	}
-	balanced.Start(ctx.Done())
-	endpoints.Start(ctx.Done())
+	balanced.StartWithContext(ctx)
+	endpoints.StartWithContext(ctx)
 	cache.WaitForCacheSync(ctx.Done(), services.Informer().HasSynced, slices.HasSynced, nodes.Informer().HasSynced)
 	return stop, nil
 }

@@ -50,7 +50,7 @@ func (s *ServerNodes) Run(ctx context.Context, run func(context.Context) error) 
 	if err != nil {
 		return err
 	}
-	nodes, err := s.cache.Open()
+	nodes, err := s.cache.Open(ctx)
 	if err != nil {
 		return err
 	}

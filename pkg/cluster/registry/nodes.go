@@ -51,7 +51,7 @@ func (c *Controller) recordNodes(ctx context.Context, client kubernetes.Interfac
 			queue.Add(name)
 		}
 	}
-	nodes, err := all.Open()
+	nodes, err := all.Open(ctx)
 	if err != nil {
 		return err
 	}

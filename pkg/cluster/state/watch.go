@@ -14,6 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // retryAfter is the pause before a failed or unfinished step is retried.
@@ -120,10 +121,14 @@ func Follow(ctx context.Context, s *Store, name string, step func(context.Contex
 func retrying(ctx context.Context, name string, watch func(succeeded func()) error) error {
 	logged := ""
 	for ctx.Err() == nil {
-		err := watch(func() { logged = "" })
+		err := watch(func() {
+			logged = ""
+			watchhealth.Record(ctx, "of cluster state "+name, nil)
+		})
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
+		watchhealth.Record(ctx, "of cluster state "+name, err)
 		if err.Error() != logged {
 			logged = err.Error()
 			log.G(ctx).WithError(err).WithField("name", name).WithField("retry", retryAfter).Warn("failed to apply cluster state")

@@ -59,7 +59,7 @@ func (n *NodeIPAM) Run(ctx context.Context) error {
 		serviceCIDRs = append(serviceCIDRs, &net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())})
 	}
 	serviceCIDRs = append(serviceCIDRs, nil, nil) // without dual stack, there is no second CIDR
-	nodes, err := n.nodes.Open()
+	nodes, err := n.nodes.Open(ctx)
 	if err != nil {
 		return err
 	}

@@ -8,16 +8,19 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // Config returns the client configuration of a kubeconfig, without a rate limit: the API server has
-// its own.
+// its own. Its watches report their failures to the component whose context they have.
 func Config(kubeconfig string) (*rest.Config, error) {
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("read kubeconfig %s: %w", kubeconfig, err)
 	}
 	config.QPS = -1
+	config.Wrap(watchhealth.Transport)
 	return config, nil
 }
 

@@ -13,6 +13,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // Cache watches the Nodes while at least one component uses them. It is safe for concurrent use.
@@ -23,13 +25,15 @@ type Cache struct {
 	users int
 	nodes coreinformers.NodeInformer // nil without users
 	stop  func()
+	watch *watchhealth.Monitor
 }
 
 // New returns a Cache that reads Nodes with the client that connect returns.
 func New(connect func() (kubernetes.Interface, error)) *Cache { return &Cache{connect: connect} }
 
-// Open returns the Nodes for a component, which must call Close.
-func (c *Cache) Open() (*Nodes, error) {
+// Open returns the Nodes for a component, which must call Close. The component of ctx is degraded while
+// the watch keeps failing.
+func (c *Cache) Open(ctx context.Context) (*Nodes, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.users == 0 {
@@ -39,16 +43,17 @@ func (c *Cache) Open() (*Nodes, error) {
 		}
 		factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
 		c.nodes = factory.Core().V1().Nodes()
-		c.nodes.Informer() // otherwise Start does not start it
-		stopped := make(chan struct{})
-		factory.Start(stopped)
+		c.nodes.Informer()                                           // otherwise Start does not start it
+		watching, cancel := context.WithCancel(context.Background()) // the watch can outlive this component
+		watching, c.watch = watchhealth.New(watching)
+		factory.StartWithContext(watching)
 		c.stop = func() {
-			close(stopped)
+			cancel()
 			factory.Shutdown()
 		}
 	}
 	c.users++
-	return &Nodes{cache: c, informer: &informer{SharedIndexInformer: c.nodes.Informer()}, lister: c.nodes.Lister()}, nil
+	return &Nodes{cache: c, informer: &informer{SharedIndexInformer: c.nodes.Informer()}, lister: c.nodes.Lister(), unshare: c.watch.Share(ctx)}, nil
 }
 
 func (c *Cache) release() {
@@ -56,7 +61,7 @@ func (c *Cache) release() {
 	defer c.mu.Unlock()
 	if c.users--; c.users == 0 {
 		c.stop()
-		c.nodes, c.stop = nil, nil
+		c.nodes, c.stop, c.watch = nil, nil, nil
 	}
 }
 
@@ -65,6 +70,7 @@ type Nodes struct {
 	cache    *Cache
 	informer *informer
 	lister   corelisters.NodeLister
+	unshare  func()
 }
 
 // Nodes is also for the controllers of Kubernetes.
@@ -108,6 +114,7 @@ func (n *Nodes) OnChange(changed func()) error {
 // Close removes the component's event handlers. The watch ends with the last component.
 func (n *Nodes) Close() {
 	n.informer.removeHandlers()
+	n.unshare()
 	n.cache.release()
 }
 

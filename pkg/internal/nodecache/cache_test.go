@@ -29,7 +29,7 @@ func node(name string) *corev1.Node {
 
 func open(t *testing.T, c *Cache) *Nodes {
 	t.Helper()
-	n, err := c.Open()
+	n, err := c.Open(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

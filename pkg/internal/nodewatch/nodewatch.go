@@ -5,7 +5,9 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
@@ -21,7 +23,15 @@ func Until(ctx context.Context, kubeconfig, name string, enough func(*corev1.Nod
 		return nil, err
 	}
 	nodes := cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "nodes", "", fields.OneTermEqualSelector("metadata.name", name))
-	return until(ctx, nodes, name, enough)
+	// UntilWithSync drops the values of ctx, which say to which component the watch belongs.
+	return until(ctx, &cache.ListWatch{
+		ListWithContextFunc: func(_ context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			return nodes.ListWithContext(ctx, o)
+		},
+		WatchFuncWithContext: func(_ context.Context, o metav1.ListOptions) (watch.Interface, error) {
+			return nodes.WatchWithContext(ctx, o)
+		},
+	}, name, enough)
 }
 
 func until(ctx context.Context, nodes cache.ListerWatcher, name string, enough func(*corev1.Node) bool) (*corev1.Node, error) {

@@ -1,29 +1,30 @@
 package watchhealth
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
-
-	"k8s.io/client-go/rest"
 )
 
 const (
-	// patience is how long a watch may fail, such as during a restart of the API server.
+	// patience is how long a watch may fail, such as while the API server starts.
 	patience = 20 * time.Second
 	// memory is how long a failure counts without another one. Informers retry within a minute, so the
 	// watch has been stopped then.
 	memory = 90 * time.Second
 )
 
-// Monitor records the watches of some clients. Its zero value is ready for use.
+// Monitor records the watches of a component.
 type Monitor struct {
-	mu      sync.Mutex
-	failing map[string]failure // by the path of the request
+	failed    chan struct{}
+	announce  func()
+	mu        sync.Mutex
+	failing   map[string]failure // by the name of the watch
+	followers []*Monitor
 }
 
 type failure struct {
@@ -31,66 +32,86 @@ type failure struct {
 	err         error
 }
 
-// Observe makes the clients that are created from a configuration report to the Monitor. It forgets
-// the failures of earlier clients.
-func (m *Monitor) Observe(config *rest.Config) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	clear(m.failing)
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return transport{m, next} })
+type contextKey struct{}
+
+// New returns a Monitor, and a context whose watches report to it.
+func New(ctx context.Context) (context.Context, *Monitor) {
+	m := &Monitor{failed: make(chan struct{}), failing: map[string]failure{}}
+	m.announce = sync.OnceFunc(func() { close(m.failed) })
+	return context.WithValue(ctx, contextKey{}, m), m
 }
 
-// Err returns an error for each watch that keeps failing.
-func (m *Monitor) Err() error { return m.errAt(time.Now()) }
+func from(ctx context.Context) *Monitor {
+	m, _ := ctx.Value(contextKey{}).(*Monitor)
+	return m
+}
 
-func (m *Monitor) errAt(now time.Time) error {
+// Failed returns a channel that is closed at the first failure. Until then, Err returns nil.
+func (m *Monitor) Failed() <-chan struct{} { return m.failed }
+
+// Err returns an error for each watch that keeps failing.
+func (m *Monitor) Err() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var list []error
-	for _, path := range slices.Sorted(maps.Keys(m.failing)) {
-		if f := m.failing[path]; f.last.Sub(f.first) >= patience && now.Sub(f.last) < memory {
-			list = append(list, fmt.Errorf("watch %s keeps failing: %w", path, f.err))
+	for _, name := range slices.Sorted(maps.Keys(m.failing)) {
+		if f := m.failing[name]; f.last.Sub(f.first) >= patience && time.Since(f.last) < memory {
+			list = append(list, fmt.Errorf("watch %s keeps failing: %w", name, f.err))
 		}
 	}
 	return errors.Join(list...)
 }
 
-// record records a request. Informers list before they watch, so a failed list counts, too.
-func (m *Monitor) record(path string, watch bool, err error, now time.Time) {
+// Share reports the watches of m also to the Monitor of a context, until stop is called. It is for a
+// watch that several components use.
+func (m *Monitor) Share(ctx context.Context) (stop func()) {
+	follower := from(ctx)
+	if follower == nil {
+		return func() {}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f, known := m.failing[path]
-	switch {
+	m.followers = append(m.followers, follower)
+	return sync.OnceFunc(func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		i := slices.Index(m.followers, follower)
+		m.followers = slices.Delete(m.followers, i, i+1)
+	})
+}
+
+// Record records an attempt of a watch that is no informer. After a success, err is nil.
+func Record(ctx context.Context, name string, err error) {
+	if m := from(ctx); m != nil && ctx.Err() == nil {
+		m.record(name, true, err)
+	}
+}
+
+// Forget forgets the failures of a component whose watches have stopped.
+func Forget(ctx context.Context) {
+	if m := from(ctx); m != nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		clear(m.failing)
+	}
+}
+
+// record records a request. Informers list after a watch has failed, so a failed list counts, too.
+func (m *Monitor) record(name string, watch bool, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, follower := range m.followers {
+		follower.record(name, watch, err)
+	}
+	f, known := m.failing[name]
+	switch now := time.Now(); {
 	case err == nil && watch:
-		delete(m.failing, path)
+		delete(m.failing, name)
 	case err != nil && (watch || known):
 		if now.Sub(f.last) >= memory {
 			f.first = now
 		}
-		if m.failing == nil {
-			m.failing = map[string]failure{}
-		}
-		m.failing[path] = failure{f.first, now, err}
+		m.failing[name] = failure{f.first, now, err}
+		m.announce()
 	}
 }
-
-type transport struct {
-	monitor *Monitor
-	next    http.RoundTripper
-}
-
-// RoundTrip implements http.RoundTripper.
-func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := t.next.RoundTrip(r)
-	if r.Method == http.MethodGet && r.Context().Err() == nil {
-		failed := err
-		if err == nil && response.StatusCode != http.StatusOK {
-			failed = errors.New(response.Status)
-		}
-		t.monitor.record(r.URL.Path, r.URL.Query().Get("watch") == "true", failed, time.Now())
-	}
-	return response, err
-}
-
-// WrappedRoundTripper lets client-go find the transport.
-func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }

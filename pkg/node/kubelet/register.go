@@ -63,7 +63,7 @@ func (r *registration) watch(ctx context.Context) error {
 	}); err != nil {
 		return fmt.Errorf("watch node %s: %w", r.name, err)
 	}
-	factory.Start(ctx.Done())
+	factory.StartWithContext(ctx)
 	defer factory.Shutdown()
 	<-ctx.Done()
 	return nil

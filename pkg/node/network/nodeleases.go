@@ -35,7 +35,7 @@ func (m *nodeLeases) GetNetworkConfig(context.Context) (*subnet.Config, error) {
 // ends.
 func (m *nodeLeases) WatchLeases(ctx context.Context, receiver chan []lease.LeaseWatchResult) error {
 	defer close(receiver)
-	nodes, err := m.nodes.Open()
+	nodes, err := m.nodes.Open(ctx)
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func (e *Enforcer) watchPolicies(ctx context.Context, client kubernetes.Interfac
 	if err != nil {
 		return fmt.Errorf("watch network policies: %w", err)
 	}
-	factory.Start(ctx.Done())
+	factory.StartWithContext(ctx)
 	defer factory.Shutdown()
 	if !cache.WaitForCacheSync(ctx.Done(), listed.HasSynced) {
 		return nil

@@ -60,8 +60,8 @@ func watchCluster(ctx context.Context, client kubernetes.Interface, e *Enforcer)
 		w.stop()
 		return nil, fmt.Errorf("watch namespaces: %w", err)
 	}
-	pods.Start(ctx.Done())
-	namespaces.Start(ctx.Done())
+	pods.StartWithContext(ctx)
+	namespaces.StartWithContext(ctx)
 	if !cache.WaitForCacheSync(ctx.Done(), allNamespaces.HasSynced, allPods.HasSynced) {
 		w.stop()
 		return nil, errors.New("stopped while listing pods and namespaces")

@@ -44,7 +44,7 @@ func (l *Controller) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := l.opts.Nodes.Open()
+	nodes, err := l.opts.Nodes.Open(ctx)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 const (
@@ -51,6 +53,11 @@ func connect(kubeconfig string) (c clients, err error) {
 func watchUpgrades(ctx context.Context, c clients, concerns func(*metav1.PartialObjectMetadata) bool, act func(context.Context, []Upgrade) (time.Duration, error)) {
 	for ctx.Err() == nil {
 		all, version, err := list(ctx, c.dynamic)
+		// Without the definition there are no Upgrades, and other components report an unreachable API.
+		var refused apierrors.APIStatus
+		if err == nil || errors.As(err, &refused) && !apierrors.IsNotFound(err) {
+			watchhealth.Record(ctx, "of Upgrades", err)
+		}
 		next := retryInterval
 		if err == nil {
 			if next, err = act(ctx, all); errors.Is(err, errChanged) {

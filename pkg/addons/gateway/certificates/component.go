@@ -19,7 +19,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // batchPeriod is how long changes are collected, such as those of an application with several
@@ -33,7 +32,6 @@ type Controller struct {
 	// changed wakes the loop that publishes certificates, and due the one that orders them.
 	changed, due wakeup.Signal
 	ready        atomic.Bool
-	watches      watchhealth.Monitor
 	message      atomic.Pointer[string]
 
 	client  kubernetes.Interface
@@ -62,10 +60,10 @@ func (c *Controller) Apply(_ context.Context, cfg config.Config) error {
 	return nil
 }
 
-// Ready returns nil when the host names have been listed, and their watch does not keep failing.
+// Ready returns nil when the host names have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if err := c.watches.Err(); err != nil || c.ready.Load() {
-		return err
+	if c.ready.Load() {
+		return nil
 	}
 	return errors.New("host names have not been listed yet")
 }
@@ -85,7 +83,6 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	rest.UserAgent = "kelp-gateway-certificates"
-	c.watches.Observe(rest)
 	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
 		return fmt.Errorf("create client: %w", err)
 	}
@@ -109,7 +106,7 @@ func (c *Controller) run(ctx context.Context) error {
 	}); err != nil {
 		return fmt.Errorf("watch for changes: %w", err)
 	}
-	factory.Start(ctx.Done())
+	factory.StartWithContext(ctx)
 	defer factory.Shutdown()
 	factory.WaitForCacheSync(ctx.Done())
 	c.ready.Store(true)

@@ -21,7 +21,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // fieldManager owns the fields that this package sets.
@@ -47,19 +46,17 @@ type Options struct {
 
 // Controller publishes routing documents for Gateways, and writes the statuses of the objects.
 type Controller struct {
-	opts    Options
-	ready   atomic.Bool
-	watches watchhealth.Monitor
+	opts  Options
+	ready atomic.Bool
 }
 
 // New returns a Controller that is not running.
 func New(opts Options) *Controller { return &Controller{opts: opts} }
 
-// Ready returns nil when the Gateway API is installed, its objects have been listed, and no watch keeps
-// failing, such as after a chart has replaced the definitions with older ones.
+// Ready returns nil when the Gateway API is installed, and its objects have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if err := c.watches.Err(); err != nil || c.ready.Load() {
-		return err
+	if c.ready.Load() {
+		return nil
 	}
 	return errors.New("gateways have not been listed yet")
 }
@@ -72,13 +69,12 @@ type clients struct {
 	dynamic  dynamic.Interface
 }
 
-func connect(kubeconfig string, watches *watchhealth.Monitor) (clients, error) {
+func connect(kubeconfig string) (clients, error) {
 	config, err := kubeclient.Config(kubeconfig)
 	if err != nil {
 		return clients{}, err
 	}
 	config.UserAgent = fieldManager
-	watches.Observe(config)
 	var c clients
 	var problems [4]error
 	c.dynamic, problems[3] = dynamic.NewForConfig(config)
@@ -94,7 +90,7 @@ func connect(kubeconfig string, watches *watchhealth.Monitor) (clients, error) {
 // Run installs the Gateway API, and publishes documents until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
 	defer c.ready.Store(false)
-	client, err := connect(c.opts.Kubeconfig, &c.watches)
+	client, err := connect(c.opts.Kubeconfig)
 	if err != nil {
 		return err
 	}
@@ -120,7 +116,9 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 	var discovery sync.WaitGroup
 	defer discovery.Wait()
 	if missing := served.missing(); len(missing) > 0 {
-		log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions and restart kelp")
+		if len(missing) > 0 {
+			log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions and restart kelp")
+		}
 		discovery.Go(func() {
 			defer stop()
 			client.waitForChange(ctx, served)

@@ -19,7 +19,7 @@ import (
 // status of Gateways, because they are no longer served. The CustomResourceDefinitions remain, because
 // deleting them would delete all Gateways and routes.
 func (c *Controller) Remove(ctx context.Context) error {
-	client, err := connect(c.opts.Kubeconfig, &c.watches)
+	client, err := connect(c.opts.Kubeconfig)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // workers is the number of objects that are processed at the same time.
@@ -29,18 +28,17 @@ type Options struct {
 
 // Controller publishes routing documents for Ingresses, and writes their status.
 type Controller struct {
-	opts    Options
-	ready   atomic.Bool
-	watches watchhealth.Monitor
+	opts  Options
+	ready atomic.Bool
 }
 
 // New returns a Controller that is not running.
 func New(opts Options) *Controller { return &Controller{opts: opts} }
 
-// Ready returns nil when Ingresses and what they refer to have been listed, and no watch keeps failing.
+// Ready returns nil when Ingresses and what they refer to have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if err := c.watches.Err(); err != nil || c.ready.Load() {
-		return err
+	if c.ready.Load() {
+		return nil
 	}
 	return errors.New("ingresses have not been listed yet")
 }
@@ -58,7 +56,6 @@ func (c *Controller) connect() (all clients, err error) {
 		return all, err
 	}
 	config.UserAgent = "kelp-ingress"
-	c.watches.Observe(config)
 	var problems [3]error
 	all.kube, problems[0] = kubernetes.NewForConfig(config)
 	all.metadata, problems[1] = metadata.NewForConfig(config)
