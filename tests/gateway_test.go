@@ -139,6 +139,8 @@ func TestGateway(t *testing.T) {
 		s.awaitEvent(t, "gateway", "admin", "nginx.ingress.kubernetes.io/limit-rate")
 	})
 	t.Run("IngressRoute", func(t *testing.T) { s.serveIngressRoute(t, site) })
+	t.Run("class of the user", func(t *testing.T) { s.serveOwnClass(t, site) })
+	t.Run("TLS of clients and pods", func(t *testing.T) { s.serveTLS(t, site) })
 	t.Run("constant load", func(t *testing.T) { s.changeUnderLoad(t, site) })
 	t.Run("disabled", func(t *testing.T) { s.disableGateway(t, site) })
 }

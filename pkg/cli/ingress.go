@@ -17,7 +17,7 @@ import (
 func ingressCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "ingress",
-		Usage: "Check Ingresses of other controllers before a migration",
+		Usage: "Check and serve Ingresses that were written for other controllers",
 		Subcommands: []*cli.Command{{
 			Name: "check", Usage: "Print what would differ for the Ingresses, IngressRoutes and Middlewares in files", ArgsUsage: "FILE...",
 			Description: `Needs no cluster. Assumes that the Services, Secrets and ConfigMaps exist which the files lack.
@@ -30,7 +30,7 @@ Examples:
   # Check the objects of another cluster
   kubectl get ingresses,ingressroutes,middlewares -A -o yaml | kelp ingress check -`,
 			Flags: []cli.Flag{outputFlag("table", "json")}, Action: checkIngresses,
-		}},
+		}, ingressServeCommand()},
 	}
 }
 

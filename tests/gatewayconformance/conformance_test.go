@@ -26,7 +26,7 @@ const website = "https://github.com/kelp-project/kelp"
 func TestConformance(t *testing.T) {
 	opts := conformance.DefaultOptions(t)
 	opts.GatewayClassName = "kelp"
-	opts.ConformanceProfiles = []suite.ConformanceProfileName{suite.GatewayHTTPConformanceProfileName, suite.GatewayGRPCConformanceProfileName}
+	opts.ConformanceProfiles = []suite.ConformanceProfileName{suite.GatewayHTTPConformanceProfileName, suite.GatewayGRPCConformanceProfileName, suite.GatewayTLSConformanceProfileName}
 	opts.UsableNetworkAddresses, opts.UnusableNetworkAddresses = address(usableAddress), address(unusableAddress)
 	opts.ReportOutputPath = os.Getenv(reportVariable)
 	opts.Implementation = confv1.Implementation{

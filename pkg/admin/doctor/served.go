@@ -70,8 +70,14 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 		classes, all = append(classes, c.Name), append(all, &c)
 		isDefault = isDefault || c.Annotations[defaultIngressClass] == "true"
 	}
-	if ingress.Serves(o, all) && slices.ContainsFunc(all, func(c *networkingv1.IngressClass) bool { return c.Spec.Controller == routing.ControllerName }) {
-		return checkGateway(e) // also for the classes nginx and traefik, which need no IngressClass
+	var serve []string
+	if slices.ContainsFunc(all, func(c *networkingv1.IngressClass) bool { return c.Spec.Controller == routing.ControllerName }) {
+		if ingress.Serves(o, all) {
+			return checkGateway(e) // also for the classes nginx and traefik, which need no IngressClass
+		}
+		if line := ingress.ServeCommand(o, all); line != "" {
+			serve = []string{"to serve the class to some clients, or with --from all: " + line}
+		}
 	}
 	const install = "remove gateway from components.disable, or install another ingress controller"
 	choose := kubectl(o, "patch", "ingress", o.Name, "--type=merge", "-p", `{"spec":{"ingressClassName":"CLASS"}}`)
@@ -88,20 +94,20 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 	case class == "" && !isDefault:
 		return "it has no ingressClassName, and no IngressClass is the default (available: " + strings.Join(classes, ", ") + ")", []string{choose}
 	case class != "" && i < 0:
-		return fmt.Sprintf("IngressClass %q does not exist (available: %s)", class, strings.Join(classes, ", ")), []string{choose}
+		return fmt.Sprintf("IngressClass %q does not exist (available: %s)", class, strings.Join(classes, ", ")), append(serve, choose)
 	case class == "":
 		i = slices.IndexFunc(e.Cluster.IngressClasses, func(c networkingv1.IngressClass) bool { return c.Annotations[defaultIngressClass] == "true" })
 	}
-	return checkIngressController(e, o, e.Cluster.IngressClasses[i])
+	return checkIngressController(e, o, e.Cluster.IngressClasses[i], serve)
 }
 
 // checkIngressController returns why an Ingress with an existing class has no address. Some
 // controllers never set one, so this needs an Ingress of the same class that has one.
-func checkIngressController(e Evidence, o *networkingv1.Ingress, class networkingv1.IngressClass) (cause string, next []string) {
+func checkIngressController(e Evidence, o *networkingv1.Ingress, class networkingv1.IngressClass, serve []string) (cause string, next []string) {
 	reports := slices.ContainsFunc(e.Cluster.Ingresses, func(other networkingv1.Ingress) bool {
 		return len(other.Status.LoadBalancer.Ingress) > 0 && (other.Spec.IngressClassName == nil || *other.Spec.IngressClassName == class.Name)
 	})
-	message := newestEvent(e, "Ingress", o, func(*corev1.Event) bool { return true })
+	message := newestEvent(e, "Ingress", o, func(event *corev1.Event) bool { return event.Reason != ingress.EventReason })
 	words := vendors(class)
 	running := len(words) == 0 || slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool { // without words it is unknown
 		return p.Status.Phase == corev1.PodRunning && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
@@ -115,7 +121,7 @@ func checkIngressController(e Evidence, o *networkingv1.Ingress, class networkin
 	case reports:
 		return fmt.Sprintf("the controller %s of IngressClass %s has not assigned an address to it, but to others", class.Spec.Controller, class.Name), []string{describe("ingress", o), describeClass}
 	case !running && e.Cluster.Errs["pods"] == "":
-		return fmt.Sprintf("no running pod looks like the controller %s of IngressClass %s", class.Spec.Controller, class.Name), []string{"install or start the controller", describeClass}
+		return fmt.Sprintf("no running pod looks like the controller %s of IngressClass %s", class.Spec.Controller, class.Name), append(serve, "install or start the controller", describeClass)
 	}
 	return "", nil
 }

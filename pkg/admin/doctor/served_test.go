@@ -44,6 +44,8 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 		"another class":              {ingress(ptr.To("traefik"), nginx), Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
 		"no default class":           {ingress(nil, nginx), Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
 		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
+		"class of the user":          {ingress(ptr.To("internal"), kelp), Problem, []string{"kelp ingress serve internal --like nginx --from CIDR"}},
+		"class of an old controller": {ingress(ptr.To("nginx"), kelp, nginx), Problem, []string{"no running pod", "kelp ingress serve nginx --like nginx --from CIDR --take-over"}},
 		"gateway is not deployed":    {ingress(ptr.To("kelp"), kelp), Problem, []string{"Ingress shop/web is not served", "the gateway of kelp is not deployed"}},
 		"gateway has no address": {func(e *Evidence) {
 			ingress(ptr.To("kelp"), kelp)(e)

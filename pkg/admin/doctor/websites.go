@@ -13,7 +13,7 @@ func checkRoutes(e Evidence) []Finding {
 	var found groups
 	for _, r := range e.Cluster.Routes {
 		name, cause := fmt.Sprintf("%s %s/%s", r.Kind, r.Namespace, r.Name), strings.Join(r.Problems, "; ")
-		next := command("kelp", "kubectl", "-n", r.Namespace, "describe", strings.ToLower(r.Kind), r.Name)
+		next := command("kelp", "kubectl", "-n", r.Namespace, "describe", strings.TrimSuffix(strings.ToLower(r.Kind)+"."+r.Group, "."), r.Name)
 		if r.Failing {
 			found.add(name, problem(subjectServices, name+" cannot serve some or all requests", cause, next))
 		} else { // an application can be stopped on purpose

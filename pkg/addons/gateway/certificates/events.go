@@ -5,9 +5,11 @@ import (
 
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
@@ -18,10 +20,11 @@ const reasonFailed = "CertificateFailed"
 // resources are the kinds of objects that define host names.
 var resources = map[string]schema.GroupVersionResource{
 	"Ingress":      {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
-	"IngressRoute": {Group: "traefik.io", Version: "v1alpha1", Resource: "ingressroutes"},
+	"IngressRoute": traefik.Resource(traefik.Group, traefik.IngressRouteKind),
 	"Gateway":      {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "gateways"},
 	"HTTPRoute":    {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"},
 	"GRPCRoute":    {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "grpcroutes"},
+	"TLSRoute":     {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "tlsroutes"},
 }
 
 // record creates an event for the object that defines a host name.
@@ -32,6 +35,10 @@ func (c *Controller) record(ctx context.Context, o object, reason, message strin
 	}
 	// kubectl describe finds only events with the UID.
 	found, err := c.objects.Resource(resource).Namespace(o.namespace).Get(ctx, o.name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) && resource.Group == traefik.Group {
+		resource.Group = traefik.OldGroup
+		found, err = c.objects.Resource(resource).Namespace(o.namespace).Get(ctx, o.name, metav1.GetOptions{})
+	}
 	if err != nil {
 		log.G(ctx).WithError(err).Debug("failed to create event")
 		return

@@ -44,7 +44,9 @@ func hostsOf(listeners []routing.Listener, routes []routing.Route, covered func(
 		}
 		found[h.name] = h
 	}
-	listeners = slices.DeleteFunc(slices.Clone(listeners), func(l routing.Listener) bool { return l.Protocol != routing.HTTPS })
+	listeners = slices.DeleteFunc(slices.Clone(listeners), func(l routing.Listener) bool {
+		return l.Protocol != routing.HTTPS || l.TLSMode == routing.Passthrough
+	})
 	for _, r := range routes {
 		for _, l := range listeners {
 			for _, name := range hostnamesOn(l, r) {

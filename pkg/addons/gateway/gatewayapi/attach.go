@@ -10,7 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
-// route is an HTTPRoute or a GRPCRoute.
+// route is an HTTPRoute, a GRPCRoute or a TLSRoute.
 type route struct {
 	metav1.Object
 	kind      gatewayv1.Kind
@@ -107,10 +107,10 @@ func (l *listener) occupied(kind gatewayv1.Kind, hostnames []string) string {
 }
 
 func otherKind(kind gatewayv1.Kind) gatewayv1.Kind {
-	if kind == routeKinds[0] {
-		return routeKinds[1]
+	if kind == httpKinds[0] {
+		return httpKinds[1]
 	}
-	return routeKinds[0]
+	return httpKinds[0]
 }
 
 // allows reports whether a listener allows the kind and the namespace of a route.

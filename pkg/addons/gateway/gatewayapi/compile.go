@@ -102,7 +102,7 @@ func (c *compiler) publish(g *gateway) {
 			continue
 		}
 		c.errs = append(c.errs, c.result.Documents.AddListener(routing.Listener{
-			Parent: g.parent(), Name: l.id, Port: l.port, PublicPort: l.Port, Protocol: routing.Protocol(l.Protocol),
+			Parent: g.parent(), Name: l.id, Port: l.port, PublicPort: l.Port, Protocol: routing.Protocol(l.portProtocol()), TLSMode: l.mode(),
 			Hostname: string(value(l.Hostname, "")), Certificates: l.certificates, Issuer: issuer, ClientCAs: l.clientCAs, ClientCertificateOptional: l.optional,
 		}))
 	}

@@ -57,6 +57,8 @@ func load(t *testing.T, text []byte) State {
 			state.HTTPRoutes = append(state.HTTPRoutes, o)
 		case *gatewayv1.GRPCRoute:
 			state.GRPCRoutes = append(state.GRPCRoutes, o)
+		case *gatewayv1.TLSRoute:
+			state.TLSRoutes = append(state.TLSRoutes, o)
 		case *gatewayv1.ReferenceGrant:
 			state.Grants = append(state.Grants, o)
 		case *gatewayv1.BackendTLSPolicy:
@@ -127,6 +129,8 @@ func describe(t *testing.T, result Result) []byte {
 				lines = append(lines, texted(l.Conditions)...)
 			}
 		case *gatewayv1.HTTPRoute:
+			lines = append(lines, parents(o.Status.RouteStatus)...)
+		case *gatewayv1.TLSRoute:
 			lines = append(lines, parents(o.Status.RouteStatus)...)
 		case *gatewayv1.GRPCRoute:
 			lines = append(lines, parents(o.Status.RouteStatus)...)

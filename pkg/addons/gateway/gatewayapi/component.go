@@ -116,7 +116,7 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 	var discovery sync.WaitGroup
 	defer discovery.Wait()
 	if missing := served.missing(); len(missing) > 0 {
-		if len(missing) > 0 {
+		if !slices.Equal(missing, []string{tlsRoutes}) {
 			log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions and restart kelp")
 		}
 		discovery.Go(func() {

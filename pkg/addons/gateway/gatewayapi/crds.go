@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -22,6 +23,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
+// tlsRoutes is the resource that does not depend on the others. Users have installed it next to the
+// definitions of a kelp that did not have it, and their own definitions can lack it.
+const tlsRoutes = "tlsroutes"
+
 // establishTime limits the wait until the API server serves new kinds.
 const establishTime = 30 * time.Second
 
@@ -32,6 +37,8 @@ type definition struct {
 	metav1.PartialObjectMetadata
 	text []byte
 }
+
+func (d definition) resource() string { return strings.TrimSuffix(d.Name, "."+gatewayv1.GroupName) }
 
 // definitions returns the CustomResourceDefinitions of this version of kelp.
 func definitions() ([]definition, error) {
@@ -48,6 +55,7 @@ func definitions() ([]definition, error) {
 
 // outdated returns the definitions that are missing or have a newer version than the installed ones.
 // If others have installed or changed one, all belong to them, because the versions must fit.
+// That does not apply to tlsRoutes.
 func outdated(installed []*metav1.PartialObjectMetadata, packaged []definition) []definition {
 	var list []definition
 	for _, d := range packaged {
@@ -56,7 +64,9 @@ func outdated(installed []*metav1.PartialObjectMetadata, packaged []definition) 
 		case i < 0:
 			list = append(list, d)
 		case !fieldowner.Only(fieldManager, installed[i], "f:spec"):
-			return nil
+			if d.resource() != tlsRoutes {
+				return nil
+			}
 		case older(installed[i].Annotations[consts.BundleVersionAnnotation], d.Annotations[consts.BundleVersionAnnotation]):
 			list = append(list, d)
 		}
@@ -97,8 +107,10 @@ func (c clients) install(ctx context.Context) error {
 	log.G(ctx).WithField("version", consts.BundleVersion).Info("installed the CustomResourceDefinitions of the Gateway API")
 	return poll.Until(ctx, establishTime, func(ctx context.Context) error {
 		served, err := c.served(ctx)
-		if err == nil && len(served.missing()) > 0 {
-			err = fmt.Errorf("the API server does not serve %v yet", served.missing())
+		for _, d := range missing {
+			if err == nil && !slices.Contains(served.resources, d.resource()) {
+				err = fmt.Errorf("the API server does not serve %s yet", d.Name)
+			}
 		}
 		return err
 	})
@@ -110,7 +122,7 @@ type api struct {
 	version   string // of the CustomResourceDefinitions
 }
 
-// missing returns the resources that this package needs and that are not served.
+// missing returns the resources that this package watches and that are not served.
 func (a api) missing() []string {
 	return slices.DeleteFunc(slices.Clone(watched), func(r string) bool { return slices.Contains(a.resources, r) })
 }

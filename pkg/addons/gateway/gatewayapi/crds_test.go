@@ -38,15 +38,16 @@ func TestOutdatedDefinitions(t *testing.T) {
 		}
 		return o
 	}
-	packaged := []definition{{PartialObjectMetadata: *object("gateways", "v1.6.3", "")}, {PartialObjectMetadata: *object("routes", "v1.6.3", "")}}
+	packaged := []definition{{PartialObjectMetadata: *object("gateways", "v1.6.3", "")}, {PartialObjectMetadata: *object("routes", "v1.6.3", "")}, {PartialObjectMetadata: *object(tlsRoutes, "v1.6.3", "")}}
 	for name, c := range map[string]struct {
 		installed []*metav1.PartialObjectMetadata
 		want      int
 	}{
-		"none":                {nil, 2},
-		"one missing":         {[]*metav1.PartialObjectMetadata{object("routes", "v1.6.3", fieldManager)}, 1},
-		"older":               {[]*metav1.PartialObjectMetadata{object("gateways", "v1.5.1", fieldManager), object("routes", "v1.5.1", fieldManager)}, 2},
-		"newer":               {[]*metav1.PartialObjectMetadata{object("gateways", "v1.7.0", fieldManager), object("routes", "v1.7.0", fieldManager)}, 0},
+		"none":                {nil, 3},
+		"one missing":         {[]*metav1.PartialObjectMetadata{object("routes", "v1.6.3", fieldManager)}, 2},
+		"older":               {[]*metav1.PartialObjectMetadata{object("gateways", "v1.5.1", fieldManager), object("routes", "v1.5.1", fieldManager)}, 3},
+		"newer":               {[]*metav1.PartialObjectMetadata{object("gateways", "v1.7.0", fieldManager), object("routes", "v1.7.0", fieldManager), object(tlsRoutes, "v1.7.0", fieldManager)}, 0},
+		"TLSRoute of others":  {[]*metav1.PartialObjectMetadata{object(tlsRoutes, "v1.0.0", "helm")}, 2},
 		"installed by others": {[]*metav1.PartialObjectMetadata{object("routes", "v1.0.0", "helm")}, 0},
 	} {
 		if got := outdated(c.installed, packaged); len(got) != c.want {

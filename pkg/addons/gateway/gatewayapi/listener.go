@@ -5,6 +5,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
 // listener is a listener of a Gateway or ListenerSet.
@@ -33,22 +35,28 @@ func (l *listener) usable() bool { return l.conflict.none() && l.accepted.none()
 // served reports whether the gateway pods serve the listener.
 func (l *listener) served() bool { return l.usable() && l.port != 0 }
 
-// routeKinds are the kinds of routes that HTTP and HTTPS listeners support.
-var routeKinds = []gatewayv1.Kind{"HTTPRoute", "GRPCRoute"}
+// httpKinds are the kinds of routes that HTTP and HTTPS listeners support.
+var httpKinds = []gatewayv1.Kind{"HTTPRoute", "GRPCRoute"}
 
-func isSupported(p gatewayv1.ProtocolType) bool {
-	return p == gatewayv1.HTTPProtocolType || p == gatewayv1.HTTPSProtocolType
+// routeKinds are the kinds of routes of each supported protocol.
+var routeKinds = map[gatewayv1.ProtocolType][]gatewayv1.Kind{
+	gatewayv1.HTTPProtocolType: httpKinds, gatewayv1.HTTPSProtocolType: httpKinds, gatewayv1.TLSProtocolType: {routing.TLSRouteKind},
 }
+
+func isSupported(p gatewayv1.ProtocolType) bool { return routeKinds[p] != nil }
 
 // checkListeners finds the problems of the listeners of a Gateway.
 func (c *compiler) checkListeners(g *gateway) {
 	findConflicts(g.listeners)
 	for _, l := range g.listeners {
 		if !isSupported(l.Protocol) {
-			l.accepted = because(gatewayv1.ListenerReasonUnsupportedProtocol, "the protocol %s is not supported; use HTTP or HTTPS", l.Protocol)
+			l.accepted = because(gatewayv1.ListenerReasonUnsupportedProtocol, "the protocol %s is not supported; use HTTP, HTTPS or TLS", l.Protocol)
 			continue
 		}
 		l.checkKinds()
+		if l.mode() == routing.Terminate {
+			c.checkCertificates(l)
+		}
 		if l.Protocol == gatewayv1.HTTPSProtocolType {
 			c.checkCertificates(l)
 			c.checkClients(g, l)
@@ -97,7 +105,7 @@ func clash(l, other *listener) problem {
 	switch {
 	case l.Port != other.Port:
 		return problem{}
-	case l.Protocol != other.Protocol:
+	case l.portProtocol() != other.portProtocol():
 		return because(gatewayv1.ListenerReasonProtocolConflict, "another listener uses port %d for %s", l.Port, other.Protocol)
 	case value(l.Hostname, "") == value(other.Hostname, ""):
 		return because(gatewayv1.ListenerReasonHostnameConflict, "another listener has the same port and hostname")
@@ -109,16 +117,20 @@ func clash(l, other *listener) problem {
 func (l *listener) checkKinds() {
 	group := gatewayv1.Group(gatewayv1.GroupName)
 	if l.AllowedRoutes == nil || len(l.AllowedRoutes.Kinds) == 0 {
-		for _, kind := range routeKinds {
+		for _, kind := range routeKinds[l.Protocol] {
 			l.kinds = append(l.kinds, gatewayv1.RouteGroupKind{Group: &group, Kind: kind})
 		}
 		return
 	}
+	alternatives := "HTTPRoute or GRPCRoute"
+	if l.mode() != "" {
+		alternatives = routing.TLSRouteKind
+	}
 	for _, k := range l.AllowedRoutes.Kinds {
-		if value(k.Group, group) == group && slices.Contains(routeKinds, k.Kind) {
+		if value(k.Group, group) == group && slices.Contains(routeKinds[l.Protocol], k.Kind) {
 			l.kinds = append(l.kinds, gatewayv1.RouteGroupKind{Group: &group, Kind: k.Kind})
 		} else {
-			l.resolved = first(l.resolved, because(gatewayv1.ListenerReasonInvalidRouteKinds, "%s is not supported; use HTTPRoute or GRPCRoute", k.Kind))
+			l.resolved = first(l.resolved, because(gatewayv1.ListenerReasonInvalidRouteKinds, "%s is not supported; use %s", k.Kind, alternatives))
 		}
 	}
 	l.invalid = len(l.kinds) == 0

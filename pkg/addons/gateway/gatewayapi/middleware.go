@@ -16,7 +16,7 @@ func (c *compiler) middlewares(from referrer, list []gatewayv1.HTTPRouteFilter, 
 	var references []traefik.Reference
 	others = slices.DeleteFunc(slices.Clone(list), func(f gatewayv1.HTTPRouteFilter) bool {
 		ref := f.ExtensionRef
-		isMiddleware := ref != nil && string(ref.Group) == traefik.GroupVersion.Group && ref.Kind == traefik.MiddlewareKind
+		isMiddleware := ref != nil && (ref.Group == traefik.Group || ref.Group == traefik.OldGroup) && ref.Kind == traefik.MiddlewareKind
 		if isMiddleware {
 			references = append(references, traefik.Reference{Name: string(ref.Name)})
 		}

@@ -70,8 +70,8 @@ func (p *ports) open(s site, l *listener) *corev1.Service {
 		return nil
 	}
 	name := s.serviceName(l.Port)
-	protocol := cmp.Or(p.protocols[name], s.protocol(l.Port), l.Protocol)
-	if protocol != l.Protocol {
+	protocol := cmp.Or(p.protocols[name], s.protocol(l.Port), l.portProtocol())
+	if protocol != l.portProtocol() {
 		l.accepted = because(gatewayv1.ListenerReasonPortUnavailable, "the nodes use port %d for %s; use another port, or an address of network.loadBalancerAddresses", l.Port, protocol)
 		return nil
 	}
@@ -93,6 +93,9 @@ func (p *ports) open(s site, l *listener) *corev1.Service {
 		p.services = append(p.services, wanted)
 	}
 	l.port = wanted.Spec.Ports[0].TargetPort.IntVal
+	if l.Protocol == gatewayv1.HTTPSProtocolType && len(wanted.Spec.Ports) == 1 { // HTTP/3
+		wanted.Spec.Ports = append(wanted.Spec.Ports, corev1.ServicePort{Name: "udp", Protocol: corev1.ProtocolUDP, Port: l.Port, TargetPort: intstr.FromInt32(l.port)})
+	}
 	if existing == nil {
 		return wanted
 	}
@@ -144,9 +147,6 @@ func (p *ports) service(s site, l *listener, port int32) *corev1.Service {
 			ExternalTrafficPolicy: template.ExternalTrafficPolicy, IPFamilyPolicy: template.IPFamilyPolicy, AllocateLoadBalancerNodePorts: new(bool),
 			Ports: []corev1.ServicePort{{Name: "tcp", Protocol: corev1.ProtocolTCP, Port: l.Port, TargetPort: intstr.FromInt32(port)}},
 		},
-	}
-	if l.Protocol == gatewayv1.HTTPSProtocolType { // HTTP/3
-		service.Spec.Ports = append(service.Spec.Ports, corev1.ServicePort{Name: "udp", Protocol: corev1.ProtocolUDP, Port: l.Port, TargetPort: intstr.FromInt32(port)})
 	}
 	if s.own {
 		if i := s.gateway.Spec.Infrastructure; i != nil {

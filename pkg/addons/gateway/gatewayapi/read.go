@@ -31,13 +31,14 @@ func (c *cluster) state(ctx context.Context) (State, error) {
 	}
 	state.ListenerSets = listOf[*gatewayv1.ListenerSet](c, "listenersets")
 	state.HTTPRoutes, state.GRPCRoutes = listOf[*gatewayv1.HTTPRoute](c, "httproutes"), listOf[*gatewayv1.GRPCRoute](c, "grpcroutes")
+	state.TLSRoutes = listOf[*gatewayv1.TLSRoute](c, tlsRoutes)
 	state.Grants, state.Policies = listOf[*gatewayv1.ReferenceGrant](c, "referencegrants"), listOf[*gatewayv1.BackendTLSPolicy](c, "backendtlspolicies")
 	state.Addresses = c.addresses()
 	c.others.references.begin(ctx)
 	state.Namespace, state.Service = c.namespace, c.service
 	state.Secret, state.ConfigMap = c.others.references.secret, c.others.references.configMap
 	state.Traefik = traefik.Objects{
-		Middlewares: func(id string) []*traefik.Middleware { return traefik.WithID(c.others.middlewares, id) }, Secret: c.others.references.wholeSecret,
+		Middlewares: c.others.middlewares.WithID, Secret: c.others.references.wholeSecret,
 	}
 	return state, nil
 }

@@ -65,11 +65,14 @@ func (r *compiled) conditions(o metav1.Object, refused problem) []metav1.Conditi
 
 // routes compiles all routes, in the order of their priority.
 func (c *compiler) routes() {
-	all := make([]metav1.Object, 0, len(c.state.HTTPRoutes)+len(c.state.GRPCRoutes))
+	all := make([]metav1.Object, 0, len(c.state.HTTPRoutes)+len(c.state.GRPCRoutes)+len(c.state.TLSRoutes))
 	for _, r := range c.state.HTTPRoutes {
 		all = append(all, r)
 	}
 	for _, r := range c.state.GRPCRoutes {
+		all = append(all, r)
+	}
+	for _, r := range c.state.TLSRoutes {
 		all = append(all, r)
 	}
 	for _, o := range byAge(all) {
@@ -77,6 +80,12 @@ func (c *compiler) routes() {
 		case *gatewayv1.HTTPRoute:
 			now := r.DeepCopy()
 			c.route(route{r, "HTTPRoute", r.Spec.ParentRefs, r.Spec.Hostnames}, &now.Status.RouteStatus, func() compiled { return c.httpRules(r) })
+			if !equality.Semantic.DeepEqual(now.Status, r.Status) {
+				c.changed(now)
+			}
+		case *gatewayv1.TLSRoute:
+			now := r.DeepCopy()
+			c.route(route{r, routing.TLSRouteKind, r.Spec.ParentRefs, r.Spec.Hostnames}, &now.Status.RouteStatus, func() compiled { return c.tlsRules(r) })
 			if !equality.Semantic.DeepEqual(now.Status, r.Status) {
 				c.changed(now)
 			}
@@ -129,7 +138,9 @@ func (c *compiler) publishRoute(r route, attached []attachment, result compiled)
 	byCertificate := map[string][]routing.Attachment{}
 	for _, a := range attached {
 		for _, service := range result.services {
-			c.policies.use(service, a.gateway)
+			if a.listener.mode() != routing.Passthrough {
+				c.policies.use(service, a.gateway)
+			}
 		}
 		document := a.document()
 		if !a.listener.served() || slices.ContainsFunc(byCertificate[a.gateway.client], func(other routing.Attachment) bool {

@@ -28,6 +28,7 @@ type State struct {
 	ListenerSets []*gatewayv1.ListenerSet
 	HTTPRoutes   []*gatewayv1.HTTPRoute
 	GRPCRoutes   []*gatewayv1.GRPCRoute
+	TLSRoutes    []*gatewayv1.TLSRoute
 	Grants       []*gatewayv1.ReferenceGrant
 	Policies     []*gatewayv1.BackendTLSPolicy
 

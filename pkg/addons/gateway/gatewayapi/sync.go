@@ -94,6 +94,8 @@ func (c clients) writeStatus(ctx context.Context, o metav1.Object) error {
 		_, err = api.HTTPRoutes(o.Namespace).UpdateStatus(ctx, o, opts)
 	case *gatewayv1.GRPCRoute:
 		_, err = api.GRPCRoutes(o.Namespace).UpdateStatus(ctx, o, opts)
+	case *gatewayv1.TLSRoute:
+		_, err = api.TLSRoutes(o.Namespace).UpdateStatus(ctx, o, opts)
 	case *gatewayv1.BackendTLSPolicy:
 		_, err = api.BackendTLSPolicies(o.Namespace).UpdateStatus(ctx, o, opts)
 	}

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/informers"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/metadata/metadatainformer"
@@ -22,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // baseResources are the resources of the Gateway API that this package always watches. The others
@@ -29,7 +29,7 @@ import (
 // requests.
 var (
 	baseResources  = []string{"gatewayclasses", "gateways"}
-	otherResources = []string{"listenersets", "httproutes", "grpcroutes", "referencegrants", "backendtlspolicies"}
+	otherResources = []string{"listenersets", "httproutes", "grpcroutes", tlsRoutes, "referencegrants", "backendtlspolicies"}
 	watched        = slices.Concat(baseResources, otherResources)
 )
 
@@ -51,14 +51,11 @@ type others struct {
 	namespaces  corelisters.NamespaceLister
 	documents   corelisters.SecretLister // of this package
 	references  *references
-	middlewares cache.Indexer
+	middlewares *traefik.Cache
 }
 
-// factory starts informers.
-type factory interface {
-	Start(stop <-chan struct{})
-	Shutdown()
-}
+// factory runs informers.
+type factory interface{ Shutdown() }
 
 func newCluster(client clients, served api, addresses func() []config.AddressRange) *cluster {
 	f := gatewayinformers.NewSharedInformerFactoryWithOptions(client.gateway, 0, gatewayinformers.WithTransform(trim))
@@ -89,7 +86,7 @@ func (c *cluster) watchKinds(ctx context.Context, resources []string) error {
 		}
 		c.kinds[resource] = generic.Informer().GetStore()
 	}
-	c.gateways.Start(ctx.Done())
+	c.gateways.StartWithContext(ctx)
 	c.gateways.WaitForCacheSync(ctx.Done())
 	return ctx.Err()
 }
@@ -103,8 +100,10 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	if err := traefik.Install(ctx, c.dynamic); err != nil {
 		return err
 	}
-	custom := dynamicinformer.NewDynamicSharedInformerFactory(c.dynamic, 0)
-	middlewares, err := traefik.Informer(c.dynamic, custom, traefik.Middlewares)
+	middlewares, err := traefik.NewCache(c.dynamic, traefik.MiddlewareKind, nil)
+	if err == nil {
+		err = middlewares.AddEventHandler(c.handler(sameSpec))
+	}
 	if err != nil {
 		return err
 	}
@@ -117,7 +116,6 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	for informer, unchanged := range map[cache.SharedIndexInformer]func(old, now any) bool{
 		core.Core().V1().Services().Informer():   refs.unaffected("Service"),
 		core.Core().V1().Namespaces().Informer(): sameLabels,
-		middlewares:                              sameSpec,
 		secrets.Informer():                       refs.unaffected("Secret"),
 		configMaps.Informer():                    refs.unaffected("ConfigMap"),
 		own.Core().V1().Secrets().Informer():     func(any, any) bool { return false },
@@ -126,17 +124,17 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 			return fmt.Errorf("watch for changes: %w", err)
 		}
 	}
-	for _, f := range []factory{core, own, content, custom} {
-		c.factories = append(c.factories, f)
-		f.Start(ctx.Done())
-	}
+	c.factories = append(c.factories, core, own, content, middlewares)
+	core.StartWithContext(ctx)
+	own.StartWithContext(ctx)
+	watchhealth.StartMetadata(ctx, content)
+	middlewares.Start(ctx)
 	core.WaitForCacheSync(ctx.Done())
 	own.WaitForCacheSync(ctx.Done())
 	content.WaitForCacheSync(ctx.Done())
-	custom.WaitForCacheSync(ctx.Done())
 	c.others = &others{
 		services: core.Core().V1().Services().Lister(), namespaces: core.Core().V1().Namespaces().Lister(),
-		documents: own.Core().V1().Secrets().Lister(), references: refs, middlewares: middlewares.GetIndexer(),
+		documents: own.Core().V1().Secrets().Lister(), references: refs, middlewares: middlewares,
 	}
 	return ctx.Err()
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 )
 
 // tlsOptions names a TLSOption of Traefik, which can require certificates of clients.
@@ -18,10 +19,10 @@ var allAddresses = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), 
 
 // access reads who can use the application.
 func (c *compiler) access() {
-	if c.read(tlsOptions) != "" {
+	if !traefik.IsDefaultOptions(c.read(tlsOptions)) {
 		c.rejectf("%s may limit access and is not supported", tlsOptions)
 	}
-	sources, err := allowedSources(append(c.list("whitelist-source-range"), c.list("allowlist-source-range")...), c.list("denylist-source-range"))
+	sources, err := allowedSources(c.allowList(), c.list("denylist-source-range"))
 	if err != nil {
 		c.rejectf("%s", err)
 	}
@@ -29,6 +30,27 @@ func (c *compiler) access() {
 	if c.base.BasicAuth, err = c.basicAuth(); err != nil {
 		c.rejectf("%s", err)
 	}
+}
+
+// allowList returns the allowed addresses. ingress-nginx prefers the newer name of the annotation, and
+// closes a site whose list is empty, such as after a variable of a template was not set.
+func (c *compiler) allowList() []string {
+	const newer, older = "allowlist-source-range", "whitelist-source-range"
+	list, more := c.list(newer), c.list(older)
+	if len(list) == 0 || c.class.name != nginxClass {
+		list = append(more, list...)
+	}
+	for _, name := range []string{newer, older} {
+		if _, exists := c.all[nginxPrefix+name]; !exists || len(list) > 0 {
+			continue
+		}
+		if c.class.name == nginxClass && !c.class.declared {
+			c.rejectf("%s is empty", name)
+		} else {
+			c.problemf("%s is empty, so all clients have access", name)
+		}
+	}
+	return list
 }
 
 // limitsAccess reports whether a rule can reject clients.
@@ -44,6 +66,8 @@ func (c *compiler) basicAuth() (*routing.BasicAuth, error) {
 		return nil, nil //nolint:nilnil // no authentication
 	case kind != "" && kind != "basic":
 		return nil, fmt.Errorf("auth-type: %q is not supported; use basic", kind)
+	case kind == "" && c.class.name == nginxClass:
+		c.problemf("auth-secret requires a password, although ingress-nginx ignores it without auth-type")
 	}
 	name := localName(c.in, reference)
 	if name == "" {

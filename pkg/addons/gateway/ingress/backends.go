@@ -56,7 +56,7 @@ func (c *compiler) passThrough(rule *routing.Rule, host, path string, to routing
 	case !c.backend.passthrough:
 	case c.class.name != nginxClass:
 		c.problemf("ssl-passthrough has an effect only in the class nginx")
-	case limitsAccess(rule) || len(c.locations) > 0:
+	case limitsAccess(rule) || len(c.locations) > 0 || len(c.class.sources) > 0:
 		c.problemf("ssl-passthrough has no effect, because the gateway must check the requests")
 	case host == "" || len(path) > 1 || to.Address != "":
 		c.problemf("ssl-passthrough has an effect only for the path / of a host name, and a Service with pods")

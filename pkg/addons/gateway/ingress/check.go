@@ -51,9 +51,11 @@ func (f *Files) Read(from io.Reader) error {
 }
 
 func (f *Files) add(u *unstructured.Unstructured) error {
-	u.SetNamespace(cmp.Or(u.GetNamespace(), metav1.NamespaceDefault))
 	version, kind := u.GetAPIVersion(), u.GetKind()
-	switch version + " " + kind {
+	if u.SetNamespace(cmp.Or(u.GetNamespace(), metav1.NamespaceDefault)); kind == "IngressClass" {
+		u.SetNamespace("")
+	}
+	switch strings.Replace(version, traefik.OldGroup, traefik.Group, 1) + " " + kind {
 	case "networking.k8s.io/v1 Ingress":
 		return decodeInto(&f.ingresses, u)
 	case "networking.k8s.io/v1 IngressClass":
@@ -93,29 +95,39 @@ func decodeInto[T any](list *[]*T, u *unstructured.Unstructured) error {
 	return nil
 }
 
+// compile compiles the Ingresses and IngressRoutes. One that is not served gets the class that its event
+// suggests, to find its other problems.
+func (f *Files) compile() (all []*compiler) {
+	classes := append(slices.Clone(f.classes), &networkingv1.IngressClass{
+		ObjectMeta: metav1.ObjectMeta{Name: kelpClass, Annotations: map[string]string{networkingv1.AnnotationIsDefaultIngressClass: "true"}},
+		Spec:       networkingv1.IngressClassSpec{Controller: routing.ControllerName},
+	})
+	var sources []source
+	for _, in := range f.ingresses {
+		sources = append(sources, sourceOf(in))
+	}
+	for _, r := range f.routes {
+		sources = append(sources, sourceOf(r))
+	}
+	for _, s := range sources {
+		found, served := s.class(classes)
+		if !served {
+			found = class{name: migrationFor(s, classes).Like}
+		}
+		c := newCompiler(s.Ingress, found, f.objectsFor(s.Ingress))
+		if c.compileSource(s); !served {
+			c.failf("%s", cmp.Or(whyUnserved(s, classes), "it is not served, because its class belongs to another controller"))
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
 // Check returns a report for each Ingress and object of Traefik. Its problems are those of the events in
 // a new cluster, if that has the Services, Secrets and ConfigMaps which the files lack.
 func (f *Files) Check() []routing.Report {
-	classes := slices.DeleteFunc(slices.Clone(f.classes), func(c *networkingv1.IngressClass) bool { return c.Spec.Controller != routing.ControllerName })
-	classes = append(classes, &networkingv1.IngressClass{
-		ObjectMeta: metav1.ObjectMeta{Name: "kelp", Annotations: map[string]string{networkingv1.AnnotationIsDefaultIngressClass: "true"}},
-		Spec:       networkingv1.IngressClassSpec{Controller: routing.ControllerName},
-	})
 	reports := []routing.Report{}
-	for _, in := range f.ingresses {
-		class, served := classOf(in, classes)
-		c := newCompiler(in, class, f.objectsFor(in))
-		if c.compile(); !served {
-			c.failf(createClass, class.name)
-		}
-		reports = append(reports, c.report())
-	}
-	for _, r := range f.routes {
-		in := ingressOf(r)
-		c := newCompiler(in, class{name: traefikClass}, f.objectsFor(in))
-		if c.compileRoute(r); !servesRoute(r, classes) {
-			c.failf(createClass, classOfRoute(r))
-		}
+	for _, c := range f.compile() {
 		reports = append(reports, c.report())
 	}
 	for _, m := range f.middlewares {

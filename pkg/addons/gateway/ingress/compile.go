@@ -32,6 +32,7 @@ func newObjects(domain string) objects {
 type compiler struct {
 	*annotations
 	in      *networkingv1.Ingress
+	group   string // of an IngressRoute
 	class   class
 	found   objects
 	base    routing.Rule // what applies to all rules
@@ -51,6 +52,14 @@ func newCompiler(in *networkingv1.Ingress, class class, found objects) *compiler
 	return &compiler{
 		annotations: &annotations{all: in.Annotations, known: map[string]bool{}}, in: in, class: class, found: found, set: newSet(), hosts: map[string]bool{},
 		route: routing.Route{Kind: ingressKind, Namespace: in.Namespace, Name: in.Name, Created: in.CreationTimestamp.UTC()},
+	}
+}
+
+func (c *compiler) compileSource(s source) {
+	if s.route != nil {
+		c.compileRoute(s.route)
+	} else {
+		c.compile()
 	}
 }
 
@@ -87,6 +96,8 @@ func (c *compiler) compile() (routing.Route, []string) {
 	if names := c.unsupported(); len(names) > 0 {
 		c.problemf("annotations that kelp does not support: %s", strings.Join(names, ", "))
 	}
+	c.reportOthers(c.class)
+	c.limitToClass()
 	c.closeIfRejected()
 	return c.route, c.problems
 }
@@ -100,7 +111,7 @@ func (c *compiler) closeIfRejected() {
 }
 
 func (c *compiler) report() routing.Report {
-	return routing.Report{Kind: c.route.Kind, Namespace: c.in.Namespace, Name: c.in.Name, Failing: c.failing, Problems: c.problems}
+	return routing.Report{Kind: c.route.Kind, Namespace: c.in.Namespace, Name: c.in.Name, Group: c.group, Failing: c.failing, Problems: c.problems}
 }
 
 // rules returns the rules of the Ingress. What applies to any host is repeated for the hosts with TLS,
@@ -131,6 +142,9 @@ func (c *compiler) addHost(r networkingv1.IngressRule) {
 		rule := c.ruleFor(r.Host)
 		rule.Matches = []routing.Match{{Path: &routing.ValueMatch{Type: routing.Exact, Value: "/"}}}
 		rule.Filters = append(rule.Filters, routing.Filter{Redirect: &routing.Redirect{Path: &routing.PathChange{Full: &root}, Status: http.StatusFound}})
+		if strings.ContainsAny(root, "?#%") { // the filter would escape them
+			rule.Steps = append(rule.Steps, routing.Step{Optional: true, Respond: &routing.Response{Status: http.StatusFound, Location: routing.Literal(root)}})
+		}
 		rule.Priority = c.priority(r.Host, networkingv1.HTTPIngressPath{Path: "/app-root/"}, rule.Matches[0].Path) // before the path /
 		c.add(rule, r.Host)
 	}
@@ -144,6 +158,8 @@ func (c *compiler) addHost(r networkingv1.IngressRule) {
 	}
 	if b := c.in.Spec.DefaultBackend; b != nil && r.Host != "" {
 		c.addDefault(r.Host, *b)
+	} else if b == nil && (r.HTTP == nil || len(r.HTTP.Paths) == 0) {
+		c.addWithoutPaths(r.Host)
 	}
 	c.addOtherWWW(r.Host)
 }
@@ -154,8 +170,39 @@ func (c *compiler) addDefault(host string, b networkingv1.IngressBackend) {
 	if c.class.name == traefikClass || c.ranked() {
 		rule.Priority = math.MinInt32
 	}
+	if c.class.name == nginxClass && c.redirectAll(&rule) {
+		c.add(rule, host)
+		return
+	}
+	if c.paths.vhost != "" && c.class.name == nginxClass {
+		rule.Filters = append(rule.Filters, routing.Filter{Rewrite: &routing.Rewrite{Hostname: c.paths.vhost}})
+	}
 	limitCookie(&rule, "/")
 	c.add(rule, host, c.backendFor(b))
+}
+
+// addWithoutPaths adds the rule for a host that has no backend. In ingress-nginx, annotations can still
+// answer its requests, usually with a redirect.
+func (c *compiler) addWithoutPaths(host string) {
+	rule := c.ruleFor(host)
+	rule.Priority, rule.Status = math.MinInt32, http.StatusNotFound
+	if host != "" && (c.redirectAll(&rule) || slices.ContainsFunc(rule.Steps, func(s routing.Step) bool { return s.Respond != nil })) {
+		c.add(rule, host)
+	}
+}
+
+// redirectAll makes a rule redirect all requests, and reports whether the Ingress asks for that.
+func (c *compiler) redirectAll(rule *routing.Rule) bool {
+	if c.paths.redirect == nil {
+		return false
+	}
+	if c.paths.filter != nil {
+		rule.Filters = append(rule.Filters, routing.Filter{Redirect: c.paths.filter})
+	}
+	if c.paths.filter == nil || c.class.name == nginxClass {
+		rule.Steps = append(rule.Steps, *c.paths.redirect)
+	}
+	return true
 }
 
 func (c *compiler) addPath(host string, p networkingv1.HTTPIngressPath) {
@@ -175,13 +222,7 @@ func (c *compiler) addPath(host string, p networkingv1.HTTPIngressPath) {
 		return
 	}
 	rule.Matches, rule.Priority = []routing.Match{{Path: match}}, c.priority(host, p, match)
-	if c.paths.redirect != nil {
-		if c.paths.filter != nil {
-			rule.Filters = append(rule.Filters, routing.Filter{Redirect: c.paths.filter})
-		}
-		if c.paths.filter == nil || c.class.name == nginxClass {
-			rule.Steps = append(rule.Steps, *c.paths.redirect)
-		}
+	if c.redirectAll(&rule) {
 		c.add(rule, host)
 		return
 	}

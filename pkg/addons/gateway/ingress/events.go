@@ -9,6 +9,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
+// EventReason is the reason of the events about problems.
+const EventReason = "NotSupported"
+
 const (
 	// reportDelay is how long a problem must last before it is reported. kubectl apply can create an
 	// Ingress before its Service.
@@ -49,7 +52,7 @@ func (r *reconciler) report(ctx context.Context, s source, problems []string) {
 	r.mu.Unlock()
 	r.queue.AddAfter(object, wait) // each time, because the queue keeps only the earliest time of an object
 	if due {
-		kubeclient.Record(ctx, r.client, kubeclient.Event{Object: s.reference(), Warning: true, Reason: "NotSupported", Message: text, Component: names.Ingress, Once: true})
+		kubeclient.Record(ctx, r.client, kubeclient.Event{Object: s.reference(), Warning: true, Reason: EventReason, Message: text, Component: names.Ingress, Once: true})
 	}
 }
 

@@ -12,11 +12,11 @@ var harmless = map[string]string{
 	nginxPrefix + `(proxy-(buffer.*|busy-buffers-size|request-buffering|max-temp-file-size)|client-body-buffer-size)`: `.*`,
 	nginxPrefix + `(enable-(access|rewrite)-log|http2-push-preload|auth-keepalive.*)`:                                 `.*`,
 	traefikPrefix + `router\.observability\..*`:                                                                       `.*`,
-	// These refer to settings of the controller, and ingress-nginx has dropped session-cookie-hash.
-	nginxPrefix + `(enable-global-auth|session-cookie-hash|affinity-canary-behavior)`: `.*`,
+	// ingress-nginx has dropped session-cookie-hash, and kelp has no canaries.
+	nginxPrefix + `(session-cookie-hash|affinity-canary-behavior)`: `.*`,
 	// Features that are turned off.
-	nginxPrefix + `(enable-(opentelemetry|opentracing|modsecurity|owasp-core-rules)|service-upstream|session-cookie-conditional-samesite-none)`: `false`,
-	nginxPrefix + `(proxy-cookie-(domain|path)|proxy-redirect-(from|to))`:                                                                       `off`,
+	nginxPrefix + `(enable-(global-auth|opentelemetry|opentracing|modsecurity|owasp-core-rules)|service-upstream|session-cookie-conditional-samesite-none)`: `false`,
+	nginxPrefix + `(proxy-cookie-(domain|path)|proxy-redirect-(from|to))`:                                                                                   `off`,
 	// What the gateway always does.
 	nginxPrefix + `(preserve-trailing-slash|session-cookie-change-on-failure|auth-always-set-cookie)`: `true`,
 	nginxPrefix + `proxy-http-version`:      `1\.1`,

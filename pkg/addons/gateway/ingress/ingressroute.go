@@ -42,7 +42,7 @@ func backendOf(s traefik.Service) networkingv1.IngressBackend {
 // compileRoute is compile for an IngressRoute. The compiler must have the result of ingressOf.
 func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 	c.route.Kind, c.route.AcrossHosts, c.backend.tls.SkipVerify = traefik.IngressRouteKind, true, true
-	c.found.traefik.Read = new(0)
+	c.found.traefik.Read, c.group = new(0), r.Group
 	var err error
 	if c.route.Issuer, err = routing.IssuerOf(r.Annotations); err != nil {
 		c.problemf("%s", err)
@@ -57,7 +57,7 @@ func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 		c.rejectf("the spec is invalid: %s", r.Invalid)
 	case len(r.Spec.ParentRefs) > 0:
 		c.rejectf("parentRefs may limit access and is not supported")
-	case r.Spec.TLS != nil && r.Spec.TLS.Options != nil && r.Spec.TLS.Options.Name != "":
+	case r.Spec.TLS != nil && r.Spec.TLS.Options != nil && !traefik.IsDefaultOptions(r.Spec.TLS.Options.Name):
 		c.rejectf("tls.options may limit access and is not supported")
 	}
 	if len(r.Unknown) > 0 {
@@ -72,6 +72,7 @@ func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 	}
 	c.attach(c.listenersOf(r.Spec.EntryPoints, r.Spec.TLS != nil))
 	c.checkCertificates()
+	c.limitToClass()
 	c.closeIfRejected()
 }
 

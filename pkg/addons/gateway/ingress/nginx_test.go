@@ -17,6 +17,11 @@ const (
 	password = "Authorization: Basic YW5uOnNlY3JldA=="
 )
 
+func withoutPaths(annotations string) string {
+	before, _, _ := strings.Cut(ingressWith("nginx", annotations), ", http:")
+	return before + "}]}}\n"
+}
+
 // The sources are files of ingress-nginx: template.go, nginx.tmpl and those below rootfs/etc/nginx/lua.
 func TestClassNginxBehavesLikeIngressNginx(t *testing.T) {
 	behaviors{
@@ -56,6 +61,19 @@ func TestClassNginxBehavesLikeIngressNginx(t *testing.T) {
 			event => no effect in the class nginx`},
 		"values that change something are reported": {ingressWith("nginx", "n/proxy-cookie-path: '/a /b', n/proxy-http-version: '1.1', n/upstream-vhost: $service_name, n/satisfy: any"),
 			`event => proxy-cookie-path | upstream-vhost | satisfy | !proxy-http-version`},
+		"a host without paths can redirect (createServers)":    {withoutPaths("n/permanent-redirect: 'https://b.test$request_uri'"), `GET /a?b => status 301 | < Location: https://b.test/a?b$`},
+		"also with a snippet (createServers)":                  {withoutPaths("n/server-snippet: 'return 302 https://b.test;'"), `GET /a => status 302`},
+		"app-root can have a query (nginx.tmpl)":               {ingressWith("nginx", "n/app-root: '/ui?a=1#/start'"), `GET / => < Location: http://a.test/ui?a=1#/start$`},
+		"app-root is no URL (rewrite/main.go)":                 {ingressWith("nginx", "n/app-root: 'https://b.test/'"), "GET / => web got\nevent => app-root"},
+		"an empty list allows no client (ipallowlist/main.go)": {ingressWith("nginx", "n/whitelist-source-range: ''"), "GET / => status 503\nevent => is empty"},
+		"the newer list replaces the older (checkAnnotation)":  {ingressWith("nginx", "n/whitelist-source-range: 192.0.2.1, n/allowlist-source-range: 10.0.0.1"), `GET / => status 403`},
+		"a wildcard is one label (buildOriginRegex)": {ingressWith("nginx", "n/enable-cors: 'true', n/cors-allow-origin: 'https://*.b.test, $http_origin'"), `
+			GET / | Origin: https://x.b.test => < Access-Control-Allow-Origin: https://x.b.test$
+			GET / | Origin: https://x.y.b.test => !Access-Control-Allow-Origin
+			event => cors-allow-origin: "`},
+		"a login of the controller is reported":      {ingressWith("nginx", "n/enable-global-auth: 'true'"), `event => enable-global-auth`},
+		"limits of the controller of F5 stay closed": {ingressWith("nginx", "nginx.org/basic-auth-secret: users, nginx.org/rewrites: x"), "GET / => status 503\nevent => basic-auth-secret | nginx.org/rewrites"},
+		"limits with the old prefix are reported":    {ingressWith("nginx", "ingress.kubernetes.io/auth-type: basic, ingress.kubernetes.io/ssl-redirect: 'true'"), "GET / => web got\nevent => auth-type | !ssl-redirect"},
 		"an invalid path of a protected Ingress stays closed": {ingressWith("nginx", "n/use-regex: 'true', n/whitelist-source-range: 10.0.0.1", "Specific /admin/(?!x) web") + ingressWith("nginx", ""), `
 			GET /admin/a => status 503
 			GET /a => status 200
@@ -179,7 +197,7 @@ func TestPassthroughNeedsAnIngressWithoutChecks(t *testing.T) {
 		ingressWith("nginx", on): true, ingressWith("kelp", on): false, ingressWith("nginx", on, "Prefix /a web"): false,
 		ingressWith("nginx", on+", n/whitelist-source-range: 10.0.0.1"): false,
 	} {
-		if s := newSite(t, manifest); (s.table.Port(443).HostOf("a.test").Passthrough != nil) != want || (s.problems == "") != want {
+		if s := newSite(t, manifest); (s.table.Port(443).HostOf("a.test").Stream != nil) != want || (s.problems == "") != want {
 			t.Errorf("%s: want passthrough %t, and an event otherwise; got %q", manifest, want, s.problems)
 		}
 	}

@@ -36,6 +36,11 @@ func (c *compiler) readPathOptions() {
 		regex: c.enabled("use-regex", false), target: c.nginx("rewrite-target"), vhost: c.plain("upstream-vhost"), appRoot: c.plain("app-root"),
 		otherWWW: c.enabled("from-to-www-redirect", false), aliases: c.aliases(), matcher: c.traefik("router.pathmatcher"),
 	}
+	if root := c.paths.appRoot; root != "" && !strings.HasPrefix(root, "/") {
+		if c.problemf("app-root: %q does not begin with a slash", root); c.class.name == nginxClass {
+			c.paths.appRoot = ""
+		}
+	}
 	// In ingress-nginx, one path that is rewritten makes all of them regular expressions.
 	rewrites := slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool {
 		return r.HTTP != nil && slices.ContainsFunc(r.HTTP.Paths, c.paths.rewrites)

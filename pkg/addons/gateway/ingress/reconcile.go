@@ -31,8 +31,8 @@ type reconciler struct {
 	client      kubernetes.Interface
 	domain      string
 	queue       workqueue.TypedRateLimitingInterface[string]
-	sources     map[string]cache.Indexer // Ingresses and IngressRoutes, by kind
-	middlewares cache.Indexer
+	sources     map[string]store // Ingresses and IngressRoutes, by kind
+	middlewares *traefik.Cache
 	uses        uses
 	published   cache.Indexer
 	services    corelisters.ServiceLister
@@ -40,6 +40,13 @@ type reconciler struct {
 
 	mu       sync.Mutex
 	problems map[string]problem // by key of the source
+}
+
+// store is the cache of a kind.
+type store interface {
+	GetByKey(key string) (o any, exists bool, err error)
+	List() []any
+	ByIndex(index, value string) ([]any, error)
 }
 
 // next processes an object of the queue. It returns false when the queue is shut down.
@@ -92,14 +99,8 @@ func (r *reconciler) reconcileSource(ctx context.Context, object string) error {
 		if set, problems, err = r.compile(ctx, s, class); err != nil {
 			return err
 		}
-	} else if s.route != nil && r.lacksClass(s.route) {
-		// Unlike an Ingress, it has no status that shows this.
-		c := newCompiler(s.Ingress, class, objects{})
-		c.route.Kind = traefik.IngressRouteKind
-		c.failf(createClass, classOfRoute(s.route))
-		if set, problems = c.set, c.problems; set.AddRoute(c.route) == nil {
-			set.AddReport(c.report())
-		}
+	} else if s.DeletionTimestamp == nil && len(s.Status.LoadBalancer.Ingress) == 0 { // else another controller serves it
+		set, problems = r.unserved(s)
 	}
 	r.report(ctx, s, problems)
 	if err := r.publish(ctx, object, set); err != nil || s.route != nil {
@@ -116,11 +117,7 @@ func (r *reconciler) compile(ctx context.Context, s source, class class) (*docum
 	}
 	found.traefik = r.traefikObjects(ctx, s.key(), &err)
 	c := newCompiler(s.Ingress, class, found)
-	if s.route != nil {
-		c.compileRoute(s.route)
-	} else {
-		c.compile()
-	}
+	c.compileSource(s)
 	if tooLarge := c.set.AddRoute(c.route); tooLarge != nil {
 		c.rejectf("%s", tooLarge)
 		if c.closeIfRejected(); c.set.AddRoute(c.route) != nil {
@@ -155,13 +152,20 @@ func (r *reconciler) classOf(s source) (class, bool) {
 	return s.class(classes)
 }
 
-// lacksClass reports whether no controller can serve an IngressRoute, because its class does not exist
-// and there is no Traefik.
-func (r *reconciler) lacksClass(route *traefik.IngressRoute) bool {
+// unserved returns the documents and the problems of an object whose class the gateway does not serve.
+func (r *reconciler) unserved(s source) (*documents.Set, []string) {
 	classes, _ := r.classes.List(labels.Everything()) // a cache returns no errors
-	return route.DeletionTimestamp == nil && !slices.ContainsFunc(classes, func(c *networkingv1.IngressClass) bool {
-		return c.Name == classOfRoute(route) || c.Spec.Controller == traefikController
-	})
+	c := newCompiler(s.Ingress, class{}, objects{})
+	if why := whyUnserved(s, classes); why != "" {
+		c.failf("%s", why)
+	}
+	// Unlike an Ingress, an IngressRoute has no status from which kelp doctor can learn that.
+	if s.route != nil && classObject(s.className(classes), classes) == nil && !hasForeign(traefikController, classes) {
+		if c.route.Kind, c.group = traefik.IngressRouteKind, s.route.Group; c.set.AddRoute(c.route) == nil {
+			c.set.AddReport(c.report())
+		}
+	}
+	return c.set, c.problems
 }
 
 // referring returns the sources that refer to an object, oldest first.

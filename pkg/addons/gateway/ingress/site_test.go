@@ -36,21 +36,9 @@ func newSite(t *testing.T, manifests string) *site {
 	if err := f.Read(strings.NewReader("---\n" + manifests)); err != nil {
 		t.Fatal(err)
 	}
-	var compilers []*compiler
-	for _, in := range f.ingresses {
-		class, _ := classOf(in, f.classes)
-		c := newCompiler(in, class, f.objectsFor(in))
-		c.compile()
-		compilers = append(compilers, c)
-	}
-	for _, r := range f.routes {
-		c := newCompiler(ingressOf(r), class{name: traefikClass}, f.objectsFor(ingressOf(r)))
-		c.compileRoute(r)
-		compilers = append(compilers, c)
-	}
 	s, pod := &site{T: t, client: &tls.ConnectionState{}}, podCompiler(t)
 	var routes []*table.Route
-	for _, c := range compilers {
+	for _, c := range f.compile() {
 		s.problems += strings.Join(c.problems, "; ")
 		routes = append(routes, compileInPod(t, pod, c.route))
 	}

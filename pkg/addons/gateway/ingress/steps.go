@@ -3,6 +3,7 @@ package ingress
 import (
 	"cmp"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -91,6 +92,13 @@ func (c *compiler) clientCertificate() ([]routing.Step, error) {
 	check := &routing.ClientCertificate{
 		Optional: mode == "optional", AnyCA: mode == "optional_no_ca", Subject: c.nginx("auth-tls-match-cn"),
 		Pass: c.enabled("auth-tls-pass-certificate-to-upstream", false), ErrorPage: c.nginx("auth-tls-error-page"),
+	}
+	if reference != "" && mode == "off" && check.Subject != "" {
+		return nil, errors.New("auth-tls-match-cn rejects all clients, because auth-tls-verify-client is off")
+	}
+	if page := check.ErrorPage; strings.HasPrefix(page, "@") || strings.Contains(page, "$") {
+		c.problemf("auth-tls-error-page: %q is not a URL without variables", page)
+		check.ErrorPage = ""
 	}
 	if reference == "" || mode == "off" {
 		return nil, nil

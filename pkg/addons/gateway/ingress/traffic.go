@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,9 @@ var (
 	corsMethods = []string{"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"}
 	corsHeaders = []string{"DNT", "Keep-Alive", "User-Agent", "X-Requested-With", "If-Modified-Since", "Cache-Control", "Content-Type", "Range", "Authorization"}
 )
+
+// corsOrigin is corsOriginRegex of ingress-nginx.
+var corsOrigin = regexp.MustCompile(`^([a-z]+://(\*\.)?[A-Za-z0-9.-]*(:\d+)?|\*|null)$`)
 
 // traffic reads limits, headers and cookies.
 func (c *compiler) traffic() {
@@ -55,7 +59,7 @@ func (c *compiler) cors() *routing.CORS {
 	enabled, credentials := c.enabled("enable-cors", false), c.enabled("cors-allow-credentials", true)
 	cors := &routing.CORS{
 		AllowOrigins: c.list("cors-allow-origin"), AllowMethods: c.list("cors-allow-methods"), AllowHeaders: c.list("cors-allow-headers"),
-		ExposeHeaders: c.list("cors-expose-headers"), MaxAge: corsMaxAge,
+		ExposeHeaders: c.list("cors-expose-headers"), MaxAge: corsMaxAge, OneLabel: c.class.name == nginxClass,
 	}
 	if text := c.nginx("cors-max-age"); text != "" {
 		age, err := strconv.ParseInt(text, 10, 32)
@@ -66,6 +70,11 @@ func (c *compiler) cors() *routing.CORS {
 	}
 	if !enabled {
 		return nil
+	}
+	for _, origin := range cors.AllowOrigins {
+		if !corsOrigin.MatchString(origin) {
+			c.problemf("cors-allow-origin: %q is not an origin such as https://example.com, without a path or variables", origin)
+		}
 	}
 	if len(cors.AllowOrigins) == 0 {
 		cors.AllowOrigins = []string{"*"}

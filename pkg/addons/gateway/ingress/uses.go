@@ -60,7 +60,7 @@ func (r *reconciler) traefikObjects(ctx context.Context, user string, failed *er
 	return traefik.Objects{
 		Middlewares: func(id string) []*traefik.Middleware {
 			r.uses.note(user, key(traefik.MiddlewareKind, id))
-			return traefik.WithID(r.middlewares, id)
+			return r.middlewares.WithID(id)
 		},
 		Secret: func(namespace, name string) *corev1.Secret {
 			object := key(secretKind, namespace, name)

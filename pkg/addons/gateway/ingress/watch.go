@@ -11,7 +11,6 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/informers"
 	coreinformers "k8s.io/client-go/informers/core/v1"
 	"k8s.io/client-go/kubernetes"
@@ -22,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
@@ -41,20 +41,19 @@ const (
 // watch lists all objects, and returns a reconciler whose queue gets the keys of those that change.
 func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err error) {
 	client, metadataClient := all.kube, all.metadata
-	custom := dynamicinformer.NewDynamicSharedInformerFactory(all.dynamic, 0)
-	routes, err := traefik.Informer(all.dynamic, custom, traefik.IngressRoutes)
+	index := cache.Indexers{byReference: func(o any) ([]string, error) { return references(sourceOf(o).Ingress), nil }}
+	routes, err := traefik.NewCache(all.dynamic, traefik.IngressRouteKind, index)
 	if err != nil {
 		return nil, nil, err
 	}
-	middlewares, err := traefik.Informer(all.dynamic, custom, traefik.Middlewares)
+	middlewares, err := traefik.NewCache(all.dynamic, traefik.MiddlewareKind, nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
 	others := metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(trim))
 	ingresses, services, classes := factory.Networking().V1().Ingresses().Informer(), factory.Core().V1().Services(), factory.Networking().V1().IngressClasses()
-	index := cache.Indexers{byReference: func(o any) ([]string, error) { return references(sourceOf(o).Ingress), nil }}
-	if err := errors.Join(ingresses.AddIndexers(index), routes.AddIndexers(index)); err != nil {
+	if err := ingresses.AddIndexers(index); err != nil {
 		return nil, nil, fmt.Errorf("index ingresses: %w", err)
 	}
 	published := factory.InformerFor(&corev1.Secret{}, func(client kubernetes.Interface, resync time.Duration) cache.SharedIndexInformer {
@@ -66,13 +65,11 @@ func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err er
 	r = &reconciler{
 		client: client, services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
 		queue:       workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),
-		sources:     map[string]cache.Indexer{ingressKind: ingresses.GetIndexer(), traefik.IngressRouteKind: routes.GetIndexer()},
-		middlewares: middlewares.GetIndexer(), problems: map[string]problem{},
+		sources:     map[string]store{ingressKind: ingresses.GetIndexer(), traefik.IngressRouteKind: routes},
+		middlewares: middlewares, problems: map[string]problem{},
 	}
 	for informer, changed := range map[cache.SharedIndexInformer]func(before, after any){
 		ingresses:           r.sourceChanged,
-		routes:              r.sourceChanged,
-		middlewares:         r.middlewareChanged,
 		services.Informer(): r.serviceChanged,
 		classes.Informer():  r.classChanged,
 		published:           r.publishedChanged,
@@ -83,16 +80,19 @@ func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err er
 			return nil, nil, fmt.Errorf("watch for changes: %w", err)
 		}
 	}
-	factory.Start(ctx.Done())
-	others.Start(ctx.Done())
-	custom.Start(ctx.Done())
-	custom.WaitForCacheSync(ctx.Done())
+	if err := errors.Join(routes.AddEventHandler(handler(r.sourceChanged)), middlewares.AddEventHandler(handler(r.middlewareChanged))); err != nil {
+		return nil, nil, fmt.Errorf("watch for changes: %w", err)
+	}
+	factory.StartWithContext(ctx)
+	watchhealth.StartMetadata(ctx, others)
+	routes.Start(ctx)
+	middlewares.Start(ctx)
 	factory.WaitForCacheSync(ctx.Done())
 	others.WaitForCacheSync(ctx.Done())
 	for _, name := range listenerNames {
 		r.queue.Add(key(ingressKind, name))
 	}
-	return r, func() { factory.Shutdown(); others.Shutdown(); custom.Shutdown() }, nil
+	return r, func() { factory.Shutdown(); others.Shutdown(); routes.Shutdown(); middlewares.Shutdown() }, nil
 }
 
 // handler calls changed with the object before and after each change. One of them is nil if the

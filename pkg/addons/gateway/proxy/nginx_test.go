@@ -119,7 +119,7 @@ func TestBackendsAndClientsGetTheSameAsFromNginx(t *testing.T) {
 	t.Parallel()
 	const nginx = "/usr/sbin/nginx"
 	if _, err := os.Stat(nginx); err != nil {
-		t.Skip("needs Debian's package nginx-light, which make test-full installs")
+		t.Skip("needs Debian's package nginx-light, which make test installs")
 	}
 	compareWith(t, func(port int32, backend string) *exec.Cmd {
 		dir := t.TempDir()

@@ -40,7 +40,7 @@ type shared struct {
 	current   atomic.Pointer[snapshot]
 	metrics   *telemetry.Metrics
 	accessLog *telemetry.AccessLog // or nil
-	active    atomic.Int64         // requests and WebSockets
+	active    atomic.Int64         // requests, WebSockets, and connections that were passed through
 	draining  atomic.Bool
 	trusted   trustedProxies
 	balancers trustedProxies // those that can send the PROXY protocol

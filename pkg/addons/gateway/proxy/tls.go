@@ -80,7 +80,7 @@ func (p *port) tlsConfig() *tls.Config {
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		s := p.current.Load()
 		host := p.hostOf(s, hello.ServerName)
-		if p.passThrough(hello, host) {
+		if p.passThrough(hello, s, host) {
 			return nil, errPassedThrough
 		}
 		l := host.ClientCAs()

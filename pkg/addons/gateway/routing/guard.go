@@ -13,7 +13,7 @@ func (r Route) Guarded() Route {
 	for i, rule := range r.Rules {
 		needsSteps := slices.ContainsFunc(rule.Steps, func(s Step) bool { return !s.Optional })
 		needsConditions := slices.ContainsFunc(rule.Matches, func(m Match) bool { return len(m.Conditions) > 0 })
-		if needsSteps || needsConditions {
+		if needsSteps || needsConditions || r.Kind == TLSRouteKind {
 			r.Rules[i] = Rule{Name: rule.Name, Hostnames: rule.Hostnames, Matches: rule.Matches, Status: http.StatusServiceUnavailable, Format3: &rule}
 		}
 	}

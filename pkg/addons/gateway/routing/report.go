@@ -9,6 +9,8 @@ type Report struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
+	// Group is the API group of an IngressRoute, because there are two.
+	Group string `json:"group,omitempty"`
 	// Failing is set if some or all requests are rejected, or not served.
 	Failing  bool     `json:"failing"`
 	Problems []string `json:"problems,omitempty"`

@@ -46,6 +46,18 @@ const (
 	HTTPS Protocol = "HTTPS" // HTTP/1.1, 2 and 3
 )
 
+// TLSMode is what a Listener does with connections instead of serving HTTP.
+type TLSMode string
+
+// Modes of a Listener for TLSRoutes.
+const (
+	Passthrough TLSMode = "Passthrough"
+	Terminate   TLSMode = "Terminate"
+)
+
+// TLSRouteKind is the kind of the routes of such listeners.
+const TLSRouteKind = "TLSRoute"
+
 // Listener is a port on which the gateway pods accept requests. Several listeners can share a port
 // if they have different parents or hostnames.
 type Listener struct {
@@ -58,6 +70,9 @@ type Listener struct {
 	// PublicPort is the port to which clients connect. Redirects and Alt-Svc contain it.
 	PublicPort int32    `json:"publicPort"`
 	Protocol   Protocol `json:"protocol"`
+	// TLSMode is set for a listener of TLSRoutes. Its Protocol is HTTPS, because pods of format 2 would
+	// open the port of Ingresses without TLS for another one.
+	TLSMode TLSMode `json:"tlsMode,omitempty"`
 	// Hostname is an exact name or a wildcard such as *.example.com. Empty is any name.
 	Hostname string `json:"hostname,omitempty"`
 	// Certificates contains the names of the Secrets with the listener's certificates. The first
@@ -71,7 +86,7 @@ type Listener struct {
 	ClientCertificateOptional bool `json:"clientCertificateOptional,omitempty"`
 }
 
-// Route assigns requests to backends. It comes from an Ingress, HTTPRoute or GRPCRoute.
+// Route assigns requests to backends. It comes from an Ingress, or a route of any kind.
 type Route struct {
 	// Kind, Namespace and Name identify the object that defines the route.
 	Kind      string `json:"kind"`
@@ -142,8 +157,8 @@ type Rule struct {
 	Priority int64 `json:"priority,omitempty"`
 	// Steps run after the checks above, and before the filters.
 	Steps []Step `json:"steps,omitempty"`
-	// Passthrough passes the TLS connections for the hostnames to the first backend, if no older route
-	// has them. The rule applies to the remaining requests, such as those without TLS.
+	// Passthrough passes the TLS connections for the hostnames to the backends, if no older route has
+	// them. The rule of an Ingress also applies to the remaining requests, such as those without TLS.
 	Passthrough bool `json:"passthrough,omitempty"`
 	// Format3 replaces this rule. See Route.Guarded.
 	Format3 *Rule `json:"format3,omitempty"`
@@ -276,6 +291,8 @@ type CORS struct {
 	ExposeHeaders    []string `json:"exposeHeaders,omitempty"`
 	AllowCredentials bool     `json:"allowCredentials,omitempty"`
 	MaxAge           int32    `json:"maxAge,omitempty"` // seconds
+	// OneLabel limits a wildcard to one label of the host name, as in ingress-nginx.
+	OneLabel bool `json:"oneLabel,omitempty"`
 }
 
 // BackendProtocol is the protocol between the gateway and a backend.

@@ -1,4 +1,4 @@
-// Package traefik reads the objects Middleware and IngressRoute of Traefik (traefik.io/v1alpha1):
+// Package traefik reads the objects Middleware and IngressRoute of Traefik, in both of its API groups:
 //
 //	Middleware            ─► Compile   ─► steps of a rule
 //	rule of IngressRoute  ─► ParseRule ─► host names and matches

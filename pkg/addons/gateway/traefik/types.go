@@ -19,12 +19,20 @@ const (
 	IngressRouteKind = "IngressRoute"
 )
 
-// The API group and its resources.
-var (
-	GroupVersion  = schema.GroupVersion{Group: "traefik.io", Version: "v1alpha1"}
-	Middlewares   = GroupVersion.WithResource("middlewares")
-	IngressRoutes = GroupVersion.WithResource("ingressroutes")
+// The API groups and their version. OldGroup is that of Traefik 2.
+const (
+	Group    = "traefik.io"
+	OldGroup = "traefik.containo.us"
+	Version  = "v1alpha1"
 )
+
+// Resource returns the resource of a kind.
+func Resource(group, kind string) schema.GroupVersionResource {
+	return schema.GroupVersionResource{Group: group, Version: Version, Resource: strings.ToLower(kind) + "s"}
+}
+
+// IsDefaultOptions reports whether the name of a TLSOption is that of the options for all routes.
+func IsDefaultOptions(name string) bool { return name == "" || name == "default" }
 
 // Middleware changes or checks requests. Its spec has one key, which is its type.
 type Middleware struct {
@@ -42,7 +50,8 @@ type Reference struct {
 // IngressRoute assigns requests to Services.
 type IngressRoute struct {
 	metav1.ObjectMeta
-	Spec IngressRouteSpec
+	Group string
+	Spec  IngressRouteSpec
 	// Unknown lists the fields that kelp does not know. Invalid is set if others have the wrong type.
 	Unknown []string
 	Invalid error
@@ -123,7 +132,7 @@ func Convert(o any) (any, error) {
 		_ = json.Unmarshal(spec, &m.Spec) // Compile rejects one without a type
 		return m, nil
 	}
-	r := &IngressRoute{ObjectMeta: meta}
+	r := &IngressRoute{ObjectMeta: meta, Group: u.GroupVersionKind().Group}
 	r.Unknown, r.Invalid = decode(spec, &r.Spec)
 	return r, nil
 }

@@ -53,7 +53,8 @@ type Cluster struct {
 // RouteProblem is what does not work in an Ingress or a route of the gateway.
 type RouteProblem struct {
 	Kind, Namespace, Name string
-	Failing               bool // some or all requests are rejected
+	Group                 string // can be empty
+	Failing               bool   // some or all requests are rejected
 	Problems              []string
 }
 

@@ -27,7 +27,7 @@ func (c Client) routes(ctx context.Context) ([]RouteProblem, error) {
 		return nil, err
 	}
 	found := problemsOfDocuments(documents.Items, endpoints.Items)
-	for resource, kind := range map[string]string{"httproutes": "HTTPRoute", "grpcroutes": "GRPCRoute"} {
+	for resource, kind := range map[string]string{"httproutes": "HTTPRoute", "grpcroutes": "GRPCRoute", "tlsroutes": routing.TLSRouteKind} {
 		list, err := c.custom(ctx, schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource))
 		if err != nil {
 			return found, err
@@ -38,7 +38,7 @@ func (c Client) routes(ctx context.Context) ([]RouteProblem, error) {
 			}
 			if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &route) == nil {
 				if problems := failedConditions(route.Status); len(problems) > 0 {
-					found = append(found, RouteProblem{kind, o.GetNamespace(), o.GetName(), true, problems})
+					found = append(found, RouteProblem{kind, o.GetNamespace(), o.GetName(), "", true, problems})
 				}
 			}
 		}
@@ -61,7 +61,7 @@ func problemsOfDocuments(documents []corev1.Secret, endpoints []discoveryv1.Endp
 			found = append(found, RouteProblem(report))
 		} else if s.Labels[routing.Label] == routing.KindRoute && json.Unmarshal(s.Data[routing.Key], &route) == nil {
 			if empty := emptyServices(route, ready); len(empty) > 0 {
-				found = append(found, RouteProblem{route.Kind, route.Namespace, route.Name, false, empty})
+				found = append(found, RouteProblem{route.Kind, route.Namespace, route.Name, "", false, empty})
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 )
 
@@ -21,4 +22,22 @@ func (u *Upstream) Dial(ctx context.Context) (c net.Conn, err error) {
 		failed = append(failed, e)
 	}
 	return c, err
+}
+
+// DialEncrypted is like Dial, but uses TLS if the backend has it.
+func (u *Upstream) DialEncrypted(ctx context.Context) (net.Conn, error) {
+	c, err := u.Dial(ctx)
+	if err != nil || u.clients.scheme != "https" {
+		return c, err
+	}
+	config := u.clients.upgrade.TLSClientConfig.Clone()
+	config.NextProtos = nil // the protocol is unknown
+	encrypted := tls.Client(c, config)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	if err := encrypted.HandshakeContext(ctx); err != nil {
+		_ = c.Close()
+		return nil, err
+	}
+	return encrypted, nil
 }

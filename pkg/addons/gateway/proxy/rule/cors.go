@@ -60,7 +60,7 @@ func (c *cors) step(x *exchange) bool {
 
 // allow sets the headers that allow an origin to read the response, and reports whether it may.
 func (c *cors) allow(h http.Header, origin string) bool {
-	if origin == "" || !slices.ContainsFunc(c.AllowOrigins, func(pattern string) bool { return matchesOrigin(pattern, origin) }) {
+	if origin == "" || !slices.ContainsFunc(c.AllowOrigins, func(pattern string) bool { return matchesOrigin(pattern, origin) && c.fits(pattern, origin) }) {
 		return false
 	}
 	if !c.AllowCredentials && slices.Contains(c.AllowOrigins, "*") {
@@ -72,6 +72,11 @@ func (c *cors) allow(h http.Header, origin string) bool {
 	}
 	setUnlessEmpty(h, "Access-Control-Expose-Headers", c.expose)
 	return true
+}
+
+// fits reports whether the wildcard of a pattern may stand for as many labels as an origin needs.
+func (c *cors) fits(pattern, origin string) bool {
+	return !c.OneLabel || pattern == "*" || strings.Count(pattern, ".") == strings.Count(origin, ".")
 }
 
 // matchesOrigin reports whether an origin matches a pattern, such as https://*.example.com. The

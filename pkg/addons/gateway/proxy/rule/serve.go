@@ -67,11 +67,15 @@ func (h *rule) forward(w http.ResponseWriter, r *http.Request, m *table.Match) {
 }
 
 // Dial implements table.Dialer.
-func (h *rule) Dial(ctx context.Context) (net.Conn, error) {
-	if len(h.backends) == 0 || h.backends[0].up == nil {
+func (h *rule) Dial(ctx context.Context, decrypted bool) (net.Conn, error) {
+	t := h.choose(&http.Request{}) // a connection has no cookie
+	if t == nil || t.up == nil {
 		return nil, backend.ErrNoEndpoint
 	}
-	return h.backends[0].up.Dial(ctx)
+	if decrypted {
+		return t.up.DialEncrypted(ctx)
+	}
+	return t.up.Dial(ctx)
 }
 
 // hop identifies the gateway in the header Via, and maxHops is how often a request may pass it.

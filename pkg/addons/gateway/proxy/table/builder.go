@@ -66,7 +66,7 @@ func (b *builder) port() *Port {
 	names := maps.Clone(b.attached)
 	for _, listeners := range b.parents {
 		for name, l := range listeners {
-			names[name] = nil
+			names[name], p.hasHTTP = nil, p.hasHTTP || l.TLSMode == ""
 			p.PublicPort = l.PublicPort // the same for all listeners that clients can reach
 		}
 	}
@@ -104,12 +104,6 @@ func (b *builder) host(name string) *Host {
 		}
 	}
 	order(h.matches)
-	for _, m := range h.matches {
-		older := func(other Match) bool { return other.Route.Created.Before(m.Route.Created) }
-		if m.Route.Rules[m.rule].Passthrough && !slices.ContainsFunc(h.matches, older) {
-			h.Passthrough, _ = m.Route.handlers[m.rule].(Dialer)
-			break
-		}
-	}
+	h.findStream()
 	return h
 }

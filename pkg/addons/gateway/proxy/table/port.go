@@ -15,6 +15,7 @@ type Port struct {
 	oneLabel   map[string]*Host // by domain with a dot, such as .example.com
 	wildcard   map[string]*Host
 	any        *Host
+	hasHTTP    bool
 }
 
 // Host contains what the gateway serves for a hostname.
@@ -24,9 +25,9 @@ type Host struct {
 	Listeners []*routing.Listener
 	// ChecksClients is set if a rule verifies the certificates of clients.
 	ChecksClients bool
-	// Passthrough gets the TLS connections, unless it is nil.
-	Passthrough Dialer
-	matches     []Match
+	// Stream gets the TLS connections, unless it is nil.
+	Stream  *Stream
+	matches []Match
 }
 
 func (p *Port) add(name string, h *Host) {

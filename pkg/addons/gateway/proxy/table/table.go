@@ -25,7 +25,8 @@ type Handler interface {
 
 // Dialer is a Handler that can connect to its backend.
 type Dialer interface {
-	Dial(context.Context) (net.Conn, error)
+	// Dial connects. For data that the gateway has decrypted, it uses TLS if the backend has it.
+	Dial(ctx context.Context, decrypted bool) (net.Conn, error)
 }
 
 // NewRoute returns a route with a handler for each rule. It ignores matches with invalid regular

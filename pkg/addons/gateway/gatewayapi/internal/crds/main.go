@@ -51,7 +51,7 @@ func run() error {
 }
 
 // unsupported are kinds of routes that kelp does not serve. Without a definition, kubectl rejects them.
-var unsupported = []string{"TCPRoute", "TLSRoute", "UDPRoute"}
+var unsupported = []string{"TCPRoute", "UDPRoute"}
 
 // compact returns a CustomResourceDefinition as a line of JSON, and nothing for other objects. The
 // API server compiles and caches definitions at each start, so they contain only what is used.

@@ -1,0 +1,62 @@
+package ingress
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// aboutAccess matches the annotations that can limit access.
+var aboutAccess = regexp.MustCompile(`/(auth-.*|(white|allow|deny)list-source-range|satisfy|.*-snippets?|basic-auth-secret|jwt-.*|policies|router\.middlewares|router\.tls\.options)$`)
+
+// foreignPrefix returns the prefix of the annotations that the controller of the class ignores, or "".
+func (c class) foreignPrefix() string {
+	return map[string]string{nginxClass: traefikPrefix, traefikClass: nginxPrefix}[c.name]
+}
+
+// dropForeign removes the annotations that the controller of the class ignores. Those that limit access
+// stay. So do all in a declared class: its Ingresses may have been written for kelp.
+func (a *annotations) dropForeign(c class) {
+	a.all = maps.Clone(a.all)
+	var dropped, kept []string
+	prefix := c.foreignPrefix()
+	for _, name := range slices.Sorted(maps.Keys(a.all)) {
+		if lower := strings.ToLower(name); c.name == traefikClass && strings.HasPrefix(name, traefikPrefix) && lower != name {
+			a.all[lower] = a.all[name] // Traefik ignores the case, as in router.entryPoints
+			delete(a.all, name)
+		}
+		switch {
+		case prefix == "" || !strings.HasPrefix(name, prefix):
+		case c.declared || aboutAccess.MatchString(name):
+			kept = append(kept, name)
+		default:
+			dropped = append(dropped, name)
+			delete(a.all, name)
+		}
+	}
+	if len(dropped) > 0 {
+		a.problemf("annotations that have no effect in the class %s, as with that controller: %s", c.name, strings.Join(dropped, ", "))
+	}
+	if len(kept) > 0 {
+		a.problemf("annotations that kelp applies, although the controller %s ignores them: %s", c.name, strings.Join(kept, ", "))
+	}
+}
+
+// reportOthers reports the annotations of the controller of F5, whose class also has the name nginx, and
+// limits of access with a prefix that ingress-nginx and Traefik no longer read.
+func (a *annotations) reportOthers(c class) {
+	var ignored []string
+	for _, name := range slices.Sorted(maps.Keys(a.all)) {
+		prefix, _, _ := strings.Cut(name, "/")
+		switch f5 := prefix == "nginx.org" || prefix == "nginx.com"; {
+		case f5 && c.name == nginxClass && !c.declared && aboutAccess.MatchString(name):
+			a.rejectf("%s may limit access and is not supported", name)
+		case f5 || prefix == "ingress.kubernetes.io" && aboutAccess.MatchString(name):
+			ignored = append(ignored, name)
+		}
+	}
+	if len(ignored) > 0 {
+		a.problemf("annotations of other controllers, which have no effect: %s", strings.Join(ignored, ", "))
+	}
+}
