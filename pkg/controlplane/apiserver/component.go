@@ -177,6 +177,8 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	}
 	disableSlowHooks(cfg)
 	disableOpenAPI(cfg)
+	definitions := cfg.ApiExtensions.GenericConfig
+	definitions.AggregatedDiscoveryGroupManager = oldTraefikLast{definitions.AggregatedDiscoveryGroupManager}
 	metricsapi.DescribeTypes(cfg.KubeAPIs.ControlPlane.Generic.OpenAPIConfig, cfg.KubeAPIs.ControlPlane.Generic.OpenAPIV3Config)
 	ready, err := cfg.Complete()
 	if err != nil {

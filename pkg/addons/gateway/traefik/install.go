@@ -2,7 +2,6 @@ package traefik
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -24,22 +22,15 @@ const (
 	fieldManager  = "kelp-ingress"
 )
 
-var apiServices = schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}
-
 // Install creates the definitions that do not exist, and waits until they are served. It never changes
 // one, because it can be that of a real Traefik.
 func Install(ctx context.Context, client dynamic.Interface) error {
 	var resources []schema.GroupVersionResource
-	var old []metav1.OwnerReference
 	for _, group := range []string{Group, OldGroup} {
 		for _, kind := range []string{MiddlewareKind, IngressRouteKind} {
 			resources = append(resources, Resource(group, kind))
-			d, err := ensure(ctx, client, definition(Resource(group, kind), kind))
-			if err != nil {
+			if err := create(ctx, client, definition(Resource(group, kind), kind)); err != nil {
 				return fmt.Errorf("install CustomResourceDefinition %s: %w", Resource(group, kind).GroupResource(), err)
-			}
-			if group == OldGroup && d.GetAnnotations()[placeholderAnnotation] != "" {
-				old = append(old, metav1.OwnerReference{APIVersion: d.GetAPIVersion(), Kind: d.GetKind(), Name: d.GetName(), UID: d.GetUID()})
 			}
 		}
 	}
@@ -49,42 +40,22 @@ func Install(ctx context.Context, client dynamic.Interface) error {
 				return fmt.Errorf("list %s: %w", r.GroupResource(), err)
 			}
 		}
-		return preferCurrentGroup(ctx, client, old)
+		return nil
 	})
 }
 
-// ensure returns the installed definition with the name of d, after creating it if there is none.
-func ensure(ctx context.Context, client dynamic.Interface, d *apiextensionsv1.CustomResourceDefinition) (*unstructured.Unstructured, error) {
+// create creates a definition, unless one with its name exists.
+func create(ctx context.Context, client dynamic.Interface, d *apiextensionsv1.CustomResourceDefinition) error {
 	definitions := client.Resource(apiextensionsv1.SchemeGroupVersion.WithResource("customresourcedefinitions"))
-	installed, err := definitions.Get(ctx, d.Name, metav1.GetOptions{})
-	if !apierrors.IsNotFound(err) {
-		return installed, err
-	}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(d)
-	if err != nil {
-		return nil, err
-	}
-	installed, err = definitions.Create(ctx, &unstructured.Unstructured{Object: content}, metav1.CreateOptions{FieldManager: fieldManager})
-	if apierrors.IsAlreadyExists(err) {
-		return definitions.Get(ctx, d.Name, metav1.GetOptions{})
-	}
-	return installed, err
-}
-
-// preferCurrentGroup lowers the priority of the old group, which has these definitions of kelp. All
-// groups of definitions have 1000, and kubectl get ingressroutes would choose the first in the alphabet.
-// Without its label the API server no longer resets or deletes the APIService, so it needs owners.
-func preferCurrentGroup(ctx context.Context, client dynamic.Interface, definitions []metav1.OwnerReference) error {
-	if len(definitions) == 0 {
-		return nil
-	}
-	owners, err := json.Marshal(definitions)
-	if err != nil {
+	if _, err := definitions.Get(ctx, d.Name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
 		return err
 	}
-	patch := fmt.Appendf(nil, `{"metadata": {"labels": {"kube-aggregator.kubernetes.io/automanaged": null}, "ownerReferences": %s}, "spec": {"groupPriorityMinimum": 900}}`, owners)
-	if _, err := client.Resource(apiServices).Patch(ctx, Version+"."+OldGroup, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager}); err != nil {
-		return fmt.Errorf("lower the priority of %s: %w", OldGroup, err)
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(d)
+	if err == nil {
+		_, err = definitions.Create(ctx, &unstructured.Unstructured{Object: content}, metav1.CreateOptions{FieldManager: fieldManager})
 	}
-	return nil
+	if apierrors.IsAlreadyExists(err) {
+		return nil
+	}
+	return err
 }
