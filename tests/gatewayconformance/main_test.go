@@ -85,6 +85,12 @@ func run(ctx context.Context) (err error) {
 	if out, err := exec.CommandContext(ctx, "ip", "-n", lab.Name, "route", "add", pool, "via", server.Address).CombinedOutput(); err != nil {
 		return fmt.Errorf("add a route to the addresses of Gateways: %w: %s", err, out)
 	}
+	// The suite connects as soon as a Gateway has an address, which can be before kube-proxy has its rules.
+	// If the server sent that packet back to its router, it would track the connection without NAT, and the
+	// tests of TCP backends never open another one.
+	if _, err := server.Run(ctx, "ip", "route", "add", "unreachable", pool); err != nil {
+		return err
+	}
 	err = hosts.Until(ctx, 2*time.Minute, func(ctx context.Context) error {
 		_, err := server.Run(ctx, hosts.KelpPath, "kubectl", "wait", "--for=condition=Accepted", "--timeout=10s", "gatewayclass/kelp")
 		return err
