@@ -3,6 +3,8 @@ package ingress
 import (
 	"slices"
 	"strings"
+
+	networkingv1 "k8s.io/api/networking/v1"
 )
 
 // listeners returns the listeners that serve the Ingress. In Traefik, each annotation about TLS limits
@@ -20,7 +22,8 @@ func (c *compiler) listeners() []string {
 		}
 	}
 	list := c.listenersOf(entryPoints, tls && c.class.name == traefikClass)
-	if tls && slices.Contains(list, listenerHTTP) && !c.paths.forceHTTPS && (!c.paths.redirectHTTPS || len(c.in.Spec.TLS) == 0) {
+	plain := len(c.in.Spec.TLS) == 0 || slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool { return !c.hasTLS(r.Host) })
+	if tls && slices.Contains(list, listenerHTTP) && !c.paths.forceHTTPS && (!c.paths.redirectHTTPS || plain) {
 		c.problemf("router.tls limits an Ingress to HTTPS only in the class traefik: set that class, or router.entrypoints: websecure")
 	}
 	return list

@@ -36,7 +36,8 @@ func TestClassTraefikBehavesLikeTraefik(t *testing.T) {
 		"the default TLS options need no object":                {ingressWith("traefik", "t/router.tls.options: default"), "GET https://a.test/ => web got"},
 		"the group of Traefik 2 is the same": {strings.ReplaceAll(ingressRoute("", "Host('a.test') -> web, middlewares: [{name: b}]")+middleware("b", "addPrefix: {prefix: /b}"), "traefik.io", "traefik.containo.us"),
 			"GET /a => a.test/b/a$"},
-		"a middleware of a file closes the Ingress": {ingressWith("traefik", "t/router.middlewares: auth@file"), "GET / => status 503\nevent => auth@file"},
+		"other classes report a host that keeps HTTP": {strings.Replace(withTLS(ingressWith("kelp", "t/router.tls: 'true'")), "[a.test]", "[b.test]", 1), "GET / => web got\nevent => only in the class traefik"},
+		"a middleware of a file closes the Ingress":   {ingressWith("traefik", "t/router.middlewares: auth@file"), "GET / => status 503\nevent => auth@file"},
 		"a name of two namespaces closes the Ingress": {ingressWith("traefik", "t/router.middlewares: a-b-c@kubernetescrd") + middleware("c, namespace: a-b", "compress: {}") + middleware("b-c, namespace: a", "compress: {}"),
 			"GET / => status 503\nevent => several namespaces"},
 	}.run(t)
