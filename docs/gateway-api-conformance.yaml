@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-25T20:11:59Z"
+date: "2026-12-26T12:23:54Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.6.3
 implementation:
@@ -8,7 +8,7 @@ implementation:
   organization: kelp-project
   project: kelp
   url: https://github.com/kelp-project/kelp
-  version: v1.37.2+kelp.0.fc6e4f9b
+  version: v1.37.3+kelp.0.989d9f5f
 kind: ConformanceReport
 mode: default
 profiles:
@@ -91,4 +91,32 @@ profiles:
     unsupportedFeatures:
     - GatewayInfrastructure
   name: GATEWAY-GRPC
+  summary: Core tests succeeded. Extended tests succeeded.
+- core:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 19
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 14
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    - TLSRouteModeMixed
+    - TLSRouteModeTerminate
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-TLS
   summary: Core tests succeeded. Extended tests succeeded.
