@@ -8,10 +8,10 @@ import (
 )
 
 // Agents have no other appliers than these. They have no snapshots, and the servers configure the
-// gateway.
+// gateway and have the virtual address.
 func TestAgentsApplyLiveSettings(t *testing.T) {
 	t.Parallel()
-	onlyServers := regexp.MustCompile(`^(snapshots|gateway)\.`)
+	onlyServers := regexp.MustCompile(`^(snapshots\.|gateway\.|api\.virtualAddress$)`)
 	applied := map[string]bool{}
 	for _, a := range Appliers(&Node{}) {
 		for _, s := range a.Settings {
