@@ -9,8 +9,10 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
@@ -47,9 +49,20 @@ func checkArchitecture(path, what string) error {
 func versionOf(ctx context.Context, path, what string) (Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
-	command := exec.CommandContext(ctx, path, "--version")
-	command.WaitDelay = program.WaitDelay
-	out, err := command.Output()
+	run := func() ([]byte, error) {
+		command := exec.CommandContext(ctx, path, "--version")
+		command.WaitDelay = program.WaitDelay
+		return command.Output()
+	}
+	out, err := run()
+	// A child that was forked while the file was written has it open until its own exec.
+	for errors.Is(err, syscall.ETXTBSY) {
+		poll.Pause(ctx, poll.Interval)
+		if ctx.Err() != nil {
+			break
+		}
+		out, err = run()
+	}
 	if err != nil {
 		return Version{}, fmt.Errorf("get version of %s: %w", what, err)
 	}
