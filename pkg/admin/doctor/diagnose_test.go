@@ -266,6 +266,10 @@ func TestDatastore(t *testing.T) {
 			etcd(e)
 			e.Datastore.Reads[0], e.Datastore.RoundTrip = 400*time.Millisecond, 200*time.Millisecond
 		}, Warning, []string{"datastore: the datastore is slow", "the network between servers is slow: a round trip takes 200ms"}},
+		"slow network and a busy CPU": {func(e *Evidence) {
+			etcd(e)
+			e.Datastore.Reads[0], e.Datastore.RoundTrip, e.Load.Pressure = 400*time.Millisecond, 200*time.Millisecond, &Pressure{CPU: 63}
+		}, Warning, []string{"datastore: the datastore is slow", "a round trip takes 200ms", "too little CPU"}},
 		"slow without a known cause": {func(e *Evidence) { e.Datastore.Reads[0] = 400 * time.Millisecond }, Warning, []string{"datastore: the datastore is slow", "unknown", "top"}},
 		"slow disk below SQLite": {func(e *Evidence) {
 			e.Host = []Finding{{Level: Warning, Subject: "disk speed", Text: "p95 40ms"}}

@@ -13,6 +13,9 @@ import (
 // stalledWrite is a duration of a write that a busy CPU does not explain.
 const stalledWrite = 250 * time.Millisecond
 
+// stalledRoundTrip is a median round trip between servers that a busy CPU does not explain.
+const stalledRoundTrip = 100 * time.Millisecond
+
 // slowDisk returns the measurements that show a disk that is slow enough to explain a delay. A request
 // needs a few writes.
 func slowDisk(e Evidence, delay time.Duration) []string {
@@ -51,7 +54,7 @@ func checkLatency(e Evidence) []Finding {
 	if len(causes) > 0 {
 		next = []string{diskActivity, "kelp check"}
 	}
-	if d.RoundTrip > slowRoundTrip && len(e.Load.shortages()) == 0 {
+	if d.RoundTrip >= stalledRoundTrip || d.RoundTrip > slowRoundTrip && len(e.Load.shortages()) == 0 {
 		causes = append(causes, fmt.Sprintf("the network between servers is slow: a round trip takes %s", d.RoundTrip.Round(time.Millisecond)))
 	}
 	cause := strings.Join(causes, "; ")
