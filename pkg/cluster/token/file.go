@@ -81,7 +81,7 @@ func Check(cfg config.Config) error {
 	} else if same {
 		want.Hash = "" // it may be that of an old CA, which the cluster no longer trusts
 	}
-	current.Secret = strings.TrimPrefix(current.Secret, "\ufeff") // earlier versions stored the byte order mark of a file
+	current.Secret = strings.TrimPrefix(current.Secret, "\ufeff") // a stored token can start with the byte order mark of its file
 	if !want.Matches(current) {
 		return fmt.Errorf("the configured token differs from the cluster's token in %s: remove token and tokenFile from the configuration, or set them to that token", path)
 	}
