@@ -106,6 +106,9 @@ type Node struct {
 
 	// Taints of the node, as KEY=VALUE:EFFECT.
 	Taints []string `yaml:"taints" flag:"node-taint" scope:"node" change:"live"`
+
+	// ID of the machine at its cloud provider, for autoscalers and cloud controllers.
+	ProviderID string `yaml:"providerID" flag:"node-provider-id" alias:"provider-id" scope:"node" change:"restart"`
 }
 
 // API configures the TLS port of the API server.

@@ -36,6 +36,7 @@ func (k *checker) node() {
 	}
 	k.labels()
 	k.taints()
+	k.providerID()
 }
 
 // nodeFamilies checks that the node has an address of each IP family of the cluster, and the one of

@@ -69,6 +69,7 @@ var help = map[string]string{
 	"node.ips":                      "IP addresses of the node, one per IP family (default: from network.interface or the default route).",
 	"node.labels":                   "Labels of the node, as KEY=VALUE.",
 	"node.name":                     "Name of the node (default: the host name at the first start).",
+	"node.providerID":               "ID of the machine at its cloud provider, for autoscalers and cloud controllers.",
 	"node.taints":                   "Taints of the node, as KEY=VALUE:EFFECT.",
 	"profile":                       "Defaults for the cluster: default, or hardened to pass the CIS Kubernetes Benchmark.",
 	"s3":                            "Upload of snapshots to S3. It is enabled by setting s3.bucket.",
