@@ -42,7 +42,7 @@ func (c *compiler) externalAuth() (*routing.ForwardAuth, error) {
 			{Name: "X-Forwarded-Uri"}, {Name: "X-Forwarded-Method"}, // a trusted proxy may pass on those of a client
 		},
 	}
-	reference, more := c.nginx(authHeaders), snippet.Translate(c.nginx("auth-snippet"), false)
+	reference, more := c.nginx(authHeaders), snippet.Translate(c.nginx("auth-snippet"), snippet.Options{})
 	if address == "" {
 		return nil, nil //nolint:nilnil // no authentication
 	}
@@ -95,6 +95,8 @@ func (c *compiler) authFor(host string) routing.Step {
 	}
 	if u, err := url.Parse(auth.Origin); err != nil || u.User != nil || strings.Contains(auth.Origin, "$") {
 		c.rejectf("auth-url needs a host name without a password; $host stands only for the exact host of a rule")
+	} else if err := routing.CheckAuthHost(u.Hostname()); err != nil {
+		c.rejectf("auth-url: %s", err)
 	}
 	return routing.Step{ForwardAuth: &auth}
 }

@@ -3,6 +3,7 @@ package ingress
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -83,6 +84,9 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 	if s == nil {
 		return routing.Backend{}, fmt.Errorf("the Service %s does not exist", b.Service.Name)
 	}
+	if c.route.Kind == ingressKind && c.class.is(traefikClass) && c.annotationsOf(s)[traefikPrefix+"service.middlewares"] != "" {
+		return routing.Backend{}, fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
+	}
 	wanted := b.Service.Port
 	i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool {
 		return wanted.Name != "" && p.Name == wanted.Name || wanted.Name == "" && p.Port == wanted.Number
@@ -107,13 +111,26 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 	return backend, err
 }
 
+// annotationsOf returns the annotations of a Service. Traefik ignores the case of their names, as in
+// service.serversScheme.
+func (c *compiler) annotationsOf(s *corev1.Service) map[string]string {
+	if !c.class.is(traefikClass) {
+		return s.Annotations
+	}
+	lower := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(s.Annotations)) {
+		lower[strings.ToLower(name)] = s.Annotations[name]
+	}
+	return lower
+}
+
 // protocol returns how to connect to a port. Without an annotation, ingress-nginx uses HTTP. For other
 // classes it depends on the Service as in Traefik: its port 443, and ports whose name starts with https,
 // use TLS.
 func (c *compiler) protocol(s *corev1.Service, port corev1.ServicePort) (routing.BackendProtocol, *routing.BackendTLS, error) {
 	name := c.backend.protocol
-	if c.class.name != nginxClass || c.class.declared {
-		name = cmp.Or(name, strings.ToUpper(s.Annotations[traefikPrefix+"service.serversscheme"]))
+	if !c.class.is(nginxClass) {
+		name = cmp.Or(name, strings.ToUpper(c.annotationsOf(s)[traefikPrefix+"service.serversscheme"]))
 	}
 	if c.class.name == nginxClass {
 		name = cmp.Or(name, "HTTP")

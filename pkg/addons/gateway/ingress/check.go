@@ -78,7 +78,9 @@ func (f *Files) add(u *unstructured.Unstructured) error {
 		}
 		return err
 	default:
-		if kind == ingressKind || strings.HasPrefix(version, "traefik.") {
+		if kind == traefik.ServersTransportKind && version == traefik.Group+"/"+traefik.Version {
+			f.unknown = append(f.unknown, routing.Report{Kind: kind, Namespace: u.GetNamespace(), Name: u.GetName(), Problems: []string{"it has no effect"}})
+		} else if kind == ingressKind || strings.HasPrefix(version, "traefik.") {
 			problem := fmt.Sprintf("the cluster rejects it, because it has no kind %s in %s", kind, version)
 			f.unknown = append(f.unknown, routing.Report{Kind: kind, Namespace: u.GetNamespace(), Name: u.GetName(), Failing: true, Problems: []string{problem}})
 		}
@@ -103,8 +105,12 @@ func (f *Files) compile() (all []*compiler) {
 		Spec:       networkingv1.IngressClassSpec{Controller: routing.ControllerName},
 	})
 	var sources []source
+	shared := map[string][]*networkingv1.Ingress{}
 	for _, in := range f.ingresses {
 		sources = append(sources, sourceOf(in))
+		for _, setting := range sharedKeys(in) {
+			shared[setting] = append(shared[setting], in)
+		}
 	}
 	for _, r := range f.routes {
 		sources = append(sources, sourceOf(r))
@@ -115,6 +121,7 @@ func (f *Files) compile() (all []*compiler) {
 			found = class{name: migrationFor(s, classes).Like}
 		}
 		c := newCompiler(s.Ingress, found, f.objectsFor(s.Ingress))
+		c.found.sharing = func(setting string) []*networkingv1.Ingress { return siblings(s, shared[setting], classes) }
 		if c.compileSource(s); !served {
 			c.failf("%s", cmp.Or(whyUnserved(s, classes), "it is not served, because its class belongs to another controller"))
 		}

@@ -37,6 +37,10 @@ type class struct {
 	invalid error
 }
 
+// is reports whether the class behaves like a controller in all respects. A declared one does not:
+// kelp has served its Ingresses before it knew that controller's rules.
+func (c class) is(name string) bool { return c.name == name && !c.declared }
+
 // classNamed returns a class, and whether kelp serves it.
 func classNamed(name string, classes []*networkingv1.IngressClass) (class, bool) {
 	switch c := classObject(name, classes); {

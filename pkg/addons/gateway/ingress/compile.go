@@ -2,7 +2,6 @@ package ingress
 
 import (
 	"maps"
-	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -22,6 +21,8 @@ type objects struct {
 	secrets    map[string]*corev1.Secret
 	configMaps map[string]*corev1.ConfigMap
 	traefik    traefik.Objects
+	// sharing returns the other Ingresses of the class that have one of sharedKeys. It can be nil.
+	sharing func(key string) []*networkingv1.Ingress
 }
 
 func newObjects(domain string) objects {
@@ -46,12 +47,14 @@ type compiler struct {
 	before, after, certificate []routing.Step
 	auth                       *routing.ForwardAuth
 	locations                  []routing.Rule // of snippets
+	shared                     map[string]sharedHost
 }
 
 func newCompiler(in *networkingv1.Ingress, class class, found objects) *compiler {
 	return &compiler{
 		annotations: &annotations{all: in.Annotations, known: map[string]bool{}}, in: in, class: class, found: found, set: newSet(), hosts: map[string]bool{},
-		route: routing.Route{Kind: ingressKind, Namespace: in.Namespace, Name: in.Name, Created: in.CreationTimestamp.UTC()},
+		shared: map[string]sharedHost{},
+		route:  routing.Route{Kind: ingressKind, Namespace: in.Namespace, Name: in.Name, Created: in.CreationTimestamp.UTC()},
 	}
 }
 
@@ -88,14 +91,13 @@ func (c *compiler) compile() (routing.Route, []string) {
 	for _, r := range c.rules() {
 		c.addHost(r)
 	}
-	if b := c.in.Spec.DefaultBackend; b != nil {
-		c.addDefault("", *b)
+	c.addCatchAll()
+	if len(c.route.Rules) == 0 && !c.failing {
+		c.problemf("it serves no request, because it has no path")
 	}
 	c.attach(listeners)
 	c.checkCertificates()
-	if names := c.unsupported(); len(names) > 0 {
-		c.problemf("annotations that kelp does not support: %s", strings.Join(names, ", "))
-	}
+	c.reportUnsupported(c.class)
 	c.reportOthers(c.class)
 	c.limitToClass()
 	c.closeIfRejected()
@@ -119,7 +121,7 @@ func (c *compiler) report() routing.Report {
 func (c *compiler) rules() []networkingv1.IngressRule {
 	var list []networkingv1.IngressRule
 	forAny := slices.DeleteFunc(slices.Clone(c.in.Spec.Rules), func(r networkingv1.IngressRule) bool { return r.Host != "" })
-	if len(forAny) == 0 && c.in.Spec.DefaultBackend != nil {
+	if len(forAny) == 0 && c.catchesAll() {
 		forAny = []networkingv1.IngressRule{{}}
 	}
 	for _, t := range c.in.Spec.TLS {
@@ -156,39 +158,12 @@ func (c *compiler) addHost(r networkingv1.IngressRule) {
 	for _, l := range c.locations {
 		c.add(l, r.Host)
 	}
-	if b := c.in.Spec.DefaultBackend; b != nil && r.Host != "" {
+	if b := c.defaultBackend(); b != nil && r.Host != "" {
 		c.addDefault(r.Host, *b)
 	} else if b == nil && (r.HTTP == nil || len(r.HTTP.Paths) == 0) {
 		c.addWithoutPaths(r.Host)
 	}
 	c.addOtherWWW(r.Host)
-}
-
-// addDefault adds the rule for the requests of a host that no other rule accepts.
-func (c *compiler) addDefault(host string, b networkingv1.IngressBackend) {
-	rule := c.ruleFor(host)
-	if c.class.name == traefikClass || c.ranked() {
-		rule.Priority = math.MinInt32
-	}
-	if c.class.name == nginxClass && c.redirectAll(&rule) {
-		c.add(rule, host)
-		return
-	}
-	if c.paths.vhost != "" && c.class.name == nginxClass {
-		rule.Filters = append(rule.Filters, routing.Filter{Rewrite: &routing.Rewrite{Hostname: c.paths.vhost}})
-	}
-	limitCookie(&rule, "/")
-	c.add(rule, host, c.backendFor(b))
-}
-
-// addWithoutPaths adds the rule for a host that has no backend. In ingress-nginx, annotations can still
-// answer its requests, usually with a redirect.
-func (c *compiler) addWithoutPaths(host string) {
-	rule := c.ruleFor(host)
-	rule.Priority, rule.Status = math.MinInt32, http.StatusNotFound
-	if host != "" && (c.redirectAll(&rule) || slices.ContainsFunc(rule.Steps, func(s routing.Step) bool { return s.Respond != nil })) {
-		c.add(rule, host)
-	}
 }
 
 // redirectAll makes a rule redirect all requests, and reports whether the Ingress asks for that.
@@ -239,7 +214,7 @@ func (c *compiler) addPath(host string, p networkingv1.HTTPIngressPath) {
 func (c *compiler) ruleFor(host string) routing.Rule {
 	rule := c.base
 	rule.Filters, rule.Steps = slices.Clone(c.base.Filters), c.stepsFor(host)
-	if c.paths.forceHTTPS || c.paths.redirectHTTPS && c.hasTLS(host) {
+	if c.paths.forceHTTPS || c.paths.redirectHTTPS && (hasTLS(c.in, host) || c.sharedBy(host).tls) {
 		rule.RedirectHTTPS = http.StatusPermanentRedirect
 	}
 	return rule
@@ -262,9 +237,9 @@ func (c *compiler) add(rule routing.Rule, host string, backends ...routing.Backe
 	c.route.Rules = append(c.route.Rules, rule)
 }
 
-// hasTLS reports whether the Ingress enables TLS for a host, or for any host if it is "".
-func (c *compiler) hasTLS(host string) bool {
-	return slices.ContainsFunc(c.in.Spec.TLS, func(t networkingv1.IngressTLS) bool {
+// hasTLS reports whether an Ingress enables TLS for a host, or for any host if it is "".
+func hasTLS(in *networkingv1.Ingress, host string) bool {
+	return slices.ContainsFunc(in.Spec.TLS, func(t networkingv1.IngressTLS) bool {
 		return len(t.Hosts) == 0 || slices.ContainsFunc(t.Hosts, func(name string) bool {
 			domain, wildcard := strings.CutPrefix(name, "*")
 			label, _, _ := strings.Cut(host, ".")

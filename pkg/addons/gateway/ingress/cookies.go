@@ -76,10 +76,10 @@ func (a *annotations) stickTo(rule *routing.Rule, service string, cookie traefik
 // readService applies Traefik's annotations of a Service to a rule.
 func (c *compiler) readService(rule *routing.Rule, name string) {
 	s := c.found.services[name]
-	if s == nil || c.class.name == nginxClass && !c.class.declared {
+	if s == nil || c.class.is(nginxClass) {
 		return
 	}
-	own := &annotations{all: s.Annotations, known: map[string]bool{traefikPrefix + "service.serversscheme": true}}
+	own := &annotations{all: c.annotationsOf(s), known: map[string]bool{traefikPrefix + "service.serversscheme": true}}
 	text := func(name string) string { return own.traefik("service.sticky.cookie" + name) }
 	on := func(name string) bool { value, _ := strconv.ParseBool(text(name)); return value }
 	age, _ := strconv.Atoi(text(".maxage"))

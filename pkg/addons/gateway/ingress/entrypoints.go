@@ -7,26 +7,39 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 )
 
-// listeners returns the listeners that serve the Ingress. In Traefik, each annotation about TLS limits
-// it to HTTPS.
+// listeners returns the listeners that serve the Ingress.
 func (c *compiler) listeners() []string {
 	var entryPoints []string
 	if text := c.traefik("router.entrypoints"); text != "" {
 		entryPoints = strings.Split(text, ",")
 	}
-	enabled, resolver := c.traefik("router.tls"), c.traefik("router.tls.certresolver")
-	tls := strings.EqualFold(enabled, "true") || resolver != ""
-	for name := range c.all {
-		if strings.HasPrefix(name, traefikPrefix+"router.tls.domains.") { // kelp gets a certificate for each host
-			tls = c.read(name) != "" || tls
-		}
-	}
+	tls := c.routerTLS()
 	list := c.listenersOf(entryPoints, tls && c.class.name == traefikClass)
-	plain := len(c.in.Spec.TLS) == 0 || slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool { return !c.hasTLS(r.Host) })
+	plain := len(c.in.Spec.TLS) == 0 || slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool { return !hasTLS(c.in, r.Host) })
 	if tls && slices.Contains(list, listenerHTTP) && !c.paths.forceHTTPS && (!c.paths.redirectHTTPS || plain) {
 		c.problemf("router.tls limits an Ingress to HTTPS only in the class traefik: set that class, or router.entrypoints: websecure")
 	}
 	return list
+}
+
+// routerTLS reports whether Traefik would limit the Ingress to HTTPS. Each annotation about TLS does so,
+// also an empty one, unless router.tls has another value than true.
+func (a *annotations) routerTLS() bool {
+	const prefix = traefikPrefix + "router.tls"
+	a.read(prefix + ".certresolver") // kelp gets a certificate for each host
+	found := false
+	for name := range a.all {
+		if strings.HasPrefix(name, prefix+".domains.") {
+			a.read(name)
+		}
+		found = found || name == prefix || strings.HasPrefix(name, prefix+".")
+	}
+	text := a.read(prefix)
+	enabled := text == "" || strings.EqualFold(text, "true")
+	if !enabled && !strings.EqualFold(text, "false") {
+		a.problemf("router.tls: %q is not true or false, so HTTP stays on", text)
+	}
+	return found && enabled
 }
 
 // listenersOf returns the listeners for entry points of Traefik, which have the names of k3s.

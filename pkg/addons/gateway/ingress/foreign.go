@@ -43,6 +43,27 @@ func (a *annotations) dropForeign(c class) {
 	}
 }
 
+var (
+	// misspelledCheck matches what was meant to be router.middlewares or router.tls.options.
+	misspelledCheck = regexp.MustCompile(`^` + regexp.QuoteMeta(traefikPrefix) + `.*(middleware|tls\.option)`)
+	// blockingRule matches a configuration of ModSecurity with a rule of its own that rejects requests.
+	blockingRule = regexp.MustCompile(`(?is)SecRuleEngine\s+On\b.*\bSecRule\s.*\b(deny|drop|block)\b`)
+)
+
+// reportUnsupported reports the annotations that were not read. Traefik does not serve an Ingress with
+// an annotation of a router that it does not know, so a typing error opens no site there.
+func (a *annotations) reportUnsupported(c class) {
+	names := a.unsupported()
+	if len(names) > 0 {
+		a.problemf("annotations that kelp does not support: %s", strings.Join(names, ", "))
+	}
+	for _, name := range names {
+		if c.is(traefikClass) && misspelledCheck.MatchString(name) || c.is(nginxClass) && name == nginxPrefix+"modsecurity-snippet" && blockingRule.MatchString(a.all[name]) {
+			a.rejectf("%s may limit access and is not supported", name)
+		}
+	}
+}
+
 // reportOthers reports the annotations of the controller of F5, whose class also has the name nginx, and
 // limits of access with a prefix that ingress-nginx and Traefik no longer read.
 func (a *annotations) reportOthers(c class) {
@@ -50,7 +71,7 @@ func (a *annotations) reportOthers(c class) {
 	for _, name := range slices.Sorted(maps.Keys(a.all)) {
 		prefix, _, _ := strings.Cut(name, "/")
 		switch f5 := prefix == "nginx.org" || prefix == "nginx.com"; {
-		case f5 && c.name == nginxClass && !c.declared && aboutAccess.MatchString(name):
+		case f5 && c.is(nginxClass) && aboutAccess.MatchString(name):
 			a.rejectf("%s may limit access and is not supported", name)
 		case f5 || prefix == "ingress.kubernetes.io" && aboutAccess.MatchString(name):
 			ignored = append(ignored, name)

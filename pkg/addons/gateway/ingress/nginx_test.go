@@ -92,12 +92,12 @@ func TestAuthURLBehavesLikeAuthRequest(t *testing.T) {
 		"Authelia": {ingressWith("nginx", `n/auth-url: 'http://authelia.auth.svc/api/authz/auth-request', n/auth-method: GET, n/auth-signin: 'https://auth.test?rm=$request_method'`), `
 			PUT /a => < Location: https://auth.test?rm=PUT&rd=http://a.test%2Fa$
 			GET / | Cookie: user=ann => web got | !> Remote-User`},
-		"Authentik": {ingressWith("nginx", `n/auth-url: 'http://outpost/auth', n/auth-response-headers: Remote-Asked, n/auth-snippet: 'proxy_set_header X-Forwarded-Uri ,$http_host;'`), `
+		"Authentik": {ingressWith("nginx", `n/auth-url: 'http://outpost.test/auth', n/auth-response-headers: Remote-Asked, n/auth-snippet: 'proxy_set_header X-Forwarded-Uri ,$http_host;'`), `
 			GET / => status 401
 			GET / | Cookie: user=ann => for http://a.test/,a.test$`},
-		"auth_request_set": {ingressWith("nginx", `n/auth-url: 'http://auth', n/configuration-snippet: 'auth_request_set $user $upstream_http_remote_user; proxy_set_header X-User $user;'`),
+		"auth_request_set": {ingressWith("nginx", `n/auth-url: 'http://auth.test', n/configuration-snippet: 'auth_request_set $user $upstream_http_remote_user; proxy_set_header X-User $user;'`),
 			`GET / | Cookie: user=ann | X-User: root => > X-User: ann$`},
-		"a snippet that could skip the check": {ingressWith("nginx", `n/auth-url: 'http://auth', n/auth-snippet: 'if ($request_method = OPTIONS) { return 200; }'`), `
+		"a snippet that could skip the check": {ingressWith("nginx", `n/auth-url: 'http://auth.test', n/auth-snippet: 'if ($request_method = OPTIONS) { return 200; }'`), `
 			GET / | Cookie: user=ann => status 503
 			event => auth-snippet`},
 	}.run(t)

@@ -115,7 +115,7 @@ func (r *reconciler) compile(ctx context.Context, s source, class class) (*docum
 	if err != nil {
 		return nil, nil, err
 	}
-	found.traefik = r.traefikObjects(ctx, s.key(), &err)
+	found.traefik, found.sharing = r.traefikObjects(ctx, s.key(), &err), r.sharingWith(s)
 	c := newCompiler(s.Ingress, class, found)
 	c.compileSource(s)
 	if tooLarge := c.set.AddRoute(c.route); tooLarge != nil {

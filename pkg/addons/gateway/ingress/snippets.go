@@ -17,7 +17,7 @@ import (
 func (c *compiler) readSnippets() (all snippet.Scope) {
 	onePath := !slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool { return !onlyRoot(r) })
 	for _, name := range []string{"server-snippet", "configuration-snippet"} {
-		s := snippet.Translate(c.nginx(name), onePath)
+		s := snippet.Translate(c.nginx(name), snippet.Options{OnePath: onePath, Strict: c.class.is(nginxClass)})
 		for _, p := range s.Problems {
 			c.problemf("%s: %s", name, p)
 		}

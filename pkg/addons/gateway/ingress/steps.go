@@ -45,10 +45,11 @@ func (c *compiler) readSteps() {
 
 // stepsFor returns the steps of the rules for a host.
 func (c *compiler) stepsFor(host string) []routing.Step {
+	shared := c.sharedBy(host).steps
 	if c.auth == nil {
-		return slices.Concat(c.before, c.after)
+		return slices.Concat(shared, c.before, c.after)
 	}
-	return slices.Concat(c.before, []routing.Step{c.authFor(host)}, c.after)
+	return slices.Concat(shared, c.before, []routing.Step{c.authFor(host)}, c.after)
 }
 
 // middlewares returns the steps of the Middlewares that an annotation names.

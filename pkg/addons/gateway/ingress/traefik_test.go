@@ -105,8 +105,8 @@ func TestMiddlewares(t *testing.T) {
 		"basicAuth": {with("basicAuth: {secret: users, headerField: X-User, removeHeader: true}") + users, "GET / => status 401\nGET / | X-User: root | " + password + " => > X-User: ann$ | !> Authorization"},
 		"basicAuth with a password": {with("basicAuth: {secret: plain}") + "---\n{apiVersion: v1, kind: Secret, metadata: {name: plain}, data: {username: YW5u, password: c2VjcmV0}}",
 			"GET / | Authorization: Basic YW5uOm90aGVy => status 401\nGET / | " + password + " => web got"},
-		"forwardAuth": {with("forwardAuth: {address: 'http://auth:9091/verify?a=b', trustForwardHeader: true, authResponseHeadersRegex: '^Remote-'}"), `
-			GET /a?b | X-Forwarded-Uri: /public | Answer: 302 => status 302 | < Location: http://auth:9091/login$ | auth got GET auth:9091/verify?a=b | > X-Forwarded-Uri: /a?b$ | > X-Forwarded-Host: a.test$
+		"forwardAuth": {with("forwardAuth: {address: 'http://auth.test:9091/verify?a=b', trustForwardHeader: true, authResponseHeadersRegex: '^Remote-'}"), `
+			GET /a?b | X-Forwarded-Uri: /public | Answer: 302 => status 302 | < Location: http://auth.test:9091/login$ | auth got GET auth.test:9091/verify?a=b | > X-Forwarded-Uri: /a?b$ | > X-Forwarded-Host: a.test$
 			GET / | Cookie: user=ann | Remote-Groups: admin | Remote_groups: admin => > Remote-User: ann$ | !admin | !Set-Cookie`},
 		"ipAllowList":      {with("ipAllowList: {sourceRange: [10.0.0.0/8]}"), "GET / | X-Forwarded-For: 10.0.0.1 => status 403"},
 		"ipWhiteList":      {with("ipWhiteList: {sourceRange: [192.0.2.1]}"), "GET / => web got"},
@@ -117,7 +117,7 @@ func TestMiddlewares(t *testing.T) {
 		"a harmless type":  {with("retry: {attempts: 2}"), "GET / => web got\nevent => retry is not supported"},
 		"a cycle":          closed("chain: {middlewares: [{name: m}]}", "contains itself"),
 		"a plugin":         closed("plugin: {crowdsec: {}}", "plugin may limit access"),
-		"an unknown field": closed("forwardAuth: {address: 'http://auth', other: true}", "other"),
+		"an unknown field": closed("forwardAuth: {address: 'http://auth.test', other: true}", "other"),
 		"a strategy":       closed("ipAllowList: {sourceRange: [192.0.2.1], ipStrategy: {depth: 1}}", "trustedProxies"),
 		"a wrong type":     closed("ipAllowList: {sourceRange: 192.0.2.1}", "invalid"),
 	}.run(t)

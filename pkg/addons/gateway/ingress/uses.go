@@ -6,14 +6,16 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 )
 
-// uses records the Middlewares of each Ingress and IngressRoute, and the Secrets of these. Chains lead
-// to them, so only the last compilation knows them.
+// uses records what an Ingress or IngressRoute depends on without naming it, such as the Middlewares of a
+// chain and their Secrets. Only the last compilation knows these.
 type uses struct {
 	mu    sync.Mutex
 	users map[string]map[string]bool // by the key of the used object
@@ -53,6 +55,23 @@ func (u *uses) each(object string, f func(user string)) {
 	}
 }
 
+// sharingWith returns the function with which the compilation of s finds the settings of its host names.
+func (r *reconciler) sharingWith(s source) func(string) []*networkingv1.Ingress {
+	return func(setting string) []*networkingv1.Ingress {
+		r.uses.note(s.key(), setting)
+		found, _ := r.sources[ingressKind].ByIndex(byShared, setting) // fails only for unknown indexes
+		if len(found) == 0 {
+			return nil
+		}
+		list := make([]*networkingv1.Ingress, len(found))
+		for i, o := range found {
+			list[i] = o.(*networkingv1.Ingress)
+		}
+		classes, _ := r.classes.List(labels.Everything()) // a cache returns no errors
+		return siblings(s, list, classes)
+	}
+}
+
 // traefikObjects returns the functions with which a compilation reads Middlewares and their Secrets.
 // They store errors of the API server in failed.
 func (r *reconciler) traefikObjects(ctx context.Context, user string, failed *error) traefik.Objects {
@@ -61,6 +80,11 @@ func (r *reconciler) traefikObjects(ctx context.Context, user string, failed *er
 		Middlewares: func(id string) []*traefik.Middleware {
 			r.uses.note(user, key(traefik.MiddlewareKind, id))
 			return r.middlewares.WithID(id)
+		},
+		Service: func(namespace, name string) *corev1.Service {
+			r.uses.note(user, key(serviceKind, namespace, name))
+			s, _ := r.services.Services(namespace).Get(name) // a cache fails only if it does not exist
+			return s
 		},
 		Secret: func(namespace, name string) *corev1.Secret {
 			object := key(secretKind, namespace, name)

@@ -36,6 +36,7 @@ const (
 const (
 	byReference = "reference"
 	byObject    = "object"
+	byShared    = "shared" // Ingresses by sharedKeys
 )
 
 // watch lists all objects, and returns a reconciler whose queue gets the keys of those that change.
@@ -53,7 +54,8 @@ func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err er
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
 	others := metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(trim))
 	ingresses, services, classes := factory.Networking().V1().Ingresses().Informer(), factory.Core().V1().Services(), factory.Networking().V1().IngressClasses()
-	if err := ingresses.AddIndexers(index); err != nil {
+	shared := cache.Indexers{byShared: func(o any) ([]string, error) { return sharedKeys(sourceOf(o).Ingress), nil }}
+	if err := errors.Join(ingresses.AddIndexers(index), ingresses.AddIndexers(shared)); err != nil {
 		return nil, nil, fmt.Errorf("index ingresses: %w", err)
 	}
 	published := factory.InformerFor(&corev1.Secret{}, func(client kubernetes.Interface, resync time.Duration) cache.SharedIndexInformer {
@@ -120,6 +122,9 @@ func (r *reconciler) sourceChanged(before, after any) {
 		r.queue.Add(s.key())
 		if !sameSpec {
 			r.addCertificates(s.Ingress)
+			for _, setting := range sharedKeys(s.Ingress) {
+				r.uses.each(setting, r.queue.Add)
+			}
 		}
 	}
 }

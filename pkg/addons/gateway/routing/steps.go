@@ -30,6 +30,7 @@ type Step struct {
 	ForwardAuth       *ForwardAuth       `json:"forwardAuth,omitempty"`
 	ClientCertificate *ClientCertificate `json:"clientCertificate,omitempty"`
 	RateLimit         *RateLimit         `json:"rateLimit,omitempty"`
+	ErrorPage         *ErrorPage         `json:"errorPage,omitempty"`
 }
 
 // Condition searches a text for a regular expression.
@@ -130,6 +131,26 @@ type RateLimit struct {
 	Burst    int           `json:"burst,omitempty"`
 	Exempt   []string      `json:"exempt,omitempty"` // CIDRs
 	Status   int           `json:"status"`
+}
+
+// ErrorPage replaces some responses with a page of another service. They keep their status.
+type ErrorPage struct {
+	// Statuses select the responses. The first range that contains the status applies.
+	Statuses []StatusRange `json:"statuses"`
+	// Origin is the scheme and the host of the service.
+	Origin string `json:"origin"`
+	// URI can contain {status}, {originalStatus} and {url}, as in Traefik.
+	URI string `json:"uri"`
+	// OnlyHeaders lists the headers of the client that the service gets. Nil is all.
+	OnlyHeaders []string `json:"onlyHeaders"`
+	PassHost    bool     `json:"passHost,omitempty"`
+}
+
+// StatusRange contains the statuses from From to To. Status replaces them, unless it is 0.
+type StatusRange struct {
+	From   int `json:"from"`
+	To     int `json:"to"`
+	Status int `json:"status,omitempty"`
 }
 
 // Cookie contains the attributes of a sticky cookie.

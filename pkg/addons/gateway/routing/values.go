@@ -36,6 +36,19 @@ func ParseCIDRs(list []string) ([]string, error) {
 	return cidrs, nil
 }
 
+// CheckAuthHost returns why the gateway pods cannot reach an authentication service, or nil.
+func CheckAuthHost(host string) error {
+	name := strings.TrimSuffix(strings.ToLower(host), ".")
+	a, notAddress := netip.ParseAddr(name)
+	switch a = a.Unmap(); {
+	case name == "localhost" || a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsUnspecified():
+		return fmt.Errorf("%s is a loopback or link-local address: use the name of a Service", host)
+	case notAddress != nil && !strings.Contains(name, "."):
+		return fmt.Errorf("the gateway runs in another namespace than the Service %s: use %s.NAMESPACE.svc", host, host)
+	}
+	return nil
+}
+
 // connectionHeaders belong to a connection of the gateway.
 var connectionHeaders = []string{"connection", "content-length", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade"}
 

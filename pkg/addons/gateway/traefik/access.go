@@ -58,8 +58,9 @@ func (s ipStrategy) check() error {
 }
 
 type ipAllowList struct {
-	SourceRange []string   `json:"sourceRange"`
-	IPStrategy  ipStrategy `json:"ipStrategy"`
+	SourceRange      []string   `json:"sourceRange"`
+	RejectStatusCode int        `json:"rejectStatusCode"`
+	IPStrategy       ipStrategy `json:"ipStrategy"`
 }
 
 func (o *ipAllowList) addTo(c *chain) error {
@@ -69,6 +70,9 @@ func (o *ipAllowList) addTo(c *chain) error {
 	}
 	if err := cmp.Or(err, o.IPStrategy.check()); err != nil {
 		return err
+	}
+	if o.RejectStatusCode != 0 && o.RejectStatusCode != http.StatusForbidden {
+		c.problemf("rejectStatusCode has no effect: other clients get the status 403")
 	}
 	return c.step(nil, routing.Step{AllowedSources: sources})
 }
@@ -105,6 +109,9 @@ func (o *forwardAuth) addTo(c *chain) error {
 	u, err := url.Parse(o.Address)
 	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("the address of forwardAuth is not an HTTP URL without a password")
+	}
+	if err := routing.CheckAuthHost(u.Hostname()); err != nil {
+		return err
 	}
 	if o.ForwardBody {
 		return errors.New("forwardBody is not supported")

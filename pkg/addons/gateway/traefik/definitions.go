@@ -24,7 +24,7 @@ func definition(resource schema.GroupVersionResource, kind string) *apiextension
 			Versions: []apiextensionsv1.CustomResourceDefinitionVersion{{
 				Name: resource.Version, Served: true, Storage: true,
 				Schema: &apiextensionsv1.CustomResourceValidation{OpenAPIV3Schema: &apiextensionsv1.JSONSchemaProps{
-					Type: "object", Description: kind + " of Traefik, which the gateway of kelp serves.",
+					Type: "object", Description: kind + " of Traefik, for the gateway of kelp.",
 					Required: []string{"spec"}, Properties: map[string]apiextensionsv1.JSONSchemaProps{"spec": spec},
 				}},
 			}},

@@ -22,16 +22,23 @@ const (
 	fieldManager  = "kelp-ingress"
 )
 
+// defined lists the kinds that kelp defines.
+var defined = []schema.GroupKind{
+	{Group: Group, Kind: ServersTransportKind}, {Group: Group, Kind: MiddlewareKind}, {Group: Group, Kind: IngressRouteKind},
+	{Group: OldGroup, Kind: MiddlewareKind}, {Group: OldGroup, Kind: IngressRouteKind},
+}
+
 // Install creates the definitions that do not exist, and waits until they are served. It never changes
 // one, because it can be that of a real Traefik.
 func Install(ctx context.Context, client dynamic.Interface) error {
 	var resources []schema.GroupVersionResource
-	for _, group := range []string{Group, OldGroup} {
-		for _, kind := range []string{MiddlewareKind, IngressRouteKind} {
-			resources = append(resources, Resource(group, kind))
-			if err := create(ctx, client, definition(Resource(group, kind), kind)); err != nil {
-				return fmt.Errorf("install CustomResourceDefinition %s: %w", Resource(group, kind).GroupResource(), err)
-			}
+	for _, k := range defined {
+		r := Resource(k.Group, k.Kind)
+		if err := create(ctx, client, definition(r, k.Kind)); err != nil {
+			return fmt.Errorf("install CustomResourceDefinition %s: %w", r.GroupResource(), err)
+		}
+		if k.Kind != ServersTransportKind { // kelp does not watch it
+			resources = append(resources, r)
 		}
 	}
 	return poll.Until(ctx, establishTime, func(ctx context.Context) error {

@@ -26,12 +26,14 @@ type Objects struct {
 	Middlewares func(id string) []*Middleware
 	// Secret returns nil if the Secret does not exist.
 	Secret func(namespace, name string) *corev1.Secret
+	// Service returns nil if the Service does not exist. It is nil if Services are unknown.
+	Service func(namespace, name string) *corev1.Service
 	// Read counts the bytes of several compilations, such as those for one IngressRoute. It can be nil.
 	Read *int
 }
 
 // harmless are the types that kelp does not support, and that do not limit access.
-var harmless = []string{"circuitBreaker", "contentType", "errors", "grpcWeb", "retry"}
+var harmless = []string{"circuitBreaker", "contentType", "grpcWeb", "retry"}
 
 // chain collects the steps of a rule.
 type chain struct {
@@ -105,7 +107,7 @@ func optionsOf(kind string) (o options, limitsAccess bool) {
 	others := map[string]options{
 		"addPrefix": &addPrefix{}, "stripPrefix": &stripPrefix{}, "stripPrefixRegex": &stripPrefixRegex{}, "replacePath": &replacePath{},
 		"replacePathRegex": &replacePathRegex{}, "redirectScheme": &redirectScheme{}, "redirectRegex": &redirectRegex{}, "headers": &headers{},
-		"rateLimit": &rateLimit{}, "inFlightReq": &inFlightReq{}, "buffering": &buffering{}, "compress": &compress{},
+		"rateLimit": &rateLimit{}, "inFlightReq": &inFlightReq{}, "buffering": &buffering{}, "compress": &compress{}, "errors": &errorPages{},
 	}
 	return cmp.Or(access[kind], others[kind]), access[kind] != nil
 }

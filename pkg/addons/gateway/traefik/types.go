@@ -17,6 +17,8 @@ import (
 const (
 	MiddlewareKind   = "Middleware"
 	IngressRouteKind = "IngressRoute"
+	// ServersTransportKind has a definition only so that files with it apply. The event of a route reports it.
+	ServersTransportKind = "ServersTransport"
 )
 
 // The API groups and their version. OldGroup is that of Traefik 2.

@@ -78,10 +78,17 @@ func (l *Location) Answers() bool {
 func (l *Location) Limit(steps []routing.Step) []routing.Step {
 	steps = slices.Clone(steps)
 	for i, s := range steps {
-		if steps[i].When = l.When; s.When != nil {
-			both := *s.When
-			both.And, steps[i].When = l.When, &both
-		}
+		steps[i].When = both(s.When, l.When)
 	}
 	return steps
+}
+
+// both returns a condition that needs two others. The first one can be nil.
+func both(first, second *routing.Condition) *routing.Condition {
+	if first == nil {
+		return second
+	}
+	c := *first
+	c.And = both(c.And, second)
+	return &c
 }

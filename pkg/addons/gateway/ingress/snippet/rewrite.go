@@ -16,6 +16,10 @@ func IsURL(target string) bool {
 	return strings.HasPrefix(target, "http://") || strings.HasPrefix(target, "https://") || strings.HasPrefix(target, "$scheme")
 }
 
+func isRedirect(target, flag string) bool {
+	return flag == "permanent" || flag == "redirect" || IsURL(target)
+}
+
 // conditionOf translates the arguments of if.
 func conditionOf(args []string) (*routing.Condition, error) {
 	if len(args) == 0 || !strings.HasPrefix(args[0], "(") || !strings.HasSuffix(args[len(args)-1], ")") {
@@ -76,18 +80,18 @@ func respond(args []string, into *Scope, when *routing.Condition) error {
 }
 
 // rewrite translates the arguments of rewrite.
-func (s *Snippet) rewrite(args []string, into *Scope) error {
+func (s *Snippet) rewrite(args []string, into *Scope, when *routing.Condition) error {
 	if len(args) < 2 || len(args) > 3 {
 		return errUnknown
 	}
 	flag := strings.Join(args[2:], "")
 	searchesAgain := (flag == "" || flag == "last") && !IsURL(args[1])
-	if searchesAgain && (!s.onePath || strings.Contains(args[1], "$")) {
+	if searchesAgain && (!s.options.OnePath || strings.Contains(args[1], "$")) {
 		return errors.New("the new path could belong to another rule; use the flag break")
 	}
 	step, err := Rewrite(args[0], args[1], flag)
 	if err == nil {
-		step.Optional = true
+		step.When.And, step.Optional = when, when == nil || !s.options.Strict
 		into.Rewrite = append(into.Rewrite, step)
 	}
 	return err
@@ -103,7 +107,7 @@ func Rewrite(pattern, target, flag string) (routing.Step, error) {
 	if target == "" {
 		err = errors.New("the target is empty")
 	}
-	if flag != "permanent" && flag != "redirect" && !IsURL(target) {
+	if !isRedirect(target, flag) {
 		step.SetURI = template
 		return step, err
 	}

@@ -30,14 +30,21 @@ type Access struct {
 	Source string
 }
 
+// Options describe the Ingress of a snippet.
+type Options struct {
+	// OnePath is set if it has only the path /, so a rewritten path cannot lead to another one.
+	OnePath bool
+	// Strict counts a rewrite that redirects under a condition, such as to a login, as a limit of access.
+	Strict bool
+}
+
 // Snippet is a translated snippet.
 type Snippet struct {
 	Scope
 	Locations []Location
 	Problems  []string
 
-	// onePath is set if the Ingress has only the path /, so a rewritten path cannot lead to another one.
-	onePath   bool
+	options   Options
 	variables map[string]string // headers of the authentication service, by variable
 }
 
@@ -51,9 +58,9 @@ var (
 	errUnknown = errors.New("it is not supported")
 )
 
-// Translate translates a snippet. OnePath tells whether the Ingress has no other path than /.
-func Translate(text string, onePath bool) *Snippet {
-	s := &Snippet{onePath: onePath, variables: map[string]string{}}
+// Translate translates a snippet.
+func Translate(text string, options Options) *Snippet {
+	s := &Snippet{options: options, variables: map[string]string{}}
 	list, err := parse(text)
 	switch {
 	case err == nil:
@@ -71,7 +78,7 @@ func (s *Snippet) translate(list []directive, into *Scope, when *routing.Conditi
 	for _, d := range list {
 		switch err := s.directive(d, into, when); {
 		case err == nil:
-		case d.limitsAccess():
+		case d.limitsAccess() || s.options.Strict && d.redirects(when != nil):
 			into.Closed = cmp.Or(into.Closed, fmt.Errorf("%s may limit access: %w", d.name, err))
 		default:
 			s.Problems = append(s.Problems, fmt.Sprintf("%s has no effect: %s", d.name, err))
@@ -82,6 +89,14 @@ func (s *Snippet) translate(list []directive, into *Scope, when *routing.Conditi
 func (d directive) limitsAccess() bool {
 	harmless := d.name == "auth_request_set" || slices.Equal(d.args, []string{"off"})
 	return limitsAccess.MatchString(d.name) && !harmless || slices.ContainsFunc(d.block, directive.limitsAccess)
+}
+
+// redirects reports whether the directive is, or contains, a rewrite that redirects under a condition.
+func (d directive) redirects(conditional bool) bool {
+	if d.name == "rewrite" && len(d.args) >= 2 {
+		return conditional && isRedirect(d.args[1], d.args[len(d.args)-1])
+	}
+	return slices.ContainsFunc(d.block, func(inner directive) bool { return inner.redirects(conditional || d.name == "if") })
 }
 
 func (s *Snippet) directive(d directive, into *Scope, when *routing.Condition) error {
@@ -108,9 +123,7 @@ func (s *Snippet) directive(d directive, into *Scope, when *routing.Condition) e
 	case "return":
 		return respond(d.args, into, when)
 	case "rewrite":
-		if when == nil {
-			return s.rewrite(d.args, into)
-		}
+		return s.rewrite(d.args, into, when)
 	case "auth_request_set":
 		if len(d.args) == 2 && strings.HasPrefix(d.args[1], "$upstream_http_") {
 			s.variables[d.args[0]] = strings.ReplaceAll(strings.TrimPrefix(d.args[1], "$upstream_http_"), "_", "-")

@@ -67,6 +67,8 @@ func (c *Compiler) step(s routing.Step) (step, error) {
 		return clientCertificate(s.ClientCertificate)
 	case s.RateLimit != nil:
 		return c.rateLimit(s.RateLimit)
+	case s.ErrorPage != nil:
+		return c.errorPage(s.ErrorPage)
 	case s.Optional:
 		return func(*exchange) bool { return true }, nil
 	}
