@@ -10,6 +10,9 @@ import (
 	"strings"
 )
 
+// noLock saves the pause with which restic confirms a lock. kelp runs one job per repository anyway.
+const noLock = "--no-lock"
+
 var validID = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
 
 // ValidID reports whether text is the ID of a snapshot, or its short form.
@@ -31,7 +34,9 @@ type Snapshot struct {
 // meanwhile are left out. It returns an error if it cannot read any other file.
 func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Snapshot, error) {
 	// With a constant host, the previous snapshot is the parent also after a move to another node.
-	args := []string{"backup", "--json", "--one-file-system", "--host=kelp"}
+	// confine hides other mounts. --one-file-system would also skip the subvolumes of btrfs, and all
+	// files on some overlay file systems.
+	args := []string{"backup", "--json", "--host=kelp"}
 	for _, tag := range tags {
 		args = append(args, "--tag="+tag)
 	}
@@ -50,7 +55,7 @@ func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Sna
 // Restore writes the directory of a snapshot into target, which must exist. Unless the program
 // RestoresChanges, target must be empty. With sparse, zeros become holes if it RestoresHoles.
 func (r Repository) Restore(ctx context.Context, id, target string, sparse bool) error {
-	args := []string{"restore", "--json", "--target=" + target}
+	args := []string{"restore", "--json", noLock, "--target=" + target}
 	if sparse && r.Program.RestoresHoles() {
 		args = append(args, "--sparse")
 	}
@@ -61,10 +66,18 @@ func (r Repository) Restore(ctx context.Context, id, target string, sparse bool)
 	return err
 }
 
-// Snapshots returns the full IDs of all snapshots.
-func (r Repository) Snapshots(ctx context.Context) ([]string, error) {
-	out, err := r.run(ctx, command{args: []string{"list", "snapshots", "--no-lock"}})
-	return out.ids, err
+// snapshots returns the full IDs of all snapshots, or an error if one of those in want is missing.
+func (r Repository) snapshots(ctx context.Context, want []string) ([]string, error) {
+	out, err := r.run(ctx, command{args: []string{"list", "snapshots", noLock}})
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range want {
+		if len(Except(out.ids, []string{id})) == len(out.ids) {
+			return nil, fmt.Errorf("restic snapshot %s is missing", id)
+		}
+	}
+	return out.ids, nil
 }
 
 // Except returns the full IDs that are none of the others, which may be short.
@@ -74,9 +87,10 @@ func Except(ids, others []string) []string {
 	})
 }
 
-// Prune deletes all snapshots but those in keep, and the data that no snapshot needs.
+// Prune deletes all snapshots but those in keep, and the data that no snapshot needs. If one in keep is
+// missing, it deletes nothing, because the others may be all that is left.
 func (r Repository) Prune(ctx context.Context, keep []string) error {
-	ids, err := r.Snapshots(ctx)
+	ids, err := r.snapshots(ctx, keep)
 	if err != nil {
 		return err
 	}
@@ -92,15 +106,9 @@ func (r Repository) Prune(ctx context.Context, keep []string) error {
 // repository or a random sample of its data is damaged. The sample is a percentage.
 func (r Repository) Check(ctx context.Context, want []string, sample int) error {
 	r.CacheDir = "" // it would hide damage
-	ids, err := r.Snapshots(ctx)
-	if err != nil {
+	if _, err := r.snapshots(ctx, want); err != nil {
 		return err
 	}
-	for _, id := range want {
-		if len(Except(ids, []string{id})) == len(ids) {
-			return fmt.Errorf("restic snapshot %s is missing", id)
-		}
-	}
-	_, err = r.run(ctx, command{args: []string{"check", fmt.Sprintf("--read-data-subset=%d%%", sample)}})
+	_, err := r.run(ctx, command{args: []string{"check", noLock, fmt.Sprintf("--read-data-subset=%d%%", sample)}})
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,7 @@ type message struct {
 
 // output is what restic has printed.
 type output struct {
+	dir      string // restic's working directory
 	progress func(done, total int64)
 	summary  message
 	ids      []string // the lines that are IDs
@@ -91,8 +93,10 @@ func (o *output) complaint(line []byte) {
 	if m.Type == "error" {
 		if m.Error.Errno != 0 {
 			text = m.Item + ": " + m.Error.Errno.Error()
+		} else if m.Error.Message == "" && m.Item != "" {
+			text = "cannot read " + m.Item
 		}
-		if m.During == "scan" || strings.HasSuffix(text, syscall.ENOENT.Error()) || m.Error.Message == "" && m.Error.Errno == 0 && vanished(m.Item) {
+		if m.During == "scan" || strings.HasSuffix(text, syscall.ENOENT.Error()) || m.Error.Message == "" && m.Error.Errno == 0 && o.vanished(m.Item) {
 			return
 		}
 		o.unreadable = cmp.Or(o.unreadable, text)
@@ -103,8 +107,12 @@ func (o *output) complaint(line []byte) {
 	o.complaints = append(o.complaints[:min(len(o.complaints), maxComplaints-1)], text[:min(len(text), 300)])
 }
 
-// vanished reports whether a file no longer exists. restic 0.14 reports some errors without a cause.
-func vanished(path string) bool {
+// vanished reports whether a file no longer exists. restic 0.14 reports some errors without a cause,
+// such as that for a directory that it cannot list.
+func (o *output) vanished(path string) bool {
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(o.dir, path)
+	}
 	var st syscall.Stat_t
 	return syscall.Lstat(path, &st) == syscall.ENOENT
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -39,6 +40,29 @@ func TestOnlyDeletedFilesMayBeMissingInBackup(t *testing.T) {
 		fmt.Fprintf(&lines{each: out.complaint}, `{"message_type":"error","error":%s,"during":"archival","item":"/"}`+"\n", cause)
 		if out.unreadable != want {
 			t.Errorf("%s: the unreadable file is %q, want %q", cause, out.unreadable, want)
+		}
+	}
+}
+
+// restic 0.14 reports a directory that it cannot list without a cause, and with a relative path.
+func TestUnreadableDirectoryIsNotTakenForDeleted(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.MkdirAll(dir+"/volume/unreadable", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for name, fails := range map[string]bool{"unreadable": true, "deleted": false} {
+		program := t.TempDir() + "/backup"
+		script := fmt.Sprintf(`echo '{"message_type":"error","error":{},"during":"archival","item":"volume/%s"}' >&2
+			echo '{"message_type":"summary","snapshot_id":"0123abcd"}'; exit 3`, name)
+		syscall.ForkLock.RLock() // a file cannot run while a child of another test has it open for writing
+		err := os.WriteFile(program, []byte("#!/bin/sh\n"+script), 0o700)
+		if syscall.ForkLock.RUnlock(); err != nil {
+			t.Fatal(err)
+		}
+		_, err = Repository{Program: Program{Path: program}}.Backup(t.Context(), dir+"/volume")
+		if (err != nil) != fails || fails && !strings.Contains(err.Error(), "cannot read volume/unreadable") {
+			t.Errorf("with a directory that is %s, the error is %v", name, err)
 		}
 	}
 }

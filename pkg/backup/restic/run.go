@@ -45,7 +45,7 @@ var errIncomplete = errors.New("some files could not be read")
 const exitIncomplete = 3
 
 func (r Repository) run(ctx context.Context, c command) (*output, error) {
-	out := &output{progress: r.Progress}
+	out := &output{dir: c.dir, progress: r.Progress}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	complaint := func(line []byte) {
