@@ -74,8 +74,9 @@ test-e2e: deps-test build ## run all scenarios on test hosts, as root; for one o
 test-chaos: deps-test build ## run a random sequence of faults on a cluster; set SEED and STEPS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
 
-test-hosts: deps-test build ## test the test hosts, and containerd and floating addresses without the rest of kelp, as root
+test-hosts: deps-test build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/hosts ./pkg/node ./pkg/node/floating
+	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=20m -run='SIGKILL|FullDisk' ./pkg/backup/volumes
 
 test-vm: deps-test build ## run the smoke test in an emulated virtual machine with cgroup v2
 	go test $(TESTFLAGS) -tags=$(TAGS),vm -count=1 -timeout=35m -run=VirtualMachine ./tests

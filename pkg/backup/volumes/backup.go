@@ -20,11 +20,13 @@ type backupRun struct {
 	*controller
 	op      *operation
 	request BackupRequest
-	known   map[string][]repository // by volume, at the start
 	total   int
 
-	mu  sync.Mutex
-	set Set
+	mu    sync.Mutex
+	set   Set
+	known map[string][]repository // by volume
+	// diskFailed is set if a snapshot directory could not store a backup, usually because it is full.
+	diskFailed bool
 }
 
 // backUp creates the set of an operation. Volumes that an earlier leader has added are not copied again.
@@ -46,6 +48,9 @@ func (c *controller) backUp(ctx, wanted context.Context, op *operation) error {
 	_ = nodes.Wait() // failures are in the set
 	if ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if b.diskFailed { // the datastore and the pods may need the space of the incomplete copies
+		_ = c.submit(ctx, newOperation(kindPrune)) // otherwise the next prune deletes them
 	}
 	slices.SortFunc(b.set.Lacking, func(a, b Lack) int { return cmp.Compare(a.Claim, b.Claim) })
 	b.set.Finished = time.Now()
@@ -146,6 +151,7 @@ func (b *backupRun) add(ctx context.Context, v volume, result outcome) {
 	defer b.mu.Unlock()
 	if result.err != nil {
 		b.set.Lacking = append(b.set.Lacking, Lack{Claim: v.name(), Node: v.node(), Reason: reason(result.err.Error())})
+		b.diskFailed = b.diskFailed || errors.As(result.err, new(storageError)) && !b.request.To.InBucket()
 	} else {
 		b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+result.backup.Bytes
 	}

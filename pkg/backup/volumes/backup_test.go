@@ -189,9 +189,9 @@ func TestRecoveryRestoresOnlyWhatIsMissing(t *testing.T) {
 	w.setDown("agent", true)
 
 	recoverIn := func(epoch string, rollBack bool) (stop func()) {
-		r := recovery{Recovery{Epoch: epoch, Snapshot: "first", From: Location{Path: moved}, Lost: []string{"agent"}, RollBack: rollBack}, w.Cluster, w.stores, w.dir, true}
+		r := recovery{Recovery{Epoch: epoch, Snapshot: "first", From: Location{Path: moved}, Lost: []string{"agent"}, RollBack: rollBack, Submitted: map[string]bool{}}, w.Cluster, w.stores, w.dir, true}
 		must(t, r.submitAll(t.Context()), r.submitAll(t.Context()))
-		stop = w.lead(fencing.Epoch{ID: epoch, At: time.Now().Add(-2 * inheritAfter)})
+		stop = w.lead(fencing.Epoch{ID: epoch, At: time.Now().Add(-2 * InheritAfter)})
 		w.settle()
 		return stop
 	}

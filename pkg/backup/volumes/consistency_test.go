@@ -53,10 +53,14 @@ func TestAnnotationsOfPods(t *testing.T) {
 // withCgroup returns a machine with files like those of a pod's cgroup, and the one that freezes it.
 func withCgroup(t *testing.T) (Machine, string) {
 	m := Machine{cgroups: t.TempDir(), paths: config.Paths{VolumeHooks: t.TempDir()}}
+	return m, addCgroup(t, m)
+}
+
+func addCgroup(t *testing.T, m Machine) string {
 	dir := filepath.Join(m.cgroups, "kubepods.slice", "kubepods-poddb_uid.slice")
 	must(t, os.MkdirAll(dir, 0o700), os.WriteFile(m.cgroups+"/cgroup.controllers", nil, 0o600),
 		os.WriteFile(dir+"/cgroup.events", []byte("populated 1\nfrozen 1\n"), 0o600), os.WriteFile(dir+"/cgroup.freeze", []byte("0"), 0o600))
-	return m, dir + "/cgroup.freeze"
+	return dir + "/cgroup.freeze"
 }
 
 func expectContent(t *testing.T, file, want string) {

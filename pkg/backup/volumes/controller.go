@@ -170,9 +170,9 @@ func (c *controller) retry(ctx context.Context, try func() error) error {
 func (c *controller) deleteFinished(ctx context.Context) {
 	all, _ := c.operations(ctx)
 	for name, op := range all {
-		// Restores and moves reuse their documents, so a deletion could hit the next one.
-		if op.Transfer == nil && !op.active() && time.Since(op.Finished) > keepFinished {
-			_ = state.Delete(ctx, c.documents, operationDocument(name))
+		if !op.active() && time.Since(op.Finished) > keepFinished {
+			// The next restore or move of a claim reuses the document.
+			_ = state.DeleteIf(ctx, c.documents, operationDocument(name), func(now operation) bool { return now.ID == op.ID })
 		}
 	}
 }

@@ -128,6 +128,9 @@ func (t *task) pass(ctx context.Context, sources []source, since time.Time) erro
 		if err == nil {
 			snapshot, err = s.repo.Backup(ctx, s.path, t.Set)
 		}
+		if err == nil && !since.IsZero() && !t.Urgent { // for the next backup: the pages are still dirty after the thaw
+			err = markRecent(ctx, s.path, since)
+		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

@@ -67,6 +67,10 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = e.serveSecrets(w, r, repo, files)
 	default:
 		err = session{files, repo.Grant.Access, func() error { _, err := granted(); return err }}.serve(w, r)
+		if err == nil && r.Method == http.MethodPost && r.PathValue("file") == configFile {
+			// restic writes it last. From now on, an interrupted first backup continues in this repository.
+			err = e.whileGranted(r.Context(), repo, func(now *repository) { now.Created = true })
+		}
 	}
 	if err == nil {
 		return
@@ -113,11 +117,16 @@ func (e *Endpoint) recordProblem(ctx context.Context, repo repository, problem e
 		return
 	}
 	log.G(ctx).WithError(problem).WithField("name", repo.Claim).Warn("failed to access volume backups")
-	_ = state.Update(ctx, e.Documents, repo.document(), func(now *repository) error { // the job fails without it, too
+	_ = e.whileGranted(ctx, repo, func(now *repository) { now.Grant.Problem = problem.Error() }) // the job fails without it, too
+}
+
+// whileGranted changes the record of a repository, unless its grant has ended.
+func (e *Endpoint) whileGranted(ctx context.Context, repo repository, change func(*repository)) error {
+	return state.Update(ctx, e.Documents, repo.document(), func(now *repository) error {
 		if now.Grant == nil || now.Grant.ID != repo.Grant.ID {
 			return errNotGranted
 		}
-		now.Grant.Problem = problem.Error()
+		change(now)
 		return nil
 	})
 }

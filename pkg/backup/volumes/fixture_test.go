@@ -10,6 +10,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -47,12 +48,15 @@ type world struct {
 	dir      Location
 	url      string
 	machines map[string]Machine
+	keys     config.Paths
 
 	mu   sync.Mutex
 	down map[string]bool
 	// hook is called for each hook, and answered after each response of a machine.
 	hook     func(hook) error
 	answered func(method, body string)
+	// intercept serves the requests of restic, if it is set.
+	intercept func(next http.Handler, res http.ResponseWriter, req *http.Request)
 }
 
 func must(t *testing.T, errs ...error) {
@@ -93,10 +97,19 @@ func background(t *testing.T, run func(context.Context) error) (stop func()) {
 
 func newWorld(t *testing.T) *world {
 	t.Parallel()
-	connect, keys := kinetest.Start(t), config.Paths{TLS: t.TempDir()}
-	must(t, os.WriteFile(pki.SealingFile(keys), []byte("a key of all servers"), 0o600))
+	return worldIn(t, t.TempDir(), kinetest.Start(t))
+}
+
+// worldIn returns the world with the files in a directory, and with a datastore. It calls prepare
+// before the machines start.
+func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare ...func(*world)) *world {
+	keys := config.Config{DataDir: root + "/keys"}.Paths()
+	must(t, os.MkdirAll(keys.TLS, 0o700), os.MkdirAll(root+"/snapshots", 0o700), os.WriteFile(pki.SealingFile(keys), []byte("a key of all servers\n"), 0o600))
 	documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return connect(), nil }, Paths: keys})
-	w := &world{t: t, api: fake.NewSimpleClientset(), stores: NewStores(nil), dir: Location{"server", t.TempDir()}, machines: map[string]Machine{}, down: map[string]bool{}}
+	w := &world{t: t, api: fake.NewSimpleClientset(), stores: NewStores(nil), keys: keys, dir: Location{"server", root + "/snapshots"}, machines: map[string]Machine{}, down: map[string]bool{}}
+	for _, f := range prepare {
+		f(w)
+	}
 
 	mux, serving := http.NewServeMux(), certificate(t, "kube-apiserver")
 	(&Endpoint{Documents: documents, Stores: w.stores, Identify: func(r *http.Request) string {
@@ -107,7 +120,17 @@ func newWorld(t *testing.T) *world {
 	}}).Register(mux.Handle)
 	pair, err := tls.LoadX509KeyPair(serving.Cert, serving.Key)
 	must(t, err)
-	server := httptest.NewUnstartedServer(mux)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(res http.ResponseWriter, req *http.Request) {
+		useCheapKey(documents, req)
+		w.mu.Lock()
+		intercept := w.intercept
+		w.mu.Unlock()
+		if intercept != nil {
+			intercept(mux, res, req)
+		} else {
+			mux.ServeHTTP(res, req)
+		}
+	}))
 	server.EnableHTTP2, server.TLS = true, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert}
 	must(t, servehttp2.Enable(server.Config))
 	server.StartTLS()
@@ -116,8 +139,8 @@ func newWorld(t *testing.T) *world {
 
 	workers := map[string]*Worker{}
 	for name, stores := range map[string]*Stores{"server": w.stores, "agent": nil} {
-		data := t.TempDir()
-		must(t, os.Mkdir(data+"/agent", 0o700))
+		data := filepath.Join(root, name)
+		must(t, os.MkdirAll(data+"/agent", 0o700))
 		w.machines[name] = Machine{
 			name: name, caFile: serving.Cert, identity: certificate(t, name), cgroups: data + "/cgroup",
 			paths:     config.Paths{LocalStorage: data + "/storage", VolumeCache: data + "/agent/cache", VolumeHooks: data + "/hooks", Bin: data + "/bin"},
@@ -161,6 +184,12 @@ func (w *world) setDown(node string, down bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.down[node] = down
+}
+
+func (w *world) setIntercept(f func(next http.Handler, res http.ResponseWriter, req *http.Request)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.intercept = f
 }
 
 // evict removes a machine as kelp node evict does.
@@ -257,4 +286,12 @@ func expectError(t *testing.T, err error, text string) {
 	if err == nil || !strings.Contains(err.Error(), text) {
 		t.Errorf("the error is %v, want one with %q", err, text)
 	}
+}
+
+// addFrozenPod adds the pod db on the agent, whose backups freeze it. It returns the file that freezes it.
+func (w *world) addFrozenPod(annotations map[string]string) string {
+	pod := runningPod("db", "agent", map[string]string{"backup.kelp.io/freeze": "true", freezeTimeoutAnnotation: "10m"}, "data")
+	maps.Copy(pod.Annotations, annotations)
+	must(w.t, w.api.Tracker().Add(pod))
+	return addCgroup(w.t, w.machines["agent"])
 }

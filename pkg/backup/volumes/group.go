@@ -137,7 +137,10 @@ func (b *backupRun) checkAtRest(ctx context.Context, v volume) error {
 
 // repositoryOf returns the repository for a new backup of a volume.
 func (b *backupRun) repositoryOf(ctx context.Context, v volume) (repository, error) {
-	for _, known := range b.known[v.pv.Name] {
+	b.mu.Lock()
+	candidates := b.known[v.pv.Name]
+	b.mu.Unlock()
+	for _, known := range candidates {
 		if known.Move != "" || known.Epoch != b.epoch.ID || !known.Location.same(b.request.To) {
 			continue
 		}
@@ -147,7 +150,11 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volume) (repository, err
 			return r, err
 		}
 	}
-	return b.create(ctx, repository{Volume: v.pv.Name, Claim: v.name(), Shape: v.shape(), Location: b.request.To})
+	r, err := b.create(ctx, repository{Volume: v.pv.Name, Claim: v.name(), Shape: v.shape(), Location: b.request.To})
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.known[v.pv.Name] = append(candidates, r)
+	return r, err
 }
 
 // copyAt returns the result for one target of a backup job.

@@ -14,9 +14,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 )
 
-// inheritAfter is how long after a restore the repositories of earlier epochs are left alone. If the
+// InheritAfter is how long after a restore the repositories of earlier epochs are left alone. If the
 // original cluster still runs, it adds a backup in that time, which shows that it uses them.
-const inheritAfter = 7 * 24 * time.Hour
+const InheritAfter = 7 * 24 * time.Hour
 
 // needs says which backups must be kept.
 type needs struct {
@@ -128,7 +128,7 @@ func (c *controller) pruneOne(ctx context.Context, r repository, n needs) error 
 		return ignoreDeleted(err)
 	}
 	switch inherited := r.Epoch != c.epoch.ID && r.Move == ""; {
-	case inherited && (len(r.Backups) > 0 || time.Since(c.epoch.At) < inheritAfter):
+	case inherited && (len(r.Backups) > 0 || time.Since(c.epoch.At) < InheritAfter):
 		return nil
 	case len(r.Backups) == 0:
 		return c.destroy(ctx, r, inherited)

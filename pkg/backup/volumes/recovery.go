@@ -29,6 +29,9 @@ type Recovery struct {
 	Lost []string `json:"lost,omitempty"`
 	// RollBack also replaces the volumes that still exist.
 	RollBack bool `json:"rollBack,omitempty"`
+	// Submitted are the claims that need nothing more. One claim can hold up the recovery for longer than
+	// the results of the others are kept, and these must not be rolled back again.
+	Submitted map[string]bool `json:"submitted,omitempty"`
 }
 
 // RequestRecovery stores a Recovery for the next start of this server.
@@ -51,9 +54,15 @@ func Recover(ctx context.Context, cfg config.Config, documents *state.Store, sto
 	if r.own, err = DirectoryOf(cfg); err != nil {
 		return err
 	}
-	for logged := ""; epoch.ID == r.Epoch; poll.Pause(ctx, readTimeout/5) {
+	if r.Submitted == nil {
+		r.Submitted = map[string]bool{}
+	}
+	for logged, saved := "", len(r.Submitted); epoch.ID == r.Epoch; poll.Pause(ctx, readTimeout/5) {
 		if r.Cluster, err = Connect(documents, pki.KubeconfigOf(paths, pki.Kelp)); err == nil {
 			err = r.submitAll(ctx)
+		}
+		if len(r.Submitted) > saved && RequestRecovery(paths, r.Recovery) == nil {
+			saved = len(r.Submitted)
 		}
 		if ctx.Err() != nil {
 			return nil
@@ -102,8 +111,12 @@ func (r recovery) submitAll(ctx context.Context) error {
 	}
 	var failed []error
 	for _, v := range volumes {
-		if backups := backupsOf(all, func(x repository) bool { return x.Volume == v.pv.Name }); len(backups) > 0 && !v.ephemeral() {
-			failed = append(failed, r.submitOne(ctx, v, backups))
+		if backups := backupsOf(all, func(x repository) bool { return x.Volume == v.pv.Name }); len(backups) > 0 && !v.ephemeral() && !r.Submitted[v.name()] {
+			if err := r.submitOne(ctx, v, backups); err != nil {
+				failed = append(failed, err)
+			} else {
+				r.Submitted[v.name()] = true
+			}
 		}
 	}
 	return errors.Join(failed...)

@@ -136,7 +136,10 @@ func (m *mover) replaceStrays(ctx context.Context) error {
 func (m *mover) clean(ctx context.Context) error {
 	m.c.show(ctx, m.op, "deleting the old copy")
 	err := m.c.retry(ctx, func() error {
-		_, err := m.on(ctx, m.Target, jobClean)
+		err := m.checkTarget(ctx)
+		if err == nil {
+			_, err = m.on(ctx, m.Target, jobClean)
+		}
 		// After a restore of the cluster, or without the target, the old copy may be the only one.
 		if err == nil && m.Source != m.Target && !m.Kept && m.op.Epoch == m.c.epoch.ID {
 			err = m.ifThere(ctx, m.Source, jobRemove)
@@ -147,6 +150,15 @@ func (m *mover) clean(ctx context.Context) error {
 		m.Note = "old data was not deleted: " + err.Error()
 	}
 	return m.replaceStrays(ctx) // the scheduler may not have seen the new PersistentVolume at once
+}
+
+// checkTarget returns a failure if the new directory is gone, for example with its disk.
+func (m *mover) checkTarget(ctx context.Context) error {
+	r, err := m.on(ctx, m.Target, jobInspect)
+	if problem := r.Volume.Problem(); err == nil && problem != "" {
+		return failf("on node %s, %s", m.Target, reason(problem))
+	}
+	return err
 }
 
 // undo restores the state before the transfer.

@@ -1,0 +1,53 @@
+package volumes
+
+import (
+	"net/netip"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/pki/rotation"
+)
+
+func TestVolumeIsRestoredAfterRotationOfCAs(t *testing.T) {
+	w := newWorld(t)
+	cfg := config.Default()
+	cfg.DataDir = w.keys.DataDir
+	cfg.Kubeconfig.Path = filepath.Join(cfg.DataDir, "kubeconfig.yaml")
+	cfg, err := cfg.Complete(config.Host{Name: "server", IPv4: netip.MustParseAddr("192.0.2.1")})
+	must(t, err, pki.New(cfg).Ensure(t.Context()))
+	follower := &rotation.Follower{Paths: w.keys, Server: "server", Documents: w.documents, Adopt: pki.New(cfg).Adopt, Restart: func() {}}
+	w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "precious")
+	w.backUp("first", 1)
+	inSnapshot, err := w.repositories(t.Context())
+	oldKeys, readErr := os.ReadFile(pki.SealingFile(w.keys))
+	must(t, err, readErr)
+	restore := func() {
+		t.Helper()
+		w.write(dir, "damaged")
+		must(t, w.Restore(t.Context(), RestoreRequest{Claim: "shop/data"}, nil).Err)
+		w.expect("data", "agent", "precious")
+	}
+
+	_, err = rotation.Rotate(t.Context(), w.keys, w.documents, nil, time.Now().Add(-time.Minute))
+	must(t, err, follower.CatchUp(t.Context()))
+	restore()
+	_, err = rotation.Distrust(t.Context(), w.keys, w.documents)
+	must(t, err, follower.CatchUp(t.Context()))
+	restore()
+
+	// A snapshot from before the rotation brings back the old records, and the key that opens them.
+	for _, r := range inSnapshot {
+		must(t, w.change(t.Context(), r, func(now *repository) { *now = r }))
+	}
+	_, _, err = w.Credentials(t.Context(), "shop/data", "")
+	expectError(t, err, "decrypt password")
+	must(t, pki.AddRestoredSealingKeys(w.keys, oldKeys), state.Reseal(t.Context(), w.documents), pki.RemoveRestoredSealingKeys(w.keys))
+	restore()
+}
