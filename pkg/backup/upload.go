@@ -18,6 +18,11 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 		return err
 	}
 	u := &uploader{dir: s.dir, now: s.now, kube: func() (kubernetes.Interface, error) { return c.kube, nil }}
+	u.servers = func(ctx context.Context) ([]string, error) {
+		documents := openState(s.cfg())
+		defer documents.Close()
+		return serverNames(ctx, documents)
+	}
 	for more := false; ; {
 		if !more {
 			poll.Pause(ctx, checkInterval)

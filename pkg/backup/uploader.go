@@ -45,6 +45,8 @@ type uploader struct {
 	dir  Dir
 	kube func() (kubernetes.Interface, error)
 	now  func() time.Time
+	// servers returns the names of the cluster's servers.
+	servers func(context.Context) ([]string, error)
 
 	store    config.S3          // of the last step
 	failed   map[string]attempt // by name
@@ -100,7 +102,13 @@ func (u *uploader) upload(ctx context.Context, b *Bucket, e Entry) bool {
 func (u *uploader) prune(ctx context.Context, b *Bucket, cfg config.Config, list []Entry) {
 	var err error
 	if own := scheduledOn(list, cfg.Node.Name); len(own) > 0 {
-		if err = b.Prune(ctx, cfg.Snapshots.Name+"-"+cfg.Node.Name+"-", own[len(own)-1].Metadata, b.cfg.Retain); err != nil {
+		newest := own[len(own)-1].Metadata
+		if err = b.Prune(ctx, cfg.Snapshots.Name+"-"+cfg.Node.Name+"-", newest, b.cfg.Retain); err == nil && b.cfg.Retain > 0 {
+			if servers, failed := u.servers(ctx); failed == nil { // otherwise after the next upload
+				err = b.pruneLost(ctx, cfg.Snapshots.Name+"-", newest, servers)
+			}
+		}
+		if err != nil {
 			err = fmt.Errorf("delete old snapshots in the bucket; with keys that may only write, set s3.retain to 0: %w", err)
 		}
 	}

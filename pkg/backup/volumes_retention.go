@@ -10,7 +10,6 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/backup/volumes"
-	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -58,15 +57,9 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 	if err != nil || len(sets) == 0 {
 		return false, err
 	}
-	machines, err := registry.List(ctx, documents)
-	if err != nil {
-		return true, err
-	}
 	at := places{server: cfg.Node.Name, seen: f.seen, names: map[string]bool{}, inDirectory: inDirectory}
-	for _, m := range machines {
-		if m.Role == registry.Server && m.State == registry.Joined {
-			at.servers = append(at.servers, m.Name)
-		}
+	if at.servers, err = serverNames(ctx, documents); err != nil {
+		return true, err
 	}
 	seen := map[string]bool{}
 	for _, e := range local {
