@@ -176,6 +176,7 @@ func TestRecoveryFromBucket(t *testing.T) {
 		s.awaitOutput(t, "ls "+dataDir+"/server/db | grep -c recovery || true", "0")
 		s.run(t, "kelp volume backup pages") // waits for a restore of the volume, if there is one
 		s.awaitSite(t, "newer")
+		s.run(t, "kelp token rotate --role=server; kelp certificate rotate-ca") // the keys of the backups outlast both
 		s.runCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": "--roll-back-volumes " + name})
 		s.awaitSite(t, "saved")
 	})

@@ -68,8 +68,7 @@ func awaitUploads(t *testing.T, store *server, n int) {
 func TestSnapshotsInS3(t *testing.T) {
 	needHosts(t, 3)
 	store := bootS3Server(t)
-	const timeout = 30 * time.Second
-	config := fmt.Sprintf("s3: {bucket: backups, folder: clusters/one, endpoint: '%s:7070', authFrom: s3, caFile: /etc/kelp/s3-ca.crt, timeout: %s}\n", store.Address, timeout)
+	config := fmt.Sprintf("s3: {bucket: backups, folder: clusters/one, endpoint: '%s:7070', authFrom: s3, caFile: /etc/kelp/s3-ca.crt, timeout: 30s}\n", store.Address)
 	s := ownServer(t, specNamed("s3-one"), config+"network: {serviceCIDRs: [10.60.0.0/16]}\n")
 	ca := store.run(t, "cat /etc/db/ca.crt")
 	s.write(t, "/etc/kelp/s3-ca.crt", ca+"\n")
@@ -94,13 +93,13 @@ func TestSnapshotsInS3(t *testing.T) {
 	}
 
 	store.run(t, "systemctl kill --signal=STOP s3")
-	started := time.Now()
-	second := s.saveSnapshot(t, "two")
-	s.kubectl(t, "create", "configmap", "meanwhile")
-	if took := time.Since(started); took >= timeout {
-		t.Errorf("a snapshot and a write took %s: they waited for the S3 server", took)
+	// The command cannot wait for the S3 server, because it never connects to it.
+	second, _, _ := strings.Cut(s.run(t, "strace -f -qq --seccomp-bpf -e trace=connect -o /root/connects kelp snapshot save --name=two"), ":")
+	if connects := s.run(t, "cat /root/connects"); !strings.Contains(connects, "connect(") || strings.Contains(connects, store.Address+`"`) {
+		t.Errorf("kelp snapshot save has made these connections:\n%s", connects)
 	}
 	s.awaitComponentError(t, "snapshot-upload", "upload snapshot to s3://backups/clusters/one")
+	s.kubectl(t, "create", "configmap", "meanwhile")
 	store.run(t, "systemctl kill --signal=CONT s3")
 	awaitUploads(t, store, 2)
 

@@ -111,7 +111,7 @@ func (m *subject) measureVolumes(ctx context.Context, f *Figures) error {
 const sampling = `status=/proc/$(systemctl show --property=MainPID --value kelp)/status
 sample() { while read -r key value _; do [ "$key" != RssAnon: ] || echo "$value"; done <"$status"; }
 sample
-while :; do sleep 0.2; sample; done &
+while :; do sleep 0.2 >/dev/null 2>&1; sample; done &
 trap "kill $!" EXIT
 sh -euc "$1" >&2`
 
