@@ -24,7 +24,7 @@ const (
 // forgetter deletes the backups of volumes whose snapshot no longer exists. So they follow the retention
 // of the directory and that of the bucket, and also a deletion by hand.
 type forgetter struct {
-	seen map[string]bool // snapshots that were in the directory, without extension
+	seen map[string]bool // sets whose snapshot has existed
 	next time.Time       // zero if there are no backups
 }
 
@@ -61,9 +61,8 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 	if at.servers, err = serverNames(ctx, documents); err != nil {
 		return true, err
 	}
-	seen := map[string]bool{}
 	for _, e := range local {
-		at.names[objectName(e.Name)], seen[objectName(e.Name)] = true, true
+		at.names[objectName(e.Name)] = true
 	}
 	if cfg.S3.Enabled() {
 		if err := at.addBucket(ctx, cfg); err != nil {
@@ -79,7 +78,7 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 		}
 		log.G(ctx).WithField("name", set.Name).Debug("deleted volumes of old snapshot")
 	}
-	f.seen = seen
+	f.seen = at.written(sets)
 	return true, nil
 }
 
@@ -89,7 +88,7 @@ type places struct {
 	servers []string        // of the cluster
 	bucket  string          // the URL of the configured folder, "" for none
 	names   map[string]bool // snapshots in the server's directory or in that folder
-	seen    map[string]bool // snapshots that were in the directory before
+	seen    map[string]bool // snapshots that were in one of them before
 	// inDirectory reports whether a directory with repositories may have a snapshot.
 	inDirectory func(dir, name string) bool
 }
@@ -105,6 +104,16 @@ func (p *places) addBucket(ctx context.Context, cfg config.Config) error {
 	}
 	p.bucket = strings.TrimSuffix(b.URL(""), "/")
 	return err
+}
+
+// written returns the sets whose snapshot exists or has existed. It can leave the directory and the
+// bucket at different times.
+func (p places) written(sets []volumes.Set) map[string]bool {
+	seen := map[string]bool{}
+	for _, set := range sets {
+		seen[set.Name] = p.seen[set.Name] || p.names[set.Name]
+	}
+	return seen
 }
 
 // unused reports whether this server can tell that the snapshot of a set is gone.

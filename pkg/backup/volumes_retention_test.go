@@ -45,3 +45,17 @@ func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 		}
 	}
 }
+
+func TestVolumesAreForgottenWhenLastCopyOfRecentSnapshotIsGone(t *testing.T) {
+	t.Parallel()
+	set := volumes.Set{Name: "recent", Location: volumes.Location{Server: "one", Path: "s3://backups"}, Finished: noon}
+	p := places{server: "one", bucket: set.Location.Path}
+	// It is being written, is in the directory, is only in the bucket, and is gone.
+	for i, exists := range []bool{false, true, true, false} {
+		p.names = map[string]bool{set.Name: exists}
+		if got := p.unused(set, noon); got != (i == 3) {
+			t.Errorf("in round %d, unused is %t", i, got)
+		}
+		p.seen = p.written([]volumes.Set{set})
+	}
+}
