@@ -21,6 +21,7 @@ type VolumeFigures struct {
 	Backup        float64 `json:"firstBackupSeconds"`
 	ResticBackup  float64 `json:"resticFirstBackupSeconds"`
 	SecondBackup  float64 `json:"secondBackupSeconds"`
+	ResticSecond  float64 `json:"resticSecondBackupSeconds"`
 	Restore       float64 `json:"restoreSeconds"`
 	ResticRestore float64 `json:"resticRestoreSeconds"`
 	// Growth is that of kelp's anonymous memory, and GrowthWithMore that with ten times the files.
@@ -32,6 +33,7 @@ var volumeRows = []row{
 	{"volume of 2 GB: first backup, s", func(f Figures) float64 { return f.Volume.Backup }, "%.1f", false},
 	{"restic alone: first backup, s", func(f Figures) float64 { return f.Volume.ResticBackup }, "%.1f", false},
 	{"volume of 2 GB: backup without changes, s", func(f Figures) float64 { return f.Volume.SecondBackup }, "%.1f", false},
+	{"restic alone: backup without changes, s", func(f Figures) float64 { return f.Volume.ResticSecond }, "%.1f", false},
 	{"volume of 2 GB: restore, s", func(f Figures) float64 { return f.Volume.Restore }, "%.1f", false},
 	{"restic alone: restore, s", func(f Figures) float64 { return f.Volume.ResticRestore }, "%.1f", false},
 	{"volume of 2 GB: growth of kelp's memory, MB", func(f Figures) float64 { return f.Volume.Growth }, "%.0f", false},
@@ -83,6 +85,7 @@ func (m *subject) measureVolumes(ctx context.Context, f *Figures) error {
 	}{
 		{script: fill("large", files, volumeFileBytes)},
 		{script: alone + "restic -q init; restic -q backup " + dir, seconds: &v.ResticBackup},
+		{script: alone + "restic -q backup " + dir, seconds: &v.ResticSecond},
 		// kelp writes the files to the disk before it swaps the directories.
 		{script: alone + "restic -q restore latest --target restored; sync -f restored", seconds: &v.ResticRestore},
 		{script: "rm -r /var/lib/kelp/alone; sync"},
