@@ -1,5 +1,5 @@
-# An Upgrade upgrades kelp on all nodes, one after another. "kelp upgrade --cluster" creates it. To
-# cancel an upgrade after the current node, delete the object.
+# An Upgrade upgrades kelp on all nodes, one after another. "kelp upgrade --cluster" creates it. With
+# an action, it restarts or reboots them instead. To cancel it after the current node, delete the object.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -23,6 +23,7 @@ spec:
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Message, type: string, jsonPath: .status.message}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Action, type: string, jsonPath: .spec.action, priority: 1}
       schema:
         openAPIV3Schema:
           type: object
@@ -30,7 +31,7 @@ spec:
           properties:
             spec:
               type: object
-              required: [version, url]
+              oneOf: [{required: [version, url]}, {required: [action]}]
               properties:
                 version: {type: string, minLength: 1, description: "version of kelp, as printed by kelp --version"}
                 url: {type: string, pattern: "^https?://", description: "URL of a program, or of a directory created by make dist"}
@@ -40,11 +41,17 @@ spec:
                 drain: {type: boolean, description: "drain each node before its upgrade"}
                 paused: {type: boolean, description: "do not upgrade further nodes"}
                 timeout: {type: string, pattern: "^([0-9.]+(ms|s|m|h))*$", description: "how long the new version may take to become ready, such as 5m"}
+                drainTimeout: {type: string, pattern: "^([0-9.]+(ms|s|m|h))*$", description: "how long the drain of a node may take, 10m by default"}
+                action: {type: string, enum: [Restart, Reboot], description: "restart kelp or reboot the machines, instead of installing a version"}
+                nodes: {type: array, items: {type: string}, description: "with action, the names of the nodes; all nodes by default"}
+                ifRequired: {type: boolean, description: "with action, skip the nodes that do not need it"}
             status:
               type: object
               properties:
                 phase: {type: string, enum: [Pending, Running, Paused, Done, Failed]}
                 message: {type: string}
+                epoch: {type: string, description: "with action, the restore generation of the request; a restore cancels it"}
+                waitingSince: {type: string, format: date-time, description: "with action, since when no node can be next"}
                 nodes:
                   type: array
                   items:
@@ -52,9 +59,10 @@ spec:
                     required: [name]
                     properties:
                       name: {type: string}
-                      state: {type: string, enum: [Draining, Running, Done, Failed], description: "empty until the upgrade of the node starts"}
+                      state: {type: string, enum: [Draining, Running, Restarting, Skipped, Done, Failed], description: "empty until the upgrade of the node starts"}
                       version: {type: string, description: "current version of kelp"}
                       message: {type: string}
+                      instance: {type: string, description: "with action, the process or the boot that must end"}
                       started: {type: string, format: date-time}
                       ended: {type: string, format: date-time}
                       cordoned: {type: boolean, description: "whether this upgrade cordoned the node and will uncordon it"}

@@ -24,7 +24,7 @@ func components(s *subsystems) []supervisor.Component {
 		{Name: names.Tunnel, After: afterBalancer, Run: s.tunnels.Run},
 		{Name: names.VolumeJobs, Run: s.volumes.Run},
 		floatingAddresses(s),
-		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart).Run},
+		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},
 	}
 	api := supervisor.Wait{For: names.LoadBalancer, State: "a server responds", Until: func(ctx context.Context) error {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })

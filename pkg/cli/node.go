@@ -16,7 +16,7 @@ import (
 func nodeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "node",
-		Usage: "List the nodes, and evict machines from the cluster",
+		Usage: "List, restart and reboot nodes, and evict machines from the cluster",
 		Subcommands: []*cli.Command{{
 			Name: "list", Aliases: []string{"ls"}, Usage: "List the nodes and their state",
 			Description: `Also lists servers without a Node and etcd members that have not started. Run this on a server, as
@@ -45,7 +45,7 @@ Examples:
   kelp kubectl delete node worker-2`,
 			Flags:  withConfigFlags(),
 			Action: evict,
-		}, reinstallCommand()},
+		}, nodeRestartCommand(), nodeRebootCommand(), reinstallCommand()},
 	}
 }
 

@@ -179,7 +179,7 @@ func controllers(s *subsystems) []supervisor.Component {
 	manager := controllermanager.New(s.config, controllermanager.Inputs{Paths: paths})
 	sched := scheduler.New(s.config, scheduler.Inputs{Paths: paths})
 	upgrades := cluster.NewController(cluster.ControllerOptions{
-		Kubeconfig: s.kubeconfig, Nodes: s.nodes, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
+		Kubeconfig: s.kubeconfig, Paths: paths, Nodes: s.nodes, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
 	})
 	list := []supervisor.Component{
 		{Name: names.ControllerManager, After: []string{names.APIServer}, Waits: s.waitForDiscovery(), Run: manager.Run, Ready: manager.Ready},
@@ -242,7 +242,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 	list := node.Components(s.config, s.node, node.Options{After: []string{names.Certificates}, API: s.waitForServing()[0]})
 	return append(list,
 		kubeletRedirects(s),
-		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart).Run},
+		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},
 		supervisor.Component{Name: names.NodeRole, After: []string{names.Kubelet}, Run: role.Run, Ready: role.Ready},
 		supervisor.Component{
 			Name: names.DefaultServiceAccount, After: []string{names.Certificates}, Waits: s.waitForServing(), Run: account.Run, Ready: account.Ready,

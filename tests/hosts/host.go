@@ -100,7 +100,7 @@ func (h *Host) boot(ctx context.Context) error {
 		return errors.Join(err, log.Close())
 	}
 	go h.keepRunning(log)
-	return h.awaitBoot(ctx, 0)
+	return h.AwaitBoot(ctx, 0)
 }
 
 // keepRunning restarts the host when it reboots: nspawn then exits with status 133. It returns when
@@ -154,8 +154,16 @@ func (h *Host) removePort(ctx context.Context) error {
 	})
 }
 
-// awaitBoot waits until a boot after the given one is complete.
-func (h *Host) awaitBoot(ctx context.Context, after int) error {
+// Boots returns how many boots of the host have begun.
+func (h *Host) Boots() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.boots
+}
+
+// AwaitBoot waits until a boot after the given one is complete. Call it after a program on the host
+// has rebooted it: commands fail until then.
+func (h *Host) AwaitBoot(ctx context.Context, after int) error {
 	ctx, cancel := context.WithTimeout(ctx, bootLimit)
 	defer cancel()
 	err := until(ctx, func(ctx context.Context) error {
@@ -211,13 +219,11 @@ func (h *Host) findLeader(after int) error {
 // Reboot reboots the host with systemctl and waits until it has booted. Files in /run and /tmp are
 // lost.
 func (h *Host) Reboot(ctx context.Context) error {
-	h.mu.Lock()
-	boots := h.boots
-	h.mu.Unlock()
+	boots := h.Boots()
 	if _, err := h.Run(ctx, "systemctl", "reboot", "--no-block"); err != nil {
 		return err
 	}
-	return h.awaitBoot(ctx, boots)
+	return h.AwaitBoot(ctx, boots)
 }
 
 // PowerCycle kills all processes of the host and boots it again.
@@ -230,7 +236,7 @@ func (h *Host) PowerCycle(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cut the power of host %s: %w", h.Name, err)
 	}
-	return h.awaitBoot(ctx, boots)
+	return h.AwaitBoot(ctx, boots)
 }
 
 // Stop kills all processes of the host and removes it.

@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -25,6 +26,7 @@ type Cluster struct {
 	Snapshots   Snapshots   `json:"snapshot,omitzero"`
 	Volumes     Volumes     `json:"volumes,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
+	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes
 	// Floating says which machine has each floating address.
 	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.
@@ -42,6 +44,10 @@ type Node struct {
 	Etcd    string `json:"etcd,omitempty"` // leader, voter or learner, and a problem
 	// Problems are components that are not ready, on servers and on this machine, and missing resources.
 	Problems []string `json:"problems,omitempty"`
+	// NeedsRestart are the changed settings that take effect after a restart of kelp.
+	NeedsRestart []string `json:"needsRestart,omitempty"`
+	// NeedsReboot is whether the operating system asks for a reboot.
+	NeedsReboot bool `json:"needsReboot,omitempty"`
 }
 
 // Datastore summarizes the datastore.
@@ -97,7 +103,7 @@ func (c *Cluster) add(found objects.Cluster, members []voters.Member) {
 		c.addMember(m)
 	}
 	c.sortNodes()
-	c.Upgrade = newestUpgrade(found.Upgrades)
+	c.Upgrade, c.Restart = newestUpgrade(found.Upgrades), newestRestart(found.Upgrades)
 	c.Snapshots.Newest, c.Snapshots.Node = objects.NewestSnapshot(found.Snapshots)
 	for _, s := range found.Snapshots {
 		if objects.Field(s, "status", "state") == "Good" {
@@ -180,6 +186,8 @@ func newNode(n *corev1.Node) Node {
 		Name: n.Name, Server: objects.IsServer(n), Ready: objects.IsReady(n), State: "not ready",
 		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n), Problems: conditionProblems(n),
 	}
+	report, _ := restartreport.Of(n)
+	node.NeedsRestart, node.NeedsReboot = report.NeedsRestart, report.NeedsReboot
 	if node.Ready {
 		node.State = "ready"
 	} else if c := objects.Condition(n, corev1.NodeReady); c != nil && c.Status == corev1.ConditionUnknown {
@@ -194,7 +202,7 @@ func newNode(n *corev1.Node) Node {
 func newestUpgrade(all []unstructured.Unstructured) (newest Upgrade) {
 	var created time.Time
 	for _, u := range all {
-		if at := u.GetCreationTimestamp().Time; newest.Name == "" || at.After(created) {
+		if at := u.GetCreationTimestamp().Time; actionOf(u) == "" && (newest.Name == "" || at.After(created)) {
 			created = at
 			newest = Upgrade{u.GetName(), objects.Field(u, "spec", "version"), objects.Field(u, "status", "phase"), objects.Field(u, "status", "message")}
 		}

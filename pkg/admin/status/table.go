@@ -39,6 +39,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	if c.Upgrade.Name != "" {
 		t.Row("cluster upgrade", c.Upgrade.line())
 	}
+	c.printRestarts(t)
 	if c.Certificate.Name != "" {
 		t.Row("certificates", fmt.Sprintf("next expiry on this machine: %s, in %d days", c.Certificate.Name, c.Certificate.DaysLeft))
 	}

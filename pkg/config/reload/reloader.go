@@ -70,6 +70,7 @@ type Reloader struct {
 	opts     Options
 	file     configFile
 	changed  wakeup.Signal
+	reloaded wakeup.Signal
 	requests chan func(context.Context) // run by Run, one at a time
 	state    atomic.Pointer[State]
 
@@ -91,7 +92,7 @@ func Locate(err error, cfg config.Config, origins config.Origins) error {
 // New returns a Reloader for a process that has started with Options.Running.
 func New(opts Options) *Reloader {
 	r := &Reloader{
-		opts: opts, file: configFile{opts.Source.File}, changed: wakeup.New(), requests: make(chan func(context.Context)),
+		opts: opts, file: configFile{opts.Source.File}, changed: wakeup.New(), reloaded: wakeup.New(), requests: make(chan func(context.Context)),
 		running: opts.Running, origins: opts.Source.Origins, failed: map[string]error{},
 		accepted: newAccepted(opts.Running, opts.Source.Origins),
 	}
@@ -279,4 +280,5 @@ func (r *Reloader) publish(s State) {
 		r.opts.Invalid(s.Problem)
 	}
 	r.state.Store(&s)
+	r.reloaded.Send()
 }

@@ -42,15 +42,22 @@ type Upgrade struct {
 
 // Spec is the desired state.
 type Spec struct {
-	Version string `json:"version"`          // of kelp, as printed by kelp --version
-	URL     string `json:"url"`              // of a program, or of a directory created by make dist
-	SHA256  string `json:"sha256,omitempty"` // of the program, unless the URL is a directory
+	Version string `json:"version,omitempty"` // of kelp, as printed by kelp --version
+	URL     string `json:"url,omitempty"`     // of a program, or of a directory created by make dist
+	SHA256  string `json:"sha256,omitempty"`  // of the program, unless the URL is a directory
 	// Checksums are the SHA-256 of the programs in a directory, by architecture.
 	Checksums map[string]string `json:"checksums,omitempty"`
 	Cordon    bool              `json:"cordon,omitempty"` // cordon each node during its upgrade
 	Drain     bool              `json:"drain,omitempty"`  // drain each node before its upgrade
 	Paused    bool              `json:"paused,omitempty"` // do not upgrade further nodes
 	Timeout   string            `json:"timeout,omitempty"`
+	// DrainTimeout is how long the drain of a node may take.
+	DrainTimeout string `json:"drainTimeout,omitempty"`
+
+	// Action is set instead of Version and URL. The fields below apply only to it.
+	Action     Action   `json:"action,omitempty"`
+	Nodes      []string `json:"nodes,omitempty"`      // all if there are none
+	IfRequired bool     `json:"ifRequired,omitempty"` // skip nodes that do not need it
 }
 
 // Status is the progress of an upgrade.
@@ -58,6 +65,11 @@ type Status struct {
 	Phase   string       `json:"phase,omitempty"`
 	Message string       `json:"message,omitempty"`
 	Nodes   []NodeStatus `json:"nodes,omitempty"`
+
+	// Epoch is the ID of the restore generation in which a restart or a reboot was requested.
+	Epoch string `json:"epoch,omitempty"`
+	// WaitingSince is set while no node can be restarted or rebooted next.
+	WaitingSince *metav1.Time `json:"waitingSince,omitempty"`
 }
 
 // NodeStatus is the progress on a node.
@@ -69,6 +81,23 @@ type NodeStatus struct {
 	Started  *metav1.Time `json:"started,omitempty"`
 	Ended    *metav1.Time `json:"ended,omitempty"`
 	Cordoned bool         `json:"cordoned,omitempty"` // by the upgrade, which also uncordons it
+	Instance string       `json:"instance,omitempty"` // the process or the boot that a restart or a reboot ends
+}
+
+// busy reports whether it is the turn of the node.
+func (n NodeStatus) busy() bool {
+	return n.State == Draining || n.State == Running || n.State == Restarting
+}
+
+// over reports whether the node has its final state.
+func (n NodeStatus) over() bool { return n.State == Done || n.State == Failed || n.State == Skipped }
+
+// ended returns the status with a final state, unless it has one.
+func (n NodeStatus) ended(state, message string, at time.Time) NodeStatus {
+	if !n.over() {
+		n.State, n.Message, n.Ended = state, message, &metav1.Time{Time: at}
+	}
+	return n
 }
 
 // Finished reports whether the upgrade is finished.
@@ -89,10 +118,22 @@ func (s Spec) checksum(arch string) (string, error) {
 
 // timeout returns how long a start may take.
 func (u Upgrade) timeout() time.Duration {
-	if d, err := time.ParseDuration(u.Spec.Timeout); err == nil && d > 0 {
+	if u.Spec.Action != "" {
+		return durationOr(u.Spec.Timeout, DefaultRestartTimeout)
+	}
+	return durationOr(u.Spec.Timeout, machine.DefaultTimeout)
+}
+
+// drainTimeout returns how long the drain of a node may take.
+func (u Upgrade) drainTimeout() time.Duration {
+	return durationOr(u.Spec.DrainTimeout, DefaultDrainTimeout)
+}
+
+func durationOr(text string, fallback time.Duration) time.Duration {
+	if d, err := time.ParseDuration(text); err == nil && d > 0 {
 		return d
 	}
-	return machine.DefaultTimeout
+	return fallback
 }
 
 // node returns the status of a node.

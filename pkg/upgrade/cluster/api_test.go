@@ -136,7 +136,7 @@ func TestRemovePrograms(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
-	m := NewNodeUpgrader(cfg, nil)
+	m := NewNodeUpgrader(cfg, nil, nil)
 	if err := m.removePrograms(nil); err != nil {
 		t.Errorf("without a directory: %v", err)
 	}

@@ -7,20 +7,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
 )
-
-// apiTimeout is how long the API may be unreachable while the servers restart.
-const apiTimeout = 5 * time.Minute
 
 // Request contains the options of kelp upgrade --cluster.
 type Request struct {
@@ -43,14 +37,32 @@ func Create(ctx context.Context, u *machine.Upgrade, r Request) (Upgrade, error)
 	if err != nil {
 		return Upgrade{}, err
 	}
-	if other, found := activeUpgrade(all); found {
-		return Upgrade{}, fmt.Errorf("upgrade %s to kelp %s is in progress: see kelp kubectl get upgrade %s, or cancel it with kelp kubectl delete upgrade %s", other.Name, other.Spec.Version, other.Name, other.Name)
+	if err := checkNoneActive(all); err != nil {
+		return Upgrade{}, err
 	}
 	spec, err := newSpec(ctx, u, r)
 	if err != nil {
 		return Upgrade{}, err
 	}
-	created := Upgrade{ObjectMeta: metav1.ObjectMeta{GenerateName: namePrefix(spec.Version)}, Spec: spec}
+	return create(ctx, c, namePrefix(spec.Version), spec)
+}
+
+// checkNoneActive returns an error if an upgrade, a restart or a reboot is in progress.
+func checkNoneActive(all []Upgrade) error {
+	u, found := activeUpgrade(all)
+	if !found {
+		return nil
+	}
+	what := fmt.Sprintf("upgrade %s to kelp %s", u.Name, u.Spec.Version)
+	if u.Spec.Action != "" {
+		what = "a " + u.Spec.noun() + " of nodes"
+	}
+	return fmt.Errorf("%s is in progress: see kelp kubectl get upgrade %s, or cancel it with kelp kubectl delete upgrade %s", what, u.Name, u.Name)
+}
+
+// create creates an Upgrade whose name starts with prefix.
+func create(ctx context.Context, c clients, prefix string, spec Spec) (Upgrade, error) {
+	created := Upgrade{ObjectMeta: metav1.ObjectMeta{GenerateName: prefix}, Spec: spec}
 	o, err := created.object()
 	if err != nil {
 		return Upgrade{}, err
@@ -104,61 +116,4 @@ func namePrefix(version string) string {
 		return '-'
 	}
 	return "to-" + strings.Trim(strings.Map(safe, strings.ToLower(version)), "-.") + "-"
-}
-
-// Wait waits until an Upgrade is finished, and prints each change with progress.
-func Wait(ctx context.Context, cfg config.Config, u Upgrade, progress func(string)) (Upgrade, error) {
-	c, err := connect(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
-	if err != nil {
-		return u, err
-	}
-	for {
-		err := poll.Until(ctx, apiTimeout, func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, retryInterval)
-			defer cancel()
-			o, err := c.dynamic.Resource(Resource).Get(ctx, u.Name, metav1.GetOptions{})
-			if err != nil {
-				return fmt.Errorf("get upgrade %s: %w", u.Name, err)
-			}
-			now, err := parse(o)
-			if err != nil {
-				return err
-			}
-			printChanges(u.Status, now.Status, progress)
-			u = now
-			return nil
-		})
-		switch {
-		case ctx.Err() != nil:
-			return u, fmt.Errorf("the upgrade continues in the background: see kelp kubectl get upgrade %s -o yaml", u.Name)
-		case err != nil:
-			return u, err
-		case u.Status.Phase == Failed:
-			return u, fmt.Errorf("upgrade of the cluster to kelp %s failed: %s; nodes that were already upgraded keep the new version, the others keep the old one", u.Spec.Version, u.Status.Message)
-		case u.Status.Phase == Done:
-			return u, nil
-		}
-		poll.Pause(ctx, busyInterval/4)
-	}
-}
-
-// printChanges prints what has changed between two states.
-func printChanges(before, now Status, progress func(string)) {
-	for _, n := range now.Nodes {
-		was := before.node(n.Name)
-		if n.State == "" || n.State == was.State {
-			continue
-		}
-		line := n.Name + ": " + strings.ToLower(n.State)
-		if n.State == Done {
-			line = n.Name + ": kelp " + n.Version
-		}
-		if n.Message != "" {
-			line += ", " + n.Message
-		}
-		progress(line)
-	}
-	if now.Message != "" && now.Message != before.Message && now.Phase != Failed && strings.HasPrefix(now.Message, "waiting") {
-		progress(now.Message)
-	}
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 )
 
 const (
@@ -16,6 +18,8 @@ const (
 	// preparationTime is how long a node may take for the download and the rehearsal, in addition
 	// to the timeout of the start.
 	preparationTime = 30 * time.Minute
+
+	pausedMessage = "paused by spec.paused"
 )
 
 // Node is the state of a node.
@@ -26,6 +30,9 @@ type Node struct {
 	Ready   bool
 	Version string
 	Failure string // why its upgrade failed, as reported by the node
+
+	Report      restartreport.Report // without an answer to another request
+	JoinedLater bool                 // than the request was created
 }
 
 // View is the input of Decide.
@@ -36,40 +43,55 @@ type View struct {
 	EtcdProblem string // the problem of an etcd member, if any
 	Timeout     time.Duration
 	Now         time.Time
+	LeaderSince time.Time // since when this server decides
+	Restored    bool      // the cluster was restored or reset after the request
 
 	nodes map[string]Node // by name, set by Decide
 }
 
 // Decide returns the next status. A node that is Running in it upgrades itself.
 func Decide(v View) Status {
+	v.nodes = map[string]Node{}
+	for _, n := range v.Nodes {
+		v.nodes[n.Name] = n
+	}
+	if v.Spec.Action != "" {
+		return v.decideRestart()
+	}
 	s, last := Status{Phase: Running}, map[string]NodeStatus{}
 	for _, e := range v.Status.Nodes {
 		last[e.Name] = e
 	}
-	v.nodes = map[string]Node{}
 	for _, n := range v.Nodes {
-		v.nodes[n.Name] = n
 		s.Nodes = append(s.Nodes, v.nodeStatus(n, last[n.Name]))
 	}
 	sortNodes(v, s.Nodes)
-	for _, n := range s.Nodes {
-		if n.State == Failed {
-			s.Message = fmt.Sprintf("%s: %s", n.Name, n.Message)
-			return s.finished(Failed)
-		}
-	}
-	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State != Done }) {
-		return s.finished(Done)
+	if final, ok := s.final(); ok {
+		return final
 	}
 	if s.Message = v.blockedBy(s); s.Message != "" {
 		return s
 	}
 	if v.Spec.Paused {
-		s.Phase, s.Message = Paused, "paused by spec.paused"
+		s.Phase, s.Message = Paused, pausedMessage
 		return s
 	}
 	v.startNodes(&s)
 	return s
+}
+
+// final returns the status if a node has failed or none is left. Ok is false otherwise.
+func (s Status) final() (_ Status, ok bool) {
+	for _, n := range s.Nodes {
+		if n.State == Failed {
+			s.Message = fmt.Sprintf("%s: %s", n.Name, n.Message)
+			return s.finished(Failed), true
+		}
+	}
+	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !n.over() }) {
+		return s, false
+	}
+	return s.finished(Done), true
 }
 
 // finished sets the final phase once all cordoned nodes are uncordoned.
@@ -81,30 +103,26 @@ func (s Status) finished(phase string) Status {
 }
 
 // needsUncordon reports whether the upgrade of a node is finished and the node is still cordoned.
-func (n NodeStatus) needsUncordon() bool { return n.Cordoned && (n.State == Done || n.State == Failed) }
+func (n NodeStatus) needsUncordon() bool { return n.Cordoned && n.over() }
 
 // nodeStatus returns the new status of a node. The last one is empty for a new node.
 func (v View) nodeStatus(n Node, e NodeStatus) NodeStatus {
 	e.Name, e.Version = n.Name, n.Version
-	now := metav1.NewTime(v.Now)
-	ended := func(state, message string) {
-		e.State, e.Message, e.Ended = state, message, &now
-	}
 	upgraded := n.Ready && n.Version == v.Spec.Version
 	switch e.State {
 	case Running:
 		limit := v.Timeout + preparationTime
 		switch {
 		case n.Failure != "":
-			ended(Failed, n.Failure)
+			return e.ended(Failed, n.Failure, v.Now)
 		case upgraded:
-			ended(Done, "")
+			return e.ended(Done, "", v.Now)
 		case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
-			ended(Failed, fmt.Sprintf("timed out after %s", limit))
+			return e.ended(Failed, fmt.Sprintf("timed out after %s", limit), v.Now)
 		}
 	case "":
 		if upgraded {
-			ended(Done, "")
+			return e.ended(Done, "", v.Now)
 		}
 	}
 	return e
@@ -143,17 +161,39 @@ func (v View) blockedBy(s Status) string {
 		switch {
 		case e.State == Done && (!n.Ready || n.Version != v.Spec.Version):
 			return fmt.Sprintf("waiting for %s, which is not ready after its upgrade", n.Name)
-		case n.Server && (e.State == Running || e.State == Draining):
+		case n.Server && e.busy():
 			return "upgrading " + n.Name
 		}
 	}
 	if !v.hasWaiting(s, true) {
 		return ""
 	}
+	return v.controlPlaneProblem()
+}
+
+// unsafeToStop returns why a node must not stop now, empty if it can. The upgrade of an agent does
+// not depend on the servers.
+func (v View) unsafeToStop(name string) string {
+	if v.Spec.Action == "" && !slices.ContainsFunc(v.Nodes, func(n Node) bool { return n.Name == name && n.Server }) {
+		return ""
+	}
+	return v.controlPlaneProblem()
+}
+
+// evicts reports whether the pods of a node are evicted. Before a restart or a reboot of the only
+// node, they would have no place to go, and each PodDisruptionBudget would block it.
+func (v View) evicts() bool { return v.Spec.Drain && (v.Spec.Action == "" || len(v.Nodes) > 1) }
+
+// controlPlaneProblem returns which server or etcd member is not healthy, empty if all are.
+func (v View) controlPlaneProblem() string {
+	var down []string
 	for _, n := range v.Nodes {
 		if n.Server && !n.Ready {
-			return fmt.Sprintf("waiting for server %s, which is not ready", n.Name)
+			down = append(down, n.Name)
 		}
+	}
+	if len(down) > 0 {
+		return fmt.Sprintf("waiting for server %s, which is not ready", slices.Min(down))
 	}
 	if v.EtcdProblem != "" {
 		return "waiting for etcd: " + v.EtcdProblem
@@ -168,32 +208,30 @@ func (v View) hasWaiting(s Status, servers bool) bool {
 
 // startNodes starts the upgrade of the next nodes.
 func (v View) startNodes(s *Status) {
-	first := Running
-	if v.Spec.Cordon || v.Spec.Drain {
-		first = Draining
-	}
 	servers, slots := v.hasWaiting(*s, true), maxParallelAgents
 	if servers || v.Spec.Drain {
 		slots = 1
+	}
+	for _, e := range s.Nodes {
+		if e.busy() {
+			slots--
+		}
 	}
 	var notReady []string
 	for i := range s.Nodes {
 		e := &s.Nodes[i]
 		n := v.node(e.Name)
 		switch {
-		case e.State == Running || e.State == Draining:
-			slots--
 		case e.State != "" || servers && !n.Server:
 		case !n.Ready:
 			notReady = append(notReady, n.Name)
 		case slots > 0:
 			now := metav1.NewTime(v.Now)
-			e.State, e.Started = first, &now
+			e.State, e.Started = v.Spec.firstState(), &now
 			slots--
 		}
 	}
-	busy := slices.ContainsFunc(s.Nodes, func(e NodeStatus) bool { return e.State == Running || e.State == Draining })
-	if !busy && len(notReady) > 0 {
+	if !slices.ContainsFunc(s.Nodes, NodeStatus.busy) && len(notReady) > 0 {
 		s.Message = fmt.Sprintf("waiting for %s, which is not ready", strings.Join(notReady, ", "))
 	}
 }

@@ -2,57 +2,44 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/kubectl/pkg/drain"
 )
 
-// drainTimeout is the limit for the eviction of a node's pods.
-const drainTimeout = 10 * time.Minute
+// DefaultDrainTimeout is the limit for the eviction of a node's pods.
+const DefaultDrainTimeout = 10 * time.Minute
 
-// prepare cordons and drains the next nodes, and uncordons those whose upgrade is finished. It stores
-// the result in the status.
-func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, s Status) error {
+// evictionTimeout limits one round of evictions.
+const evictionTimeout = 30 * time.Second
+
+// prepare does the next step of each drain, uncordons the nodes that are finished, and stores the
+// result in the status. It does not wait for pods, so the Controller notices a cancellation.
+func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, s Status) error {
 	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State == Draining || n.needsUncordon() }) {
 		return nil
 	}
 	next := s
 	next.Nodes = slices.Clone(s.Nodes)
 	for i := range next.Nodes {
-		e := &next.Nodes[i]
-		if e.State != Draining && !e.needsUncordon() {
-			continue
-		}
-		// With an outdated Node, it could stay cordoned forever.
-		node, err := c.kube.CoreV1().Nodes().Get(ctx, e.Name, metav1.GetOptions{})
-		if apierrors.IsNotFound(err) {
-			continue
+		var err error
+		switch e := &next.Nodes[i]; {
+		case e.State == Draining:
+			err = drainStep(ctx, c.kube, u, v, e)
+		case e.needsUncordon():
+			err = uncordon(ctx, c.kube, e.Name)
+			e.Cordoned = false
 		}
 		if err != nil {
-			return fmt.Errorf("get node %s: %w", e.Name, err)
-		}
-		switch {
-		case e.State == Draining:
-			e.Cordoned = e.Cordoned || !node.Spec.Unschedulable // nodes that were cordoned before stay cordoned
-			now := metav1.NewTime(time.Now().UTC().Truncate(time.Second))
-			e.State, e.Started = Running, &now
-			if err := cordonAndDrain(ctx, c, node, u.Spec.Drain); err != nil {
-				if ctx.Err() != nil {
-					return ctx.Err()
-				}
-				e.State, e.Message, e.Ended = Failed, err.Error(), &now
-			}
-		case e.needsUncordon():
-			if err := drain.RunCordonOrUncordon(drainHelper(ctx, c), node, false); err != nil {
-				return fmt.Errorf("uncordon node %s: %w", node.Name, err)
-			}
-			e.Cordoned = false
+			return err
 		}
 	}
 	current, _, err := list(ctx, c.dynamic)
@@ -63,28 +50,87 @@ func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, s Status
 	if i < 0 {
 		return errChanged
 	}
-	return l.updateStatus(ctx, c, current[i], next)
+	if err := l.updateStatus(ctx, c, current[i], next); err != nil {
+		return err
+	}
+	l.report(ctx, c, current[i], next)
+	return nil
 }
 
-// cordonAndDrain cordons a node, and evicts its pods if requested.
-func cordonAndDrain(ctx context.Context, c clients, node *corev1.Node, evict bool) error {
-	if err := drain.RunCordonOrUncordon(drainHelper(ctx, c), node, true); err != nil {
-		return fmt.Errorf("cordon node %s: %w", node.Name, err)
-	}
-	if !evict {
+// drainStep cordons a node and evicts its pods. When they are gone, it is the node's turn.
+func drainStep(ctx context.Context, client kubernetes.Interface, u Upgrade, v View, e *NodeStatus) error {
+	ours, err := cordon(ctx, client, e.Name, u.UID)
+	if apierrors.IsNotFound(err) {
 		return nil
 	}
-	if err := drain.RunNodeDrain(drainHelper(ctx, c), node.Name); err != nil {
-		return fmt.Errorf("drain node %s: %w", node.Name, err)
+	if err != nil {
+		return err
+	}
+	e.Cordoned, e.Message = e.Cordoned || ours, ""
+	if v.evicts() {
+		e.Message, err = evict(ctx, client, e.Name)
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if e.Message == "" {
+		e.Message = v.unsafeToStop(e.Name) // the cluster was healthy before the drain
+	}
+	now := metav1.NewTime(v.Now)
+	switch limit := u.drainTimeout(); {
+	case err != nil:
+		e.State, e.Ended, e.Message = Failed, &now, fmt.Sprintf("drain node %s: %s", e.Name, err)
+	case e.Message == "":
+		e.State, e.Started = u.Spec.activeState(), &now
+	case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
+		e.State, e.Ended, e.Message = Failed, &now, fmt.Sprintf("drain node %s: timed out after %s, %s", e.Name, limit, e.Message)
 	}
 	return nil
 }
 
-// drainHelper returns the options of kubectl drain --ignore-daemonsets --delete-emptydir-data.
-// Without the second one, every pod with an emptyDir volume would block the drain.
-func drainHelper(ctx context.Context, c clients) *drain.Helper {
-	return &drain.Helper{
-		Ctx: ctx, Client: c.kube, GracePeriodSeconds: -1, IgnoreAllDaemonSets: true, DeleteEmptyDirData: true,
-		Timeout: drainTimeout, Out: io.Discard, ErrOut: io.Discard,
+// evict evicts the pods of a node like kubectl drain --ignore-daemonsets --delete-emptydir-data. It
+// returns what the drain is waiting for, empty if the pods are gone, and an error if waiting is useless.
+func evict(ctx context.Context, client kubernetes.Interface, node string) (waiting string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, evictionTimeout)
+	defer cancel()
+	helper := &drain.Helper{
+		Ctx: ctx, Client: client, GracePeriodSeconds: -1, IgnoreAllDaemonSets: true, DeleteEmptyDirData: true, Out: io.Discard, ErrOut: io.Discard,
 	}
+	found, errs := helper.GetPodsForDeletion(node)
+	if found == nil {
+		return "waiting for the list of pods: " + errors.Join(errs...).Error(), nil
+	}
+	if len(errs) > 0 {
+		return "", errors.Join(errs...)
+	}
+	var blocked, stopping []string
+	for _, pod := range found.Pods() {
+		var err error
+		if pod.DeletionTimestamp == nil {
+			err = helper.EvictPod(pod, policyv1.SchemeGroupVersion)
+		}
+		if name := "waiting for pod " + pod.Namespace + "/" + pod.Name; err == nil {
+			stopping = append(stopping, name+" to stop")
+		} else if !apierrors.IsNotFound(err) {
+			blocked = append(blocked, name+": "+whyNotEvicted(err))
+		}
+	}
+	if len(blocked) == 0 {
+		blocked = stopping
+	}
+	switch len(blocked) {
+	case 0:
+		return "", nil
+	case 1:
+		return blocked[0], nil
+	}
+	return fmt.Sprintf("%s (and %d more)", slices.Min(blocked), len(blocked)-1), nil
+}
+
+// whyNotEvicted returns the reason of a rejected eviction. Only its cause names the budget.
+func whyNotEvicted(err error) string {
+	if cause, found := apierrors.StatusCause(err, policyv1.DisruptionBudgetCause); found {
+		return cause.Message
+	}
+	return err.Error()
 }

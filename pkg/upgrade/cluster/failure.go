@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 )
@@ -39,11 +38,7 @@ func reportFailure(ctx context.Context, client kubernetes.Interface, node string
 	if err != nil {
 		return fmt.Errorf("encode upgrade failure: %w", err)
 	}
-	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{failureAnnotation: string(text)}}})
-	if err != nil {
-		return fmt.Errorf("encode upgrade failure: %w", err)
-	}
-	if _, err := client.CoreV1().Nodes().Patch(ctx, node, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kelp"}); err != nil {
+	if err := annotation(failureAnnotation, new(string(text))).apply(ctx, client, node); err != nil {
 		return fmt.Errorf("annotate node %s with upgrade failure: %w", node, err)
 	}
 	return nil

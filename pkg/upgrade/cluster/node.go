@@ -2,11 +2,14 @@ package cluster
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
 	"runtime"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/containerd/log"
@@ -21,17 +24,21 @@ import (
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
-// NodeUpgrader upgrades the machine it runs on when the Controller selects its node.
+// NodeUpgrader upgrades, restarts or reboots the machine it runs on when the Controller selects its
+// node.
 type NodeUpgrader struct {
 	cfg      config.Config
 	restart  func()
 	reported types.UID // the Upgrade whose failure was reported
+	restarts *restarter
 }
 
 // NewNodeUpgrader returns a NodeUpgrader. The function restart restarts a kelp that is not a
 // systemd service.
-func NewNodeUpgrader(cfg config.Config, restart func()) *NodeUpgrader {
-	return &NodeUpgrader{cfg: cfg, restart: restart}
+func NewNodeUpgrader(cfg config.Config, restart func(), running Configuration) *NodeUpgrader {
+	return &NodeUpgrader{cfg: cfg, restart: restart, restarts: &restarter{
+		node: cfg.Node.Name, process: rand.Text(), host: machine.Local{Config: cfg, Reexec: restart}, config: running,
+	}}
 }
 
 // Run watches Upgrades until ctx ends.
@@ -41,35 +48,48 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 		return err
 	}
 	concerns := func(o *metav1.PartialObjectMetadata) bool { return isNotified(o, m.cfg.Node.Name) }
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+	reporting.Go(func() { m.restarts.reportChanges(ctx, c.kube) })
 	watchUpgrades(ctx, c, concerns, func(ctx context.Context, all []Upgrade) (time.Duration, error) {
 		if err := m.removePrograms(all); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to delete programs of finished upgrades")
 		}
 		u, found := activeUpgrade(all)
-		if !found {
-			return idleInterval, nil
+		next, err := idleInterval, m.restarts.follow(ctx, c.kube, u)
+		if found && u.Spec.Action == "" { // an upgrade does not depend on the report
+			next, err = m.follow(ctx, c, u)
 		}
-		if m.reported == u.UID || version.Version == u.Spec.Version {
-			return idleInterval, nil
+		// No notification says that a request has become the active one.
+		if slices.ContainsFunc(all, func(o Upgrade) bool { return o.Spec.Action != "" && !o.Finished() }) {
+			next = min(next, checkInterval(len(u.Status.Nodes)))
 		}
-		if u.Status.node(m.cfg.Node.Name).State != Running {
-			return checkInterval(len(u.Status.Nodes)), nil
-		}
-		err := m.upgrade(ctx, u)
-		switch {
-		case ctx.Err() != nil:
-			return 0, ctx.Err()
-		case err == nil:
-			return retryInterval, nil // the restart follows
-		}
-		log.G(ctx).WithError(err).WithField("version", u.Spec.Version).Error("node upgrade failed")
-		if err := reportFailure(ctx, c.kube, m.cfg.Node.Name, failure{u.UID, err.Error()}); err != nil {
-			return 0, err
-		}
-		m.reported = u.UID
-		return idleInterval, nil
+		return next, err
 	})
 	return nil
+}
+
+// follow upgrades this machine if it is its turn. It returns when to check again.
+func (m *NodeUpgrader) follow(ctx context.Context, c clients, u Upgrade) (time.Duration, error) {
+	if m.reported == u.UID || version.Version == u.Spec.Version {
+		return idleInterval, nil
+	}
+	if u.Status.node(m.cfg.Node.Name).State != Running {
+		return checkInterval(len(u.Status.Nodes)), nil
+	}
+	err := m.upgrade(ctx, u)
+	switch {
+	case ctx.Err() != nil:
+		return 0, ctx.Err()
+	case err == nil:
+		return retryInterval, nil // the restart follows
+	}
+	log.G(ctx).WithError(err).WithField("version", u.Spec.Version).Error("node upgrade failed")
+	if err := reportFailure(ctx, c.kube, m.cfg.Node.Name, failure{u.UID, err.Error()}); err != nil {
+		return 0, err
+	}
+	m.reported = u.UID
+	return idleInterval, nil
 }
 
 // upgrade upgrades this machine up to the restart. After a rollback it returns the reason.

@@ -13,15 +13,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// runningAnnotation is the annotation of an Upgrade with the names of the nodes that upgrade
-// themselves now. So the other nodes need not read the status after each change: it lists all nodes.
+// runningAnnotation is the annotation of an Upgrade with the names of the nodes that upgrade or
+// restart now. So the other nodes need not read the status after each change: it lists all nodes.
 const runningAnnotation = "kelp.io/running-nodes"
 
 // runningNodes returns the content of the annotation.
 func (s Status) runningNodes() string {
 	var names []string
 	for _, n := range s.Nodes {
-		if n.State == Running {
+		if n.State == Running || n.State == Restarting {
 			names = append(names, n.Name)
 		}
 	}

@@ -1,0 +1,57 @@
+package status
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+// Restart is a request of kelp node restart or kelp node reboot.
+type Restart struct {
+	Name    string `json:"name"`
+	Action  string `json:"action"` // Restart or Reboot
+	Phase   string `json:"phase"`
+	Message string `json:"message,omitempty"`
+}
+
+// actionOf returns the action of an Upgrade, empty if it installs a version.
+func actionOf(u unstructured.Unstructured) string { return objects.Field(u, "spec", "action") }
+
+func newestRestart(all []unstructured.Unstructured) (newest Restart) {
+	var created time.Time
+	for _, u := range all {
+		if at := u.GetCreationTimestamp().Time; actionOf(u) != "" && (newest.Name == "" || at.After(created)) {
+			created = at
+			newest = Restart{u.GetName(), actionOf(u), cmp.Or(objects.Field(u, "status", "phase"), "Pending"), objects.Field(u, "status", "message")}
+		}
+	}
+	return newest
+}
+
+// printRestarts adds rows for the last request, and for the nodes that need a restart or a reboot.
+func (c Cluster) printRestarts(t printable.Table) {
+	if r := c.Restart; r.Name != "" {
+		t.Row("node "+strings.ToLower(r.Action), strings.TrimSuffix(r.Name+": "+strings.ToLower(r.Phase)+": "+r.Message, ": "))
+	}
+	var restart, reboot []string
+	for _, n := range c.Nodes {
+		if len(n.NeedsRestart) > 0 {
+			restart = append(restart, n.Name)
+		}
+		if n.NeedsReboot {
+			reboot = append(reboot, n.Name)
+		}
+	}
+	row := func(action string, nodes []string) {
+		if len(nodes) > 0 {
+			t.Row(action+" required", strings.Join(nodes, ", ")+": run kelp node "+action+" --all --if-required on a server")
+		}
+	}
+	row("restart", restart)
+	row("reboot", reboot)
+}

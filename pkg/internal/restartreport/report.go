@@ -1,0 +1,39 @@
+package restartreport
+
+import (
+	"encoding/json"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// Annotation is the annotation of a Node that contains its Report.
+const Annotation = "kelp.io/restart"
+
+// maxSize limits a report, in bytes. Parts of it are copied to an object that all nodes share.
+const maxSize = 8 << 10
+
+// Report is what a node says about itself.
+type Report struct {
+	// Version is that of the kelp that wrote the report. An older one leaves it behind after a rollback.
+	Version      string   `json:"version"`
+	NeedsRestart []string `json:"needsRestart,omitempty"` // settings that have changed
+	NeedsReboot  bool     `json:"needsReboot,omitempty"`  // the operating system asks for one
+	Answer       Answer   `json:"answer,omitzero"`
+}
+
+// Answer is the response of a node to the request for a restart or a reboot that is in progress.
+type Answer struct {
+	Request  types.UID `json:"request"`
+	Instance string    `json:"instance,omitempty"` // changes with the restart or the reboot
+	Problem  string    `json:"problem,omitempty"`  // why the node cannot do it
+}
+
+// Of returns the report of a node. Found is false if the kelp that runs there has written no valid one.
+func Of(n *corev1.Node) (r Report, found bool) {
+	text := n.Annotations[Annotation]
+	if text == "" || len(text) > maxSize || json.Unmarshal([]byte(text), &r) != nil || r.Version != n.Status.NodeInfo.KubeletVersion {
+		return Report{}, false
+	}
+	return r, true
+}

@@ -1,0 +1,66 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/containerd/log"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+)
+
+// messages are the log messages about an Upgrade.
+type messages struct {
+	states       map[string]string // of a node
+	done, failed string
+}
+
+var (
+	upgradeMessages = messages{
+		states: map[string]string{Draining: "draining node", Running: "upgrading node", Done: "upgraded node", Failed: "node upgrade failed"},
+		done:   "upgraded cluster", failed: "cluster upgrade failed",
+	}
+	restartMessages = messages{
+		states: map[string]string{Draining: "draining node", Restarting: "restarting node", Done: "restarted node", Failed: "node restart failed"},
+		done:   "restarted nodes", failed: "restart of nodes failed",
+	}
+)
+
+// report logs the changes, and records the end of the upgrade as an event.
+func (l *Controller) report(ctx context.Context, c clients, u Upgrade, next Status) {
+	texts, entry := upgradeMessages, log.G(ctx).WithField("version", u.Spec.Version)
+	event := kubeclient.Event{
+		Object:    corev1.ObjectReference{APIVersion: Resource.GroupVersion().String(), Kind: kind, Name: u.Name, UID: u.UID},
+		Component: "upgrades", Node: l.opts.Node, Reason: "Upgraded", Message: "all nodes run kelp " + u.Spec.Version,
+	}
+	failedReason := "UpgradeFailed"
+	if action := string(u.Spec.Action); action != "" {
+		texts, entry = restartMessages, log.G(ctx).WithField("name", u.Name)
+		event.Reason, event.Message, failedReason = action+"ed", next.Summary(u.Spec), action+"Failed"
+	}
+	before := map[string]string{}
+	for _, n := range u.Status.Nodes {
+		before[n.Name] = n.State
+	}
+	for _, n := range next.Nodes {
+		switch text := texts.states[n.State]; {
+		case text == "" || before[n.Name] == n.State:
+		case n.State == Failed:
+			entry.WithField("node", n.Name).WithField("reason", n.Message).Warn(text)
+		default:
+			entry.WithField("node", n.Name).Info(text)
+		}
+	}
+	switch next.Phase {
+	case u.Status.Phase:
+		return
+	case Done:
+		entry.Info(texts.done)
+	case Failed:
+		entry.WithField("reason", next.Message).Error(texts.failed)
+		event.Warning, event.Reason, event.Message = true, failedReason, next.Message
+	default:
+		return
+	}
+	kubeclient.Record(ctx, c.kube, event)
+}

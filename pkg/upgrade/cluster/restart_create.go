@@ -1,0 +1,120 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
+	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/version"
+)
+
+// CreateRestart creates an Upgrade with a spec that has an action, and deletes the finished ones that
+// it has created before. It calls note with what the user must know about the request.
+func CreateRestart(ctx context.Context, cfg config.Config, spec Spec, note func(string)) (Upgrade, error) {
+	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kelp)
+	if !atomicfile.Exists(kubeconfig) {
+		return Upgrade{}, fmt.Errorf("this machine is not a server: run kelp node %s on a server", spec.noun())
+	}
+	c, err := connect(kubeconfig)
+	if err != nil {
+		return Upgrade{}, err
+	}
+	known, _, err := membership.Read(cfg.Paths())
+	if err != nil {
+		return Upgrade{}, err
+	}
+	servers := []string{cfg.Node.Name}
+	for _, s := range known.Servers {
+		servers = append(servers, s.Name)
+	}
+	return createRestart(ctx, c, spec, servers, note)
+}
+
+// createRestart is CreateRestart with the names of all servers, this one first.
+func createRestart(ctx context.Context, c clients, spec Spec, servers []string, note func(string)) (Upgrade, error) {
+	all, _, err := list(ctx, c.dynamic)
+	if err != nil {
+		return Upgrade{}, err
+	}
+	if err := checkNoneActive(all); err != nil {
+		return Upgrade{}, err
+	}
+	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return Upgrade{}, fmt.Errorf("list nodes: %w", err)
+	}
+	notes, err := checkNodes(spec, nodes.Items, servers)
+	if err != nil {
+		return Upgrade{}, err
+	}
+	for _, old := range all {
+		if old.Spec.Action == "" || old.GenerateName == "" { // a manifest would bring it back, as a new request
+			continue
+		}
+		if err := c.dynamic.Resource(Resource).Delete(ctx, old.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+			return Upgrade{}, fmt.Errorf("delete finished upgrade %s: %w", old.Name, err)
+		}
+	}
+	created, err := create(ctx, c, spec.noun()+"-", spec)
+	if apierrors.IsInvalid(err) { // the leader applies the definition of its own version
+		return created, fmt.Errorf("%w; upgrade all servers first", err)
+	} else if err != nil {
+		return created, err
+	}
+	for _, text := range notes {
+		note(text)
+	}
+	return created, nil
+}
+
+// checkNodes returns an error if a request cannot succeed with these nodes, and else notes for the user.
+func checkNodes(spec Spec, nodes []corev1.Node, servers []string) (notes []string, err error) {
+	selected := func(name string) bool { return len(spec.Nodes) == 0 || slices.Contains(spec.Nodes, name) }
+	exists := map[string]bool{}
+	var outdated []string
+	for i := range nodes {
+		n := &nodes[i]
+		exists[n.Name] = true
+		_, server := n.Labels[nodelabels.ControlPlane] // each one can become the leader
+		if _, reports := restartreport.Of(n); !reports && n.Status.NodeInfo.KubeletVersion != version.Version && (server || selected(n.Name)) {
+			outdated = append(outdated, n.Name)
+		}
+	}
+	const withoutNode = "server %s has no Node: %s it yourself"
+	for _, name := range spec.Nodes {
+		if !exists[name] && slices.Contains(servers, name) {
+			return nil, fmt.Errorf(withoutNode, name, spec.noun())
+		} else if !exists[name] {
+			return nil, fmt.Errorf("node %q does not exist: kelp node list shows the nodes", name)
+		}
+	}
+	switch {
+	case len(nodes) == 0:
+		return nil, errors.New("the cluster has no Nodes")
+	case len(outdated) > 0:
+		return nil, fmt.Errorf("the version of kelp on %s does not support kelp node %s: run kelp upgrade --cluster first", strings.Join(outdated, ", "), spec.noun())
+	case len(nodes) == 1 && spec.Drain:
+		notes = append(notes, "no pods are evicted, because there is no other node")
+	}
+	for _, name := range servers {
+		if !exists[name] && selected(name) {
+			notes = append(notes, fmt.Sprintf(withoutNode+", afterwards", name, spec.noun()))
+		}
+	}
+	if spec.Action == Reboot && exists[servers[0]] && selected(servers[0]) {
+		notes = append(notes, "a reboot of this machine ends this command, but not the request: kelp status shows its progress")
+	}
+	return notes, nil
+}

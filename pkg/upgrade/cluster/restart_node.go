@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
+	"github.com/kelp-project/kelp/pkg/version"
+)
+
+// Configuration is the configuration of the running process. reload.Reloader implements it.
+type Configuration interface {
+	// NeedsRestart returns the changed settings that need a restart.
+	NeedsRestart() []string
+	// Reloaded gets a value after each change, and once a minute.
+	Reloaded() <-chan struct{}
+}
+
+// host is the machine that kelp runs on. machine.Local implements it.
+type host interface {
+	NeedsReboot() bool
+	BootID() (string, error)
+	CheckReboot(context.Context) error
+	Reboot(context.Context) error
+	Restart(context.Context) error
+}
+
+// restarter reports whether this node needs a restart or a reboot, and does them when it is its turn.
+type restarter struct {
+	node    string
+	process string // differs for each start of kelp
+	host    host
+	config  Configuration
+	acted   types.UID // the request for which this process has begun a restart or a reboot
+
+	mu        sync.Mutex
+	answer    restartreport.Answer // only follow changes it
+	published string
+}
+
+// follow answers the request for a restart or a reboot that is active, if any, and carries it out.
+func (r *restarter) follow(ctx context.Context, client kubernetes.Interface, u Upgrade) error {
+	answer := r.answer
+	if u.Spec.Action == "" || len(u.Spec.Nodes) > 0 && !slices.Contains(u.Spec.Nodes, r.node) {
+		answer = restartreport.Answer{}
+	} else if answer.Request != u.UID {
+		answer = r.answerTo(ctx, u)
+	}
+	// The request is for one process or one boot, so it cannot cause a second restart.
+	e := u.Status.node(r.node)
+	if e.State == Restarting && e.Instance != "" && e.Instance == answer.Instance && answer.Problem == "" && r.acted != u.UID {
+		r.acted = u.UID
+		if err := r.act(ctx, u); err != nil && ctx.Err() == nil {
+			log.G(ctx).WithError(err).WithField("name", u.Name).Error("failed to restart or reboot node")
+			answer.Problem = fmt.Sprintf("%.*s", maxProblem, err)
+		}
+	}
+	r.mu.Lock()
+	r.answer, r.published = answer, "" // the Node may have been restored or registered again
+	r.mu.Unlock()
+	return r.publish(ctx, client)
+}
+
+// answerTo checks whether this node can do what a request asks for, before it is drained.
+func (r *restarter) answerTo(ctx context.Context, u Upgrade) restartreport.Answer {
+	answer := restartreport.Answer{Request: u.UID}
+	var err error
+	switch u.Spec.Action {
+	case Restart:
+		answer.Instance = r.process
+	case Reboot:
+		if answer.Instance, err = r.host.BootID(); err == nil {
+			err = r.host.CheckReboot(ctx)
+		}
+	default:
+		err = fmt.Errorf("kelp %s does not support the action %q", version.Version, u.Spec.Action)
+	}
+	if err != nil {
+		answer.Problem = err.Error()
+	}
+	return answer
+}
+
+func (r *restarter) act(ctx context.Context, u Upgrade) error {
+	entry := log.G(ctx).WithField("name", u.Name)
+	if u.Spec.Action == Reboot {
+		entry.Info("rebooting machine on request")
+		return r.host.Reboot(ctx)
+	}
+	entry.Info("restarting kelp on request")
+	return r.host.Restart(ctx)
+}
+
+// reportChanges keeps the report up to date until ctx ends. The checks of the configuration are
+// also its clock for the operating system's request for a reboot.
+func (r *restarter) reportChanges(ctx context.Context, client kubernetes.Interface) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.config.Reloaded():
+		}
+		if err := r.publish(ctx, client); err != nil && ctx.Err() == nil {
+			log.G(ctx).WithError(err).Debug("failed to report whether the node needs a restart")
+		}
+	}
+}
+
+// publish writes the report to the Node if it has changed.
+func (r *restarter) publish(ctx context.Context, client kubernetes.Interface) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	text, err := json.Marshal(restartreport.Report{
+		Version: version.Version, NeedsRestart: r.config.NeedsRestart(), NeedsReboot: r.host.NeedsReboot(), Answer: r.answer,
+	})
+	if err != nil || string(text) == r.published {
+		return err
+	}
+	if err := annotation(restartreport.Annotation, new(string(text))).apply(ctx, client, r.node); err != nil {
+		return fmt.Errorf("annotate node %s: %w", r.node, err)
+	}
+	r.published = string(text)
+	return nil
+}

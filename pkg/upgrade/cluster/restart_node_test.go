@@ -1,0 +1,141 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/fake"
+
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
+	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
+	"github.com/kelp-project/kelp/pkg/version"
+)
+
+// fakeHost stands for a machine and its configuration, and records what was done to it.
+type fakeHost struct {
+	unable, failure error
+	settings        []string
+	calls           string
+}
+
+func (h *fakeHost) NeedsReboot() bool                 { return false }
+func (h *fakeHost) BootID() (string, error)           { return "boot", nil }
+func (h *fakeHost) CheckReboot(context.Context) error { return h.unable }
+func (h *fakeHost) Reboot(context.Context) error      { h.calls += "reboot"; return h.failure }
+func (h *fakeHost) Restart(context.Context) error     { h.calls += "restart"; return h.failure }
+func (h *fakeHost) NeedsRestart() []string            { return h.settings }
+func (h *fakeHost) Reloaded() <-chan struct{}         { return nil }
+
+func nodeWith(name, kelp string, server bool) *corev1.Node {
+	n := newNode(name, false)
+	n.Status.NodeInfo.KubeletVersion = kelp
+	if server {
+		n.Labels = map[string]string{nodelabels.ControlPlane: ""}
+	}
+	return n
+}
+
+func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		spec            Spec
+		state, instance string
+		host            fakeHost
+		calls, answer   string
+	}{
+		"reboot":                {Spec{Action: Reboot}, Restarting, "boot", fakeHost{}, "reboot", "{1 boot }"},
+		"restart":               {Spec{Action: Restart}, Restarting, "process", fakeHost{unable: errors.New("disabled")}, "restart", "{1 process }"},
+		"being drained":         {Spec{Action: Reboot}, Draining, "boot", fakeHost{}, "", "{1 boot }"},
+		"after the reboot":      {Spec{Action: Reboot}, Restarting, "earlier", fakeHost{}, "", "{1 boot }"},
+		"leader of format 2":    {Spec{Action: Reboot}, Running, "", fakeHost{}, "", "{1 boot }"},
+		"for another node":      {Spec{Action: Reboot, Nodes: []string{"b"}}, Restarting, "boot", fakeHost{}, "", "{  }"},
+		"upgrade":               {Spec{Version: "v2"}, Restarting, "", fakeHost{}, "", "{  }"},
+		"unable":                {Spec{Action: Reboot}, Restarting, "boot", fakeHost{unable: errors.New("disabled")}, "", "{1 boot disabled}"},
+		"the reboot is refused": {Spec{Action: Reboot}, Restarting, "boot", fakeHost{failure: errors.New("denied")}, "reboot", "{1 boot denied}"},
+		"unknown action":        {Spec{Action: "Halt"}, Restarting, "", fakeHost{}, "", "{1  kelp "},
+	} {
+		api := fakeClients(t, nil, nodeWith("a", version.Version, false))
+		r := &restarter{node: "a", process: "process", host: &c.host, config: &c.host}
+		u := Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: Status{Nodes: []NodeStatus{{Name: "a", State: c.state, Instance: c.instance}}}}
+		if err := errors.Join(r.follow(t.Context(), api.kube, u), r.follow(t.Context(), api.kube, u)); err != nil {
+			t.Fatal(err)
+		}
+		l := NewController(ControllerOptions{})
+		if answer := fmt.Sprint(l.nodeOf(getNode(t, api, "a"), u).Report.Answer); c.host.calls != c.calls || !strings.HasPrefix(answer, c.answer) {
+			t.Errorf("%s: did %q and answered %s, want %q and %s", name, c.host.calls, answer, c.calls, c.answer)
+		}
+		if u.UID = "2"; l.nodeOf(getNode(t, api, "a"), u).Report.Answer != (restartreport.Answer{}) {
+			t.Errorf("%s: the answer counts for another request", name)
+		}
+	}
+}
+
+func TestReportIsWrittenOnlyWhenItChanges(t *testing.T) {
+	t.Parallel()
+	api, h := fakeClients(t, nil, nodeWith("a", version.Version, false)), &fakeHost{}
+	r := &restarter{node: "a", host: h, config: h}
+	for _, h.settings = range [][]string{nil, nil, {"debug"}, {"debug"}} {
+		if err := r.publish(t.Context(), api.kube); err != nil {
+			t.Fatal(err)
+		}
+	}
+	requests := len(api.kube.(*fake.Clientset).Actions())
+	if report, _ := restartreport.Of(getNode(t, api, "a")); requests != 2 || fmt.Sprint(report.NeedsRestart) != "[debug]" {
+		t.Errorf("%d requests, want 2; the report is %+v", requests, report)
+	}
+}
+
+func TestCheckNodes(t *testing.T) {
+	t.Parallel()
+	server, agent, old := *nodeWith("s1", version.Version, true), *nodeWith("a1", "v3", false), *nodeWith("a2", "v1", false)
+	agent.Annotations = map[string]string{restartreport.Annotation: `{"version":"v3"}`}
+	for name, c := range map[string]struct {
+		names string
+		nodes []corev1.Node
+		want  string
+	}{
+		"one agent":               {"a1", []corev1.Node{server, agent, old}, "[] <nil>"},
+		"an old agent":            {"", []corev1.Node{server, agent, old}, "kelp on a2 does not support"},
+		"an old server":           {"a1", []corev1.Node{*nodeWith("s1", "v1", true), agent}, "kelp on s1 does not support"},
+		"an unknown name":         {"a1 a9", []corev1.Node{server, agent}, `node "a9" does not exist`},
+		"named, without a Node":   {"s2", []corev1.Node{server, agent}, "[] server s2 has no Node: reboot it yourself"},
+		"all, one without a Node": {"", []corev1.Node{server, agent}, "[server s2 has no Node: reboot it yourself, afterwards a reboot of this machine"},
+		"the only node":           {"s1", []corev1.Node{server}, "[no pods are evicted"},
+		"no Nodes":                {"", nil, "has no Nodes"},
+	} {
+		notes, err := checkNodes(Spec{Action: Reboot, Drain: true, Nodes: strings.Fields(c.names)}, c.nodes, []string{"s1", "s2"})
+		if got := fmt.Sprintf("%v %v", notes, err); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestNewRequestReplacesOnlyFinishedOnesOfTheCommand(t *testing.T) {
+	t.Parallel()
+	done := Status{Phase: Done}
+	api := fakeClients(t, []Upgrade{
+		{ObjectMeta: metav1.ObjectMeta{Name: "reboot-1", GenerateName: "reboot-"}, Spec: Spec{Action: Reboot}, Status: done},
+		{ObjectMeta: metav1.ObjectMeta{Name: "declared"}, Spec: Spec{Action: Reboot}, Status: done},
+		{ObjectMeta: metav1.ObjectMeta{Name: "to-v2-1", GenerateName: "to-v2-"}, Spec: Spec{Version: "v2"}, Status: done},
+	}, nodeWith("s1", version.Version, true))
+	request := func() error {
+		_, err := createRestart(t.Context(), api, Spec{Action: Restart}, []string{"s1"}, func(string) {})
+		return err
+	}
+	if err := request(); err != nil {
+		t.Fatal(err)
+	}
+	if err := request(); err == nil || !strings.Contains(err.Error(), "a restart of nodes is in progress") {
+		t.Errorf("second request: %v", err)
+	}
+	for name, kept := range map[string]bool{"reboot-1": false, "declared": true, "to-v2-1": true} {
+		if u, err := get(t.Context(), api, name); err != nil || (u.Name == name) != kept {
+			t.Errorf("%s: %+v, %v; want kept: %t", name, u, err, kept)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// apiTimeout is how long the API may be unreachable while the servers restart, at least.
+const apiTimeout = 5 * time.Minute
+
+// Wait waits until an Upgrade is finished, and prints each change with progress.
+func Wait(ctx context.Context, cfg config.Config, u Upgrade, progress func(string)) (Upgrade, error) {
+	c, err := connect(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	if err != nil {
+		return u, err
+	}
+	for {
+		var now Upgrade
+		err := poll.Until(ctx, max(apiTimeout, u.timeout()), func(ctx context.Context) (err error) {
+			now, err = get(ctx, c, u.Name)
+			return err
+		})
+		switch {
+		case ctx.Err() != nil:
+			return u, fmt.Errorf("the %s continues in the background: see kelp kubectl get upgrade %s -o yaml", u.Spec.noun(), u.Name)
+		case err != nil:
+			return u, err
+		case now.UID != u.UID:
+			return u, fmt.Errorf("the %s was cancelled: %s was deleted", u.Spec.noun(), u.Name)
+		}
+		printChanges(u.Status, now, progress)
+		switch u = now; {
+		case u.Status.Phase == Failed && u.Spec.Action != "":
+			return u, fmt.Errorf("%s failed: %s; %s", u.Spec.noun(), u.Status.Message, u.Status.Summary(u.Spec))
+		case u.Status.Phase == Failed:
+			return u, fmt.Errorf("upgrade of the cluster to kelp %s failed: %s; nodes that were already upgraded keep the new version, the others keep the old one", u.Spec.Version, u.Status.Message)
+		case u.Status.Phase == Done:
+			return u, nil
+		}
+		poll.Pause(ctx, busyInterval/4)
+	}
+}
+
+// get returns an Upgrade, or the zero value if it was deleted.
+func get(ctx context.Context, c clients, name string) (Upgrade, error) {
+	ctx, cancel := context.WithTimeout(ctx, retryInterval)
+	defer cancel()
+	o, err := c.dynamic.Resource(Resource).Get(ctx, name, metav1.GetOptions{})
+	// An API server that starts can respond with 404 for the whole resource.
+	if apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err) && strings.Contains(err.Error(), name) {
+		return Upgrade{}, nil
+	}
+	if err != nil {
+		return Upgrade{}, fmt.Errorf("get upgrade %s: %w", name, err)
+	}
+	return parse(o)
+}
+
+// printChanges prints what has changed since an earlier status.
+func printChanges(before Status, u Upgrade, progress func(string)) {
+	now := u.Status
+	for _, n := range now.Nodes {
+		was := before.node(n.Name)
+		if n.State == "" || n.State == was.State && n.Message == was.Message {
+			continue
+		}
+		line := n.Name + ": " + strings.ToLower(n.State)
+		switch {
+		case n.State == Restarting:
+			line = n.Name + ": " + u.Spec.noun() + "ing"
+		case n.State == Done && u.Spec.Action == "":
+			line = n.Name + ": kelp " + n.Version
+		}
+		if n.Message != "" {
+			line += ", " + n.Message
+		}
+		progress(line)
+	}
+	if now.Message != before.Message && now.Phase != Failed && strings.HasPrefix(now.Message, "waiting") {
+		progress(now.Message)
+	}
+}

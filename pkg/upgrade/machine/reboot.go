@@ -1,0 +1,136 @@
+package machine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// rebootFiles exist while installed updates need a reboot: on Debian and Ubuntu, and on SUSE.
+var rebootFiles = []string{"/run/reboot-required", "/run/reboot-needed"}
+
+// Local restarts the kelp of this process, or reboots its machine.
+type Local struct {
+	Config config.Config
+	// Reexec restarts a kelp that is not a systemd service.
+	Reexec func()
+}
+
+// NeedsReboot reports whether the operating system asks for a reboot.
+func (Local) NeedsReboot() bool { return slices.ContainsFunc(rebootFiles, atomicfile.Exists) }
+
+// BootID returns a text that changes with each boot. A container can have the boot ID of its host,
+// so the text also has the start time of process 1.
+func (Local) BootID() (string, error) {
+	id, idErr := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	stat, statErr := os.ReadFile("/proc/1/stat")
+	if err := errors.Join(idErr, statErr); err != nil {
+		return "", fmt.Errorf("read boot ID: %w", err)
+	}
+	return bootID(string(id), string(stat))
+}
+
+func bootID(kernel, stat string) (string, error) {
+	const startTime = 19 // field 22 in proc_pid_stat(5); the name before field 3 can contain anything
+	fields := strings.Fields(stat[strings.LastIndex(stat, ")")+1:])
+	if len(fields) <= startTime {
+		return "", fmt.Errorf("read boot ID: no start time in %q", stat)
+	}
+	return strings.TrimSpace(kernel) + "/" + fields[startTime], nil
+}
+
+// CheckReboot returns an error if kelp cannot reboot this machine, or would not start afterwards.
+func (Local) CheckReboot(ctx context.Context) error {
+	_, err := findService(ctx).rebootCommand()
+	return err
+}
+
+// Reboot asks the init system for an orderly reboot, and returns when it has accepted that.
+func (l Local) Reboot(ctx context.Context) error {
+	command, err := findService(ctx).rebootCommand()
+	if err != nil {
+		return err
+	}
+	return l.unlessUpgrading(func() error {
+		// The shutdown can end ctx before the command returns.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restartTimeout)
+		defer cancel()
+		if out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput(); err != nil {
+			return fmt.Errorf("run %s: %w: %s", strings.Join(command, " "), err, strings.TrimSpace(string(out)))
+		}
+		return nil
+	})
+}
+
+// Restart restarts kelp. It returns before the process ends.
+func (l Local) Restart(ctx context.Context) error {
+	u := Upgrade{Running: Running{Unit: unitOf(ctx, os.Getpid())}, Restart: func(context.Context) error { l.Reexec(); return nil }}
+	return l.unlessUpgrading(func() error { return u.Switch(ctx) })
+}
+
+// unlessUpgrading calls do, unless kelp upgrade runs on this machine: a restart would count as a
+// failed start of the new version.
+func (l Local) unlessUpgrading(do func() error) error {
+	u := Upgrade{Config: l.Config}
+	unlock, err := u.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if r, pending, err := u.store().Pending(); err != nil {
+		return err
+	} else if pending {
+		return fmt.Errorf("the upgrade of this machine to kelp %s is not confirmed yet", r.To)
+	}
+	return do()
+}
+
+// service is how the init system runs this process.
+type service struct {
+	unit    string // of systemd
+	openRC  string // the name of the service
+	init    string // the name of process 1
+	enabled bool   // it starts at boot
+}
+
+// findService finds a systemd unit only if this process is its main process. So that systemd is the
+// one of this PID namespace, and never that of a container's host.
+func findService(ctx context.Context) service {
+	if unit := unitOf(ctx, os.Getpid()); unit != "" {
+		state, _ := unitProperty(ctx, unit, "UnitFileState") // unknown counts as disabled
+		return service{unit: unit, enabled: slices.Contains([]string{"enabled", "static", "generated", "indirect"}, state)}
+	}
+	name := os.Getenv("RC_SVCNAME")
+	if name == "" || !atomicfile.Exists("/run/openrc") {
+		return service{}
+	}
+	init, _ := os.ReadFile("/proc/1/comm")                 // unknown is not openrc-init
+	levels, _ := filepath.Glob("/etc/runlevels/*/" + name) // an invalid pattern matches nothing
+	return service{openRC: name, init: strings.TrimSpace(string(init)), enabled: len(levels) > 0}
+}
+
+// rebootCommand returns the command that stops all services and reboots.
+func (s service) rebootCommand() ([]string, error) {
+	const disabled = "kelp would not start after a reboot: run "
+	switch {
+	case s.unit != "" && !s.enabled:
+		return nil, errors.New(disabled + "systemctl enable " + s.unit)
+	case s.unit != "":
+		return []string{"systemctl", "reboot", "--no-block"}, nil
+	case s.openRC == "":
+		return nil, errors.New("kelp is not a service of systemd or OpenRC: drain and reboot this machine yourself")
+	case !s.enabled:
+		return nil, errors.New(disabled + "rc-update add " + s.openRC)
+	case s.init == "openrc-init":
+		return []string{"openrc-shutdown", "--reboot", "now"}, nil
+	}
+	return []string{"reboot"}, nil
+}

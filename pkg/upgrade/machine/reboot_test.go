@@ -1,0 +1,65 @@
+package machine
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+)
+
+// No unit test calls Local.Reboot or Local.Restart: they act on the machine that runs the tests.
+
+func TestOnlyEnabledServicesReboot(t *testing.T) {
+	t.Parallel()
+	for s, want := range map[service]string{
+		{unit: "kelp.service", enabled: true}:                "[systemctl reboot --no-block] <nil>",
+		{unit: "kelp.service"}:                               "[] kelp would not start after a reboot: run systemctl enable kelp.service",
+		{openRC: "kelp", init: "init", enabled: true}:        "[reboot] <nil>",
+		{openRC: "kelp", init: "openrc-init", enabled: true}: "[openrc-shutdown --reboot now] <nil>",
+		{openRC: "kelp-agent"}:                               "[] kelp would not start after a reboot: run rc-update add kelp-agent",
+		{}:                                                   "[] kelp is not a service of systemd or OpenRC",
+	} {
+		command, err := s.rebootCommand()
+		if got := fmt.Sprintf("%v %v", command, err); !strings.HasPrefix(got, want) {
+			t.Errorf("%+v: %s, want %s", s, got, want)
+		}
+	}
+}
+
+func TestBootIDHasStartTimeOfInit(t *testing.T) {
+	t.Parallel()
+	const stat = "1 (an) init) S 0 1 1 0 -1 4194560 9 8 7 6 5 4 3 2 20 0 1 0 4711 170000 3000\n"
+	if id, err := bootID("abc\n", stat); id != "abc/4711" || err != nil {
+		t.Errorf("got %q, %v", id, err)
+	}
+	if id, err := bootID("abc\n", "1 (init) S"); err == nil {
+		t.Errorf("got %q without a start time", id)
+	}
+}
+
+func TestNoRestartDuringUpgradeOfMachine(t *testing.T) {
+	t.Parallel()
+	u := Upgrade{Config: config.Default()}
+	u.Config.DataDir = t.TempDir()
+	calls := 0
+	try := func() error { return Local{Config: u.Config}.unlessUpgrading(func() error { calls++; return nil }) }
+	if err := try(); err != nil {
+		t.Fatal(err)
+	}
+	unlock, err := u.lock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := try(); err == nil {
+		t.Error("no error during the download")
+	}
+	unlock()
+	if err := u.store().Begin(bootguard.Record{ID: "1", To: "v2"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := try(); err == nil || calls != 1 {
+		t.Errorf("before the upgrade is confirmed: %v, %d calls in all, want 1", err, calls)
+	}
+}
