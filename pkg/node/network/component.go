@@ -94,6 +94,9 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 	defer wg.Wait()
 	defer cancel()
 	wg.Go(func() { rules.restore(ctx) })
+	wg.Go(func() {
+		renumberPods(ctx, node, filepath.Join(ipamDir(n.cfg), networkName), n.cfg.Paths().ContainerdSocket)
+	})
 	wg.Go(func() { restorePods(ctx, node, filepath.Join(ipamDir(n.cfg), networkName)) })
 	if n.in.NFTables {
 		wg.Go(func() { restoreHostPorts(ctx, n.cfg.Paths().CNIBin, filepath.Join(ipamDir(n.cfg), networkName)) })
