@@ -35,6 +35,7 @@ type Member struct {
 	paths      config.Paths
 	configured string // the server in the configuration, host:port, or ""
 	token      token.Token
+	tokenOnly  bool // requests are not sent with the node's certificate
 
 	// registered are this machine's addresses in the registry, once FetchCluster has succeeded.
 	registered, external []netip.Addr
@@ -146,7 +147,7 @@ func (m *Member) request(ctx context.Context, server string, known bool, do func
 	case err != nil:
 		return fmt.Errorf("read the cluster's CA: %w", err)
 	}
-	if certificate := m.certificate(); certificate != nil {
+	if certificate := m.certificate(); certificate != nil && !m.tokenOnly {
 		err := send(ctx, server, ca, token.Token{}, certificate, do)
 		var rejected *RejectedError
 		if !errors.As(err, &rejected) || !m.mayUseToken(rejected.code) {

@@ -103,8 +103,15 @@ func (m *Member) requestCertificates(ctx context.Context, cfg config.Config, tab
 // server of the cluster. Configure returns the machine's configuration with the cluster's settings.
 // JoinServers returns the epoch of the cluster's data.
 func (m *Member) JoinServers(ctx context.Context, configure func(Cluster) (config.Config, error)) (e fencing.Epoch, err error) {
+	stored, _, err := membership.Read(m.paths)
+	if err != nil {
+		return e, err
+	}
+	// An agent trusts only the CA that it has, and remains an agent until store replaces its file.
+	isAgent := stored.Joined() && len(stored.Members()) == 0
+	m.tokenOnly = true // a node's certificate never makes a server
 	var cluster Cluster
-	if err := m.try(ctx, false, func(ctx context.Context, c *Client) (err error) {
+	if err := m.try(ctx, isAgent, func(ctx context.Context, c *Client) (err error) {
 		cluster, err = c.Cluster(ctx)
 		return err
 	}); err != nil {
@@ -124,7 +131,7 @@ func (m *Member) JoinServers(ctx context.Context, configure func(Cluster) (confi
 	defer deriving.Wait()
 	want := ServerRequest{Name: cfg.Node.Name, IPs: cfg.Node.IPs, Request: requests[pki.Kubelet], Kubernetes: kelp.KubernetesVersion, Salt: opener.Salt}
 	var response ServerResponse
-	if err := m.try(ctx, false, func(ctx context.Context, c *Client) (err error) {
+	if err := m.try(ctx, isAgent, func(ctx context.Context, c *Client) (err error) {
 		response, err = c.Server(ctx, want)
 		return err
 	}); err != nil {
@@ -134,8 +141,12 @@ func (m *Member) JoinServers(ctx context.Context, configure func(Cluster) (confi
 	if err != nil {
 		return e, err
 	}
-	// If the machine was an agent before, its file must not mark this join as complete.
-	if err := errors.Join(membership.Remove(m.paths), keys.Install(m.paths)); err != nil {
+	if !isAgent { // the file of an earlier server must not mark this join as complete
+		if err := membership.Remove(m.paths); err != nil {
+			return e, err
+		}
+	}
+	if err := keys.Install(m.paths); err != nil {
 		return e, err
 	}
 	return response.Epoch, m.store(cluster, func(c *membership.Cluster) {

@@ -212,13 +212,19 @@ func checkName(want Request, have Machine, now time.Time) error {
 
 // checkAddresses returns a RejectedError if another machine has the name or an address. Agents
 // cannot have those of an API server, even of one that has left. A server that has left can join as
-// an agent only with a token for its name.
+// an agent only with its key, or with a token for its name.
 func checkAddresses(want Request, others []Machine, now time.Time) error {
 	if want.fromServer() {
 		return nil
 	}
 	for _, m := range others {
 		if m.Name == want.Name && m.State != Joined && want.Proof == NodeToken {
+			continue
+		}
+		if want.becomesAgent(m) {
+			if err := m.checkLeft(); err != nil {
+				return err
+			}
 			continue
 		}
 		for _, address := range want.External {
@@ -231,7 +237,7 @@ func checkAddresses(want Request, others []Machine, now time.Time) error {
 				return &RejectedError{Reason: fmt.Sprintf("address %s is already registered by node %s: set another one with --node-ip", address, m.Name), Temporary: m.State == Leaving}
 			}
 			if want.Role == Agent && slices.Contains(m.APINames, address.String()) {
-				return &RejectedError{Reason: fmt.Sprintf("%s is an address of the API server on %s: set another one with --node-ip", address, m.Name)}
+				return &RejectedError{Reason: fmt.Sprintf("%s is an address of the API server on %s: set another one with --node-ip, or remove it from api.tlsSANs there", address, m.Name)}
 			}
 		}
 		if want.Role == Agent && slices.ContainsFunc(m.APINames, func(n string) bool { return strings.EqualFold(n, want.Name) }) {
