@@ -11,6 +11,9 @@
 # those that can never change, such as the data directory. HTTPS_PROXY, HTTP_PROXY and NO_PROXY are
 # written to /etc/kelp/kelp.env, for the service.
 #
+# With server and a server token, an agent becomes a server. With agent and an agent token, a server
+# that has left with "kelp server leave --keep-node" becomes an agent. Name, pods and volumes stay.
+#
 #	INSTALL_KELP_URL          URL of a directory made with "make dist"
 #	INSTALL_KELP_BIN          install this file instead, also if it is compressed (.gz or .zst); the
 #	                          .sha256 and .sig files next to it are used if they exist
@@ -145,20 +148,26 @@ check_variables() {
 }
 
 # set_role sets role from the first argument. Without it, the role is agent if KELP_URL is set or
-# an agent is installed, else server. It sets given to yes if there are settings.
+# an agent is installed, else server. It sets given to yes if there are settings, and former to the
+# service of the other role if that is installed.
 set_role() {
 	given=no
 	if [ $# -gt 0 ] || env | grep -Eq '^(KELP|K3S)_[A-Z0-9_]*='; then given=yes; fi
 	case ${1:-} in
 	server | agent) role=$1 ;;
 	*)
+		if installed kelp && installed kelp-agent; then die "a change of the role was interrupted: run this script again with the argument server or agent"; fi
 		role=server
 		if [ -n "${KELP_URL:-}" ] || installed kelp-agent; then role=agent; fi
 		;;
 	esac
 	service=kelp other=kelp-agent
 	if [ "$role" = agent ]; then service=kelp-agent other=kelp; fi
-	! installed $other || die "$other is already installed on this machine: to remove it and its data, run kelp-uninstall.sh"
+	installed $other || return 0
+	former=$other
+	if [ "${INSTALL_KELP_SKIP_START:-}" = true ] && runs $former; then
+		die "$former is running, and INSTALL_KELP_SKIP_START is true: stop it first, or unset the variable"
+	fi
 }
 
 # service_file NAME prints the path of a service file.
@@ -198,8 +207,8 @@ choose_bin() {
 	*[!A-Za-z0-9._/+-]* | [!/]*) die "INSTALL_KELP_BIN_DIR: \"$wanted\" is not an absolute path without spaces and special characters" ;;
 	/usr/bin | /bin) die "INSTALL_KELP_BIN_DIR: $wanted is for packages: choose another directory" ;;
 	esac
-	if installed $service; then
-		current=$(sed -n 's#^\(ExecStart\|command\)=\(/.*\)/kelp\( .*\)\{0,1\}$#\2#p' "$(service_file $service)")
+	if installed "${former:-$service}"; then
+		current=$(sed -n 's#^\(ExecStart\|command\)=\(/.*\)/kelp\( .*\)\{0,1\}$#\2#p' "$(service_file "${former:-$service}")")
 		bin=${current:-$bin}
 		if [ -n "$wanted" ] && [ "$wanted" != "$bin" ] && [ -e "$bin/kelp" ]; then
 			die "kelp is installed in $bin, not in $wanted: unset INSTALL_KELP_BIN_DIR, or run $bin/kelp-killall.sh, delete $bin/kelp and install again"
@@ -292,6 +301,9 @@ get_program() {
 	mkdir "$work/files"
 	"$kelp" packaging "$work/files" 2>"$work/error" || die "$program does not run on this machine: $(cat "$work/error")"
 	read -r version <"$work/files/version"
+	if [ -n "$former" ] && ! "$kelp" node reinstall --help 2>/dev/null | grep -q 'change of the role'; then
+		die "$former is installed, and kelp $version cannot change the role of a machine: install a newer version"
+	fi
 	case ${asked:-} in
 	v[0-9]*.*.*) [ "$version" = "$asked" ] || [ "${version%%+*}" = "$asked" ] || die "$program is version $version, not $asked" ;;
 	esac
@@ -409,7 +421,7 @@ stage_proxy() {
 
 # check_host fails if kelp cannot run on this machine.
 check_host() {
-	if runs; then return; fi
+	if runs $service; then return; fi
 	if [ "$role" = agent ]; then set -- --agent "$@"; fi
 	if [ -f "$(next $token_file)" ]; then KELP_TOKEN_FILE=$(next $token_file); fi
 	"$kelp" check "$@" >"$work/check" 2>&1 || {
@@ -421,7 +433,12 @@ check_host() {
 
 # show_changes prints what changes, without secrets.
 show_changes() {
-	if [ $first = yes ]; then
+	if [ -n "$former" ]; then
+		info "replacing the service $former with $service"
+		for overrides in "/etc/systemd/system/$former.service.d" "/etc/conf.d/$former"; do
+			[ ! -e "$overrides" ] || info "$overrides does not apply to $service"
+		done
+	elif [ $first = yes ]; then
 		info "installing kelp $version as the service $service"
 		return
 	fi
@@ -444,7 +461,7 @@ show_changes() {
 # installs the other new files afterwards.
 upgrade_running() {
 	case " $staged " in *" $bin/kelp "*) ;; *) return 0 ;; esac
-	if [ "${INSTALL_KELP_SKIP_START:-}" = true ] || ! runs; then return 0; fi
+	if [ "${INSTALL_KELP_SKIP_START:-}" = true ] || ! runs "${former:-$service}"; then return 0; fi
 	[ "$("$bin/kelp" --version 2>/dev/null | sed -n '1s/.* //p')" != "$version" ] || return 0
 	"$bin/kelp" upgrade --help >/dev/null 2>&1 || return 0 # a version without this command
 	wait
@@ -479,22 +496,81 @@ install_files() {
 # start_at_boot enables or disables the service.
 start_at_boot() {
 	if [ "${INSTALL_KELP_SKIP_ENABLE:-}" = true ]; then
-		case $init in
-		systemd) systemctl disable --quiet $service.service ;;
-		openrc) [ ! -e /etc/runlevels/default/$service ] || rc-update --quiet delete $service default ;;
-		esac
-		return
+		disable_service $service
+	else
+		enabled $service || enable_service $service
 	fi
+}
+
+enabled() {
 	case $init in
-	systemd) systemctl is-enabled --quiet $service.service 2>/dev/null || systemctl enable --quiet $service.service ;;
-	openrc) [ -e /etc/runlevels/default/$service ] || rc-update --quiet add $service default ;;
+	systemd) systemctl is-enabled --quiet "$1.service" 2>/dev/null ;;
+	openrc) [ -e "/etc/runlevels/default/$1" ] ;;
 	esac
+}
+
+enable_service() {
+	case $init in
+	systemd) systemctl enable --quiet "$1.service" ;;
+	openrc) rc-update --quiet add "$1" default ;;
+	esac
+}
+
+disable_service() {
+	case $init in
+	systemd) systemctl disable --quiet "$1.service" ;;
+	openrc) ! enabled "$1" || rc-update --quiet delete "$1" default ;;
+	esac
+}
+
+# stop_service NAME stops a service. Its pods keep running.
+stop_service() {
+	case $init in
+	systemd) systemctl stop "$1.service" ;;
+	openrc) rc-service "$1" stop >&2 ;;
+	esac
+}
+
+# stop_former stops the service of the other role. Its file stays until the script ends.
+stop_former() {
+	[ -n "$former" ] || return 0
+	if enabled "$former"; then was_enabled=yes; fi
+	changing=yes
+	disable_service "$former"
+	stop_service "$former"
+}
+
+# end_change completes a change of the role. If a server has failed before it joined, the machine is
+# restored and runs as an agent again. A server that has left cannot run again.
+end_change() {
+	if [ "$1" != 0 ] && [ "$role" = server ]; then
+		stop_service $service || true
+		if "$bin/kelp" check --agent >/dev/null 2>&1; then
+			disable_service $service
+			if [ $init = systemd ]; then systemctl reset-failed $service.service 2>/dev/null || true; fi
+			[ $was_enabled = no ] || enable_service "$former"
+			info "this machine remains an agent"
+			service=$former complete=no rejected=yes
+			return
+		fi
+		restart_service || true
+	fi
+	complete=yes rejected=no # the previous settings are those of the other role
+	rm -f "$(service_file "$former")"
+	if [ "$role" = agent ] && [ "${KELP_TOKEN_FILE:-$token_file}" != $token_file ] && ! grep -qsF $token_file $etc/config.yaml $etc/config.yaml.d/*.yaml; then
+		rm -f $token_file # the server token, which no setting names any more
+	fi
+	if [ $init = systemd ]; then
+		systemctl reset-failed "$former.service" 2>/dev/null || true
+		systemctl daemon-reload
+	fi
 }
 
 # clean_up runs at exit. It restores the machine if the installation is incomplete.
 clean_up() {
 	status=$?
 	trap - EXIT
+	if [ $changing = yes ]; then end_change $status || true; fi
 	if [ $complete = no ]; then
 		for target in $placed; do
 			if [ -e "$(old "$target")" ]; then mv -f "$(old "$target")" "$target"; else rm -f "$target"; fi
@@ -515,8 +591,8 @@ clean_up() {
 
 runs() {
 	case $init in
-	systemd) systemctl is-active --quiet $service.service ;;
-	openrc) rc-service --quiet $service status >/dev/null 2>&1 ;;
+	systemd) systemctl is-active --quiet "$1.service" ;;
+	openrc) rc-service --quiet "$1" status >/dev/null 2>&1 ;;
 	esac
 }
 
@@ -593,6 +669,7 @@ failed() {
 	case $init in
 	systemd)
 		journalctl --unit=$service.service --lines=10 --no-pager --output=cat >&2 || true
+		[ -z "$former" ] || die "$1: see journalctl -u $service"
 		die "$1: see journalctl -u $service. $service keeps retrying in the background: stop it with systemctl stop $service, or remove it with kelp-uninstall.sh"
 		;;
 	openrc)
@@ -661,13 +738,14 @@ install_kelp() {
 	fi
 	start_at_boot
 	complete=yes
+	stop_former
 	for target in $staged; do
 		case $target in *.sh) ;; *) restart=yes ;; esac
 	done
 	deadline=$(($(date +%s) + ${INSTALL_KELP_TIMEOUT:-300}))
 	if [ "${INSTALL_KELP_SKIP_START:-}" = true ]; then
 		info "installed kelp $version; not started or restarted, because INSTALL_KELP_SKIP_START is true"
-	elif [ $restart = yes ] || ! runs || outdated; then
+	elif [ $restart = yes ] || ! runs $service || outdated; then
 		restart_kelp
 		print_next_steps
 	elif [ -n "$staged" ] || [ $upgraded = yes ]; then
@@ -683,6 +761,7 @@ main() {
 	url=${INSTALL_KELP_URL:-$default_url}
 	url=${url%/}
 	staged='' placed='' created='' complete=no init=none reran=no rejected=no upgraded=no
+	former='' changing=no was_enabled=no
 	work=$(mktemp -d)
 	trap clean_up EXIT
 	trap 'exit 130' INT TERM HUP

@@ -302,8 +302,8 @@ func installAgent(t *testing.T, s, agent *server, web *fileServer, printed strin
 		t.Errorf("a second run on an agent printed\n%s", out)
 	}
 	r, err = agent.Exec(t.Context(), "", "sh", "-c", "curl -sfL "+web.url+"/install.sh | sh -s - server")
-	if err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "kelp-agent is already installed") {
-		t.Errorf("install a server on an agent: %+v, %v; want an error", r, err)
+	if err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "needs a server token") {
+		t.Errorf("install a server on an agent, with its token: %+v, %v; want an error", r, err)
 	}
 }
 

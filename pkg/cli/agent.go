@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/agent"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
+	"github.com/kelp-project/kelp/pkg/cluster/role"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -19,7 +20,8 @@ func agentCommand() *cli.Command {
 		Name:  "agent",
 		Usage: "Join this machine to a cluster as a worker node",
 		Description: `The agent gets the cluster's settings, such as address ranges, from the server. "kelp token create"
-on a server creates a join token.
+on a server creates a join token. A server that has left with "kelp server leave" becomes an agent,
+and deletes its keys and its datastore.
 
 Examples:
   # Join the cluster of the server 10.0.0.1
@@ -52,10 +54,11 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	if err == nil {
 		source, err = admit(agent.Identity(cfg), source)
 	}
-	if err == nil && source.Last != nil {
+	wasServer := role.Changes(cfg, role.Agent) // its last valid configuration is not that of an agent
+	if err == nil && source.Last != nil && !wasServer {
 		err = checkAgentSettings(c, source)
 	}
-	if err != nil && entered.Guard == nil {
+	if err != nil && entered.Guard == nil && !wasServer {
 		cfg, source, err = fallBack(source, err)
 	}
 	if err != nil {
@@ -66,6 +69,14 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	entered.Log(ctx)
 	logReverted(ctx)
 	return guarded(ctx, entered.Guard, func(ctx context.Context) error {
+		if err := dropServerRole(ctx, cfg, source); ctx.Err() != nil {
+			return process.Cause(ctx)
+		} else if err != nil {
+			return err
+		}
+		if wasServer {
+			source.Last = nil
+		}
 		return runValid(ctx, cfg, source, entered.Guard != nil, func(cfg config.Config, source reload.Source) error {
 			err := agent.Run(ctx, cfg, source, entered.Guard)
 			if join.IsCopy(err) {

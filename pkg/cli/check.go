@@ -8,10 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
-	"github.com/kelp-project/kelp/pkg/agent"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/server"
 )
 
 func checkCommand() *cli.Command {
@@ -43,6 +41,7 @@ func check(c *cli.Context) error {
 		role = preflight.Agent
 	}
 	report := preflight.Inspect(cfg, role)
+	report.Findings = withRoleChange(c.Context, cfg, c.Bool("agent"), report.Findings)
 	report.Findings = append(report.Findings, checkIdentity(cfg, role)...)
 	if given(c, "output") == "json" {
 		err = printJSON(c.App.Writer, report)
@@ -60,12 +59,8 @@ func check(c *cli.Context) error {
 
 // checkIdentity reports a data directory that a start would reject.
 func checkIdentity(cfg config.Config, role preflight.Role) []preflight.Finding {
-	start := server.Identity(cfg, server.Recovery{})
-	if role == preflight.Agent {
-		start = agent.Identity(cfg)
-	}
 	var mismatch *identity.MismatchError
-	if !errors.As(identity.Check(start), &mismatch) {
+	if !errors.As(identity.Check(identityOf(cfg, role == preflight.Agent)), &mismatch) {
 		return nil
 	}
 	return []preflight.Finding{{Level: preflight.Error, Check: "identity", Text: mismatch.Error(), Fix: mismatch.Hint()}}

@@ -31,11 +31,22 @@ func leave(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := machines.Leave(c.Context, cfg); err != nil {
+	keepNode := c.Bool(keepNodeFlag)
+	if keepNode && cfg.Components.DisableAgent {
+		return errors.New("this server has no Node to keep: omit --" + keepNodeFlag)
+	}
+	if err := machines.Leave(c.Context, cfg, keepNode); err != nil {
 		return err
 	}
 	paths := cfg.Paths()
-	fmt.Fprintf(c.App.Writer, "%s has left the cluster. To use the machine again, run kelp-killall.sh and delete %s.\n", cfg.Node.Name, paths.Membership())
+	const asAgent = "run install.sh agent, or kelp agent, with an agent token"
+	if keepNode {
+		fmt.Fprintf(c.App.Writer, "%s has left the cluster's servers, and keeps its Node and pods. Now %s.\n", cfg.Node.Name, asAgent)
+		paths.LocalStorage = "" // pods still use the volumes
+	} else {
+		fmt.Fprintf(c.App.Writer, "%s has left the cluster. To use the machine as an agent, %s.\n", cfg.Node.Name, asAgent)
+		fmt.Fprintf(c.App.Writer, "To use it in another cluster, run kelp-killall.sh and delete %s.\n", paths.Membership())
+	}
 	fmt.Fprint(c.App.Writer, staysBehind(paths))
 	// After the timeout the service is stopped while kelp runs.
 	_ = poll.Until(c.Context, exitTimeout, func(ctx context.Context) error {
@@ -54,7 +65,7 @@ func staysBehind(paths config.Paths) string {
 		heading, dir string
 		include      func(fs.DirEntry) bool
 	}{
-		{"These volumes stay on this machine, and pods can no longer use them:", paths.LocalStorage, fs.DirEntry.IsDir},
+		{"These volumes stay on this machine, and pods can use them only if it comes back:", paths.LocalStorage, fs.DirEntry.IsDir},
 		{"No server applies these manifests any more; copy them to another one first:", paths.Manifests, func(e fs.DirEntry) bool {
 			_, err := fs.Stat(manifests.FS, e.Name())
 			return err != nil // not a packaged one

@@ -11,7 +11,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/agent"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
@@ -19,7 +18,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/server"
 )
 
 // reinstallCommand is for install.sh, which replaces its file of settings at each run.
@@ -27,7 +25,8 @@ func reinstallCommand() *cli.Command {
 	return &cli.Command{
 		Name: "reinstall", Hidden: true, Usage: "Prepare a file of settings to replace another one", ArgsUsage: "OLD NEW [TOKENFILE]",
 		Description: `Adds the settings of OLD that can never change to NEW. Fails if NEW or the token contradict the
-cluster that this machine belongs to, or if the service would not run with the settings of NEW.
+cluster that this machine belongs to, if the service would not run with the settings of NEW, or if
+they ask for a change of the role that is not possible.
 
 Examples:
   # Keep the data directory in a new file
@@ -69,9 +68,13 @@ func reinstall(c *cli.Context) error {
 	service := serviceOptions(map[bool]string{false: "kelp", true: "kelp-agent"}[c.Bool("agent")], config.Text{Name: oldFile, Data: text})
 	err = checkInEffect(service)
 	if lastErr == nil {
-		err = errors.Join(checkFixedSettings(last, lastOrigins, next, origins), checkSameCluster(c.Context, last, next, tokenFile), checkRole(last, c.Bool("agent")), err)
+		err = errors.Join(checkFixedSettings(last, lastOrigins, next, origins), checkSameCluster(c.Context, last, next, tokenFile), err)
 	}
-	if moved := origins["dataDir"].File != "" && next.DataDir != last.DataDir; err == nil && lastErr == nil && !moved {
+	var changes bool
+	if err == nil {
+		changes, err = checkRoleChange(c.Context, service, tokenFile, c.Bool("agent"))
+	}
+	if moved := origins["dataDir"].File != "" && next.DataDir != last.DataDir; err == nil && lastErr == nil && !moved && !changes {
 		err = checkAccepted(c.Context, service, tokenFile)
 	}
 	if err != nil {
@@ -88,18 +91,7 @@ func checkDataDir(next config.Config, origins config.Origins, isAgent bool) erro
 	if _, set := origins["dataDir"]; !set {
 		return nil
 	}
-	if isAgent {
-		return identity.Check(agent.Identity(next))
-	}
-	return identity.Check(server.Identity(next, server.Recovery{}))
-}
-
-// checkRole returns an error if an agent would run on the data of a server.
-func checkRole(last config.Config, isAgent bool) error {
-	if isAgent && datastore.HasCluster(last) {
-		return hinted{fmt.Errorf("cannot install an agent: %s has the data of a server", last.DataDir), uninstallHint}
-	}
-	return nil
+	return identity.Check(identityOf(next, isAgent))
 }
 
 const uninstallHint = "to delete that cluster's data and volumes on this machine, run kelp-uninstall.sh; then install again"

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/cluster/role"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -15,8 +17,9 @@ import (
 )
 
 const (
-	restoreFlag = "restore"
-	resetFlag   = "cluster-reset"
+	restoreFlag  = "restore"
+	resetFlag    = "cluster-reset"
+	keepNodeFlag = "keep-node"
 )
 
 func serverCommand() *cli.Command {
@@ -24,6 +27,7 @@ func serverCommand() *cli.Command {
 		Name:  "server",
 		Usage: "Run a server: the control plane and a node",
 		Description: `The first server creates a cluster. With --server and a server token it joins an existing one.
+With a server token, an agent becomes a server and keeps its name, pods and volumes.
 
 Examples:
   # Create a cluster on this machine
@@ -50,8 +54,13 @@ quorum. Drain the node first. Local volumes and manifests stay on this machine, 
 Examples:
   # Drain this server and remove it from the cluster
   kelp kubectl drain server-3 --ignore-daemonsets
-  kelp server leave`,
-			Flags:  withConfigFlags(),
+  kelp server leave
+
+  # Leave in order to come back as an agent, with the same pods
+  kelp server leave --keep-node`,
+			Flags: withConfigFlags(&cli.BoolFlag{
+				Name: keepNodeFlag, DisableDefaultText: true, Usage: "Keep the Node and its pods, so that the machine can go on as an agent",
+			}),
 			Action: leave,
 		}},
 		Action: serve, OnUsageError: ignoreInService(startServer),
@@ -78,10 +87,15 @@ func startServer(c *cli.Context, usage error) (err error) {
 	if recovery.Restore != "" {
 		source.Last = nil // the snapshot can be that of a cluster with other settings
 	}
-	if err == nil {
+	wasAgent := recovery.Restore == "" && role.Changes(loaded, role.Server)
+	if wasAgent { // its last valid configuration is not that of a server
+		if err = cmp.Or(err, admitAgentAsServer(loaded, origins, source, recovery)); err != nil {
+			return err
+		}
+	} else if err == nil {
 		source, err = admit(server.Identity(loaded, recovery), source)
 	}
-	joining := err == nil && loaded.Server != "" && !datastore.HasCluster(loaded) && recovery == server.Recovery{}
+	joining := wasAgent || err == nil && loaded.Server != "" && !datastore.HasCluster(loaded) && recovery == server.Recovery{}
 	if err == nil && !joining { // validate before anything is set up
 		loaded, source.Origins, err = LoadConfig(c)
 	}

@@ -107,7 +107,7 @@ func MarkRemoved(cfg config.Config) error {
 }
 
 func removedError(cfg config.Config) error {
-	return fmt.Errorf("this server was removed from its cluster: to join again, run kelp-killall.sh, move %s away, and start kelp server with --server and --token", cfg.Paths().Membership())
+	return fmt.Errorf("this server was removed from its cluster: to keep its name and volumes, start it as an agent with an agent token; to join again as a new server, run kelp-killall.sh, move %s away, and start kelp server with --server and --token", cfg.Paths().Membership())
 }
 
 // checkRemoved returns an error if the cluster has removed this server.

@@ -21,10 +21,13 @@ const removalTimeout = 2 * time.Minute
 
 // Leave removes this server from its cluster. It returns an error if etcd would lose its majority.
 // Leave records a request in etcd. The other servers remove the member and the Node, also if Leave
-// is interrupted.
-func Leave(ctx context.Context, cfg config.Config) error {
+// is interrupted. With keepNode they keep the Node, for the machine as an agent.
+func Leave(ctx context.Context, cfg config.Config, keepNode bool) error {
 	switch datastore.Kind(cfg) {
 	case config.DatastoreExternal:
+		if keepNode {
+			return errors.New("not possible with an external datastore: stop kelp on this server, then run on another one: kelp node evict " + cfg.Node.Name)
+		}
 		return errors.New("not needed with an external datastore: stop kelp on this server, then run on another one: kelp kubectl delete node " + cfg.Node.Name)
 	case config.DatastoreSQLite:
 		return errOnlyServer
@@ -43,7 +46,11 @@ func Leave(ctx context.Context, cfg config.Config) error {
 	if err != nil {
 		return err
 	}
-	if err := voters.RequestRemoval(ctx, client, own); err != nil {
+	request := voters.RequestRemoval
+	if keepNode {
+		request = voters.RequestDemotion
+	}
+	if err := request(ctx, client, own); err != nil {
 		return err
 	}
 	return awaitRemoval(ctx, ds, members, own)
@@ -67,13 +74,7 @@ func removable(members []voters.Member, name string) (voters.Member, error) {
 
 // awaitRemoval waits until the other members have removed one.
 func awaitRemoval(ctx context.Context, ds *datastore.Datastore, members []voters.Member, own voters.Member) error {
-	var others []string
-	for _, m := range members {
-		if m.ID != own.ID && !m.Learner {
-			others = append(others, m.URLs...)
-		}
-	}
-	client, err := ds.Client(others...)
+	client, err := ds.Client(remainingURLs(members, own)...)
 	if err != nil {
 		return err
 	}
@@ -82,6 +83,25 @@ func awaitRemoval(ctx context.Context, ds *datastore.Datastore, members []voters
 		return fmt.Errorf("remove etcd member %s: not done yet, the other servers continue: %w", own.Name, err)
 	}
 	return nil
+}
+
+// remainingURLs returns the client URLs of the other voters. If there are none, it returns those of
+// the learners, one of which replaces the member.
+func remainingURLs(members []voters.Member, own voters.Member) []string {
+	var voting, learning []string
+	for _, m := range members {
+		switch {
+		case m.ID == own.ID:
+		case m.Learner:
+			learning = append(learning, m.URLs...)
+		default:
+			voting = append(voting, m.URLs...)
+		}
+	}
+	if len(voting) == 0 {
+		return learning
+	}
+	return voting
 }
 
 func checkRemoved(ctx context.Context, client *clientv3.Client, own voters.Member) error {

@@ -52,6 +52,8 @@ type Nodes interface {
 	// Evict marks a removed server as evicted, which frees its name and invalidates its
 	// certificates.
 	Evict(ctx context.Context, name string) error
+	// Demote makes the record and the node of a removed server those of an agent.
+	Demote(ctx context.Context, name string) error
 }
 
 // Controller keeps the number of voters odd. Run it on one server only.
@@ -190,7 +192,7 @@ func (v *Controller) deleteRemovedNodes(ctx context.Context, client clientv3.KV,
 			continue
 		}
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name }) { // it did not rejoin
-			if err := errors.Join(v.opts.Nodes.Evict(ctx, name), v.opts.Nodes.Delete(ctx, name)); err != nil {
+			if err := v.retire(ctx, client, id, name); err != nil {
 				return err
 			}
 		}
@@ -199,6 +201,17 @@ func (v *Controller) deleteRemovedNodes(ctx context.Context, client clientv3.KV,
 		}
 	}
 	return nil
+}
+
+// retire evicts a removed server and deletes its node, or makes it an agent if it has asked for that.
+func (v *Controller) retire(ctx context.Context, client clientv3.KV, id uint64, name string) error {
+	switch keep, err := keepsNode(ctx, client, id); {
+	case err != nil:
+		return err
+	case keep:
+		return v.opts.Nodes.Demote(ctx, name)
+	}
+	return errors.Join(v.opts.Nodes.Evict(ctx, name), v.opts.Nodes.Delete(ctx, name))
 }
 
 // logProblem logs a change in a member's problem.

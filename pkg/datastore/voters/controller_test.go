@@ -21,6 +21,7 @@ func (r *record) Release(_ context.Context, name string) error  { return r.add("
 func (r *record) Delete(_ context.Context, name string) error   { return r.add("delete " + name) }
 func (r *record) Evicted(context.Context, string) (bool, error) { return false, nil }
 func (r *record) Evict(_ context.Context, name string) error    { return r.add("evict " + name) }
+func (r *record) Demote(_ context.Context, name string) error   { return r.add("demote " + name) }
 
 func (r *record) add(what string) error {
 	*r = append(*r, what)

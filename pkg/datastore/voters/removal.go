@@ -13,13 +13,34 @@ import (
 // servers can write there: no permission in the Kubernetes API is enough to remove a server.
 const removalPrefix = "/kelp/etcd/leaving/"
 
+// keepNodePrefix contains those of them that keep their Node. Versions without it delete the Node.
+const keepNodePrefix = "/kelp/etcd/keep-node/"
+
 // RequestRemoval records that a member is to be removed. The server that runs Controller removes
-// it.
+// it, evicts the machine and deletes its Node.
 func RequestRemoval(ctx context.Context, client clientv3.KV, m Member) error {
-	if _, err := client.Put(ctx, removalPrefix+strconv.FormatUint(m.ID, 16), m.Name); err != nil {
+	return request(ctx, client, m, clientv3.OpDelete(keepNodePrefix+strconv.FormatUint(m.ID, 16)))
+}
+
+// RequestDemotion is like RequestRemoval, but the machine keeps its Node and becomes an agent.
+func RequestDemotion(ctx context.Context, client clientv3.KV, m Member) error {
+	return request(ctx, client, m, clientv3.OpPut(keepNodePrefix+strconv.FormatUint(m.ID, 16), m.Name))
+}
+
+func request(ctx context.Context, client clientv3.KV, m Member, node clientv3.Op) error {
+	if _, err := client.Txn(ctx).Then(node, clientv3.OpPut(removalPrefix+strconv.FormatUint(m.ID, 16), m.Name)).Commit(); err != nil {
 		return fmt.Errorf("request removal of etcd member %s: %w", m.Name, err)
 	}
 	return nil
+}
+
+// keepsNode reports whether the request for a member came from RequestDemotion.
+func keepsNode(ctx context.Context, client clientv3.KV, id uint64) (bool, error) {
+	res, err := client.Get(ctx, keepNodePrefix+strconv.FormatUint(id, 16))
+	if err != nil {
+		return false, fmt.Errorf("read removal request of etcd member %x: %w", id, err)
+	}
+	return len(res.Kvs) > 0, nil
 }
 
 // requestedRemovals returns the node names of the members to be removed, by member ID.
@@ -41,7 +62,8 @@ func requestedRemovals(ctx context.Context, client clientv3.KV) (map[uint64]stri
 
 // forgetRemoval deletes the request for a member that was removed.
 func forgetRemoval(ctx context.Context, client clientv3.KV, id uint64) error {
-	if _, err := client.Delete(ctx, removalPrefix+strconv.FormatUint(id, 16)); err != nil {
+	key := strconv.FormatUint(id, 16)
+	if _, err := client.Txn(ctx).Then(clientv3.OpDelete(removalPrefix+key), clientv3.OpDelete(keepNodePrefix+key)).Commit(); err != nil {
 		return fmt.Errorf("delete removal request of etcd member %x: %w", id, err)
 	}
 	return nil

@@ -1,0 +1,97 @@
+package role
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// removeServerData deletes what only a server may have. Snapshots, manifests and images stay: they
+// can be the only copy.
+func removeServerData(cfg config.Config, p config.Paths) error {
+	files := []string{cfg.Kubeconfig.Path}
+	if last, _, err := config.Load(config.LoadOptions{File: p.LastConfig}); err == nil {
+		files = append(files, last.Kubeconfig.Path)
+	}
+	files = slices.DeleteFunc(files, func(path string) bool { // such as /dev/null
+		info, err := os.Stat(path)
+		return err != nil || !info.Mode().IsRegular()
+	})
+	files = append(files, p.Kubeconfigs, p.CertificateBackups, p.Encryption, p.Copy, p.VersionFile, p.LastConfig)
+	if err := errors.Join(removeDatastore(p), removeKeys(cfg), remove(files...)); err != nil {
+		return fmt.Errorf("delete the data of the former server: %w", err)
+	}
+	return remove(p.Removed)
+}
+
+// removeDatastore deletes the datastore with its backup directories, whose names have a suffix.
+func removeDatastore(p config.Paths) error {
+	own := []string{p.Etcd, p.SQLite, p.ExternalFile, p.MoveToEtcd, p.Epoch, p.Reset, p.Swap, p.Restored, p.Recovery, p.VolumeRecovery, p.Superseded}
+	if err := errors.Join(empty(p.Etcd), empty(p.SQLite)); err != nil { // they can be links to other disks
+		return err
+	}
+	return removeIn(filepath.Dir(p.Etcd), func(path string) bool {
+		return slices.ContainsFunc(own, func(o string) bool { return path == o || strings.HasPrefix(path, o+".") })
+	})
+}
+
+// hasKeys reports whether the machine has one of the keys that servers share.
+func hasKeys(p config.Paths) bool {
+	private, _ := pki.ServiceAccountFiles(p)
+	return atomicfile.Exists(private) || atomicfile.Exists(pki.SealingFile(p)) ||
+		slices.ContainsFunc(pki.CANames, func(name string) bool { return atomicfile.Exists(pki.CAFiles(p, name).Key) })
+}
+
+// removeKeys deletes the default tokens, and all certificates and keys but the CAs that nodes trust.
+func removeKeys(cfg config.Config) error {
+	p := cfg.Paths()
+	tokens := slices.DeleteFunc([]string{p.TokenFile, p.AgentTokenFile}, func(path string) bool { return path == filepath.Clean(cfg.TokenFile) })
+	if err := remove(tokens...); err != nil {
+		return err
+	}
+	return removeIn(p.TLS, func(path string) bool {
+		return !slices.ContainsFunc(pki.NodeCAs, func(name string) bool { return path == pki.CAFiles(p, name).Cert })
+	})
+}
+
+func empty(dir string) error { return removeIn(dir, func(string) bool { return true }) }
+
+// removeIn deletes the selected entries of a directory, if it exists.
+func removeIn(dir string, selected func(path string) bool) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	var paths []string
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); e.Name() != "lost+found" && selected(path) {
+			paths = append(paths, path)
+		}
+	}
+	return remove(paths...)
+}
+
+// remove deletes files and directories, also across a power failure. A mount point stays, empty.
+func remove(paths ...string) error {
+	for _, path := range paths {
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := os.RemoveAll(path); err != nil && !errors.Is(err, syscall.EBUSY) {
+			return err
+		}
+		if err := atomicfile.SyncDir(filepath.Dir(path)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
