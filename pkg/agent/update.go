@@ -101,7 +101,7 @@ func (u *updater) run(ctx context.Context) error {
 			log.G(ctx).WithError(err).Warn("failed to update cluster settings, server list and certificates")
 		}
 		logged = fmt.Sprint(err)
-		if join.IsCopy(err) { // the start fails with the reason
+		if join.IsCopy(err) || join.IsRemoved(err) { // the start fails with the reason, or joins again
 			u.restart()
 		}
 		if trustedCAs(u.config.Paths()).TrustsLessThan(before) {

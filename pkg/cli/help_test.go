@@ -56,6 +56,8 @@ func TestExamplesAreValid(t *testing.T) {
 					if next.SkipFlagParsing {
 						break
 					}
+				} else if word == "--" { // the rest are flags for another machine
+					flags = ServerFlags()
 				} else if isFlag(word) && !slices.ContainsFunc(flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) }) {
 					t.Errorf("%s: unknown flag %s in the example %s", line, word, text)
 				}
@@ -70,7 +72,7 @@ func TestHelp(t *testing.T) {
 		"help":                {"\nCluster Commands:\n", "\n  token ", "\nUsage:\n  kelp COMMAND [options]\n"},
 		"token --help":        {"\nCommands:\n  create  Create a join token", "\nUsage:\n  kelp token [COMMAND] [options]\n"},
 		"help token":          {"\nCommands:\n  create  Create a join token"},
-		"token create --help": {"Create a join token and print it.\n\n", "\nExamples:\n", "(default: 24h)", "--config FILE", "\nUsage:\n  kelp token create [options]\n", `The options of "kelp server" are accepted`},
+		"token create --help": {"Create a join token and print it.\n\n", "\nExamples:\n", "(default: 24h)", "--config FILE", "\nUsage:\n  kelp token create [options] [-- FLAG...]\n", `The options of "kelp server" are accepted`},
 		"server --help":       {"\nOptions (network):\n  --", "--cluster-cidr", "--cluster-reset"},
 		"upgrade --help":      {"\nUsage:\n  kelp upgrade [options] FILE|URL\n"},
 	} {

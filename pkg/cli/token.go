@@ -25,8 +25,9 @@ func tokenCommand() *cli.Command {
 		Description: "Run these commands on a server, as root. The Kubernetes API gives no access to tokens.",
 		Subcommands: []*cli.Command{
 			{
-				Name: "create", Usage: "Create a join token and print it",
-				Description: `The token is shown only once.
+				Name: "create", Usage: "Create a join token and print it", ArgsUsage: "[-- FLAG...]",
+				Description: `The token is shown only once. With -o cloud-init, it is part of user data that installs kelp on a
+new machine and joins it, with the flags after --.
 
 Examples:
   # Create a token for agents that expires after 24 hours
@@ -36,12 +37,19 @@ Examples:
   kelp token create --role server --once --ttl 7d
 
   # Create a token for a machine that was reinstalled and keeps its name
-  kelp token create --for worker-2`,
+  kelp token create --for worker-2
+
+  # Print user data for the machines of an auto-scaling group
+  kelp token create --ephemeral --ttl 0 -o cloud-init -- --node-label=pool=workers`,
 				Flags: withConfigFlags(role,
 					durationFlag("ttl", 24*time.Hour, "Expire the token after `DURATION`, such as 12h or 7d; 0 for never"),
 					&cli.BoolFlag{Name: "once", Usage: "Allow only one machine to join with the token", DisableDefaultText: true},
 					&cli.StringFlag{Name: "for", Usage: "Let only the machine with this node `NAME` join; it can be a reinstalled one"},
 					&cli.StringFlag{Name: "description", Usage: "Show this `TEXT` in kelp token list"},
+					&cli.BoolFlag{Name: "ephemeral", Usage: "Remove the token's agents after five minutes without contact, unless they have volumes", DisableDefaultText: true},
+					outputFlag("token", cloudInit),
+					&ownFlag{&cli.StringFlag{Name: "server", Aliases: []string{"s"}, Usage: "Let the user data join the API server at `ADDRESS`, such as that of a load balancer"}},
+					&cli.StringFlag{Name: "install-url", Usage: "Let the user data install kelp from `URL` instead of from the server"},
 				),
 				Action: createToken,
 			},
@@ -81,10 +89,16 @@ Examples:
 }
 
 func createToken(c *cli.Context) error {
-	r := token.Record{Once: c.Bool("once"), Node: c.String("for"), Description: c.String("description")}
-	var err error
+	r := token.Record{Once: c.Bool("once"), Node: c.String("for"), Description: c.String("description"), Ephemeral: c.Bool("ephemeral")}
+	data, err := userDataOf(c)
+	if err != nil {
+		return err
+	}
 	if r.Role, err = roleOf(given(c, "role")); err != nil {
 		return err
+	}
+	if r.Ephemeral && r.Role != token.Agent {
+		return errors.New("only agents can be ephemeral: kelp never removes a server by itself")
 	}
 	ttl, err := ttlOf(c)
 	if err != nil {
@@ -94,9 +108,17 @@ func createToken(c *cli.Context) error {
 		r.Expires = time.Now().Add(ttl).UTC().Truncate(time.Second)
 	}
 	return withTokens(c, func(ctx context.Context, s tokenStore) error {
+		if data != nil {
+			if err := findServer(data, s.cfg, c.String("server")); err != nil {
+				return err
+			}
+		}
 		t, err := s.Create(ctx, r)
 		if err != nil {
 			return err
+		}
+		if data != nil {
+			return printUserData(c, *data, t, r.Expires)
 		}
 		_, err = fmt.Fprintln(c.App.Writer, t.Text())
 		return err

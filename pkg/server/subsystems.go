@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
@@ -115,6 +116,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.join = join.NewServer(join.Options{
 		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines, Nodes: s.nodes,
 		AddServer: addServer(cfg, s.election, s.restart), Signed: recordRenewal(cfg, s.documents), Responds: s.responds,
+		Displace: newEphemeral(s).Displace, InstallScript: kelp.InstallScript,
 		Generation: func() (fencing.Generation, error) { return datastore.Generation(cfg) },
 		Superseded: func(ctx context.Context, newer fencing.Known) error {
 			return rejoin.StepBack(ctx, cfg, newer, s.restart)

@@ -23,6 +23,8 @@ type identity struct {
 	node   string
 	// addresses are those of the node in the registry. There are none if it has no record.
 	addresses, external []netip.Addr
+	providerID          string
+	forgotten           bool // the node has no record
 }
 
 // String names the identity, without the token's secret.
@@ -149,7 +151,9 @@ func (s *Server) authenticateNode(ctx context.Context, r *http.Request) (identit
 	m, err := s.machines.Authenticate(ctx, name, key)
 	switch {
 	case err == nil || errors.Is(err, registry.ErrNotAccepted) && m.Name == "":
-		return identity{node: name, addresses: m.Addresses, external: m.External}, nil
+		return identity{node: name, addresses: m.Addresses, external: m.External, providerID: m.Assigned.ProviderID, forgotten: m.Name == ""}, nil
+	case errors.Is(err, registry.ErrNotAccepted) && m.Silent && slices.Contains(m.Keys, key):
+		return identity{}, &httpError{status: http.StatusUnauthorized, code: codeEvicted, removed: true, text: fmt.Sprintf("ephemeral node %s was removed while it was unreachable: it needs a valid token to join again", name)}
 	case errors.Is(err, registry.ErrNotAccepted):
 		return identity{}, &httpError{status: http.StatusUnauthorized, code: codeEvicted, text: fmt.Sprintf("node %s was evicted or replaced by another machine: set a valid token and restart kelp to join again", name)}
 	}

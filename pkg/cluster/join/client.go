@@ -26,10 +26,11 @@ const (
 
 // RejectedError is the response of a server to a request that no retry can help.
 type RejectedError struct {
-	Server string
-	Status int
-	Text   string
-	code   string // why a certificate was rejected
+	Server  string
+	Status  int
+	Text    string
+	code    string // why a certificate was rejected
+	removed bool   // see IsRemoved
 }
 
 // Error returns the server and its reason.
@@ -150,7 +151,10 @@ func (c *Client) do(ctx context.Context, method, path string, body, response any
 
 // errorOf returns the error in a response, a RejectedError if a retry cannot help.
 func (c *Client) errorOf(res *http.Response, reply []byte) error {
-	var problem struct{ Error, Message, Code string }
+	var problem struct {
+		Error, Message, Code string
+		Removed              bool
+	}
 	_ = json.Unmarshal(reply, &problem) // other programs may respond without JSON
 	reason := problem.Error + problem.Message
 	if reason == "" {
@@ -158,7 +162,7 @@ func (c *Client) errorOf(res *http.Response, reply []byte) error {
 	}
 	switch res.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		return &RejectedError{Server: c.server, Status: res.StatusCode, Text: reason, code: problem.Code}
+		return &RejectedError{Server: c.server, Status: res.StatusCode, Text: reason, code: problem.Code, removed: problem.Removed}
 	case http.StatusNotFound:
 		return &RejectedError{Server: c.server, Status: res.StatusCode, Text: "it is not a kelp server, or its version has no join API"}
 	}

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,7 +38,7 @@ func (s *Server) getCluster(_ context.Context, r request) (any, error) {
 		cas[name] = string(text)
 	}
 	settings, _, _ := s.settings.Peek()
-	return Cluster{Version: version.Version, Settings: settings, Servers: append(known.Servers, own), CAs: cas, Registered: r.identity.addresses, RegisteredExternal: r.identity.external}, nil
+	return Cluster{Version: version.Version, Settings: settings, Servers: append(known.Servers, own), CAs: cas, Registered: r.identity.addresses, RegisteredExternal: r.identity.external, RegisteredProviderID: &r.identity.providerID}, nil
 }
 
 // signNode registers an agent and signs its certificates.
@@ -50,8 +51,16 @@ func (s *Server) signNode(ctx context.Context, r request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	machine.Token = cmp.Or(machine.Token, forgottenToken(r.identity, want))
+	if err := s.makeRoom(ctx, r, machine, want.ProviderID); err != nil {
+		return nil, err
+	}
 	if err := registry.Register(ctx, s.opts.Documents, machine, s.now()); err != nil {
 		return nil, rejectedToHTTP(err)
+	}
+	problem, err := s.setProviderID(ctx, want.Name, want.ProviderID)
+	if err != nil {
+		return nil, err
 	}
 	signed, err := s.opts.PKI.Sign(s.certificates(want), want.Requests)
 	if err != nil {
@@ -63,7 +72,7 @@ func (s *Server) signNode(ctx context.Context, r request) (any, error) {
 	if s.opts.Signed != nil {
 		s.opts.Signed(ctx, want.Name)
 	}
-	return NodeResponse{Certificates: signed}, nil
+	return NodeResponse{Certificates: signed, ProviderIDProblem: problem}, nil
 }
 
 // useToken records the use of a one-time token. It is the last step that can reject a request.

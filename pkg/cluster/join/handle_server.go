@@ -35,6 +35,9 @@ func (s *Server) addServer(ctx context.Context, r request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.makeRoom(ctx, r, machine, want.ProviderID); err != nil { // the server registers the ID at its start
+		return nil, err
+	}
 	if err := registry.MayRegister(ctx, s.opts.Documents, machine, s.now()); err != nil {
 		return nil, rejectedToHTTP(err)
 	}

@@ -39,6 +39,8 @@ type Member struct {
 
 	// registered are this machine's addresses in the registry, once FetchCluster has succeeded.
 	registered, external []netip.Addr
+	providerID           *string // likewise; nil if the server registers none
+	statedID             bool    // since this process started: a rejected provider ID is not sent again and again
 	fetched              bool
 	joined               bool // since this process started
 }

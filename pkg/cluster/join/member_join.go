@@ -56,7 +56,8 @@ func (m *Member) FetchCluster(ctx context.Context) (Cluster, error) {
 		return Cluster{}, err
 	}
 	m.registered, m.external, m.fetched = cluster.Registered, cluster.RegisteredExternal, true
-	cluster.Registered, cluster.RegisteredExternal = nil, nil
+	m.providerID = cluster.RegisteredProviderID
+	cluster.Registered, cluster.RegisteredExternal, cluster.RegisteredProviderID = nil, nil, nil
 	return cluster, m.store(cluster, func(c *membership.Cluster) { c.Servers = cluster.Servers })
 }
 
@@ -73,11 +74,14 @@ func (m *Member) EnsureCertificates(ctx context.Context, cfg config.Config, url 
 	if reason == "" && m.fetched && !(slices.Equal(m.registered, cfg.Node.IPs) && slices.Equal(m.external, cfg.Node.ExternalIPs)) {
 		reason = "the node's addresses are not registered"
 	}
+	if id := cfg.ProviderID(); reason == "" && id != "" && m.providerID != nil && *m.providerID != id && !m.statedID {
+		reason = "the node's provider ID is not registered"
+	}
 	if reason != "" {
 		if err := m.requestCertificates(ctx, cfg, table); err != nil {
 			return err
 		}
-		m.registered, m.external = cfg.Node.IPs, cfg.Node.ExternalIPs
+		m.registered, m.external, m.statedID = cfg.Node.IPs, cfg.Node.ExternalIPs, m.providerID != nil
 		log.G(ctx).WithField("reason", reason).Info("renewed the node's certificates")
 	}
 	m.joined = true
@@ -89,11 +93,14 @@ func (m *Member) requestCertificates(ctx context.Context, cfg config.Config, tab
 	if err != nil {
 		return err
 	}
-	want := NodeRequest{Name: cfg.Node.Name, IPs: cfg.Node.IPs, ExternalIPs: cfg.Node.ExternalIPs, Requests: requests}
+	want := NodeRequest{Name: cfg.Node.Name, IPs: cfg.Node.IPs, ExternalIPs: cfg.Node.ExternalIPs, ProviderID: cfg.ProviderID(), EphemeralToken: m.ephemeralToken(), Requests: requests}
 	return m.try(ctx, true, m.current(true, nil, func(ctx context.Context, c *Client) error {
 		response, err := c.Node(ctx, want)
 		if err != nil {
 			return err
+		}
+		if response.ProviderIDProblem != "" {
+			log.G(ctx).WithError(errors.New(response.ProviderIDProblem)).Warn("failed to register provider ID")
 		}
 		return pki.Install(table, response.Certificates)
 	}))
@@ -129,7 +136,7 @@ func (m *Member) JoinServers(ctx context.Context, configure func(Cluster) (confi
 	var deriving sync.WaitGroup
 	deriving.Go(opener.DeriveKey)
 	defer deriving.Wait()
-	want := ServerRequest{Name: cfg.Node.Name, IPs: cfg.Node.IPs, Request: requests[pki.Kubelet], Kubernetes: kelp.KubernetesVersion, Salt: opener.Salt}
+	want := ServerRequest{Name: cfg.Node.Name, IPs: cfg.Node.IPs, ProviderID: cfg.ProviderID(), Request: requests[pki.Kubelet], Kubernetes: kelp.KubernetesVersion, Salt: opener.Salt}
 	var response ServerResponse
 	if err := m.try(ctx, isAgent, func(ctx context.Context, c *Client) (err error) {
 		response, err = c.Server(ctx, want)

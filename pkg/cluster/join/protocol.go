@@ -48,6 +48,8 @@ type Cluster struct {
 	Registered []netip.Addr `json:"registered,omitempty"`
 	// RegisteredExternal are the external ones.
 	RegisteredExternal []netip.Addr `json:"registeredExternal,omitempty"`
+	// RegisteredProviderID is its provider ID there. It is nil if the server is too old to register one.
+	RegisteredProviderID *string `json:"registeredProviderID,omitempty"`
 }
 
 // NodeRequest asks for a node's certificates.
@@ -55,6 +57,9 @@ type NodeRequest struct {
 	Name        string       `json:"name"`
 	IPs         []netip.Addr `json:"ips"`
 	ExternalIPs []netip.Addr `json:"externalIPs,omitempty"`
+	ProviderID  string       `json:"providerID,omitempty"`
+	// EphemeralToken is the ID of the machine's token, if that is ephemeral.
+	EphemeralToken string `json:"ephemeralToken,omitempty"`
 	// Requests are certificate requests, PEM, by the certificate's name in package pki. The one for
 	// the kubelet's client certificate proves that the machine has the key in its record.
 	Requests map[string]string `json:"requests"`
@@ -64,12 +69,15 @@ type NodeRequest struct {
 type NodeResponse struct {
 	// Certificates are PEM chains, by the certificate's name in package pki.
 	Certificates map[string]string `json:"certificates"`
+	// ProviderIDProblem says why the provider ID was not registered.
+	ProviderIDProblem string `json:"providerIDProblem,omitempty"`
 }
 
 // ServerRequest asks for the keys that all servers share.
 type ServerRequest struct {
-	Name string       `json:"name"`
-	IPs  []netip.Addr `json:"ips"`
+	Name       string       `json:"name"`
+	IPs        []netip.Addr `json:"ips"`
+	ProviderID string       `json:"providerID,omitempty"`
 	// Request is for the kubelet's client certificate, PEM. It proves that the machine has the key
 	// in its record. The machine signs the certificate itself, as it gets the CAs.
 	Request string `json:"request"`
@@ -105,6 +113,8 @@ type httpError struct {
 	status int
 	text   string
 	code   string
+	// removed is set, with codeEvicted, for an ephemeral machine that was unreachable.
+	removed bool
 }
 
 // Error returns the text.

@@ -46,6 +46,10 @@ type Options struct {
 	Signed func(ctx context.Context, node string)
 	// Responds reports whether a machine runs at one of its registered addresses.
 	Responds func(context.Context, registry.Machine, netip.Addr) bool
+	// Displace, if set, removes ephemeral machines that are gone and have an address of one that joins.
+	Displace func(ctx context.Context, want registry.Request, providerID string) error
+	// InstallScript is the text of install.sh.
+	InstallScript string
 	// Generation returns the generation of this server's data.
 	Generation func() (fencing.Generation, error)
 	// Superseded is called when another server reports that it has newer data.
@@ -92,6 +96,7 @@ func (s *Server) Register(handle func(pattern string, handler http.Handler)) {
 	handle("POST "+nodePath, s.handler(s.signNode))
 	handle("POST "+serverPath, s.handler(s.addServer))
 	handle("POST "+labels.Path, s.handler(s.setLabels))
+	handle("GET "+InstallPath+"{file}", http.HandlerFunc(s.download))
 	handle("GET "+epochPath, http.HandlerFunc(s.getEpoch))
 	handle("POST "+epochPath, http.HandlerFunc(s.supersede))
 }
@@ -191,10 +196,11 @@ func (s *Server) handler(do func(context.Context, request) (any, error)) http.Ha
 var errInternal = &httpError{status: http.StatusInternalServerError, text: "internal error: see the log of this server"}
 
 func writeError(w http.ResponseWriter, e *httpError) {
-	body := map[string]string{"error": e.text}
-	if e.code != "" {
-		body["code"] = e.code
-	}
+	body := struct {
+		Code    string `json:"code,omitempty"`
+		Error   string `json:"error"`
+		Removed bool   `json:"removed,omitempty"`
+	}{e.code, e.text, e.removed}
 	if e.status == http.StatusTooManyRequests || e.status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", "1")
 	}

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
@@ -21,6 +22,11 @@ type Cache struct {
 	servers *latest.Value[[]Machine]
 	// revoked is set when a key of a machine may no longer be accepted.
 	revoked *latest.Value[struct{}]
+	// ephemeral is set when there may be a new ephemeral machine.
+	ephemeral *latest.Value[struct{}]
+
+	// changedID is set if this server has a free provider ID that is not the one in its record.
+	changedID atomic.Pointer[statedID]
 
 	mu    sync.RWMutex
 	index index
@@ -28,7 +34,7 @@ type Cache struct {
 
 // NewCache returns a cache. It is empty until Run has read the registry.
 func NewCache(s *state.Store) *Cache {
-	return &Cache{store: s, servers: latest.New[[]Machine](), revoked: latest.New[struct{}](), index: newIndex(nil)}
+	return &Cache{store: s, servers: latest.New[[]Machine](), revoked: latest.New[struct{}](), ephemeral: latest.New[struct{}](), index: newIndex(nil)}
 }
 
 // Run updates the cache with each change of the registry until ctx ends.
@@ -44,6 +50,7 @@ func (c *Cache) replace(machines map[string]Machine) {
 	c.mu.Unlock()
 	c.servers.Set(servers)
 	c.revoked.Set(struct{}{})
+	c.ephemeral.Set(struct{}{})
 }
 
 // change stores one machine, or deletes it if the record is nil.
@@ -63,6 +70,9 @@ func (c *Cache) change(name string, record *Machine) {
 	c.mu.Unlock()
 	if servers != nil {
 		c.servers.Set(servers)
+	}
+	if now.Ephemeral() && !before.Ephemeral() {
+		c.ephemeral.Set(struct{}{})
 	}
 	if slices.ContainsFunc(before.Keys, func(key string) bool { return !now.AcceptsKey(key) }) {
 		c.revoked.Set(struct{}{})

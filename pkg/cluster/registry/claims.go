@@ -17,6 +17,9 @@ type Claims struct {
 // Check returns an error if the registry does not confirm a machine's claims. It waits until the
 // registry was read.
 func (c *Cache) Check(ctx context.Context, name string, claims Claims) error {
+	if own := c.changedID.Load(); own != nil && *own == (statedID{name, claims.ProviderID}) {
+		claims.ProviderID = ""
+	}
 	m, err := c.find(ctx, name, func(m Machine) bool { return m.verify(claims) == nil })
 	if m.Name == "" {
 		return err
@@ -65,7 +68,7 @@ func (m Machine) verify(claims Claims) error {
 		}
 	}
 	if claims.ProviderID != "" && claims.ProviderID != m.Assigned.ProviderID {
-		return fmt.Errorf("provider ID %q was not assigned to node %s", claims.ProviderID, m.Name)
+		return fmt.Errorf("provider ID %q was not assigned to node %s: a machine states it once, with node.providerID", claims.ProviderID, m.Name)
 	}
 	return nil
 }

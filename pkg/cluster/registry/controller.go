@@ -55,6 +55,9 @@ func (c *Controller) Run(ctx context.Context) error {
 	group.Go(func() error {
 		for pause := time.Second; ctx.Err() == nil; poll.Pause(ctx, pause) {
 			err := c.registerServer(ctx, own)
+			if err == nil && pause != checkEvery {
+				err = c.stateProviderID(ctx)
+			}
 			var rejected *RejectedError
 			switch {
 			case errors.As(err, &rejected):

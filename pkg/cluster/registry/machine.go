@@ -66,6 +66,8 @@ type Machine struct {
 	State  State     `json:"state"`
 	// Since is when State last changed.
 	Since time.Time `json:"since"`
+	// Silent is set if the machine is Evicted only because it was ephemeral and did not respond.
+	Silent bool `json:"silent,omitempty"`
 	// Configured are the labels and taints on the Node that come from the machine's configuration.
 	// If the configuration no longer has them, servers remove them from the Node.
 	Configured Configured `json:"configured,omitzero"`
@@ -87,7 +89,7 @@ type Configured struct {
 type Assigned struct {
 	// PodCIDRs are the addresses of the machine's pods.
 	PodCIDRs []netip.Prefix `json:"podCIDRs,omitempty"`
-	// ProviderID and Addresses come from a cloud controller.
+	// ProviderID and Addresses come from a cloud controller. Without one, the machine can state its ID once.
 	ProviderID string       `json:"providerID,omitempty"`
 	Addresses  []netip.Addr `json:"addresses,omitempty"`
 }

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,13 +118,18 @@ func (c *Controller) recordNode(ctx context.Context, client kubernetes.Interface
 	case m.State == Leaving:
 		return ignoreUnknown(MarkJoined(ctx, c.store, name, time.Now()))
 	}
-	assigned := assignedTo(node, m)
-	if reflect.DeepEqual(assigned, m.Assigned) {
+	if node.Spec.ProviderID == "" && m.Assigned.ProviderID != "" {
+		if err := c.patchProviderID(ctx, client, node); err != nil {
+			return err
+		}
+	}
+	if reflect.DeepEqual(assignedTo(node, m), m.Assigned) {
 		return nil
 	}
-	return ignoreUnknown(Update(ctx, c.store, name, func(m *Machine) error {
-		if m.State == Joined {
-			m.Assigned = assigned
+	return ignoreUnknown(Update(ctx, c.store, name, func(now *Machine) error {
+		if now.State == Joined && now.Joined.Equal(m.Joined) { // the Node may be that of the previous machine
+			m.Assigned = now.Assigned
+			now.Assigned = assignedTo(node, m)
 		}
 		return nil
 	}))
@@ -139,7 +145,7 @@ func ignoreUnknown(err error) error {
 // assignedTo returns what controllers wrote into a machine's Node. The API server rejects values
 // that the machine itself writes there, unless they are in the registry.
 func assignedTo(node *corev1.Node, m Machine) Assigned {
-	assigned := Assigned{ProviderID: node.Spec.ProviderID}
+	assigned := Assigned{ProviderID: cmp.Or(node.Spec.ProviderID, m.Assigned.ProviderID)}
 	for _, text := range node.Spec.PodCIDRs {
 		if r, err := netip.ParsePrefix(text); err == nil {
 			assigned.PodCIDRs = append(assigned.PodCIDRs, r)

@@ -26,9 +26,10 @@ import (
 )
 
 // newController returns the controller of a server called hub, with its certificates.
-func newController(t *testing.T, s *state.Store) *registry.Controller {
+func newController(t *testing.T, s *state.Store, kubeletArguments ...string) *registry.Controller {
 	t.Helper()
 	cfg := config.Default()
+	cfg.Args.Kubelet = kubeletArguments
 	cfg.DataDir = t.TempDir()
 	cfg.Kubeconfig.Path = filepath.Join(cfg.DataDir, "kubeconfig.yaml")
 	cfg, err := cfg.Complete(config.Host{Name: "hub", IPv4: netip.MustParseAddr("192.0.2.1")})

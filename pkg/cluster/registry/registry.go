@@ -57,10 +57,14 @@ func Update(ctx context.Context, s *state.Store, name string, change func(*Machi
 // addresses.
 func Evict(ctx context.Context, s *state.Store, name string, now time.Time) error {
 	return Update(ctx, s, name, func(m *Machine) error {
-		m.setState(Evicted, now)
-		m.Configured, m.Assigned = Configured{}, Assigned{}
+		m.evict(now)
 		return nil
 	})
+}
+
+func (m *Machine) evict(now time.Time) {
+	m.setState(Evicted, now)
+	m.Configured, m.Assigned = Configured{}, Assigned{}
 }
 
 // MarkLeaving records that the Node of a machine was deleted.
@@ -90,6 +94,7 @@ func Remove(ctx context.Context, s *state.Store, name string) error {
 }
 
 func (m *Machine) setState(next State, now time.Time) {
+	m.Silent = false
 	if m.State != next {
 		m.State, m.Since = next, now.UTC().Truncate(time.Second)
 	}

@@ -20,6 +20,8 @@ type Record struct {
 	Once        bool      `json:"once,omitempty"`   // valid for one machine
 	Node        string    `json:"node,omitempty"`   // valid only for this node name, even if another machine has the name
 	Used        time.Time `json:"used,omitzero"`    // when a token with Once was used
+	// Ephemeral is set if servers remove the token's machines when they are gone. It follows from the ID.
+	Ephemeral bool `json:"ephemeral,omitempty"`
 
 	secret secret
 }

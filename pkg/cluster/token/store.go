@@ -63,14 +63,18 @@ func (s *Store) List(ctx context.Context) ([]Record, error) {
 	all, err := state.Get[map[string]entry](ctx, s.documents, document)
 	records := []Record{}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
-		records = append(records, all[id].Record)
+		records = append(records, all[id].record())
 	}
 	return records, err
 }
 
 // Create adds a token with a random secret. The record has its role and limits.
 func (s *Store) Create(ctx context.Context, r Record) (Token, error) {
-	return s.put(ctx, r, newID())
+	id := newID()
+	if r.Ephemeral {
+		id = ephemeralPrefix + id
+	}
+	return s.put(ctx, r, id)
 }
 
 // Rotate replaces the default token of a role, or creates it again if it was deleted. It returns
@@ -183,7 +187,7 @@ func (s *Store) seal(r Record) (entry, error) {
 }
 
 func (s *Store) open(found entry) (Record, error) {
-	r := found.Record
+	r := found.record()
 	plain, err := s.documents.Open(document, r.ID, found.Sealed)
 	if err != nil {
 		return Record{}, err

@@ -24,6 +24,9 @@ func Args(cfg config.Config, in Inputs) (*arguments.Set, error) {
 	s.Owned("node-ip", strings.Join(config.Texts(cfg.Node.IPs), ","), "set node.ips instead")
 	s.Owned("root-dir", p.KubeletRoot, "CSI drivers expect this path; mount a larger disk there")
 	s.Config("cert-dir", filepath.Join(p.KubeletRoot, "pki"))
+	if cfg.Node.ProviderID != "" {
+		s.Config("provider-id", cfg.Node.ProviderID)
+	}
 	if labels := cfg.Node.KubeletLabels(); len(labels) > 0 {
 		s.Append("node-labels", labels...)
 	}

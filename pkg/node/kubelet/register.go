@@ -1,6 +1,7 @@
 package kubelet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -35,6 +36,7 @@ const registerInterval = time.Second
 type registration struct {
 	client     kubernetes.Interface
 	name       string
+	providerID string // the configured one, or ""
 	registered func() // may be nil
 	// drivers are the CSI drivers of the node. The garbage collector deletes the CSINode with the
 	// Node, and drivers also register only once.
@@ -43,12 +45,12 @@ type registration struct {
 
 // keepRegistered creates this machine's Node again when it is deleted, until ctx ends. It calls
 // Inputs.Registered each time.
-func (k *Kubelet) keepRegistered(ctx context.Context, kubeconfig, name string) error {
+func (k *Kubelet) keepRegistered(ctx context.Context, kubeconfig, name, providerID string) error {
 	client, err := kubeclient.New(kubeconfig)
 	if err != nil {
 		return err
 	}
-	r := &registration{client: k.rejection.client(client), name: name, registered: k.in.Registered}
+	r := &registration{client: k.rejection.client(client), name: name, providerID: providerID, registered: k.in.Registered}
 	return r.watch(ctx)
 }
 
@@ -104,7 +106,12 @@ func (r *registration) deleted(ctx context.Context, o any) {
 
 // register creates the Node and its CSINode.
 func (r *registration) register(ctx context.Context, last *corev1.Node) error {
-	node, err := r.client.CoreV1().Nodes().Create(ctx, registrable(last), metav1.CreateOptions{})
+	want := registrable(last)
+	want.Spec.ProviderID = cmp.Or(r.providerID, last.Spec.ProviderID)
+	node, err := r.client.CoreV1().Nodes().Create(ctx, want, metav1.CreateOptions{})
+	if apierrors.IsForbidden(err) && want.Spec.ProviderID != last.Spec.ProviderID { // only a server can change it
+		node, err = r.client.CoreV1().Nodes().Create(ctx, registrable(last), metav1.CreateOptions{})
+	}
 	if apierrors.IsForbidden(err) { // another node may have the pod CIDR now
 		node, err = r.client.CoreV1().Nodes().Create(ctx, withoutAssigned(last), metav1.CreateOptions{})
 	}

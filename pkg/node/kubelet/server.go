@@ -140,7 +140,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer) error 
 	wg.Go(func() { guard.run(ctx) })
 	configz.Delete(configzName) // from a failed run
 	wg.Go(func() {
-		if err := k.keepRegistered(ctx, server.KubeConfig, server.HostnameOverride); err != nil {
+		if err := k.keepRegistered(ctx, server.KubeConfig, server.HostnameOverride, server.ProviderID); err != nil {
 			log.G(ctx).WithError(err).Error("failed to watch node; it is not registered again when it is deleted")
 		}
 	})

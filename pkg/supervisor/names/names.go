@@ -46,6 +46,7 @@ const (
 	LeaderElection     = "leader-election"
 	LoadBalancer       = "loadbalancer" // an agent's connections to the API servers
 	MachineRegistry    = "machine-registry"
+	EphemeralNodes     = "ephemeral-nodes"
 	NodeFinalizers     = "node-finalizers" // releases the Nodes of etcd members after a restore into SQLite
 	ServerList         = "server-list"
 	Tunnel             = "tunnel"
