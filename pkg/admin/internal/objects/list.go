@@ -67,15 +67,26 @@ type requests struct {
 	slowest time.Duration
 }
 
-// add starts a request. Each request writes to a variable of its own.
+// add starts a request whose duration tells how fast the API server is.
 func (r *requests) add(resource string, request func() error) {
-	r.running.Go(func() {
+	r.addUntimed(resource, func() error {
 		start := time.Now()
 		err := request()
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.slowest = max(r.slowest, time.Since(start))
-		if err != nil {
+		return err
+	})
+}
+
+// addUntimed starts a series of requests, or one for a custom resource: the API server delays the
+// first request for such a resource by a second, while it fills its cache. Each request writes to a
+// variable of its own.
+func (r *requests) addUntimed(resource string, request func() error) {
+	r.running.Go(func() {
+		if err := request(); err != nil {
+			r.mu.Lock()
+			defer r.mu.Unlock()
 			r.errs[resource] = err.Error()
 		}
 	})
@@ -91,9 +102,9 @@ func (c Client) List(ctx context.Context, node string, server bool) (Cluster, ti
 		c.listWorkloads(ctx, r, &all)
 		c.listDNS(ctx, r, &all)
 		c.listServed(ctx, r, &all)
-		r.add("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
-		r.add("helmcharts", func() (err error) { all.Charts, err = c.custom(ctx, charts); return err })
-		r.add("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
+		r.addUntimed("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
+		r.addUntimed("helmcharts", func() (err error) { all.Charts, err = c.custom(ctx, charts); return err })
+		r.addUntimed("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
 	} else {
 		c.listOwn(ctx, r, &all, node)
 	}
@@ -118,8 +129,8 @@ func (c Client) ListForStatus(ctx context.Context, node string, server bool) Clu
 
 func (c Client) listForStatus(ctx context.Context, r *requests, all *Cluster) {
 	r.add("nodes", func() (err error) { all.Nodes, err = c.Nodes(ctx); return err })
-	r.add("snapshots", func() (err error) { all.Snapshots, err = c.custom(ctx, snapshots); return err })
-	r.add("upgrades", func() (err error) { all.Upgrades, err = c.custom(ctx, upgrades); return err })
+	r.addUntimed("snapshots", func() (err error) { all.Snapshots, err = c.custom(ctx, snapshots); return err })
+	r.addUntimed("upgrades", func() (err error) { all.Upgrades, err = c.custom(ctx, upgrades); return err })
 	r.add("leases", func() error {
 		list, err := c.Kube.CoordinationV1().Leases(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{})
 		if err == nil {

@@ -35,8 +35,8 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 		return err
 	})
 	r.add("certificates", func() (err error) { all.Certificates, err = c.certificates(ctx); return err })
-	r.add("routes", func() (err error) { all.Routes, err = c.routes(ctx); return err })
-	r.add("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
+	r.addUntimed("routes", func() (err error) { all.Routes, err = c.routes(ctx); return err })
+	r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
 	r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
 }
 
