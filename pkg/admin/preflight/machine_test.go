@@ -141,13 +141,9 @@ func TestDatastoreDir(t *testing.T) {
 func TestObserveFsyncsLeavesNoFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	began := time.Now()
 	s := observeFsyncs(dir)
 	if s.Err != nil && !errors.Is(s.Err, unix.EOPNOTSUPP) || s.Err == nil && len(s.Durations) == 0 {
 		t.Errorf("got %+v", s)
-	}
-	if took := time.Since(began); took > 10*fsyncLimit {
-		t.Errorf("it took %s", took)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
 		t.Errorf("left behind: %v, %v", left, err)

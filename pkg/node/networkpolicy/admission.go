@@ -166,7 +166,7 @@ func (e *Enforcer) admit(ctx context.Context, sandbox *api.PodSandbox) error {
 		select {
 		case <-next:
 		case <-ctx.Done():
-			return errNoRules
+			return fmt.Errorf("%w: %w", errNoRules, ctx.Err())
 		}
 	}
 	return nil

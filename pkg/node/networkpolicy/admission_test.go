@@ -164,9 +164,8 @@ func TestPodsWithPoliciesDoNotStartWithoutNft(t *testing.T) {
 		// Others must not wait for a pod that cannot start: containerd handles one after the other.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		began := time.Now()
-		if err := e.admit(ctx, podIn(namespace, "10.42.0.10")); !errors.Is(err, want) || time.Since(began) >= admitTimeout {
-			t.Errorf("a pod in %s: %v after %s, want %v at once", namespace, err, time.Since(began), want)
+		if err := e.admit(ctx, podIn(namespace, "10.42.0.10")); !errors.Is(err, want) || errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("a pod in %s: %v, want %v without a timeout", namespace, err, want)
 		}
 	}
 }
