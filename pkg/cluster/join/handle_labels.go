@@ -73,19 +73,32 @@ func (s *Server) updateNode(ctx context.Context, client kubernetes.Interface, na
 			return labels.Settings{}, err
 		}
 	}
-	next, applied := labels.Update(node, previous(m.Configured, node, want, s.now()), want)
-	if err := patch(ctx, client, node, next); err != nil {
-		return labels.Settings{}, err
+	record := func(c registry.Configured) error {
+		return registry.Update(ctx, s.opts.Documents, name, func(m *registry.Machine) error {
+			m.Configured = c
+			return nil
+		})
 	}
-	return applied, registry.Update(ctx, s.opts.Documents, name, func(m *registry.Machine) error {
-		m.Configured = registry.Configured{Node: node.UID, Settings: applied}
-		return nil
-	})
+	had := previous(m.Configured, node, want, s.now())
+	next, applied := labels.Update(node, had, want)
+	if !equality.Semantic.DeepEqual(node, next) {
+		// A server that stops after the patch must not leave a label that no record knows.
+		if err := record(registry.Configured{Node: node.UID, Settings: had, Pending: &applied}); err != nil {
+			return labels.Settings{}, err
+		}
+		if err := patch(ctx, client, node, next); err != nil {
+			return labels.Settings{}, err
+		}
+	}
+	return applied, record(registry.Configured{Node: node.UID, Settings: applied})
 }
 
 // previous returns the labels and taints of a Node that come from the machine's configuration. If a
 // new Node has no record, its kubelet registered it with those that kubelets may set.
 func previous(c registry.Configured, node *corev1.Node, want labels.Settings, now time.Time) labels.Settings {
+	if c.Node == node.UID && c.Pending != nil {
+		return labels.Settle(node, c.Settings, *c.Pending)
+	}
 	if c.Node == node.UID {
 		return c.Settings
 	}
@@ -98,9 +111,6 @@ func previous(c registry.Configured, node *corev1.Node, want labels.Settings, no
 // patch updates a Node to next. It fails if the Node has changed in the meantime, because all
 // taints are in one list.
 func patch(ctx context.Context, client kubernetes.Interface, node, next *corev1.Node) error {
-	if equality.Semantic.DeepEqual(node, next) {
-		return nil
-	}
 	before := node.DeepCopy()
 	before.ResourceVersion = "" // so that the patch contains it
 	old, err := json.Marshal(before)

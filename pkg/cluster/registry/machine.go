@@ -83,6 +83,8 @@ type Configured struct {
 	// Node is the UID of the Node that has them. A re-created Node has another one.
 	Node types.UID `json:"node"`
 	labels.Settings
+	// Pending is set while a server changes the Node to these settings.
+	Pending *labels.Settings `json:"pending,omitempty"`
 }
 
 // Assigned is what controllers write into a Node.

@@ -22,6 +22,32 @@ func Update(node *corev1.Node, had, want Settings) (next *corev1.Node, has Setti
 	return next, Settings{Labels: want.Labels, Taints: updateTaints(next, had.Taints, want.Taints)}
 }
 
+// Settle returns what kelp has set after a change from before to after that may or may not have
+// reached the Node.
+func Settle(node *corev1.Node, before, after Settings) Settings {
+	hasLabel := func(label string) bool {
+		key, value, _ := strings.Cut(label, "=")
+		got, ok := node.Labels[key]
+		return ok && got == value
+	}
+	hasTaint := func(text string) bool {
+		want := parseTaint(text)
+		return slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.MatchTaint(&want) && t.Value == want.Value })
+	}
+	return Settings{Labels: settle(before.Labels, after.Labels, hasLabel), Taints: settle(before.Taints, after.Taints, hasTaint)}
+}
+
+// settle returns the items of both lists, and those of only one list that the Node has.
+func settle(before, after []string, has func(string) bool) (set []string) {
+	for _, item := range slices.Concat(before, after) {
+		unchanged := slices.Contains(before, item) && slices.Contains(after, item)
+		if (unchanged || has(item)) && !slices.Contains(set, item) {
+			set = append(set, item)
+		}
+	}
+	return set
+}
+
 func updateLabels(node *corev1.Node, had, want []string) {
 	if node.Labels == nil {
 		node.Labels = map[string]string{}
