@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asKelp) != "" {
 		os.Exit(Report(os.Stderr, Run(context.Background(), os.Args)))
 	}
-	os.Exit(m.Run())
+	os.Exit(runWithoutInstallation(m))
 }
 
 const asKelp = "TEST_BINARY_AS_KELP"
