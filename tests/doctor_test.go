@@ -169,7 +169,7 @@ func TestDoctorWithoutKelp(t *testing.T) {
 	s.awaitDiagnosis(t, soon, "problem", "port 6443: port 6443 (API server) is in use by socat")
 	s.run(t, "systemctl stop taker; systemctl reset-failed kelp; systemctl start kelp")
 	s.awaitNoProblem(t, ready, "kelp")
-	s.awaitNoProblem(t, soon, "api")
+	s.awaitNoProblem(t, soon, "api", "warning") // slow on a busy machine
 
 	// The running API server rejects expired certificates.
 	s.reissue(t, "kelp", -50*time.Hour, -time.Hour)

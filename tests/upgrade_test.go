@@ -221,6 +221,8 @@ func checkInstallScript(t *testing.T, s upgradable, check func(*testing.T, strin
 		t.Errorf("the failed installation changed files: %s", after)
 	}
 	check(t, now)
+	// systemd learns later than the API that kelp runs again. Until then, install.sh only replaces files.
+	s.run(t, "systemctl start kelp")
 	out := s.run(t, "INSTALL_KELP_BIN=/opt/kelp/next sh /root/install.sh 2>&1")
 	if !strings.Contains(out, "kelp "+nextVersion+" is running and ready") || !strings.Contains(out, "kelp "+nextVersion+" is ready: server upgrade") {
 		t.Errorf("install.sh printed %s", out)
