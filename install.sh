@@ -301,7 +301,7 @@ get_program() {
 	mkdir "$work/files"
 	"$kelp" packaging "$work/files" 2>"$work/error" || die "$program does not run on this machine: $(cat "$work/error")"
 	read -r version <"$work/files/version"
-	if [ -n "$former" ] && ! "$kelp" node reinstall --help 2>/dev/null | grep -q 'change of the role'; then
+	if [ -n "${former:-}" ] && ! "$kelp" node reinstall --help 2>/dev/null | grep -q 'change of the role'; then
 		die "$former is installed, and kelp $version cannot change the role of a machine: install a newer version"
 	fi
 	case ${asked:-} in
