@@ -59,7 +59,7 @@ func changesOfOperatorsStay(t testing.TB, p *plane, cfg config.Config, client ku
 	o.wantPod("after a removal", "limits, requests cpu=100m memory=70Mi, 0 tolerations")
 	// The manifest of an older kelp had no tolerations.
 	o.patch("kubectl-edit", `{"metadata": {"annotations": {"kelp.io/applied-fields": "spec.template.spec.containers.coredns.resources.limits.memory"}}}`)
-	o.wantPod("after an upgrade", "limits, requests cpu=100m memory=70Mi, 4 tolerations")
+	o.wantPod("after an upgrade", "limits, requests cpu=100m memory=70Mi, 5 tolerations")
 }
 
 func (o *dnsOperator) options() clusterdns.Options {
