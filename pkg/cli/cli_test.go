@@ -19,6 +19,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asKelp) != "" {
 		os.Exit(Report(os.Stderr, Run(context.Background(), os.Args)))
 	}
+	cli.HelpFlag = sharedFlag{cli.HelpFlag.(*cli.BoolFlag)}
 	os.Exit(runWithoutInstallation(m))
 }
 

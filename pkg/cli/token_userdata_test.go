@@ -15,7 +15,7 @@ func TestInvalidRequestsForUserDataAreRejected(t *testing.T) {
 		"-o cloud-init --install-url=ftp://a/b": "must start with https://",
 		"--ephemeral --role=server":             "only agents can be ephemeral",
 	} {
-		err := Run(t.Context(), append([]string{"kelp", "token", "create"}, strings.Fields(arguments)...))
+		_, err := run(t, append([]string{"token", "create"}, strings.Fields(arguments)...)...)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", arguments, err, want)
 		}
