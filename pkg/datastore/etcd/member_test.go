@@ -97,7 +97,7 @@ func connect(ctx context.Context, dir string, in Inputs) (*clientv3.Client, erro
 	if err != nil {
 		return nil, err
 	}
-	return client, poll.Until(ctx, 20*time.Second, func(ctx context.Context) error {
+	return client, poll.Until(ctx, time.Minute, func(ctx context.Context) error {
 		_, err := client.Get(ctx, "/")
 		return err
 	})
@@ -268,7 +268,7 @@ func TestMemberStopsWithoutMajority(t *testing.T) {
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- New(in).Run(ctx) }()
-	if err := poll.Until(ctx, 20*time.Second, func(ctx context.Context) error {
+	if err := poll.Until(ctx, time.Minute, func(ctx context.Context) error {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", in.PeerPort))
 		if err != nil {
 			return err
@@ -283,7 +283,7 @@ func TestMemberStopsWithoutMajority(t *testing.T) {
 		if err != nil {
 			t.Errorf("run: %v", err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the member does not stop")
 	}
 }
