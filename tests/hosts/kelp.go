@@ -64,7 +64,12 @@ func (l *Lab) Share(path string) (string, error) {
 		return "", fmt.Errorf("share %s with the lab: %w", path, err)
 	}
 	defer func() { _ = from.Close() }()
-	copied := filepath.Join(l.Dir, "shared-"+filepath.Base(path))
+	// Each call has its own copy, because a host may be running an earlier one.
+	dir, err := os.MkdirTemp(l.Dir, "shared")
+	if err != nil {
+		return "", fmt.Errorf("share %s with the lab: %w", path, err)
+	}
+	copied := filepath.Join(dir, filepath.Base(path))
 	to, err := os.OpenFile(copied, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o755)
 	if err != nil {
 		return "", fmt.Errorf("share %s with the lab: %w", path, err)
