@@ -19,7 +19,8 @@ const hidden = "TEST_HIDES_INSTALLATION"
 // directories, so on a machine with a cluster, the tests run in a mount namespace where these are
 // empty.
 func runWithoutInstallation(m *testing.M) int {
-	dirs := slices.DeleteFunc([]string{filepath.Dir(config.DefaultFile), config.Default().DataDir}, func(dir string) bool {
+	cfg := config.Default()
+	dirs := slices.DeleteFunc([]string{filepath.Dir(config.DefaultFile), cfg.DataDir, filepath.Dir(cfg.Paths().StatusSocket)}, func(dir string) bool {
 		_, err := os.Stat(dir)
 		return err != nil
 	})
