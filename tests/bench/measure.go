@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
@@ -27,6 +28,8 @@ type Figures struct {
 	PackagedReady float64 `json:"packagedReadySeconds,omitempty"`
 	RestartReady  float64 `json:"restartReadySeconds"`
 	Failures      int     `json:"processesThatFailedWhileStarting"`
+
+	Peak float64 `json:"peakAnonymousMegabytes"` // of the daemons, in the first minute
 
 	Daemons Usage `json:"daemons"` // the process, or the separate processes
 	Shims   Usage `json:"shims"`   // containerd shims
@@ -67,7 +70,13 @@ func (b *bench) measure(ctx context.Context, name string) (f Figures, err error)
 }
 
 func (m *subject) measure(ctx context.Context, f *Figures) error {
-	if err := m.start(ctx, f, m.settle); err != nil {
+	starting, inner := errgroup.WithContext(ctx)
+	starting.Go(func() (err error) {
+		f.Peak, err = m.peak(inner, m.settle)
+		return err
+	})
+	starting.Go(func() error { return m.start(inner, f, m.settle) })
+	if err := starting.Wait(); err != nil {
 		return err
 	}
 	for _, step := range []struct {
@@ -94,7 +103,7 @@ func (m *subject) unit() string { u := m.system.units(); return u[len(u)-1] }
 
 // since waits for a condition and returns the seconds since a time.
 func since(ctx context.Context, began time.Time, what string, try func(context.Context) error) (float64, error) {
-	if err := hosts.Until(ctx, stepLimit, try); err != nil {
+	if err := hosts.Poll(ctx, stepLimit, try); err != nil {
 		return 0, fmt.Errorf("wait until %s: %w", what, err)
 	}
 	return time.Since(began).Seconds(), nil
@@ -248,11 +257,11 @@ func (m *subject) packagedReady(ctx context.Context) error {
 
 // restart measures a restart while 40 pods are running.
 func (m *subject) restart(ctx context.Context, f *Figures) error {
-	units := m.system.units()
-	if err := m.systemctl(ctx, append([]string{"stop"}, units...)...); err != nil {
+	began := time.Now()
+	if err := m.systemctl(ctx, append([]string{"stop"}, m.system.units()...)...); err != nil {
 		return err
 	}
-	began := time.Now()
+	stopped := time.Now() // an earlier heartbeat can be that of the old process
 	if err := m.systemctl(ctx, "start", "--no-block", m.unit()); err != nil {
 		return err
 	}
@@ -260,6 +269,6 @@ func (m *subject) restart(ctx context.Context, f *Figures) error {
 		return err
 	}
 	var err error
-	f.RestartReady, err = since(ctx, began, "the node is ready again", m.nodeReady(began))
+	f.RestartReady, err = since(ctx, began, "the node is ready again", m.nodeReady(stopped))
 	return err
 }

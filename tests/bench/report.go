@@ -36,6 +36,7 @@ var rows = []row{
 	{"start: packaged components Ready, s", func(f Figures) float64 { return f.PackagedReady }, "%.2f", false},
 	{"start: processes that failed and were restarted", func(f Figures) float64 { return float64(f.Failures) }, "%.0f", false},
 	{"restart with 40 pods: Ready, s", func(f Figures) float64 { return f.RestartReady }, "%.2f", true},
+	{"first minute: peak of anonymous memory, daemons, MB", func(f Figures) float64 { return f.Peak }, "%.0f", true},
 	{"idle: anonymous memory, daemons, MB", func(f Figures) float64 { return f.Daemons.Anonymous }, "%.0f", true},
 	{"idle: anonymous memory, with shims and pods, MB", func(f Figures) float64 {
 		return f.Daemons.Anonymous + f.Shims.Anonymous + f.Pods.Anonymous

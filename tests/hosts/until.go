@@ -7,20 +7,30 @@ import (
 	"time"
 )
 
-// pause returns how long to wait after an attempt that took this long, so that most of the CPU time
-// is left for the processes under test.
-func pause(took time.Duration) time.Duration {
-	return min(max(3*took, 50*time.Millisecond), 3*time.Second)
+// interval is the shortest pause between two attempts.
+const interval = 50 * time.Millisecond
+
+// pace returns the pause after an attempt, from its duration and the time since the first one.
+type pace func(took, waited time.Duration) time.Duration
+
+// steady is the pace of measurements. A slow attempt must not delay the next one.
+func steady(_, _ time.Duration) time.Duration { return interval }
+
+// sparing leaves most of the CPU time to the processes under test.
+func sparing(took, _ time.Duration) time.Duration { return min(max(3*took, interval), 3*time.Second) }
+
+// patient is like sparing, but pauses for at least a tenth of the wait, up to a second.
+func patient(took, waited time.Duration) time.Duration {
+	return max(sparing(took, waited), min(waited/10, time.Second))
 }
 
 // until calls try until it returns nil or ctx is done. The error contains the last one of try.
 func until(ctx context.Context, try func(context.Context) error) error {
-	return backOff(ctx, 0, try)
+	return repeat(ctx, sparing, try)
 }
 
-// backOff is like until, but pauses for at least a tenth of the time since the first attempt, up to
-// longest.
-func backOff(ctx context.Context, longest time.Duration, try func(context.Context) error) error {
+// repeat is like until, at any pace.
+func repeat(ctx context.Context, pause pace, try func(context.Context) error) error {
 	started := time.Now()
 	var last error
 	for {
@@ -35,7 +45,7 @@ func backOff(ctx context.Context, longest time.Duration, try func(context.Contex
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("after %s: %w; last error: %w", time.Since(started).Round(time.Millisecond), ctx.Err(), last)
-		case <-time.After(max(pause(time.Since(began)), min(time.Since(started)/10, longest))):
+		case <-time.After(pause(time.Since(began), time.Since(started))):
 		}
 	}
 }
@@ -45,6 +55,13 @@ func Until(ctx context.Context, limit time.Duration, try func(context.Context) e
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return until(ctx, try)
+}
+
+// Poll is like Until, but always pauses for 50 ms, so it can measure when a condition begins to hold.
+func Poll(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return repeat(ctx, steady, try)
 }
 
 // busyFactor is how much longer conditions may take on a slow machine that runs other tests, too.
@@ -58,7 +75,7 @@ func Eventually(t testing.TB, limit time.Duration, what string, try func(context
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), busyFactor*limit)
 	defer cancel()
-	if err := backOff(ctx, time.Second, try); err != nil {
+	if err := repeat(ctx, patient, try); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
 }
