@@ -18,7 +18,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/program"
-	_ "github.com/kelp-project/kelp/pkg/process/queuemetrics" // replaces upstream's metrics of work queues
 	"github.com/kelp-project/kelp/pkg/process/zaplog"
 )
 
