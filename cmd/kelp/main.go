@@ -6,8 +6,6 @@ import (
 	"os"
 
 	"github.com/kelp-project/kelp/pkg/cli"
-	_ "github.com/kelp-project/kelp/pkg/cli/translations"
-	_ "github.com/kelp-project/kelp/pkg/process/earlygc"
 )
 
 func main() {

@@ -2,5 +2,5 @@
 // another package and prints the result.
 //
 // The flags of the configuration are generated from config.Fields, so a new setting needs no code
-// here. Package translations keeps the start of all commands short.
+// here.
 package cli

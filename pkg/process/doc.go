@@ -1,6 +1,6 @@
 // Package process manages the global state of the process: logging, signals, resource limits,
 // garbage collection, notifications to systemd, and restarts. Call Setup once, before anything
-// else. Package earlygc changes what must be set before main runs.
+// else.
 //
 // # Logging
 //
