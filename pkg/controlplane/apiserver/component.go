@@ -129,7 +129,7 @@ func (a *APIServer) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("prepare kube-apiserver: %w", err)
 	}
-	specs.prepared.Store(true)
+	specs.start()
 	defer a.loopback.Store(nil)
 	if err := prepared.Run(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("run kube-apiserver: %w", err)
@@ -176,7 +176,7 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 		cfg.KubeAPIs.ControlPlane.Extra.PeerEndpointReconcileInterval = 24 * time.Hour
 	}
 	disableSlowHooks(cfg)
-	disableOpenAPI(cfg)
+	deferOpenAPI(cfg.KubeAPIs.ControlPlane.Generic)
 	definitions := cfg.ApiExtensions.GenericConfig
 	definitions.AggregatedDiscoveryGroupManager = oldTraefikLast{definitions.AggregatedDiscoveryGroupManager}
 	metricsapi.DescribeTypes(cfg.KubeAPIs.ControlPlane.Generic.OpenAPIConfig, cfg.KubeAPIs.ControlPlane.Generic.OpenAPIV3Config)
@@ -199,7 +199,10 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	}); err != nil {
 		return nil, nil, err
 	}
-	specs := newOpenAPISpecs(cfg, builtin)
+	specs, err := newOpenAPISpecs(cfg.KubeAPIs.ControlPlane.Generic, server.GenericAPIServer, builtin)
+	if err != nil {
+		return nil, nil, err
+	}
 	for path, handler := range a.in.Handlers {
 		server.GenericAPIServer.Handler.NonGoRestfulMux.Unregister(path) // such as upstream's /metrics
 		if strings.HasSuffix(path, "/") {
@@ -208,7 +211,7 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 			server.GenericAPIServer.Handler.NonGoRestfulMux.Handle(path, handler)
 		}
 	}
-	if err := addFastHooks(server.GenericAPIServer, specs.rolesWritten); err != nil {
+	if err := addFastHooks(server.GenericAPIServer, specs.v3.rolesWritten); err != nil {
 		return nil, nil, err
 	}
 	return server, specs, retryHooks(ctx, server.GenericAPIServer, map[string]genericapiserver.PostStartHookFunc{

@@ -37,7 +37,7 @@ func (a *APIServer) publish(ctx context.Context, server *aggregator.APIAggregato
 	secure := generic.SecureServingInfo
 	defer a.once.Do(func() { close(a.served) })
 	a.in.Publish(API{
-		Handler:      specs.wait(generic.Handler),
+		Handler:      specs.guard(generic.Handler),
 		Context:      ctx,
 		Certificate:  certificates(secure.SNICerts),
 		MinVersion:   secure.MinTLSVersion,
