@@ -200,7 +200,7 @@ func SaveOffline(ctx context.Context, cfg config.Config, reason string) (e Entry
 		return Entry{}, nil
 	}
 	err = datastore.ReadOffline(ctx, cfg, func(ctx context.Context, ds *datastore.Datastore, client *clientv3.Client) error {
-		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), Exclusive: true, stopped: true, started: time.Now()})
+		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), stopped: true, started: time.Now()})
 		return err
 	})
 	return e, err

@@ -42,9 +42,6 @@ type Request struct {
 	Reason string
 	Pinned bool // never deleted by retention
 	Dir    Dir
-	// Exclusive is whether no other client needs the datastore, so that reading it need not leave
-	// time to others.
-	Exclusive bool
 	// WithoutQuorum allows a snapshot of this server's own etcd member if there is no quorum. It is
 	// called with the reason before that.
 	WithoutQuorum func(error)
@@ -115,7 +112,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: cfg.Node.Name,
 		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
 	}
-	source := ds.Source(client, !r.Exclusive)
+	source := ds.Source(client)
 	source.Local = r.local
 	if m.Cluster, err = clusterID(ctx, source); err != nil {
 		return Entry{}, err
@@ -143,7 +140,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}); err != nil {
 		return Entry{}, fmt.Errorf("write snapshot: %w", err)
 	}
-	read, err := snapshotfile.OpenContext(ctx, path+partialSuffix, snapshotfile.Passphrases(seal.Passphrase), !r.Exclusive)
+	read, err := snapshotfile.OpenContext(ctx, path+partialSuffix, snapshotfile.Passphrases(seal.Passphrase))
 	if err != nil {
 		return Entry{}, fmt.Errorf("verify snapshot: %w", err)
 	}
@@ -157,11 +154,11 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	return e, atomicfile.SyncDir(filepath.Dir(path))
 }
 
-// flushBytes is how much data is written before the kernel is asked to flush it.
-const flushBytes = 1 << 20
+// flushBytes is how much data is written between two flushes.
+const flushBytes = 512 << 10
 
-// flushingFile flushes a file to the disk while it is being written. Otherwise the datastore's own
-// writes would wait for all of it at the end.
+// flushingFile flushes a file while it is being written, and waits for the disk. So on a slow disk,
+// the datastore's own writes queue behind at most flushBytes.
 type flushingFile struct {
 	file             *os.File
 	written, flushed int64
@@ -172,8 +169,12 @@ func (s *flushingFile) Write(p []byte) (int, error) {
 	n, err := s.file.Write(p)
 	s.written += int64(n)
 	if pending := s.written - s.flushed; err == nil && pending >= flushBytes {
-		// Not supported by all file systems. The sync at the end writes everything in any case.
-		_ = unix.SyncFileRange(int(s.file.Fd()), s.flushed, pending, unix.SYNC_FILE_RANGE_WRITE)
+		// Not supported by all file systems. The sync at the end writes everything in any case, but does
+		// not report an error of the disk that this call has reported.
+		err = unix.SyncFileRange(int(s.file.Fd()), s.flushed, pending, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+		if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ESPIPE) || errors.Is(err, unix.EPERM) {
+			err = nil
+		}
 		s.flushed = s.written
 	}
 	return n, err

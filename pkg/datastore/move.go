@@ -83,17 +83,16 @@ func move(ctx context.Context, paths config.Paths, in etcd.Inputs) (keys int, er
 // readAll runs the datastore and returns all of its keys.
 func (d *Datastore) readAll(ctx context.Context) (data records.Data, err error) {
 	err = d.WithClient(ctx, func(ctx context.Context, client *clientv3.Client) (err error) {
-		data, err = records.Read(ctx, d.Source(client, false))
+		data, err = records.Read(ctx, d.Source(client))
 		return err
 	})
 	return data, err
 }
 
-// Source returns the datastore as a source of records. With gentle set, reading leaves time to
-// other clients.
-func (d *Datastore) Source(client *clientv3.Client, gentle bool) records.Source {
+// Source returns the datastore as a source of records.
+func (d *Datastore) Source(client *clientv3.Client) records.Source {
 	_, behindKine := d.backend.(*kine.Store)
-	return records.Source{Client: client, Kine: behindKine, Throttled: gentle}
+	return records.Source{Client: client, Kine: behindKine}
 }
 
 // WithClient runs the datastore while do uses a client of it.

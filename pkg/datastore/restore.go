@@ -166,7 +166,7 @@ func (b builder) build(ctx context.Context, c Content) error {
 		return fmt.Errorf("write datastore: %w", err)
 	}
 	if err := d.WithClient(errorsOnly(ctx), func(ctx context.Context, client *clientv3.Client) error {
-		return records.CompareWith(ctx, d.Source(client, false), revision, c.Keys)
+		return records.CompareWith(ctx, d.Source(client), revision, c.Keys)
 	}); err != nil {
 		return fmt.Errorf("verify new datastore: %w", err)
 	}

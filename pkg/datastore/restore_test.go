@@ -71,7 +71,7 @@ func take(t *testing.T, m machine, d *Datastore, file string, compress bool) (*s
 		if err != nil {
 			return err
 		}
-		sum, err := snapshotfile.Write(ctx, f, d.Source(client, false), snapshotfile.Options{
+		sum, err := snapshotfile.Write(ctx, f, d.Source(client), snapshotfile.Options{
 			Metadata: snapshotfile.Metadata{Cluster: "c", Node: m.cfg.Node.Name, Reason: "test", Created: time.Now()},
 			Seal:     snapshotfile.Seal{Keys: []byte("sealed"), Passphrase: "key", MAC: func(sum string) ([]byte, error) { return []byte(sum), nil }},
 			Compress: compress,
@@ -135,7 +135,7 @@ func restoreInto(t *testing.T, kind config.DatastoreKind, s *snapshotfile.Snapsh
 		d = newEtcd(m.in, m.paths)
 	}
 	if err := d.WithClient(t.Context(), func(ctx context.Context, client *clientv3.Client) error {
-		got, err := records.Read(ctx, d.Source(client, false))
+		got, err := records.Read(ctx, d.Source(client))
 		if err != nil {
 			return err
 		}

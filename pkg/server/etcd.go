@@ -43,7 +43,7 @@ func addServer(cfg config.Config, candidate *election.Candidate, restart func())
 			return &registry.RejectedError{Reason: err.Error()}
 		}
 		log.G(ctx).Info("another server is joining, restarting to migrate data from SQLite to etcd")
-		r := backup.Request{Name: backup.BeforeMove, Reason: backup.BeforeMove, Pinned: true, Dir: backup.Dir(cfg.SnapshotDir()), Exclusive: true}
+		r := backup.Request{Name: backup.BeforeMove, Reason: backup.BeforeMove, Pinned: true, Dir: backup.Dir(cfg.SnapshotDir())}
 		if _, err := backup.Save(ctx, cfg, r); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to save snapshot before migration, keeping the SQLite files")
 		}

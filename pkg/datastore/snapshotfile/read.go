@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 )
 
@@ -39,26 +37,15 @@ func Passphrases(list ...string) Unlock {
 // Open reads a file completely and verifies it. It calls unlock if the file is encrypted, and returns
 // its error. If the file is not valid, the error is an InvalidError.
 func Open(file string, unlock Unlock) (*Snapshot, error) {
-	return OpenContext(context.Background(), file, unlock, false)
+	return OpenContext(context.Background(), file, unlock)
 }
 
-// readSlice is how long OpenContext reads before it pauses and checks its context.
-const readSlice = 5 * time.Millisecond
-
-// OpenContext is like Open, and stops when ctx ends. With gentle set it pauses for half of the
-// time, to leave the disk to a running datastore.
-func OpenContext(ctx context.Context, file string, unlock Unlock, gentle bool) (*Snapshot, error) {
+// OpenContext is like Open, and stops when ctx ends.
+func OpenContext(ctx context.Context, file string, unlock Unlock) (*Snapshot, error) {
 	s := &Snapshot{File: file}
-	started := time.Now()
 	if err := s.scan(&reader{unlock: unlock, key: func(*mvccpb.KeyValue) error {
-		if elapsed := time.Since(started); elapsed > readSlice {
-			if gentle {
-				poll.Pause(ctx, elapsed)
-			}
-			if err := ctx.Err(); err != nil {
-				return fmt.Errorf("read snapshot %s: %w", file, err)
-			}
-			started = time.Now()
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("read snapshot %s: %w", file, err)
 		}
 		return nil
 	}}); err != nil {

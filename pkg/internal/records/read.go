@@ -23,14 +23,6 @@ const (
 	pageBytes           = 256 << 10
 )
 
-// Throttled reading pauses after each request for restFactor times its duration, or longer to stay
-// below maxRate bytes per second, but at most for maxPause.
-const (
-	restFactor = 3
-	maxRate    = 16 << 20
-	maxPause   = time.Second
-)
-
 const (
 	// requestTimeout limits a request to etcd. It covers an election or a defragmentation.
 	requestTimeout = 45 * time.Second
@@ -66,8 +58,6 @@ type Source struct {
 	// Kine is true for kine. Its lease IDs are TTLs in seconds, and it reads the values of a whole
 	// range also for a request with a limit.
 	Kine bool
-	// Throttled pauses after each request, to leave time for other clients.
-	Throttled bool
 	// Local reads the data of one etcd member, which needs no quorum and may be outdated.
 	Local bool
 }
@@ -135,7 +125,6 @@ func Pages(ctx context.Context, from Source, take func(revision int64, keys []*m
 		if from.Kine && len(names) > limit {
 			end, names = names[limit], names[limit:]
 		}
-		began := time.Now()
 		res, err := from.Get(ctx, next, append(opts, clientv3.WithRange(end))...)
 		if err != nil {
 			return fmt.Errorf("read keys from %q: %w", next, err)
@@ -159,13 +148,6 @@ func Pages(ctx context.Context, from Source, take func(revision int64, keys []*m
 		if err := take(revision, keys); err != nil {
 			return err
 		}
-		if from.Throttled && next != "" {
-			select {
-			case <-ctx.Done():
-				return fmt.Errorf("read keys: %w", ctx.Err())
-			case <-time.After(pauseAfter(res.Kvs, time.Since(began))):
-			}
-		}
 	}
 	return nil
 }
@@ -181,12 +163,6 @@ func list(ctx context.Context, client *clientv3.Client) ([]string, int64, error)
 		names[i] = string(kv.Key)
 	}
 	return names, res.Header.Revision, nil
-}
-
-// pauseAfter returns the pause after a page, given how long it took to read.
-func pauseAfter(keys []*mvccpb.KeyValue, took time.Duration) time.Duration {
-	paced := time.Duration(sizeOf(keys)) * time.Second / maxRate
-	return min(max(restFactor*took, paced-took), maxPause)
 }
 
 func sizeOf(keys []*mvccpb.KeyValue) int {

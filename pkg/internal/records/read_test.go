@@ -2,7 +2,6 @@ package records
 
 import (
 	"testing"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
@@ -25,22 +24,6 @@ func TestPageSizeAdaptsToTheKeys(t *testing.T) {
 	} {
 		if got := pageAfter(keysOf(c.keys, c.size)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
-		}
-	}
-}
-
-func TestThrottledReadingPauses(t *testing.T) {
-	for name, c := range map[string]struct {
-		size       int
-		took, want time.Duration
-	}{
-		"slow: as a multiple of it":         {1 << 10, 10 * time.Millisecond, 30 * time.Millisecond},
-		"fast: no more than its rate":       {1 << 20, time.Millisecond, time.Second/16 - time.Millisecond},
-		"very slow: limited":                {1 << 10, time.Minute, maxPause},
-		"nothing read in no time: no pause": {0, 0, 0},
-	} {
-		if got := pauseAfter(keysOf(1, c.size), c.took); got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
 }
