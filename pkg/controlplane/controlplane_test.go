@@ -188,6 +188,8 @@ func TestControlPlane(t *testing.T) {
 				immutableFieldsChange(t, p, cfg)
 				chartsFollowTheirObjects(t, p, cfg)
 				doctorFindsWebhook(t, p, cfg, client)
+				specsArePublished(t, p, cfg, client)
+				policiesAreChecked(t, p, client)
 			} else {
 				rotateSharedKeys(t, p, cfg)
 			}

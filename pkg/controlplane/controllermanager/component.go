@@ -2,9 +2,11 @@ package controllermanager
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/component-base/compatibility"
 	"k8s.io/component-base/configz"
@@ -100,7 +102,15 @@ func (c *ControllerManager) Run(ctx context.Context) error {
 		return fmt.Errorf("validate arguments of kube-controller-manager: %w", err)
 	}
 	defer configz.Delete(app.ConfigzName)
-	if err := app.Run(ctx, cfg.Complete()); err != nil && ctx.Err() == nil {
+	group, running := errgroup.WithContext(ctx)
+	if takePolicyStatus(cfg) {
+		group.Go(func() error { return runPolicyStatus(running, cfg) })
+	}
+	// Upstream runs in this goroutine, so that the supervisor recovers from its panics.
+	err = app.Run(running, cfg.Complete())
+	stopped := ctx.Err() != nil
+	cancel()
+	if err := errors.Join(err, group.Wait()); err != nil && !stopped {
 		return fmt.Errorf("run kube-controller-manager: %w", err)
 	}
 	return nil

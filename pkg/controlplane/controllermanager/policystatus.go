@@ -1,0 +1,77 @@
+package controllermanager
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/discovery/cached/memory"
+	"k8s.io/client-go/informers"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/restmapper"
+	"k8s.io/client-go/tools/cache"
+	generic "k8s.io/controller-manager/app"
+	"k8s.io/controller-manager/pkg/clientbuilder"
+	"k8s.io/kubernetes/cmd/kube-controller-manager/app"
+	"k8s.io/kubernetes/cmd/kube-controller-manager/app/config"
+	"k8s.io/kubernetes/cmd/kube-controller-manager/names"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+// policyStatus is the controller that checks the types in ValidatingAdmissionPolicies. kelp starts it
+// with the first policy.
+//
+// Upstream (Kubernetes 1.37): its constructor generates the OpenAPI definitions of all types, which
+// need 7 MB. Remove it when upstream generates them at their first use. TestControlPlane checks the
+// status of a policy.
+const policyStatus = names.ValidatingAdmissionPolicyStatusController
+
+// policyStatusRetry is the pause after the controller has failed to get its service account.
+const policyStatusRetry = 2 * time.Second
+
+// takePolicyStatus keeps upstream from starting the controller. It returns false if the user has
+// disabled it.
+func takePolicyStatus(cfg *config.Config) bool {
+	controllers := &cfg.ComponentConfig.Generic.Controllers
+	enabled := generic.IsControllerEnabled(policyStatus, nil, *controllers)
+	*controllers = slices.Concat([]string{"-" + policyStatus}, *controllers) // the first match counts
+	return enabled
+}
+
+// runPolicyStatus waits for a policy, and then runs the controller until ctx ends.
+func runPolicyStatus(ctx context.Context, cfg *config.Config) error {
+	factory := informers.NewSharedInformerFactory(cfg.Client, 0)
+	defer factory.Shutdown()
+	exists := make(chan struct{})
+	found := sync.OnceFunc(func() { close(exists) })
+	policies := factory.Admissionregistration().V1().ValidatingAdmissionPolicies().Informer()
+	if _, err := policies.AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: func(any) { found() }}); err != nil {
+		return fmt.Errorf("watch ValidatingAdmissionPolicies: %w", err)
+	}
+	factory.StartWithContext(ctx)
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-exists:
+	}
+	dependencies := app.ControllerContext{
+		ClientBuilder:   clientbuilder.NewDynamicClientBuilder(rest.AnonymousClientConfig(cfg.Kubeconfig), cfg.Client.CoreV1(), metav1.NamespaceSystem),
+		InformerFactory: factory,
+		ComponentConfig: cfg.ComponentConfig,
+		RESTMapper:      restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(cfg.Client.Discovery())),
+	}
+	for ; ctx.Err() == nil; poll.Pause(ctx, policyStatusRetry) {
+		controller, err := app.NewControllerDescriptors()[policyStatus].BuildController(ctx, dependencies)
+		if err != nil {
+			log.G(ctx).WithError(err).WithField("name", policyStatus).WithField("retry", policyStatusRetry).Warn("failed to start controller")
+			continue
+		}
+		controller.Run(ctx)
+	}
+	return nil
+}
