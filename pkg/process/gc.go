@@ -7,51 +7,53 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// Targets of the garbage collector (GOGC): how much the heap may grow between two collections, in
-// percent.
-const (
-	// idleTarget keeps an idle process small. Each percent more costs a megabyte.
-	idleTarget = 28
-	// busyTarget is Go's default. With idleTarget, garbage collection would take a quarter of the
-	// CPU time of a start.
-	busyTarget = 100
-)
+// busyShare is the share of a core above which garbage collection counts as busy.
+const busyShare = 0.075
 
-// The process is busy while collections are less than busyInterval apart, if its live heap has up to
-// smallHeap bytes. Collecting a heap of that size takes about 0.15 s of CPU time.
-const (
-	busyInterval = 2 * time.Second
-	smallHeap    = 100 << 20
-)
+// idleInterval is the time between two checks whether the load has ended.
+const idleInterval = 4 * time.Second
 
-// collector adapts the target of the garbage collector: it doubles the target while collections are
-// frequent, and halves it while they are not. After a burst it returns memory to the system.
+// usage is what the process has used until a time.
+type usage struct {
+	at  time.Time
+	cpu time.Duration // of the process, as the kernel counts it
+	// collecting is Go's estimate of the CPU time of all collections. It includes the time in which
+	// their threads waited for a core.
+	collecting time.Duration
+	live       uint64 // what a collection scans, and to which its target refers, in bytes
+}
+
+func readUsage() usage {
+	samples := []metrics.Sample{{Name: "/cpu/classes/gc/total:cpu-seconds"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	metrics.Read(samples)
+	var own syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &own) // fails only for invalid arguments
+	return usage{
+		at: time.Now(), cpu: time.Duration(own.Utime.Nano() + own.Stime.Nano()),
+		collecting: time.Duration(samples[0].Value.Float64() * float64(time.Second)), live: samples[1].Value.Uint64() + samples[2].Value.Uint64(),
+	}
+}
+
+// collector adapts the target of the garbage collector: it doubles the target while collections take
+// much CPU time, and halves it while they do not. After a burst it returns memory to the system.
 type collector struct {
 	setTarget func(percent int)
-	release   func()
-	live      func() uint64 // size of the live heap, in bytes
 
-	mu     sync.Mutex
-	target int
-	last   time.Time // of the last collection
+	mu      sync.Mutex
+	targets targets
+	target  int
+	last    usage         // at the last collection
+	cost    time.Duration // its CPU time
 }
 
 // heap is the collector of this process.
-var heap = collector{
-	setTarget: func(percent int) { debug.SetGCPercent(percent) },
-	release:   debug.FreeOSMemory, live: liveHeap, target: busyTarget,
-}
-
-func liveHeap() uint64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	return sample[0].Value.Uint64()
-}
+var heap = collector{setTarget: func(percent int) { debug.SetGCPercent(percent) }}
 
 // userTuned reports whether the user has set GOGC or GOMEMLIMIT.
 func userTuned() bool { return os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" }
@@ -66,10 +68,11 @@ func DelayGC(first int64, debugging bool) {
 	if userTuned() {
 		return
 	}
+	limits := targets{memory: machineMemory(os.DirFS("/")), started: time.Now()}
 	debug.SetGCPercent(-1)
 	unlimited := debug.SetMemoryLimit(first)
 	afterCollection(func() {
-		debug.SetGCPercent(busyTarget)
+		heap.begin(limits, readUsage())
 		debug.SetMemoryLimit(unlimited)
 		heap.follow()
 	})
@@ -81,53 +84,66 @@ func AdaptGC(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
-	return heap.run(ctx)
-}
-
-// follow calls collected after each collection.
-func (c *collector) follow() {
-	c.collected(time.Now())
-	afterCollection(c.follow)
-}
-
-// recent reports whether the last collection was so recent that the process is busy. The cost of a
-// collection grows with the heap, so the interval does, too. The caller must hold c.mu.
-func (c *collector) recent(now time.Time) bool {
-	return now.Sub(c.last).Seconds() < busyInterval.Seconds()*max(float64(c.live())/smallHeap, 1)
-}
-
-// collected raises the target if the previous collection was recent.
-func (c *collector) collected(now time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.recent(now) && c.target < busyTarget {
-		c.target = min(2*c.target, busyTarget)
-		c.setTarget(c.target)
-	}
-	c.last = now
-}
-
-// run lowers the target while the process is idle.
-func (c *collector) run(ctx context.Context) error {
-	for poll.Pause(ctx, 2*busyInterval); ctx.Err() == nil; poll.Pause(ctx, 2*busyInterval) {
-		if c.idle(time.Now()) {
-			c.release()
+	for poll.Pause(ctx, idleInterval); ctx.Err() == nil; poll.Pause(ctx, idleInterval) {
+		if heap.idle(time.Now()) {
+			debug.FreeOSMemory()
 		}
 	}
 	return nil
 }
 
-// idle lowers the target unless the last collection was recent. It reports whether the target has
-// become idleTarget.
+// begin sets the first target. A process that starts is busy.
+func (c *collector) begin(limits targets, now usage) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.targets, c.last = limits, now
+	c.set(limits.busy(now))
+}
+
+// follow calls collected after each collection.
+func (c *collector) follow() {
+	afterCollection(func() {
+		c.collected(readUsage())
+		c.follow()
+	})
+}
+
+// collected raises the target if collections are busy, and keeps it within what the machine allows.
+func (c *collector) collected(now usage) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.cost = min(now.collecting-c.last.collecting, now.cpu-c.last.cpu)
+	target := c.target
+	if c.busy(now.at) {
+		target *= 2
+	}
+	c.set(min(target, c.targets.busy(now)))
+	c.last = now
+}
+
+// idle lowers the target unless collections are busy. It reports whether that has ended a burst.
 func (c *collector) idle(now time.Time) (ended bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.target == idleTarget || c.recent(now) {
+	if c.target <= c.targets.idle() || c.busy(now) { // the target is 0 before begin
 		return false
 	}
-	c.target = max(c.target/2, idleTarget)
-	c.setTarget(c.target)
-	return c.target == idleTarget
+	c.set(max(c.target/2, c.targets.idle()))
+	return c.target == c.targets.idle()
+}
+
+// busy reports whether a collection takes more than busyShare of the time since the last one. The
+// caller must hold c.mu.
+func (c *collector) busy(now time.Time) bool {
+	return c.cost.Seconds() > busyShare*now.Sub(c.last.at).Seconds()
+}
+
+// set changes the target. The caller must hold c.mu.
+func (c *collector) set(target int) {
+	if target != c.target {
+		c.target = target
+		c.setTarget(target)
+	}
 }
 
 // afterCollection calls do once, after the next collection, which removes the unused value.

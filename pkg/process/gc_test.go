@@ -31,45 +31,90 @@ func TestAfterCollectionCallsOnce(t *testing.T) {
 	}
 }
 
+// simulated is a collector with a clock, on a large machine and long after its start.
+type simulated struct {
+	collector
+	now     usage
+	history []int
+}
+
+func simulate() *simulated {
+	s := &simulated{now: usage{at: time.Now(), live: 100 << 20}}
+	s.setTarget = func(percent int) { s.history = append(s.history, percent) }
+	s.targets, s.target, s.last = targets{memory: 16 << 30}, maxIdle, s.now
+	return s
+}
+
+// collect ends a collection after a time, in which the process has used cpu.
+func (s *simulated) collect(after, cpu, collecting time.Duration) {
+	s.now.at, s.now.cpu, s.now.collecting = s.now.at.Add(after), s.now.cpu+cpu, s.now.collecting+collecting
+	s.collected(s.now)
+}
+
 func TestCollectorAdaptsItsTarget(t *testing.T) {
 	t.Parallel()
-	var targets []int
-	c := &collector{setTarget: func(percent int) { targets = append(targets, percent) }, live: func() uint64 { return smallHeap }, target: idleTarget}
-	now := time.Now()
-	collect := func(after time.Duration) {
-		now = now.Add(after)
-		c.collected(now)
-	}
+	const cost = 150 * time.Millisecond
+	s := simulate()
 	idle := func(after time.Duration, want bool) {
 		t.Helper()
-		now = now.Add(after)
-		if got := c.idle(now); got != want {
-			t.Errorf("after %v: burst ended %v, want %v", targets, got, want)
+		s.now.at = s.now.at.Add(after)
+		if got := s.idle(s.now.at); got != want {
+			t.Errorf("after %v: burst ended %v, want %v", s.history, got, want)
 		}
 	}
-	collect(time.Minute) // idle
-	idle(time.Minute, false)
+	s.collect(time.Minute, time.Second, cost)
 	for range 4 { // a burst
-		collect(time.Second / 2)
+		s.collect(time.Second/2, time.Second, cost)
 		idle(time.Second/2, false)
 	}
-	idle(busyInterval, false)
-	idle(busyInterval, true)
-	idle(busyInterval, false)
-	if want := []int{56, 100, 50, idleTarget}; !slices.Equal(targets, want) {
-		t.Errorf("targets %v, want %v", targets, want)
+	idle(idleInterval, false)
+	idle(idleInterval, false)
+	idle(idleInterval, true)
+	idle(idleInterval, false)
+	if want := []int{40, 80, 100, 50, 25, 20}; !slices.Equal(s.history, want) {
+		t.Errorf("targets %v, want %v", s.history, want)
 	}
 }
 
-func TestCollectionsOfALargeHeapCountForLonger(t *testing.T) {
+func TestLoadIsJudgedByCPUTime(t *testing.T) {
 	t.Parallel()
-	for live, want := range map[uint64]int{smallHeap: idleTarget, 10 * smallHeap: 2 * idleTarget} {
-		now := time.Now()
-		c := &collector{setTarget: func(int) {}, live: func() uint64 { return live }, target: idleTarget, last: now}
-		c.collected(now.Add(3 * busyInterval))
-		c.idle(now.Add(6 * busyInterval))
-		if c.target != want {
-			t.Errorf("with a heap of %d MB the target is %d, want %d", live>>20, c.target, want)
+	for name, c := range map[string]struct {
+		after, cpu, collecting time.Duration
+		want                   int
+	}{
+		"frequent collections of a small heap":       {time.Second, time.Second, 20 * time.Millisecond, maxIdle},
+		"rare collections on a slow machine":         {10 * time.Second, 10 * time.Second, 2 * time.Second, 2 * maxIdle},
+		"collections that wait for a core of others": {10 * time.Second, 300 * time.Millisecond, 2 * time.Second, maxIdle},
+	} {
+		s := simulate()
+		if s.collect(c.after, c.cpu, c.collecting); s.target != c.want {
+			t.Errorf("%s: the target is %d, want %d", name, s.target, c.want)
 		}
+	}
+}
+
+func TestTargetFallsWhenTheHeapOutgrowsTheMachine(t *testing.T) {
+	t.Parallel()
+	s := simulate()
+	s.target, s.now.live = maxBusy, 2<<30
+	if s.collect(time.Second, time.Second, time.Second); s.target != 50 {
+		t.Errorf("the target is %d, want 50", s.target)
+	}
+}
+
+func TestNothingIsLoweredBeforeTheFirstCollection(t *testing.T) {
+	t.Parallel()
+	c := collector{setTarget: func(percent int) { t.Errorf("the target was set to %d", percent) }}
+	if c.idle(time.Now()) {
+		t.Error("a burst ended")
+	}
+}
+
+func TestUsageGrowsWithACollection(t *testing.T) {
+	t.Parallel()
+	before := readUsage()
+	runtime.GC()
+	if now := readUsage(); now.collecting <= before.collecting || now.cpu == 0 || now.live == 0 {
+		t.Errorf("the usage was %+v and is %+v", before, now)
 	}
 }
