@@ -14,6 +14,9 @@ const componentKey = "component"
 const own = "github.com/kelp-project/kelp/"
 
 // components maps packages to the components that they belong to.
+//
+// Upstream (Kubernetes 1.37) logs in many places without a context. Remove it when all of them have
+// one. TestPackagesOfComponentsAreLinked finds the packages in the binary.
 var components = []struct{ path, component string }{
 	{"k8s.io/kubernetes/pkg/kubelet", names.Kubelet},
 	{"k8s.io/kubernetes/cmd/kubelet", names.Kubelet},

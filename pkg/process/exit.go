@@ -16,8 +16,10 @@ import (
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 )
 
-// exitMessages are the messages that upstream logs before it calls os.Exit, which cannot be
-// replaced. A test compares them with upstream's source.
+// exitMessages are the messages that upstream logs before it exits the process.
+//
+// Upstream (Kubernetes 1.37) calls os.Exit, which cannot be replaced. Remove it when upstream exits
+// through klog. TestExitMessagesMatchUpstream compares them with upstream's source.
 var exitMessages = map[string]bool{
 	// The kubelet.
 	"Failed to initialize internal modules":                                       true,
@@ -97,8 +99,10 @@ func owner() string {
 	return caller()
 }
 
-// labelled returns the profiling label of the calling goroutine. Go shows it only in the profile of
-// all goroutines.
+// labelled returns the profiling label of the calling goroutine.
+//
+// Upstream (Go 1.26) shows it only in the profile of all goroutines. Remove it when a function returns
+// it. TestExitRequestsHaveComponentAndReason reads a real profile.
 //
 //go:noinline
 func labelled() string {

@@ -15,6 +15,9 @@ var processStart = time.Now()
 
 // expectedError is an error that upstream logs and that needs no action. The pattern matches
 // "message: error".
+//
+// Upstream (Kubernetes 1.37) logs them like other errors. Remove it when upstream uses a lower level
+// for them. TestUpstreamSource finds the texts that are constant in upstream's source.
 type expectedError struct{ pattern, reason string }
 
 // always are errors that are normal at any time.

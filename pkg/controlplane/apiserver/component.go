@@ -221,6 +221,9 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 
 // aggregatedCheck is the /readyz check for the discovery of aggregated APIs. It waits for pods that
 // serve them, which this server may not be able to reach before its API server is ready.
+//
+// Upstream (Kubernetes 1.37) does not export the name. Remove it when it does. TestUpstreamSource
+// finds it.
 const aggregatedCheck = "poststarthook/apiservice-discovery-controller"
 
 // Ready returns an error until /readyz succeeds, except for the discovery of aggregated APIs.

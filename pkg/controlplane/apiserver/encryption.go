@@ -22,7 +22,10 @@ func UserManagesEncryption(cfg config.Config) bool {
 }
 
 // LoadedEncryptionHash returns the hash of the encryption configuration that the API server has
-// loaded, "sha256:…" in hexadecimal, or "" for none. It reads the hash from the metrics.
+// loaded, "sha256:…" in hexadecimal, or "" for none.
+//
+// Upstream (Kubernetes 1.37) has the hash only in a metric. Remove it when a function returns it.
+// TestUpstreamSource finds the name of the metric.
 func LoadedEncryptionHash() (string, error) {
 	families, err := legacyregistry.DefaultGatherer.Gather()
 	if err != nil {

@@ -21,7 +21,11 @@ import (
 // succeeds.
 const hookTimeout = 30 * time.Second
 
-// disableSlowHooks disables the hooks that upstream delays by a second.
+// disableSlowHooks disables the hooks that create the default roles and priority classes.
+//
+// Upstream (Kubernetes 1.37) waits a second before it runs them, which is half of a restart. kelp's
+// hooks omit its migrations of roles from before Kubernetes 1.15. Remove it when upstream does not
+// wait. TestUpstreamSource finds the waits and the list of migrations.
 func disableSlowHooks(cfg *app.Config) {
 	cfg.KubeAPIs.ControlPlane.Generic.DisabledPostStartHooks.Insert(rbacrest.PostStartHookName, schedulingrest.PostStartHookName)
 }

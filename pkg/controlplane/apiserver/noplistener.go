@@ -7,6 +7,9 @@ import (
 
 // nopListener never accepts a connection. Upstream reads its address for the loopback client, and
 // calls Accept when the API server is ready to serve.
+//
+// Upstream (Kubernetes 1.37) cannot run without a listener. Remove it when it can. TestControlPlane
+// does not become ready if Accept is not called.
 type nopListener struct {
 	address   *net.TCPAddr
 	accepting func()

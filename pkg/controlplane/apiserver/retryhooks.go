@@ -17,8 +17,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// Upstream exits the process when a post-start hook fails, for example after a timeout. That would
-// stop the datastore and the kubelet, too, so failed hooks are retried instead.
+// Upstream (Kubernetes 1.37) exits the process when a post-start hook fails, for example after a
+// timeout. That would stop the datastore and the kubelet, too, so failed hooks are retried instead,
+// through a private field. Remove it when upstream retries them. TestFailedPostStartHooksAreRetried
+// uses upstream's server, and TestUpstreamSource finds the name of addressesHook.
 
 const (
 	hookRetryInterval = time.Second

@@ -116,8 +116,10 @@ func (c *ControllerManager) Run(ctx context.Context) error {
 	return nil
 }
 
-// freeInformers unregisters the name of upstream's informers. Upstream keeps it if it stops before
-// the controllers run, and then cannot start again.
+// freeInformers unregisters the name of upstream's informers.
+//
+// Upstream (Kubernetes 1.37) keeps it if it stops before the controllers run, and then cannot start
+// again. Remove it when upstream always releases the name. TestUpstreamSource finds the name.
 func freeInformers() error {
 	if name, err := cache.NewInformerName(informersName); err == nil {
 		name.Release()

@@ -51,6 +51,9 @@ func (r *registration) filter(request *restful.Request, response *restful.Respon
 }
 
 // recorder is a ResourceManager that stores new versions instead of adding them to the discovery.
+//
+// Upstream (Kubernetes 1.37) adds each group that is installed. Remove it when a group can be installed
+// without that. TestControlPlane checks the discovery with and without the APIService.
 type recorder struct {
 	aggregated.ResourceManager
 	versions *[]apidiscovery.APIVersionDiscovery
