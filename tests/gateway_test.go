@@ -240,6 +240,9 @@ func (s *server) disableGateway(t *testing.T, site *visitor) {
 			t.Error(err)
 		}
 	})
+	s.write(t, configFile, "components: {disable: [gateway-api]}\n")
+	s.awaitComponentError(t, "gateway-api", "disabled")
+	site.await(t, "https://shop.example.com/", http.StatusOK) // an Ingress
 	s.write(t, configFile, "components: {disable: [traefik]}\n")
 	hosts.Eventually(t, 2*podUp, "the objects of the gateway are deleted", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "get", "daemonsets,ingressclasses,clusterroles", "-A", "-o", "name")

@@ -14,7 +14,7 @@ import (
 )
 
 // PackagedComponents are the components that Components.Disable accepts.
-var PackagedComponents = []string{"coredns", names.Gateway, names.Helm, names.KubeProxy, "local-storage", "metrics-server", names.NetworkPolicy, "runtimes", "servicelb"}
+var PackagedComponents = []string{"coredns", names.Gateway, names.GatewayAPI, names.Helm, names.KubeProxy, "local-storage", "metrics-server", names.NetworkPolicy, "runtimes", "servicelb"}
 
 // disableAdvice has advice for components that kelp names differently.
 var disableAdvice = map[string]string{

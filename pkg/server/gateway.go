@@ -18,10 +18,15 @@ func gatewayComponents(s *subsystems) []supervisor.Component {
 		{
 			// The CustomResourceDefinitions are large: pods need CoreDNS first.
 			Name: names.GatewayAPI, After: after, Wants: []string{names.PackagedComponents},
-			Run: gateways.Run, Ready: gateways.Ready, Enabled: s.gateway, OnDisable: gateways.Remove,
+			Run: gateways.Run, Ready: gateways.Ready, Enabled: s.gatewayAPI, OnDisable: gateways.Remove,
 		},
 		{Name: names.GatewayCertificates, After: after, Run: s.websites.Run, Ready: s.websites.Ready, Message: s.websites.Message, Enabled: s.gateway},
 	}
+}
+
+// servesGatewayAPI reports whether the gateway also serves the Gateway API, besides Ingresses.
+func servesGatewayAPI(cfg config.Config) bool {
+	return !cfg.Disabled(names.Gateway) && !cfg.Disabled(names.GatewayAPI)
 }
 
 // loadBalancerAddresses returns the addresses that Services and Gateways can have for themselves.

@@ -42,6 +42,7 @@ func appliers(s *subsystems) []reload.Applier {
 		switchApplier(names.ServiceLB, disable, s.serviceLB, func(c config.Config) bool { return !c.Disabled(names.ServiceLB) }),
 		switchApplier(names.LocalStorage, disable, s.localStorage, func(c config.Config) bool { return !c.Disabled(names.LocalStorage) }),
 		switchApplier(names.Helm, disable, s.helm, func(c config.Config) bool { return !c.Disabled(names.Helm) }),
+		switchApplier(names.GatewayAPI, disable, s.gatewayAPI, servesGatewayAPI),
 		switchApplier(names.Gateway, disable, s.gateway, func(c config.Config) bool { return !c.Disabled(names.Gateway) }))
 }
 

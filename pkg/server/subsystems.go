@@ -80,7 +80,7 @@ type subsystems struct {
 	packaged   *manifests.Packaged
 	websites   *certificates.Controller
 
-	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, helm *toggle.Switch
+	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm *toggle.Switch
 
 	reloader  *reload.Reloader
 	status    http.Handler // health checks and metrics
@@ -99,6 +99,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 		serviceLB:          toggle.New(!cfg.Disabled(names.ServiceLB)),
 		localStorage:       toggle.New(!cfg.Disabled(names.LocalStorage)),
 		gateway:            toggle.New(!cfg.Disabled(names.Gateway)),
+		gatewayAPI:         toggle.New(servesGatewayAPI(cfg)),
 		helm:               toggle.New(!cfg.Disabled(names.Helm)),
 	}
 	var err error

@@ -169,7 +169,7 @@ func TestGatewayCanOnlyReadItsSecrets(t *testing.T) {
 
 func TestEveryPackagedComponentCanBeDisabled(t *testing.T) {
 	t.Parallel()
-	embedded := []string{"servicelb", names.Helm, names.NetworkPolicy, names.KubeProxy}
+	embedded := []string{"servicelb", names.GatewayAPI, names.Helm, names.NetworkPolicy, names.KubeProxy}
 	for _, name := range config.PackagedComponents {
 		if _, err := fs.Stat(manifests.FS, name+".yaml"); err != nil && !slices.Contains(embedded, name) {
 			t.Errorf("--disable=%s has no effect: %v", name, err)
