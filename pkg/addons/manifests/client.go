@@ -56,9 +56,11 @@ type cluster interface {
 	version(ctx context.Context, r Ref) (string, error)
 	// delete deletes an object, if it exists.
 	delete(ctx context.Context, r Ref) error
-	// addons returns the Addons of all servers by name. The error is NotFound if the
-	// CustomResourceDefinition does not exist.
+	// addons returns the Addons of all servers by name. Recent changes of other servers can be
+	// missing. The error is NotFound if the CustomResourceDefinition does not exist.
 	addons(ctx context.Context) (map[string]Addon, error)
+	// addonsForPruning returns them with all changes, before objects of the named one are deleted.
+	addonsForPruning(ctx context.Context, name string) (map[string]Addon, error)
 	// saveAddon writes an Addon.
 	saveAddon(ctx context.Context, a Addon) error
 	// reportAddon writes an Addon and an event with the message.
@@ -74,6 +76,7 @@ type client struct {
 	dynamic dynamic.Interface
 	kube    kubernetes.Interface
 	mapper  *restmapper.DeferredDiscoveryRESTMapper
+	cache   *addonCache
 	slots   chan struct{} // has an element for each request in progress
 	// packaged is set if operators may change some fields of the objects.
 	packaged bool
@@ -97,7 +100,8 @@ func newClient(kubeconfig string) (*client, error) {
 		return nil, fmt.Errorf("create discovery client: %w", err)
 	}
 	mapper := restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disc))
-	return &client{dynamic: dyn, kube: kube, mapper: mapper, slots: make(chan struct{}, maxRequests)}, nil
+	cache := newAddonCache(dyn.Resource(addonResource).Namespace(addonNamespace))
+	return &client{dynamic: dyn, kube: kube, mapper: mapper, cache: cache, slots: make(chan struct{}, maxRequests)}, nil
 }
 
 func (c *client) startPass() { c.discovery = sync.Once{} }
@@ -247,20 +251,10 @@ func refOf(o *unstructured.Unstructured) Ref {
 	return Ref{Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind, Namespace: o.GetNamespace(), Name: o.GetName()}
 }
 
-func (c *client) addons(ctx context.Context) (map[string]Addon, error) {
-	addons := map[string]Addon{}
-	list, err := c.dynamic.Resource(addonResource).Namespace(addonNamespace).List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return nil, fmt.Errorf("list addons: %w", err)
-	}
-	for i := range list.Items {
-		a, err := addonFrom(&list.Items[i])
-		if err != nil {
-			return nil, err
-		}
-		addons[a.Name] = a
-	}
-	return addons, nil
+func (c *client) addons(ctx context.Context) (map[string]Addon, error) { return c.cache.all(ctx) }
+
+func (c *client) addonsForPruning(ctx context.Context, name string) (map[string]Addon, error) {
+	return c.cache.latest(ctx, name)
 }
 
 func (c *client) saveAddon(ctx context.Context, a Addon) error {
@@ -281,21 +275,24 @@ func (c *client) reportAddon(ctx context.Context, a Addon, message string) error
 }
 
 func (c *client) writeAddon(ctx context.Context, a Addon) (types.UID, error) {
-	resource := c.dynamic.Resource(addonResource).Namespace(addonNamespace)
-	o, err := resource.Apply(ctx, a.Name, a.object(false), metav1.ApplyOptions{FieldManager: fieldManager, Force: true})
-	if err != nil {
+	options := metav1.ApplyOptions{FieldManager: fieldManager, Force: true}
+	o, err := c.cache.resource.Apply(ctx, a.Name, a.object(false), options)
+	if c.cache.wrote(o, err); err != nil {
 		return "", fmt.Errorf("write addon %s: %w", a.Name, err)
 	}
-	if _, err := resource.ApplyStatus(ctx, a.Name, a.object(true), metav1.ApplyOptions{FieldManager: fieldManager, Force: true}); err != nil {
+	o, err = c.cache.resource.ApplyStatus(ctx, a.Name, a.object(true), options)
+	if c.cache.wrote(o, err); err != nil {
 		return "", fmt.Errorf("write status of addon %s: %w", a.Name, err)
 	}
 	return o.GetUID(), nil
 }
 
 func (c *client) deleteAddon(ctx context.Context, name string) error {
-	err := c.dynamic.Resource(addonResource).Namespace(addonNamespace).Delete(ctx, name, metav1.DeleteOptions{})
+	err := c.cache.resource.Delete(ctx, name, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
+		c.cache.close() // it may have been deleted all the same
 		return fmt.Errorf("delete addon %s: %w", name, err)
 	}
+	c.cache.removed(name)
 	return nil
 }

@@ -12,6 +12,7 @@ func Delete(ctx context.Context, kubeconfig string, names []string) (deleted []R
 	if err != nil {
 		return nil, err
 	}
+	defer c.cache.close()
 	return deleteAddons(ctx, c, names)
 }
 

@@ -78,6 +78,10 @@ func (c *fakeCluster) addons(context.Context) (map[string]Addon, error) {
 	return maps.Clone(c.stored), c.err
 }
 
+func (c *fakeCluster) addonsForPruning(ctx context.Context, _ string) (map[string]Addon, error) {
+	return c.addons(ctx)
+}
+
 func (c *fakeCluster) saveAddon(_ context.Context, a Addon) error {
 	if c.largest > 0 && len(a.Objects) > c.largest {
 		return errors.New("request is too large")

@@ -12,16 +12,16 @@ import (
 	"github.com/containerd/log"
 )
 
-// prune deletes the objects in an inventory that are not in keep and that no other Addon lists. The
-// Addons in ignore do not count: the one of the inventory and those that are deleted together with
-// it. It returns the deleted objects and those that remain in the inventory.
-func (r *Reconciler) prune(ctx context.Context, inventory, keep []Ref, ignore ...string) (pruned, remaining []Ref, err error) {
-	inventory = without(inventory, keep)
+// prune deletes the objects of an Addon that are not in keep and that no other Addon lists. The
+// Addons in ignore do not count: this one and those that are deleted together with it. It returns the
+// deleted objects and those that remain in the Addon.
+func (r *Reconciler) prune(ctx context.Context, of Addon, keep []Ref, ignore ...string) (pruned, remaining []Ref, err error) {
+	inventory := without(of.Objects, keep)
 	if len(inventory) == 0 {
 		return nil, nil, nil
 	}
 	// Another server may have listed an object since the pass started.
-	addons, err := r.cluster.addons(ctx)
+	addons, err := r.cluster.addonsForPruning(ctx, of.Name)
 	if err != nil {
 		return nil, inventory, err
 	}
@@ -103,7 +103,7 @@ func (r *Reconciler) orphan(ctx context.Context, a Addon) error {
 // deleteWithObjects deletes an Addon and its objects, which it returns. The Addons in ignore are
 // deleted together with it. The Addon is deleted last, because it lists the objects.
 func (r *Reconciler) deleteWithObjects(ctx context.Context, a Addon, ignore []string) (pruned []Ref, err error) {
-	if pruned, _, err = r.prune(ctx, a.Objects, nil, ignore...); err != nil {
+	if pruned, _, err = r.prune(ctx, a, nil, ignore...); err != nil {
 		return nil, err
 	}
 	return pruned, r.cluster.deleteAddon(ctx, a.Name)

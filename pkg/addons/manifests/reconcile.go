@@ -246,7 +246,7 @@ func (r *Reconciler) finish(ctx context.Context, t *task) error {
 		a.State = Skipped
 	case t.err == nil:
 		var remaining []Ref
-		pruned, remaining, t.err = r.prune(ctx, t.addon.Objects, applied, a.Name)
+		pruned, remaining, t.err = r.prune(ctx, t.addon, applied, a.Name)
 		a.Objects = merge(applied, remaining)
 	default:
 		a.Objects = merge(t.addon.Objects, applied)

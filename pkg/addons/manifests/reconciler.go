@@ -117,6 +117,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	defer c.cache.close()
 	c.packaged = r.server == ""
 	r.cluster = c
 	watcher, err := fsnotify.NewWatcher()
