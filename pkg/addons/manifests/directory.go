@@ -35,6 +35,7 @@ type record struct {
 // directory is the manifests directory of this server.
 type directory struct {
 	paths  config.Paths
+	hashes *hashes
 	record record
 	mounts map[string]string // mount points by subdirectory, as of the last read
 }
@@ -43,7 +44,7 @@ func (d *directory) read() ([]File, error) {
 	if err := d.load(); err != nil {
 		return nil, err
 	}
-	files, mounts, err := scan(d.paths.Manifests)
+	files, mounts, err := scan(d.paths.Manifests, d.hashes)
 	d.mounts = mounts
 	return slices.DeleteFunc(files, func(f File) bool { return isPackaged(f.Path) }), err
 }

@@ -76,7 +76,7 @@ func TestScan(t *testing.T) {
 	if err := os.Symlink("b.yaml", filepath.Join(dir, "link.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	files, _, err := scan(dir)
+	files, _, err := scan(dir, newHashes())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestScan(t *testing.T) {
 	if files[0].Hash == "" || files[0].Hash != files[2].Hash {
 		t.Errorf("hashes of equal files: %q, %q", files[0].Hash, files[2].Hash)
 	}
-	if files, _, err := scan(filepath.Join(dir, "missing")); err != nil || len(files) > 0 {
+	if files, _, err := scan(filepath.Join(dir, "missing"), newHashes()); err != nil || len(files) > 0 {
 		t.Errorf("missing directory: %v, %v", files, err)
 	}
 }

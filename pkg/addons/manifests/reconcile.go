@@ -55,7 +55,10 @@ func (r *Reconciler) reconcile(ctx context.Context, files []File) (incomplete bo
 		return true, err
 	}
 	r.cluster.startPass()
-	tasks := r.tasks(ctx, files)
+	tasks, err := r.tasks(ctx, files)
+	if err != nil {
+		return true, err
+	}
 	for _, t := range tasks {
 		if err := r.listObjects(ctx, t); err != nil {
 			t.unlisted = fmt.Errorf("%s: list %d objects in the Addon: %s", t.file.Path, len(t.docs), brief(err))
@@ -91,8 +94,8 @@ func (r *Reconciler) reconcile(ctx context.Context, files []File) (incomplete bo
 	return incomplete || remaining, err
 }
 
-// tasks returns the files that must be applied.
-func (r *Reconciler) tasks(ctx context.Context, files []File) []*task {
+// tasks returns the files that must be applied. The error is errChanged.
+func (r *Reconciler) tasks(ctx context.Context, files []File) ([]*task, error) {
 	var tasks []*task
 	r.present = map[string]bool{}
 	for _, f := range files {
@@ -104,7 +107,11 @@ func (r *Reconciler) tasks(ctx context.Context, files []File) []*task {
 		if !f.Skipped {
 			t.err = f.Err
 			if t.err == nil {
-				t.docs, t.err = Parse(f.Path, f.Data)
+				data, err := f.content()
+				if err != nil {
+					return nil, err
+				}
+				t.docs, t.err = Parse(f.Path, data)
 				t.parsed = t.err == nil
 			}
 			t.refs, t.errs = make([]Ref, len(t.docs)), make([]error, len(t.docs))
@@ -112,7 +119,7 @@ func (r *Reconciler) tasks(ctx context.Context, files []File) []*task {
 		tasks = append(tasks, t)
 	}
 	r.forgetMissing()
-	return tasks
+	return tasks, nil
 }
 
 // upToDate reports whether this content of the file was applied since kelp started, and its Addon

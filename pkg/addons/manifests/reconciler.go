@@ -70,7 +70,7 @@ var ErrNotApplied = errors.New("manifests have not been applied yet")
 // New returns a Reconciler for the manifests directory of this server. The kubeconfig must have
 // administrator rights.
 func New(cfg config.Config, kubeconfig string) *Reconciler {
-	return newReconciler(cfg, kubeconfig, cfg.Node.Name, &directory{paths: cfg.Paths()})
+	return newReconciler(cfg, kubeconfig, cfg.Node.Name, &directory{paths: cfg.Paths(), hashes: newHashes()})
 }
 
 func newReconciler(cfg config.Config, kubeconfig, server string, s source) *Reconciler {
@@ -166,6 +166,9 @@ func (r *Reconciler) readAndReconcile(ctx context.Context) (incomplete bool, err
 	files, err := r.source.read()
 	if err == nil {
 		incomplete, err = r.reconcile(ctx, files)
+	}
+	if errors.Is(err, errChanged) {
+		return true, nil // nothing was applied or pruned
 	}
 	var notReady error
 	if err != nil {

@@ -17,19 +17,31 @@ import (
 // File is a manifest.
 type File struct {
 	Path    string // relative to the manifests directory
-	Data    []byte
+	Data    []byte // of a packaged manifest
 	Hash    string // hexadecimal SHA-256 of the content
 	Skipped bool   // NAME.skip exists
 	Patched bool   // a packaged manifest with changes of an operator
 	Err     error  // why it could not be read
+
+	// load reads a file of the directory. Most do not change, and need not be in memory.
+	load func() ([]byte, error)
+}
+
+// content returns the content that has the hash, or errChanged.
+func (f File) content() ([]byte, error) {
+	if f.load != nil {
+		return f.load()
+	}
+	return f.Data, nil
 }
 
 const skipSuffix = ".skip"
 
-// scan reads all manifests in dir and its subdirectories, in alphabetical order. It also returns
+// scan finds all manifests in dir and its subdirectories, in alphabetical order. It also returns
 // the mount point of each subdirectory, "." for the mount of dir itself. A missing directory is
 // empty.
-func scan(dir string) (files []File, mounts map[string]string, err error) {
+func scan(dir string, h *hashes) (files []File, mounts map[string]string, err error) {
+	h.startScan()
 	skip := map[string]bool{}
 	mounts = map[string]string{}
 	if real, err := filepath.EvalSymlinks(dir); err == nil {
@@ -64,7 +76,7 @@ func scan(dir string) (files []File, mounts map[string]string, err error) {
 			return nil
 		}
 		if isManifest(rel) {
-			files = append(files, read(path, rel))
+			files = append(files, inspect(path, rel, h))
 		}
 		return nil
 	})
@@ -97,7 +109,7 @@ func isManifest(name string) bool {
 	return false
 }
 
-func read(path, rel string) File {
+func inspect(path, rel string, h *hashes) File {
 	f := File{Path: rel}
 	info, err := os.Stat(path)
 	switch {
@@ -114,17 +126,14 @@ func read(path, rel string) File {
 		f.Err = fmt.Errorf("%s: file has %d MiB; the maximum is %d MiB", rel, info.Size()>>20, maxFile>>20)
 		return f
 	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		f.Err = err
-		return f
+	if f.Hash, f.Err = h.of(path, info); f.Err == nil {
+		f.load = func() ([]byte, error) { return h.content(path, f.Hash, info.Size()) }
 	}
-	return newFile(rel, data)
+	return f
 }
 
 func newFile(path string, data []byte) File {
-	sum := sha256.Sum256(data)
-	return File{Path: path, Data: data, Hash: hex.EncodeToString(sum[:])}
+	return File{Path: path, Data: data, Hash: hashOf(data)}
 }
 
 var invalidInName = regexp.MustCompile(`[^a-z0-9-]+`)
