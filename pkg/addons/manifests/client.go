@@ -31,6 +31,9 @@ const (
 	fieldManager = fieldowner.Manifests
 	// maxRequests limits concurrent requests to the API server.
 	maxRequests = 8
+	// maxSending limits the sum of their sizes in bytes, unless there is only one. The API server needs
+	// many times as much memory.
+	maxSending = 1 << 20
 	// addonNamespace is the namespace of Addons.
 	addonNamespace = "kube-system"
 )
@@ -77,7 +80,6 @@ type client struct {
 	kube    kubernetes.Interface
 	mapper  *restmapper.DeferredDiscoveryRESTMapper
 	cache   *addonCache
-	slots   chan struct{} // has an element for each request in progress
 	// packaged is set if operators may change some fields of the objects.
 	packaged bool
 
@@ -101,7 +103,7 @@ func newClient(kubeconfig string) (*client, error) {
 	}
 	mapper := restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disc))
 	cache := newAddonCache(dyn.Resource(addonResource).Namespace(addonNamespace))
-	return &client{dynamic: dyn, kube: kube, mapper: mapper, cache: cache, slots: make(chan struct{}, maxRequests)}, nil
+	return &client{dynamic: dyn, kube: kube, mapper: mapper, cache: cache}, nil
 }
 
 func (c *client) startPass() { c.discovery = sync.Once{} }
@@ -144,8 +146,6 @@ func (c *client) apply(ctx context.Context, o *unstructured.Unstructured) (Ref, 
 	if err != nil {
 		return Ref{}, err
 	}
-	c.slots <- struct{}{}
-	defer func() { <-c.slots }()
 	if err := removeRemote(ctx, r, o); err != nil {
 		return refOf(o), err
 	}
@@ -236,8 +236,6 @@ func (c *client) delete(ctx context.Context, r Ref) error {
 	if err != nil {
 		return fmt.Errorf("delete %s: %w", r, err)
 	}
-	c.slots <- struct{}{}
-	defer func() { <-c.slots }()
 	policy := metav1.DeletePropagationBackground
 	err = resource.Delete(ctx, r.Name, metav1.DeleteOptions{PropagationPolicy: &policy})
 	if err != nil && !apierrors.IsNotFound(err) {

@@ -1,6 +1,7 @@
 package manifests
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -14,8 +15,20 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
-// maxFile is the maximum size of a manifest in bytes.
-const maxFile = 64 << 20
+const (
+	// maxFile is the maximum size of a manifest in bytes.
+	maxFile = 64 << 20
+	// maxObject is the maximum size of an object, see part.checkSize. The API server accepts 3 MiB.
+	maxObject = 4 << 20
+	// maxValues is the maximum number of values in an object. The parser needs up to 1 kB for each. They
+	// are estimated from lines and punctuation, so the limit does not apply up to the size anyObject,
+	// which is enough for a ConfigMap with any text.
+	maxValues, anyObject = 250_000, 5 << 18
+	// maxObjects is the number of objects at which parsing stops. No Addon can list that many.
+	maxObjects = 50_000
+	// maxProblems is the number of problems that are reported for a file.
+	maxProblems = 100
+)
 
 // Document is an object with its position in a file.
 type Document struct {
@@ -25,98 +38,109 @@ type Document struct {
 }
 
 // Parse returns all objects of a YAML or JSON manifest, including those in lists. The error
-// contains all problems, with document and line; the valid objects are returned anyway.
-func Parse(name string, data []byte) ([]Document, error) {
+// contains the problems, with document and line; the valid objects are returned anyway.
+func Parse(name string, data []byte) (docs []Document, err error) {
+	err = parseEach(name, data, func(d Document) { docs = append(docs, d) })
+	return docs, err
+}
+
+// errTooMany is the problem of a file with more than maxObjects.
+var errTooMany = fmt.Errorf("more than %d objects; split it into files of at most 10,000", maxObjects)
+
+// parseEach is Parse with a function that gets each object. Only one of them needs to be in memory.
+func parseEach(name string, data []byte, found func(Document)) error {
 	data = textfile.Decode(data)
 	if !utf8.Valid(data) {
-		return nil, fmt.Errorf("%s: not a UTF-8 text file", name)
+		return fmt.Errorf("%s: not a UTF-8 text file", name)
 	}
-	var docs []Document
-	var problems []error
-	for i, part := range split(lineEnds.Replace(string(data))) {
-		objects, err := parseDocument(part.text)
-		// As for kubectl, a value can contain anything.
-		if m := textfile.FindInYAML([]byte(part.text)); m != nil && (err != nil || !m.InValue) {
-			objects, err = nil, fmt.Errorf("line %d: %s", m.Line, m.Text)
-		}
-		if err != nil {
-			problems = append(problems, fmt.Errorf("%s: document %d, line %d: %w", name, i+1, part.line, shiftLines(err, part.line-1)))
-		}
-		for _, o := range objects {
-			docs = append(docs, Document{Object: o, Number: i + 1, Line: part.line})
+	p := &parser{name: name, found: found}
+	for document := range split(withLineFeeds(data)) {
+		p.at = Document{Number: p.at.Number + 1, Line: document.line}
+		if p.document(document); p.objects > maxObjects {
+			return fmt.Errorf("%s: %w", name, errTooMany)
 		}
 	}
-	return docs, errors.Join(problems...)
+	return joinFirst(p.problems)
 }
 
-// lineEnds converts all line ends of YAML to the one that split knows.
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
-type part struct {
-	text string
-	line int
+// joinFirst joins at most maxProblems errors, so that an Addon can contain them.
+func joinFirst(errs []error) error {
+	if more := len(errs) - maxProblems; more > 0 {
+		errs = append(errs[:maxProblems:maxProblems], fmt.Errorf("and %d more", more))
+	}
+	return errors.Join(errs...)
 }
 
-// split returns the documents of a YAML stream, without those that contain only comments.
-func split(text string) []part {
-	var parts []part
-	var current strings.Builder
-	first, blank := 0, true
-	flush := func() {
-		if !blank {
-			parts = append(parts, part{current.String(), first})
-		}
-		current.Reset()
-		first, blank = 0, true
-	}
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		trimmed := strings.TrimRight(line, "\r\n")
-		if trimmed == "---" || strings.HasPrefix(trimmed, "--- ") || strings.HasPrefix(trimmed, "---\t") {
-			flush()
-			continue
-		}
-		if content := strings.TrimSpace(trimmed); blank && content != "" && !strings.HasPrefix(content, "#") {
-			first, blank = number, false
-		}
-		if !blank {
-			current.WriteString(trimmed + "\n")
-		}
-	}
-	flush()
-	return parts
+// parser parses the documents of a file.
+type parser struct {
+	name     string
+	found    func(Document)
+	at       Document // position of the current document
+	objects  int      // valid and invalid ones
+	problems []error
 }
 
-func parseDocument(text string) ([]*unstructured.Unstructured, error) {
+// document parses a document. Of a list that is larger than an object can be, it parses each item
+// separately.
+func (p *parser) document(document part) {
+	items := 0
+	if document.checkSize() != nil {
+		document = document.splitList(func(item part) bool {
+			items++
+			o, err := item.parse()
+			p.add(o, err, fmt.Sprintf("item %d: ", items))
+			return p.objects <= maxObjects
+		})
+	}
+	o, err := document.parse()
+	if err != nil || !o.IsList() {
+		p.add(o, err, "")
+		return
+	}
+	list, err := o.ToList()
+	if err != nil {
+		p.add(nil, fmt.Errorf("read list: %w", err), "")
+		return
+	}
+	for i := range list.Items {
+		p.add(&list.Items[i], nil, fmt.Sprintf("item %d: ", items+i+1))
+	}
+}
+
+// add adds an object, or why it is invalid.
+func (p *parser) add(o *unstructured.Unstructured, err error, item string) {
+	if p.objects++; err == nil {
+		err = checkObject(o)
+	}
+	if err != nil {
+		p.problems = append(p.problems, fmt.Errorf("%s: document %d, line %d: %s%w", p.name, p.at.Number, p.at.Line, item, err))
+		return
+	}
+	p.found(Document{Object: o, Number: p.at.Number, Line: p.at.Line})
+}
+
+// parse returns the object or the list in a part. The lines in errors are those of the file.
+func (p part) parse() (*unstructured.Unstructured, error) {
+	if err := p.checkSize(); err != nil {
+		return nil, err
+	}
+	text := p.text
+	if !bytes.HasSuffix(text, []byte("\n")) { // the last line of a block scalar keeps its line end
+		text = append(bytes.Clone(text), '\n')
+	}
 	content := map[string]any{}
-	if err := yaml.UnmarshalStrict([]byte(text), &content); err != nil {
-		if strings.Contains(err.Error(), "into Go value of type map[string]interface {}") {
-			return nil, errors.New("not a Kubernetes object with apiVersion, kind and metadata")
-		}
-		return nil, err
+	err := yaml.UnmarshalStrict(text, &content)
+	// As for kubectl, a value can contain anything.
+	if m := textfile.FindInYAML(text); m != nil && (err != nil || !m.InValue) {
+		err = fmt.Errorf("line %d: %s", m.Line, m.Text)
 	}
-	o := &unstructured.Unstructured{Object: content}
-	if o.IsList() {
-		list, err := o.ToList()
-		if err != nil {
-			return nil, fmt.Errorf("read list: %w", err)
-		}
-		var objects []*unstructured.Unstructured
-		var problems []error
-		for i := range list.Items {
-			if err := checkObject(&list.Items[i]); err != nil {
-				problems = append(problems, fmt.Errorf("item %d: %w", i+1, err))
-				continue
-			}
-			objects = append(objects, &list.Items[i])
-		}
-		return objects, errors.Join(problems...)
+	switch {
+	case err == nil:
+		return &unstructured.Unstructured{Object: content}, nil
+	case strings.Contains(err.Error(), "into Go value of type map[string]interface {}"):
+		return nil, errors.New("not a Kubernetes object with apiVersion, kind and metadata")
 	}
-	if err := checkObject(o); err != nil {
-		return nil, err
-	}
-	return []*unstructured.Unstructured{o}, nil
+	return nil, shiftLines(err, p.line-1)
 }
 
 // checkObject returns an error for objects that cannot be applied repeatedly.

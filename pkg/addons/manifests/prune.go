@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sync/errgroup"
 )
 
 // prune deletes the objects of an Addon that are not in keep and that no other Addon lists. The
@@ -118,13 +118,17 @@ func (r *Reconciler) deleteAll(ctx context.Context, refs []Ref) error {
 	return errors.Join(errs...)
 }
 
-// inParallel calls do for each index and joins the errors in order.
+// inParallel calls do for each index, at most maxRequests at a time, and joins the errors in order.
 func inParallel(indices []int, do func(i int) error) error {
 	errs := make([]error, len(indices))
-	var all sync.WaitGroup
+	var all errgroup.Group
+	all.SetLimit(maxRequests)
 	for n, i := range indices {
-		all.Go(func() { errs[n] = do(i) })
+		all.Go(func() error {
+			errs[n] = do(i)
+			return nil
+		})
 	}
-	all.Wait()
+	_ = all.Wait() // it has no errors
 	return errors.Join(errs...)
 }

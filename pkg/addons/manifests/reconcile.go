@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
@@ -16,7 +17,7 @@ import (
 type task struct {
 	file  File
 	addon Addon // its objects are pruned if the file no longer contains them
-	docs  []Document
+	docs  []entry
 	refs  []Ref   // objects that were applied, by index of docs
 	errs  []error // by index of docs
 	err   error   // all errors of the file
@@ -36,7 +37,7 @@ type task struct {
 func (t *task) objects() []Ref {
 	refs := make([]Ref, len(t.docs))
 	for i, doc := range t.docs {
-		refs[i] = refOf(doc.Object)
+		refs[i] = doc.ref
 	}
 	return refs
 }
@@ -111,7 +112,7 @@ func (r *Reconciler) tasks(ctx context.Context, files []File) ([]*task, error) {
 				if err != nil {
 					return nil, err
 				}
-				t.docs, t.err = Parse(f.Path, data)
+				t.docs, t.err = entriesOf(f.Path, data)
 				t.parsed = t.err == nil
 			}
 			t.refs, t.errs = make([]Ref, len(t.docs)), make([]error, len(t.docs))
@@ -143,10 +144,10 @@ func (r *Reconciler) addonOf(path string) Addon {
 // listObjects adds the objects of the file to its Addon before they are created.
 func (r *Reconciler) listObjects(ctx context.Context, t *task) error {
 	var objects []Ref
-	for _, doc := range t.docs {
+	for i, doc := range t.docs {
 		// An object whose kind is not defined yet is applied in a later pass.
-		if ref, err := r.cluster.resolve(doc.Object); err == nil {
-			objects = append(objects, ref)
+		if ref, err := r.cluster.resolve(doc.ref.stub()); err == nil {
+			t.docs[i].ref, objects = ref, append(objects, ref)
 		}
 	}
 	a, listed := t.addon, r.known[t.addon.Name].Objects
@@ -203,40 +204,53 @@ func (r *Reconciler) applyAll(ctx context.Context, tasks []*task) {
 		}
 		for i, doc := range t.docs {
 			items = append(items, item{t, i})
-			refs = append(refs, refOf(doc.Object))
+			refs = append(refs, doc.ref)
 		}
 	}
+	sending := semaphore.NewWeighted(maxSending)
 	for _, group := range inPhases(refs, false) {
 		_ = inParallel(group, func(i int) error { // errors belong to the files
 			t, n := items[i].task, items[i].doc
-			doc := t.docs[n]
-			if r.expired(ctx, t, doc.Object) {
-				t.refs[n] = refOf(doc.Object)
-				return nil
-			}
-			ref, err := r.cluster.apply(ctx, doc.Object)
-			if err != nil {
-				t.errs[n] = fmt.Errorf("%s: document %d, line %d: %s: %s", t.file.Path, doc.Number, doc.Line, refOf(doc.Object), brief(err))
-				causes[t][n] = err
-				return nil
-			}
-			t.refs[n] = ref
+			size := min(int64(len(t.docs[n].text)), maxSending)
+			_ = sending.Acquire(context.WithoutCancel(ctx), size) // fails only if its context is done
+			defer sending.Release(size)
+			causes[t][n] = r.apply(ctx, t, n)
 			return nil
 		})
 	}
 	for _, t := range tasks {
-		t.err = errors.Join(append([]error{t.err}, t.errs...)...)
+		t.err = errors.Join(t.err, joinFirst(slices.DeleteFunc(t.errs, func(err error) bool { return err == nil })))
 		t.classify(causes[t])
 		r.rememberJobs(t)
 	}
+}
+
+// apply applies an object of a file, and records the result in the task.
+func (r *Reconciler) apply(ctx context.Context, t *task, n int) error {
+	doc := &t.docs[n]
+	o, err := doc.object()
+	if err == nil && !r.expired(ctx, t, o) {
+		_, err = r.cluster.apply(ctx, o)
+		doc.ref = refOf(o) // it has its namespace now, if its kind was defined in this pass
+	}
+	if err != nil {
+		t.errs[n] = fmt.Errorf("%s: document %d, line %d: %s: %s", t.file.Path, doc.number, doc.line, doc.ref, brief(err))
+		return err
+	}
+	t.refs[n] = doc.ref
+	return nil
 }
 
 // rejects reports whether the API server rejects an object of a patched manifest. Then none of its
 // objects is applied. It sets the errors of the objects, by index of docs.
 func (r *Reconciler) rejects(ctx context.Context, t *task, causes []error) bool {
 	for i, doc := range t.docs {
-		if causes[i] = r.cluster.check(ctx, doc.Object); causes[i] != nil {
-			t.errs[i] = fmt.Errorf("%s: %s with the patch in the ConfigMap %s: %s", t.file.Path, refOf(doc.Object), patchesName, brief(causes[i]))
+		o, err := doc.object()
+		if err == nil {
+			err = r.cluster.check(ctx, o)
+		}
+		if causes[i] = err; err != nil {
+			t.errs[i] = fmt.Errorf("%s: %s with the patch in the ConfigMap %s: %s", t.file.Path, doc.ref, patchesName, brief(err))
 		}
 	}
 	return errors.Join(causes...) != nil

@@ -36,7 +36,7 @@ func (t *task) classify(causes []error) {
 		case err == nil:
 		case errors.As(err, &r):
 			t.deleting = false
-			t.rejected[refOf(t.docs[i].Object)] = r.version
+			t.rejected[t.docs[i].ref] = r.version
 		case errors.Is(err, errDeleting):
 			t.final = false
 		default:
