@@ -120,6 +120,17 @@ func (c *cluster) lead(t *testing.T, settings config.ACME) (stop func()) {
 	}
 }
 
+// stored returns the certificates in Secrets, by host name.
+func stored(secrets []*corev1.Secret) map[string]certificate {
+	found := map[string]certificate{}
+	for _, secret := range secrets {
+		if c, ok := certificateIn(secret); ok {
+			found[c.Host] = c
+		}
+	}
+	return found
+}
+
 // await waits until the certificate of a host name fulfills a condition, and returns it.
 func (c *cluster) await(t *testing.T, host, what string, ok func(certificate) bool) certificate {
 	t.Helper()

@@ -10,7 +10,6 @@ import (
 
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
-	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 
@@ -36,15 +35,18 @@ type Controller struct {
 
 	client  kubernetes.Interface
 	objects metadata.Interface
-	secrets corelisters.SecretNamespaceLister // of the gateway pods, without keys
+	catalog *catalog
 	solver  *solver
 
 	publishing sync.Mutex // held from reading the stored certificates until the new ones are stored
 
+	checked check // belongs to the loop that publishes certificates
+
 	// The remaining fields belong to the loop that orders certificates.
 
 	renewals map[string]renewInfo // by host name
-	result   change               // of the last order, nil if it is stored
+	pending  map[string]bool      // host names that may need a request before the next check of all
+	result   *change              // of the last order, nil if it is stored
 }
 
 // New returns a Controller that is not running. The kubeconfig is that of kelp, which has
@@ -95,24 +97,33 @@ func (c *Controller) Run(ctx context.Context) error {
 func (c *Controller) run(ctx context.Context) error {
 	defer c.ready.Store(false)
 	defer c.message.Store(nil)
-	c.solver, c.renewals, c.result = newSolver(c.client), map[string]renewInfo{}, nil
+	c.reset()
 	factory := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithNamespace(routing.Namespace), informers.WithTransform(trim))
-	secrets := factory.Core().V1().Secrets()
-	c.secrets = secrets.Lister().Secrets(routing.Namespace)
-	if _, err := secrets.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(any) { c.changed.Send() },
-		UpdateFunc: func(any, any) { c.changed.Send() },
-		DeleteFunc: func(any) { c.changed.Send() },
-	}); err != nil {
+	handler, err := factory.Core().V1().Secrets().Informer().AddEventHandler(c.catalog.handler(c.changed.Send))
+	if err != nil {
 		return fmt.Errorf("watch for changes: %w", err)
 	}
 	factory.StartWithContext(ctx)
 	defer factory.Shutdown()
-	factory.WaitForCacheSync(ctx.Done())
+	if !cache.WaitForCacheSync(ctx.Done(), handler.HasSynced) {
+		return nil // ctx is done
+	}
 	c.ready.Store(true)
 	var orders sync.WaitGroup
 	orders.Go(func() { c.due.Loop(ctx, 0, c.order) })
 	c.changed.Loop(ctx, batchPeriod, c.update)
 	orders.Wait()
 	return nil
+}
+
+// reset forgets the state of the last run.
+func (c *Controller) reset() {
+	c.catalog, c.solver, c.checked = newCatalog(), newSolver(c.client), check{}
+	c.renewals, c.pending, c.result = map[string]renewInfo{}, map[string]bool{}, nil
+}
+
+// now returns a view without host names.
+func (c *Controller) now() view {
+	settings, _, _ := c.settings.Peek()
+	return view{now: time.Now(), acme: settings}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/x509"
-	"fmt"
 	"slices"
 	"time"
 
@@ -28,7 +27,7 @@ const (
 	localRetry = time.Minute
 )
 
-// view is the state from which the certificates and orders follow.
+// view is the state from which the certificates and orders of some host names follow.
 type view struct {
 	now    time.Time
 	hosts  []host
@@ -155,21 +154,6 @@ func (o order) failed(server, reason string, now, notBefore time.Time) *Failure 
 	}
 	pause := min(firstRetry<<min(count-1, 10), lastRetry)
 	return &Failure{Server: server, Count: count, Reason: reason, Retry: later(now.Add(pause), notBefore).UTC().Truncate(time.Second)}
-}
-
-// message describes failed orders for kelp status, or is nil if there are none.
-func (v view) message() *string {
-	var failed []certificate
-	for _, h := range v.hosts {
-		if c := v.stored[h.name]; c.Failure != nil {
-			failed = append(failed, c)
-		}
-	}
-	if len(failed) == 0 {
-		return nil
-	}
-	text := fmt.Sprintf("no ACME certificate for %d of %d host names, such as %s: %s", len(failed), len(v.hosts), failed[0].Host, failed[0].Failure.Reason)
-	return &text
 }
 
 func later(a, b time.Time) time.Time {

@@ -1,7 +1,6 @@
 package certificates
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -157,17 +156,5 @@ func TestFailedOrdersBackOff(t *testing.T) {
 	}
 	if f := o.failed("https://other.example.com", "", noon, time.Time{}); f.Count != 1 {
 		t.Errorf("failures of another server count: %+v", f)
-	}
-}
-
-func TestMessageNamesFailedOrder(t *testing.T) {
-	t.Parallel()
-	v := view{hosts: []host{{name: app}, {name: "b.example.com"}}, stored: map[string]certificate{app: {Status: Status{Host: app, Failure: &Failure{Reason: "no such host"}}}}}
-	if text := v.message(); text == nil || !strings.Contains(*text, "1 of 2 host names, such as app.example.com: no such host") {
-		t.Errorf("got %v", text)
-	}
-	v.stored = nil
-	if text := v.message(); text != nil {
-		t.Errorf("got %q without a failure", *text)
 	}
 }

@@ -8,4 +8,7 @@
 // The certificates are Secrets in the namespace of the gateway pods, together with the state of the
 // last order. So a restart or another leader continues where the last one stopped. Keys that the pods
 // do not need are in kube-system.
+//
+// A change of a Secret leads to decisions about only the host names that it can affect, see index.
+// Once a minute all of them are checked for their age, without decoding anything again.
 package certificates

@@ -3,11 +3,11 @@ package certificates
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/containerd/log"
-
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // order stores the result of the last order, and places the next one if it is due. It returns when to
@@ -25,11 +25,7 @@ func (c *Controller) step(ctx context.Context) (again time.Duration, err error) 
 	if err := c.store(ctx); err != nil {
 		return 0, err
 	}
-	v, err := c.view()
-	if err != nil {
-		return 0, err
-	}
-	v.suggested = c.suggested(v)
+	v := c.pendingView()
 	next, found := v.nextOrder()
 	if !found {
 		return 0, nil
@@ -42,15 +38,16 @@ func (c *Controller) step(ctx context.Context) (again time.Duration, err error) 
 	} else if err != nil {
 		return 0, err
 	}
-	// The cache may be outdated, for example if another server has just ordered the certificate.
-	current, err := secretsOf(ctx, c.client, names.GatewayCertificates)
-	if err != nil {
-		return 0, err
-	}
-	v.stored = stored(current)
-	v.suggested = c.suggested(v)
-	if next, found = v.nextOrder(); !found || next.at.After(v.now) {
-		return retryInterval, nil
+	// The catalog may be outdated, for example if another server has just ordered the certificate.
+	for read := map[string]bool{}; !read[next.host.name]; {
+		read[next.host.name] = true
+		if _, err := c.refresh(ctx, v, next.host.name); err != nil {
+			return 0, err
+		}
+		v.suggested = c.suggested(v)
+		if next, found = v.nextOrder(); !found || next.at.After(v.now) {
+			return retryInterval, nil
+		}
 	}
 	c.result = c.place(ctx, v, next)
 	return time.Millisecond, c.store(ctx)
@@ -61,15 +58,38 @@ func (c *Controller) store(ctx context.Context) error {
 	if c.result == nil {
 		return nil
 	}
-	err := c.publish(ctx, c.result)
-	if err == nil {
+	c.publishing.Lock()
+	defer c.publishing.Unlock()
+	v := c.now()
+	ca, err := c.loadCA(ctx, v.now)
+	if err != nil {
+		return err
+	}
+	v.ca = leafOf(ca.Cert)
+	if err = c.publish(ctx, v, ca, *c.result); err == nil {
 		c.result = nil
 	}
 	return err
 }
 
+// pendingView returns a view of the host names that have changed or failed, or that need a request to
+// the ACME server soon. The check of all host names returns the others in time.
+func (c *Controller) pendingView() view {
+	c.catalog.toOrder(c.pending)
+	v := c.catalog.view(c.now(), slices.Sorted(maps.Keys(c.pending))...)
+	v.suggested, c.pending = c.suggested(v), map[string]bool{}
+	soon := v.now.Add(2 * resyncInterval)
+	for _, h := range v.hosts {
+		cert := v.stored[h.name]
+		if at, asks := c.askTime(v, h); v.orders(h) && v.orderTime(cert).Before(soon) || asks && at.Before(soon) {
+			c.pending[h.name] = true
+		}
+	}
+	return v
+}
+
 // place orders a certificate, and returns the result.
-func (c *Controller) place(ctx context.Context, v view, o order) change {
+func (c *Controller) place(ctx context.Context, v view, o order) *change {
 	server, err := newServer(v.acme, c.client, c.solver)
 	var obtained certificate
 	if err == nil {
@@ -80,7 +100,7 @@ func (c *Controller) place(ctx context.Context, v view, o order) change {
 	case err == nil:
 		log.G(ctx).WithField("name", host).Info("obtained certificate")
 		c.record(ctx, o.host.object, "CertificateIssued", "obtained a certificate for "+host+" from "+v.acme.Server)
-		return func(stored map[string]certificate) { stored[host] = obtained }
+		return &change{host: host, obtained: &obtained}
 	case ctx.Err() != nil:
 		return nil
 	}
@@ -90,9 +110,5 @@ func (c *Controller) place(ctx context.Context, v view, o order) change {
 	}
 	log.G(ctx).WithField("name", host).WithField("reason", failure.Reason).WithField("retry", time.Until(failure.Retry).Round(time.Second)).Warn("failed to obtain certificate")
 	c.record(ctx, o.host.object, reasonFailed, "failed to obtain a certificate for "+host+": "+failure.Reason)
-	return func(stored map[string]certificate) {
-		changed := stored[host]
-		changed.Host, changed.Failure = host, failure
-		stored[host] = changed
-	}
+	return &change{host: host, failure: failure}
 }

@@ -1,8 +1,9 @@
 package certificates
 
 import (
+	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -14,13 +15,12 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 const (
-	// caSecret is the Secret in kube-system with the internal CA. Users can replace its content.
-	caSecret = "gateway-ca"
 	// resyncInterval is the time after which certificates are checked for their age and for a new
 	// internal CA.
 	resyncInterval = time.Minute
@@ -30,46 +30,92 @@ const (
 
 // update publishes the certificates that the host names need now.
 func (c *Controller) update(ctx context.Context) (again time.Duration) {
-	err := c.publish(ctx, nil)
+	err := c.publishAffected(ctx)
 	c.due.Send()
 	if err == nil || ctx.Err() != nil || documents.NotDeployed(err) {
-		return resyncInterval
+		return max(time.Until(c.checked.at.Add(resyncInterval)), batchPeriod)
 	}
 	log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to publish certificates")
 	return retryInterval
 }
 
-// change changes the stored certificates, which it gets by host name.
-type change func(map[string]certificate)
+// check describes the last check of all host names.
+type check struct {
+	at   time.Time
+	acme config.ACME
+	ca   []byte // PEM
+}
 
-// publish applies a change, which may be nil, and stores the certificates that the host names need.
-func (c *Controller) publish(ctx context.Context, apply change) error {
+// publishAffected publishes the certificates of the host names that changes have affected. It checks
+// all of them after resyncInterval, and if the settings or the internal CA have changed.
+func (c *Controller) publishAffected(ctx context.Context) error {
 	c.publishing.Lock()
 	defer c.publishing.Unlock()
-	v, err := c.view()
-	if err != nil {
-		return err
+	v := c.now()
+	all := v.now.Sub(c.checked.at) >= resyncInterval || v.acme != c.checked.acme
+	if all {
+		c.checked.at, c.checked.acme = v.now, v.acme
 	}
-	c.message.Store(v.message())
-	if len(v.hosts)+len(v.stored) == 0 {
-		return nil
+	hosts, strays := c.catalog.affected(v.now, all)
+	c.message.Store(c.catalog.message())
+	first := c.deleteStrays(ctx, strays)
+	if len(hosts) == 0 {
+		return first
 	}
 	ca, err := c.loadCA(ctx, v.now)
 	if err != nil {
+		c.catalog.retry(hosts...)
 		return err
 	}
-	v.ca = leafOf(ca.Cert)
-	if _, changed := v.certificates(); !changed && apply == nil {
-		return nil
+	if !bytes.Equal(ca.Cert, c.checked.ca) {
+		hosts, _ = c.catalog.affected(v.now, true)
 	}
-	// The cache lacks keys and may be outdated.
-	current, err := secretsOf(ctx, c.client, names.GatewayCertificates)
+	v.ca, c.checked.ca = leafOf(ca.Cert), ca.Cert
+	for _, host := range hosts {
+		if _, changed := c.catalog.view(v, host).certificates(); !changed {
+			continue
+		}
+		if err := c.publish(ctx, v, ca, change{host: host}); err != nil {
+			c.catalog.retry(host)
+			first = cmp.Or(first, err)
+		}
+	}
+	return first
+}
+
+// deleteStrays deletes Secrets, unless they have changed since these resource versions.
+func (c *Controller) deleteStrays(ctx context.Context, strays map[string]string) error {
+	for name, version := range strays {
+		err := c.client.CoreV1().Secrets(routing.Namespace).Delete(ctx, name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &version}})
+		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+			return fmt.Errorf("delete secret %s/%s: %w", routing.Namespace, name, err)
+		}
+	}
+	return nil
+}
+
+// change is a change of the certificate for a host name.
+type change struct {
+	host     string
+	obtained *certificate // replaces the certificate, unless it is nil
+	failure  *Failure     // replaces its failure, unless it is nil
+}
+
+// publish applies a change, and stores the certificate that its host name needs. The caller must hold
+// c.publishing.
+func (c *Controller) publish(ctx context.Context, v view, ca pki.Pair, with change) error {
+	v = c.catalog.view(v, with.host)
+	current, err := c.refresh(ctx, v, with.host)
 	if err != nil {
 		return err
 	}
-	v.stored = stored(current)
-	if apply != nil {
-		apply(v.stored)
+	if with.obtained != nil {
+		v.stored[with.host] = *with.obtained
+	}
+	if with.failure != nil {
+		cert := v.stored[with.host]
+		cert.Host, cert.Failure = with.host, with.failure
+		v.stored[with.host] = cert
 	}
 	set := &documents.Set{Source: names.GatewayCertificates}
 	next, _ := v.certificates()
@@ -77,7 +123,7 @@ func (c *Controller) publish(ctx context.Context, apply change) error {
 		if cert.leaf == nil {
 			if cert.Pair, err = ca.IssueServing(v.now, internalValidity, host); err != nil {
 				log.G(ctx).WithError(err).WithField("name", host).Warn("failed to issue certificate")
-				continue // others need theirs
+				continue // a retry cannot help
 			}
 		}
 		data, err := cert.data()
@@ -89,33 +135,21 @@ func (c *Controller) publish(ctx context.Context, apply change) error {
 	return documents.Publish(ctx, c.client.CoreV1().Secrets(routing.Namespace), current, set)
 }
 
-// loadCA returns the internal CA. It creates the CA if there is none, or if the one that kelp created
-// has expired.
-func (c *Controller) loadCA(ctx context.Context, now time.Time) (pki.Pair, error) {
-	secrets := c.client.CoreV1().Secrets(metav1.NamespaceSystem)
-	secret, err := secrets.Get(ctx, caSecret, metav1.GetOptions{})
-	if err == nil {
-		pair := pki.Pair{Cert: secret.Data[corev1.TLSCertKey], Key: secret.Data[corev1.TLSPrivateKeyKey]}
-		if leaf := leafOf(pair.Cert); leaf == nil || !leaf.IsCA || now.After(leaf.NotAfter) {
-			return pair, errors.New("secret kube-system/" + caSecret + " contains no valid CA; replace it, or delete it to create another one")
-		}
-		return pair, nil
+// refresh replaces the certificate for a host name in a view with that of the API server: the catalog
+// lacks keys and may be outdated. It returns the Secret, if there is one.
+func (c *Controller) refresh(ctx context.Context, v view, host string) ([]*corev1.Secret, error) {
+	delete(v.stored, host)
+	secret, err := c.client.CoreV1().Secrets(routing.Namespace).Get(ctx, secretOf(host), metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil, nil
 	}
-	if !apierrors.IsNotFound(err) {
-		return pki.Pair{}, fmt.Errorf("read internal CA: %w", err)
-	}
-	pair, err := pki.NewCA("kelp-gateway", now)
 	if err != nil {
-		return pair, fmt.Errorf("create internal CA: %w", err)
+		return nil, fmt.Errorf("read certificate for %s: %w", host, err)
 	}
-	if _, err := secrets.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: caSecret}, Type: corev1.SecretTypeTLS,
-		Data: map[string][]byte{corev1.TLSCertKey: pair.Cert, corev1.TLSPrivateKeyKey: pair.Key},
-	}, metav1.CreateOptions{}); err != nil {
-		return pair, fmt.Errorf("store internal CA: %w", err)
+	if cert, ok := certificateIn(secret); ok && cert.Host == host {
+		v.stored[host] = cert
 	}
-	log.G(ctx).Info("created internal CA for websites")
-	return pair, nil
+	return []*corev1.Secret{secret}, nil
 }
 
 // secretsOf reads the Secrets that a source has published.

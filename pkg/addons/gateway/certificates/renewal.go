@@ -27,8 +27,8 @@ type renewInfo struct {
 // suggested returns the recommended times for the stored certificates, by host name.
 func (c *Controller) suggested(v view) map[string]time.Time {
 	times := map[string]time.Time{}
-	for host, info := range c.renewals {
-		if leaf := v.stored[host].leaf; leaf != nil && leaf.SerialNumber.String() == info.serial && info.HasWindow() {
+	for host, cert := range v.stored {
+		if info, asked := c.renewals[host]; asked && cert.leaf != nil && cert.leaf.SerialNumber.String() == info.serial && info.HasWindow() {
 			times[host] = info.SelectedTime
 		}
 	}
@@ -40,15 +40,16 @@ func (c *Controller) suggested(v view) map[string]time.Time {
 func (c *Controller) askRenewal(ctx context.Context, v view) (again time.Duration) {
 	again = askInterval
 	for _, h := range v.hosts {
+		at, asks := c.askTime(v, h)
+		if !asks {
+			continue
+		}
+		if at.After(v.now) {
+			again = min(again, at.Sub(v.now))
+			continue
+		}
 		cert := v.stored[h.name]
-		if !v.orders(h) || cert.leaf == nil || cert.Server != v.acme.Server {
-			continue
-		}
 		last, serial := c.renewals[h.name], cert.leaf.SerialNumber.String()
-		if wait := last.next.Sub(v.now); last.serial == serial && wait > 0 {
-			again = min(again, wait)
-			continue
-		}
 		info := renewInfo{serial: serial, next: v.now.Add(askInterval)}
 		if err := c.ask(ctx, v, cert, &info); err != nil && !errors.Is(err, acme.ErrUnsupported) {
 			log.G(ctx).WithError(err).WithField("name", h.name).Debug("failed to get ACME renewal information")
@@ -60,6 +61,19 @@ func (c *Controller) askRenewal(ctx context.Context, v view) (again time.Duratio
 		return time.Millisecond
 	}
 	return again
+}
+
+// askTime returns when to ask for the renewal of a host name's certificate, and false if it is not from
+// the ACME server.
+func (c *Controller) askTime(v view, h host) (at time.Time, asks bool) {
+	cert := v.stored[h.name]
+	if cert.leaf == nil || cert.Server != v.acme.Server || !v.orders(h) {
+		return time.Time{}, false
+	}
+	if last := c.renewals[h.name]; last.serial == cert.leaf.SerialNumber.String() {
+		at = last.next
+	}
+	return at, true
 }
 
 func (c *Controller) ask(ctx context.Context, v view, cert certificate, info *renewInfo) error {

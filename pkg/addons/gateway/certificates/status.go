@@ -8,8 +8,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // statusKey is the key of the Status in the Secret of a certificate.
@@ -48,17 +50,20 @@ func StatusOf(secret *corev1.Secret) (s Status, ok bool) {
 	return s, ok
 }
 
-// stored returns the certificates in Secrets, by host name.
-func stored(secrets []*corev1.Secret) map[string]certificate {
-	found := map[string]certificate{}
-	for _, secret := range secrets {
-		if status, ok := StatusOf(secret); ok {
-			c := certificate{Status: status, Pair: pki.Pair{Cert: secret.Data[corev1.TLSCertKey], Key: secret.Data[corev1.TLSPrivateKeyKey]}}
-			c.leaf = leafOf(c.Cert)
-			found[status.Host] = c
-		}
+// certificateIn returns the certificate in a Secret. It reports false for Secrets that contain something
+// else.
+func certificateIn(secret *corev1.Secret) (certificate, bool) {
+	status, ok := StatusOf(secret)
+	if !ok {
+		return certificate{}, false
 	}
-	return found
+	pair := pki.Pair{Cert: secret.Data[corev1.TLSCertKey], Key: secret.Data[corev1.TLSPrivateKeyKey]}
+	return certificate{Status: status, Pair: pair, leaf: leafOf(pair.Cert)}, true
+}
+
+// secretOf returns the name of the Secret with the certificate for a host name.
+func secretOf(host string) string {
+	return documents.NameOf(names.GatewayCertificates, routing.KindAutomaticCertificate, host)
 }
 
 // leafOf returns the first certificate of a chain in PEM, or nil if it is invalid.

@@ -44,7 +44,7 @@ func (s *Set) AddRoute(r routing.Route, part ...string) error {
 
 // AddReport adds the problems of an object to the Secret of its route, which AddRoute has added.
 func (s *Set) AddReport(r routing.Report) {
-	secret := s.secrets[s.nameOf(routing.KindRoute, r.Kind, r.Namespace, r.Name)]
+	secret := s.secrets[NameOf(s.Source, routing.KindRoute, r.Kind, r.Namespace, r.Name)]
 	if text, err := json.Marshal(r); err == nil && secret != nil && len(r.Problems) > 0 {
 		secret.Data[routing.ReportKey] = text
 	}
@@ -83,13 +83,14 @@ func (s *Set) addJSON(kind string, document any, identity ...string) error {
 	return nil
 }
 
-func (s *Set) nameOf(kind string, identity ...string) string {
-	hash := sha256.Sum256([]byte(s.Source + "\x00" + strings.Join(identity, "\x00")))
+// NameOf returns the name of the Secret of a document.
+func NameOf(source, kind string, identity ...string) string {
+	hash := sha256.Sum256([]byte(source + "\x00" + strings.Join(identity, "\x00")))
 	return kind + "-" + hex.EncodeToString(hash[:10])
 }
 
 func (s *Set) add(kind string, data map[string][]byte, identity ...string) string {
-	name := s.nameOf(kind, identity...)
+	name := NameOf(s.Source, kind, identity...)
 	if s.secrets == nil {
 		s.secrets = map[string]*corev1.Secret{}
 	}
