@@ -22,7 +22,8 @@ type documents struct {
 	changed wakeup.Signal
 
 	mu           sync.Mutex
-	complete     bool // all documents have been received
+	complete     bool            // all documents have been received
+	unbuilt      map[string]bool // names that have changed since the last snapshot
 	listeners    map[string]*routing.Listener
 	routes       map[string]*routing.Route
 	challenges   map[string]*routing.Challenge
@@ -32,7 +33,7 @@ type documents struct {
 
 func newDocuments(ctx context.Context) *documents {
 	return &documents{
-		ctx: ctx, changed: wakeup.New(), listeners: map[string]*routing.Listener{}, routes: map[string]*routing.Route{},
+		ctx: ctx, changed: wakeup.New(), unbuilt: map[string]bool{}, listeners: map[string]*routing.Listener{}, routes: map[string]*routing.Route{},
 		challenges: map[string]*routing.Challenge{}, certificates: map[string]*tls.Certificate{}, automatic: map[string]*tls.Certificate{},
 	}
 }
@@ -85,6 +86,7 @@ func (d *documents) names() []string {
 }
 
 func (d *documents) remove(name string) {
+	d.unbuilt[name] = true
 	delete(d.listeners, name)
 	delete(d.routes, name)
 	delete(d.challenges, name)
@@ -94,6 +96,7 @@ func (d *documents) remove(name string) {
 
 // apply stores a document. If it is invalid, its last valid version stays in use.
 func (d *documents) apply(s *corev1.Secret) {
+	d.unbuilt[s.Name] = true
 	var err error
 	switch s.Labels[routing.Label] {
 	case routing.KindListener:

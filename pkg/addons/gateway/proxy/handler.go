@@ -57,7 +57,7 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rule.Respond(recorder, status)
 		return
 	}
-	recorder.SetRoute(s.metrics[m.Route])
+	recorder.SetRoute(m.Route.Metrics)
 	if p.accessLog != nil {
 		r = r.WithContext(backend.ReportEndpoint(r.Context(), &recorder.Endpoint))
 	}

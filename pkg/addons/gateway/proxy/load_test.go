@@ -215,7 +215,7 @@ func TestShutdownDropsNoRequests(t *testing.T) {
 	}))
 	f.route("slow", prefix("/slow", "slow"))
 	f.eventually("the slow route is served", func() error {
-		if n := len(f.current.Load().metrics); n < 2 {
+		if n := f.current.Load().routes; n < 2 {
 			return fmt.Errorf("there are %d routes", n)
 		}
 		return nil

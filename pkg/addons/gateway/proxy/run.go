@@ -19,7 +19,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/certificate"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/rule"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/source"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/telemetry"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
@@ -137,7 +136,7 @@ func newGateway(ctx context.Context, o Options) (*gateway, error) {
 	documents, services := newDocuments(ctx), backend.NewServices()
 	g := &gateway{
 		documents: documents, endpoints: &endpoints{Services: services, changed: documents.changed}, ports: map[int32]*port{},
-		builder: &builder{services: services, clients: clients, mirrors: rule.NewMirrors(), metrics: telemetry.NewMetrics(), fallback: fallback},
+		builder: newBuilder(services, clients, fallback),
 	}
 	g.host, g.metrics, g.trusted, g.balancers = o.Host, g.builder.metrics, o.TrustedProxies, o.ProxyProtocol
 	if o.AccessLog != nil {

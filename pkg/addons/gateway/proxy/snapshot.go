@@ -3,136 +3,133 @@ package proxy
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
-	"github.com/containerd/log"
-
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/backend"
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/certificate"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/rule"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/table"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/telemetry"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/multimap"
 )
 
 // snapshot is what the gateway serves at one time. It does not change.
 type snapshot struct {
 	table      *table.Table
-	metrics    map[*table.Route]*telemetry.Route
+	routes     int               // their number
 	challenges map[string]string // responses by host and path
-	tls        *tlsState
+	tls        tlsState
 	altSvc     map[int32][]string // headers that announce HTTP/3, by port
 }
 
-// builder creates snapshots. It compiles only routes that have changed.
+// builder creates snapshots. It computes only what the changed documents affect. Its strings are the
+// names of their Secrets, unless noted.
 type builder struct {
 	services *backend.Services
 	clients  *backend.Clients
 	mirrors  *rule.Mirrors
 	metrics  *telemetry.Metrics
-	compiled map[*routing.Route]*compiledRoute
-	fallback *tls.Certificate
+
+	table *table.Builder
+	// listeners are those of the table. They lack their certificates: that of Ingresses has those of
+	// all of them, and a new one must not affect all hosts.
+	listeners  map[string]*routing.Listener
+	routes     map[string]*compiledRoute
+	presenting multimap.Map[string, string] // routes by the certificates that they present to backends
+	labels     map[string]int               // number of routes, by their name in metrics
+	ports      map[backend.Port]int         // number of routes
+	automatic  certificate.Set
+	provided   map[string]bool // certificates that listeners can have
+	tls        tlsState        // of the last snapshot
 }
 
-// compiledRoute is a route with the certificates that it uses for backends.
-type compiledRoute struct {
-	*table.Route
-	certificates map[string]*tls.Certificate
-	invalid      bool
+func newBuilder(services *backend.Services, clients *backend.Clients, fallback *tls.Certificate) *builder {
+	return &builder{
+		services: services, clients: clients, mirrors: rule.NewMirrors(), metrics: telemetry.NewMetrics(), table: table.NewBuilder(nil),
+		listeners: map[string]*routing.Listener{}, routes: map[string]*compiledRoute{}, presenting: multimap.Map[string, string]{},
+		labels: map[string]int{}, ports: map[backend.Port]int{}, provided: map[string]bool{}, tls: tlsState{fallback: fallback},
+	}
 }
 
 // build returns the snapshot for the current documents.
 func (b *builder) build(ctx context.Context, d *documents) *snapshot {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	s := &snapshot{metrics: map[*table.Route]*telemetry.Route{}, challenges: map[string]string{}}
+	listeners := b.updateListeners(d)
+	b.updateCertificates(d, listeners)
+	b.updateRoutes(ctx, d)
+	d.unbuilt = map[string]bool{}
+	s := &snapshot{table: b.table.Table(), routes: len(b.routes), tls: b.tls, challenges: map[string]string{}, altSvc: map[int32][]string{}}
 	for _, c := range d.challenges {
 		s.challenges[c.Host+c.Path] = c.Response
 	}
-	compiled, names, used, invalid := map[*routing.Route]*compiledRoute{}, map[string]bool{}, map[backend.Port]bool{}, 0
-	var routes []*table.Route
-	for _, name := range slices.Sorted(maps.Keys(d.routes)) {
-		document := d.routes[name]
-		c := b.compiled[document]
-		if c == nil || !c.current(d.certificates) {
-			c = b.compile(ctx, document, d.certificates)
-		}
-		compiled[document] = c
-		routes = append(routes, c.Route)
-		label := document.Kind + "/" + document.Namespace + "/" + document.Name
-		names[label], s.metrics[c.Route] = true, b.metrics.Route(label)
-		if c.invalid {
-			invalid++
-		}
-		addPorts(document, used)
-	}
-	b.compiled = compiled
-	b.metrics.Keep(func(name string) bool { return names[name] }, invalid)
-	b.services.Prune(used)
-	s.table = table.New(slices.Collect(maps.Values(d.listeners)), routes)
-	s.tls, s.altSvc = newTLSState(d, b.fallback), map[int32][]string{}
 	for _, number := range s.table.Ports() {
 		s.altSvc[number] = []string{fmt.Sprintf(`h3=":%d"; ma=86400`, s.table.Port(number).PublicPort)}
 	}
 	return s
 }
 
-// current reports whether the certificates that a route uses have not changed.
-func (c *compiledRoute) current(certificates map[string]*tls.Certificate) bool {
-	for name, used := range c.certificates {
-		if certificates[name] != used {
-			return false
+// updateListeners reports whether the document of a listener has changed. If more than its certificates
+// have, it starts another table.
+func (b *builder) updateListeners(d *documents) (changed bool) {
+	restart := false
+	for name := range d.unbuilt {
+		var now *routing.Listener
+		if l := d.listeners[name]; l != nil {
+			now = new(*l)
+			now.Certificates = nil
+		}
+		if changed = changed || now != nil || b.listeners[name] != nil; reflect.DeepEqual(now, b.listeners[name]) {
+			continue
+		}
+		if b.listeners[name], restart = now, true; now == nil {
+			delete(b.listeners, name)
 		}
 	}
-	return true
-}
-
-// compile compiles a route. One that cannot be compiled responds with the status 500 and does not
-// affect others.
-func (b *builder) compile(ctx context.Context, document *routing.Route, certificates map[string]*tls.Certificate) (c *compiledRoute) {
-	c = &compiledRoute{certificates: map[string]*tls.Certificate{}}
-	report := func(err error) {
-		c.invalid = true
-		log.G(ctx).WithError(err).WithField("name", document.Kind+"/"+document.Namespace+"/"+document.Name).Error("failed to compile route, its requests get the status 500")
-	}
-	defer func() {
-		if failure := recover(); failure != nil {
-			report(fmt.Errorf("panic: %v", failure))
-			c.Route, _ = table.NewRoute(&routing.Route{Kind: document.Kind, Namespace: document.Namespace, Name: document.Name}, nil)
+	if restart {
+		b.table = table.NewBuilder(slices.Collect(maps.Values(b.listeners)))
+		for name, c := range b.routes {
+			b.table.Put(name, c.Route)
 		}
-	}()
-	compiler := rule.Compiler{Services: b.services, Clients: b.clients, Mirrors: b.mirrors, AuthTransport: b.clients.AuthTransport, Certificate: func(name string) *tls.Certificate {
-		c.certificates[name] = certificates[name]
-		return certificates[name]
-	}}
-	handlers, err := compiler.Compile(document)
-	if err != nil {
-		report(err)
 	}
-	if c.Route, err = table.NewRoute(document, handlers); err != nil {
-		report(err)
-	}
-	return c
+	return changed
 }
 
-// addPorts adds the ports of Services that a route uses.
-func addPorts(r *routing.Route, used map[backend.Port]bool) {
-	add := func(b *routing.Backend) {
-		used[backend.Port{Namespace: b.Namespace, Service: b.Service, Name: b.PortName}] = true
+// updateCertificates updates b.tls. The last snapshot has its maps, so it replaces them.
+func (b *builder) updateCertificates(d *documents, listenersChanged bool) {
+	changed := listenersChanged
+	for name := range d.unbuilt {
+		b.automatic.Put(name, d.automatic[name])
+		changed = changed || b.provided[name] || d.certificates[name] != nil
+		if b.provided[name] = true; d.certificates[name] == nil {
+			delete(b.provided, name)
+		}
 	}
-	filters := func(list []routing.Filter) {
-		for _, f := range list {
-			if f.Mirror != nil {
-				add(&f.Mirror.Backend)
+	if b.tls.automatic = b.automatic.Clone(); !changed {
+		return
+	}
+	last := b.tls
+	b.tls.listeners, b.tls.clients = map[*routing.Listener]*certificate.Index{}, map[*routing.Listener]*x509.CertPool{}
+	for name, l := range b.listeners {
+		names := d.listeners[name].Certificates
+		b.tls.listeners[l], b.tls.clients[l] = last.listeners[l], last.clients[l]
+		if d.unbuilt[name] || slices.ContainsFunc(names, func(name string) bool { return d.unbuilt[name] }) {
+			var list []*tls.Certificate
+			for _, name := range names {
+				if c := d.certificates[name]; c != nil {
+					list = append(list, c)
+				}
 			}
+			b.tls.listeners[l] = certificate.NewIndex(list)
 		}
-	}
-	for _, from := range r.Rules {
-		filters(from.Filters)
-		for i := range from.Backends {
-			add(&from.Backends[i])
-			filters(from.Backends[i].Filters)
+		if l.ClientCAs != "" && b.tls.clients[l] == nil {
+			b.tls.clients[l] = x509.NewCertPool()
+			b.tls.clients[l].AppendCertsFromPEM([]byte(l.ClientCAs)) // an empty pool accepts no client
 		}
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/certificate"
@@ -17,31 +15,8 @@ import (
 type tlsState struct {
 	listeners map[*routing.Listener]*certificate.Index
 	clients   map[*routing.Listener]*x509.CertPool // CAs of clients
-	automatic *certificate.Index
+	automatic *certificate.Set
 	fallback  *tls.Certificate
-}
-
-func newTLSState(d *documents, fallback *tls.Certificate) *tlsState {
-	s := &tlsState{listeners: map[*routing.Listener]*certificate.Index{}, clients: map[*routing.Listener]*x509.CertPool{}, fallback: fallback}
-	for _, l := range d.listeners {
-		var list []*tls.Certificate
-		for _, name := range l.Certificates {
-			if c := d.certificates[name]; c != nil {
-				list = append(list, c)
-			}
-		}
-		s.listeners[l] = certificate.NewIndex(list)
-		if l.ClientCAs != "" {
-			s.clients[l] = x509.NewCertPool()
-			s.clients[l].AppendCertsFromPEM([]byte(l.ClientCAs)) // an empty pool accepts no client
-		}
-	}
-	var list []*tls.Certificate
-	for _, name := range slices.Sorted(maps.Keys(d.automatic)) {
-		list = append(list, d.automatic[name])
-	}
-	s.automatic = certificate.NewIndex(list)
-	return s
 }
 
 // certificate returns the certificate for a client.

@@ -48,7 +48,7 @@ func TestListenersRequireTheirServerName(t *testing.T) {
 	f.listener("clients", routing.Listener{Hostname: "clients.example.org", ClientCAs: string(ca.Data[corev1.TLSCertKey])})
 	f.listener("optional", routing.Listener{Hostname: "optional.example.org", ClientCAs: string(ca.Data[corev1.TLSCertKey]), ClientCertificateOptional: true})
 	f.eventually("all routes are served", func() error {
-		if n := len(f.current.Load().metrics); n != 5 {
+		if n := f.current.Load().routes; n != 5 {
 			return fmt.Errorf("there are %d", n)
 		}
 		return nil

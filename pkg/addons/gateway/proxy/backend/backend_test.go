@@ -146,11 +146,11 @@ func TestEndpointsOfServices(t *testing.T) {
 	check("with IPv6 only", "[fd00::1]:80")
 	s.Delete(sliceOf("c", discoveryv1.AddressTypeIPv6, 80))
 	check("with the last endpoint", "10.0.0.1:80")
-	s.Prune(map[Port]bool{{"shop", "web", ""}: true})
+	s.Release(Port{"shop", "web", "other"})
 	if s.Set(Port{"shop", "web", ""}) != set {
 		t.Error("a port that is in use was removed")
 	}
-	s.Prune(nil)
+	s.Release(Port{"shop", "web", ""})
 	s.Replace(nil)
 	if len(s.services) > 0 {
 		t.Errorf("%d services remain after the last object", len(s.services))

@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -55,12 +54,13 @@ func (s *Services) Set(p Port) *Set {
 	return found.sets[p.Name]
 }
 
-// Prune removes the ports that no route uses.
-func (s *Services) Prune(used map[Port]bool) {
+// Release removes a port that no route uses any more.
+func (s *Services) Release(p Port) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, found := range s.services {
-		maps.DeleteFunc(found.sets, func(name string, _ *Set) bool { return !used[Port{key.namespace, key.name, name}] })
+	key := service{p.Namespace, p.Service}
+	if found := s.services[key]; found != nil {
+		delete(found.sets, p.Name)
 		s.forget(key)
 	}
 }

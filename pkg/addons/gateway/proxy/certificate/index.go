@@ -14,24 +14,31 @@ type Index struct {
 
 // NewIndex returns an index of certificates. Earlier ones have priority.
 func NewIndex(list []*tls.Certificate) *Index {
-	index := &Index{byName: map[string][]*tls.Certificate{}}
+	index := &Index{byName: make(map[string][]*tls.Certificate, len(list))}
 	for _, c := range list {
 		if index.first == nil {
 			index.first = c
 		}
-		names := c.Leaf.DNSNames
-		for _, ip := range c.Leaf.IPAddresses {
-			names = append(names, ip.String())
-		}
-		if len(names) == 0 { // old, but still common in tutorials
-			names = []string{c.Leaf.Subject.CommonName}
-		}
-		for _, name := range names {
-			name = strings.ToLower(name)
+		for _, name := range namesOf(c) {
 			index.byName[name] = append(index.byName[name], c)
 		}
 	}
 	return index
+}
+
+// namesOf returns the names and addresses in a certificate, in lower case.
+func namesOf(c *tls.Certificate) []string {
+	var names []string
+	for _, name := range c.Leaf.DNSNames {
+		names = append(names, strings.ToLower(name))
+	}
+	for _, ip := range c.Leaf.IPAddresses {
+		names = append(names, ip.String())
+	}
+	if len(names) == 0 { // old, but still common in tutorials
+		names = []string{strings.ToLower(c.Leaf.Subject.CommonName)}
+	}
+	return names
 }
 
 // First returns the first certificate, or nil.
@@ -41,6 +48,10 @@ func (i *Index) First() *tls.Certificate { return i.first }
 // and that the client supports, such as RSA or ECDSA. If there is none, it returns any for this name,
 // or nil.
 func (i *Index) Find(hello *tls.ClientHelloInfo) *tls.Certificate {
+	return find(hello, func(name string) []*tls.Certificate { return i.byName[name] })
+}
+
+func find(hello *tls.ClientHelloInfo, byName func(string) []*tls.Certificate) *tls.Certificate {
 	name := strings.ToLower(strings.TrimSuffix(hello.ServerName, "."))
 	if name == "" {
 		return nil
@@ -49,7 +60,7 @@ func (i *Index) Find(hello *tls.ClientHelloInfo) *tls.Certificate {
 	var fallback *tls.Certificate
 	now := time.Now()
 	for _, key := range [...]string{name, "*." + domain} {
-		for _, c := range i.byName[key] {
+		for _, c := range byName(key) {
 			if !now.After(c.Leaf.NotAfter) && hello.SupportsCertificate(c) == nil {
 				return c
 			}

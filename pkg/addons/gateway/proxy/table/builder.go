@@ -1,41 +1,81 @@
 package table
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
-// builder collects the listeners and rules of a port by hostname.
-type builder struct {
-	protocol routing.Protocol
-	parents  map[string]map[string]*routing.Listener // by parent and hostname
-	attached map[string][]candidate
+// listenerKey identifies a listener.
+type listenerKey struct{ parent, name string }
+
+// Builder creates the tables for a set of listeners. After a change of a route it computes only the hosts
+// that the route's hostnames match.
+type Builder struct {
+	ports     map[int32]*portBuilder
+	listeners map[listenerKey]*routing.Listener
+	routes    map[string]*Route // by ID
 }
 
-// candidate is a rule that is attached to a listener.
-type candidate struct {
-	listener *routing.Listener
-	route    *Route
-	rule     int
-}
-
-// attach adds the rules of a route for the hostnames that an attachment accepts.
-func (b *builder) attach(r *Route, a routing.Attachment, l *routing.Listener) {
-	accepted := a.Hostnames
-	if len(accepted) == 0 {
-		accepted = []string{l.Hostname}
+// NewBuilder returns a Builder without routes.
+func NewBuilder(listeners []*routing.Listener) *Builder {
+	listeners = slices.SortedFunc(slices.Values(listeners), func(a, b *routing.Listener) int {
+		return cmp.Or(cmp.Compare(a.Parent, b.Parent), cmp.Compare(a.Name, b.Name))
+	})
+	b := &Builder{ports: map[int32]*portBuilder{}, listeners: map[listenerKey]*routing.Listener{}, routes: map[string]*Route{}}
+	for _, l := range listeners {
+		if b.ports[l.Port] == nil {
+			b.ports[l.Port] = newPortBuilder(l.Protocol)
+		}
+		if p := b.ports[l.Port]; l.Protocol == p.port.Protocol { // the controllers prevent others
+			p.listen(l)
+			b.listeners[listenerKey{l.Parent, l.Name}] = l
+		}
 	}
+	return b
+}
+
+// Put replaces the route with an ID. If r is nil, it removes it. If nothing else decides between two
+// routes, the smaller ID has priority.
+func (b *Builder) Put(id string, r *Route) {
+	if old := b.routes[id]; old != nil {
+		delete(b.routes, id)
+		b.eachCandidate(id, old, (*portBuilder).detach)
+	}
+	if r != nil {
+		b.routes[id] = r
+		b.eachCandidate(id, r, (*portBuilder).attach)
+	}
+}
+
+// eachCandidate calls do for each rule of a route with each hostname that an attachment accepts.
+func (b *Builder) eachCandidate(id string, r *Route, do func(p *portBuilder, hostname string, c candidate)) {
 	ingress := r.Kind == "Ingress" || r.Kind == "IngressRoute"
-	for i, rule := range r.Rules {
-		for _, name := range hostnames(accepted, rule.Hostnames, ingress) {
-			c := candidate{l, r, i}
-			if !slices.Contains(b.attached[name], c) {
-				b.attached[name] = append(b.attached[name], c)
+	for _, a := range r.Attachments {
+		l := b.listeners[listenerKey{a.Parent, a.Listener}]
+		if l == nil {
+			continue
+		}
+		accepted := a.Hostnames
+		if len(accepted) == 0 {
+			accepted = []string{l.Hostname}
+		}
+		for i, rule := range r.Rules {
+			for _, name := range hostnames(accepted, rule.Hostnames, ingress) {
+				do(b.ports[l.Port], name, candidate{id, l, r, i})
 			}
 		}
 	}
+}
+
+// Table returns the table for the current routes. Later changes do not affect it.
+func (b *Builder) Table() *Table {
+	t := &Table{ports: make(map[int32]*Port, len(b.ports))}
+	for number, p := range b.ports {
+		t.ports[number] = p.build()
+	}
+	return t
 }
 
 // hostnames returns the hostnames of a rule that an attachment accepts.
@@ -58,52 +98,4 @@ func hostnames(accepted, rule []string, ingress bool) []string {
 		}
 	}
 	return names
-}
-
-// port computes the hosts.
-func (b *builder) port() *Port {
-	p := &Port{Protocol: b.protocol, exact: map[string]*Host{}, oneLabel: map[string]*Host{}, wildcard: map[string]*Host{}}
-	names := maps.Clone(b.attached)
-	for _, listeners := range b.parents {
-		for name, l := range listeners {
-			names[name], p.hasHTTP = nil, p.hasHTTP || l.TLSMode == ""
-			p.PublicPort = l.PublicPort // the same for all listeners that clients can reach
-		}
-	}
-	for name := range names {
-		p.add(name, b.host(name))
-	}
-	return p
-}
-
-// host returns the host for a hostname.
-func (b *builder) host(name string) *Host {
-	h := &Host{}
-	for _, parent := range slices.Sorted(maps.Keys(b.parents)) {
-		for wider := range widening(name) {
-			if l := b.parents[parent][wider]; l != nil {
-				h.Listeners = append(h.Listeners, l)
-				break
-			}
-		}
-	}
-	slices.SortStableFunc(h.Listeners, func(a, b *routing.Listener) int { return len(b.Hostname) - len(a.Hostname) })
-	for wider := range widening(name) {
-		specific := len(h.matches) > 0
-		for _, c := range b.attached[wider] {
-			if !slices.Contains(h.Listeners, c.listener) || specific && !c.route.AcrossHosts {
-				continue // another listener of the parent, or another route, has a more specific hostname
-			}
-			for _, condition := range c.route.conditions[c.rule] {
-				h.matches = append(h.matches, Match{condition: condition, Listener: c.listener, Route: c.route, rule: c.rule})
-			}
-			h.ChecksClients = h.ChecksClients || slices.ContainsFunc(c.route.Rules[c.rule].Steps, func(s routing.Step) bool { return s.ClientCertificate != nil })
-		}
-		if slices.ContainsFunc(h.matches, func(m Match) bool { return !m.Route.AcrossHosts }) {
-			break
-		}
-	}
-	order(h.matches)
-	h.findStream()
-	return h
 }

@@ -1,5 +1,5 @@
-// Package table finds the rule for a request. A Table never changes: the proxy builds another one
-// after each change and replaces the old one.
+// Package table finds the rule for a request. A Table never changes: after each change, a Builder
+// returns another one, which shares the unchanged hosts with it.
 //
 // On each port, the hostname of the request decides first:
 //
@@ -11,5 +11,5 @@
 //     Rules of ingress-nginx and Traefik have priorities of their own, see order.
 //
 // Hosts are computed in advance for each hostname in the documents, so the time for a request depends
-// only on the number of matches of its host.
+// on the number of matches of its host, and hardly on the number of hosts.
 package table

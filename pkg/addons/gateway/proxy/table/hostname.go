@@ -14,6 +14,10 @@ import (
 
 func normalize(hostname string) string { return strings.ToLower(strings.TrimSuffix(hostname, ".")) }
 
+func isWildcard(hostname string) bool {
+	return hostname == "" || hostname[0] == '?' || hostname[0] == '*'
+}
+
 func singleLabel(hostname string) string {
 	hostname = normalize(hostname)
 	if domain, ok := strings.CutPrefix(hostname, "*"); ok {

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/internal/cow"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
@@ -11,9 +12,9 @@ import (
 type Port struct {
 	Protocol   routing.Protocol
 	PublicPort int32
-	exact      map[string]*Host
-	oneLabel   map[string]*Host // by domain with a dot, such as .example.com
-	wildcard   map[string]*Host
+	exact      cow.Map[*Host]
+	oneLabel   cow.Map[*Host] // by domain with a dot, such as .example.com
+	wildcard   cow.Map[*Host]
 	any        *Host
 	hasHTTP    bool
 }
@@ -30,22 +31,28 @@ type Host struct {
 	matches []Match
 }
 
-func (p *Port) add(name string, h *Host) {
+// set sets the host of a hostname. If h is nil, it removes it.
+func (p *Port) set(name string, h *Host) {
+	hosts := &p.exact
 	switch {
 	case name == "":
 		p.any = h
+		return
 	case name[0] == '?':
-		p.oneLabel[name[1:]] = h
+		hosts, name = &p.oneLabel, name[1:]
 	case name[0] == '*':
-		p.wildcard[name[1:]] = h
-	default:
-		p.exact[name] = h
+		hosts, name = &p.wildcard, name[1:]
+	}
+	if h == nil {
+		hosts.Delete(name)
+	} else {
+		hosts.Set(name, h)
 	}
 }
 
 // Host returns the host for a name in lower case, or nil.
 func (p *Port) Host(name string) *Host {
-	if h := p.exact[name]; h != nil {
+	if h := p.exact.Get(name); h != nil {
 		return h
 	}
 	domain, first := name, true
@@ -55,11 +62,11 @@ func (p *Port) Host(name string) *Host {
 			return p.any
 		}
 		if first {
-			if h := p.oneLabel[domain[i:]]; h != nil {
+			if h := p.oneLabel.Get(domain[i:]); h != nil {
 				return h
 			}
 		}
-		if h := p.wildcard[domain[i:]]; h != nil {
+		if h := p.wildcard.Get(domain[i:]); h != nil {
 			return h
 		}
 		domain, first = domain[i+1:], false

@@ -3,17 +3,21 @@ package table
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net"
 	"net/http"
 	"slices"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/telemetry"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
 // Route is a route with the handlers of its rules.
 type Route struct {
 	*routing.Route
+	// Metrics records the requests of the route. The table does not use it.
+	Metrics    *telemetry.Route
 	conditions [][]*condition // of each rule
 	handlers   []Handler
 }
@@ -64,40 +68,11 @@ func (t *Table) Port(number int32) *Port { return t.ports[number] }
 // Ports returns the port numbers in ascending order.
 func (t *Table) Ports() []int32 { return slices.Sorted(maps.Keys(t.ports)) }
 
-// listenerKey identifies a listener.
-type listenerKey struct{ parent, name string }
-
 // New returns the table for listeners and routes.
 func New(listeners []*routing.Listener, routes []*Route) *Table {
-	listeners = slices.SortedFunc(slices.Values(listeners), func(a, b *routing.Listener) int {
-		return cmp.Or(cmp.Compare(a.Parent, b.Parent), cmp.Compare(a.Name, b.Name))
-	})
-	builders, byKey := map[int32]*builder{}, map[listenerKey]*routing.Listener{}
-	for _, l := range listeners {
-		b := builders[l.Port]
-		if b == nil {
-			b = &builder{protocol: l.Protocol, parents: map[string]map[string]*routing.Listener{}, attached: map[string][]candidate{}}
-			builders[l.Port] = b
-		}
-		if l.Protocol != b.protocol {
-			continue // the controllers prevent that
-		}
-		if b.parents[l.Parent] == nil {
-			b.parents[l.Parent] = map[string]*routing.Listener{}
-		}
-		b.parents[l.Parent][normalize(l.Hostname)] = l
-		byKey[listenerKey{l.Parent, l.Name}] = l
+	b := NewBuilder(listeners)
+	for i, r := range routes {
+		b.Put(fmt.Sprintf("%09d", i), r)
 	}
-	for _, r := range routes {
-		for _, a := range r.Attachments {
-			if l := byKey[listenerKey{a.Parent, a.Listener}]; l != nil {
-				builders[l.Port].attach(r, a, l)
-			}
-		}
-	}
-	t := &Table{ports: map[int32]*Port{}}
-	for number, b := range builders {
-		t.ports[number] = b.port()
-	}
-	return t
+	return b.Table()
 }

@@ -79,21 +79,18 @@ func (m *Metrics) Route(name string) *Route {
 	return r
 }
 
-// Keep removes the metrics of all other routes, and sets how many of the routes are invalid.
-func (m *Metrics) Keep(exists func(name string) bool, invalid int) {
+// Remove removes the metrics of a route.
+func (m *Metrics) Remove(name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.invalid.Set(float64(invalid))
-	for name := range m.routes {
-		if name != noRoute && !exists(name) {
-			labels := prometheus.Labels{"route": name}
-			m.requests.DeletePartialMatch(labels)
-			m.durations.DeletePartialMatch(labels)
-			m.active.DeletePartialMatch(labels)
-			delete(m.routes, name)
-		}
-	}
+	m.requests.DeletePartialMatch(prometheus.Labels{"route": name})
+	m.durations.DeleteLabelValues(name)
+	m.active.DeleteLabelValues(name)
+	delete(m.routes, name)
 }
+
+// AddInvalid changes the number of routes with a rule that cannot be served.
+func (m *Metrics) AddInvalid(routes int) { m.invalid.Add(float64(routes)) }
 
 // codes contains the texts of statuses, so that requests need no memory for them.
 var codes = func() (texts [1000]string) {

@@ -51,7 +51,8 @@ func TestMetricsOfRoutes(t *testing.T) {
 			t.Errorf("the metrics do not contain %s:\n%s", want, text)
 		}
 	}
-	m.Keep(func(string) bool { return false }, 3)
+	m.Remove("HTTPRoute/shop/web")
+	m.AddInvalid(3)
 	if text := scrape(t, m); strings.Contains(text, "shop") || !strings.Contains(text, "kelp_gateway_invalid_routes 3") {
 		t.Errorf("the metrics contain a deleted route, or not the number of invalid ones:\n%s", text)
 	}
