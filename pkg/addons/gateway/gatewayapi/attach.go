@@ -79,12 +79,14 @@ func (c *compiler) attach(r route, ref gatewayv1.ParentReference, g *gateway, ca
 		if !ok {
 			continue
 		}
+		c.current.listeners = append(c.current.listeners, l)
 		if other := l.occupied(r.kind, names); other != "" {
+			l.contested = true
 			reason = because("HostnameConflict", "%s %s has the same hostname, and a hostname cannot have routes of both kinds", otherKind(r.kind), other)
 			continue
 		}
 		entry := attachedRoute{r.kind, keyOf(r), names}
-		if !slices.ContainsFunc(l.attached, func(a attachedRoute) bool { return a.kind == entry.kind && a.key == entry.key }) {
+		if last := len(l.attached) - 1; last < 0 || l.attached[last].kind != entry.kind || l.attached[last].key != entry.key {
 			l.attached = append(l.attached, entry)
 		}
 		attached = append(attached, attachment{g, l, names})

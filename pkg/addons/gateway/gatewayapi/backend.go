@@ -47,6 +47,7 @@ func (c *compiler) servicePort(from referrer, ref gatewayv1.BackendObjectReferen
 	if !c.permitted(from, "Service", namespace, name) {
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonRefNotPermitted, "no ReferenceGrant in namespace %s permits the Service %s", namespace, name)
 	}
+	c.current.services = append(c.current.services, key(namespace, name))
 	service := c.state.Service(namespace, name)
 	if service == nil {
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonBackendNotFound, "Service %s/%s does not exist", namespace, name)

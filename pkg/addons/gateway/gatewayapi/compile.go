@@ -1,14 +1,13 @@
 package gatewayapi
 
 import (
-	"errors"
-
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/multimap"
 )
 
 // compiler contains what is known about a State.
@@ -20,13 +19,23 @@ type compiler struct {
 	ports    *ports
 	policies policies
 	errs     []error
+
+	used    map[routeID]*usage
+	current *usage                        // of the route that is being compiled
+	readers multimap.Map[string, routeID] // by the namespace and name of the Services that they have read
 }
+
+func newResult() Result { return Result{Documents: documents.Set{Source: source}} }
 
 // Compile computes what the gateway pods serve and what statuses the objects have. An invalid
 // object affects no others. Errors are about documents that could not be encoded.
 func Compile(state State) (Result, error) {
-	c := &compiler{state: state, sets: map[string]*listenerSet{}}
-	c.result.Documents = documents.Set{Source: source}
+	return compileAll(state).finish()
+}
+
+// compileAll returns a compiler that has compiled all objects.
+func compileAll(state State) *compiler {
+	c := &compiler{state: state, result: newResult(), sets: map[string]*listenerSet{}, used: map[routeID]*usage{}, readers: multimap.Map[string, routeID]{}}
 	c.policies = c.readPolicies()
 	classes := c.acceptClasses()
 	for _, g := range byAge(state.Gateways) {
@@ -44,15 +53,8 @@ func Compile(state State) (Result, error) {
 	c.routes()
 	for _, g := range c.gateways {
 		c.publish(g)
-		c.reportGateway(g)
 	}
-	for _, s := range byAge(state.ListenerSets) {
-		if set := c.sets[keyOf(s)]; set != nil {
-			c.reportListenerSet(set)
-		}
-	}
-	c.reportPolicies()
-	return c.result, errors.Join(c.errs...)
+	return c
 }
 
 // gateway is a Gateway with the listeners of its ListenerSets.

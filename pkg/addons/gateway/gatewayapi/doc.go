@@ -2,6 +2,9 @@
 //
 //	Gateways, ListenerSets, routes, policies ─► Compile (pure) ─► documents, Services, statuses
 //
+// After a change of a route or of its Service, the controller compiles only that route again, unless
+// routes of two kinds compete for a hostname on its listener. Other changes compile all objects.
+//
 // A Gateway has either an address of network.loadBalancerAddresses, or the addresses of the nodes,
 // which it shares with Ingresses and other Gateways. A new Gateway gets an address of its own if one
 // is free, and does not change that later. Each port of a Gateway has a Service that leads to a port

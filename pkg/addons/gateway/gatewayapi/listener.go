@@ -27,6 +27,8 @@ type listener struct {
 	port     int32   // of the gateway pods, 0 without an address
 	pending  problem // why clients cannot connect yet
 	attached []attachedRoute
+	// contested is set if a route could not attach because of one of another kind.
+	contested bool
 }
 
 // usable reports whether the listener is valid.

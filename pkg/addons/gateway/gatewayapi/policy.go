@@ -21,8 +21,8 @@ type policy struct {
 // policies are the BackendTLSPolicies with their targets.
 type policies struct {
 	all      []*policy
-	byTarget map[string]*policy    // by namespace, name and port of the Service
-	users    map[string][]*gateway // Gateways with routes to a Service, by its namespace and name
+	byTarget map[string]*policy          // by namespace, name and port of the Service
+	users    map[string]map[*gateway]int // Gateways with routes to a Service, by its namespace and name
 }
 
 // target returns the key of a Service or of one of its ports.
@@ -36,16 +36,23 @@ func (p policies) of(namespace, name, port string) *policy {
 	return p.byTarget[target(namespace, name, "")]
 }
 
-// use notes that a route of a Gateway leads to a Service.
-func (p policies) use(service string, g *gateway) {
-	if !slices.Contains(p.users[service], g) {
-		p.users[service] = append(p.users[service], g)
+// use adds 1 or -1 to the number of times that routes of a Gateway lead to a Service.
+func (p policies) use(u policyUse, n int) {
+	if p.users[u.service] == nil {
+		p.users[u.service] = map[*gateway]int{}
+	}
+	users := p.users[u.service]
+	if users[u.gateway] += n; users[u.gateway] == 0 {
+		delete(users, u.gateway)
+	}
+	if len(users) == 0 {
+		delete(p.users, u.service)
 	}
 }
 
 // readPolicies reads the policies. If several have the same target, the oldest one is effective.
 func (c *compiler) readPolicies() policies {
-	p := policies{byTarget: map[string]*policy{}, users: map[string][]*gateway{}}
+	p := policies{byTarget: map[string]*policy{}, users: map[string]map[*gateway]int{}}
 	for _, object := range byAge(c.state.Policies) {
 		n := c.newPolicy(object)
 		for _, ref := range object.Spec.TargetRefs {
@@ -125,7 +132,7 @@ func ancestorRef(g *gateway) gatewayv1.ParentReference {
 func (c *compiler) ancestors(p *policy) []*gateway {
 	var found []*gateway
 	for _, ref := range p.Spec.TargetRefs {
-		for _, g := range c.policies.users[key(p.Namespace, ref.Name)] {
+		for g := range c.policies.users[key(p.Namespace, ref.Name)] {
 			if !slices.Contains(found, g) {
 				found = append(found, g)
 			}

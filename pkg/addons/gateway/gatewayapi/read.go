@@ -69,6 +69,7 @@ func listOf[T any](c *cluster, resource string) []T {
 }
 
 func (c *cluster) namespace(name string) *corev1.Namespace {
+	c.others.references.note("Namespace", "", name)
 	n, err := c.others.namespaces.Get(name)
 	if err != nil {
 		return nil

@@ -55,6 +55,9 @@ func (r *references) begin(ctx context.Context) {
 	clear(r.seen)
 }
 
+// resume starts a pass that reads only some references again.
+func (r *references) resume(ctx context.Context) { r.ctx, r.err = ctx, nil }
+
 // note notes a reference.
 func (r *references) note(kind, namespace, name string) string {
 	object := kind + "/" + namespace + "/" + name

@@ -63,7 +63,7 @@ func (r *compiled) conditions(o metav1.Object, refused problem) []metav1.Conditi
 	return list
 }
 
-// routes compiles all routes, in the order of their priority.
+// routes compiles all routes.
 func (c *compiler) routes() {
 	all := make([]metav1.Object, 0, len(c.state.HTTPRoutes)+len(c.state.GRPCRoutes)+len(c.state.TLSRoutes))
 	for _, r := range c.state.HTTPRoutes {
@@ -75,7 +75,13 @@ func (c *compiler) routes() {
 	for _, r := range c.state.TLSRoutes {
 		all = append(all, r)
 	}
-	for _, o := range byAge(all) {
+	c.state.HTTPRoutes, c.state.GRPCRoutes, c.state.TLSRoutes = nil, nil, nil // they become outdated
+	c.compileRoutes(all)
+}
+
+// compileRoutes compiles routes in the order of their priority.
+func (c *compiler) compileRoutes(routes []metav1.Object) {
+	for _, o := range byAge(routes) {
 		switch r := o.(type) {
 		case *gatewayv1.HTTPRoute:
 			now := r.DeepCopy()
@@ -102,6 +108,8 @@ func (c *compiler) routes() {
 // route attaches a route to its parents, publishes it and updates its status. It leaves the status
 // of other controllers alone.
 func (c *compiler) route(r route, status *gatewayv1.RouteStatus, compile func() compiled) {
+	id := routeID{string(r.kind), keyOf(r)}
+	c.current = &usage{}
 	old := status.Parents
 	status.Parents = slices.DeleteFunc(slices.Clone(old), func(p gatewayv1.RouteParentStatus) bool { return p.ControllerName == ControllerName })
 	var attached []attachment
@@ -130,6 +138,10 @@ func (c *compiler) route(r route, status *gatewayv1.RouteStatus, compile func() 
 	if len(attached) > 0 {
 		c.publishRoute(r, attached, *result)
 	}
+	c.used[id] = c.current
+	for _, service := range c.current.services {
+		c.readers.Set(service, id, true)
+	}
 }
 
 // publishRoute adds the documents of a route: one for each certificate that its Gateways present to
@@ -139,7 +151,8 @@ func (c *compiler) publishRoute(r route, attached []attachment, result compiled)
 	for _, a := range attached {
 		for _, service := range result.services {
 			if a.listener.mode() != routing.Passthrough {
-				c.policies.use(service, a.gateway)
+				c.policies.use(policyUse{service, a.gateway}, 1)
+				c.current.policies = append(c.current.policies, policyUse{service, a.gateway})
 			}
 		}
 		document := a.document()

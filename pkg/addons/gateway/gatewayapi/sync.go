@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/containerd/log"
@@ -14,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -44,20 +45,65 @@ func (c *cluster) update(ctx context.Context) time.Duration {
 	return retryInterval
 }
 
-func (c *cluster) sync(ctx context.Context) error {
+// sync applies the changes since the last call.
+func (c *cluster) sync(ctx context.Context) (err error) {
+	changed := c.pending.take()
+	defer func() {
+		if err != nil {
+			c.pending.retry(changed)
+		}
+	}()
+	if c.compiler != nil && !changed.others && slices.Equal(c.compiler.state.Addresses, c.addresses()) {
+		if done, err := c.syncRoutes(ctx, changed); done {
+			return err
+		}
+	}
+	c.compiler, changed.others = nil, true
 	state, err := c.state(ctx)
 	if err != nil {
 		return err
 	}
-	result, invalid := Compile(state) // without the documents that are too large
-	var conflict error
-	failed := []error{invalid}
-	if c.others != nil {
-		if err := c.others.references.err; err != nil {
-			return err // the result is for missing objects
-		}
-		failed = append(failed, c.writeServices(ctx, state.GatewayServices, result.Services), c.publish(ctx, &result.Documents))
+	if c.others == nil {
+		result, invalid := Compile(state)
+		return c.writeStatuses(ctx, result, invalid)
 	}
+	all := compileAll(state)
+	result, invalid := all.finish() // without the documents that are too large
+	if err := c.others.references.err; err != nil {
+		return err // the result is for missing objects
+	}
+	c.compiler = all
+	return c.writeStatuses(ctx, result, invalid, c.writeServices(ctx, state.GatewayServices, result.Services), c.publish(ctx, c.others.documents.List(), &result.Documents))
+}
+
+// syncRoutes applies changes of routes and of their Services. It does nothing and returns false if they
+// affect other routes.
+func (c *cluster) syncRoutes(ctx context.Context, changed changes) (done bool, err error) {
+	ids := maps.Clone(changed.routes)
+	for service := range changed.services {
+		maps.Copy(ids, c.compiler.readers[service])
+	}
+	routes := map[routeID]metav1.Object{}
+	var published []any
+	for id := range ids {
+		found, _ := c.others.documents.ByIndex(byRoute, id.String()) // fails only for unknown indexes
+		routes[id], published = c.route(id), append(published, found...)
+	}
+	c.others.references.resume(ctx)
+	result, done, invalid := c.compiler.update(State{
+		Gateways: listOf[*gatewayv1.Gateway](c, "gateways"), ListenerSets: listOf[*gatewayv1.ListenerSet](c, "listenersets"),
+		Policies: listOf[*gatewayv1.BackendTLSPolicy](c, "backendtlspolicies"),
+	}, routes)
+	if !done || c.others.references.err != nil {
+		return false, nil
+	}
+	return true, c.writeStatuses(ctx, result, invalid, c.publish(ctx, published, &result.Documents))
+}
+
+// writeStatuses writes the statuses of a result. Its error includes those of the earlier steps. It is a
+// conflict only if nothing else has failed.
+func (c *cluster) writeStatuses(ctx context.Context, result Result, failed ...error) error {
+	var conflict error
 	for _, o := range result.Changed {
 		switch err := c.writeStatus(ctx, o); {
 		case apierrors.IsConflict(err):
@@ -72,10 +118,11 @@ func (c *cluster) sync(ctx context.Context) error {
 	return conflict
 }
 
-func (c *cluster) publish(ctx context.Context, set *documents.Set) error {
-	current, err := c.others.documents.List(labels.Everything())
-	if err != nil {
-		return fmt.Errorf("list documents: %w", err)
+// publish replaces published Secrets with a set.
+func (c *cluster) publish(ctx context.Context, published []any, set *documents.Set) error {
+	current := make([]*corev1.Secret, len(published))
+	for i, o := range published {
+		current[i] = o.(*corev1.Secret)
 	}
 	return documents.Publish(ctx, c.kube.CoreV1().Secrets(routing.Namespace), current, set)
 }

@@ -39,6 +39,8 @@ type cluster struct {
 	served    api
 	addresses func() []config.AddressRange
 	changed   wakeup.Signal
+	pending   pending
+	compiler  *compiler              // of the last pass, if it can be updated
 	kinds     map[string]cache.Store // of the Gateway API, by resource
 	others    *others                // nil until there is a Gateway
 	gateways  gatewayinformers.SharedInformerFactory
@@ -49,7 +51,7 @@ type cluster struct {
 type others struct {
 	services    corelisters.ServiceLister
 	namespaces  corelisters.NamespaceLister
-	documents   corelisters.SecretLister // of this package
+	documents   cache.Indexer // Secrets of this package, with the index byRoute
 	references  *references
 	middlewares *traefik.Cache
 }
@@ -61,6 +63,7 @@ func newCluster(client clients, served api, addresses func() []config.AddressRan
 	f := gatewayinformers.NewSharedInformerFactoryWithOptions(client.gateway, 0, gatewayinformers.WithTransform(trim))
 	return &cluster{
 		clients: client, served: served, addresses: addresses, changed: wakeup.New(), kinds: map[string]cache.Store{}, gateways: f, factories: []factory{f},
+		pending: pending{changes: noChanges()},
 	}
 }
 
@@ -113,12 +116,16 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	content := metadatainformer.NewSharedInformerFactoryWithOptions(c.metadata, 0, metadatainformer.WithTransform(trim))
 	secrets, configMaps := content.ForResource(corev1.SchemeGroupVersion.WithResource("secrets")), content.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps"))
 	refs := newReferences(c.kube, secrets.Lister(), configMaps.Lister())
+	published, unselected := own.Core().V1().Secrets().Informer(), refs.unaffected("Namespace")
+	if err := published.AddIndexers(cache.Indexers{byRoute: routeIndex}); err != nil {
+		return fmt.Errorf("index documents: %w", err)
+	}
 	for informer, unchanged := range map[cache.SharedIndexInformer]func(old, now any) bool{
 		core.Core().V1().Services().Informer():   refs.unaffected("Service"),
-		core.Core().V1().Namespaces().Informer(): sameLabels,
+		core.Core().V1().Namespaces().Informer(): func(old, now any) bool { return sameLabels(old, now) || unselected(old, now) },
 		secrets.Informer():                       refs.unaffected("Secret"),
 		configMaps.Informer():                    refs.unaffected("ConfigMap"),
-		own.Core().V1().Secrets().Informer():     func(any, any) bool { return false },
+		published:                                func(any, any) bool { return false },
 	} {
 		if _, err := informer.AddEventHandler(c.handler(unchanged)); err != nil {
 			return fmt.Errorf("watch for changes: %w", err)
@@ -134,7 +141,7 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	content.WaitForCacheSync(ctx.Done())
 	c.others = &others{
 		services: core.Core().V1().Services().Lister(), namespaces: core.Core().V1().Namespaces().Lister(),
-		documents: own.Core().V1().Secrets().Lister(), references: refs, middlewares: middlewares,
+		documents: published.GetIndexer(), references: refs, middlewares: middlewares,
 	}
 	return ctx.Err()
 }
@@ -143,7 +150,11 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 // deleted.
 func (c *cluster) handler(unchanged func(old, now any) bool) cache.ResourceEventHandler {
 	update := func(old, now any) {
-		if !unchanged(old, now) {
+		matters := !unchanged(old, now)
+		if _, isRoute := routeOf(now); matters || isRoute { // the next pass corrects the status of a route
+			c.pending.add(now)
+		}
+		if matters {
 			c.changed.Send()
 		}
 	}
