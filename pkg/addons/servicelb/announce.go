@@ -68,15 +68,17 @@ func (v view) floatingAddresses(decisions map[*corev1.Service]decision, previous
 			}
 		}
 	}
+	byIP := make(map[netip.Addr]floating.Address, len(previous))
+	for _, a := range previous {
+		byIP[a.IP] = a
+	}
 	var list []floating.Address
 	for _, ip := range slices.SortedFunc(maps.Keys(services), netip.Addr.Compare) {
 		if !slices.ContainsFunc(v.nodes, func(n *corev1.Node) bool { return reports[n.Name].Reaches(ip) }) {
 			continue
 		}
-		a, before := floatingAddress(ip, services[ip]), floating.Address{IP: ip}
-		if i := slices.IndexFunc(previous, func(p floating.Address) bool { return p.IP == ip }); i >= 0 {
-			before = previous[i]
-		}
+		a, before := floatingAddress(ip, services[ip]), byIP[ip]
+		before.IP = ip
 		a.Candidates = floating.Choose(before, v.eligibleFor(ip, services[ip], reports))
 		list = append(list, a)
 	}

@@ -52,6 +52,7 @@ type Controller struct {
 	nodes    corelisters.NodeLister
 	slices   cache.Indexer // has sliceIndex
 	reports  *reports
+	settled  settled
 	plan     *floating.Store // nil without network.loadBalancerAddresses
 }
 

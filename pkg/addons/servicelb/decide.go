@@ -33,6 +33,8 @@ type view struct {
 	// reports contains the ports in use by node. A Service gets no address of a node without a
 	// report.
 	reports map[string]inUse
+	// settled contains the addresses of Services that have those of all these nodes.
+	settled map[*corev1.Service][]string
 }
 
 // decision is the result for a Service.
@@ -52,8 +54,12 @@ func ours(s *corev1.Service) bool {
 // oldest Service has priority. A Service that cannot have its ports on the nodes gets an address of
 // the pool.
 func decide(v view) map[*corev1.Service]decision {
+	ranks := make(map[*corev1.Service]int, len(v.services))
+	for _, s := range v.services {
+		ranks[s] = rank(s)
+	}
 	services := slices.SortedFunc(slices.Values(v.services), func(a, b *corev1.Service) int {
-		return cmp.Or(rank(a)-rank(b), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(ranks[a]-ranks[b], a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 	owners := inUse{}
 	maps.Copy(owners, v.reserved)
@@ -119,6 +125,9 @@ func (v view) conflictsEverywhere(s *corev1.Service, owners inUse) []conflict {
 
 // place returns the addresses of the nodes on which the Service has its ports, or they are free.
 func (v view) place(s *corev1.Service) decision {
+	if addresses, found := v.settled[s]; found && s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal {
+		return decision{addresses: addresses}
+	}
 	var d decision
 	var kept, free []netip.Addr
 	taken, current := map[netip.Addr]bool{}, currentAddresses(s)

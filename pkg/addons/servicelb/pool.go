@@ -61,12 +61,15 @@ func familyOf(a netip.Addr) corev1.IPFamily {
 // place decides about a Service that requests an address of the pool, or has one. It returns false
 // for other Services.
 func (p *pool) place(s *corev1.Service) (d decision, decided bool) {
+	if len(p.view.addresses) == 0 {
+		return decision{}, false
+	}
 	requested := p.requested(s)
 	fixed := len(requested) > 0
 	group := s.Annotations[OwnAddress]
 	current := p.current(s)
 	switch {
-	case len(p.view.addresses) == 0 || !fixed && group == "" && len(current) == 0:
+	case !fixed && group == "" && len(current) == 0:
 		return decision{}, false
 	case fixed:
 		return p.claim(s, requested), true

@@ -24,19 +24,29 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	c.settled.check(v.nodes)
+	v.settled = c.settled.addresses
 	decisions := decide(v)
 	if nodes := unknown(decisions); len(nodes) > 0 {
 		v.reports = c.reports.of(ctx, nodes)
 		decisions = decide(v)
 	}
 	problems := []error{c.announce(ctx, v, decisions)}
+	next := make(map[*corev1.Service][]string, len(decisions))
 	for s, d := range decisions {
-		waiting = waiting || len(d.conflicts) > 0 || len(d.unknown) > 0
+		waiting = waiting || !d.complete()
+		if c.settled.has(s, d) || hasStatus(s, d) {
+			if d.complete() {
+				next[s] = d.addresses
+			}
+			continue
+		}
 		// After a conflict the loop runs again with the newer Service.
 		if err := c.write(ctx, s, d); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 			problems = append(problems, err)
 		}
 	}
+	c.settled.addresses = next
 	return waiting, errors.Join(problems...)
 }
 
@@ -80,11 +90,14 @@ func (c *Controller) slicesOf(namespace, service string) []*discoveryv1.Endpoint
 	return slices
 }
 
+// hasStatus reports whether a Service has the status for a decision.
+func hasStatus(s *corev1.Service, d decision) bool {
+	status, _ := statusOf(s, d)
+	return equality.Semantic.DeepEqual(status, s.Status)
+}
+
 func (c *Controller) write(ctx context.Context, s *corev1.Service, d decision) error {
 	status, conflict := statusOf(s, d)
-	if equality.Semantic.DeepEqual(status, s.Status) {
-		return nil
-	}
 	changed := s.DeepCopy()
 	changed.Status = status
 	if _, err := c.client.CoreV1().Services(s.Namespace).UpdateStatus(ctx, changed, metav1.UpdateOptions{}); err != nil {
