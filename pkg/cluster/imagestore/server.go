@@ -2,7 +2,6 @@ package imagestore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -56,6 +56,7 @@ type Server struct {
 	started latest.Value[struct{}] // the files of interrupted imports are deleted
 	used    latest.Value[struct{}] // the cluster has or had images
 	message latest.Value[string]
+	encoded atomic.Pointer[encodedCatalog] // of the last request of a node
 	// importing is locked for reading while there are blobs whose names are not written yet.
 	importing sync.RWMutex
 }
@@ -115,25 +116,6 @@ func (s *Server) catalog(ctx context.Context) (Catalog, error) {
 		s.used.Set(struct{}{})
 	}
 	return c, err
-}
-
-// serveCatalog responds without a body if the parameter "have" is the digest of the catalog.
-func (s *Server) serveCatalog(w http.ResponseWriter, r *http.Request) error {
-	c, err := s.catalog(r.Context())
-	if err != nil {
-		return err
-	}
-	text, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
-	if r.URL.Query().Get("have") == digest.FromBytes(text).String() {
-		w.WriteHeader(http.StatusNoContent)
-		return nil
-	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(text) // the client notices an incomplete response
-	return nil
 }
 
 // serveBlob serves a blob. If this server lacks it, a node gets that of another server: it may reach
