@@ -138,10 +138,12 @@ bench: deps-test build ## compare kelp with the same components as separate proc
 
 # Numbers of nodes of "make bench-scale".
 NODES ?= 100,500,1000
+# Number of Ingresses among which it measures single changes. If only NODES is set, it measures none.
+CHANGES ?= $(if $(filter file,$(origin NODES)),200,0)
 
-bench-scale: deps-test build ## measure one server with 100, 500 and 1,000 fake nodes, and write the results to the docs; for a short run: NODES=20
+bench-scale: deps-test build ## measure one server with 100, 500 and 1,000 fake nodes, and single changes among many objects, and write the results to the docs; for a short run: NODES=20
 	@go build -o .build/run-bench ./tests/bench
-	@exec .build/run-bench -nodes=$(NODES) -o=.build/bench-scale.json
+	@exec .build/run-bench -nodes=$(NODES) -changes=$(CHANGES) -o=.build/bench-scale.json
 
 lint: ## run gofmt, vet, staticcheck and shellcheck
 	@scripts/deps build lint

@@ -32,6 +32,7 @@ const (
 // options are the flags.
 type options struct {
 	systems, steps, nodes, output string
+	changes                       int
 	quick                         bool
 }
 
@@ -39,6 +40,7 @@ func main() {
 	var o options
 	flag.StringVar(&o.systems, "only", allSystems, "the systems to measure")
 	flag.StringVar(&o.nodes, "nodes", "", "measure one server with these numbers of fake nodes instead, such as "+scaleNodes)
+	flag.IntVar(&o.changes, "changes", 0, fmt.Sprintf("measure single changes instead, among this many Ingresses, such as %d, and ten times as many", scaleChanges))
 	flag.StringVar(&o.output, "o", ".build/bench.json", "file for the results in JSON")
 	flag.StringVar(&o.steps, "steps", allSteps, "the measurements after the start")
 	flag.BoolVar(&o.quick, "quick", false, "use a tenth of the idle times, for tests of this program")
@@ -64,7 +66,7 @@ func run(ctx context.Context, o options) (err error) {
 		err = errors.Join(err, b.lab.Close(ctx))
 	}()
 	report := Report{Machine: results.Machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: o.quick}
-	if o.nodes != "" {
+	if o.nodes != "" || o.changes > 0 {
 		err = b.scale(ctx, o, &report)
 	} else {
 		err = b.compare(ctx, o, &report)
@@ -76,18 +78,18 @@ func run(ctx context.Context, o options) (err error) {
 	switch {
 	case o.quick:
 		return nil
-	case o.nodes == scaleNodes:
+	case o.nodes == scaleNodes && o.changes == scaleChanges:
 		return results.WriteSection(benchmarksPage, "make bench-scale", report.Table())
-	case o.nodes == "" && o.systems == allSystems && o.steps == allSteps:
+	case o.nodes == "" && o.changes == 0 && o.systems == allSystems && o.steps == allSteps:
 		return errors.Join(results.WriteSection(benchmarksPage, "make bench", report.Table()), results.WriteSection(readme, "make bench", report.Summary()))
 	}
 	return nil
 }
 
-// scale measures a server with different numbers of nodes.
+// scale measures a server with different numbers of nodes, and then with those of other objects.
 func (b *bench) scale(ctx context.Context, o options, report *Report) error {
 	var empty Usage
-	for _, text := range strings.Split(o.nodes, ",") {
+	for _, text := range strings.FieldsFunc(o.nodes, func(r rune) bool { return r == ',' }) {
 		nodes, err := strconv.Atoi(text)
 		if err != nil || nodes < 1 {
 			return fmt.Errorf("-nodes=%s: want numbers, such as %s", o.nodes, scaleNodes)
@@ -101,6 +103,9 @@ func (b *bench) scale(ctx context.Context, o options, report *Report) error {
 		if err := report.write(o.output); err != nil {
 			return err
 		}
+	}
+	if o.changes > 0 {
+		return b.changes(ctx, o, report)
 	}
 	return nil
 }

@@ -19,6 +19,8 @@ type Report struct {
 	Floating *FloatingFigures `json:"floating,omitempty"`
 	// Scale has the results for one server with many nodes.
 	Scale []ScaleFigures `json:"scale,omitempty"`
+	// Changes has the costs of single changes among many objects.
+	Changes []ChangeFigures `json:"changes,omitempty"`
 }
 
 // row is a row of the table.
@@ -75,6 +77,9 @@ func (r Report) Table() string {
 	}
 	if len(r.Scale) > 0 {
 		text += scaleTable(r.Scale)
+	}
+	if len(r.Changes) > 0 {
+		text += "\n" + changesTable(r.Changes)
 	}
 	return text
 }
