@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,33 +40,62 @@ func (r *reconciler) publishListener(ctx context.Context, name string) error {
 	return r.publish(ctx, key(ingressKind, name), set)
 }
 
+// usedCertificate is a published certificate with the creation time of the oldest Ingress that uses it.
+type usedCertificate struct {
+	name string
+	used time.Time
+}
+
+// usedCertificates remembers the result of usedCertificatesOf for each Secret, until the Secret's document or one
+// of its Ingresses changes.
+type usedCertificates struct {
+	mu       sync.Mutex // held while an entry is computed, so that it cannot miss a change
+	bySecret map[string][]usedCertificate
+}
+
+// forget must be called after the cache has the change.
+func (u *usedCertificates) forget(secret string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	delete(u.bySecret, secret)
+}
+
 // certificates returns the names of the published certificates, in the order of the oldest Ingresses
 // that use them. So a new Ingress cannot replace the certificate of another one.
 func (r *reconciler) certificates() []string {
-	type certificate struct {
-		name string
-		used time.Time
+	r.used.mu.Lock()
+	defer r.used.mu.Unlock()
+	if r.used.bySecret == nil {
+		r.used.bySecret = map[string][]usedCertificate{}
 	}
-	var list []certificate
+	var list []usedCertificate
 	for _, object := range r.published.ListIndexFuncValues(byObject) {
-		kind, _, name := parse(object)
-		if kind != secretKind {
+		if !strings.HasPrefix(object, secretKind+"/") {
 			continue
 		}
-		users := r.referring(object)
-		i := slices.IndexFunc(users, func(s source) bool { return hasCertificate(s.Ingress, name) })
-		for _, s := range r.publishedFor(object) {
-			if i >= 0 {
-				list = append(list, certificate{s.Name, users[i].CreationTimestamp.Time})
-			}
+		if _, known := r.used.bySecret[object]; !known {
+			r.used.bySecret[object] = r.usedCertificatesOf(object)
 		}
+		list = append(list, r.used.bySecret[object]...)
 	}
-	slices.SortFunc(list, func(a, b certificate) int { return cmp.Or(a.used.Compare(b.used), cmp.Compare(a.name, b.name)) })
+	slices.SortFunc(list, func(a, b usedCertificate) int { return cmp.Or(a.used.Compare(b.used), cmp.Compare(a.name, b.name)) })
 	names := make([]string, len(list))
 	for i, c := range list {
 		names[i] = c.name
 	}
 	return names
+}
+
+// usedCertificatesOf returns the published certificate of a Secret, if an Ingress uses it.
+func (r *reconciler) usedCertificatesOf(secret string) (list []usedCertificate) {
+	_, _, name := parse(secret)
+	users := r.referring(secret)
+	if i := slices.IndexFunc(users, func(s source) bool { return hasCertificate(s.Ingress, name) }); i >= 0 {
+		for _, s := range r.publishedFor(secret) {
+			list = append(list, usedCertificate{s.Name, users[i].CreationTimestamp.Time})
+		}
+	}
+	return list
 }
 
 // hasCertificate reports whether an Ingress uses a Secret for TLS.

@@ -34,6 +34,7 @@ type reconciler struct {
 	sources     map[string]store // Ingresses and IngressRoutes, by kind
 	middlewares *traefik.Cache
 	uses        uses
+	used        usedCertificates
 	published   cache.Indexer
 	services    corelisters.ServiceLister
 	classes     networkinglisters.IngressClassLister

@@ -114,7 +114,7 @@ func handler(changed func(before, after any)) cache.ResourceEventHandler {
 
 func (r *reconciler) sourceChanged(before, after any) {
 	old, now := sourceOf(before), sourceOf(after)
-	sameSpec := before != nil && after != nil && old.route == nil && old.Generation == now.Generation && equality.Semantic.DeepEqual(old.Annotations, now.Annotations)
+	sameSpec := before != nil && after != nil && old.route == nil && old.UID == now.UID && old.Generation == now.Generation && equality.Semantic.DeepEqual(old.Annotations, now.Annotations)
 	for _, s := range []source{old, now} {
 		if s.Ingress == nil {
 			continue
@@ -140,13 +140,14 @@ func (r *reconciler) addCertificates(in *networkingv1.Ingress) {
 	if tooLarge(in) {
 		return
 	}
-	if len(in.Spec.TLS) > 0 {
-		r.queue.Add(key(ingressKind, listenerHTTPS))
-	}
 	for _, t := range in.Spec.TLS {
 		if t.SecretName != "" {
+			r.used.forget(key(secretKind, in.Namespace, t.SecretName))
 			r.queue.Add(key(secretKind, in.Namespace, t.SecretName))
 		}
+	}
+	if len(in.Spec.TLS) > 0 {
+		r.queue.Add(key(ingressKind, listenerHTTPS))
 	}
 }
 
@@ -217,6 +218,7 @@ func (r *reconciler) publishedChanged(before, after any) {
 	object := objectOf(o)
 	r.queue.Add(object)
 	if kind, _, _ := parse(object); kind == secretKind {
+		r.used.forget(object)
 		r.queue.Add(key(ingressKind, listenerHTTPS)) // lists the certificates
 	}
 }
