@@ -122,8 +122,9 @@ func (s Storage) Forget(name string) error {
 	return atomicfile.Remove(Marker(filepath.Join(s.dir, name)))
 }
 
-// List returns the volumes that have a directory or a record, sorted by path.
-func (s Storage) List() ([]Volume, error) {
+// names returns the names of the entries of the storage directory and of the records, sorted. Not all
+// of them are valid.
+func (s Storage) names() ([]string, error) {
 	var names []string
 	for _, dir := range []string{s.dir, s.records} {
 		entries, err := os.ReadDir(dir)
@@ -131,14 +132,21 @@ func (s Storage) List() ([]Volume, error) {
 			return nil, fmt.Errorf("list volumes: %w", err)
 		}
 		for _, e := range entries {
-			if ValidName(e.Name()) {
-				names = append(names, e.Name())
-			}
+			names = append(names, e.Name())
 		}
 	}
 	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// List returns the volumes that have a directory or a record, sorted by path.
+func (s Storage) List() ([]Volume, error) {
+	names, err := s.names()
+	if err != nil {
+		return nil, err
+	}
 	list := []Volume{}
-	for _, name := range slices.Compact(names) {
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !ValidName(name) }) {
 		v, err := s.Inspect(name)
 		if err != nil {
 			return nil, err
@@ -149,8 +157,17 @@ func (s Storage) List() ([]Volume, error) {
 }
 
 // Absent reports whether this node has had volumes, and all of them are gone, as if their disk were
-// not mounted.
-func (s Storage) Absent() (bool, error) {
-	list, err := s.List()
-	return len(list) > 0 && !slices.ContainsFunc(list, func(v Volume) bool { return v.State == Present }), err
+// not mounted. It stops at the first one that is present, because each new volume needs the answer.
+func (s Storage) Absent() (absent bool, err error) {
+	names, err := s.names()
+	for _, name := range names {
+		if !ValidName(name) {
+			continue
+		}
+		if v, err := s.Inspect(name); err != nil || v.State == Present {
+			return false, err
+		}
+		absent = true
+	}
+	return absent, err
 }
