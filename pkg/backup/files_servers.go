@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,10 +33,11 @@ const (
 	filesTimeout = time.Minute
 )
 
-// part is a JSON value in the response for FilesPath: a file, or the end.
+// part is a line of JSON in the response for FilesPath: a file, whose content follows, or the end. With
+// the content in the JSON, a large file would need five times its size in memory.
 type part struct {
 	Name    string   `json:"name,omitempty"`
-	Content []byte   `json:"content,omitempty"`
+	Size    int      `json:"size,omitempty"`
 	End     bool     `json:"end,omitempty"`
 	Missing []string `json:"missing,omitempty"` // at the end
 }
@@ -43,9 +45,15 @@ type part struct {
 // ServeFiles sends the files of this server to another one that saves a snapshot. The caller must check
 // that the client is a server.
 func (s *Scheduler) ServeFiles(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Content-Type", "application/jsonl")
+	w.Header().Set("Content-Type", "application/octet-stream")
 	out := json.NewEncoder(w)
-	missing, err := ownFiles(s.cfg(), s.configFile, func(f snapshotfile.File) error { return out.Encode(part{Name: f.Name, Content: f.Content}) })
+	missing, err := ownFiles(s.cfg(), s.configFile, func(f snapshotfile.File) error {
+		err := out.Encode(part{Name: f.Name, Size: len(f.Content)})
+		if err == nil {
+			_, err = w.Write(f.Content)
+		}
+		return err
+	})
 	if err == nil {
 		_ = out.Encode(part{End: true, Missing: missing}) // the client may have disconnected
 	}
@@ -120,9 +128,13 @@ func remoteFiles(ctx context.Context, client *http.Client, server string, add fu
 	default:
 		return nil, fmt.Errorf("it responds with %s", res.Status)
 	}
-	for in := json.NewDecoder(res.Body); ; {
+	for in := bufio.NewReader(res.Body); ; {
 		var p part
-		switch err := in.Decode(&p); {
+		line, err := in.ReadBytes('\n')
+		if err == nil {
+			err = json.Unmarshal(line, &p)
+		}
+		switch {
 		case errors.Is(err, io.EOF):
 			return nil, io.ErrUnexpectedEOF
 		case err != nil:
@@ -131,8 +143,14 @@ func remoteFiles(ctx context.Context, client *http.Client, server string, add fu
 			return p.Missing, nil
 		case !filepath.IsLocal(p.Name) || filepath.Clean(p.Name) != p.Name:
 			return nil, fmt.Errorf("it has sent the invalid name %q", p.Name)
+		case p.Size < 0 || p.Size > snapshotfile.MaxFile:
+			return nil, fmt.Errorf("it has sent the invalid size %d for %s", p.Size, p.Name)
 		}
-		if err := add(snapshotfile.File{Name: p.Name, Content: p.Content}); err != nil {
+		content := make([]byte, p.Size)
+		if _, err := io.ReadFull(in, content); err != nil {
+			return nil, fmt.Errorf("read %s: %w", p.Name, err)
+		}
+		if err := add(snapshotfile.File{Name: p.Name, Content: content}); err != nil {
 			return nil, err
 		}
 	}

@@ -176,9 +176,11 @@ func TestFilesOfAnotherServerAreCompleteOrReported(t *testing.T) {
 	}
 	for want, serve := range map[string]http.HandlerFunc{
 		"large.tgz: not a regular file of at most 64 MiB": NewScheduler(cfg, "", filepath.Join(t.TempDir(), "config.yaml")).ServeFiles,
-		"upgrade it":     http.NotFound,
-		"unexpected EOF": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"name":"a"}`) },
-		"invalid name":   func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"name":"../a"}`) },
+		"upgrade it":             http.NotFound,
+		"unexpected EOF":         func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `{"name":"a"}`) },
+		"read a: unexpected EOF": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"name":"a","size":2}`, "\nx") },
+		"invalid size":           func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `{"name":"a","size":67108865}`) },
+		"invalid name":           func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `{"name":"../a"}`) },
 	} {
 		server, files := httptest.NewServer(serve), map[string]string{}
 		missing, err := remoteFiles(t.Context(), server.Client(), server.URL, func(f snapshotfile.File) error {
