@@ -3,19 +3,12 @@
 package tests
 
 import (
-	"context"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 
-	"github.com/kelp-project/kelp/tests/hosts"
 	"github.com/kelp-project/kelp/tests/vm"
 )
-
-// vmLimit limits the whole test. Emulation is about ten times slower than a real machine.
-const vmLimit = 30 * time.Minute
 
 // vmPods are a pod that stays within its memory limit and one that exceeds it.
 const vmPods = `
@@ -35,35 +28,8 @@ spec:
   - {name: web, image: "example.test/web:1", imagePullPolicy: Never, args: [eat, "200"], resources: {limits: {memory: 64Mi}}}
 `
 
-// vmScript runs at each boot of the machine and prints its results on the console, in lines that
-// start with @@.
-const vmScript = `#!/bin/bash
-exec >/dev/ttyS0 2>&1
-say() { echo "@@ $*"; }
-fail() {
-	say "failed: $*"
-	kelp status
-	kelp kubectl get pods -A -o wide
-	kelp kubectl describe pods
-	journalctl -u kelp -o cat --no-pager -n 100
-	systemctl poweroff -ff
-}
-until_is() { # WHAT WANT COMMAND...
-	for ((i = 0; i < 60; i++)); do
-		began=$SECONDS
-		got=$("${@:3}" 2>&1) && [ "$got" = "$2" ] && return
-		# Each attempt takes seconds of processor time, which the awaited process needs, too.
-		sleep $((1 + 2 * (SECONDS - began)))
-	done
-	fail "$1 is $got, not $2"
-}
-retry() { # COMMAND...
-	for ((i = 0; i < 10; i++)); do
-		"$@" && return
-		sleep 5
-	done
-	return 1
-}
+// vmScript runs at each boot of the machine, after vmPrelude.
+const vmScript = `
 create_configmap() { # requests can time out here, after the object was created
 	kelp kubectl create configmap "$1" || kelp kubectl get configmap "$1"
 }
@@ -76,8 +42,6 @@ boot=$(cat /root/boots 2>/dev/null || echo 0)
 echo $((boot + 1)) >/root/boots
 say "boot $boot"
 say "cgroup $(stat -fc %T /sys/fs/cgroup)"
-modprobe -a overlay nf_tables vxlan veth virtio_net
-ip link set eth0 up && ip addr add 10.0.2.15/24 dev eth0 && ip route add default via 10.0.2.2
 mkdir -p /etc/kelp && echo "disable: [gateway]" >/etc/kelp/config.yaml # the machine is slow
 systemctl start kelp || fail "kelp did not start"
 say "ready $(cut -d' ' -f1 /proc/uptime)"
@@ -134,86 +98,21 @@ else
 fi
 `
 
-const vmUnit = `[Unit]
-Description=the smoke test
-[Service]
-Type=oneshot
-ExecStart=/root/smoke
-TimeoutStartSec=infinity
-`
-
 // kelp runs on a machine with another kernel and cgroup version 2, where memory limits and WireGuard
 // work. It survives a power failure, a clock that jumps in both directions, and the expiry of all
 // certificates.
 func TestVirtualMachineWithCgroupV2(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), vmLimit)
-	defer cancel()
-	binary, err := hosts.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	image, err := hosts.WebImage(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	archive := filepath.Join(t.TempDir(), "web.tar")
-	if err := hosts.WriteArchive(archive, "example.test/web:1", image); err != nil {
-		t.Fatal(err)
-	}
-	cache, err := filepath.Abs("../.build/vm")
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
 	networkTests := filepath.Join(t.TempDir(), "network.test")
-	if out, err := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", networkTests, "../pkg/node/network").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", networkTests, "../pkg/node/network").CombinedOutput(); err != nil {
 		t.Fatalf("build the tests of the network: %v\n%s", err, out)
 	}
-	started := time.Now()
-	m, err := vm.Start(ctx, vm.Spec{
-		Dir:    cache,
+	steps := runMachine(t, vm.Spec{
 		Memory: 3072,
-		Files:  map[string]string{hosts.KelpPath: binary, "/var/lib/kelp/images/web.tar": archive, "/root/network.test": networkTests},
-		Texts: map[string]string{
-			"/etc/systemd/system/kelp.service":  strings.NewReplacer("TimeoutStartSec=5min", "TimeoutStartSec=10min", "WatchdogSec=2min", "WatchdogSec=20min", "Restart=no", "Restart=on-failure").Replace(hosts.Unit("server")),
-			"/etc/systemd/system/smoke.service": vmUnit,
-			"/root/smoke":                       vmScript,
-			"/root/pods.yaml":                   vmPods,
-		},
-		Enable: []string{"kelp.service", "smoke.service"},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := m.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-
-	var console, steps []string
-	for line := range m.Lines {
-		console = append(console, line)
-		if _, step, ok := strings.Cut(line, "@@ "); ok {
-			t.Logf("%7s %s", time.Since(started).Round(100*time.Millisecond), step)
-			steps = append(steps, step)
-		}
-	}
-	for _, want := range []string{"boot 0", "cgroup cgroup2fs", "ready ", "limits ", "greedy killed", "wireguard", "boot 1", "back", "went forward", "renewed", "went back"} {
-		if !containsStep(steps, want) {
-			t.Errorf("the script did not print %q; the console:\n%s", want, strings.Join(console, "\n"))
-			break
-		}
-	}
+		Files:  map[string]string{"/root/network.test": networkTests},
+		Texts:  map[string]string{"/root/pods.yaml": vmPods},
+	}, vmScript, "boot 0", "cgroup cgroup2fs", "ready ", "limits ", "greedy killed", "wireguard", "boot 1", "back", "went forward", "renewed", "went back")
 	if containsStep(steps, "limits 0") {
 		t.Errorf("no cgroup has the memory limit of the pod")
 	}
-}
-
-func containsStep(steps []string, prefix string) bool {
-	for _, s := range steps {
-		if strings.HasPrefix(s, prefix) {
-			return true
-		}
-	}
-	return false
 }
