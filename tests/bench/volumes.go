@@ -60,8 +60,8 @@ const alone = "mkdir -p /var/lib/kelp/alone; cd /var/lib/kelp/alone; export REST
 
 // measureVolumes backs up and restores a volume that no pod uses.
 func (m *subject) measureVolumes(ctx context.Context, f *Figures) error {
-	if m.system.units()[0] != "kelp" {
-		return nil // the separate processes have no volumes
+	if f.System != "kelp-sqlite" {
+		return nil // the separate processes have no volumes, and the datastore makes no difference
 	}
 	if _, err := m.host.RunInput(ctx, claimWithPod, hosts.KelpPath, "kubectl", "apply", "-f", "-"); err != nil {
 		return err
