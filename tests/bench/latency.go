@@ -22,6 +22,11 @@ const (
 // cluster for many.
 type requestKind struct{ verb, resource, subresource, scope string }
 
+// lasts reports whether the requests last as long as the client wants.
+func (k requestKind) lasts() bool {
+	return slices.Contains([]string{"WATCH", "WATCHLIST", "CONNECT"}, k.verb)
+}
+
 // bucket is the number of requests up to a duration, in seconds.
 type bucket struct{ limit, count float64 }
 
@@ -29,11 +34,19 @@ type bucket struct{ limit, count float64 }
 // wants.
 type latencies map[requestKind][]bucket
 
-// latencies reads the histograms of the API server.
-func (m *subject) latencies(ctx context.Context) (latencies, error) {
+func (m *subject) apiMetrics(ctx context.Context) ([]byte, error) {
 	text, err := m.client.Discovery().RESTClient().Get().AbsPath("/metrics").DoRaw(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read metrics of the API server: %w", err)
+	}
+	return text, nil
+}
+
+// latencies reads the histograms of the API server.
+func (m *subject) latencies(ctx context.Context) (latencies, error) {
+	text, err := m.apiMetrics(ctx)
+	if err != nil {
+		return nil, err
 	}
 	return parseLatencies(text)
 }
@@ -46,7 +59,7 @@ func parseLatencies(text []byte) (latencies, error) {
 	found := latencies{}
 	for _, metric := range families[latencyMetric].GetMetric() {
 		kind := kindOf(metric.GetLabel())
-		if slices.Contains([]string{"WATCH", "WATCHLIST", "CONNECT"}, kind.verb) {
+		if kind.lasts() {
 			continue
 		}
 		// Several versions of a resource have the same buckets.

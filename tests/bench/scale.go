@@ -31,6 +31,9 @@ type ScaleFigures struct {
 
 	BusyAddress float64 `json:"loadBalancerAddressWhilePodsStart"`
 	IdleAddress float64 `json:"loadBalancerAddressIdle"`
+
+	Burst  Shares        `json:"whilePodsStart"`
+	Steady SteadyFigures `json:"steadyLoad"`
 }
 
 const (
@@ -98,16 +101,16 @@ func (m *subject) measureScale(ctx context.Context, f *ScaleFigures) error {
 	}
 	f.Idle, f.DatastoreWrites = idle.Daemons, idle.DatastoreWrites
 	f.ObjectP99, f.ListP99 = after.since(before).worst(oneObject), after.since(before).worst(manyObjects)
-	return nil
+	f.Steady, err = m.measureSteady(ctx)
+	return err
 }
 
 // measureStart measures the start of all pods, and creates a Service meanwhile.
 func (m *subject) measureStart(ctx context.Context, f *ScaleFigures) error {
-	before, err := m.processes(ctx)
+	before, err := m.spent(ctx)
 	if err != nil {
 		return err
 	}
-	began := time.Now()
 	if err := m.createPods(ctx, f.Pods); err != nil {
 		return err
 	}
@@ -120,14 +123,13 @@ func (m *subject) measureStart(ctx context.Context, f *ScaleFigures) error {
 	if err := progress(ctx, "pods are ready", f.Pods, m.readyPods); err != nil {
 		return err
 	}
-	took := time.Since(began).Seconds()
-	after, err := m.processes(ctx)
+	after, err := m.spent(ctx)
 	if err != nil {
 		return err
 	}
-	daemons, _, _ := usage(before, after, took)
-	f.PodsPerSecond = float64(f.Pods) / took
-	f.PodCPU = daemons.CPU / 100 * took * 1000 / float64(f.Pods)
+	f.Burst = after.since(before)
+	f.PodsPerSecond = float64(f.Pods) / after.at.Sub(before.at).Seconds()
+	f.PodCPU = f.Burst.Daemon / 100 * 1000 / f.PodsPerSecond
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 const exposition = `# TYPE apiserver_request_duration_seconds histogram
@@ -57,5 +58,22 @@ func TestScaleTableHasUsageForEachNode(t *testing.T) {
 		if !strings.Contains(table, want) {
 			t.Errorf("no line %q in\n%s", want, table)
 		}
+	}
+}
+
+func TestSharesOfRequestTimeLeaveOutWatches(t *testing.T) {
+	t.Parallel()
+	after, err := parseSpent([]byte(exposition + `apiserver_request_duration_seconds_sum{component="apiserver",group="",resource="pods",scope="cluster",subresource="",verb="WATCH",version="v1"} 5000
+# TYPE etcd_request_duration_seconds histogram
+etcd_request_duration_seconds_sum{operation="update"} 5
+etcd_request_duration_seconds_sum{operation="get"} 1.5
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := spent{at: time.Unix(0, 0), daemon: 1, requests: 1, datastore: 0.5}
+	after.at, after.daemon, after.kwok = time.Unix(10, 0), 16, 2
+	if got, want := after.since(before), (Shares{Daemon: 150, Kwok: 20, Datastore: 75}); got != want {
+		t.Errorf("the shares are %+v, want %+v", got, want)
 	}
 }

@@ -58,13 +58,15 @@ func (m *subject) processes(ctx context.Context) (map[string]process, error) {
 	return found, nil
 }
 
-// group returns the group of a process: daemons, shims, pods, or "" for others.
+// group returns the group of a process: daemons, shims, pods, kwok, or "" for others.
 func (m *subject) group(name, cgroup string) string {
 	switch {
 	case strings.Contains(cgroup, "kubepods"):
 		return "pods"
 	case strings.HasPrefix(name, "containerd-shim"):
 		return "shims"
+	case name == "kwok":
+		return "kwok"
 	}
 	for _, unit := range m.system.units() {
 		if strings.Contains(cgroup, "/"+unit+".service") {
@@ -77,7 +79,7 @@ func (m *subject) group(name, cgroup string) string {
 // usage returns the sums for each group: memory at the end, and CPU time of the processes that
 // existed at both times.
 func usage(before, after map[string]process, seconds float64) (daemons, shims, pods Usage) {
-	groups := map[string]*Usage{"daemons": &daemons, "shims": &shims, "pods": &pods}
+	groups := map[string]*Usage{"daemons": &daemons, "shims": &shims, "pods": &pods, "kwok": {}}
 	for pid, p := range after {
 		u := groups[p.group]
 		u.Processes++
