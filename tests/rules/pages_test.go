@@ -77,7 +77,8 @@ func readersOfPages(t *testing.T) map[string]map[blockOf]bool {
 	for _, s := range sources(t) {
 		for _, d := range s.ast.Decls {
 			if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
-				functions[s.dir+" "+f.Name.Name] = append(functions[s.dir+" "+f.Name.Name], f)
+				key := strings.TrimSuffix(s.dir, "/scenario") + " " + f.Name.Name // the scenarios call that package
+				functions[key] = append(functions[key], f)
 			}
 		}
 	}
