@@ -9,96 +9,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
-
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
-const (
-	agentTokenFile = dataDir + "/server/agent-token"
-	joined         = 60 * time.Second // until a node that joins is ready
-)
-
-// agentConfig returns the configuration of an agent.
-func agentConfig(s *server, token string) string {
-	return fmt.Sprintf("server: https://%s:6443\ntoken: %s\n", s.Address, token)
-}
-
-// agentToken returns the token for agents that a server creates at its first start.
-func (s *server) agentToken(t *testing.T) string { return s.run(t, "cat "+agentTokenFile) }
-
-// awaitNode waits until a node is ready.
-func (s *server) awaitNode(t *testing.T, name string, limit time.Duration) *corev1.Node {
-	t.Helper()
-	var node *corev1.Node
-	hosts.Eventually(t, limit, "node "+name+" is ready", func(ctx context.Context) (err error) {
-		if node, err = s.client(t).CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil {
-			err = nodeReady(node)
-		}
-		return err
-	})
-	return node
-}
-
-// pinnedPod is a pod with the test application on one node, with a Service of the same name.
-const pinnedPod = `
-apiVersion: v1
-kind: Pod
-metadata: {name: on-%[1]s, namespace: %[2]s, labels: {host: %[1]s}}
-spec:
-  nodeName: %[1]s
-  terminationGracePeriodSeconds: 1
-  tolerations: [{operator: Exists}]
-  containers:
-  - {name: web, image: ` + webImage + `, imagePullPolicy: Never, readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1}}
----
-apiVersion: v1
-kind: Service
-metadata: {name: on-%[1]s, namespace: %[2]s}
-spec:
-  selector: {host: %[1]s}
-  ports: [{port: 80, targetPort: 8080}]
-`
-
-// checkConnectivity runs a pod on each host, and connects to each of them from every pod and host:
-// by pod IP, cluster IP and name.
-func checkConnectivity(t *testing.T, s *server, namespace string, all ...*server) {
-	t.Helper()
-	var pods []*corev1.Pod
-	for _, h := range all {
-		s.apply(t, fmt.Sprintf(pinnedPod, h.Name, namespace))
-	}
-	for _, h := range all {
-		pods = append(pods, s.awaitPod(t, namespace, "host="+h.Name, podUp))
-	}
-	s.awaitDeployments(t, "kube-system", 1, ready)
-	for i, to := range all {
-		service := s.kubectl(t, "-n", namespace, "get", "service", "on-"+to.Name, "-o", "jsonpath={.spec.clusterIP}")
-		direct, through := "http://"+pods[i].Status.PodIP+":8080/", "http://"+service+"/"
-		for _, from := range all {
-			awaitPage(t, soon, from.Dial, direct)
-			awaitPage(t, soon, from.Dial, through)
-			for _, url := range []string{direct, through, "http://on-" + to.Name + "." + namespace + "/"} {
-				hosts.Eventually(t, 2*soon, "a pod on "+from.Name+" gets "+url, func(ctx context.Context) error {
-					out, err := s.Kubectl(ctx, "-n", namespace, "exec", "on-"+from.Name, "--", "web", "get", url)
-					if err == nil && !strings.HasPrefix(out, "hello from on-"+to.Name) {
-						return fmt.Errorf("got %q", out)
-					}
-					return err
-				})
-			}
-		}
-	}
-}
-
-// checkMTU compares the MTU of the pods that checkConnectivity created.
-func checkMTU(t *testing.T, s *server, namespace, want string, all ...*server) {
+// checkMTU compares the MTU of the pods that scenario.CheckConnectivity created.
+func checkMTU(t *testing.T, s *scenario.Server, namespace, want string, all ...*scenario.Server) {
 	t.Helper()
 	for _, h := range all {
-		if got := s.kubectl(t, "-n", namespace, "exec", "on-"+h.Name, "--", "cat", "/sys/class/net/eth0/mtu"); got != want {
+		if got := s.MustKubectl(t, "-n", namespace, "exec", "on-"+h.Name, "--", "cat", "/sys/class/net/eth0/mtu"); got != want {
 			t.Errorf("the pod on %s has MTU %s, want %s", h.Name, got, want)
 		}
 	}
@@ -107,44 +27,44 @@ func checkMTU(t *testing.T, s *server, namespace, want string, all ...*server) {
 // An agent that starts first waits for its server, joins and runs pods. While the server is down,
 // it keeps running and can restart.
 func TestAgent(t *testing.T) {
-	needHosts(t, 2)
+	scenario.NeedHosts(t, 2)
 	const secret = "a-secret-that-both-were-given"
 	const apiName, apiAddress = "api.example.test", "198.51.100.9" // such as those of a load balancer
 	// With the default grace period, a slow test would see the node become unreachable.
 	const gracePeriod = "args: {controllerManager: [node-monitor-grace-period=10m]}\n"
-	s := ownServer(t, specNamed("server"), gracePeriod+"token: "+secret+"\napi: {tlsSANs: ["+apiName+", "+apiAddress+"]}\n")
-	agent := ownHost(t, specNamed("agent"), "agent", agentConfig(s, secret))
+	s := scenario.OwnServer(t, scenario.SpecNamed("server"), gracePeriod+"token: "+secret+"\napi: {tlsSANs: ["+apiName+", "+apiAddress+"]}\n")
+	agent := scenario.OwnHost(t, scenario.SpecNamed("agent"), "agent", scenario.AgentConfig(s, secret))
 
-	agent.run(t, "systemctl start --no-block kelp")
-	agent.awaitLog(t, soon, "waiting for a server")
-	s.start(t)
-	node := s.awaitNode(t, "agent", joined)
+	agent.MustShell(t, "systemctl start --no-block kelp")
+	agent.AwaitLog(t, scenario.Soon, "waiting for a server")
+	s.MustStartKelp(t)
+	node := s.AwaitNode(t, "agent", scenario.Joined)
 	if role, has := node.Labels["node-role.kubernetes.io/control-plane"]; has {
 		t.Errorf("the agent has the control plane label %q", role)
 	}
-	namespace := s.namespace(t, "agents")
-	checkConnectivity(t, s, namespace, s, agent)
+	namespace := s.Namespace(t, "agents")
+	scenario.CheckConnectivity(t, s, namespace, s, agent)
 	checkMTU(t, s, namespace, "1450", s, agent) // a VXLAN header less than the hosts' 1500
 	t.Run("runs a replica of CoreDNS", func(t *testing.T) {
-		s.awaitDNSOnTwoNodes(t, podUp, "")
-		s.awaitName(t, 2*ready, "agent", agent.Address) // the kubelet updates ConfigMaps once a minute
+		s.AwaitDNSOnTwoNodes(t, scenario.PodUp, "")
+		s.AwaitName(t, 2*scenario.Ready, "agent", agent.Address) // the kubelet updates ConfigMaps once a minute
 	})
 
-	if out := s.kubectl(t, "-n", namespace, "logs", "on-agent"); out == "" {
+	if out := s.MustKubectl(t, "-n", namespace, "logs", "on-agent"); out == "" {
 		t.Error("kubectl logs prints nothing for a pod on the agent")
 	}
-	hosts.Eventually(t, podUp, "metrics of the agent are available", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.PodUp, "metrics of the agent are available", func(ctx context.Context) error {
 		_, err := s.Kubectl(ctx, "top", "node", "agent")
 		return err
 	})
 	t.Run("has no keys of the server", func(t *testing.T) {
-		out := agent.run(t, `find /var/lib/kelp /etc/kelp -xdev -name '*-ca.key' -o -xdev -name 'service*key' -o -xdev -name 'admin*'`)
+		out := agent.MustShell(t, `find /var/lib/kelp /etc/kelp -xdev -name '*-ca.key' -o -xdev -name 'service*key' -o -xdev -name 'admin*'`)
 		if out != "" {
 			t.Errorf("the agent has keys of the server: %s", out)
 		}
-		agent.run(t, `test -z "$(find /var/lib/kelp -name '*.key' -perm /077)"`)
+		agent.MustShell(t, `test -z "$(find /var/lib/kelp -name '*.key' -perm /077)"`)
 	})
-	t.Run("cannot get private keys", func(t *testing.T) { checkNoKeyIsServed(t, s, agent, s.agentToken(t)) })
+	t.Run("cannot get private keys", func(t *testing.T) { checkNoKeyIsServed(t, s, agent, s.AgentToken(t)) })
 	t.Run("cannot change other nodes", func(t *testing.T) { checkAgentCannotChangeOtherNodes(t, s, agent) })
 	t.Run("cannot claim addresses of other nodes", func(t *testing.T) { checkAgentCannotClaimAddresses(t, s, agent) })
 	t.Run("gets no API server certificate", func(t *testing.T) { checkAgentGetsNoAPICertificate(t, s, agent, apiName, apiAddress) })
@@ -159,7 +79,7 @@ func TestAgent(t *testing.T) {
 	t.Run("applies configuration changes and reports metrics", func(t *testing.T) {
 		awaitLabels := func(want string) {
 			t.Helper()
-			hosts.Eventually(t, soon, "the agent has the labels and the taint "+want, func(ctx context.Context) error {
+			hosts.Eventually(t, scenario.Soon, "the agent has the labels and the taint "+want, func(ctx context.Context) error {
 				out, err := s.Kubectl(ctx, "get", "node", "agent", "-o", `jsonpath={.metadata.labels.example\.test/live} {.metadata.labels.node-role\.kubernetes\.io/worker} {.spec.taints[*].key}`)
 				if err == nil && strings.TrimSpace(out) != want {
 					err = fmt.Errorf("it has %q", out)
@@ -167,14 +87,14 @@ func TestAgent(t *testing.T) {
 				return err
 			})
 		}
-		agent.write(t, configFile, agentConfig(s, secret)+"node: {labels: [example.test/live=agent, node-role.kubernetes.io/worker=yes], taints: ['example.test/slow=:PreferNoSchedule']}\n")
+		agent.MustWriteFile(t, scenario.ConfigFile, scenario.AgentConfig(s, secret)+"node: {labels: [example.test/live=agent, node-role.kubernetes.io/worker=yes], taints: ['example.test/slow=:PreferNoSchedule']}\n")
 		awaitLabels("agent yes example.test/slow")
-		agent.write(t, configFile, agentConfig(s, secret)+"node-label: [example.test/live=again]\n")
+		agent.MustWriteFile(t, scenario.ConfigFile, scenario.AgentConfig(s, secret)+"node-label: [example.test/live=again]\n")
 		awaitLabels("again")
-		if out := s.kubectl(t, "get", "--raw", "/v1-kelp/nodes/agent/metrics"); !strings.Contains(out, "kelp_tunnel_connections 1") || strings.Contains(out, "kelp_snapshots") {
+		if out := s.MustKubectl(t, "get", "--raw", "/v1-kelp/nodes/agent/metrics"); !strings.Contains(out, "kelp_tunnel_connections 1") || strings.Contains(out, "kelp_snapshots") {
 			t.Errorf("want metrics of a tunnel and none of snapshots, got\n%s", out)
 		}
-		s.awaitOutput(t, "kelp kubectl get --raw /v1-kelp/nodes/agent/readyz/kubelet", "ok")
+		s.AwaitOutput(t, "kelp kubectl get --raw /v1-kelp/nodes/agent/readyz/kubelet", "ok")
 	})
 	t.Run("load balancers skip nodes with the port in use", func(t *testing.T) { checkPortsInUse(t, s, agent) })
 	t.Run("provisions volumes", func(t *testing.T) { checkVolumesOnAgent(t, s, agent, namespace) })
@@ -183,29 +103,29 @@ func TestAgent(t *testing.T) {
 	t.Run("is reachable only through its tunnel", func(t *testing.T) { checkTunnel(t, s, agent, namespace) })
 	t.Run("restores routes to other nodes", func(t *testing.T) { checkRestoredRoutes(t, s, agent, namespace) })
 	t.Run("doctor reports network problems", func(t *testing.T) {
-		s.awaitDiagnosis(t, soon, "good", "network: 2 addresses of other nodes and their pod networks are reachable")
-		agent.awaitDiagnosis(t, soon, "good", "api: https://127.0.0.1:6444 responds")
-		agent.awaitDiagnosis(t, soon, "good", "nodes: 1 of 1 nodes are ready")
-		agent.run(t, "nft 'add table inet vxlan; add chain inet vxlan in { type filter hook input priority -300; }; add rule inet vxlan in udp dport 8472 drop'")
-		s.awaitDiagnosis(t, soon, "problem", "network: the pod network of node agent is unreachable at 10.42.1.0:10250", "packets between pods on different nodes are dropped", "allow in the firewalls: 8472/udp between nodes", "ip -d link show flannel.1")
-		agent.run(t, "nft delete table inet vxlan")
-		s.awaitNoProblem(t, soon, "network")
-		agent.stopKelp(t)
-		s.awaitDiagnosis(t, soon, "problem", "nodes: the API server cannot reach the kubelet of node agent", "on agent: kelp status")
-		agent.start(t)
-		s.awaitNoProblem(t, 3*soon, "nodes")
+		s.AwaitDiagnosis(t, scenario.Soon, "good", "network: 2 addresses of other nodes and their pod networks are reachable")
+		agent.AwaitDiagnosis(t, scenario.Soon, "good", "api: https://127.0.0.1:6444 responds")
+		agent.AwaitDiagnosis(t, scenario.Soon, "good", "nodes: 1 of 1 nodes are ready")
+		agent.MustShell(t, "nft 'add table inet vxlan; add chain inet vxlan in { type filter hook input priority -300; }; add rule inet vxlan in udp dport 8472 drop'")
+		s.AwaitDiagnosis(t, scenario.Soon, "problem", "network: the pod network of node agent is unreachable at 10.42.1.0:10250", "packets between pods on different nodes are dropped", "allow in the firewalls: 8472/udp between nodes", "ip -d link show flannel.1")
+		agent.MustShell(t, "nft delete table inet vxlan")
+		s.AwaitNoProblem(t, scenario.Soon, "network")
+		agent.MustStopKelp(t)
+		s.AwaitDiagnosis(t, scenario.Soon, "problem", "nodes: the API server cannot reach the kubelet of node agent", "on agent: kelp status")
+		agent.MustStartKelp(t)
+		s.AwaitNoProblem(t, 3*scenario.Soon, "nodes")
 	})
 	t.Run("runs and restarts without the server", func(t *testing.T) {
-		pod := s.awaitPod(t, namespace, "host=agent", soon)
-		s.stopKelp(t)
-		agent.stopKelp(t)
-		agent.run(t, "systemctl start --no-block kelp")
-		agent.awaitLog(t, 2*soon, "using stored cluster settings")
-		agent.awaitDiagnosis(t, soon, "problem", "api: the API server at https://127.0.0.1:6444 is unreachable", "no server is reachable", "on a server: kelp doctor")
-		awaitPage(t, soon, agent.Dial, "http://"+pod.Status.PodIP+":8080/")
-		s.start(t)
-		s.awaitNode(t, "agent", joined)
-		again := s.awaitPod(t, namespace, "host=agent", podUp)
+		pod := s.AwaitPod(t, namespace, "host=agent", scenario.Soon)
+		s.MustStopKelp(t)
+		agent.MustStopKelp(t)
+		agent.MustShell(t, "systemctl start --no-block kelp")
+		agent.AwaitLog(t, 2*scenario.Soon, "using stored cluster settings")
+		agent.AwaitDiagnosis(t, scenario.Soon, "problem", "api: the API server at https://127.0.0.1:6444 is unreachable", "no server is reachable", "on a server: kelp doctor")
+		scenario.AwaitPage(t, scenario.Soon, agent.Dial, "http://"+pod.Status.PodIP+":8080/")
+		s.MustStartKelp(t)
+		s.AwaitNode(t, "agent", scenario.Joined)
+		again := s.AwaitPod(t, namespace, "host=agent", scenario.PodUp)
 		if again.UID != pod.UID || again.Status.ContainerStatuses[0].RestartCount != 0 {
 			t.Errorf("the pod was restarted: %v", again.Status.ContainerStatuses)
 		}
@@ -214,28 +134,28 @@ func TestAgent(t *testing.T) {
 
 // checkRestoredRoutes removes the agent's routes to other nodes, as another program could. Pods on
 // both hosts reach each other again without a restart.
-func checkRestoredRoutes(t *testing.T, s, agent *server, namespace string) {
+func checkRestoredRoutes(t *testing.T, s, agent *scenario.Server, namespace string) {
 	t.Helper()
-	before := agent.pid(t)
-	page := "http://" + s.awaitPod(t, namespace, "host="+s.Name, soon).Status.PodIP + ":8080/"
+	before := agent.PID(t)
+	page := "http://" + s.AwaitPod(t, namespace, "host="+s.Name, scenario.Soon).Status.PodIP + ":8080/"
 	for _, remove := range []string{
 		"ip route flush dev flannel.1; ip neighbour flush dev flannel.1 nud permanent",
 		`bridge fdb show dev flannel.1 | while read -r mac rest; do bridge fdb delete "$mac" dev flannel.1 dst ` + s.Address + "; done",
 		"ip link delete flannel.1",
 	} {
-		agent.run(t, remove)
-		awaitPage(t, soon, agent.Dial, page)
+		agent.MustShell(t, remove)
+		scenario.AwaitPage(t, scenario.Soon, agent.Dial, page)
 	}
-	checkConnectivity(t, s, namespace, s, agent)
-	if after := agent.pid(t); after != before {
+	scenario.CheckConnectivity(t, s, namespace, s, agent)
+	if after := agent.PID(t); after != before {
 		t.Errorf("kelp restarted: the process was %s and is %s", before, after)
 	}
 }
 
 // joinError runs kelp agent on the host, whose join request is rejected, and returns the error.
-func joinError(t *testing.T, h *server, args ...string) string {
+func joinError(t *testing.T, h *scenario.Server, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*ready)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*scenario.Ready)
 	defer cancel()
 	r, err := h.Exec(ctx, "", append([]string{hosts.KelpPath, "agent"}, args...)...)
 	if err != nil || r.Code == 0 {
@@ -247,17 +167,17 @@ func joinError(t *testing.T, h *server, args ...string) string {
 
 // Machines join only with a valid token, and cannot use the name of another machine.
 func TestTokensAndNames(t *testing.T) {
-	needHosts(t, 4)
-	s := ownServer(t, specNamed("tokens"), "")
-	s.start(t)
-	guest := ownHost(t, specNamed("guest"), "agent", "")
-	token := func(args ...string) string { return s.run(t, hosts.KelpPath+" token "+strings.Join(args, " ")) }
+	scenario.NeedHosts(t, 4)
+	s := scenario.OwnServer(t, scenario.SpecNamed("tokens"), "")
+	s.MustStartKelp(t)
+	guest := scenario.OwnHost(t, scenario.SpecNamed("guest"), "agent", "")
+	token := func(args ...string) string { return s.MustShell(t, hosts.KelpPath+" token "+strings.Join(args, " ")) }
 	file := func(token string) string {
-		guest.write(t, "/etc/kelp/token", token+"\n")
+		guest.MustWriteFile(t, "/etc/kelp/token", token+"\n")
 		return "--token-file=/etc/kelp/token"
 	}
 	server := "--server=https://" + s.Address + ":6443"
-	valid := s.agentToken(t)
+	valid := s.AgentToken(t)
 
 	wrong := valid[:len(valid)-4] + "AAAA"
 	caHash := strings.Split(valid, ".")[1]
@@ -265,7 +185,7 @@ func TestTokensAndNames(t *testing.T) {
 	expired := token("create", "--ttl=1s")
 	deleted := token("create")
 	token("delete", strings.Split(deleted, ".")[3])
-	hosts.Eventually(t, soon, "the token has expired", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "the token has expired", func(ctx context.Context) error {
 		out, err := s.Run(ctx, hosts.KelpPath, "token", "list")
 		if err == nil && !strings.Contains(out, "expired") {
 			err = errors.New(out)
@@ -280,7 +200,7 @@ func TestTokensAndNames(t *testing.T) {
 		"malformed":       {"kelp1.nonsense", "token"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := joinError(t, guest, server, file(c.token)); !containsFold(got, c.want) {
+			if got := joinError(t, guest, server, file(c.token)); !scenario.ContainsFold(got, c.want) {
 				t.Errorf("the error is %q, want %q in it", got, c.want)
 			}
 		})
@@ -291,45 +211,45 @@ func TestTokensAndNames(t *testing.T) {
 			t.Errorf("the error is %q", got)
 		}
 	})
-	if nodes := s.kubectl(t, "get", "nodes", "-o", "name"); nodes != "node/tokens" {
+	if nodes := s.MustKubectl(t, "get", "nodes", "-o", "name"); nodes != "node/tokens" {
 		t.Errorf("after the rejected requests, the nodes are %s", nodes)
 	}
 	t.Run("single use", func(t *testing.T) {
 		once := token("create", "--once", "--description=for-the-guest")
-		guest.write(t, "/etc/kelp/config.yaml", agentConfig(s, once))
-		guest.start(t)
-		s.awaitNode(t, "guest", joined)
-		s.awaitLog(t, soon, fmt.Sprintf("accepted join request address=%s name=%q path=/v1-kelp/node", guest.Address, "agent token "+strings.Split(once, ".")[3]))
-		second := ownHost(t, specNamed("second"), "agent", "")
-		second.write(t, "/etc/kelp/token", once+"\n")
+		guest.MustWriteFile(t, "/etc/kelp/config.yaml", scenario.AgentConfig(s, once))
+		guest.MustStartKelp(t)
+		s.AwaitNode(t, "guest", scenario.Joined)
+		s.AwaitLog(t, scenario.Soon, fmt.Sprintf("accepted join request address=%s name=%q path=/v1-kelp/node", guest.Address, "agent token "+strings.Split(once, ".")[3]))
+		second := scenario.OwnHost(t, scenario.SpecNamed("second"), "agent", "")
+		second.MustWriteFile(t, "/etc/kelp/token", once+"\n")
 		if got := joinError(t, second, server, "--token-file=/etc/kelp/token"); !strings.Contains(got, "has been used") {
 			t.Errorf("the error is %q", got)
 		}
 		for _, seen := range []string{"for-the-guest", base64.StdEncoding.EncodeToString([]byte("for-the-guest"))} {
-			if objects := s.kubectl(t, "get", "secrets,configmaps", "-A", "-o", "yaml"); strings.Contains(objects, seen) {
+			if objects := s.MustKubectl(t, "get", "secrets,configmaps", "-A", "-o", "yaml"); strings.Contains(objects, seen) {
 				t.Error("a cluster administrator can read the token through the Kubernetes API")
 			}
 		}
 		// A machine that has joined needs no token to restart.
-		guest.stopKelp(t)
-		guest.start(t)
+		guest.MustStopKelp(t)
+		guest.MustStartKelp(t)
 	})
 	t.Run("rotate", func(t *testing.T) {
 		token("rotate")
-		second := ownHost(t, specNamed("third"), "agent", "")
-		second.write(t, "/etc/kelp/token", valid+"\n")
+		second := scenario.OwnHost(t, scenario.SpecNamed("third"), "agent", "")
+		second.MustWriteFile(t, "/etc/kelp/token", valid+"\n")
 		if got := joinError(t, second, server, "--token-file=/etc/kelp/token"); !strings.Contains(got, "the token is invalid") {
 			t.Errorf("the error for the old token is %q", got)
 		}
-		s.runBlock(t, "joining.md", "no-default", nil)
-		second.write(t, "/etc/kelp/token", s.agentToken(t)+"\n")
+		s.RunBlock(t, "joining.md", "no-default", nil)
+		second.MustWriteFile(t, "/etc/kelp/token", s.AgentToken(t)+"\n")
 		if got := joinError(t, second, server, "--token-file=/etc/kelp/token"); !strings.Contains(got, "run kelp token create on a server") {
 			t.Errorf("the error for the deleted default token is %q", got)
 		}
 		token("rotate", "--ttl=1h")
-		second.write(t, "/etc/kelp/config.yaml", agentConfig(s, s.agentToken(t)))
-		second.start(t)
-		s.awaitNode(t, "third", joined)
+		second.MustWriteFile(t, "/etc/kelp/config.yaml", scenario.AgentConfig(s, s.AgentToken(t)))
+		second.MustStartKelp(t)
+		s.AwaitNode(t, "third", scenario.Joined)
 	})
 	t.Run("evict", func(t *testing.T) { checkEviction(t, s, guest) })
 }
@@ -339,39 +259,39 @@ func TestPodsOnDifferentNodesReachEachOther(t *testing.T) {
 	t.Parallel()
 	for backend, name := range map[string]string{"host-gw": "gw", "wireguard-native": "wg"} {
 		t.Run(backend, func(t *testing.T) {
-			needHosts(t, 2)
-			s := ownServer(t, specNamed(name+"-server"), "network: {backend: "+backend+"}\n")
+			scenario.NeedHosts(t, 2)
+			s := scenario.OwnServer(t, scenario.SpecNamed(name+"-server"), "network: {backend: "+backend+"}\n")
 			if _, err := s.StartKelp(t.Context()); err != nil {
 				// Without kernel support, the error message is all that can be tested.
-				if out := s.log(t); strings.Contains(out, "cannot create wireguard interfaces") && !kernelSupports(t, s, "wireguard") {
+				if out := s.Log(t); strings.Contains(out, "cannot create wireguard interfaces") && !kernelSupports(t, s, "wireguard") {
 					return
 				}
 				t.Fatal(err)
 			}
-			agent := ownHost(t, specNamed(name+"-agent"), "agent", agentConfig(s, s.agentToken(t)))
+			agent := scenario.OwnHost(t, scenario.SpecNamed(name+"-agent"), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
 			// The default route uses an interface that does not reach other nodes.
-			agent.run(t, "ip link add uplink type veth peer name nowhere; ip link set nowhere up; ip addr add 192.0.2.5/24 dev uplink; ip link set uplink up; ip route replace default via 192.0.2.1")
-			agent.write(t, "/etc/kelp/config.yaml.d/address.yaml", "node: {ips: ["+agent.Address+"], externalIPs: [203.0.113.9]}\n")
-			agent.start(t)
-			if node := s.awaitNode(t, name+"-agent", joined); node.Status.Addresses[0].Address != agent.Address {
+			agent.MustShell(t, "ip link add uplink type veth peer name nowhere; ip link set nowhere up; ip addr add 192.0.2.5/24 dev uplink; ip link set uplink up; ip route replace default via 192.0.2.1")
+			agent.MustWriteFile(t, "/etc/kelp/config.yaml.d/address.yaml", "node: {ips: ["+agent.Address+"], externalIPs: [203.0.113.9]}\n")
+			agent.MustStartKelp(t)
+			if node := s.AwaitNode(t, name+"-agent", scenario.Joined); node.Status.Addresses[0].Address != agent.Address {
 				t.Errorf("the node has addresses %v, want %s", node.Status.Addresses, agent.Address)
 			}
-			hosts.Eventually(t, soon, "the node has its external address", func(ctx context.Context) error {
+			hosts.Eventually(t, scenario.Soon, "the node has its external address", func(ctx context.Context) error {
 				out, err := s.Kubectl(ctx, "get", "node", name+"-agent", "-o", `jsonpath={.status.addresses[?(@.type=="ExternalIP")].address}`)
 				if err == nil && out != "203.0.113.9" {
 					err = fmt.Errorf("it has %q", out)
 				}
 				return err
 			})
-			namespace := s.namespace(t, "across")
-			checkConnectivity(t, s, namespace, s, agent)
+			namespace := s.Namespace(t, "across")
+			scenario.CheckConnectivity(t, s, namespace, s, agent)
 			checkMTU(t, s, namespace, map[string]string{"host-gw": "1500", "wireguard-native": "1420"}[backend], s, agent)
 		})
 	}
 }
 
 // kernelSupports reports whether interfaces of this type can be created.
-func kernelSupports(t *testing.T, s *server, link string) bool {
+func kernelSupports(t *testing.T, s *scenario.Server, link string) bool {
 	t.Helper()
 	r, err := s.Exec(t.Context(), "", "sh", "-c", "ip link add probe0 type "+link+" && ip link delete probe0")
 	if err != nil {

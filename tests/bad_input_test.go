@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // hostState lists everything that a failed start could have changed.
@@ -98,39 +100,39 @@ rm -f csr cnf index* serial* 01.pem; chmod 600 $tls/*
 // kelp exits with status 1 and one line that describes the mistake, and changes nothing on the
 // host.
 func TestInvalidInputChangesNothing(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("bad"), "")
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("bad"), "")
 	for _, input := range invalidInputs {
-		t.Run(strings.ReplaceAll(input.name, " ", "-"), func(t *testing.T) { s.checkRejected(t, input) })
+		t.Run(strings.ReplaceAll(input.name, " ", "-"), func(t *testing.T) { checkRejected(t, s, input) })
 		// If one start has left files, only its own test should fail.
-		s.run(t, "rm -rf /run/kelp; find /var/lib/kelp /var/lib/kubelet -mindepth 1 -delete")
+		s.MustShell(t, "rm -rf /run/kelp; find /var/lib/kelp /var/lib/kubelet -mindepth 1 -delete")
 	}
 }
 
-func (s *server) checkRejected(t *testing.T, input invalidInput) {
+func checkRejected(t *testing.T, s *scenario.Server, input invalidInput) {
 	t.Helper()
 	if input.before != "" {
-		s.run(t, input.before)
+		s.MustShell(t, input.before)
 	}
 	if input.after != "" {
 		t.Cleanup(func() {
-			if _, err := s.Shell(contextOf(t), input.after); err != nil {
+			if _, err := s.Shell(scenario.ContextOf(t), input.after); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	s.write(t, "/etc/kelp/config.yaml", input.config)
+	s.MustWriteFile(t, "/etc/kelp/config.yaml", input.config)
 	if input.run == "" {
 		input.run = strings.Join(append([]string{"kelp", "server"}, input.args...), " ")
 	}
-	before := s.run(t, hostState)
+	before := s.MustShell(t, hostState)
 
-	ctx, cancel := context.WithTimeout(t.Context(), ready)
+	ctx, cancel := context.WithTimeout(t.Context(), scenario.Ready)
 	defer cancel()
 	// As a systemd unit, so that all processes that it starts can be stopped.
 	r, err := s.Exec(ctx, "", "systemd-run", "--quiet", "--pipe", "--wait", "--collect", "--unit=kelp-bad", "sh", "-c", input.run)
 	if err != nil {
-		_, stopErr := s.Run(contextOf(t), "systemctl", "stop", "kelp-bad")
+		_, stopErr := s.Run(scenario.ContextOf(t), "systemctl", "stop", "kelp-bad")
 		t.Fatalf("kelp did not exit: %v (%v); it printed:\n%s%s", err, stopErr, r.Stdout, r.Stderr)
 	}
 	printed := strings.TrimSpace(r.Stderr)
@@ -141,11 +143,11 @@ func (s *server) checkRejected(t *testing.T, input invalidInput) {
 		t.Errorf("want one line that starts with \"error: \" and at most one hint, got:\n%s%s", r.Stdout, printed)
 	}
 	for _, want := range input.want {
-		if !containsFold(printed, want) {
+		if !scenario.ContainsFold(printed, want) {
 			t.Errorf("the error does not contain %q:\n%s", want, printed)
 		}
 	}
-	if changed := diffLines(before, s.run(t, hostState)); len(changed) > 0 {
+	if changed := diffLines(before, s.MustShell(t, hostState)); len(changed) > 0 {
 		t.Errorf("kelp changed the host (-before +after), %d lines such as:\n%s", len(changed), strings.Join(changed[:min(len(changed), 12)], "\n"))
 	}
 }
@@ -169,14 +171,14 @@ func diffLines(before, after string) []string {
 
 // kelp does not start with a truncated database, and does not modify it.
 func TestTruncatedDatabaseIsRejected(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("torn"), "")
-	s.start(t)
-	s.kubectl(t, "create", "configmap", "kept")
-	s.stopKelp(t)
-	s.run(t, "cd /var/lib/kelp/server/db/sqlite; mkdir /root/db; cp -a . /root/db; truncate -s 40000 state.db; rm -f state.db-wal state.db-shm")
-	s.checkRejected(t, invalidInput{want: []string{"state.db"}})
-	s.run(t, "cd /var/lib/kelp/server/db/sqlite; rm -f *; cp -a /root/db/. .")
-	s.start(t)
-	s.kubectl(t, "get", "configmap", "kept")
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("torn"), "")
+	s.MustStartKelp(t)
+	s.MustKubectl(t, "create", "configmap", "kept")
+	s.MustStopKelp(t)
+	s.MustShell(t, "cd /var/lib/kelp/server/db/sqlite; mkdir /root/db; cp -a . /root/db; truncate -s 40000 state.db; rm -f state.db-wal state.db-shm")
+	checkRejected(t, s, invalidInput{want: []string{"state.db"}})
+	s.MustShell(t, "cd /var/lib/kelp/server/db/sqlite; rm -f *; cp -a /root/db/. .")
+	s.MustStartKelp(t)
+	s.MustKubectl(t, "get", "configmap", "kept")
 }

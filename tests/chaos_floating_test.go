@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // The floating addresses of the cluster in TestChaos.
@@ -26,7 +27,7 @@ spec:
   selector: {matchLabels: {app: site}}
   template:
     metadata: {labels: {app: site}}
-    spec: {containers: [{name: web, image: "` + webImage + `", imagePullPolicy: Never}]}
+    spec: {containers: [{name: web, image: "` + scenario.WebImage + `", imagePullPolicy: Never}]}
 ---
 apiVersion: v1
 kind: Service
@@ -37,17 +38,17 @@ spec: {type: LoadBalancer, loadBalancerIP: ` + chaosSite + `, externalTrafficPol
 // checkFloating checks that the floating addresses work, and that one machine has each.
 func (c *chaos) checkFloating(t *testing.T) {
 	t.Helper()
-	awaitPage(t, 4*soon, env.lab.Dial, "http://"+chaosSite+"/")
-	hosts.Eventually(t, 4*soon, "the API responds at its virtual address", func(ctx context.Context) error {
+	scenario.AwaitPage(t, 4*scenario.Soon, scenario.Env.Lab.Dial, "http://"+chaosSite+"/")
+	hosts.Eventually(t, 4*scenario.Soon, "the API responds at its virtual address", func(ctx context.Context) error {
 		_, err := c.agent.Run(ctx, "curl", "-sSfk", "--max-time", "5", "https://"+chaosAPI+":6443/ping")
 		return err
 	})
-	running := slices.DeleteFunc(slices.Clone(c.servers), func(s *server) bool { return s == c.down })
-	awaitResponder(t, c.agent, chaosAPI, running...)
-	hosts.Eventually(t, 2*soon, "one machine has the address of the Service", func(context.Context) error {
+	running := slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return s == c.down })
+	scenario.AwaitResponder(t, c.agent, chaosAPI, running...)
+	hosts.Eventually(t, 2*scenario.Soon, "one machine has the address of the Service", func(context.Context) error {
 		var holders []string
-		for _, s := range slices.Concat(c.servers, c.spare, []*server{c.agent}) {
-			if s.run(t, "ip -o address show to "+chaosSite) != "" {
+		for _, s := range slices.Concat(c.servers, c.spare, []*scenario.Server{c.agent}) {
+			if s.MustShell(t, "ip -o address show to "+chaosSite) != "" {
 				holders = append(holders, s.Name)
 			}
 		}

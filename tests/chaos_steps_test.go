@@ -9,31 +9,32 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // chaosStep is a fault or an operation. It leaves at most one server down.
 type chaosStep struct {
 	name     string
 	possible bool
-	targets  []*server
-	run      func(*testing.T, *server)
+	targets  []*scenario.Server
+	run      func(*testing.T, *scenario.Server)
 }
 
 // chaosSnapshot is a snapshot, and the writes that were acknowledged before it.
 type chaosSnapshot struct {
-	server *server
+	server *scenario.Server
 	file   string
 	writes []string
 }
 
 // steps lists all steps. It depends only on earlier ones, so that a seed repeats its sequence.
 func (c *chaos) steps() []chaosStep {
-	running := slices.DeleteFunc(slices.Clone(c.servers), func(s *server) bool { return s == c.down })
+	running := slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return s == c.down })
 	machines := append(slices.Clone(running), c.agent)
-	backedUp := slices.DeleteFunc(slices.Clone(c.servers), func(s *server) bool { return !c.backups[s] })
-	var withSnapshot []*server
+	backedUp := slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return !c.backups[s] })
+	var withSnapshot []*scenario.Server
 	if c.snapshot != nil && slices.Contains(c.servers, c.snapshot.server) {
-		withSnapshot = []*server{c.snapshot.server}
+		withSnapshot = []*scenario.Server{c.snapshot.server}
 	}
 	redundant := len(c.servers) > 2
 	return []chaosStep{
@@ -56,70 +57,70 @@ func (c *chaos) steps() []chaosStep {
 
 const startInBackground = "systemctl start --no-block kelp"
 
-func (c *chaos) stop(t *testing.T, s *server) {
+func (c *chaos) stop(t *testing.T, s *scenario.Server) {
 	c.heal(t)
-	s.stopKelp(t)
-	c.isDown(t, s, func(t *testing.T) { s.run(t, startInBackground) })
+	s.MustStopKelp(t)
+	c.isDown(t, s, func(t *testing.T) { s.MustShell(t, startInBackground) })
 }
 
-func (c *chaos) partition(t *testing.T, s *server) {
+func (c *chaos) partition(t *testing.T, s *scenario.Server) {
 	c.heal(t)
-	if err := env.lab.Disconnect(t.Context(), s.Host); err != nil {
+	if err := scenario.Env.Lab.Disconnect(t.Context(), s.Host); err != nil {
 		t.Fatal(err)
 	}
 	c.isDown(t, s, func(t *testing.T) {
-		if err := env.lab.Reconnect(t.Context(), s.Host); err != nil {
+		if err := scenario.Env.Lab.Reconnect(t.Context(), s.Host); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
 // isDown records a fault, and checks that the status does not hide it.
-func (c *chaos) isDown(t *testing.T, s *server, bringBack func(*testing.T)) {
+func (c *chaos) isDown(t *testing.T, s *scenario.Server, bringBack func(*testing.T)) {
 	c.down, c.bringBack = s, bringBack
 	c.writer.awaitWrite(t)
 	c.checkFloating(t)
-	other := c.servers[slices.IndexFunc(c.servers, func(o *server) bool { return o != s })]
+	other := c.servers[slices.IndexFunc(c.servers, func(o *scenario.Server) bool { return o != s })]
 	if r, err := other.Exec(t.Context(), "", hosts.KelpPath, "status"); err != nil || strings.Contains(r.Stdout, "all ready") {
 		t.Errorf("without %s, the status is %s (%v)", s.Name, r.Stdout, err)
 	}
 }
 
-func killKelp(t *testing.T, s *server) {
-	s.run(t, "systemctl kill --kill-whom=main --signal=KILL kelp || true") // it may be restarting
+func killKelp(t *testing.T, s *scenario.Server) {
+	s.MustShell(t, "systemctl kill --kill-whom=main --signal=KILL kelp || true") // it may be restarting
 }
 
-func rebootHost(t *testing.T, s *server) {
+func rebootHost(t *testing.T, s *scenario.Server) {
 	if err := s.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // operation returns a step that repeats a command until it succeeds: servers may be restarting.
-func operation(args ...string) func(*testing.T, *server) {
-	return func(t *testing.T, s *server) {
-		hosts.Eventually(t, 6*soon, "kelp "+strings.Join(args, " "), func(ctx context.Context) error {
+func operation(args ...string) func(*testing.T, *scenario.Server) {
+	return func(t *testing.T, s *scenario.Server) {
+		hosts.Eventually(t, 6*scenario.Soon, "kelp "+strings.Join(args, " "), func(ctx context.Context) error {
 			_, err := s.Run(ctx, append([]string{hosts.KelpPath}, args...)...)
 			return err
 		})
 	}
 }
 
-func (c *chaos) join(t *testing.T, s *server) {
+func (c *chaos) join(t *testing.T, s *scenario.Server) {
 	if len(c.servers) > 1 {
 		c.heal(t)
 	}
-	s.write(t, "/etc/kelp/config.yaml", serverConfig(c.servers[0], c.servers[0].run(t, hosts.KelpPath+" token create --role=server --for="+s.Name)))
-	s.start(t)
-	c.servers, c.spare = append(c.servers, s), slices.DeleteFunc(c.spare, func(o *server) bool { return o == s })
+	s.MustWriteFile(t, "/etc/kelp/config.yaml", scenario.ServerConfig(c.servers[0], c.servers[0].MustShell(t, hosts.KelpPath+" token create --role=server --for="+s.Name)))
+	s.MustStartKelp(t)
+	c.servers, c.spare = append(c.servers, s), slices.DeleteFunc(c.spare, func(o *scenario.Server) bool { return o == s })
 }
 
-func (c *chaos) leave(t *testing.T, s *server) {
+func (c *chaos) leave(t *testing.T, s *scenario.Server) {
 	c.heal(t)
-	s.run(t, hosts.KelpPath+" server leave")
-	s.write(t, "/usr/local/bin/kelp-killall.sh", packaged(t, "kelp-killall.sh"))
-	s.run(t, "sh /usr/local/bin/kelp-killall.sh; rm -rf "+dataDir+"/server "+dataDir+"/agent")
-	c.servers, c.spare = slices.DeleteFunc(c.servers, func(o *server) bool { return o == s }), append(c.spare, s)
+	s.MustShell(t, hosts.KelpPath+" server leave")
+	s.MustWriteFile(t, "/usr/local/bin/kelp-killall.sh", scenario.Packaged(t, "kelp-killall.sh"))
+	s.MustShell(t, "sh /usr/local/bin/kelp-killall.sh; rm -rf "+scenario.DataDir+"/server "+scenario.DataDir+"/agent")
+	c.servers, c.spare = slices.DeleteFunc(c.servers, func(o *scenario.Server) bool { return o == s }), append(c.spare, s)
 	delete(c.backups, s)
 	if c.snapshot != nil && c.snapshot.server == s {
 		c.snapshot = nil
@@ -127,58 +128,58 @@ func (c *chaos) leave(t *testing.T, s *server) {
 	c.heal(t)
 }
 
-func (c *chaos) save(t *testing.T, s *server) {
+func (c *chaos) save(t *testing.T, s *scenario.Server) {
 	writes := c.writer.acknowledged()
 	operation("snapshot", "save", "--name=chaos")(t, s)
-	s.run(t, "cp $(ls -t "+dataDir+"/server/snapshots/chaos*.zst | head -n 1) /root/chaos.snapshot.zst")
+	s.MustShell(t, "cp $(ls -t "+scenario.DataDir+"/server/snapshots/chaos*.zst | head -n 1) /root/chaos.snapshot.zst")
 	c.snapshot = &chaosSnapshot{s, "/root/chaos.snapshot.zst", writes}
 }
 
-func (c *chaos) restore(t *testing.T, s *server) {
+func (c *chaos) restore(t *testing.T, s *scenario.Server) {
 	c.recoverOn(t, s, func() {
-		s.run(t, hosts.KelpPath+" snapshot restore "+c.snapshot.file)
+		s.MustShell(t, hosts.KelpPath+" snapshot restore "+c.snapshot.file)
 		c.writer.dropAllBut(c.snapshot.writes)
-		s.start(t)
+		s.MustStartKelp(t)
 	})
 	for _, gone := range c.spare { // a restore brings back servers that have left
-		s.run(t, hosts.KelpPath+" kubectl delete node --ignore-not-found "+gone.Name)
+		s.MustShell(t, hosts.KelpPath+" kubectl delete node --ignore-not-found "+gone.Name)
 	}
 }
 
-func (c *chaos) reset(t *testing.T, s *server) {
+func (c *chaos) reset(t *testing.T, s *scenario.Server) {
 	c.recoverOn(t, s, func() {
-		s.run(t, "systemctl set-environment KELP_CLUSTER_RESET=true")
-		s.start(t)
-		s.run(t, "systemctl unset-environment KELP_CLUSTER_RESET; systemctl restart kelp")
+		s.MustShell(t, "systemctl set-environment KELP_CLUSTER_RESET=true")
+		s.MustStartKelp(t)
+		s.MustShell(t, "systemctl unset-environment KELP_CLUSTER_RESET; systemctl restart kelp")
 	})
 }
 
 // recoverOn stops all servers, calls do to start s, and starts the others. s stops last, so that it
 // has all writes.
-func (c *chaos) recoverOn(t *testing.T, s *server, do func()) {
+func (c *chaos) recoverOn(t *testing.T, s *scenario.Server, do func()) {
 	c.heal(t)
-	others := slices.DeleteFunc(slices.Clone(c.servers), func(o *server) bool { return o == s })
+	others := slices.DeleteFunc(slices.Clone(c.servers), func(o *scenario.Server) bool { return o == s })
 	for _, o := range append(slices.Clone(others), s) {
-		o.stopKelp(t)
+		o.MustStopKelp(t)
 	}
 	do()
 	for _, o := range others {
-		o.run(t, startInBackground)
+		o.MustShell(t, startInBackground)
 	}
 	c.heal(t)
 }
 
-func (c *chaos) backUp(t *testing.T, s *server) {
-	s.stopKelp(t)
-	s.backUpMachine(t, "/root/machine.tgz")
-	s.start(t)
+func (c *chaos) backUp(t *testing.T, s *scenario.Server) {
+	s.MustStopKelp(t)
+	s.BackUpMachine(t, "/root/machine.tgz")
+	s.MustStartKelp(t)
 	c.backups[s] = true
 }
 
-func (c *chaos) startOldCopy(t *testing.T, s *server) {
+func (c *chaos) startOldCopy(t *testing.T, s *scenario.Server) {
 	c.heal(t)
-	s.stopKelp(t)
-	s.restoreMachine(t, "/root/machine.tgz")
-	s.run(t, startInBackground)
+	s.MustStopKelp(t)
+	s.RestoreMachine(t, "/root/machine.tgz")
+	s.MustShell(t, startInBackground)
 	c.heal(t)
 }

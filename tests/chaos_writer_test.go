@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // chaosWriter creates ConfigMaps. Unlike a ledger it continues after a restore.
@@ -66,7 +67,7 @@ func (w *chaosWriter) dropAllBut(kept []string) {
 func (w *chaosWriter) awaitWrite(t *testing.T) {
 	t.Helper()
 	before := len(w.acknowledged())
-	hosts.Eventually(t, 4*soon, "a write is acknowledged", func(context.Context) error {
+	hosts.Eventually(t, 4*scenario.Soon, "a write is acknowledged", func(context.Context) error {
 		if len(w.acknowledged()) == before {
 			return errors.New("there is no new one")
 		}
@@ -75,10 +76,10 @@ func (w *chaosWriter) awaitWrite(t *testing.T) {
 }
 
 // check fails the test if a server lacks an acknowledged write.
-func (w *chaosWriter) check(t *testing.T, s *server) {
+func (w *chaosWriter) check(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	acked, listed := w.acknowledged(), ""
-	hosts.Eventually(t, 2*soon, "list ConfigMaps on "+s.Name, func(ctx context.Context) (err error) {
+	hosts.Eventually(t, 2*scenario.Soon, "list ConfigMaps on "+s.Name, func(ctx context.Context) (err error) {
 		listed, err = s.Kubectl(ctx, "get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}")
 		return err
 	})

@@ -8,19 +8,20 @@ import (
 
 	"github.com/kelp-project/kelp/tests/cis"
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // With default settings, a server and an agent pass exactly the controls of the CIS benchmark that
 // docs/cis.md lists as passed.
 func TestCISBenchmark(t *testing.T) {
-	needHosts(t, 2)
+	scenario.NeedHosts(t, 2)
 	const secret = "a-secret-that-both-were-given"
-	s := ownServer(t, specNamed("cis"), "token: "+secret+"\n")
-	s.start(t)
-	agent := ownHost(t, specNamed("cis-agent"), "agent", agentConfig(s, secret))
-	agent.start(t)
-	s.awaitNode(t, agent.Name, joined)
-	s.awaitDeployments(t, "kube-system", 1, ready)
+	s := scenario.OwnServer(t, scenario.SpecNamed("cis"), "token: "+secret+"\n")
+	s.MustStartKelp(t)
+	agent := scenario.OwnHost(t, scenario.SpecNamed("cis-agent"), "agent", scenario.AgentConfig(s, secret))
+	agent.MustStartKelp(t)
+	s.AwaitNode(t, agent.Name, scenario.Joined)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 
 	t.Run("server", func(t *testing.T) { checkControls(t, collectEvidence(t, s, s), false) })
 	t.Run("agent", func(t *testing.T) { checkControls(t, collectEvidence(t, agent, s), false) })
@@ -30,63 +31,63 @@ func TestCISBenchmark(t *testing.T) {
 // With the profile hardened on the first server, a server with etcd and an agent pass every
 // control that applies. The agent learns the profile from the server.
 func TestHardened(t *testing.T) {
-	needHosts(t, 2)
+	scenario.NeedHosts(t, 2)
 	const secret = "a-secret-that-both-were-given"
-	s := ownServer(t, specNamed("hardened"), "datastore: {kind: etcd}\ntoken: "+secret+"\nprofile: hardened\n"+withGateway)
-	s.harden(t)
-	s.start(t)
-	agent := ownHost(t, specNamed("hard-agent"), "agent", agentConfig(s, secret))
-	agent.harden(t)
-	agent.checkNoExec(t)
-	agent.start(t)
-	s.awaitNode(t, agent.Name, joined)
-	s.awaitDeployments(t, "kube-system", 1, ready)
-	s.awaitGateway(t) // the profile restricts its pods
+	s := scenario.OwnServer(t, scenario.SpecNamed("hardened"), "datastore: {kind: etcd}\ntoken: "+secret+"\nprofile: hardened\n"+scenario.WithGateway)
+	harden(t, s)
+	s.MustStartKelp(t)
+	agent := scenario.OwnHost(t, scenario.SpecNamed("hard-agent"), "agent", scenario.AgentConfig(s, secret))
+	harden(t, agent)
+	checkNoExec(t, agent)
+	agent.MustStartKelp(t)
+	s.AwaitNode(t, agent.Name, scenario.Joined)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	s.AwaitGateway(t) // the profile restricts its pods
 	t.Run("server", func(t *testing.T) { checkControls(t, collectEvidence(t, s, s), true) })
 	t.Run("agent", func(t *testing.T) { checkControls(t, collectEvidence(t, agent, s), true) })
 
-	if out := s.run(t, "curl -sk https://127.0.0.1:6443/ping"); out != "pong" {
+	if out := s.MustShell(t, "curl -sk https://127.0.0.1:6443/ping"); out != "pong" {
 		t.Errorf("GET /ping returned %q", out)
 	}
-	if out := s.runBlock(t, "security.md", "profile", nil); !strings.Contains(out, "audit-log-path") {
+	if out := s.RunBlock(t, "security.md", "profile", nil); !strings.Contains(out, "audit-log-path") {
 		t.Errorf("kelp args does not list the arguments of the profile: %q", out)
 	}
-	s.runBlock(t, "security.md", "namespace", nil)
-	if out := s.runBlock(t, "security.md", "exception", nil); out == "" {
+	s.RunBlock(t, "security.md", "namespace", nil)
+	if out := s.RunBlock(t, "security.md", "exception", nil); out == "" {
 		t.Error("kubectl does not list the namespace with an exception")
 	}
-	s.awaitHealthy(t)
+	awaitHealthy(t, s)
 }
 
 // harden gives a host the umask, the kernel settings and the firewall of hardened-hosts.md. CoreDNS,
 // which does not run as root, must work with them, and so must connections between nodes.
-func (s *server) harden(t *testing.T) {
+func harden(t *testing.T, s *scenario.Server) {
 	t.Helper()
-	s.write(t, "/etc/systemd/system/kelp.service.d/umask.conf", "[Service]\nUMask=0077\n")
-	s.write(t, "/etc/sysctl.d/60-hardening.conf", block(t, "hardened-hosts.md", "sysctl"))
-	network := placeholders{"10.0.0.0/24", hosts.Gateway + "/24"}
-	s.write(t, "/etc/nftables.conf", network.replaceIn(t, block(t, "hardened-hosts.md", "nftables")))
-	s.run(t, "systemctl daemon-reload; sysctl -p /etc/sysctl.d/60-hardening.conf; nft -f /etc/nftables.conf")
+	s.MustWriteFile(t, "/etc/systemd/system/kelp.service.d/umask.conf", "[Service]\nUMask=0077\n")
+	s.MustWriteFile(t, "/etc/sysctl.d/60-hardening.conf", scenario.Block(t, "hardened-hosts.md", "sysctl"))
+	network := scenario.Placeholders{"10.0.0.0/24", hosts.Gateway + "/24"}
+	s.MustWriteFile(t, "/etc/nftables.conf", network.ReplaceIn(t, scenario.Block(t, "hardened-hosts.md", "nftables")))
+	s.MustShell(t, "systemctl daemon-reload; sysctl -p /etc/sysctl.d/60-hardening.conf; nft -f /etc/nftables.conf")
 }
 
 // checkNoExec mounts the data directory with noexec. kelp check reports that, until the command of
 // hardened-hosts.md has removed the option.
-func (s *server) checkNoExec(t *testing.T) {
+func checkNoExec(t *testing.T, s *scenario.Server) {
 	t.Helper()
-	s.run(t, "mount -t tmpfs -o noexec tmpfs "+dataDir)
-	defer s.run(t, "umount "+dataDir)
+	s.MustShell(t, "mount -t tmpfs -o noexec tmpfs "+scenario.DataDir)
+	defer s.MustShell(t, "umount "+scenario.DataDir)
 	const check, problem = "kelp check 2>&1 || true", "mounted with noexec"
-	if out := s.run(t, check); !strings.Contains(out, problem) {
+	if out := s.MustShell(t, check); !strings.Contains(out, problem) {
 		t.Errorf("kelp check does not report noexec:\n%s", out)
 	}
-	s.runBlock(t, "hardened-hosts.md", "remount", placeholders{"/var", dataDir})
-	if out := s.run(t, check); strings.Contains(out, problem) {
+	s.RunBlock(t, "hardened-hosts.md", "remount", scenario.Placeholders{"/var", scenario.DataDir})
+	if out := s.MustShell(t, check); strings.Contains(out, problem) {
 		t.Errorf("kelp check still reports noexec:\n%s", out)
 	}
 }
 
 // collectEvidence reads the configuration of a host.
-func collectEvidence(t *testing.T, s, server *server) cis.Evidence {
+func collectEvidence(t *testing.T, s, server *scenario.Server) cis.Evidence {
 	t.Helper()
 	e, err := cis.Collect(t.Context(), s, server, s.Name)
 	if err != nil {

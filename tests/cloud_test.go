@@ -19,6 +19,7 @@ import (
 	controllermetrics "k8s.io/component-base/metrics/prometheus/controllers"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 const cloudZone = "zone-a"
@@ -67,9 +68,9 @@ func (c *cloud) InstanceMetadata(_ context.Context, node *corev1.Node) (*cloudpr
 
 // runControllers runs upstream's cloud node and node lifecycle controllers, until stop is called or the
 // test ends.
-func (c *cloud) runControllers(t *testing.T, s *server) (stop func()) {
+func (c *cloud) runControllers(t *testing.T, s *scenario.Server) (stop func()) {
 	t.Helper()
-	client := s.client(t)
+	client := s.Client(t)
 	factory := informers.NewSharedInformerFactory(client, 0)
 	nodes, err := cloudnode.NewCloudNodeController(factory.Core().V1().Nodes(), client, c, 10*time.Second, 1, 1)
 	if err != nil {
@@ -120,33 +121,33 @@ func unpackCloudInit(t *testing.T) string {
 
 // launch boots a host without kelp, and runs the stages of cloud-init with user data. The instance gets
 // the address of a terminated one, or a new one if it has none.
-func (c *cloud) launch(t *testing.T, i instance, userData string) (*server, instance) {
+func (c *cloud) launch(t *testing.T, i instance, userData string) (*scenario.Server, instance) {
 	t.Helper()
-	h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: "cloud-" + i.id, IPv4Only: true, Bind: map[string]string{"/mnt/cloud-init": unpackCloudInit(t)}})
+	h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: "cloud-" + i.id, IPv4Only: true, Bind: map[string]string{"/mnt/cloud-init": unpackCloudInit(t)}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{h}
-	s.stopAfter(t)
+	s := &scenario.Server{Host: h}
+	s.StopAfter(t)
 	if i.address == "" {
 		i.address = h.Address
 	}
-	s.run(t, fmt.Sprintf("hostname %s; ip -4 address flush dev host0; ip address add %s/24 dev host0; ip route replace default via %s", i.hostname, i.address, hosts.Gateway))
-	if err := s.CopyIn(t.Context(), env.archive, imagesDir+"/web.tar"); err != nil {
+	s.MustShell(t, fmt.Sprintf("hostname %s; ip -4 address flush dev host0; ip address add %s/24 dev host0; ip route replace default via %s", i.hostname, i.address, hosts.Gateway))
+	if err := s.CopyIn(t.Context(), scenario.Env.Archive, scenario.ImagesDir+"/web.tar"); err != nil {
 		t.Fatal(err)
 	}
-	s.run(t, "cp -r /mnt/cloud-init/usr /; rm -rf /etc/cloud /var/lib/cloud")
-	s.write(t, "/etc/cloud/cloud.cfg", cloudInitConfig)
-	s.write(t, "/var/lib/cloud/seed/nocloud/meta-data", fmt.Sprintf("instance-id: %s\nlocal-hostname: %s\navailability-zone: %s\n", i.id, i.hostname, cloudZone))
-	s.write(t, "/var/lib/cloud/seed/nocloud/user-data", userData)
+	s.MustShell(t, "cp -r /mnt/cloud-init/usr /; rm -rf /etc/cloud /var/lib/cloud")
+	s.MustWriteFile(t, "/etc/cloud/cloud.cfg", cloudInitConfig)
+	s.MustWriteFile(t, "/var/lib/cloud/seed/nocloud/meta-data", fmt.Sprintf("instance-id: %s\nlocal-hostname: %s\navailability-zone: %s\n", i.id, i.hostname, cloudZone))
+	s.MustWriteFile(t, "/var/lib/cloud/seed/nocloud/user-data", userData)
 	c.running.Store(i.hostname, i)
-	s.run(t, `for stage in 'init --local' init 'modules --mode=config' 'modules --mode=final'; do cloud-init $stage; done >/var/log/cloud-init-output.log 2>&1 ||
+	s.MustShell(t, `for stage in 'init --local' init 'modules --mode=config' 'modules --mode=final'; do cloud-init $stage; done >/var/log/cloud-init-output.log 2>&1 ||
 		{ tail -n 40 /var/log/cloud-init-output.log; exit 1; }`)
 	return s, i
 }
 
 // terminate switches an instance off for good.
-func (c *cloud) terminate(t *testing.T, s *server, i instance) {
+func (c *cloud) terminate(t *testing.T, s *scenario.Server, i instance) {
 	t.Helper()
 	if err := s.Stop(t.Context()); err != nil {
 		t.Fatal(err)

@@ -9,15 +9,17 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // kubectl replace --force, StatefulSets and Helm hooks do this. The shared server uses SQLite.
 func TestDeletedObjectsCanBeCreatedAgain(t *testing.T) {
-	s := sharedServer(t)
-	namespace := s.namespace(t, "create-again")
+	s := scenario.SharedServer(t)
+	namespace := s.Namespace(t, "create-again")
 	var all sync.WaitGroup
 	for n := range 4 {
-		maps := s.client(t).CoreV1().ConfigMaps(namespace)
+		maps := s.Client(t).CoreV1().ConfigMaps(namespace)
 		all.Go(func() {
 			object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("client-%d", n)}}
 			for range 50 {

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // makePackage builds a package with a service that its installation starts, like those of Debian.
@@ -49,30 +51,30 @@ chmod +x /root/tools/*
 
 // make run installs no databases, and the services of what the tests need do not run.
 func TestDependenciesStartNoServices(t *testing.T) {
-	needHosts(t, 1)
-	s := bareHost(t, "deps")
+	scenario.NeedHosts(t, 1)
+	s := scenario.BareHost(t, "deps")
 	script, err := os.ReadFile("../scripts/deps")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.write(t, "/root/kelp/scripts/deps", string(script))
-	s.write(t, "/root/kelp/scripts/toolchain", "#!/bin/sh\n")
+	s.MustWriteFile(t, "/root/kelp/scripts/deps", string(script))
+	s.MustWriteFile(t, "/root/kelp/scripts/toolchain", "#!/bin/sh\n")
 	const state = "systemctl is-active kelp-test || true; systemctl is-enabled kelp-test || true"
-	s.run(t, "rm -f /usr/sbin/policy-rc.d; chmod +x /root/kelp/scripts/*"+makePackage+fakeTools+"dpkg -i /root/package.deb")
-	if out := s.run(t, state); out != "active\nenabled" {
+	s.MustShell(t, "rm -f /usr/sbin/policy-rc.d; chmod +x /root/kelp/scripts/*"+makePackage+fakeTools+"dpkg -i /root/package.deb")
+	if out := s.MustShell(t, state); out != "active\nenabled" {
 		t.Fatalf("the service of the test's package is %s", out)
 	}
-	s.run(t, "systemctl disable --now kelp-test; dpkg --purge kelp-test-service; find /var/lib/systemd -name 'kelp-test*' -delete")
+	s.MustShell(t, "systemctl disable --now kelp-test; dpkg --purge kelp-test-service; find /var/lib/systemd -name 'kelp-test*' -delete")
 
-	s.run(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps build run test")
-	if out := s.run(t, state+"; ls /usr/sbin/policy-rc.d 2>/dev/null || true"); out != "inactive\ndisabled" {
+	s.MustShell(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps build run test")
+	if out := s.MustShell(t, state+"; ls /usr/sbin/policy-rc.d 2>/dev/null || true"); out != "inactive\ndisabled" {
 		t.Errorf("after the installation, the service is %s", out)
 	}
-	if out := s.run(t, "cat /root/installed"); !strings.Contains(out, "mariadb-server") {
+	if out := s.MustShell(t, "cat /root/installed"); !strings.Contains(out, "mariadb-server") {
 		t.Errorf("the packages for tests are %s", out)
 	}
-	s.run(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps")
-	out := s.run(t, "cat /root/installed")
+	s.MustShell(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps")
+	out := s.MustShell(t, "cat /root/installed")
 	for _, name := range []string{"mariadb", "postgresql", "haproxy", "qemu", "systemd-container"} {
 		if strings.Contains(out, name) {
 			t.Errorf("a build and a run need %s: %s", name, out)

@@ -9,11 +9,12 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // Directories on separate file systems, which the test fills like that of the datastore.
 const (
-	containersDir = dataDir + "/agent/containerd"
+	containersDir = scenario.DataDir + "/agent/containerd"
 	podLogsDir    = "/var/log/pods"
 )
 
@@ -26,23 +27,23 @@ evictionPressureTransitionPeriod: 1s
 // With full disks kelp rejects writes and loses no data. It recovers without a restart when there
 // is free space again.
 func TestDiskFull(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("full"), "")
-	db := dataDir + "/server/db"
-	s.run(t, "mkdir -p "+db+"; chmod 700 "+dataDir+"/server "+db+"; mount -t tmpfs -o size=150m,mode=700 tmpfs "+db)
-	s.run(t, "mkdir -p "+containersDir+" "+podLogsDir+"; mount -t tmpfs -o size=700m,mode=711 tmpfs "+containersDir+"; mount -t tmpfs -o size=1m tmpfs "+podLogsDir)
-	s.write(t, "/etc/kelp/kubelet.conf.d/10-soon.conf", fastPressureRecovery)
-	s.start(t)
-	s.kubectl(t, "create", "configmap", "before")
-	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8089))
-	s.awaitDeployments(t, "shop", 1, podUp)
-	s.awaitDeployments(t, "kube-system", 1, ready)
-	pid := s.pid(t)
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("full"), "")
+	db := scenario.DataDir + "/server/db"
+	s.MustShell(t, "mkdir -p "+db+"; chmod 700 "+scenario.DataDir+"/server "+db+"; mount -t tmpfs -o size=150m,mode=700 tmpfs "+db)
+	s.MustShell(t, "mkdir -p "+containersDir+" "+podLogsDir+"; mount -t tmpfs -o size=700m,mode=711 tmpfs "+containersDir+"; mount -t tmpfs -o size=1m tmpfs "+podLogsDir)
+	s.MustWriteFile(t, "/etc/kelp/kubelet.conf.d/10-soon.conf", fastPressureRecovery)
+	s.MustStartKelp(t)
+	s.MustKubectl(t, "create", "configmap", "before")
+	s.Apply(t, fmt.Sprintf(scenario.AppManifest, "shop", "LoadBalancer", 8089))
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	pid := s.PID(t)
 
 	// The kubelet deletes unknown directories next to those of pods.
-	logs := s.run(t, "ls -d "+podLogsDir+"/kube-system_coredns*/coredns")
+	logs := s.MustShell(t, "ls -d "+podLogsDir+"/kube-system_coredns*/coredns")
 	for _, dir := range []string{containersDir, logs, db} {
-		s.run(t, "dd if=/dev/zero of="+dir+"/filler bs=4k 2>/dev/null || true")
+		s.MustShell(t, "dd if=/dev/zero of="+dir+"/filler bs=4k 2>/dev/null || true")
 	}
 	// The write-ahead log of SQLite may take some megabytes without growing.
 	acknowledged, rejected := map[string]bool{}, 0
@@ -64,47 +65,47 @@ func TestDiskFull(t *testing.T) {
 	if rejected == 0 {
 		t.Error("20 MB were written to a full disk")
 	}
-	s.awaitComponentError(t, "datastore-quota", "left on the disk of the datastore")
-	s.awaitDiagnosis(t, soon, "problem", "datastore directory: the disk of "+db, "is full", "free some space")
-	s.awaitDiagnosis(t, soon, "problem", "kelp: component datastore-quota is degraded", "left on the disk of the datastore")
-	s.checkError(t, "no space left on device", "snapshot", "save", "--snapshot-dir="+db+"/snapshots")
-	if left := s.run(t, "ls "+db+"/snapshots"); left != "" {
+	s.AwaitComponentError(t, "datastore-quota", "left on the disk of the datastore")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "datastore directory: the disk of "+db, "is full", "free some space")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: component datastore-quota is degraded", "left on the disk of the datastore")
+	s.CheckError(t, "no space left on device", "snapshot", "save", "--snapshot-dir="+db+"/snapshots")
+	if left := s.MustShell(t, "ls "+db+"/snapshots"); left != "" {
 		t.Errorf("a failed snapshot left the files %q", left)
 	}
 
-	s.run(t, "rm "+db+"/filler")
-	hosts.Eventually(t, 3*soon, "writes succeed again", func(ctx context.Context) error {
+	s.MustShell(t, "rm "+db+"/filler")
+	hosts.Eventually(t, 3*scenario.Soon, "writes succeed again", func(ctx context.Context) error {
 		_, err := s.Kubectl(ctx, "annotate", "--overwrite", "configmap/before", "example.test/written=after")
 		return err
 	})
-	s.awaitDiagnosis(t, 2*soon, "problem", "nodes: node full has DiskPressure")
-	s.run(t, "rm "+containersDir+"/filler "+logs+"/filler")
-	s.awaitNoProblem(t, 2*soon, "nodes")
-	s.awaitDeployments(t, "shop", 1, podUp)
-	s.awaitPodLogs(t)
+	s.AwaitDiagnosis(t, 2*scenario.Soon, "problem", "nodes: node full has DiskPressure")
+	s.MustShell(t, "rm "+containersDir+"/filler "+logs+"/filler")
+	s.AwaitNoProblem(t, 2*scenario.Soon, "nodes")
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	awaitPodLogs(t, s)
 
 	acknowledged["before"] = true
 	for name, written := range acknowledged {
-		if s.hasConfigMap(t, name) != written {
+		if s.HasConfigMap(t, name) != written {
 			t.Errorf("ConfigMap %s: the write was acknowledged: %t, but it exists: %t", name, written, !written)
 		}
 	}
-	if now := s.pid(t); now != pid {
+	if now := s.PID(t); now != pid {
 		t.Errorf("kelp restarted: the process was %s and is %s", pid, now)
 	}
-	hosts.Eventually(t, ready, "all components are ready", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Ready, "all components are ready", func(ctx context.Context) error {
 		_, err := s.Run(ctx, hosts.KelpPath, "status")
 		return err
 	})
 }
 
 // awaitPodLogs waits until new log messages of the application can be read.
-func (s *server) awaitPodLogs(t *testing.T) {
+func awaitPodLogs(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	url := "http://" + s.Address + ":8089/"
-	awaitPage(t, soon, env.lab.Dial, url)
-	hosts.Eventually(t, soon, "a request is in the log", func(ctx context.Context) error {
-		if _, err := hosts.Get(ctx, env.lab.Dial, url+"there-is-room"); err != nil {
+	scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, url)
+	hosts.Eventually(t, scenario.Soon, "a request is in the log", func(ctx context.Context) error {
+		if _, err := hosts.Get(ctx, scenario.Env.Lab.Dial, url+"there-is-room"); err != nil {
 			return err
 		}
 		// Evicted pods have no log.

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // forgedEvent is an event that all users with the role edit in a namespace can create.
@@ -29,13 +30,13 @@ source: {component: job-controller}
 `
 
 func TestDoctorEscapesTextOfTenants(t *testing.T) {
-	s := sharedServer(t)
-	s.namespace(t, "forger")
-	s.apply(t, strings.ReplaceAll(forgedEvent, "NOW", time.Now().UTC().Format(time.RFC3339)))
-	s.awaitDiagnosis(t, soon, "problem", "pods: job forger/x; touch /tmp/owned cannot create pods", "\x1b]52;c;ZXZpbA==\a", "kelp kubectl -n forger get events")
+	s := scenario.SharedServer(t)
+	s.Namespace(t, "forger")
+	s.Apply(t, strings.ReplaceAll(forgedEvent, "NOW", time.Now().UTC().Format(time.RFC3339)))
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "pods: job forger/x; touch /tmp/owned cannot create pods", "\x1b]52;c;ZXZpbA==\a", "kelp kubectl -n forger get events")
 	for _, form := range []string{"table", "json"} {
 		var out string
-		hosts.Eventually(t, soon, "kelp doctor prints the message of the event", func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.Soon, "kelp doctor prints the message of the event", func(ctx context.Context) error {
 			r, err := s.Exec(ctx, "", hosts.KelpPath, "doctor", "--output="+form)
 			if out = r.Stdout; err == nil && !strings.Contains(out, `\u001b]52;c;ZXZpbA==\u0007\u009b2J\u202e`) {
 				err = fmt.Errorf("%s: %q", form, out)

@@ -13,20 +13,21 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // pagesTest runs the commands of the documentation. Host one becomes a server and two its agent.
 // After both are uninstalled, two becomes a server without a network.
 type pagesTest struct {
-	one, two *server
-	web      *fileServer
+	one, two *scenario.Server
+	web      *scenario.FileServer
 	done     map[string]bool // commands that were run: pages repeat each other
 }
 
 // All commands in the documentation work as written.
 func TestPages(t *testing.T) {
-	needHosts(t, 2)
-	p := &pagesTest{web: startFileServer(t), one: bareHost(t, "pages-1"), two: bareHost(t, "pages-2"), done: map[string]bool{}}
+	scenario.NeedHosts(t, 2)
+	p := &pagesTest{web: scenario.StartFileServer(t), one: scenario.BareHost(t, "pages-1"), two: scenario.BareHost(t, "pages-2"), done: map[string]bool{}}
 	for _, part := range []struct {
 		name string
 		run  func(*testing.T)
@@ -52,24 +53,24 @@ func TestPages(t *testing.T) {
 }
 
 // withURL returns placeholders that replace the download URL with that of the test's file server.
-func (p *pagesTest) withURL(more ...string) placeholders {
-	return append(placeholders{"https://kelp.example", p.web.url}, more...)
+func (p *pagesTest) withURL(more ...string) scenario.Placeholders {
+	return append(scenario.Placeholders{"https://kelp.example", p.web.URL}, more...)
 }
 
 func (p *pagesTest) quickStart(t *testing.T) {
 	one, two := p.one, p.two
-	if out := one.runBlock(t, "quick-start.md", "quick-server", p.withURL()); !strings.Contains(out, "1 server, 0 agents") {
+	if out := one.RunBlock(t, "quick-start.md", "quick-server", p.withURL()); !strings.Contains(out, "1 server, 0 agents") {
 		t.Errorf("kelp status shows %s", out)
 	}
-	one.runBlock(t, "quick-start.md", "quick-app", nil)
-	checkSite(t, one.runBlock(t, "quick-start.md", "quick-ask", placeholders{"10.0.0.1", one.Address}))
-	one.runBlock(t, "quick-start.md", "quick-file", nil)
-	token := one.runBlock(t, "quick-start.md", "quick-token", nil)
-	two.runBlock(t, "quick-start.md", "quick-agent", p.withURL("10.0.0.1", one.Address, "KELP_TOKEN=…", "KELP_TOKEN="+token))
-	one.awaitNode(t, two.Name, soon)
-	one.runBlock(t, "quick-start.md", "quick-settings", nil)
-	one.runBlock(t, "quick-start.md", "quick-doctor", nil)
-	one.run(t, deleteSite)
+	one.RunBlock(t, "quick-start.md", "quick-app", nil)
+	checkSite(t, one.RunBlock(t, "quick-start.md", "quick-ask", scenario.Placeholders{"10.0.0.1", one.Address}))
+	one.RunBlock(t, "quick-start.md", "quick-file", nil)
+	token := one.RunBlock(t, "quick-start.md", "quick-token", nil)
+	two.RunBlock(t, "quick-start.md", "quick-agent", p.withURL("10.0.0.1", one.Address, "KELP_TOKEN=…", "KELP_TOKEN="+token))
+	one.AwaitNode(t, two.Name, scenario.Soon)
+	one.RunBlock(t, "quick-start.md", "quick-settings", nil)
+	one.RunBlock(t, "quick-start.md", "quick-doctor", nil)
+	one.MustShell(t, deleteSite)
 }
 
 // checkSite checks that commands ended with the page of the application web: the name of its pod.
@@ -83,46 +84,46 @@ func checkSite(t *testing.T, out string) {
 // ingress runs the commands that create an HTTPS site.
 func (p *pagesTest) ingress(t *testing.T) {
 	one := p.one
-	if commands := strings.Count(strings.ReplaceAll(block(t, "ingress.md", "site"), "\\\n", ""), "\n"); commands != 5 {
+	if commands := strings.Count(strings.ReplaceAll(scenario.Block(t, "ingress.md", "site"), "\\\n", ""), "\n"); commands != 5 {
 		t.Errorf("an HTTPS site needs %d commands, want 5", commands)
 	}
-	if !strings.HasPrefix(block(t, "helm.md", "helm-install"), lines(t, "ingress.md", "site")[0]+"\n") {
+	if !strings.HasPrefix(scenario.Block(t, "helm.md", "helm-install"), scenario.BlockLines(t, "ingress.md", "site")[0]+"\n") {
 		t.Error("helm.md and ingress.md have different commands to install kelp")
 	}
-	checkSite(t, one.runBlock(t, "ingress.md", "site", p.withURL("10.0.0.1", one.Address)))
+	checkSite(t, one.RunBlock(t, "ingress.md", "site", p.withURL("10.0.0.1", one.Address)))
 	if out := p.runLines(t, "ingress.md", "ingress-debug", nil); !strings.Contains(out, "www.example.com") || !strings.Contains(out, one.Address) {
 		t.Errorf("the commands for troubleshooting show neither the host nor the address of the Ingress: %s", out)
 	}
-	one.run(t, deleteSite)
+	one.MustShell(t, deleteSite)
 }
 
 // gatewayAPI is like ingress, for a Gateway.
 func (p *pagesTest) gatewayAPI(t *testing.T) {
 	one := p.one
-	checkSite(t, one.runBlock(t, "gateway-api.md", "gateway-site", p.withURL("10.0.0.1", one.Address)))
+	checkSite(t, one.RunBlock(t, "gateway-api.md", "gateway-site", p.withURL("10.0.0.1", one.Address)))
 	if out := p.runLines(t, "gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
 		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
 	}
-	one.run(t, hosts.KelpPath+" kubectl delete gateway/web httproute/web")
-	one.run(t, deleteSite)
+	one.MustShell(t, hosts.KelpPath+" kubectl delete gateway/web httproute/web")
+	one.MustShell(t, deleteSite)
 }
 
 // deleteSite deletes the application that several pages create.
 const deleteSite = hosts.KelpPath + " kubectl delete --ignore-not-found deployment/web service/web ingress/web"
 
 // copyImage copies an archive with the image of the test application to a host.
-func (p *pagesTest) copyImage(t *testing.T, s *server, path string) {
+func (p *pagesTest) copyImage(t *testing.T, s *scenario.Server, path string) {
 	t.Helper()
 	const archive = "/var/lib/kubelet/archive.tar"
-	if err := s.CopyIn(t.Context(), env.archive, archive); err != nil {
+	if err := s.CopyIn(t.Context(), scenario.Env.Archive, archive); err != nil {
 		t.Fatal(err)
 	}
-	s.run(t, "zstd -q --rm -o "+path+" "+archive)
+	s.MustShell(t, "zstd -q --rm -o "+path+" "+archive)
 }
 
-func (s *server) hasImage(ctx context.Context) error {
+func hasImage(ctx context.Context, s *scenario.Server) error {
 	out, err := s.Run(ctx, hosts.KelpPath, "ctr", "images", "ls", "-q")
-	if err == nil && !strings.Contains(out, webImage) {
+	if err == nil && !strings.Contains(out, scenario.WebImage) {
 		return fmt.Errorf("the images are %s", out)
 	}
 	return err
@@ -130,14 +131,14 @@ func (s *server) hasImage(ctx context.Context) error {
 
 // otherPages runs the code blocks that have one command per line.
 func (p *pagesTest) otherPages(t *testing.T) {
-	p.one.write(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
+	p.one.MustWriteFile(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
 	for _, b := range []struct{ page, name string }{
 		{"manifests.md", "manifests"}, {"manifests.md", "packaged"}, {"metrics.md", "metrics"}, {"metrics.md", "top"}, {"backup.md", "look"}, {"encryption.md", "keys"}, {"encryption.md", "disable-encryption"},
 		{"troubleshooting.md", "first"}, {"troubleshooting.md", "start"}, {"troubleshooting.md", "api"}, {"troubleshooting.md", "nodes"},
 		{"troubleshooting.md", "pods"}, {"troubleshooting.md", "etcd"}, {"troubleshooting.md", "controllers"}, {"troubleshooting.md", "dns"},
 		{"troubleshooting.md", "bundle"}, {"hardened-hosts.md", "hardened-hosts"}, {"https.md", "https-debug"},
 	} {
-		for _, command := range lines(t, b.page, b.name) {
+		for _, command := range scenario.BlockLines(t, b.page, b.name) {
 			if !p.done[command] {
 				p.done[command] = true
 				started := time.Now()
@@ -153,9 +154,9 @@ func (p *pagesTest) otherPages(t *testing.T) {
 func (p *pagesTest) run(t *testing.T, command string) (out string) {
 	t.Helper()
 	if !strings.HasPrefix(command, "kelp status") && command != "kelp doctor" {
-		return p.one.run(t, "cd /root; "+command)
+		return p.one.MustShell(t, "cd /root; "+command)
 	}
-	hosts.Eventually(t, ready, command, func(ctx context.Context) (err error) {
+	hosts.Eventually(t, scenario.Ready, command, func(ctx context.Context) (err error) {
 		out, err = p.one.Shell(ctx, command)
 		return err
 	})
@@ -163,10 +164,10 @@ func (p *pagesTest) run(t *testing.T, command string) (out string) {
 }
 
 // runLines runs the commands of a code block, one per line, and returns their output.
-func (p *pagesTest) runLines(t *testing.T, page, name string, values placeholders) string {
+func (p *pagesTest) runLines(t *testing.T, page, name string, values scenario.Placeholders) string {
 	t.Helper()
 	var out strings.Builder
-	for line := range strings.Lines(values.replaceIn(t, block(t, page, name))) {
+	for line := range strings.Lines(values.ReplaceIn(t, scenario.Block(t, page, name))) {
 		command, _, _ := strings.Cut(line, " #")
 		out.WriteString(p.run(t, strings.TrimSpace(command)))
 	}
@@ -175,8 +176,8 @@ func (p *pagesTest) runLines(t *testing.T, page, name string, values placeholder
 
 // configuration runs the commands with a different file each time.
 func (p *pagesTest) configuration(t *testing.T) {
-	for i, command := range lines(t, "configuration.md", "configuration") {
-		p.one.write(t, "/root/new.yaml", fmt.Sprintf("node: {labels: [disk=ssd, step=s%d]}\n", i))
+	for i, command := range scenario.BlockLines(t, "configuration.md", "configuration") {
+		p.one.MustWriteFile(t, "/root/new.yaml", fmt.Sprintf("node: {labels: [disk=ssd, step=s%d]}\n", i))
 		r, err := p.one.Exec(t.Context(), "", "sh", "-c", "cd /root; export EDITOR=true; "+command)
 		differs := strings.HasSuffix(command, "diff new.yaml") // then the exit status is 3
 		if err != nil || differs && r.Code != 3 || !differs && r.Code != 0 {
@@ -188,13 +189,13 @@ func (p *pagesTest) configuration(t *testing.T) {
 // fromK3s runs the commands of the page about k3s on a machine with files of k3s.
 func (p *pagesTest) fromK3s(t *testing.T) {
 	one := p.one
-	one.write(t, "/etc/rancher/k3s/config.yaml", block(t, "coming-from-k3s.md", "k3s-config"))
-	one.write(t, "/etc/rancher/k3s/registries.yaml", "mirrors:\n  docker.io:\n    endpoint: [https://registry.example:5000]\n")
-	one.write(t, "/var/lib/rancher/k3s/server/manifests/shop.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop, namespace: default}\n")
-	one.runBlock(t, "coming-from-k3s.md", "k3s-files", nil)
-	one.run(t, "rm -r /etc/rancher /var/lib/rancher")
+	one.MustWriteFile(t, "/etc/rancher/k3s/config.yaml", scenario.Block(t, "coming-from-k3s.md", "k3s-config"))
+	one.MustWriteFile(t, "/etc/rancher/k3s/registries.yaml", "mirrors:\n  docker.io:\n    endpoint: [https://registry.example:5000]\n")
+	one.MustWriteFile(t, "/var/lib/rancher/k3s/server/manifests/shop.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop, namespace: default}\n")
+	one.RunBlock(t, "coming-from-k3s.md", "k3s-files", nil)
+	one.MustShell(t, "rm -r /etc/rancher /var/lib/rancher")
 
-	help := one.run(t, hosts.KelpPath+" server --help")
+	help := one.MustShell(t, hosts.KelpPath+" server --help")
 	for _, flag := range kelpFlags(t) {
 		if !strings.Contains(help, flag+" ") && !strings.Contains(help, flag+",") && !strings.Contains(help, flag+"\n") {
 			t.Errorf("coming-from-k3s.md mentions the flag %s, which kelp server does not have", flag)
@@ -231,37 +232,37 @@ func kelpFlags(t *testing.T) []string {
 
 // settings changes settings with a second run of install.sh.
 func (p *pagesTest) settings(t *testing.T) {
-	p.one.runBlock(t, "install.md", "settings", p.withURL())
-	p.one.awaitMetricsAPI(t, false)
+	p.one.RunBlock(t, "install.md", "settings", p.withURL())
+	p.one.AwaitMetricsAPI(t, false)
 }
 
 // caRotation provides a CA of its own for the second rotation.
 func (p *pagesTest) caRotation(t *testing.T) {
-	p.one.run(t, `mkdir /root/pki; cd /root/pki
+	p.one.MustShell(t, `mkdir /root/pki; cd /root/pki
 openssl req -x509 -newkey rsa:2048 -nodes -days 900 -keyout client-ca.key -out client-ca.crt -subj "/CN=a reader" -addext keyUsage=critical,keyCertSign,cRLSign 2>/dev/null`)
-	p.one.runCommands(t, "certificates.md", "certificates", nil)
-	p.one.runCommands(t, "certificates.md", "ca-rotation", nil)
+	p.one.RunCommands(t, "certificates.md", "certificates", nil)
+	p.one.RunCommands(t, "certificates.md", "ca-rotation", nil)
 }
 
 func (p *pagesTest) removed(t *testing.T) {
-	p.one.runBlock(t, "quick-start.md", "quick-uninstall", nil)
-	p.two.run(t, "kelp-uninstall.sh")
-	for _, s := range []*server{p.one, p.two} {
-		s.run(t, "test ! -e "+hosts.KelpPath+"; test ! -e /var/lib/kelp/server")
+	p.one.RunBlock(t, "quick-start.md", "quick-uninstall", nil)
+	p.two.MustShell(t, "kelp-uninstall.sh")
+	for _, s := range []*scenario.Server{p.one, p.two} {
+		s.MustShell(t, "test ! -e "+hosts.KelpPath+"; test ! -e /var/lib/kelp/server")
 	}
 }
 
 // airGap installs kelp without a network, with the files that the page lists.
 func (p *pagesTest) airGap(t *testing.T) {
 	two, program := p.two, "kelp-"+runtime.GOARCH
-	two.runBlock(t, "airgap.md", "airgap-fetch", p.withURL("kelp-amd64", program))
-	before := p.web.downloads(two)
-	two.run(t, "ip route del default; cd /root/kelp\n"+placeholders{"kelp-amd64", program}.replaceIn(t, block(t, "airgap.md", "airgap-install")))
+	two.RunBlock(t, "airgap.md", "airgap-fetch", p.withURL("kelp-amd64", program))
+	before := p.web.Downloads(two)
+	two.MustShell(t, "ip route del default; cd /root/kelp\n"+scenario.Placeholders{"kelp-amd64", program}.ReplaceIn(t, scenario.Block(t, "airgap.md", "airgap-install")))
 	p.copyImage(t, two, "/root/shop.tar.zst")
-	two.runBlock(t, "airgap.md", "airgap-image", nil)
-	hosts.Eventually(t, soon, "the archive has been imported", two.hasImage)
-	two.awaitDeployments(t, "kube-system", 1, ready)
-	if more := p.web.downloads(two) - before; more > 0 {
+	two.RunBlock(t, "airgap.md", "airgap-image", nil)
+	hosts.Eventually(t, scenario.Soon, "the archive has been imported", func(ctx context.Context) error { return hasImage(ctx, two) })
+	two.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	if more := p.web.Downloads(two) - before; more > 0 {
 		t.Errorf("the installation downloaded %d files", more)
 	}
 }

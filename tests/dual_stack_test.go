@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 const dualStack = `
@@ -20,31 +21,31 @@ network:
 
 // With CIDRs of both IP families, pods and Services have IPv4 and IPv6 addresses.
 func TestDualStack(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("dual"), "")
-	s.write(t, "/etc/kelp/config.yaml", dualStack+fmt.Sprintf("node: {ips: [%s, %q]}\n", s.Address, s.Address6))
-	s.start(t)
-	manifest := strings.Replace(fmt.Sprintf(appManifest, "both", "LoadBalancer", 8088), "  type: LoadBalancer\n", "  type: LoadBalancer\n  ipFamilyPolicy: RequireDualStack\n", 1)
-	s.apply(t, manifest)
-	pod := s.awaitPod(t, "both", "app=web", podUp)
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("dual"), "")
+	s.MustWriteFile(t, "/etc/kelp/config.yaml", dualStack+fmt.Sprintf("node: {ips: [%s, %q]}\n", s.Address, s.Address6))
+	s.MustStartKelp(t)
+	manifest := strings.Replace(fmt.Sprintf(scenario.AppManifest, "both", "LoadBalancer", 8088), "  type: LoadBalancer\n", "  type: LoadBalancer\n  ipFamilyPolicy: RequireDualStack\n", 1)
+	s.Apply(t, manifest)
+	pod := s.AwaitPod(t, "both", "app=web", scenario.PodUp)
 	if len(pod.Status.PodIPs) != 2 {
 		t.Fatalf("the pod has the addresses %v, want two", pod.Status.PodIPs)
 	}
 	for _, ip := range pod.Status.PodIPs {
-		awaitPage(t, soon, s.Dial, "http://"+net.JoinHostPort(ip.IP, "8080")+"/")
+		scenario.AwaitPage(t, scenario.Soon, s.Dial, "http://"+net.JoinHostPort(ip.IP, "8080")+"/")
 	}
-	clusterIPs := strings.Fields(s.kubectl(t, "-n", "both", "get", "service", "web", "-o", "jsonpath={.spec.clusterIPs[*]}"))
+	clusterIPs := strings.Fields(s.MustKubectl(t, "-n", "both", "get", "service", "web", "-o", "jsonpath={.spec.clusterIPs[*]}"))
 	if len(clusterIPs) != 2 {
 		t.Fatalf("the Service has the cluster IPs %v, want two", clusterIPs)
 	}
 	for _, ip := range append(clusterIPs, s.Address, s.Address6) {
-		awaitPage(t, soon, s.Dial, "http://"+net.JoinHostPort(ip, "8088")+"/")
+		scenario.AwaitPage(t, scenario.Soon, s.Dial, "http://"+net.JoinHostPort(ip, "8088")+"/")
 	}
 	for _, ip := range []string{s.Address, s.Address6} {
-		awaitPage(t, soon, env.lab.Dial, "http://"+net.JoinHostPort(ip, "8088")+"/")
+		scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, "http://"+net.JoinHostPort(ip, "8088")+"/")
 	}
-	s.awaitDeployments(t, "kube-system", 1, ready)
-	hosts.Eventually(t, soon, "DNS returns addresses of both families", func(ctx context.Context) error {
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	hosts.Eventually(t, scenario.Soon, "DNS returns addresses of both families", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "-n", "both", "exec", pod.Name, "--", "nslookup", "web.both.svc.cluster.local")
 		for _, ip := range clusterIPs {
 			if err == nil && !strings.Contains(out, ip) {

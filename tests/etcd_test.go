@@ -9,20 +9,21 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // A server can use etcd from the start. The ports of etcd require a client certificate.
 func TestServerOnEtcd(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("etcd"), "datastore: {kind: etcd}\n")
-	disk := s.mountDisk(t, dataDir+"/server/db", "400M")
-	s.start(t)
-	s.awaitDeployments(t, "kube-system", 1, ready)
-	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8088))
-	s.awaitDeployments(t, "shop", 1, podUp)
-	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":8088/")
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("etcd"), "datastore: {kind: etcd}\n")
+	disk := s.MountDisk(t, scenario.DataDir+"/server/db", "400M")
+	s.MustStartKelp(t)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	s.Apply(t, fmt.Sprintf(scenario.AppManifest, "shop", "LoadBalancer", 8088))
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, "http://"+s.Address+":8088/")
 
-	if lease := s.kubectl(t, "-n", "kube-system", "get", "lease", "kelp", "--ignore-not-found"); lease != "" {
+	if lease := s.MustKubectl(t, "-n", "kube-system", "get", "lease", "kelp", "--ignore-not-found"); lease != "" {
 		t.Errorf("a single server has a leader lease: %s", lease)
 	}
 	for _, port := range []string{"2379", "2380"} {
@@ -34,23 +35,23 @@ func TestServerOnEtcd(t *testing.T) {
 			t.Errorf("port %s of etcd accepts requests without TLS: %+v, %v", port, r, err)
 		}
 	}
-	t.Run("etcdctl", func(t *testing.T) { s.checkEtcdctl(t, block(t, "datastore.md", "etcdctl")) })
-	t.Run("on a stalled disk", func(t *testing.T) { s.checkStalledDisk(t, disk) })
-	s.stopKelp(t)
-	s.start(t)
-	s.awaitNoProblem(t, soon, "datastore", "warning") // other tests may slow down the disk
-	s.awaitDeployments(t, "shop", 1, podUp)
+	t.Run("etcdctl", func(t *testing.T) { checkEtcdctl(t, s, scenario.Block(t, "datastore.md", "etcdctl")) })
+	t.Run("on a stalled disk", func(t *testing.T) { checkStalledDisk(t, s, disk) })
+	s.MustStopKelp(t)
+	s.MustStartKelp(t)
+	s.AwaitNoProblem(t, scenario.Soon, "datastore", "warning") // other tests may slow down the disk
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
 	t.Run("on a full disk", func(t *testing.T) { checkFullEtcdDisk(t, s) })
 }
 
 func TestEtcdctlReadsSQLite(t *testing.T) {
-	sharedServer(t).checkEtcdctl(t, block(t, "datastore.md", "etcdctl-kine"))
+	checkEtcdctl(t, scenario.SharedServer(t), scenario.Block(t, "datastore.md", "etcdctl-kine"))
 }
 
 // checkEtcdctl runs commands that list the keys of all pods.
-func (s *server) checkEtcdctl(t *testing.T, commands string) {
-	s.installPackage(t, "etcd-client")
-	hosts.Eventually(t, soon, "etcdctl lists the pod of CoreDNS", func(ctx context.Context) error {
+func checkEtcdctl(t *testing.T, s *scenario.Server, commands string) {
+	s.InstallPackage(t, "etcd-client")
+	hosts.Eventually(t, scenario.Soon, "etcdctl lists the pod of CoreDNS", func(ctx context.Context) error {
 		out, err := s.Shell(ctx, commands)
 		if err == nil && !strings.Contains(out, "/registry/pods/kube-system/coredns-") {
 			err = fmt.Errorf("it printed %q", out)
@@ -61,11 +62,11 @@ func (s *server) checkEtcdctl(t *testing.T, commands string) {
 
 // checkFullEtcdDisk fills the disk faster than kelp checks it, so that etcd exits. The error says
 // that the disk is full, and no acknowledged write is lost.
-func checkFullEtcdDisk(t *testing.T, s *server) {
-	db := dataDir + "/server/db"
-	s.run(t, "dd if=/dev/zero of="+db+"/filler bs=64k 2>/dev/null || true")
+func checkFullEtcdDisk(t *testing.T, s *scenario.Server) {
+	db := scenario.DataDir + "/server/db"
+	s.MustShell(t, "dd if=/dev/zero of="+db+"/filler bs=64k 2>/dev/null || true")
 	acknowledged := map[string]bool{}
-	for i := 0; s.run(t, "systemctl is-active kelp || true") == "active"; i++ {
+	for i := 0; s.MustShell(t, "systemctl is-active kelp || true") == "active"; i++ {
 		if i == 300 {
 			t.Fatal("30 MB were written to a full disk")
 		}
@@ -76,15 +77,15 @@ func checkFullEtcdDisk(t *testing.T, s *server) {
 		}
 		acknowledged[name] = r.Code == 0
 	}
-	s.awaitLog(t, soon, "the disk is full: free space")
-	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":8088/") // pods keep running
-	s.run(t, "rm "+db+"/filler; systemctl reset-failed kelp")
-	s.start(t)
+	s.AwaitLog(t, scenario.Soon, "the disk is full: free space")
+	scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, "http://"+s.Address+":8088/") // pods keep running
+	s.MustShell(t, "rm "+db+"/filler; systemctl reset-failed kelp")
+	s.MustStartKelp(t)
 	for name, written := range acknowledged {
-		if written && !s.hasConfigMap(t, name) {
+		if written && !s.HasConfigMap(t, name) {
 			t.Errorf("the write of ConfigMap %s was acknowledged, but is lost", name)
 		}
 	}
-	s.kubectl(t, "create", "configmap", "after")
+	s.MustKubectl(t, "create", "configmap", "after")
 	t.Logf("kelp exited at write %d", len(acknowledged))
 }

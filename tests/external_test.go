@@ -6,14 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // database is an external datastore on a separate host.
@@ -24,16 +22,6 @@ type database struct {
 }
 
 const dbPassword = "a-password-that-is-in-no-log"
-
-// createCertificates creates a CA and a certificate for servers and clients in /etc/db.
-const createCertificates = `
-mkdir -p /etc/db; cd /etc/db
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=db-ca -keyout ca.key -out ca.crt 2>/dev/null
-openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=kelp -keyout db.key -out db.csr 2>/dev/null
-printf 'subjectAltName=IP:%s\nextendedKeyUsage=serverAuth,clientAuth\n' "$ADDRESS" >ext
-openssl x509 -req -in db.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -extfile ext -out db.crt 2>/dev/null
-chmod 644 ca.crt db.crt
-`
 
 // databases are the supported external datastores.
 var databases = map[string]database{
@@ -64,23 +52,7 @@ var databases = map[string]database{
 // buildEtcd builds upstream etcd.
 func buildEtcd(t *testing.T) string {
 	t.Helper()
-	return buildProgram(t, ".", "etcd", "go.etcd.io/etcd/server/v3")
-}
-
-// buildProgram builds a program in the directory of a module, and returns its path for Spec.Bind.
-func buildProgram(t *testing.T, dir, name, program string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", dir, "-o", path, program)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v: %s", name, err, out)
-	}
-	shared, err := env.lab.Share(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return shared
+	return scenario.BuildProgram(t, ".", "etcd", "go.etcd.io/etcd/server/v3")
 }
 
 // Two servers start at the same time with an external datastore. Each can fail, also permanently.
@@ -89,9 +61,9 @@ func TestExternalDatastores(t *testing.T) {
 	etcd := buildEtcd(t)
 	for name, db := range databases {
 		t.Run(name, func(t *testing.T) {
-			needHosts(t, 3)
+			scenario.NeedHosts(t, 3)
 			short := name[:2]
-			h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: short + "-db", Bind: map[string]string{"/usr/local/bin/etcd": etcd}})
+			h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: short + "-db", Bind: map[string]string{"/usr/local/bin/etcd": etcd}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,7 +72,7 @@ func TestExternalDatastores(t *testing.T) {
 					t.Error(err)
 				}
 			})
-			if out, err := h.Shell(t.Context(), "ADDRESS="+h.Address+createCertificates+db.start); err != nil {
+			if out, err := h.Shell(t.Context(), "ADDRESS="+h.Address+scenario.CreateCertificates+db.start); err != nil {
 				t.Fatal(err, out)
 			}
 			checkExternalDatastore(t, short, h, db)
@@ -111,19 +83,19 @@ func TestExternalDatastores(t *testing.T) {
 // checkExternalDatastore runs the test with a database that has been started.
 func checkExternalDatastore(t *testing.T, short string, h *hosts.Host, db database) {
 	config := fmt.Sprintf(db.config, h.Address) + "token: the-secret-of-all-servers-here\n"
-	one, two := ownServer(t, specNamed(short+"-one"), config), ownServer(t, specNamed(short+"-two"), config)
-	for _, s := range []*server{one, two} {
+	one, two := scenario.OwnServer(t, scenario.SpecNamed(short+"-one"), config), scenario.OwnServer(t, scenario.SpecNamed(short+"-two"), config)
+	for _, s := range []*scenario.Server{one, two} {
 		for _, file := range []string{"ca.crt", "db.crt", "db.key"} {
 			text, err := h.ReadFile(t.Context(), "/etc/db/"+file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.write(t, "/etc/db/"+file, text+"\n")
+			s.MustWriteFile(t, "/etc/db/"+file, text+"\n")
 		}
-		s.run(t, "chmod 600 /etc/db/db.key; systemctl start --no-block kelp")
+		s.MustShell(t, "chmod 600 /etc/db/db.key; systemctl start --no-block kelp")
 	}
-	for _, s := range []*server{one, two} {
-		hosts.Eventually(t, ready, "both servers are ready nodes of one cluster", func(ctx context.Context) error {
+	for _, s := range []*scenario.Server{one, two} {
+		hosts.Eventually(t, scenario.Ready, "both servers are ready nodes of one cluster", func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, "get", "nodes", "--no-headers")
 			if err == nil && strings.Count(out, " Ready ") != 2 {
 				err = errors.New(out)
@@ -131,18 +103,18 @@ func checkExternalDatastore(t *testing.T, short string, h *hosts.Host, db databa
 			return err
 		})
 	}
-	namespace := one.namespace(t, "external") // server one still exists when it is deleted
-	checkConnectivity(t, two, namespace, one, two)
-	l := startLedger(t, two.client(t))
-	l.awaitWrites(t, soon)
+	namespace := one.Namespace(t, "external") // server one still exists when it is deleted
+	scenario.CheckConnectivity(t, two, namespace, one, two)
+	l := scenario.StartLedger(t, two.Client(t))
+	l.AwaitWrites(t, scenario.Soon)
 
 	if db.unit != "" {
-		before := one.pid(t) + two.pid(t)
+		before := one.PID(t) + two.PID(t)
 		pauseUnit(t, h, db.unit, func() {
-			one.awaitDiagnosis(t, stall, "problem", "datastore: the datastore does not respond", "reachable from this machine")
+			one.AwaitDiagnosis(t, scenario.Stall, "problem", "datastore: the datastore does not respond", "reachable from this machine")
 		})
-		l.awaitWrites(t, 3*soon)
-		if after := one.pid(t) + two.pid(t); after != before {
+		l.AwaitWrites(t, 3*scenario.Soon)
+		if after := one.PID(t) + two.PID(t); after != before {
 			t.Errorf("kelp restarted while the datastore was paused: the processes were %s and are %s", before, after)
 		}
 	}
@@ -150,25 +122,25 @@ func checkExternalDatastore(t *testing.T, short string, h *hosts.Host, db databa
 	if err := one.Kill9(t.Context(), "kelp"); err != nil {
 		t.Fatal(err)
 	}
-	l.awaitWrites(t, 2*soon)
-	two.kubectl(t, "delete", "node", one.Name)
-	one.write(t, "/usr/local/bin/kelp-killall.sh", packaged(t, "kelp-killall.sh"))
-	one.run(t, "systemctl reset-failed kelp; sh /usr/local/bin/kelp-killall.sh; mv "+dataDir+"/server "+dataDir+"/server.old; mv "+dataDir+"/agent "+dataDir+"/agent.old")
-	one.start(t)
-	two.awaitNode(t, one.Name, joined)
-	l.awaitWrites(t, soon)
-	l.checkWrites(t, one.client(t))
-	for _, s := range []*server{one, two} {
-		if out := s.log(t); strings.Contains(out, dbPassword) {
+	l.AwaitWrites(t, 2*scenario.Soon)
+	two.MustKubectl(t, "delete", "node", one.Name)
+	one.MustWriteFile(t, "/usr/local/bin/kelp-killall.sh", scenario.Packaged(t, "kelp-killall.sh"))
+	one.MustShell(t, "systemctl reset-failed kelp; sh /usr/local/bin/kelp-killall.sh; mv "+scenario.DataDir+"/server "+scenario.DataDir+"/server.old; mv "+scenario.DataDir+"/agent "+scenario.DataDir+"/agent.old")
+	one.MustStartKelp(t)
+	two.AwaitNode(t, one.Name, scenario.Joined)
+	l.AwaitWrites(t, scenario.Soon)
+	l.CheckWrites(t, one.Client(t))
+	for _, s := range []*scenario.Server{one, two} {
+		if out := s.Log(t); strings.Contains(out, dbPassword) {
 			t.Error("the password is in the log")
 		}
-		if out := s.run(t, "tr '\\0' ' ' </proc/$(systemctl show --property=MainPID --value kelp)/cmdline"); strings.Contains(out, dbPassword) {
+		if out := s.MustShell(t, "tr '\\0' ' ' </proc/$(systemctl show --property=MainPID --value kelp)/cmdline"); strings.Contains(out, dbPassword) {
 			t.Error("the password is on the command line")
 		}
 	}
 	// A server with access to the datastore, but another token, cannot join.
-	two.stopKelp(t)
-	two.run(t, "mv "+dataDir+"/server "+dataDir+"/server.old; sed -i s/^token:.*/token:\\ another-secret-altogether/ /etc/kelp/config.yaml")
+	two.MustStopKelp(t)
+	two.MustShell(t, "mv "+scenario.DataDir+"/server "+scenario.DataDir+"/server.old; sed -i s/^token:.*/token:\\ another-secret-altogether/ /etc/kelp/config.yaml")
 	r, err := two.Exec(t.Context(), "", "timeout", "300", hosts.KelpPath, "server")
 	if err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "cannot be decrypted") {
 		t.Errorf("kelp server with another token: exit status %d, %v: %s", r.Code, err, r.Stderr)
@@ -184,7 +156,7 @@ func pauseUnit(t *testing.T, h *hosts.Host, unit string, meanwhile func()) {
 	}
 	paused := time.Now()
 	meanwhile()
-	waitUntilElapsed(t, paused, stall)
+	scenario.WaitUntilElapsed(t, paused, scenario.Stall)
 	if _, err := h.Run(t.Context(), "systemctl", "kill", "--signal=CONT", unit); err != nil {
 		t.Fatal(err)
 	}

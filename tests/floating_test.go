@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // Addresses of the lab's network that no host gets.
@@ -28,7 +29,7 @@ spec:
   selector: {matchLabels: {app: web}}
   template:
     metadata: {labels: {app: web}}
-    spec: {containers: [{name: web, image: "` + webImage + `", imagePullPolicy: Never}]}
+    spec: {containers: [{name: web, image: "` + scenario.WebImage + `", imagePullPolicy: Never}]}
 ---
 apiVersion: v1
 kind: Service
@@ -45,13 +46,13 @@ spec:
 
 // floatingCluster has three servers with floating addresses, and a machine of a user.
 type floatingCluster struct {
-	servers []*server
-	client  *server
+	servers []*scenario.Server
+	client  *scenario.Server
 }
 
 // A user on another machine reaches the API and a site at floating addresses, whichever server fails.
 func TestFloatingAddresses(t *testing.T) {
-	needHosts(t, 4)
+	scenario.NeedHosts(t, 4)
 	c := newFloatingCluster(t)
 	for i, step := range []struct {
 		name string
@@ -75,25 +76,25 @@ func TestFloatingAddresses(t *testing.T) {
 // newFloatingCluster follows docs/ha.md. The first server gets its virtual address while it runs, and
 // the others join there.
 func newFloatingCluster(t *testing.T) *floatingCluster {
-	one := ownServer(t, specNamed("float-1"), withGateway+"disable: [helm, metrics-server, coredns]\nnetwork: {loadBalancerAddresses: [10.88.0.4/31]}\n")
-	c := &floatingCluster{servers: []*server{one}, client: ownHost(t, specNamed("float-user"), "agent", "")}
-	one.start(t)
-	one.runBlock(t, "ha.md", "virtual-address", placeholders{"10.0.0.100", floatingAPI})
+	one := scenario.OwnServer(t, scenario.SpecNamed("float-1"), scenario.WithGateway+"disable: [helm, metrics-server, coredns]\nnetwork: {loadBalancerAddresses: [10.88.0.4/31]}\n")
+	c := &floatingCluster{servers: []*scenario.Server{one}, client: scenario.OwnHost(t, scenario.SpecNamed("float-user"), "agent", "")}
+	one.MustStartKelp(t)
+	one.RunBlock(t, "ha.md", "virtual-address", scenario.Placeholders{"10.0.0.100", floatingAPI})
 	c.awaitHolder(t, floatingAPI)
-	c.client.write(t, "/root/kelp.yaml", one.run(t, "kelp kubeconfig"))
-	c.client.run(t, "grep -qF 'server: https://"+floatingAPI+":6443' /root/kelp.yaml")
+	c.client.MustWriteFile(t, "/root/kelp.yaml", one.MustShell(t, "kelp kubeconfig"))
+	c.client.MustShell(t, "grep -qF 'server: https://"+floatingAPI+":6443' /root/kelp.yaml")
 	for _, name := range []string{"float-2", "float-3"} {
-		s := ownHost(t, specNamed(name), "server", fmt.Sprintf("server: https://%s:6443\ntoken: %s\n", floatingAPI, one.serverToken(t)))
-		s.start(t)
+		s := scenario.OwnHost(t, scenario.SpecNamed(name), "server", fmt.Sprintf("server: https://%s:6443\ntoken: %s\n", floatingAPI, one.ServerToken(t)))
+		s.MustStartKelp(t)
 		c.servers = append(c.servers, s)
 	}
-	one.awaitVoters(t, 2*soon, 3, 0)
-	one.makeNamespace(t, "gateway")
-	one.run(t, secretsOfGatewayApp)
-	c.client.write(t, "/root/shop.crt", one.run(t, "cat /root/shop.crt"))
-	one.apply(t, siteOnEveryNode)
-	one.awaitGateway(t)
-	one.runBlock(t, "ha.md", "gateway-address", placeholders{"10.0.0.101", floatingSite})
+	one.AwaitVoters(t, 2*scenario.Soon, 3, 0)
+	one.MakeNamespace(t, "gateway")
+	one.MustShell(t, scenario.SecretsOfGatewayApp)
+	c.client.MustWriteFile(t, "/root/shop.crt", one.MustShell(t, "cat /root/shop.crt"))
+	one.Apply(t, siteOnEveryNode)
+	one.AwaitGateway(t)
+	one.RunBlock(t, "ha.md", "gateway-address", scenario.Placeholders{"10.0.0.101", floatingSite})
 	c.awaitHealthy(t)
 	return c
 }
@@ -101,13 +102,13 @@ func newFloatingCluster(t *testing.T) *floatingCluster {
 // awaitHealthy waits until all servers are candidates for the site, and the user can work.
 func (c *floatingCluster) awaitHealthy(t *testing.T) {
 	t.Helper()
-	c.servers[0].awaitVoters(t, 3*soon, 3, 0)
+	c.servers[0].AwaitVoters(t, 3*scenario.Soon, 3, 0)
 	for _, s := range c.servers {
-		hosts.Eventually(t, ready, s.Name+" has a ready pod of the site", func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.Ready, s.Name+" has a ready pod of the site", func(ctx context.Context) error {
 			_, err := s.Kubectl(ctx, "wait", "--for=condition=Ready", "--timeout=20s", "-n", "gateway", "pod", "--selector=app=web", "--field-selector=spec.nodeName="+s.Name)
 			return err
 		})
-		hosts.Eventually(t, ready, s.Name+" is a candidate for the site", func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.Ready, s.Name+" is a candidate for the site", func(ctx context.Context) error {
 			_, err := s.Shell(ctx, `tr -d ' \n' </run/kelp/floating.json | grep -q '"candidates":.*"node":"`+s.Name+`","macs".*"proxied":true'`)
 			return err
 		})
@@ -118,7 +119,7 @@ func (c *floatingCluster) awaitHealthy(t *testing.T) {
 
 func (c *floatingCluster) awaitCommand(t *testing.T, script, want string) {
 	t.Helper()
-	hosts.Eventually(t, ready, script, func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Ready, script, func(ctx context.Context) error {
 		out, err := c.client.Shell(ctx, script)
 		if err == nil && !strings.Contains(out, want) {
 			err = errors.New(out)
@@ -137,47 +138,20 @@ func (c *floatingCluster) awaitSite(t *testing.T) {
 	c.awaitCommand(t, "curl -sSf --connect-timeout 2 --max-time 20 --cacert /root/shop.crt --resolve shop.example.com:443:"+floatingSite+" https://shop.example.com/", "hello from ")
 }
 
-// responders returns the MAC addresses that respond to arping or ndisc6 on a host.
-func responders(ctx context.Context, from *server, address string) ([]string, error) {
-	command := "arping -r -c 1 -W 0.5 -i host0 " + address
-	if strings.Contains(address, ":") {
-		command = "ndisc6 --quiet --multiple --retry=1 --wait=500 " + address + " host0"
-	}
-	out, err := from.Shell(ctx, command)
-	return slices.Compact(slices.Sorted(strings.FieldsSeq(strings.ToLower(out)))), err
-}
-
-func (s *server) mac(t *testing.T) string { return s.run(t, "cat /sys/class/net/host0/address") }
-
-// awaitResponder waits until exactly one machine responds for an address, and it is one of these.
-func awaitResponder(t *testing.T, from *server, address string, among ...*server) (holder *server) {
-	t.Helper()
-	hosts.Eventually(t, 2*soon, "one machine has "+address, func(ctx context.Context) error {
-		macs, err := responders(ctx, from, address)
-		i := slices.IndexFunc(among, func(s *server) bool { return slices.Equal(macs, []string{s.mac(t)}) })
-		if i < 0 {
-			return errors.Join(fmt.Errorf("%v respond", macs), err)
-		}
-		holder = among[i]
-		return nil
-	})
-	return holder
-}
-
 // awaitHolder returns the server that has an address, as soon as it is none of these.
-func (c *floatingCluster) awaitHolder(t *testing.T, address string, not ...*server) *server {
+func (c *floatingCluster) awaitHolder(t *testing.T, address string, not ...*scenario.Server) *scenario.Server {
 	t.Helper()
-	return awaitResponder(t, c.client, address, c.serversExcept(not...)...)
+	return scenario.AwaitResponder(t, c.client, address, c.serversExcept(not...)...)
 }
 
-func (c *floatingCluster) serversExcept(not ...*server) []*server {
-	return slices.DeleteFunc(slices.Clone(c.servers), func(s *server) bool { return slices.Contains(not, s) })
+func (c *floatingCluster) serversExcept(not ...*scenario.Server) []*scenario.Server {
+	return slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return slices.Contains(not, s) })
 }
 
 // awaitStatusLine waits until kelp status has a line that starts with these words.
-func (s *server) awaitStatusLine(t *testing.T, words string) {
+func awaitStatusLine(t *testing.T, s *scenario.Server, words string) {
 	t.Helper()
-	hosts.Eventually(t, soon, "kelp status on "+s.Name+" has the line "+words, func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "kelp status on "+s.Name+" has the line "+words, func(ctx context.Context) error {
 		r, err := s.Exec(ctx, "", hosts.KelpPath, "status")
 		for line := range strings.Lines(r.Stdout) {
 			if strings.HasPrefix(strings.Join(strings.Fields(line), " "), words) {
@@ -189,7 +163,7 @@ func (s *server) awaitStatusLine(t *testing.T, words string) {
 }
 
 // switchOff cuts the power of a server. It boots again, but kelp does not start.
-func switchOff(t *testing.T, s *server) {
+func switchOff(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	if err := s.PowerCycle(t.Context()); err != nil {
 		t.Fatal(err)
@@ -223,12 +197,12 @@ func (c *floatingCluster) holderIsSwitchedOff(t *testing.T) {
 		c.awaitKubectl(t)
 		c.awaitSite(t)
 		other := c.serversExcept(holder)[0]
-		other.awaitStatusLine(t, floatingAPI+" API "+c.awaitHolder(t, floatingAPI, holder).Name)
-		other.awaitStatusLine(t, floatingSite+" kelp-gateway/gateway "+c.awaitHolder(t, floatingSite, holder).Name)
+		awaitStatusLine(t, other, floatingAPI+" API "+c.awaitHolder(t, floatingAPI, holder).Name)
+		awaitStatusLine(t, other, floatingSite+" kelp-gateway/gateway "+c.awaitHolder(t, floatingSite, holder).Name)
 		if moved[floatingSite] = moved[floatingSite] || address == floatingSite; moved[floatingSite] && testing.Short() {
 			return
 		}
-		holder.start(t)
+		holder.MustStartKelp(t)
 		c.awaitHealthy(t)
 	}
 }

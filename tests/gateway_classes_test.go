@@ -5,6 +5,8 @@ package tests
 import (
 	"net/http"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // internalSites have a class of their own. The objects of Traefik have the API group of Traefik 2.
@@ -32,21 +34,21 @@ spec:
 
 // serveOwnClass checks that a class is served after the command that its events name, and only to the
 // clients in that command.
-func (s *server) serveOwnClass(t *testing.T, site *visitor) {
-	s.apply(t, internalSites)
-	defer s.kubectlInput(t, internalSites, "delete", "-f", "-")
-	s.awaitEvent(t, "gateway", "wiki", "kelp ingress serve internal --like nginx")
-	s.awaitEvent(t, "gateway", "old", "kelp ingress serve internal --like traefik")
-	site.await(t, "http://wiki.example.com/", http.StatusNotFound)
-	s.runBlock(t, "ingress.md", "serve", nil)
-	defer s.kubectl(t, "delete", "ingressclass", "internal")
-	site.await(t, "http://wiki.example.com/", http.StatusForbidden)
-	site.await(t, "http://old.example.com/", http.StatusForbidden)
-	s.run(t, "kelp ingress serve internal --like nginx --from all")
-	if r := site.await(t, "https://wiki.example.com/", http.StatusOK); r.Header.Get("Strict-Transport-Security") == "" {
+func serveOwnClass(t *testing.T, s *scenario.Server, site *scenario.Visitor) {
+	s.Apply(t, internalSites)
+	defer s.MustKubectlInput(t, internalSites, "delete", "-f", "-")
+	s.AwaitEvent(t, "gateway", "wiki", "kelp ingress serve internal --like nginx")
+	s.AwaitEvent(t, "gateway", "old", "kelp ingress serve internal --like traefik")
+	awaitHTTPStatus(t, site, "http://wiki.example.com/", http.StatusNotFound)
+	s.RunBlock(t, "ingress.md", "serve", nil)
+	defer s.MustKubectl(t, "delete", "ingressclass", "internal")
+	awaitHTTPStatus(t, site, "http://wiki.example.com/", http.StatusForbidden)
+	awaitHTTPStatus(t, site, "http://old.example.com/", http.StatusForbidden)
+	s.MustShell(t, "kelp ingress serve internal --like nginx --from all")
+	if r := awaitHTTPStatus(t, site, "https://wiki.example.com/", http.StatusOK); r.Header.Get("Strict-Transport-Security") == "" {
 		t.Error("the class does not behave like ingress-nginx, which sends Strict-Transport-Security")
 	}
-	if r := site.await(t, "http://old.example.com/a", http.StatusOK); r.Header.Get("Path") != "/old/a" {
+	if r := awaitHTTPStatus(t, site, "http://old.example.com/a", http.StatusOK); r.Header.Get("Path") != "/old/a" {
 		t.Errorf("the application got the path %q, want /old/a", r.Header.Get("Path"))
 	}
 }

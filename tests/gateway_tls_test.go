@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // appWithTLS is an application with a certificate of its own, which rejects GET with the status 400. One
@@ -22,7 +23,7 @@ metadata: {name: db, namespace: gateway, labels: {app: db}}
 spec:
   terminationGracePeriodSeconds: 0
   containers:
-  - {name: web, image: ` + webImage + `, imagePullPolicy: Never, args: [admit, pod.example.com]}
+  - {name: web, image: ` + scenario.WebImage + `, imagePullPolicy: Never, args: [admit, pod.example.com]}
 ---
 apiVersion: v1
 kind: Service
@@ -49,31 +50,31 @@ spec:
 `
 
 // serveTLS checks certificates of clients, and connections that an Ingress and a TLSRoute pass through.
-func (s *server) serveTLS(t *testing.T, site *visitor) {
-	s.kubectl(t, "-n", "gateway", "create", "secret", "generic", "clients", "--from-file=ca.crt=/root/shop.crt")
-	s.apply(t, appWithTLS)
-	defer s.kubectlInput(t, appWithTLS, "delete", "-f", "-")
-	route := block(t, "gateway-api.md", "tlsroute")
-	s.kubectlInput(t, route, "-n", "gateway", "apply", "-f", "-")
-	defer s.kubectlInput(t, route, "-n", "gateway", "delete", "-f", "-")
+func serveTLS(t *testing.T, s *scenario.Server, site *scenario.Visitor) {
+	s.MustKubectl(t, "-n", "gateway", "create", "secret", "generic", "clients", "--from-file=ca.crt=/root/shop.crt")
+	s.Apply(t, appWithTLS)
+	defer s.MustKubectlInput(t, appWithTLS, "delete", "-f", "-")
+	route := scenario.Block(t, "gateway-api.md", "tlsroute")
+	s.MustKubectlInput(t, route, "-n", "gateway", "apply", "-f", "-")
+	defer s.MustKubectlInput(t, route, "-n", "gateway", "delete", "-f", "-")
 
-	site.await(t, "https://members.example.com/", http.StatusBadRequest)
-	pair, err := tls.X509KeyPair([]byte(s.run(t, "cat /root/shop.crt")), []byte(s.run(t, "cat /root/shop.key")))
+	awaitHTTPStatus(t, site, "https://members.example.com/", http.StatusBadRequest)
+	pair, err := tls.X509KeyPair([]byte(s.MustShell(t, "cat /root/shop.crt")), []byte(s.MustShell(t, "cat /root/shop.key")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	member, transport := &visitor{site.Client}, site.Transport.(*http.Transport).Clone()
+	member, transport := &scenario.Visitor{Client: site.Client}, site.Transport.(*http.Transport).Clone()
 	transport.TLSClientConfig.Certificates, transport.DisableKeepAlives, member.Transport = []tls.Certificate{pair}, true, transport
-	member.await(t, "https://members.example.com/", http.StatusOK)
+	awaitHTTPStatus(t, member, "https://members.example.com/", http.StatusOK)
 
 	for _, name := range []string{"passed.example.com", "db.example.com"} {
-		hosts.Eventually(t, podUp, name+" has the certificate of the pod", func(ctx context.Context) error {
-			r, err := member.get(ctx, "https://"+name+"/")
+		hosts.Eventually(t, scenario.PodUp, name+" has the certificate of the pod", func(ctx context.Context) error {
+			r, err := member.Fetch(ctx, "https://"+name+"/")
 			if err == nil && (r.StatusCode != http.StatusBadRequest || !slices.Contains(r.TLS.PeerCertificates[0].DNSNames, "pod.example.com")) {
 				err = fmt.Errorf("status %d with a certificate for %v", r.StatusCode, r.TLS.PeerCertificates[0].DNSNames)
 			}
 			return err
 		})
 	}
-	s.kubectl(t, "-n", "gateway", "wait", "tlsroute/db", "--for=jsonpath={.status.parents[0].conditions[0].status}=True", "--timeout=2m")
+	s.MustKubectl(t, "-n", "gateway", "wait", "tlsroute/db", "--for=jsonpath={.status.parents[0].conditions[0].status}=True", "--timeout=2m")
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // slowPod is a pod that takes some seconds to stop, and writes when it received SIGTERM and when it
@@ -30,9 +31,9 @@ spec:
 `
 
 // shutdownTime reads a time that a slowPod wrote, in seconds.
-func (s *server) shutdownTime(t *testing.T, name string) int {
+func shutdownTime(t *testing.T, s *scenario.Server, name string) int {
 	t.Helper()
-	at, err := strconv.Atoi(s.run(t, "cat /var/log/guide/"+name))
+	at, err := strconv.Atoi(s.MustShell(t, "cat /var/log/guide/"+name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,29 +41,29 @@ func (s *server) shutdownTime(t *testing.T, name string) int {
 }
 
 // guideShutdown reboots the host. The pods stop gracefully before kelp does, critical ones last.
-func (s *server) guideShutdown(t *testing.T) {
-	s.apply(t, fmt.Sprintf(slowPod, "plain", `""`, 3)+"---\n"+fmt.Sprintf(slowPod, "critical", "system-node-critical", 3))
-	s.awaitPodNamed(t, "kube-system", "plain", podUp)
-	s.awaitPodNamed(t, "kube-system", "critical", podUp)
-	if held := s.run(t, "systemd-inhibit --list --no-legend"); !strings.Contains(held, "kubelet") {
+func guideShutdown(t *testing.T, s *scenario.Server) {
+	s.Apply(t, fmt.Sprintf(slowPod, "plain", `""`, 3)+"---\n"+fmt.Sprintf(slowPod, "critical", "system-node-critical", 3))
+	s.AwaitPodNamed(t, "kube-system", "plain", scenario.PodUp)
+	s.AwaitPodNamed(t, "kube-system", "critical", scenario.PodUp)
+	if held := s.MustShell(t, "systemd-inhibit --list --no-legend"); !strings.Contains(held, "kubelet") {
 		t.Fatalf("the kubelet does not delay shutdowns:\n%s", held)
 	}
-	if limit := s.run(t, "busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager InhibitDelayMaxUSec"); limit != "t 30000000" {
+	if limit := s.MustShell(t, "busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager InhibitDelayMaxUSec"); limit != "t 30000000" {
 		t.Errorf("logind delays a shutdown by %s, want 30 s", limit)
 	}
 	if err := s.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	plain, plainStopped := s.shutdownTime(t, "plain.stopping"), s.shutdownTime(t, "plain.stopped")
-	critical, criticalStopped := s.shutdownTime(t, "critical.stopping"), s.shutdownTime(t, "critical.stopped")
+	plain, plainStopped := shutdownTime(t, s, "plain.stopping"), shutdownTime(t, s, "plain.stopped")
+	critical, criticalStopped := shutdownTime(t, s, "critical.stopping"), shutdownTime(t, s, "critical.stopped")
 	if plainStopped < plain+3 || critical < plainStopped || criticalStopped < critical+3 {
 		t.Errorf("the plain pod stopped from %d to %d, the critical one from %d to %d; want one after the other, 3 s each", plain, plainStopped, critical, criticalStopped)
 	}
-	stopped := s.run(t, "journalctl --boot=-1 --unit=kelp --output=json --no-pager | grep '\"JOB_TYPE\":\"stop\"' | sed -E 's/.*\"__REALTIME_TIMESTAMP\":\"([0-9]{10}).*/\\1/' | head -1")
+	stopped := s.MustShell(t, "journalctl --boot=-1 --unit=kelp --output=json --no-pager | grep '\"JOB_TYPE\":\"stop\"' | sed -E 's/.*\"__REALTIME_TIMESTAMP\":\"([0-9]{10}).*/\\1/' | head -1")
 	if at, err := strconv.Atoi(stopped); err != nil || at < criticalStopped {
 		t.Errorf("kelp was stopped at %s, the last pod at %d (%v)", stopped, criticalStopped, err)
 	}
-	s.start(t)
+	s.MustStartKelp(t)
 }
 
 // shutdownByPriority gives pods of each range of priorities their own time to stop.
@@ -78,30 +79,30 @@ shutdownGracePeriodByPodPriority:
 var priorityPods = []string{"plain", "important", "critical"}
 
 // startPriorityPods starts these pods. The kubelet must have the configuration shutdownByPriority.
-func (s *server) startPriorityPods(t *testing.T) {
+func startPriorityPods(t *testing.T, s *scenario.Server) {
 	t.Helper()
-	hosts.Eventually(t, soon, "the kubelet delays shutdowns", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "the kubelet delays shutdowns", func(ctx context.Context) error {
 		out, err := s.Run(ctx, "systemd-inhibit", "--list", "--no-legend")
 		if err == nil && !strings.Contains(out, "kubelet") {
 			err = errors.New(out)
 		}
 		return err
 	})
-	s.kubectl(t, "create", "priorityclass", "important", "--value=1000")
+	s.MustKubectl(t, "create", "priorityclass", "important", "--value=1000")
 	for i, class := range []string{`""`, "important", "system-node-critical"} {
-		s.apply(t, fmt.Sprintf(slowPod, priorityPods[i], class, 1))
+		s.Apply(t, fmt.Sprintf(slowPod, priorityPods[i], class, 1))
 	}
 	for _, name := range priorityPods {
-		s.awaitPodNamed(t, "kube-system", name, podUp)
+		s.AwaitPodNamed(t, "kube-system", name, scenario.PodUp)
 	}
 }
 
 // checkShutdownOrder checks the order in which a reboot has stopped the pods.
-func (s *server) checkShutdownOrder(t *testing.T) {
+func checkShutdownOrder(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	last := 0
 	for _, name := range priorityPods {
-		stopping, stopped := s.shutdownTime(t, name+".stopping"), s.shutdownTime(t, name+".stopped")
+		stopping, stopped := shutdownTime(t, s, name+".stopping"), shutdownTime(t, s, name+".stopped")
 		if stopping < last || stopped < stopping+1 {
 			t.Errorf("pod %s stopped from %d to %d, the previous one until %d", name, stopping, stopped, last)
 		}
@@ -110,20 +111,20 @@ func (s *server) checkShutdownOrder(t *testing.T) {
 }
 
 // guideContainerd checks containerd after a restart with the guide's complete configuration.
-func (s *server) guideContainerd(t *testing.T) {
-	info := s.run(t, "kelp crictl info")
+func guideContainerd(t *testing.T, s *scenario.Server) {
+	info := s.MustShell(t, "kelp crictl info")
 	for _, want := range []string{`"SystemdCgroup": true`, `"defaultRuntimeName": "runc"`} {
 		if !strings.Contains(info, want) {
 			t.Errorf("the configuration of containerd does not contain %s:\n%s", want, info)
 		}
 	}
-	s.apply(t, `{apiVersion: v1, kind: Pod, metadata: {name: paused, labels: {app: paused}}, spec: {containers: [{name: c, image: "kelp.local/busybox:v1.35.0", command: [sleep, "1000"]}]}}`)
-	pod := s.awaitPod(t, "default", "app=paused", podUp)
-	image := s.run(t, "kelp ctr -n k8s.io containers list | grep "+guidePause+" | wc -l")
+	s.Apply(t, `{apiVersion: v1, kind: Pod, metadata: {name: paused, labels: {app: paused}}, spec: {containers: [{name: c, image: "kelp.local/busybox:v1.35.0", command: [sleep, "1000"]}]}}`)
+	pod := s.AwaitPod(t, "default", "app=paused", scenario.PodUp)
+	image := s.MustShell(t, "kelp ctr -n k8s.io containers list | grep "+guidePause+" | wc -l")
 	if image == "0" {
 		t.Errorf("no pod uses the pause image %s", guidePause)
 	}
-	if cgroup := s.run(t, "cat /proc/$(kelp crictl inspect --output=go-template --template='{{.info.pid}}' $(kelp crictl ps -q --name=c --label io.kubernetes.pod.name="+pod.Name+"))/cgroup"); !strings.Contains(cgroup, "cri-containerd-") || !strings.Contains(cgroup, ".scope") {
+	if cgroup := s.MustShell(t, "cat /proc/$(kelp crictl inspect --output=go-template --template='{{.info.pid}}' $(kelp crictl ps -q --name=c --label io.kubernetes.pod.name="+pod.Name+"))/cgroup"); !strings.Contains(cgroup, "cri-containerd-") || !strings.Contains(cgroup, ".scope") {
 		t.Errorf("systemd does not manage the cgroup of the container:\n%s", cgroup)
 	}
 }

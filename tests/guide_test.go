@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/tests/guide"
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 const guidePause = "k8s.gcr.io/pause:3.9"
@@ -32,7 +33,7 @@ rules:
 // guideFiles returns the unchanged configuration of the guide, by the paths where kelp reads it.
 func guideFiles() map[string]string {
 	return map[string]string{
-		configFile:                               guideConfig(guide.Command("kube-apiserver.yaml"), guide.Command("kube-controller-manager.yaml"), guide.Command("etcd.yaml")),
+		scenario.ConfigFile:                      guideConfig(guide.Command("kube-apiserver.yaml"), guide.Command("kube-controller-manager.yaml"), guide.Command("etcd.yaml")),
 		"/etc/kubernetes/audit-policy.yaml":      guidePolicy,
 		"/etc/kubernetes/scheduler.yaml":         guide.Block("kube-scheduler.yaml"),
 		"/etc/kelp/kubelet.conf.d/guide.conf":    guide.Block("kubelet.yaml"),
@@ -43,7 +44,7 @@ func guideFiles() map[string]string {
 // supportedGuideFiles returns the configuration without settings that kelp rejects.
 func supportedGuideFiles() map[string]string {
 	files := guideFiles()
-	files[configFile] = guideConfig(
+	files[scenario.ConfigFile] = guideConfig(
 		guide.Keep(guide.Command("kube-apiserver.yaml"), "bind-address", "client-ca-file", "etcd-cafile", "etcd-certfile", "etcd-keyfile", "etcd-servers", "insecure-port",
 			"kubelet-certificate-authority", "kubelet-client-certificate", "kubelet-client-key", "proxy-client-cert-file", "proxy-client-key-file",
 			"requestheader-allowed-names", "requestheader-client-ca-file", "service-account-key-file", "service-account-signing-key-file", "tls-cert-file", "tls-private-key-file"),
@@ -82,19 +83,19 @@ args:
 	return text
 }
 
-func (s *server) writeAll(t *testing.T, files map[string]string) {
+func writeAll(t *testing.T, s *scenario.Server, files map[string]string) {
 	t.Helper()
 	for path, text := range files {
-		s.write(t, path, text)
+		s.MustWriteFile(t, path, text)
 	}
 }
 
 // All settings of a popular Kubernetes guide either work in kelp, or are rejected with their file
 // and line.
 func TestGuide(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("guide"), "")
-	t.Run("unchanged", s.guideIsRejected)
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("guide"), "")
+	t.Run("unchanged", func(t *testing.T) { guideIsRejected(t, s) })
 	files := supportedGuideFiles()
 	drop := files["/etc/kelp/containerd.conf.d/guide.toml"]
 	// The pause image of the guide is not available offline. The test later tags kelp's with its
@@ -103,21 +104,21 @@ func TestGuide(t *testing.T) {
 	// The host shares the disk of this machine, which may have less free space than the guide wants.
 	const kubelet = "/etc/kelp/kubelet.conf.d/guide.conf"
 	files[kubelet] = strings.NewReplacer(".available: 15%", ".available: 2%", ".available: 10%", ".available: 1%").Replace(files[kubelet])
-	s.writeAll(t, files)
-	t.Logf("ready after %s", s.start(t).Round(10*time.Millisecond))
-	t.Run("kubelet", s.guideKubelet)
-	t.Run("control plane", s.guideControlPlane)
-	t.Run("etcd", s.guideEtcd)
-	t.Run("audit", s.guideAudit)
-	t.Run("objects", s.guideObjects)
-	s.run(t, "kelp ctr -n k8s.io images tag kelp.local/pause:v1.0.0 "+guidePause)
-	s.write(t, "/etc/kelp/containerd.conf.d/guide.toml", drop)
-	t.Run("shutdown", s.guideShutdown)
-	t.Run("containerd", s.guideContainerd)
+	writeAll(t, s, files)
+	t.Logf("ready after %s", s.MustStartKelp(t).Round(10*time.Millisecond))
+	t.Run("kubelet", func(t *testing.T) { guideKubelet(t, s) })
+	t.Run("control plane", func(t *testing.T) { guideControlPlane(t, s) })
+	t.Run("etcd", func(t *testing.T) { guideEtcd(t, s) })
+	t.Run("audit", func(t *testing.T) { guideAudit(t, s) })
+	t.Run("objects", func(t *testing.T) { guideObjects(t, s) })
+	s.MustShell(t, "kelp ctr -n k8s.io images tag kelp.local/pause:v1.0.0 "+guidePause)
+	s.MustWriteFile(t, "/etc/kelp/containerd.conf.d/guide.toml", drop)
+	t.Run("shutdown", func(t *testing.T) { guideShutdown(t, s) })
+	t.Run("containerd", func(t *testing.T) { guideContainerd(t, s) })
 }
 
-func (s *server) guideIsRejected(t *testing.T) {
-	s.writeAll(t, guideFiles())
+func guideIsRejected(t *testing.T, s *scenario.Server) {
+	writeAll(t, s, guideFiles())
 	r, err := s.Exec(t.Context(), "", hosts.KelpPath, "server")
 	if err != nil || r.Code != 1 {
 		t.Fatalf("exit status %d, %v:\n%s%s", r.Code, err, r.Stdout, r.Stderr)
@@ -125,11 +126,11 @@ func (s *server) guideIsRejected(t *testing.T) {
 	line := func(text, part string) string {
 		return strconv.Itoa(1 + strings.Count(text[:strings.Index(text, part)], "\n"))
 	}
-	config := guideFiles()[configFile]
+	config := guideFiles()[scenario.ConfigFile]
 	for _, want := range []string{
-		configFile + ":" + line(config, "insecure-port") + `: kube-apiserver argument "--insecure-port=0": insecure-port was removed in v1.24`,
-		configFile + ":" + line(config, "pod-eviction") + `: kube-controller-manager argument "--pod-eviction-timeout=5m0s": pod-eviction-timeout was removed in v1.27`,
-		configFile + ":" + line(config, "--data-dir") + `: etcd argument "--data-dir=/var/lib/etcd": data-dir is set by kelp; set dataDir instead`,
+		scenario.ConfigFile + ":" + line(config, "insecure-port") + `: kube-apiserver argument "--insecure-port=0": insecure-port was removed in v1.24`,
+		scenario.ConfigFile + ":" + line(config, "pod-eviction") + `: kube-controller-manager argument "--pod-eviction-timeout=5m0s": pod-eviction-timeout was removed in v1.27`,
+		scenario.ConfigFile + ":" + line(config, "--data-dir") + `: etcd argument "--data-dir=/var/lib/etcd": data-dir is set by kelp; set dataDir instead`,
 		"/etc/kubernetes/scheduler.yaml:1: kubescheduler.config.k8s.io/v1beta3 was removed in v1.29",
 		"/etc/kubernetes/scheduler.yaml:18: plugin NodeResourcesLeastAllocated was removed in v1.23",
 		"guide.conf:83: metricsBindAddress is a field of kube-proxy",
@@ -139,10 +140,10 @@ func (s *server) guideIsRejected(t *testing.T) {
 			t.Errorf("the errors do not contain %q:\n%s", want, r.Stderr)
 		}
 	}
-	s.run(t, "! test -e /var/lib/kelp/server")
+	s.MustShell(t, "! test -e /var/lib/kelp/server")
 }
 
-func (s *server) guideKubelet(t *testing.T) {
+func guideKubelet(t *testing.T, s *scenario.Server) {
 	var got struct {
 		Kubeletconfig struct {
 			CgroupDriver, ShutdownGracePeriod, ShutdownGracePeriodCriticalPods, VolumePluginDir string
@@ -152,7 +153,7 @@ func (s *server) guideKubelet(t *testing.T) {
 			ImageGCHighThresholdPercent                                                         int
 		}
 	}
-	text := s.kubectl(t, "get", "--raw", "/api/v1/nodes/"+s.Name+"/proxy/configz")
+	text := s.MustKubectl(t, "get", "--raw", "/api/v1/nodes/"+s.Name+"/proxy/configz")
 	if err := json.Unmarshal([]byte(text), &got); err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +163,7 @@ func (s *server) guideKubelet(t *testing.T) {
 		!slices.Equal(c.ClusterDNS, []string{"10.96.0.10"}) || !strings.HasPrefix(c.VolumePluginDir, "/usr/libexec/") {
 		t.Errorf("the kubelet has the configuration %+v", c)
 	}
-	node := s.node(t)
+	node := s.Node(t)
 	cpu := node.Status.Capacity.Cpu().MilliValue() - node.Status.Allocatable.Cpu().MilliValue()
 	memory := node.Status.Capacity.Memory().Value() - node.Status.Allocatable.Memory().Value()
 	if cpu != 200 || memory != (128+128+100)<<20 || node.Status.Allocatable.Pods().Value() != 110 {
@@ -171,39 +172,39 @@ func (s *server) guideKubelet(t *testing.T) {
 	if node.Spec.PodCIDR != "10.244.0.0/24" || node.Labels["kubernetes.io/hostname"] != s.Name || node.Labels["kubernetes.io/os"] != "linux" {
 		t.Errorf("the node has the pod CIDR %s and the labels %v", node.Spec.PodCIDR, node.Labels)
 	}
-	s.awaitDeployments(t, "kube-system", 1, ready)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 }
 
 // configz returns the configuration that a component of the control plane reports on its port.
-func (s *server) configz(t *testing.T, port int) string {
+func configz(t *testing.T, s *scenario.Server, port int) string {
 	t.Helper()
-	return s.run(t, fmt.Sprintf(`umask 077; cd /root
+	return s.MustShell(t, fmt.Sprintf(`umask 077; cd /root
 for f in client-certificate client-key; do
 	kelp kubectl config view --raw -o jsonpath="{.users[0].user.$f-data}" | base64 -d >$f
 done
 curl -sfk --max-time 60 --cert client-certificate --key client-key https://127.0.0.1:%d/configz`, port))
 }
 
-func (s *server) guideControlPlane(t *testing.T) {
+func guideControlPlane(t *testing.T, s *scenario.Server) {
 	for _, want := range []string{`"NodeMonitorGracePeriod":"40s"`, `"ConcurrentGCSyncs":20`, `"ConcurrentDeploymentSyncs":5`, `"bootstrap-signer-controller"`} {
-		if text := s.configz(t, 10257); !strings.Contains(text, want) {
+		if text := configz(t, s, 10257); !strings.Contains(text, want) {
 			t.Errorf("the configuration of the controller manager does not contain %s:\n%s", want, text)
 		}
 	}
 	for _, want := range []string{`"schedulerName":"default-scheduler"`, `"schedulerName":"gpu-scheduler"`, `"nvidia.com/gpu"`} {
-		if text := s.configz(t, 10259); !strings.Contains(text, want) {
+		if text := configz(t, s, 10259); !strings.Contains(text, want) {
 			t.Errorf("the configuration of the scheduler does not contain %s:\n%s", want, text)
 		}
 	}
-	if text := s.kubectl(t, "api-versions"); !strings.Contains(text, "internal.apiserver.k8s.io/v1alpha1") {
+	if text := s.MustKubectl(t, "api-versions"); !strings.Contains(text, "internal.apiserver.k8s.io/v1alpha1") {
 		t.Errorf("alpha APIs are not enabled:\n%s", text)
 	}
-	if code, _ := s.curlAPI(t, "/healthz", ""); code != "401" {
+	if code, _ := s.CurlAPI(t, "/healthz", ""); code != "401" {
 		t.Errorf("an anonymous request returned status %s, want 401", code)
 	}
-	s.apply(t, `{apiVersion: v1, kind: Pod, metadata: {name: gpu, labels: {app: gpu}}, spec: {schedulerName: gpu-scheduler, terminationGracePeriodSeconds: 1, containers: [{name: c, image: "kelp.local/busybox:v1.35.0", command: [sleep, "1000"]}]}}`)
-	s.awaitPod(t, "default", "app=gpu", podUp)
-	hosts.Eventually(t, soon, "an event of the scheduler that the pod requests", func(ctx context.Context) error {
+	s.Apply(t, `{apiVersion: v1, kind: Pod, metadata: {name: gpu, labels: {app: gpu}}, spec: {schedulerName: gpu-scheduler, terminationGracePeriodSeconds: 1, containers: [{name: c, image: "kelp.local/busybox:v1.35.0", command: [sleep, "1000"]}]}}`)
+	s.AwaitPod(t, "default", "app=gpu", scenario.PodUp)
+	hosts.Eventually(t, scenario.Soon, "an event of the scheduler that the pod requests", func(ctx context.Context) error {
 		scheduler, err := s.Kubectl(ctx, "get", "events", "--field-selector=involvedObject.name=gpu,reason=Scheduled", "-o", "jsonpath={.items[*].reportingComponent}{.items[*].source.component}")
 		if err == nil && !strings.Contains(scheduler, "gpu-scheduler") {
 			err = fmt.Errorf("the pod was scheduled by %q", scheduler)
@@ -212,16 +213,16 @@ func (s *server) guideControlPlane(t *testing.T) {
 	})
 }
 
-func (s *server) guideEtcd(t *testing.T) {
-	text := s.run(t, "curl -sf --max-time 60 --unix-socket /run/kelp/etcd-http.sock http://etcd/metrics")
+func guideEtcd(t *testing.T, s *scenario.Server) {
+	text := s.MustShell(t, "curl -sf --max-time 60 --unix-socket /run/kelp/etcd-http.sock http://etcd/metrics")
 	if !strings.Contains(text, "\netcd_server_quota_backend_bytes 2.147483648e+09\n") {
 		t.Error("etcd does not have the quota of the guide")
 	}
 }
 
 // guideAudit checks that requests are logged at the levels of the audit policy.
-func (s *server) guideAudit(t *testing.T) {
-	s.kubectl(t, "create", "configmap", "audited", "--from-literal=a=b")
+func guideAudit(t *testing.T, s *scenario.Server) {
+	s.MustKubectl(t, "create", "configmap", "audited", "--from-literal=a=b")
 	type event struct {
 		Level         string
 		Verb          string
@@ -239,7 +240,7 @@ func (s *server) guideAudit(t *testing.T) {
 		}
 		return event{}, fmt.Errorf("no entry for the creation of %s %s: %w", resource, name, err)
 	}
-	hosts.Eventually(t, soon, "the audit log contains both requests", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "the audit log contains both requests", func(ctx context.Context) error {
 		pod, err := find(ctx, "pods", "gpu")
 		if err != nil {
 			return err
@@ -250,14 +251,14 @@ func (s *server) guideAudit(t *testing.T) {
 		}
 		return err
 	})
-	if s.run(t, `grep -F '"objectRef":{"resource":"events"' /var/log/audit.log | grep -cF '"requestURI":"/api/v1/' || true`) != "0" {
+	if s.MustShell(t, `grep -F '"objectRef":{"resource":"events"' /var/log/audit.log | grep -cF '"requestURI":"/api/v1/' || true`) != "0" {
 		t.Error("the audit log contains events")
 	}
 }
 
 // guideObjects checks that the API server accepts all manifests of the guide, and that pods for
 // control plane nodes run on this server.
-func (s *server) guideObjects(t *testing.T) {
+func guideObjects(t *testing.T, s *scenario.Server) {
 	for _, name := range guide.Names() {
 		// The excluded files are no API objects, lack an image, or have an invalid name.
 		if strings.HasSuffix(name, ".yaml") && !slices.Contains([]string{"kubelet.yaml", "kube-scheduler.yaml", "kube-apiserver-ha.yaml", "node.yaml"}, name) {
@@ -266,14 +267,14 @@ func (s *server) guideObjects(t *testing.T) {
 			}
 		}
 	}
-	s.apply(t, guide.Block("etcd-backup.yaml"))
-	s.kubectl(t, "create", "job", "-n", "kube-system", "--from=cronjob/etcd-backup", "backup-now")
-	hosts.Eventually(t, soon, "the pod of the job is scheduled", func(ctx context.Context) error {
-		pods, err := s.client(t).CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "job-name=backup-now"})
+	s.Apply(t, guide.Block("etcd-backup.yaml"))
+	s.MustKubectl(t, "create", "job", "-n", "kube-system", "--from=cronjob/etcd-backup", "backup-now")
+	hosts.Eventually(t, scenario.Soon, "the pod of the job is scheduled", func(ctx context.Context) error {
+		pods, err := s.Client(t).CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "job-name=backup-now"})
 		if err == nil && (len(pods.Items) != 1 || pods.Items[0].Spec.NodeName != s.Name) {
 			err = fmt.Errorf("%d pods: %+v", len(pods.Items), pods.Items)
 		}
 		return err
 	})
-	s.kubectl(t, "delete", "-n", "kube-system", "job/backup-now", "cronjob/etcd-backup", "--wait=false")
+	s.MustKubectl(t, "delete", "-n", "kube-system", "job/backup-now", "cronjob/etcd-backup", "--wait=false")
 }

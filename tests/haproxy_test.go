@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // haproxyConfig is a common configuration for API servers: TCP, round robin, and a check whether
@@ -37,7 +38,7 @@ backend kubernetes-backend
 // bootFrontend boots a host for a load balancer.
 func bootLoadBalancer(t *testing.T) *hosts.Host {
 	t.Helper()
-	h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: "lb"})
+	h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: "lb"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func bootLoadBalancer(t *testing.T) *hosts.Host {
 }
 
 // startHAProxy starts HAProxy as the load balancer of these servers.
-func startHAProxy(t *testing.T, lb *hosts.Host, servers ...*server) {
+func startHAProxy(t *testing.T, lb *hosts.Host, servers ...*scenario.Server) {
 	t.Helper()
 	text := strings.Builder{}
 	text.WriteString(haproxyConfig)
@@ -67,11 +68,11 @@ func startHAProxy(t *testing.T, lb *hosts.Host, servers ...*server) {
 
 // checkAPIThroughLoadBalancer waits until the API responds through the load balancer, from all
 // servers and with a certificate that is valid for its address.
-func checkAPIThroughLoadBalancer(t *testing.T, s *server, lb *hosts.Host) {
+func checkAPIThroughLoadBalancer(t *testing.T, s *scenario.Server, lb *hosts.Host) {
 	t.Helper()
-	cfg := rest.CopyConfig(s.restConfig(t))
-	cfg.Host, cfg.Dial = "https://"+lb.Address+":6443", env.lab.Dial
-	hosts.Eventually(t, 2*soon, "the API responds through the load balancer", func(ctx context.Context) error {
+	cfg := rest.CopyConfig(s.RESTConfig(t))
+	cfg.Host, cfg.Dial = "https://"+lb.Address+":6443", scenario.Env.Lab.Dial
+	hosts.Eventually(t, 2*scenario.Soon, "the API responds through the load balancer", func(ctx context.Context) error {
 		for range 6 {
 			one := rest.CopyConfig(cfg)
 			one.TLSClientConfig.NextProtos = []string{"http/1.1"} // a new connection for each client

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // vpnPod forwards packets in its own network namespace, as VPN gateways and routers do.
@@ -59,57 +60,57 @@ spec:
 // A host without zone data runs CronJobs with a time zone, and it gets other DNS servers, another
 // name and another address. The node stays the same, with its pods.
 func TestHostChanges(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("facts"), "")
-	s.run(t, "mkdir -p /usr/share/zoneinfo; mount -t tmpfs none /usr/share/zoneinfo")
-	s.start(t)
-	s.apply(t, zonedJob)
-	s.apply(t, vpnPod)
-	pod := s.awaitPodNamed(t, "default", "vpn", podUp)
-	if out := s.kubectl(t, "exec", "vpn", "--", "cat", "/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv6/conf/all/forwarding"); out != "1\n1" {
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("facts"), "")
+	s.MustShell(t, "mkdir -p /usr/share/zoneinfo; mount -t tmpfs none /usr/share/zoneinfo")
+	s.MustStartKelp(t)
+	s.Apply(t, zonedJob)
+	s.Apply(t, vpnPod)
+	pod := s.AwaitPodNamed(t, "default", "vpn", scenario.PodUp)
+	if out := s.MustKubectl(t, "exec", "vpn", "--", "cat", "/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv6/conf/all/forwarding"); out != "1\n1" {
 		t.Errorf("the pod forwards %q", out)
 	}
 
-	s.runBlock(t, "hosts.md", "check", nil)
+	s.RunBlock(t, "hosts.md", "check", nil)
 
 	t.Run("DNS servers", func(t *testing.T) {
-		s.apply(t, resolverPod)
-		s.awaitDeployments(t, "kube-system", 1, ready)
-		resolver := s.awaitPodNamed(t, "default", "resolver", podUp)
-		defer s.kubectl(t, "delete", "pod", "resolver", "--now", "--wait=false")
+		s.Apply(t, resolverPod)
+		s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+		resolver := s.AwaitPodNamed(t, "default", "resolver", scenario.PodUp)
+		defer s.MustKubectl(t, "delete", "pod", "resolver", "--now", "--wait=false")
 		const instance = "jsonpath={.items[*].status.containerStatuses[0].containerID}"
-		before := s.kubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance)
-		s.write(t, "/etc/resolv.conf", "nameserver 127.0.0.1\nnameserver "+resolver.Status.PodIP+"\n")
-		hosts.Eventually(t, ready, "pods resolve outside names", func(ctx context.Context) error {
+		before := s.MustKubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance)
+		s.MustWriteFile(t, "/etc/resolv.conf", "nameserver 127.0.0.1\nnameserver "+resolver.Status.PodIP+"\n")
+		hosts.Eventually(t, scenario.Ready, "pods resolve outside names", func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, "exec", "vpn", "--", "nslookup", "-type=a", "shop.example.")
 			if err == nil && !strings.Contains(out, "192.0.2.7") {
 				err = errors.New(out)
 			}
 			return err
 		})
-		if now := s.kubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance); now != before {
+		if now := s.MustKubectl(t, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", instance); now != before {
 			t.Errorf("CoreDNS was restarted: it was %s and is %s", before, now)
 		}
 	})
 	t.Run("name", func(t *testing.T) {
-		s.stopKelp(t)
-		s.run(t, "echo renamed >/etc/hostname; hostname renamed")
-		s.start(t)
-		if node := s.node(t); node.Name != "facts" { // which is the only one
+		s.MustStopKelp(t)
+		s.MustShell(t, "echo renamed >/etc/hostname; hostname renamed")
+		s.MustStartKelp(t)
+		if node := s.Node(t); node.Name != "facts" { // which is the only one
 			t.Errorf("the node is %s", node.Name)
 		}
-		hosts.Eventually(t, soon, "kelp status shows the new name", func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.Soon, "kelp status shows the new name", func(ctx context.Context) error {
 			r, err := s.Exec(ctx, "", hosts.KelpPath, "status")
 			if err == nil && !strings.Contains(r.Stdout, "renamed; the node keeps the name") {
 				err = errors.New(r.Stdout + r.Stderr)
 			}
 			return err
 		})
-		s.checkError(t, "cannot rename node facts to other", "check", "--node-name=other")
+		s.CheckError(t, "cannot rename node facts to other", "check", "--node-name=other")
 	})
 	t.Run("address", func(t *testing.T) {
 		const address = "10.88.0.250" // no other host of the lab gets that far
-		s.run(t, "ip addr add "+address+"/24 dev host0; ip addr del "+s.Address+"/24 dev host0; ip addr replace "+address+"/24 dev host0; ip route replace default via "+hosts.Gateway)
+		s.MustShell(t, "ip addr add "+address+"/24 dev host0; ip addr del "+s.Address+"/24 dev host0; ip addr replace "+address+"/24 dev host0; ip route replace default via "+hosts.Gateway)
 		hosts.Eventually(t, 3*time.Minute, "the node has the new address", func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, "get", "node", "facts", "-o", `jsonpath={.status.addresses[?(@.type=="InternalIP")].address} {.status.conditions[?(@.type=="Ready")].status}`)
 			if err == nil && out != address+" True" {
@@ -118,7 +119,7 @@ func TestHostChanges(t *testing.T) {
 			return err
 		})
 	})
-	if after := s.awaitPodNamed(t, "default", "vpn", podUp); podIdentity(after) != podIdentity(pod) {
-		t.Errorf("the pod was %s, is %s", podIdentity(pod), podIdentity(after))
+	if after := s.AwaitPodNamed(t, "default", "vpn", scenario.PodUp); scenario.PodIdentity(after) != scenario.PodIdentity(pod) {
+		t.Errorf("the pod was %s, is %s", scenario.PodIdentity(pod), scenario.PodIdentity(after))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/charttest"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // shopChart is an application with a pod, a volume and a gateway on each of three nodes. Its pods start
@@ -37,7 +38,7 @@ spec:
       affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{labelSelector: {matchLabels: {app: shop}}, topologyKey: kubernetes.io/hostname}]}}
       containers:
       - name: shop
-        image: ` + webImage + `
+        image: ` + scenario.WebImage + `
         imagePullPolicy: Never
         command: [sh, -c, cp /run/shop/password /data/ && exec web serve]
         readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1}
@@ -66,34 +67,34 @@ spec: {chartContent: %s, targetNamespace: shop, createNamespace: true, set: {hos
 
 // checkSiteOfChart installs an application from a chart in a cluster of three servers. Its website is
 // available at each of them, also while kelp does not run on one, and at two while one is gone.
-func checkSiteOfChart(t *testing.T, acme acmeServer, host string, servers []*server) {
+func checkSiteOfChart(t *testing.T, acme acmeServer, host string, servers []*scenario.Server) {
 	t.Helper()
 	archive, err := charttest.Archive("shop", "1.0.0", shopChart)
 	if err != nil {
 		t.Fatal(err)
 	}
 	one, killed := servers[0], servers[2]
-	one.apply(t, fmt.Sprintf(shop, base64.StdEncoding.EncodeToString(archive), host))
-	awaitAll := func(servers ...*server) {
+	one.Apply(t, fmt.Sprintf(shop, base64.StdEncoding.EncodeToString(archive), host))
+	awaitAll := func(servers ...*scenario.Server) {
 		for _, s := range servers {
 			acme.awaitWebsite(t, host, s.Address, "/root/acme.crt")
 		}
 	}
 	awaitAll(servers...)
-	one.kubectl(t, "-n", "shop", "rollout", "status", "statefulset/shop", "--timeout=5m")
+	one.MustKubectl(t, "-n", "shop", "rollout", "status", "statefulset/shop", "--timeout=5m")
 
 	if err := killed.Kill9(t.Context(), "kelp"); err != nil {
 		t.Fatal(err)
 	}
 	awaitAll(servers...)
-	if err := env.lab.Disconnect(t.Context(), killed.Host); err != nil {
+	if err := scenario.Env.Lab.Disconnect(t.Context(), killed.Host); err != nil {
 		t.Fatal(err)
 	}
 	awaitAll(servers[:2]...)
-	if err := env.lab.Reconnect(t.Context(), killed.Host); err != nil {
+	if err := scenario.Env.Lab.Reconnect(t.Context(), killed.Host); err != nil {
 		t.Fatal(err)
 	}
-	killed.run(t, "systemctl reset-failed kelp")
-	killed.start(t)
+	killed.MustShell(t, "systemctl reset-failed kelp")
+	killed.MustStartKelp(t)
 	awaitAll(servers...)
 }

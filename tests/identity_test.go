@@ -12,17 +12,18 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // credentials returns all client certificates and pod tokens on a machine, as arguments of curl.
-func (s *server) credentials(t *testing.T) map[string]string {
+func credentials(t *testing.T, s *scenario.Server) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	for key := range strings.Lines(s.run(t, "find /etc/kelp "+dataDir+" -name '*.key'")) {
+	for key := range strings.Lines(s.MustShell(t, "find /etc/kelp "+scenario.DataDir+" -name '*.key'")) {
 		name, _ := strings.CutSuffix(strings.TrimSpace(key), ".key")
 		found[path.Base(name)] = fmt.Sprintf("--cert %s.crt --key %[1]s.key", name)
 	}
-	for token := range strings.Lines(s.run(t, "find /var/lib/kubelet/pods -name token -type f")) {
+	for token := range strings.Lines(s.MustShell(t, "find /var/lib/kubelet/pods -name token -type f")) {
 		token = strings.TrimSpace(token)
 		found[token] = `-H "Authorization: Bearer $(cat '` + token + `')"`
 	}
@@ -31,10 +32,10 @@ func (s *server) credentials(t *testing.T) map[string]string {
 
 // checkAgentCannotChangeOtherNodes tries to change objects of another node with each credential of
 // an agent.
-func checkAgentCannotChangeOtherNodes(t *testing.T, s, agent *server) {
+func checkAgentCannotChangeOtherNodes(t *testing.T, s, agent *scenario.Server) {
 	// The kubelet creates events about its node.
 	var events []string
-	hosts.Eventually(t, soon, "an event about the other node", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "an event about the other node", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "-n", "default", "get", "events", "-o", "jsonpath={.items[*].metadata.name}", "--field-selector=involvedObject.kind=Node,involvedObject.name="+s.Name)
 		if events = strings.Fields(out); err == nil && len(events) == 0 {
 			err = errors.New("there is none")
@@ -42,11 +43,11 @@ func checkAgentCannotChangeOtherNodes(t *testing.T, s, agent *server) {
 		return err
 	})
 	label := `{"metadata":{"labels":{"example.test/stolen":"1"}}}`
-	credentials := agent.credentials(t)
+	credentials := credentials(t, agent)
 	send := func(credential, method, url, body string) string {
 		// The API server may close the connection after its response, which curl reports as an
 		// error.
-		return agent.run(t, fmt.Sprintf("curl -sk --max-time 60 -o /dev/null -w '%%{http_code}' -X %s %s -H 'Content-Type: application/%s' -d '%s' https://%s:6443%s || true",
+		return agent.MustShell(t, fmt.Sprintf("curl -sk --max-time 60 -o /dev/null -w '%%{http_code}' -X %s %s -H 'Content-Type: application/%s' -d '%s' https://%s:6443%s || true",
 			method, credential, map[string]string{"PATCH": "merge-patch+json", "POST": "json"}[method], body, s.Address, url))
 	}
 	if got := send(credentials["kubelet"], "PATCH", "/api/v1/nodes/"+agent.Name, label); got != "200" {
@@ -74,14 +75,14 @@ func checkAgentCannotChangeOtherNodes(t *testing.T, s, agent *server) {
 			t.Errorf("a request of %s for the label %s returned status %s, want 400", agent.Name, restricted, got)
 		}
 	}
-	if out := agent.run(t, "for f in $(find "+dataDir+" -name '*.key'); do openssl x509 -noout -subject -purpose -in ${f%.key}.crt; done | grep -B2 'SSL client : Yes' | grep subject"); !strings.Contains(out, "system:node:"+agent.Name) || strings.Contains(out, "\n") {
+	if out := agent.MustShell(t, "for f in $(find "+scenario.DataDir+" -name '*.key'); do openssl x509 -noout -subject -purpose -in ${f%.key}.crt; done | grep -B2 'SSL client : Yes' | grep subject"); !strings.Contains(out, "system:node:"+agent.Name) || strings.Contains(out, "\n") {
 		t.Errorf("%s has client certificates for %q, want only one for its node", agent.Name, out)
 	}
 }
 
 // checkAgentCannotClaimAddresses tries to report addresses of another node, to get its traffic.
-func checkAgentCannotClaimAddresses(t *testing.T, s, agent *server) {
-	kubelet := agent.credentials(t)["kubelet"]
+func checkAgentCannotClaimAddresses(t *testing.T, s, agent *scenario.Server) {
+	kubelet := credentials(t, agent)["kubelet"]
 	own := "/api/v1/nodes/" + agent.Name
 	for _, c := range []struct{ url, body string }{
 		{own, `{"metadata":{"annotations":{"flannel.alpha.coreos.com/public-ip":"` + s.Address + `"}}}`},
@@ -89,7 +90,7 @@ func checkAgentCannotClaimAddresses(t *testing.T, s, agent *server) {
 		{own + "/status", `{"status":{"addresses":[{"type":"InternalIP","address":"` + s.Address + `"}]}}`},
 		{own + "/status", `{"status":{"addresses":[{"type":"Hostname","address":"` + s.Name + `"}]}}`},
 	} {
-		got := agent.run(t, "curl -sk --max-time 60 -o /dev/null -w '%{http_code}' -X PATCH "+kubelet+" -H 'Content-Type: application/merge-patch+json' -d '"+c.body+"' https://"+s.Address+":6443"+c.url+" || true")
+		got := agent.MustShell(t, "curl -sk --max-time 60 -o /dev/null -w '%{http_code}' -X PATCH "+kubelet+" -H 'Content-Type: application/merge-patch+json' -d '"+c.body+"' https://"+s.Address+":6443"+c.url+" || true")
 		if got != "403" {
 			t.Errorf("PATCH %s with %s returned status %s, want 403", c.url, c.body, got)
 		}
@@ -99,24 +100,24 @@ func checkAgentCannotClaimAddresses(t *testing.T, s, agent *server) {
 // checkAgentGetsNoAPICertificate requests certificates for a name and an address in api.tlsSANs
 // with an agent token. With certificates for another name, it then tries to claim the pod CIDR of
 // the server.
-func checkAgentGetsNoAPICertificate(t *testing.T, s, agent *server, name, address string) {
-	token := s.run(t, hosts.KelpPath+" token create --role=agent")
-	agent.run(t, "mkdir -p /root/evil")
+func checkAgentGetsNoAPICertificate(t *testing.T, s, agent *scenario.Server, name, address string) {
+	token := s.MustShell(t, hosts.KelpPath+" token create --role=agent")
+	agent.MustShell(t, "mkdir -p /root/evil")
 	request := func(node, ip string) (response struct {
 		Error        string
 		Certificates map[string]string
 	}) {
 		requests := map[string]string{}
 		for _, certificate := range []string{"kubelet", "kubelet-serving"} {
-			requests[certificate] = agent.run(t, "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj / -keyout /root/evil/"+certificate+".key 2>/dev/null")
+			requests[certificate] = agent.MustShell(t, "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj / -keyout /root/evil/"+certificate+".key 2>/dev/null")
 		}
 		body, err := json.Marshal(map[string]any{"name": node, "ips": []string{ip}, "requests": requests})
 		if err != nil {
 			t.Fatal(err)
 		}
-		agent.write(t, "/root/evil/body", string(body))
-		agent.write(t, "/root/evil/header", "Authorization: Bearer "+token+"\n")
-		out := agent.run(t, "curl -sk --max-time 60 -H @/root/evil/header -d @/root/evil/body https://"+s.Address+":6443/v1-kelp/node")
+		agent.MustWriteFile(t, "/root/evil/body", string(body))
+		agent.MustWriteFile(t, "/root/evil/header", "Authorization: Bearer "+token+"\n")
+		out := agent.MustShell(t, "curl -sk --max-time 60 -H @/root/evil/header -d @/root/evil/body https://"+s.Address+":6443/v1-kelp/node")
 		if err := json.Unmarshal([]byte(out), &response); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -133,46 +134,46 @@ func checkAgentGetsNoAPICertificate(t *testing.T, s, agent *server, name, addres
 		t.Fatalf("the request for another name returned %+v, want two certificates", got)
 	}
 	for certificate, text := range got.Certificates {
-		agent.write(t, "/root/evil/"+certificate, text)
+		agent.MustWriteFile(t, "/root/evil/"+certificate, text)
 	}
 	verify := func(ca, file string) bool {
-		r, err := agent.Exec(t.Context(), "", "openssl", "verify", "-CAfile", dataDir+"/server/tls/"+ca+".crt", "-untrusted", file, file)
+		r, err := agent.Exec(t.Context(), "", "openssl", "verify", "-CAfile", scenario.DataDir+"/server/tls/"+ca+".crt", "-untrusted", file, file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r.Code == 0
 	}
-	agent.run(t, "openssl s_client -connect "+s.Address+":6443 </dev/null 2>/dev/null | openssl x509 >/root/evil/apiserver")
+	agent.MustShell(t, "openssl s_client -connect "+s.Address+":6443 </dev/null 2>/dev/null | openssl x509 >/root/evil/apiserver")
 	if !verify("server-ca", "/root/evil/apiserver") || !verify("kubelet-ca", "/root/evil/kubelet-serving") {
 		t.Error("the CAs do not verify their own certificates, so the other results prove nothing")
 	}
-	for _, file := range []string{"/root/evil/kubelet", "/root/evil/kubelet-serving", dataDir + "/agent/tls/kubelet.crt", dataDir + "/agent/tls/kubelet-serving.crt"} {
+	for _, file := range []string{"/root/evil/kubelet", "/root/evil/kubelet-serving", scenario.DataDir + "/agent/tls/kubelet.crt", scenario.DataDir + "/agent/tls/kubelet-serving.crt"} {
 		if verify("server-ca", file) {
 			t.Errorf("the CA of the API server signed %s, which an agent has", file)
 		}
 	}
 	// If the server accepted it, other nodes would send traffic for its pods to this node.
-	pods, _, _ := strings.Cut(s.kubectl(t, "get", "node", s.Name, "-o", "jsonpath={.spec.podCIDR}"), "/")
-	agent.write(t, "/root/evil/node", `{"apiVersion":"v1","kind":"Node","metadata":{"name":"evil"},"spec":{"podCIDR":"`+pods+`/25","podCIDRs":["`+pods+`/25"]}}`)
-	if out := agent.run(t, "curl -sk --max-time 60 --cert /root/evil/kubelet --key /root/evil/kubelet.key -H 'Content-Type: application/json' -d @/root/evil/node https://"+s.Address+":6443/api/v1/nodes"); !strings.Contains(out, "was not assigned to node evil") {
+	pods, _, _ := strings.Cut(s.MustKubectl(t, "get", "node", s.Name, "-o", "jsonpath={.spec.podCIDR}"), "/")
+	agent.MustWriteFile(t, "/root/evil/node", `{"apiVersion":"v1","kind":"Node","metadata":{"name":"evil"},"spec":{"podCIDR":"`+pods+`/25","podCIDRs":["`+pods+`/25"]}}`)
+	if out := agent.MustShell(t, "curl -sk --max-time 60 --cert /root/evil/kubelet --key /root/evil/kubelet.key -H 'Content-Type: application/json' -d @/root/evil/node https://"+s.Address+":6443/api/v1/nodes"); !strings.Contains(out, "was not assigned to node evil") {
 		t.Errorf("creating a node with the pod CIDR of another one returned %s", out)
 	}
-	agent.run(t, "rm -r /root/evil")
+	agent.MustShell(t, "rm -r /root/evil")
 }
 
 // checkEviction evicts a running agent. Its certificate is no longer accepted, and it joins again
 // with a token.
-func checkEviction(t *testing.T, s, guest *server) {
-	const certificate = "--cert " + dataDir + "/agent/tls/kubelet.crt --key " + dataDir + "/agent/tls/kubelet.key"
+func checkEviction(t *testing.T, s, guest *scenario.Server) {
+	const certificate = "--cert " + scenario.DataDir + "/agent/tls/kubelet.crt --key " + scenario.DataDir + "/agent/tls/kubelet.key"
 	get := func(path string) string {
-		return guest.run(t, "curl -sk --max-time 60 -o /dev/null -w '%{http_code}' "+certificate+" https://"+s.Address+":6443"+path+" || true")
+		return guest.MustShell(t, "curl -sk --max-time 60 -o /dev/null -w '%{http_code}' "+certificate+" https://"+s.Address+":6443"+path+" || true")
 	}
 	own := "/api/v1/nodes/" + guest.Name
 	if got := get(own); got != "200" {
 		t.Fatalf("before the eviction, GET %s returned status %s", own, got)
 	}
-	guest.run(t, "systemd-run --unit=watching curl -sk "+certificate+" 'https://"+s.Address+":6443/api/v1/nodes?watch=1&fieldSelector=metadata.name="+guest.Name+"'")
-	if out := s.run(t, hosts.KelpPath+" node evict "+guest.Name); !strings.Contains(out, "kelp token delete ") {
+	guest.MustShell(t, "systemd-run --unit=watching curl -sk "+certificate+" 'https://"+s.Address+":6443/api/v1/nodes?watch=1&fieldSelector=metadata.name="+guest.Name+"'")
+	if out := s.MustShell(t, hosts.KelpPath+" node evict "+guest.Name); !strings.Contains(out, "kelp token delete ") {
 		t.Errorf("kelp node evict printed %q", out)
 	}
 	for _, path := range []string{own, "/v1-kelp/cluster", "/v1-kelp/tunnel"} {
@@ -180,17 +181,17 @@ func checkEviction(t *testing.T, s, guest *server) {
 			t.Errorf("after the eviction, GET %s returned status %s, want 401", path, got)
 		}
 	}
-	hosts.Eventually(t, soon, "the API server closes the watch", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "the API server closes the watch", func(ctx context.Context) error {
 		if r, err := guest.Exec(ctx, "", "systemctl", "is-active", "watching"); err != nil || r.Code == 0 {
 			return errors.Join(errors.New("it is still open"), err)
 		}
 		return nil
 	})
-	if nodes := s.kubectl(t, "get", "nodes", "-o", "name"); strings.Contains(nodes, "node/"+guest.Name) {
+	if nodes := s.MustKubectl(t, "get", "nodes", "-o", "name"); strings.Contains(nodes, "node/"+guest.Name) {
 		t.Errorf("after the eviction, the nodes are %s", nodes)
 	}
-	guest.stopKelp(t)
-	guest.write(t, "/etc/kelp/config.yaml", agentConfig(s, s.agentToken(t)))
-	guest.start(t)
-	s.awaitNode(t, guest.Name, joined)
+	guest.MustStopKelp(t)
+	guest.MustWriteFile(t, "/etc/kelp/config.yaml", scenario.AgentConfig(s, s.AgentToken(t)))
+	guest.MustStartKelp(t)
+	s.AwaitNode(t, guest.Name, scenario.Joined)
 }

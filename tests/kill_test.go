@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // kelp is killed with SIGKILL during writes, five times. After the next start, all acknowledged
@@ -24,10 +25,10 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"sqlite", "etcd"} {
 		t.Run(kind, func(t *testing.T) {
-			needHosts(t, 1)
-			s := ownServer(t, specNamed("kill-"+kind), "datastore: {kind: "+kind+"}\n")
-			s.start(t)
-			s.kubectl(t, "create", "namespace", "writes")
+			scenario.NeedHosts(t, 1)
+			s := scenario.OwnServer(t, scenario.SpecNamed("kill-"+kind), "datastore: {kind: "+kind+"}\n")
+			s.MustStartKelp(t)
+			s.MustKubectl(t, "create", "namespace", "writes")
 			for round := range 5 {
 				killUnderWrites(t, s, round)
 			}
@@ -35,11 +36,11 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	}
 }
 
-func killUnderWrites(t *testing.T, s *server, round int) {
+func killUnderWrites(t *testing.T, s *scenario.Server, round int) {
 	t.Helper()
 	moment := int64(1 + rand.IntN(400)) // acknowledged writes before the kill
-	w := startWriters(t, s.client(t), round)
-	hosts.Eventually(t, ready, "writes are acknowledged", func(context.Context) error {
+	w := startWriters(t, s.Client(t), round)
+	hosts.Eventually(t, scenario.Ready, "writes are acknowledged", func(context.Context) error {
 		if n := w.count.Load(); n < moment {
 			return fmt.Errorf("%d of %d", n, moment)
 		}
@@ -49,13 +50,13 @@ func killUnderWrites(t *testing.T, s *server, round int) {
 		t.Fatal(err)
 	}
 	acknowledged := w.stop()
-	s.run(t, "systemctl reset-failed kelp")
-	took := s.start(t)
+	s.MustShell(t, "systemctl reset-failed kelp")
+	took := s.MustStartKelp(t)
 	t.Logf("round %d: killed after %d writes, started in %s", round, len(acknowledged), took.Round(time.Millisecond))
 
-	client := s.client(t)
+	client := s.Client(t)
 	var list *corev1.ConfigMapList
-	hosts.Eventually(t, soon, "list ConfigMaps", func(ctx context.Context) (err error) {
+	hosts.Eventually(t, scenario.Soon, "list ConfigMaps", func(ctx context.Context) (err error) {
 		list, err = client.CoreV1().ConfigMaps("writes").List(ctx, metav1.ListOptions{})
 		return err
 	})

@@ -4,26 +4,14 @@ package tests
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
-
-// listRuntimeState lists everything in the running system that kelp could leave on a host.
-const listRuntimeState = `
-cut -d' ' -f2,3 /proc/self/mounts | sort
-ip -o link | awk '{sub(/@.*/, "", $2); print $2}' | sort
-nft list ruleset | grep -E '^table' | sort
-find /sys/fs/cgroup -type d \( -name 'kube*' -o -name 'cri-*' \) -prune | sort
-ps -eo state=,comm= | awk '$1 != "Z" {print $2}' | grep -vE '^(ps|sort|sh|grep|awk|cut|find|systemd.*|\(sd-.*|dbus-daemon|kworker.*)$' | sort
-ip rule | sort
-ip netns | sort
-`
 
 // otherRuntime creates resources of another container runtime that look like those of kelp, and a
 // kelp in a container.
@@ -54,51 +42,38 @@ done
 // kelp-killall.sh stops all pods and removes what kelp created, but nothing of other programs. The
 // pods start again with kelp, even if the databases of containerd were damaged.
 func TestKillAllRemovesOnlyWhatKelpCreated(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, specNamed("killall"), "")
-	script := packaged(t, "kelp-killall.sh")
-	s.write(t, "/usr/local/bin/kelp-killall.sh", script)
-	s.run(t, "chmod +x /usr/local/bin/kelp-killall.sh")
-	s.run(t, otherRuntime)
-	s.run(t, userDisks)
-	s.awaitOutput(t, "pgrep -cx sleep; pgrep -c ^containerd-shim", "1\n2") // systemd-run does not wait for them
-	before := s.run(t, listRuntimeState)
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("killall"), "")
+	script := scenario.Packaged(t, "kelp-killall.sh")
+	s.MustWriteFile(t, "/usr/local/bin/kelp-killall.sh", script)
+	s.MustShell(t, "chmod +x /usr/local/bin/kelp-killall.sh")
+	s.MustShell(t, otherRuntime)
+	s.MustShell(t, userDisks)
+	s.AwaitOutput(t, "pgrep -cx sleep; pgrep -c ^containerd-shim", "1\n2") // systemd-run does not wait for them
+	before := s.MustShell(t, scenario.ListRuntimeState)
 
-	s.start(t)
-	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8088))
-	s.awaitDeployments(t, "shop", 1, podUp)
-	if s.run(t, listRuntimeState) == before {
+	s.MustStartKelp(t)
+	s.Apply(t, fmt.Sprintf(scenario.AppManifest, "shop", "LoadBalancer", 8088))
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	if s.MustShell(t, scenario.ListRuntimeState) == before {
 		t.Fatal("a running server does not change the listing, so this test proves nothing")
 	}
-	s.run(t, "kelp-killall.sh")
-	if diff := cmp.Diff(strings.Split(before, "\n"), strings.Split(s.run(t, listRuntimeState), "\n")); diff != "" {
+	s.MustShell(t, "kelp-killall.sh")
+	if diff := cmp.Diff(strings.Split(before, "\n"), strings.Split(s.MustShell(t, scenario.ListRuntimeState), "\n")); diff != "" {
 		t.Errorf("before kelp and after kelp-killall.sh (-before +after):\n%s", diff)
 	}
 
 	// Damage the databases of containerd, as an unreliable disk would after a power failure.
-	s.run(t, `cd /var/lib/kelp/agent/containerd
+	s.MustShell(t, `cd /var/lib/kelp/agent/containerd
 for db in io.containerd.metadata.v1.bolt/meta.db io.containerd.snapshotter.v1.*/metadata.db; do
 	dd if=/dev/zero of=$db bs=4096 seek=2 count=100 conv=notrunc status=none
 done`)
-	s.start(t)
-	s.awaitDeployments(t, "shop", 1, podUp)
-	if out := s.run(t, hosts.KelpPath+" check || true"); !strings.Contains(out, "containerd-damaged") {
+	s.MustStartKelp(t)
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	if out := s.MustShell(t, hosts.KelpPath+" check || true"); !strings.Contains(out, "containerd-damaged") {
 		t.Errorf("kelp check does not report the backup of containerd's data: %s", out)
 	}
-	if log := s.log(t); !strings.Contains(log, "containerd's database was corrupt") {
+	if log := s.Log(t); !strings.Contains(log, "containerd's database was corrupt") {
 		t.Errorf("kelp did not log that containerd's database was corrupt:\n%s", log)
 	}
-}
-
-// packaged returns the content of a file that is installed with kelp.
-func packaged(t *testing.T, name string) string {
-	t.Helper()
-	for _, dir := range []string{"../packaging", "../scripts"} {
-		text, err := os.ReadFile(filepath.Join(dir, name))
-		if err == nil {
-			return string(text)
-		}
-	}
-	t.Fatalf("%s is neither in packaging/ nor in scripts/", name)
-	return ""
 }

@@ -10,20 +10,22 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // A printed kubeconfig works on another machine without changes, for the administrator and for a user.
 func TestKubeconfigForOtherMachines(t *testing.T) {
-	s := sharedServer(t)
+	s := scenario.SharedServer(t)
 	for command, want := range map[string]string{
 		"kelp kubeconfig": "system:admin",
 		"kelp kubeconfig --server " + s.Address + " --user alice --group dev --group ops --ttl 1d": "alice dev ops",
 	} {
-		config, err := clientcmd.RESTConfigFromKubeConfig([]byte(s.run(t, command)))
+		config, err := clientcmd.RESTConfigFromKubeConfig([]byte(s.MustShell(t, command)))
 		if err != nil {
 			t.Fatalf("%s: %v", command, err)
 		}
-		config.Dial = env.lab.Dial // from the network between the hosts
+		config.Dial = scenario.Env.Lab.Dial // from the network between the hosts
 		client, err := kubernetes.NewForConfig(config)
 		if err != nil {
 			t.Fatal(err)
@@ -42,7 +44,7 @@ func TestKubeconfigForOtherMachines(t *testing.T) {
 	if err != nil || r.Code != 1 || r.Stdout != "" || !strings.Contains(r.Stderr, "api.tlsSANs") {
 		t.Errorf("an address that is not in the certificate: %+v, %v", r, err)
 	}
-	if log := s.run(t, "journalctl --no-pager | grep -c 'PRIVATE KEY' || true"); log != "0" {
+	if log := s.MustShell(t, "journalctl --no-pager | grep -c 'PRIVATE KEY' || true"); log != "0" {
 		t.Errorf("%s lines of the log have private keys", log)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // otherMetrics are on the dashboard, but not provided by a single server with SQLite.
@@ -20,48 +21,39 @@ var otherMetrics = []string{
 	"kelp_gateway_requests_total", "kelp_gateway_request_duration_seconds_bucket", "kelp_gateway_requests_in_flight", "kelp_gateway_invalid_routes",
 }
 
-// curlAPI sends a request to the API port with these curl arguments, and returns the status and the
-// body.
-func (s *server) curlAPI(t *testing.T, path, args string) (code, body string) {
-	t.Helper()
-	out := s.run(t, fmt.Sprintf("curl -sk --max-time 60 %s -w '\\n%%{http_code}' 'https://127.0.0.1:6443%s'", args, path))
-	i := strings.LastIndex(out, "\n")
-	return out[i+1:], out[:max(i, 0)]
-}
-
 // Metrics and health checks require a permission.
 func TestMetricsAndHealth(t *testing.T) {
-	s := sharedServer(t)
-	namespace := s.namespace(t, "watching")
-	s.kubectl(t, "create", "serviceaccount", "prometheus", "-n", namespace)
-	s.write(t, "/root/bearer", "Authorization: Bearer "+s.kubectl(t, "create", "token", "prometheus", "-n", namespace)+"\n")
+	s := scenario.SharedServer(t)
+	namespace := s.Namespace(t, "watching")
+	s.MustKubectl(t, "create", "serviceaccount", "prometheus", "-n", namespace)
+	s.MustWriteFile(t, "/root/bearer", "Authorization: Bearer "+s.MustKubectl(t, "create", "token", "prometheus", "-n", namespace)+"\n")
 	paths := []string{
 		"/v1-kelp/metrics", "/v1-kelp/metrics?component=apiserver", "/v1-kelp/readyz", "/v1-kelp/livez", "/v1-kelp/healthz", "/v1-kelp/readyz/apiserver",
 		"/v1-kelp/nodes/" + s.Name + "/metrics",
 	}
 	for _, path := range paths {
-		if code, body := s.curlAPI(t, path, ""); code != "401" || strings.Contains(body, "kelp_") {
+		if code, body := s.CurlAPI(t, path, ""); code != "401" || strings.Contains(body, "kelp_") {
 			t.Errorf("an anonymous request for %s returned status %s, want 401:\n%s", path, code, body)
 		}
-		if code, body := s.curlAPI(t, path, "-H @/root/bearer"); code != "403" || strings.Contains(body, "kelp_component") {
+		if code, body := s.CurlAPI(t, path, "-H @/root/bearer"); code != "403" || strings.Contains(body, "kelp_component") {
 			t.Errorf("a request without permission for %s returned status %s, want 403:\n%s", path, code, body)
 		}
 	}
-	s.kubectl(t, "create", "clusterrolebinding", "watching", "--clusterrole=kelp:monitoring", "--serviceaccount="+namespace+":prometheus")
+	s.MustKubectl(t, "create", "clusterrolebinding", "watching", "--clusterrole=kelp:monitoring", "--serviceaccount="+namespace+":prometheus")
 	t.Cleanup(func() {
-		if _, err := s.Kubectl(contextOf(t), "delete", "clusterrolebinding", "watching"); err != nil {
+		if _, err := s.Kubectl(scenario.ContextOf(t), "delete", "clusterrolebinding", "watching"); err != nil {
 			t.Error(err)
 		}
 	})
 	for _, path := range paths {
-		s.awaitResponse(t, path, "")
+		awaitResponse(t, s, path, "")
 	}
-	t.Run("metrics of the dashboard", s.checkDashboardMetrics)
-	t.Run("health of components", s.checkComponentHealth)
-	t.Run("metrics of one component", s.checkComponentMetrics)
+	t.Run("metrics of the dashboard", func(t *testing.T) { checkDashboardMetrics(t, s) })
+	t.Run("health of components", func(t *testing.T) { checkComponentHealth(t, s) })
+	t.Run("metrics of one component", func(t *testing.T) { checkComponentMetrics(t, s) })
 	t.Run("many requests at the same time", func(t *testing.T) {
 		// 5 resets the peak, VmHWM. One curl sends 40 requests: 40 processes would leave kelp no CPU time.
-		out := s.run(t, `pid=$(systemctl show --property=MainPID --value kelp); echo 5 >/proc/$pid/clear_refs; grep VmRSS /proc/$pid/status >/root/rss
+		out := s.MustShell(t, `pid=$(systemctl show --property=MainPID --value kelp); echo 5 >/proc/$pid/clear_refs; grep VmRSS /proc/$pid/status >/root/rss
 for path in '/v1-kelp/metrics?component=apiserver' /metrics; do
 	curl -k --no-progress-meter --parallel --parallel-immediate -o /dev/null -w '%{http_code}\n' -H @/root/bearer "https://127.0.0.1:6443$path#[1-40]"
 done | sort | uniq -c; cat /root/rss; grep VmHWM /proc/$pid/status`)
@@ -74,11 +66,11 @@ done | sort | uniq -c; cat /root/rss; grep VmHWM /proc/$pid/status`)
 
 // awaitResponse waits until a request with the token in /root/bearer returns status 200 and a body
 // with this text, which it returns. A component can be unready for a moment on a busy machine.
-func (s *server) awaitResponse(t *testing.T, path, want string) (body string) {
+func awaitResponse(t *testing.T, s *scenario.Server, path, want string) (body string) {
 	t.Helper()
-	hosts.Eventually(t, soon, "GET "+path, func(context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "GET "+path, func(context.Context) error {
 		var code string
-		if code, body = s.curlAPI(t, path, "-H @/root/bearer"); code != "200" || !strings.Contains(body, want) {
+		if code, body = s.CurlAPI(t, path, "-H @/root/bearer"); code != "200" || !strings.Contains(body, want) {
 			return fmt.Errorf("status %s, want 200 and %q in the body:\n%.4000s", code, want, body)
 		}
 		return nil
@@ -87,12 +79,12 @@ func (s *server) awaitResponse(t *testing.T, path, want string) (body string) {
 }
 
 // checkDashboardMetrics checks that all metrics of the Grafana dashboard exist.
-func (s *server) checkDashboardMetrics(t *testing.T) {
+func checkDashboardMetrics(t *testing.T, s *scenario.Server) {
 	dashboard, err := os.ReadFile("../packaging/grafana/kelp.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := s.awaitResponse(t, "/v1-kelp/metrics", "\nkelp_ready_after_seconds")
+	text := awaitResponse(t, s, "/v1-kelp/metrics", "\nkelp_ready_after_seconds")
 	for _, name := range regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(string(dashboard), -1) {
 		if !strings.Contains(text, "\n"+name) && !slices.Contains(otherMetrics, name) {
 			t.Errorf("there is no metric %s, which the dashboard uses", name)
@@ -110,37 +102,37 @@ func (s *server) checkDashboardMetrics(t *testing.T) {
 		t.Error("the metrics of kelp contain those of the API server")
 	}
 	// The status socket provides the same metrics to root.
-	if local := s.run(t, "curl -s --unix-socket /run/kelp/kelp.sock http://kelp/metrics"); !strings.Contains(local, "kelp_build_info") {
+	if local := s.MustShell(t, "curl -s --unix-socket /run/kelp/kelp.sock http://kelp/metrics"); !strings.Contains(local, "kelp_build_info") {
 		t.Errorf("the status socket returned\n%s", local)
 	}
 }
 
-func (s *server) checkComponentHealth(t *testing.T) {
-	s.awaitResponse(t, "/v1-kelp/readyz?verbose", "[+]kubelet ready")
-	s.awaitResponse(t, "/v1-kelp/livez/apiserver?verbose", "livez check passed")
-	s.awaitResponse(t, "/v1-kelp/nodes/"+s.Name+"/readyz/containerd", "ok")
+func checkComponentHealth(t *testing.T, s *scenario.Server) {
+	awaitResponse(t, s, "/v1-kelp/readyz?verbose", "[+]kubelet ready")
+	awaitResponse(t, s, "/v1-kelp/livez/apiserver?verbose", "livez check passed")
+	awaitResponse(t, s, "/v1-kelp/nodes/"+s.Name+"/readyz/containerd", "ok")
 	for path, want := range map[string]string{
 		"/v1-kelp/readyz/missing":              "missing",
 		"/v1-kelp/nodes/missing/readyz":        "no tunnel",
 		"/v1-kelp/nodes/" + s.Name + "/config": "",
 	} {
-		if code, body := s.curlAPI(t, path, "--path-as-is -H @/root/bearer"); code != "404" && code != "403" || !strings.Contains(body, want) {
+		if code, body := s.CurlAPI(t, path, "--path-as-is -H @/root/bearer"); code != "404" && code != "403" || !strings.Contains(body, want) {
 			t.Errorf("GET %s returned status %s, want 403 or 404, and %q in the body:\n%s", path, code, want, body)
 		}
 	}
-	s.awaitOutput(t, "curl -sfk https://127.0.0.1:6443/readyz", "ok")
+	s.AwaitOutput(t, "curl -sfk https://127.0.0.1:6443/readyz", "ok")
 }
 
 // checkComponentMetrics checks that each component has its metrics, and that shared contains only
 // metrics of several components.
-func (s *server) checkComponentMetrics(t *testing.T) {
+func checkComponentMetrics(t *testing.T, s *scenario.Server) {
 	for component, metric := range map[string]string{
 		"apiserver": "apiserver_request_total", "controller-manager": "node_collector_zone_size", "scheduler": "scheduler_pending_pods",
 		"kubelet": "kubelet_running_pods", "kube-proxy": "kubeproxy_sync_proxy_rules_duration_seconds_count", "shared": "process_resident_memory_bytes",
 	} {
-		s.awaitResponse(t, "/v1-kelp/metrics?component="+component, "\n"+metric)
+		awaitResponse(t, s, "/v1-kelp/metrics?component="+component, "\n"+metric)
 	}
-	_, text := s.curlAPI(t, "/v1-kelp/metrics?component=shared", "-H @/root/bearer")
+	_, text := s.CurlAPI(t, "/v1-kelp/metrics?component=shared", "-H @/root/bearer")
 	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+)`).FindAllStringSubmatch(text, -1) {
 		if !regexp.MustCompile(`^(go|process|grpc_client|workqueue|informer|rest_client|kubernetes|leader_election|reflector|promhttp|hidden|disabled|registered|cardinality)_`).MatchString(m[1]) {
 			t.Errorf("the shared metrics contain %s, which belongs to one component", m[1])

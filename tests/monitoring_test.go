@@ -20,36 +20,37 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // monitoring follows monitoring.md on a server with an agent. Prometheus reads all targets.
 func (p *pagesTest) monitoring(t *testing.T) {
 	one := p.one
-	deployment := block(t, "monitoring.md", "deployment")
+	deployment := scenario.Block(t, "monitoring.md", "deployment")
 	image := regexp.MustCompile(`image: (\S+)`).FindStringSubmatch(deployment)[1]
 	archive := prometheusArchive(t, image)
-	for _, s := range []*server{one, p.two} {
-		if err := s.CopyIn(t.Context(), archive, imagesDir+"/prometheus.tar"); err != nil {
+	for _, s := range []*scenario.Server{one, p.two} {
+		if err := s.CopyIn(t.Context(), archive, scenario.ImagesDir+"/prometheus.tar"); err != nil {
 			t.Fatal(err)
 		}
-		defer s.run(t, "rm "+imagesDir+"/prometheus.tar")
-		hosts.Eventually(t, podUp, s.Name+" has imported "+image, func(ctx context.Context) error {
+		defer s.MustShell(t, "rm "+scenario.ImagesDir+"/prometheus.tar")
+		hosts.Eventually(t, scenario.PodUp, s.Name+" has imported "+image, func(ctx context.Context) error {
 			_, err := s.Run(ctx, hosts.KelpPath, "crictl", "inspecti", image)
 			return err
 		})
 	}
-	one.runBlock(t, "monitoring.md", "account", nil)
-	one.write(t, "/root/alerts.yml", block(t, "monitoring.md", "alerts"))
-	one.write(t, "/root/prometheus.yaml", deployment)
+	one.RunBlock(t, "monitoring.md", "account", nil)
+	one.MustWriteFile(t, "/root/alerts.yml", scenario.Block(t, "monitoring.md", "alerts"))
+	one.MustWriteFile(t, "/root/prometheus.yaml", deployment)
 	// Debian builds Prometheus without the discovery of Kubernetes objects.
-	values := placeholders{"kubernetes_sd_configs", "static_configs", "[{role: node}]", one.nodeTargets(t), "interval: 30s", "interval: 10s"}
-	one.write(t, "/root/prometheus.yml", values.replaceIn(t, block(t, "monitoring.md", "jobs")))
-	one.runBlock(t, "monitoring.md", "run", nil)
-	defer one.kubectl(t, "delete", "namespace/monitoring", "clusterrolebinding/prometheus")
-	one.awaitDeployments(t, "monitoring", 1, podUp)
+	values := scenario.Placeholders{"kubernetes_sd_configs", "static_configs", "[{role: node}]", nodeTargets(t, one), "interval: 30s", "interval: 10s"}
+	one.MustWriteFile(t, "/root/prometheus.yml", values.ReplaceIn(t, scenario.Block(t, "monitoring.md", "jobs")))
+	one.RunBlock(t, "monitoring.md", "run", nil)
+	defer one.MustKubectl(t, "delete", "namespace/monitoring", "clusterrolebinding/prometheus")
+	one.AwaitDeployments(t, "monitoring", 1, scenario.PodUp)
 	// kubectl exits if Prometheus does not listen yet.
-	one.run(t, "systemd-run --quiet --collect --unit=forward -p Restart=always -p RestartSec=3 "+block(t, "monitoring.md", "forward"))
-	defer one.run(t, "systemctl stop forward")
+	one.MustShell(t, "systemd-run --quiet --collect --unit=forward -p Restart=always -p RestartSec=3 "+scenario.Block(t, "monitoring.md", "forward"))
+	defer one.MustShell(t, "systemctl stop forward")
 
 	for metric, targets := range map[string]int{
 		`kelp_build_info{job="kelp"}`:                        2,
@@ -58,9 +59,9 @@ func (p *pagesTest) monitoring(t *testing.T) {
 		`apiserver_request_total{job="apiserver"}`:           1,
 		`kelp_gateway_invalid_routes{job="gateway"}`:         2,
 	} {
-		one.awaitSeries(t, "count by (instance) ("+metric+")", targets)
+		awaitSeries(t, one, "count by (instance) ("+metric+")", targets)
 	}
-	one.awaitSeries(t, "up == 0", 0)
+	awaitSeries(t, one, "up == 0", 0)
 	// The service account can discover nodes, and read nothing else.
 	for verb, want := range map[string]bool{"list nodes": true, "watch nodes": true, "list pods": false, "list secrets": false, "get nodes --subresource=proxy": false} {
 		r, err := one.Exec(t.Context(), "", append([]string{hosts.KelpPath, "kubectl", "auth", "can-i", "--as=system:serviceaccount:monitoring:prometheus"}, strings.Fields(verb)...)...)
@@ -71,10 +72,10 @@ func (p *pagesTest) monitoring(t *testing.T) {
 }
 
 // nodeTargets returns the Nodes as static targets in JSON, with the labels that Prometheus discovers.
-func (s *server) nodeTargets(t *testing.T) string {
+func nodeTargets(t *testing.T, s *scenario.Server) string {
 	t.Helper()
 	var nodes corev1.NodeList
-	if err := json.Unmarshal([]byte(s.kubectl(t, "get", "nodes", "-o", "json")), &nodes); err != nil {
+	if err := json.Unmarshal([]byte(s.MustKubectl(t, "get", "nodes", "-o", "json")), &nodes); err != nil {
 		t.Fatal(err)
 	}
 	const prefix = "__meta_kubernetes_node_"
@@ -97,9 +98,9 @@ func (s *server) nodeTargets(t *testing.T) string {
 }
 
 // awaitSeries waits until a query to Prometheus returns this number of series.
-func (s *server) awaitSeries(t *testing.T, query string, want int) {
+func awaitSeries(t *testing.T, s *scenario.Server, query string, want int) {
 	t.Helper()
-	hosts.Eventually(t, podUp, "query "+query, func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.PodUp, "query "+query, func(ctx context.Context) error {
 		body, err := s.Run(ctx, "curl", "-sSf", "--max-time", "15", "http://localhost:9090/api/v1/query?query="+url.QueryEscape(query))
 		if err != nil {
 			return err
@@ -118,7 +119,7 @@ func prometheusArchive(t *testing.T, reference string) string {
 	t.Helper()
 	const pack = `dpkg-deb --fsys-tarfile "$1"/prometheus_*.deb | tar -x ./usr/bin/prometheus
 tar -ch usr/bin/prometheus $(ldd usr/bin/prometheus | grep -o '/[^ ]*') | gzip -1 >layer.tar.gz`
-	command := exec.CommandContext(t.Context(), "sh", "-euc", pack, "sh", downloadPackage(t, "prometheus"))
+	command := exec.CommandContext(t.Context(), "sh", "-euc", pack, "sh", scenario.DownloadPackage(t, "prometheus"))
 	command.Dir = t.TempDir()
 	if out, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("pack Prometheus: %v: %s", err, out)
@@ -127,7 +128,7 @@ tar -ch usr/bin/prometheus $(ldd usr/bin/prometheus | grep -o '/[^ ]*') | gzip -
 	if err != nil {
 		t.Fatal(err)
 	}
-	image, err := mutate.AppendLayers(env.image, layer)
+	image, err := mutate.AppendLayers(scenario.Env.Image, layer)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,16 +7,17 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // On a host without a default route and name servers, kelp needs only the address of the node.
 func TestHostWithoutDefaultRoute(t *testing.T) {
-	needHosts(t, 1)
-	s := ownServer(t, hosts.Spec{Name: "noroute", NoRoute: true, IPv4Only: true}, "")
-	s.write(t, "/etc/kelp/config.yaml", fmt.Sprintf("node: {ips: [%s]}\n", s.Address))
-	s.start(t)
-	s.awaitDeployments(t, "kube-system", 1, ready)
-	s.apply(t, fmt.Sprintf(appManifest, "shop", "LoadBalancer", 8088))
-	s.awaitDeployments(t, "shop", 1, podUp)
-	awaitPage(t, soon, env.lab.Dial, "http://"+s.Address+":8088/")
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, hosts.Spec{Name: "noroute", NoRoute: true, IPv4Only: true}, "")
+	s.MustWriteFile(t, "/etc/kelp/config.yaml", fmt.Sprintf("node: {ips: [%s]}\n", s.Address))
+	s.MustStartKelp(t)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	s.Apply(t, fmt.Sprintf(scenario.AppManifest, "shop", "LoadBalancer", 8088))
+	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, "http://"+s.Address+":8088/")
 }

@@ -6,6 +6,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // asOpenRC runs its standard input as a script on a machine with OpenRC: in a new PID namespace,
@@ -45,22 +47,22 @@ diff /root/before /root/after && echo no changes left
 `
 
 const listLeftovers = `
-what_is_left() {` + listRuntimeState + `find /etc /usr/local /var/lib /var/log -xdev \( -path /var/log/journal -o -path /var/log/apt -o -path /var/lib/apt -o -path /var/lib/systemd \) -prune -o -printf '%p %l\n' | sort
+what_is_left() {` + scenario.ListRuntimeState + `find /etc /usr/local /var/lib /var/log -xdev \( -path /var/log/journal -o -path /var/log/apt -o -path /var/lib/apt -o -path /var/lib/systemd \) -prune -o -printf '%p %l\n' | sort
 }
 `
 
 // install.sh supports OpenRC like systemd.
 func TestOpenRC(t *testing.T) {
-	needHosts(t, 1)
-	web, s := startFileServer(t), bareHost(t, "openrc")
-	if err := s.CopyIn(t.Context(), downloadPackage(t, "openrc"), "/var/lib/kubelet/openrc"); err != nil {
+	scenario.NeedHosts(t, 1)
+	web, s := scenario.StartFileServer(t), scenario.BareHost(t, "openrc")
+	if err := s.CopyIn(t.Context(), scenario.DownloadPackage(t, "openrc"), "/var/lib/kubelet/openrc"); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 6*ready)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*scenario.Ready)
 	defer cancel()
-	out, err := s.RunInput(ctx, "URL="+web.url+withOpenRC, "sh", "-euc", asOpenRC)
+	out, err := s.RunInput(ctx, "URL="+web.URL+withOpenRC, "sh", "-euc", asOpenRC)
 	if err != nil {
-		t.Fatalf("%v\n%s\n%s", err, out, s.run(t, "tail -n 150 /var/log/kelp.log || true"))
+		t.Fatalf("%v\n%s\n%s", err, out, s.MustShell(t, "tail -n 150 /var/log/kelp.log || true"))
 	}
 	for _, want := range []string{"status: started", "kelp | default", s.Name + "   Ready", "nothing was changed", "status: started", "kelp is removed", "no changes left"} {
 		_, rest, found := strings.Cut(out, want)

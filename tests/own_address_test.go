@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // withAddresses is a configuration with addresses that Services and Gateways can have for themselves.
@@ -44,16 +45,16 @@ spec: {parentRefs: [{name: own}], rules: [{backendRefs: [{name: web, port: 80}]}
 
 // checkOwnAddresses creates Services and a Gateway with addresses of their own. The test application
 // runs in the namespace websites. Another host sends requests to these addresses through the server.
-func checkOwnAddresses(t *testing.T, s, client *server) {
+func checkOwnAddresses(t *testing.T, s, client *scenario.Server) {
 	t.Helper()
-	s.apply(t, ownAddresses)
-	client.run(t, "ip route replace 10.89.0.0/28 via "+s.Address)
+	s.Apply(t, ownAddresses)
+	client.MustShell(t, "ip route replace 10.89.0.0/28 via "+s.Address)
 	for _, c := range []struct{ object, path, port, address string }{
 		{"service/second", "{.status.loadBalancer.ingress[*].ip}", ":8081", "10.89.0."},
 		{"service/third", "{.status.loadBalancer.ingress[*].ip}", ":8081", "10.89.0.9"},
 		{"gateway/own", "{.status.addresses[*].value}", "", "10.89.0."},
 	} {
-		hosts.Eventually(t, podUp, c.object+" responds at an address of its own", func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.PodUp, c.object+" responds at an address of its own", func(ctx context.Context) error {
 			address, err := s.Kubectl(ctx, "-n", "websites", "get", c.object, "-o", "jsonpath="+c.path)
 			if err != nil {
 				return err
@@ -68,5 +69,5 @@ func checkOwnAddresses(t *testing.T, s, client *server) {
 			return err
 		})
 	}
-	s.kubectlInput(t, ownAddresses, "delete", "-f", "-")
+	s.MustKubectlInput(t, ownAddresses, "delete", "-f", "-")
 }

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // guardedPod is a target of the network policies. Its readiness probes must work with every policy.
@@ -24,11 +25,11 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
   - name: web
-    image: ` + webImage + `
+    image: ` + scenario.WebImage + `
     imagePullPolicy: Never
     ports: [{name: http, containerPort: 8080}]
     readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1, failureThreshold: 1}
-  - {name: second, image: ` + webImage + `, imagePullPolicy: Never, args: [serve, "9090"]}
+  - {name: second, image: ` + scenario.WebImage + `, imagePullPolicy: Never, args: [serve, "9090"]}
 `
 
 const guardedService = `
@@ -49,16 +50,16 @@ spec: %s
 `
 
 // checkNetworkPolicies connects clients and targets on both nodes with different policies.
-func checkNetworkPolicies(t *testing.T, s, agent *server, clients string) {
-	s.makeNamespace(t, "guarded") // this function also tests its deletion
+func checkNetworkPolicies(t *testing.T, s, agent *scenario.Server, clients string) {
+	s.MakeNamespace(t, "guarded") // this function also tests its deletion
 	address := map[string]string{}
-	for _, h := range []*server{s, agent} {
-		s.apply(t, fmt.Sprintf(guardedPod, h.Name))
+	for _, h := range []*scenario.Server{s, agent} {
+		s.Apply(t, fmt.Sprintf(guardedPod, h.Name))
 	}
-	s.apply(t, guardedService)
-	for _, h := range []*server{s, agent} {
-		address["guarded-"+h.Name] = s.awaitPod(t, "guarded", "host="+h.Name, podUp).Status.PodIP
-		address["on-"+h.Name] = s.awaitPod(t, clients, "host="+h.Name, podUp).Status.PodIP
+	s.Apply(t, guardedService)
+	for _, h := range []*scenario.Server{s, agent} {
+		address["guarded-"+h.Name] = s.AwaitPod(t, "guarded", "host="+h.Name, scenario.PodUp).Status.PodIP
+		address["on-"+h.Name] = s.AwaitPod(t, clients, "host="+h.Name, scenario.PodUp).Status.PodIP
 	}
 	reaches := func(ctx context.Context, namespace, pod, url string) error {
 		out, err := s.Kubectl(ctx, "-n", namespace, "exec", pod, "-c", "web", "--", "web", "get", url)
@@ -73,7 +74,7 @@ func checkNetworkPolicies(t *testing.T, s, agent *server, clients string) {
 		for _, client := range []string{"on-" + s.Name, "on-" + agent.Name} {
 			for _, target := range []string{"guarded-" + s.Name, "guarded-" + agent.Name} {
 				wanted := strings.Contains(strings.Join(allowed, " "), client)
-				hosts.Eventually(t, soon, fmt.Sprintf("%s → %s:%d is %v", client, target, port, wanted), func(ctx context.Context) error {
+				hosts.Eventually(t, scenario.Soon, fmt.Sprintf("%s → %s:%d is %v", client, target, port, wanted), func(ctx context.Context) error {
 					err := reaches(ctx, clients, client, fmt.Sprintf("http://%s:%d/", address[target], port))
 					if wanted || err != nil && ctx.Err() == nil {
 						if !wanted {
@@ -102,14 +103,14 @@ func checkNetworkPolicies(t *testing.T, s, agent *server, clients string) {
 		{"allow all", `{podSelector: {}, ingress: [{}]}`, 8080, both},
 	} {
 		t.Run(step.name, func(t *testing.T) {
-			s.apply(t, fmt.Sprintf(networkPolicy, step.spec))
+			s.Apply(t, fmt.Sprintf(networkPolicy, step.spec))
 			expect(t, step.port, step.allowed...)
 		})
 	}
 	t.Run("Service", func(t *testing.T) {
-		s.apply(t, fmt.Sprintf(networkPolicy, fmt.Sprintf(`{podSelector: {}, ingress: [{from: [{namespaceSelector: {}, podSelector: {matchLabels: {host: %s}}}]}]}`, s.Name)))
+		s.Apply(t, fmt.Sprintf(networkPolicy, fmt.Sprintf(`{podSelector: {}, ingress: [{from: [{namespaceSelector: {}, podSelector: {matchLabels: {host: %s}}}]}]}`, s.Name)))
 		expect(t, 8080, both[:1]...)
-		hosts.Eventually(t, soon, "the allowed client reaches the Service", func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.Soon, "the allowed client reaches the Service", func(ctx context.Context) error {
 			return reaches(ctx, clients, both[0], "http://guarded.guarded/")
 		})
 		if err := reaches(t.Context(), clients, both[1], "http://guarded.guarded/"); err == nil {
@@ -117,9 +118,9 @@ func checkNetworkPolicies(t *testing.T, s, agent *server, clients string) {
 		}
 	})
 	t.Run("egress", func(t *testing.T) {
-		s.apply(t, fmt.Sprintf(networkPolicy, fmt.Sprintf(`{podSelector: {}, policyTypes: [Egress], egress: [{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %s}}, podSelector: {matchLabels: {host: %s}}}], ports: [{port: 8080}]}, {ports: [{port: 53, protocol: UDP}]}]}`, clients, s.Name)))
+		s.Apply(t, fmt.Sprintf(networkPolicy, fmt.Sprintf(`{podSelector: {}, policyTypes: [Egress], egress: [{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %s}}, podSelector: {matchLabels: {host: %s}}}], ports: [{port: 8080}]}, {ports: [{port: 53, protocol: UDP}]}]}`, clients, s.Name)))
 		for _, from := range []string{"guarded-" + s.Name, "guarded-" + agent.Name} {
-			hosts.Eventually(t, soon, from+" reaches only the allowed pod", func(ctx context.Context) error {
+			hosts.Eventually(t, scenario.Soon, from+" reaches only the allowed pod", func(ctx context.Context) error {
 				if err := reaches(ctx, "guarded", from, "http://"+both[0]+"."+clients+"/"); err != nil {
 					return err
 				}
@@ -133,33 +134,33 @@ func checkNetworkPolicies(t *testing.T, s, agent *server, clients string) {
 	})
 	t.Run("policies apply before containers start", func(t *testing.T) { checkNoEgressAtStart(t, s, agent, address[both[0]]) })
 	t.Run("probes work with all traffic denied", func(t *testing.T) {
-		s.apply(t, fmt.Sprintf(networkPolicy, `{podSelector: {}, policyTypes: [Ingress, Egress]}`))
+		s.Apply(t, fmt.Sprintf(networkPolicy, `{podSelector: {}, policyTypes: [Ingress, Egress]}`))
 		expect(t, 8080)
-		for _, h := range []*server{s, agent} {
-			pod := s.awaitPod(t, "guarded", "guarded=yes,host="+h.Name, soon)
+		for _, h := range []*scenario.Server{s, agent} {
+			pod := s.AwaitPod(t, "guarded", "guarded=yes,host="+h.Name, scenario.Soon)
 			if restarts := pod.Status.ContainerStatuses[0].RestartCount; restarts != 0 {
 				t.Errorf("%s was restarted %d times", pod.Name, restarts)
 			}
 		}
 	})
 	t.Run("removed rules are restored", func(t *testing.T) {
-		for _, h := range []*server{s, agent} {
-			h.run(t, "nft delete table inet kelp_policy")
+		for _, h := range []*scenario.Server{s, agent} {
+			h.MustShell(t, "nft delete table inet kelp_policy")
 		}
 		expect(t, 8080)
 	})
 	t.Run("policies apply while kelp restarts", func(t *testing.T) {
-		agent.stopKelp(t)
+		agent.MustStopKelp(t)
 		if err := reaches(t.Context(), clients, both[0], "http://"+address["guarded-"+agent.Name]+":8080/"); err == nil {
 			t.Error("the pod is reachable while kelp is stopped")
 		}
-		agent.start(t)
-		s.awaitNode(t, agent.Name, joined)
+		agent.MustStartKelp(t)
+		s.AwaitNode(t, agent.Name, scenario.Joined)
 		expect(t, 8080)
 	})
-	s.kubectl(t, "delete", "namespace", "guarded", "--wait=false")
-	for _, h := range []*server{s, agent} {
-		h.awaitPolicyTable(t, false)
+	s.MustKubectl(t, "delete", "namespace", "guarded", "--wait=false")
+	for _, h := range []*scenario.Server{s, agent} {
+		h.AwaitPolicyTable(t, false)
 	}
 }
 
@@ -174,31 +175,31 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
   - name: web
-    image: ` + webImage + `
+    image: ` + scenario.WebImage + `
     imagePullPolicy: Never
     command: [sh, -c, "for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do if web get http://%[3]s:8080/; then echo OUT; fi; sleep 0.1; done; echo done"]
 `
 
 // checkNoEgressAtStart starts pods that must not open connections, also not before the API server
 // knows their addresses.
-func checkNoEgressAtStart(t *testing.T, s, agent *server, target string) {
-	s.apply(t, fmt.Sprintf(networkPolicy, `{podSelector: {}, policyTypes: [Egress]}`))
+func checkNoEgressAtStart(t *testing.T, s, agent *scenario.Server, target string) {
+	s.Apply(t, fmt.Sprintf(networkPolicy, `{podSelector: {}, policyTypes: [Egress]}`))
 	for i := range 3 {
-		for _, h := range []*server{s, agent} {
-			s.apply(t, fmt.Sprintf(egressPod, h.Name, i, target))
+		for _, h := range []*scenario.Server{s, agent} {
+			s.Apply(t, fmt.Sprintf(egressPod, h.Name, i, target))
 		}
 	}
 	for i := range 3 {
-		for _, h := range []*server{s, agent} {
+		for _, h := range []*scenario.Server{s, agent} {
 			name := fmt.Sprintf("eager-%s-%d", h.Name, i)
-			hosts.Eventually(t, 2*podUp, name+" is done", func(ctx context.Context) error {
+			hosts.Eventually(t, 2*scenario.PodUp, name+" is done", func(ctx context.Context) error {
 				out, err := s.Kubectl(ctx, "-n", "guarded", "get", "pod", name, "-o", "jsonpath={.status.phase}")
 				if err == nil && out != string(corev1.PodSucceeded) {
 					return errors.New("its phase is " + out)
 				}
 				return err
 			})
-			if out := s.kubectl(t, "-n", "guarded", "logs", name); strings.Contains(out, "OUT") || !strings.Contains(out, "done") {
+			if out := s.MustKubectl(t, "-n", "guarded", "logs", name); strings.Contains(out, "OUT") || !strings.Contains(out, "done") {
 				t.Errorf("%s could connect, or did not try: %s", name, out)
 			}
 		}

@@ -6,14 +6,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // checkNoKeyIsServed sends requests to the join API and the API server: anonymously, with the agent
 // token and with the certificate of an agent. No response contains a private key, and neither do
 // the files of the datastore.
-func checkNoKeyIsServed(t *testing.T, s, agent *server, agentToken string) {
-	agent.write(t, "/root/agent-token", "Authorization: Bearer "+agentToken+"\n")
-	tls := dataDir + "/agent/tls/"
+func checkNoKeyIsServed(t *testing.T, s, agent *scenario.Server, agentToken string) {
+	agent.MustWriteFile(t, "/root/agent-token", "Authorization: Bearer "+agentToken+"\n")
+	tls := scenario.DataDir + "/agent/tls/"
 	for who, credential := range map[string]string{
 		"no credentials":       "",
 		"the agent token":      "-H @/root/agent-token",
@@ -35,7 +37,7 @@ func checkNoKeyIsServed(t *testing.T, s, agent *server, agentToken string) {
 			if c.method == "POST" {
 				body = "-d '{}'"
 			}
-			out := agent.run(t, fmt.Sprintf("curl -sk --path-as-is --max-time 60 %s %s -w '\\n%%{http_code}' https://%s:6443%s", body, credential, s.Address, c.path))
+			out := agent.MustShell(t, fmt.Sprintf("curl -sk --path-as-is --max-time 60 %s %s -w '\\n%%{http_code}' https://%s:6443%s", body, credential, s.Address, c.path))
 			if strings.Contains(out, "PRIVATE KEY") {
 				t.Errorf("%s %s with %s returned a private key", c.method, c.path, who)
 			}
@@ -44,24 +46,5 @@ func checkNoKeyIsServed(t *testing.T, s, agent *server, agentToken string) {
 			}
 		}
 	}
-	checkNoKeyInFiles(t, s, dataDir+"/server/db")
-}
-
-// checkNoKeyInFiles searches the files of a datastore for private keys and the server token. It
-// first searches for a text that must exist, to prove that the search works.
-func checkNoKeyInFiles(t *testing.T, s *server, dir string) {
-	t.Helper()
-	if r, err := s.Exec(t.Context(), "", "grep", "-raqF", "registry/namespaces/kube-system", dir); err != nil || r.Code != 0 {
-		t.Fatalf("search %s for a namespace: exit status %d, %v", dir, r.Code, err)
-	}
-	if r, err := s.Exec(t.Context(), "", "grep", "-raqF", "PRIVATE KEY", dir); err != nil || r.Code != 1 {
-		t.Errorf("%s contains a private key: exit status %d, %v", dir, r.Code, err)
-	}
-	secret := strings.TrimSpace(s.run(t, "cat "+dataDir+"/server/token"))
-	secret = secret[strings.LastIndex(secret, ".")+1:]
-	s.write(t, "/root/pattern", secret)
-	if r, err := s.Exec(t.Context(), "", "grep", "-raqFf", "/root/pattern", dir); err != nil || r.Code != 1 {
-		t.Errorf("%s contains the secret of the server token: exit status %d, %v", dir, r.Code, err)
-	}
-	s.run(t, "rm /root/pattern")
+	scenario.CheckNoKeyInFiles(t, s, scenario.DataDir+"/server/db")
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // outside is the address of a registry that only the proxy can reach.
@@ -32,11 +33,11 @@ type httpProxy struct {
 
 func startProxy(t *testing.T, registry string) *httpProxy {
 	t.Helper()
-	listener, err := env.lab.Listen(t.Context(), "tcp", hosts.Gateway+":0")
+	listener, err := scenario.Env.Lab.Listen(t.Context(), "tcp", hosts.Gateway+":0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &httpProxy{address: listener.Addr().String(), registry: registry, transport: &http.Transport{DialContext: env.lab.Dial}}
+	p := &httpProxy{address: listener.Addr().String(), registry: registry, transport: &http.Transport{DialContext: scenario.Env.Lab.Dial}}
 	server := &http.Server{Handler: p}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()
@@ -84,32 +85,32 @@ func (p *httpProxy) hosts() []string {
 // With a proxy that refuses everything inside the cluster, and no exceptions for it, a second server
 // joins, and logs, metrics and aggregated APIs work. Images are pulled through the proxy.
 func TestProxyIsOnlyForTheOutside(t *testing.T) {
-	needHosts(t, 2)
-	registry := startRegistry(t, "team/web:3")
+	scenario.NeedHosts(t, 2)
+	registry := scenario.StartRegistry(t, "team/web:3")
 	proxy := startProxy(t, registry)
-	behindProxy := func(s *server) {
-		s.write(t, "/etc/kelp/kelp.env", fmt.Sprintf("HTTP_PROXY=http://%[1]s\nHTTPS_PROXY=http://%[1]s\nNO_PROXY=localhost\n", proxy.address))
-		s.write(t, "/etc/kelp/registries.yaml", registriesYAML(t, outside, registryPassword))
+	behindProxy := func(s *scenario.Server) {
+		s.MustWriteFile(t, "/etc/kelp/kelp.env", fmt.Sprintf("HTTP_PROXY=http://%[1]s\nHTTPS_PROXY=http://%[1]s\nNO_PROXY=localhost\n", proxy.address))
+		s.MustWriteFile(t, "/etc/kelp/registries.yaml", scenario.RegistriesYAML(t, outside, scenario.RegistryPassword))
 	}
-	one := ownServer(t, specNamed("proxy-1"), "")
+	one := scenario.OwnServer(t, scenario.SpecNamed("proxy-1"), "")
 	behindProxy(one)
-	one.start(t)
-	two := ownHost(t, specNamed("proxy-2"), "server", serverConfig(one, one.serverToken(t)))
+	one.MustStartKelp(t)
+	two := scenario.OwnHost(t, scenario.SpecNamed("proxy-2"), "server", scenario.ServerConfig(one, one.ServerToken(t)))
 	behindProxy(two)
-	two.start(t)
-	one.awaitVoters(t, ready, 1, 1)
-	one.awaitNode(t, two.Name, joined)
+	two.MustStartKelp(t)
+	one.AwaitVoters(t, scenario.Ready, 1, 1)
+	one.AwaitNode(t, two.Name, scenario.Joined)
 
-	for _, s := range []*server{one, two} {
+	for _, s := range []*scenario.Server{one, two} {
 		name := "pulled-on-" + s.Name
-		one.apply(t, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: {nodeName: %s, containers: [{name: c, image: "docker.io/team/web:3"}]}}`, name, s.Name))
-		one.awaitPodNamed(t, "default", name, podUp)
-		one.kubectl(t, "exec", name, "--", "true")
+		one.Apply(t, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: {nodeName: %s, containers: [{name: c, image: "docker.io/team/web:3"}]}}`, name, s.Name))
+		one.AwaitPodNamed(t, "default", name, scenario.PodUp)
+		one.MustKubectl(t, "exec", name, "--", "true")
 	}
 	// The API server of each asks the kubelet of the other.
-	one.kubectl(t, "logs", "pulled-on-"+two.Name)
-	two.kubectl(t, "logs", "pulled-on-"+one.Name)
-	for _, s := range []*server{one, two} {
+	one.MustKubectl(t, "logs", "pulled-on-"+two.Name)
+	two.MustKubectl(t, "logs", "pulled-on-"+one.Name)
+	for _, s := range []*scenario.Server{one, two} {
 		hosts.Eventually(t, 75*time.Second, "kubectl top shows both nodes through "+s.Name, func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, "top", "node", "--no-headers")
 			if err == nil && strings.Count(out, "%") < 4 {
@@ -123,7 +124,7 @@ func TestProxyIsOnlyForTheOutside(t *testing.T) {
 	} else if inside := slices.DeleteFunc(asked, func(h string) bool { return !strings.HasPrefix(h, "10.") }); len(inside) > 0 {
 		t.Errorf("the proxy was asked for addresses inside the cluster: %v", inside)
 	}
-	if out := one.runBlock(t, "proxies.md", "check", nil); !strings.Contains(out, "use the proxy "+proxy.address) {
+	if out := one.RunBlock(t, "proxies.md", "check", nil); !strings.Contains(out, "use the proxy "+proxy.address) {
 		t.Errorf("kelp check does not name the proxy:\n%s", out)
 	}
 }

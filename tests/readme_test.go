@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // withoutBuild makes the targets do nothing that this test is part of.
@@ -16,16 +17,16 @@ const withoutBuild = `make() { command make --old-file=build --old-file=test "$@
 
 // The commands of the README work in a checkout, one after the other and without a second attempt.
 func TestReadme(t *testing.T) {
-	needHosts(t, 1)
+	scenario.NeedHosts(t, 1)
 	const checkout = "/root/kelp"
-	h, err := env.lab.Boot(t.Context(), hosts.Spec{Name: "readme", Bind: map[string]string{checkout + "/bin/kelp": env.binary}})
+	h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: "readme", Bind: map[string]string{checkout + "/bin/kelp": scenario.Env.Binary}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{h}
-	s.stopAfter(t)
+	s := &scenario.Server{Host: h}
+	s.StopAfter(t)
 	// scripts/test-debian13 sets the variable.
-	if want, err := os.ReadFile(os.Getenv("KELP_TEST_ROOT") + "/etc/debian_version"); err != nil || s.run(t, "cat /etc/debian_version")+"\n" != string(want) {
+	if want, err := os.ReadFile(os.Getenv("KELP_TEST_ROOT") + "/etc/debian_version"); err != nil || s.MustShell(t, "cat /etc/debian_version")+"\n" != string(want) {
 		t.Errorf("the host does not run Debian %s: %v", want, err)
 	}
 	for _, name := range []string{"Makefile", "scripts/run", "scripts/demo", "examples/site.yaml"} {
@@ -33,16 +34,16 @@ func TestReadme(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.write(t, checkout+"/"+name, string(text))
+		s.MustWriteFile(t, checkout+"/"+name, string(text))
 	}
 	paste := func(commands string) string {
 		t.Helper()
-		return s.run(t, "cd "+checkout+"\ntrap '[ $? = 0 ] || tail -n 50 .build/kelp.log >&2' EXIT\n"+withoutBuild+commands)
+		return s.MustShell(t, "cd "+checkout+"\ntrap '[ $? = 0 ] || tail -n 50 .build/kelp.log >&2' EXIT\n"+withoutBuild+commands)
 	}
 	paste("chmod +x scripts/*")
 
 	const page = "<h1>Hello from kelp</h1>"
-	out := paste(block(t, "../README.md", "run"))
+	out := paste(scenario.Block(t, "../README.md", "run"))
 	url := regexp.MustCompile(`browser: +(\S+)`).FindStringSubmatch(out)
 	if !strings.Contains(out, page) || url == nil {
 		t.Fatalf("the commands did not print the page of the site and its address:\n%s", out)
@@ -50,10 +51,10 @@ func TestReadme(t *testing.T) {
 	if out := paste("curl --silent " + url[1]); out != page {
 		t.Errorf("a browser gets %q at %s", out, url[1])
 	}
-	if out := paste(block(t, "../README.md", "tour")); !strings.Contains(out, "server-ca") {
+	if out := paste(scenario.Block(t, "../README.md", "tour")); !strings.Contains(out, "server-ca") {
 		t.Errorf("the commands printed no list of certificates:\n%s", out)
 	}
-	if out := paste(block(t, "../README.md", "run")); !strings.Contains(out, "kelp is running") || !strings.Contains(out, page) {
+	if out := paste(scenario.Block(t, "../README.md", "run")); !strings.Contains(out, "kelp is running") || !strings.Contains(out, page) {
 		t.Errorf("the commands do not work a second time:\n%s", out)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // postgresUnderWrites runs the PostgreSQL of the host in a pod, as the user with an ID. pgbench moves
@@ -59,13 +60,13 @@ spec:
 
 // awaitTransactions waits until the database has more than a number of transactions that meet a condition,
 // and returns how many it has. Each one changes four tables by the same amount.
-func (s *server) awaitTransactions(t *testing.T, moreThan int, condition string) (count int) {
+func awaitTransactions(t *testing.T, s *scenario.Server, moreThan int, condition string) (count int) {
 	t.Helper()
 	query := `select (select count(*) from pgbench_history where ` + condition + `), count(distinct total) from (
 		select sum(delta) from pgbench_history union all select sum(abalance) from pgbench_accounts union all
 		select sum(tbalance) from pgbench_tellers union all select sum(bbalance) from pgbench_branches) sums(total)`
 	var totals string
-	hosts.Eventually(t, volumesBack, fmt.Sprintf("PostgreSQL has more than %d transactions", moreThan), func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.VolumesBack, fmt.Sprintf("PostgreSQL has more than %d transactions", moreThan), func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "exec", "bank-0", "--", "psql", "-Atc", query)
 		if err != nil {
 			return err
@@ -86,47 +87,47 @@ func (s *server) awaitTransactions(t *testing.T, moreThan int, condition string)
 // Three servers are destroyed. Each had something of its own: a manifest, a chart archive, and the volume
 // of a database under writes. The agent survives, and keeps the newer data of its volume.
 func TestRecoveryOfThreeServers(t *testing.T) {
-	needHosts(t, 5)
-	store := bootBucket(t)
-	one := store.ownServer(t, "rec-one", store.config())
-	one.start(t)
-	store.createSecret(t, one)
-	token := one.serverToken(t)
-	joins := serverConfig(one, token) + "node: {labels: [database=here]}\n"
-	two, three := store.ownServer(t, "rec-two", joins), store.ownServer(t, "rec-three", joins)
-	agent := ownHost(t, specNamed("rec-agent"), "agent", agentConfig(one, one.agentToken(t))+siteLabel)
-	for _, s := range []*server{two, three, agent} {
-		s.start(t)
+	scenario.NeedHosts(t, 5)
+	store := scenario.BootBucket(t)
+	one := store.OwnServer(t, "rec-one", store.Config())
+	one.MustStartKelp(t)
+	store.CreateSecret(t, one)
+	token := one.ServerToken(t)
+	joins := scenario.ServerConfig(one, token) + "node: {labels: [database=here]}\n"
+	two, three := store.OwnServer(t, "rec-two", joins), store.OwnServer(t, "rec-three", joins)
+	agent := scenario.OwnHost(t, scenario.SpecNamed("rec-agent"), "agent", scenario.AgentConfig(one, one.AgentToken(t))+scenario.SiteLabel)
+	for _, s := range []*scenario.Server{two, three, agent} {
+		s.MustStartKelp(t)
 	}
-	one.awaitVoters(t, 2*soon, 3, 0)
-	one.kubectl(t, "cordon", two.Name)
-	one.write(t, manifestsDir+"/bank.yaml", fmt.Sprintf(postgresUnderWrites, one.run(t, "id -u postgres"), one.run(t, "ls -d /usr/lib/postgresql/*/bin | tail -1")))
-	two.write(t, manifestsDir+"/site.yaml", siteWithVolume)
-	three.write(t, dataDir+"/charts/shop-1.0.0.tgz", "an archive")
-	one.writeSite(t, "saved")
-	before := one.awaitTransactions(t, 100, "true")
-	name := store.saveWithVolumes(t, two, 2)
-	for line := range strings.Lines(two.run(t, "kelp snapshot verify "+name+" 2>&1")) {
-		if containsFold(line, "grpc") || containsFold(line, "warn") {
+	one.AwaitVoters(t, 2*scenario.Soon, 3, 0)
+	one.MustKubectl(t, "cordon", two.Name)
+	one.MustWriteFile(t, scenario.ManifestsDir+"/bank.yaml", fmt.Sprintf(postgresUnderWrites, one.MustShell(t, "id -u postgres"), one.MustShell(t, "ls -d /usr/lib/postgresql/*/bin | tail -1")))
+	two.MustWriteFile(t, scenario.ManifestsDir+"/site.yaml", scenario.SiteWithVolume)
+	three.MustWriteFile(t, scenario.DataDir+"/charts/shop-1.0.0.tgz", "an archive")
+	one.WriteSite(t, "saved")
+	before := awaitTransactions(t, one, 100, "true")
+	name := store.SaveWithVolumes(t, two, 2)
+	for line := range strings.Lines(two.MustShell(t, "kelp snapshot verify "+name+" 2>&1")) {
+		if scenario.ContainsFold(line, "grpc") || scenario.ContainsFold(line, "warn") {
 			t.Errorf("kelp snapshot verify printed %q", line)
 		}
 	}
-	one.writeSite(t, "newer")
-	lost := one.run(t, "date -u '+%F %T'")
-	destroy(t, one, two, three)
+	one.WriteSite(t, "newer")
+	lost := one.MustShell(t, "date -u '+%F %T'")
+	scenario.Destroy(t, one, two, three)
 
-	s, output := store.recover(t, "rec-new", token)
+	s, output := store.Recover(t, "rec-new", token)
 	_, forAgents, _ := strings.Cut(output, "run on each of them:\n")
 	forAgents, _, _ = strings.Cut(forAgents, "For an agent that is lost")
 	if !strings.Contains(output, "  "+agent.Name+"\n") || forAgents == "" {
 		t.Fatal("the restore does not say what to do on the agent")
 	}
-	agent.run(t, strings.ReplaceAll(forAgents, "kelp-agent", "kelp")) // the name of the unit on test hosts
-	s.awaitOutput(t, "kelp kubectl get nodes -o name", "node/rec-agent\nnode/rec-new")
-	s.awaitOutput(t, "cat "+dataDir+"/charts/shop-1.0.0.tgz", "an archive")
-	s.awaitOutput(t, "kelp kubectl -n kube-system get addons -o name | grep -o '[a-z]*\\.rec-.*'", "bank.rec-new\nsite.rec-new")
-	s.awaitTransactions(t, before-1, "mtime < '"+lost+"'::timestamp + interval '1s'")
-	s.awaitTransactions(t, 0, "mtime > '"+lost+"'::timestamp + interval '1s'")
-	s.awaitSite(t, "newer")
-	s.kubectl(t, "exec", s.awaitPod(t, "default", "app=site", podUp).Name, "--", "true") // through the agent's tunnel
+	agent.MustShell(t, strings.ReplaceAll(forAgents, "kelp-agent", "kelp")) // the name of the unit on test hosts
+	s.AwaitOutput(t, "kelp kubectl get nodes -o name", "node/rec-agent\nnode/rec-new")
+	s.AwaitOutput(t, "cat "+scenario.DataDir+"/charts/shop-1.0.0.tgz", "an archive")
+	s.AwaitOutput(t, "kelp kubectl -n kube-system get addons -o name | grep -o '[a-z]*\\.rec-.*'", "bank.rec-new\nsite.rec-new")
+	awaitTransactions(t, s, before-1, "mtime < '"+lost+"'::timestamp + interval '1s'")
+	awaitTransactions(t, s, 0, "mtime > '"+lost+"'::timestamp + interval '1s'")
+	s.AwaitSite(t, "newer")
+	s.MustKubectl(t, "exec", s.AwaitPod(t, "default", "app=site", scenario.PodUp).Name, "--", "true") // through the agent's tunnel
 }

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // fixturesDir has data of each earlier release, for the unit tests of the migrations.
@@ -23,7 +25,7 @@ func TestReleaseHasFixtures(t *testing.T) {
 			continue
 		}
 		t.Run(r.commit, func(t *testing.T) {
-			needHosts(t, 3)
+			scenario.NeedHosts(t, 3)
 			writeFixtures(t, r, dir)
 			t.Logf("wrote %s: commit it", dir)
 		})
@@ -36,31 +38,31 @@ func writeFixtures(t *testing.T, r release, dir string) {
 		config = "disable: [gateway]\n" // its definitions are larger than everything else
 	}
 	s := r.boot(t, fmt.Sprint("first", r.format), "server", config)
-	s.start(t)
-	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", agentConfig(s, s.agentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
-	agent.start(t)
-	s.awaitNode(t, agent.Name, joined)
+	s.MustStartKelp(t)
+	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
+	agent.MustStartKelp(t)
+	s.AwaitNode(t, agent.Name, scenario.Joined)
 	data := r.fill(t, s)
-	s.write(t, dataDir+"/created-token", data.token)
-	s.run(t, "cp "+data.snapshot+" "+dataDir+"/old.snapshot.zst")
-	s.stopKelp(t)
-	s.saveFixture(t, filepath.Join(dir, "server.tar.zst"), "--exclude=server/snapshots server created-token old.snapshot.zst")
-	s.start(t)
+	s.MustWriteFile(t, scenario.DataDir+"/created-token", data.token)
+	s.MustShell(t, "cp "+data.snapshot+" "+scenario.DataDir+"/old.snapshot.zst")
+	s.MustStopKelp(t)
+	saveFixture(t, s, filepath.Join(dir, "server.tar.zst"), "--exclude=server/snapshots server created-token old.snapshot.zst")
+	s.MustStartKelp(t)
 
-	second := r.boot(t, fmt.Sprint("second", r.format), "server", serverConfig(s, s.serverToken(t)))
-	second.start(t)
-	s.awaitVoters(t, soon, 1, 1)
-	second.stopKelp(t)
-	agent.stopKelp(t)
-	agent.saveFixture(t, filepath.Join(dir, "agent.tar.zst"), "server")
-	second.saveFixture(t, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
+	second := r.boot(t, fmt.Sprint("second", r.format), "server", scenario.ServerConfig(s, s.ServerToken(t)))
+	second.MustStartKelp(t)
+	s.AwaitVoters(t, scenario.Soon, 1, 1)
+	second.MustStopKelp(t)
+	agent.MustStopKelp(t)
+	saveFixture(t, agent, filepath.Join(dir, "agent.tar.zst"), "server")
+	saveFixture(t, second, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
 }
 
 // saveFixture stores files of the data directory: those in the arguments of tar, and those of kelp
 // itself in agent/.
-func (s *server) saveFixture(t *testing.T, file, args string) {
+func saveFixture(t *testing.T, s *scenario.Server, file, args string) {
 	t.Helper()
-	text := s.run(t, "cd "+dataDir+" && tar -c --exclude='agent/containerd*' "+args+" agent $(ls version.json 2>/dev/null) | zstd -19 --long | base64")
+	text := s.MustShell(t, "cd "+scenario.DataDir+" && tar -c --exclude='agent/containerd*' "+args+" agent $(ls version.json 2>/dev/null) | zstd -19 --long | base64")
 	archive, err := base64.StdEncoding.DecodeString(text)
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(file), 0o755)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // listeners are the TCP ports that a server may open.
@@ -26,10 +28,10 @@ var listeners = []struct {
 }
 
 func TestNoUnexpectedPorts(t *testing.T) {
-	s := sharedServer(t)
+	s := scenario.SharedServer(t)
 	// kube-proxy serves the health check of the gateway's Service for load balancers.
-	health := s.kubectl(t, "-n", "kelp-gateway", "get", "service", "gateway", "-o", "jsonpath={.spec.healthCheckNodePort}")
-	for _, line := range strings.Split(s.run(t, "ss -ltnpH"), "\n") {
+	health := s.MustKubectl(t, "-n", "kelp-gateway", "get", "service", "gateway", "-o", "jsonpath={.spec.healthCheckNodePort}")
+	for _, line := range strings.Split(s.MustShell(t, "ss -ltnpH"), "\n") {
 		fields := strings.Fields(line)
 		if len(fields) < 4 || !strings.Contains(line, "kelp") {
 			continue
@@ -50,14 +52,14 @@ func TestNoUnexpectedPorts(t *testing.T) {
 			t.Errorf("an unexpected port is open to other machines: %s", line)
 		}
 	}
-	if udp := s.run(t, "ss -lunpH | grep kelp || true"); udp != "" {
+	if udp := s.MustShell(t, "ss -lunpH | grep kelp || true"); udp != "" {
 		t.Errorf("kelp opened UDP ports: %s", udp)
 	}
 }
 
 // httpStatus sends an anonymous request from a host and returns the status, or 000 without a
 // response.
-func httpStatus(t *testing.T, s *server, url string) string {
+func httpStatus(t *testing.T, s *scenario.Server, url string) string {
 	t.Helper()
 	r, err := s.Exec(t.Context(), "", "curl", "-sk", "--max-time", "60", "-o", "/dev/null", "-w", "%{http_code}", url)
 	if err != nil {
@@ -68,13 +70,13 @@ func httpStatus(t *testing.T, s *server, url string) string {
 
 // Without credentials, clients can only read health checks and the CA.
 func TestAnonymousClientsAreRejected(t *testing.T) {
-	s := sharedServer(t)
-	client, err := boot(t.Context(), specNamed("client"), "")
+	s := scenario.SharedServer(t)
+	client, err := scenario.Boot(t.Context(), scenario.SpecNamed("client"), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := client.Stop(contextOf(t)); err != nil {
+		if err := client.Stop(scenario.ContextOf(t)); err != nil {
 			t.Error(err)
 		}
 	})
@@ -88,7 +90,7 @@ func TestAnonymousClientsAreRejected(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"/livez", "/readyz", "/ping", "/cacerts"} {
-		client.awaitOutput(t, "curl -sk -o /dev/null -w '%{http_code}' https://"+s.Address+":6443"+path, "200")
+		client.AwaitOutput(t, "curl -sk -o /dev/null -w '%{http_code}' https://"+s.Address+":6443"+path, "200")
 	}
 	for _, path := range []string{"/pods", "/metrics", "/exec/x/y/z", "/configz", "/logs/", "/debug/pprof/"} {
 		if got := httpStatus(t, client, "https://"+s.Address+":10250"+path); !slices.Contains(rejected, got) {
@@ -109,33 +111,33 @@ func TestAnonymousClientsAreRejected(t *testing.T) {
 }
 
 func TestRequestedServerNameDoesNotChangeCertificate(t *testing.T) {
-	s := sharedServer(t)
+	s := scenario.SharedServer(t)
 	certificate := func(name string) string {
-		return s.run(t, "openssl s_client -connect 127.0.0.1:6443 -servername "+name+" </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -ext subjectAltName")
+		return s.MustShell(t, "openssl s_client -connect 127.0.0.1:6443 -servername "+name+" </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -ext subjectAltName")
 	}
 	before := certificate("localhost")
 	if after := certificate("evil.example"); after != before || strings.Contains(after, "evil") {
 		t.Errorf("the certificate was %s and is %s", before, after)
 	}
-	s.run(t, "curl -sk -H 'Host: evil.example' https://127.0.0.1:6443/ping")
+	s.MustShell(t, "curl -sk -H 'Host: evil.example' https://127.0.0.1:6443/ping")
 	if after := certificate("localhost"); after != before {
 		t.Errorf("the certificate was %s and is %s", before, after)
 	}
 }
 
 func TestOnlyRootCanAccessKeysAndSockets(t *testing.T) {
-	s := sharedServer(t)
-	for _, line := range strings.Split(s.run(t, `grep -rlsE 'PRIVATE KEY|client-key-data' /etc/kelp /var/lib/kelp --include='*.key' --include='*.yaml' --include='*.kubeconfig' --include='*.pem' --include='*.crt' | xargs stat -c '%a %U:%G %n'`), "\n") {
+	s := scenario.SharedServer(t)
+	for _, line := range strings.Split(s.MustShell(t, `grep -rlsE 'PRIVATE KEY|client-key-data' /etc/kelp /var/lib/kelp --include='*.key' --include='*.yaml' --include='*.kubeconfig' --include='*.pem' --include='*.crt' | xargs stat -c '%a %U:%G %n'`), "\n") {
 		if !strings.HasPrefix(line, "600 root:root ") {
 			t.Errorf("other users can access a private key: %s", line)
 		}
 	}
-	for _, line := range strings.Split(s.run(t, `stat -c '%a %U %n' /var/lib/kelp/server/tls /var/lib/kelp/server/token`), "\n") {
+	for _, line := range strings.Split(s.MustShell(t, `stat -c '%a %U %n' /var/lib/kelp/server/tls /var/lib/kelp/server/token`), "\n") {
 		if !strings.HasPrefix(line, "700 root ") && !strings.HasPrefix(line, "600 root ") {
 			t.Errorf("other users can access %s", line)
 		}
 	}
-	sockets := strings.Fields(s.run(t, "find /run/kelp -type s"))
+	sockets := strings.Fields(s.MustShell(t, "find /run/kelp -type s"))
 	if len(sockets) < 3 {
 		t.Fatalf("want at least the sockets of the datastore, containerd and kelp status, got %v", sockets)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 const autoscaler = `
@@ -23,10 +24,10 @@ spec:
 `
 
 func TestMetricsAPI(t *testing.T) {
-	s := sharedServer(t)
-	s.awaitDeployments(t, "kube-system", 1, ready)
+	s := scenario.SharedServer(t)
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	for _, args := range []string{"top node --no-headers", "top pod -n kube-system --no-headers"} {
-		hosts.Eventually(t, podUp, "kubectl "+args, func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.PodUp, "kubectl "+args, func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, strings.Fields(args)...)
 			if err != nil {
 				return err
@@ -43,14 +44,14 @@ func TestMetricsAPI(t *testing.T) {
 		"explain pods.containers --api-version=metrics.k8s.io/v1beta1": "usage",
 		"get clusterrole view -o yaml":                                 "metrics.k8s.io",
 	} {
-		if out := s.kubectl(t, strings.Fields(args)...); !strings.Contains(out, want) {
+		if out := s.MustKubectl(t, strings.Fields(args)...); !strings.Contains(out, want) {
 			t.Errorf("kubectl %s did not print %s:\n%s", args, want, out)
 		}
 	}
 
-	s.apply(t, autoscaler)
-	defer s.kubectl(t, "-n", "kube-system", "delete", "hpa", "dns")
-	hosts.Eventually(t, podUp, "the HorizontalPodAutoscaler has metrics", func(ctx context.Context) error {
+	s.Apply(t, autoscaler)
+	defer s.MustKubectl(t, "-n", "kube-system", "delete", "hpa", "dns")
+	hosts.Eventually(t, scenario.PodUp, "the HorizontalPodAutoscaler has metrics", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "-n", "kube-system", "get", "hpa", "dns", "-o", "jsonpath={.status.conditions}")
 		if err == nil && !strings.Contains(out, "ValidMetricFound") {
 			err = fmt.Errorf("its conditions are %s", out)
@@ -62,7 +63,7 @@ func TestMetricsAPI(t *testing.T) {
 // everyServerHasMetrics reads the metrics of all nodes from each server.
 func (c *haCluster) everyServerHasMetrics(t *testing.T) {
 	for name, s := range c.servers {
-		hosts.Eventually(t, joined, "kubectl top on server "+name, func(ctx context.Context) error {
+		hosts.Eventually(t, scenario.Joined, "kubectl top on server "+name, func(ctx context.Context) error {
 			out, err := s.Kubectl(ctx, "top", "node", "--no-headers")
 			if err != nil {
 				return err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // dropIncoming makes a host drop new TCP connections from the address %s, except those through
@@ -30,7 +31,7 @@ spec:
   hostNetwork: true
   terminationGracePeriodSeconds: 1
   containers:
-  - {name: web, image: ` + webImage + `, imagePullPolicy: Never, args: [admit, validator.%[2]s.svc], readinessProbe: {tcpSocket: {port: 8443}, periodSeconds: 1}}
+  - {name: web, image: ` + scenario.WebImage + `, imagePullPolicy: Never, args: [admit, validator.%[2]s.svc], readinessProbe: {tcpSocket: {port: 8443}, periodSeconds: 1}}
 ---
 apiVersion: v1
 kind: Service
@@ -56,42 +57,42 @@ webhooks:
 `
 
 // checkTunnel checks that the API server reaches an agent that rejects incoming connections.
-func checkTunnel(t *testing.T, s, agent *server, namespace string) {
-	agent.run(t, fmt.Sprintf(dropIncoming, s.Address))
-	defer agent.run(t, "nft delete table inet oneway")
+func checkTunnel(t *testing.T, s, agent *scenario.Server, namespace string) {
+	agent.MustShell(t, fmt.Sprintf(dropIncoming, s.Address))
+	defer agent.MustShell(t, "nft delete table inet oneway")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	if conn, err := s.Dial(ctx, "tcp", agent.Address+":10250"); err == nil {
 		_ = conn.Close()
 		t.Fatal("the server can connect to the agent, so the test would prove nothing")
 	}
-	s.stopKelp(t) // closes existing connections
-	s.start(t)
-	s.awaitNode(t, "agent", joined)
+	s.MustStopKelp(t) // closes existing connections
+	s.MustStartKelp(t)
+	s.AwaitNode(t, "agent", scenario.Joined)
 
-	hosts.Eventually(t, joined, "kubectl logs works for a pod on the agent", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Joined, "kubectl logs works for a pod on the agent", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "-n", namespace, "logs", "on-agent")
 		if err == nil && !strings.Contains(out, "listening on port 8080") {
 			err = errors.New("the log is " + out)
 		}
 		return err
 	})
-	if out := s.kubectl(t, "-n", namespace, "exec", "on-agent", "--", "echo", "inside"); out != "inside" {
+	if out := s.MustKubectl(t, "-n", namespace, "exec", "on-agent", "--", "echo", "inside"); out != "inside" {
 		t.Errorf("exec printed %q", out)
 	}
-	lines := s.startKubectl(t, "-n", namespace, "port-forward", "pod/on-agent", "18081:8080")
-	awaitLine(t, lines, "Forwarding from 127.0.0.1:18081 -> 8080")
-	awaitPage(t, soon, s.Dial, "http://127.0.0.1:18081/")
-	if out := s.kubectl(t, "get", "--raw", "/api/v1/namespaces/"+namespace+"/services/on-agent:80/proxy/"); !strings.HasPrefix(out, "hello from on-agent") {
+	lines := s.StartKubectl(t, "-n", namespace, "port-forward", "pod/on-agent", "18081:8080")
+	scenario.AwaitLine(t, lines, "Forwarding from 127.0.0.1:18081 -> 8080")
+	scenario.AwaitPage(t, scenario.Soon, s.Dial, "http://127.0.0.1:18081/")
+	if out := s.MustKubectl(t, "get", "--raw", "/api/v1/namespaces/"+namespace+"/services/on-agent:80/proxy/"); !strings.HasPrefix(out, "hello from on-agent") {
 		t.Errorf("the Service proxy of the API server returned %q", out)
 	}
 
-	s.apply(t, fmt.Sprintf(webhookPod, "agent", namespace))
-	s.awaitPod(t, namespace, "app=validator", podUp)
-	s.awaitOutput(t, "kelp kubectl -n "+namespace+" logs validator | grep -c 'END CERTIFICATE'", "1")
-	certificate := s.kubectl(t, "-n", namespace, "logs", "validator")
-	s.apply(t, fmt.Sprintf(webhookConfiguration, namespace, base64.StdEncoding.EncodeToString([]byte(certificate+"\n"))))
-	hosts.Eventually(t, soon, "the webhook on the agent rejects an object", func(ctx context.Context) error {
+	s.Apply(t, fmt.Sprintf(webhookPod, "agent", namespace))
+	s.AwaitPod(t, namespace, "app=validator", scenario.PodUp)
+	s.AwaitOutput(t, "kelp kubectl -n "+namespace+" logs validator | grep -c 'END CERTIFICATE'", "1")
+	certificate := s.MustKubectl(t, "-n", namespace, "logs", "validator")
+	s.Apply(t, fmt.Sprintf(webhookConfiguration, namespace, base64.StdEncoding.EncodeToString([]byte(certificate+"\n"))))
+	hosts.Eventually(t, scenario.Soon, "the webhook on the agent rejects an object", func(ctx context.Context) error {
 		_, err := s.Kubectl(ctx, "-n", namespace, "create", "configmap", "bad", "--dry-run=server")
 		if err == nil {
 			return errors.New("the object was accepted")
@@ -101,11 +102,11 @@ func checkTunnel(t *testing.T, s, agent *server, namespace string) {
 		}
 		return nil
 	})
-	s.kubectl(t, "-n", namespace, "create", "configmap", "good")
-	s.kubectl(t, "delete", "validatingwebhookconfiguration", "validator")
+	s.MustKubectl(t, "-n", namespace, "create", "configmap", "good")
+	s.MustKubectl(t, "delete", "validatingwebhookconfiguration", "validator")
 
 	measured := time.Now()
-	hosts.Eventually(t, joined, "new metrics of the agent are available", func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Joined, "new metrics of the agent are available", func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "get", "nodemetrics.metrics.k8s.io", "agent", "-o", "jsonpath={.timestamp}")
 		if err != nil {
 			return err
@@ -115,8 +116,8 @@ func checkTunnel(t *testing.T, s, agent *server, namespace string) {
 		}
 		return nil
 	})
-	if out := s.kubectl(t, "top", "node", "agent"); !strings.Contains(out, "agent") {
+	if out := s.MustKubectl(t, "top", "node", "agent"); !strings.Contains(out, "agent") {
 		t.Errorf("kubectl top printed %q", out)
 	}
-	s.awaitDiagnosis(t, soon, "warning", "network: node agent is unreachable at "+agent.Address+":10250", "the API server reaches it through its tunnel", "behind a firewall on purpose")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "network: node agent is unreachable at "+agent.Address+":10250", "the API server reaches it through its tunnel", "behind a firewall on purpose")
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // exposedPod responds on a port of a load balancer, a node port and a host port.
@@ -19,7 +20,7 @@ metadata: {name: shop, labels: {app: shop}}
 spec:
   nodeName: two-agent
   terminationGracePeriodSeconds: 1
-  containers: [{name: web, image: ` + webImage + `, imagePullPolicy: Never, ports: [{containerPort: 8080, hostPort: 8091}]}]
+  containers: [{name: web, image: ` + scenario.WebImage + `, imagePullPolicy: Never, ports: [{containerPort: 8080, hostPort: 8091}]}]
 ---
 apiVersion: v1
 kind: Service
@@ -51,66 +52,66 @@ ip route add default via 172.29.8.1 metric 50`
 // Hosts with a second network: kelp refuses ranges that overlap it, waits for the configured interface,
 // keeps the address of a node, and serves on all addresses.
 func TestTwoNetworks(t *testing.T) {
-	needHosts(t, 2)
-	s := ownServer(t, specNamed("two-server"), "cluster-init: True\nflannel-iface: host0\nkube-proxy-arg: [metrics-bind-address=0.0.0.0]\n")
-	s.run(t, addVPN+"; ip route add 10.43.7.0/24 via 172.29.8.1")
-	s.checkError(t, "10.43.0.0/16 overlaps the route to 10.43.7.0/24 on vpn0", "server")
-	s.run(t, "ip route delete 10.43.7.0/24; ip address delete "+s.Address+"/24 dev host0; systemctl start --no-block kelp")
-	s.awaitDiagnosis(t, soon, "problem", "kelp is waiting for an address", "no interface host0 with an IPv4 address")
-	s.run(t, "ip address add "+s.Address+"/24 dev host0")
-	s.start(t)
-	s.awaitAddress(t, s)
+	scenario.NeedHosts(t, 2)
+	s := scenario.OwnServer(t, scenario.SpecNamed("two-server"), "cluster-init: True\nflannel-iface: host0\nkube-proxy-arg: [metrics-bind-address=0.0.0.0]\n")
+	s.MustShell(t, addVPN+"; ip route add 10.43.7.0/24 via 172.29.8.1")
+	s.CheckError(t, "10.43.0.0/16 overlaps the route to 10.43.7.0/24 on vpn0", "server")
+	s.MustShell(t, "ip route delete 10.43.7.0/24; ip address delete "+s.Address+"/24 dev host0; systemctl start --no-block kelp")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp is waiting for an address", "no interface host0 with an IPv4 address")
+	s.MustShell(t, "ip address add "+s.Address+"/24 dev host0")
+	s.MustStartKelp(t)
+	awaitAddress(t, s, s)
 
-	agent := ownHost(t, specNamed("two-agent"), "agent", agentConfig(s, s.agentToken(t)))
+	agent := scenario.OwnHost(t, scenario.SpecNamed("two-agent"), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
 	t.Run("the agent would lose a network", func(t *testing.T) {
-		agent.run(t, "ip route add 10.42.7.0/24 via "+hosts.Gateway)
-		defer agent.run(t, "ip route delete 10.42.7.0/24")
-		agent.checkError(t, "10.42.0.0/16 overlaps the route to 10.42.7.0/24", "agent")
+		agent.MustShell(t, "ip route add 10.42.7.0/24 via "+hosts.Gateway)
+		defer agent.MustShell(t, "ip route delete 10.42.7.0/24")
+		agent.CheckError(t, "10.42.0.0/16 overlaps the route to 10.42.7.0/24", "agent")
 	})
 	t.Run("the API server rejects the node", func(t *testing.T) {
-		s.apply(t, nodePolicy)
-		defer s.kubectlInput(t, nodePolicy, "delete", "-f", "-")
-		s.awaitOutput(t, `echo '{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}' | kelp kubectl create --dry-run=server -f - 2>&1 | grep -c ticket`, "1")
-		agent.run(t, "systemctl start --no-block kelp")
-		agent.awaitLog(t, ready, "nodes need a ticket")
-		agent.awaitDiagnosis(t, soon, "problem", "component kubelet", "register node two-agent", "nodes need a ticket")
+		s.Apply(t, nodePolicy)
+		defer s.MustKubectlInput(t, nodePolicy, "delete", "-f", "-")
+		s.AwaitOutput(t, `echo '{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}' | kelp kubectl create --dry-run=server -f - 2>&1 | grep -c ticket`, "1")
+		agent.MustShell(t, "systemctl start --no-block kelp")
+		agent.AwaitLog(t, scenario.Ready, "nodes need a ticket")
+		agent.AwaitDiagnosis(t, scenario.Soon, "problem", "component kubelet", "register node two-agent", "nodes need a ticket")
 	})
-	agent.start(t)
-	s.awaitNode(t, agent.Name, joined)
-	s.apply(t, exposedPod)
-	s.awaitPodNamed(t, "default", "shop", podUp)
+	agent.MustStartKelp(t)
+	s.AwaitNode(t, agent.Name, scenario.Joined)
+	s.Apply(t, exposedPod)
+	s.AwaitPodNamed(t, "default", "shop", scenario.PodUp)
 
 	awaitPorts := func(t *testing.T, address string) {
 		for _, port := range []int{8090, 30090, 8091} {
-			awaitPage(t, soon, s.Dial, fmt.Sprintf("http://%s:%d/", address, port))
+			scenario.AwaitPage(t, scenario.Soon, s.Dial, fmt.Sprintf("http://%s:%d/", address, port))
 		}
 	}
 	t.Run("second address", func(t *testing.T) {
-		s.run(t, "ip address add 10.99.0.1/24 dev host0")
-		agent.run(t, "ip address add 10.99.0.2/24 dev host0")
+		s.MustShell(t, "ip address add 10.99.0.1/24 dev host0")
+		agent.MustShell(t, "ip address add 10.99.0.2/24 dev host0")
 		awaitPorts(t, "10.99.0.2")
-		agent.run(t, "curl -sSf --max-time 20 http://10.99.0.1:10249/metrics >/dev/null")
+		agent.MustShell(t, "curl -sSf --max-time 20 http://10.99.0.1:10249/metrics >/dev/null")
 	})
 	t.Run("nft flush ruleset", func(t *testing.T) {
 		const tables = "nft list tables | grep -E 'kelp|flannel|cni_hostport|kube-proxy' | grep -v 'ip6 [kc]' | sort" // the cluster has only IPv4
-		before := agent.run(t, tables)
-		agent.run(t, "nft flush ruleset")
+		before := agent.MustShell(t, tables)
+		agent.MustShell(t, "nft flush ruleset")
 		awaitPorts(t, "10.99.0.2")
-		agent.awaitOutput(t, tables, before)
+		agent.AwaitOutput(t, tables, before)
 	})
 	t.Run("new default route and a restart", func(t *testing.T) {
-		agent.run(t, addVPN)
-		agent.stopKelp(t)
-		agent.start(t)
-		s.awaitAddress(t, agent)
+		agent.MustShell(t, addVPN)
+		agent.MustStopKelp(t)
+		agent.MustStartKelp(t)
+		awaitAddress(t, s, agent)
 		awaitPorts(t, agent.Address)
 	})
 }
 
 // awaitAddress waits until the node of a host has the host's first address.
-func (s *server) awaitAddress(t *testing.T, of *server) {
+func awaitAddress(t *testing.T, s, of *scenario.Server) {
 	t.Helper()
-	hosts.Eventually(t, soon, "the node has the address "+of.Address, func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.Soon, "the node has the address "+of.Address, func(ctx context.Context) error {
 		out, err := s.Kubectl(ctx, "get", "node", of.Name, "-o", `jsonpath={.status.addresses[?(@.type=="InternalIP")].address}`)
 		if err == nil && out != of.Address {
 			err = errors.New("it has " + out)

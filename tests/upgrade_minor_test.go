@@ -8,31 +8,33 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // checkOtherMinorReleases pretends that other releases wrote the data, as after the upgrade of a
 // package, or before the way back.
-func checkOtherMinorReleases(t *testing.T, s *server) {
-	minor := int(version.MustParse(moduleVersion("k8s.io/kubernetes")).Minor())
+func checkOtherMinorReleases(t *testing.T, s *scenario.Server) {
+	minor := int(version.MustParse(scenario.ModuleVersion("k8s.io/kubernetes")).Minor())
 	wroteWith := func(minor int) {
-		s.write(t, dataDir+"/version.json", fmt.Sprintf(`{"version":"v1.%[1]d.0+kelp1","kubernetes":"v1.%[1]d.0"}`, minor))
+		s.MustWriteFile(t, scenario.DataDir+"/version.json", fmt.Sprintf(`{"version":"v1.%[1]d.0+kelp1","kubernetes":"v1.%[1]d.0"}`, minor))
 	}
-	s.stopKelp(t)
+	s.MustStopKelp(t)
 	wroteWith(minor - 2)
-	s.checkError(t, "one minor release at a time", "server")
-	s.checkError(t, "one minor release at a time", "upgrade", "check-data")
+	s.CheckError(t, "one minor release at a time", "server")
+	s.CheckError(t, "one minor release at a time", "upgrade", "check-data")
 
 	wroteWith(minor - 1)
-	s.start(t)
-	s.kubectl(t, "create", "configmap", "after-the-upgrade")
-	s.stopKelp(t)
-	saved := s.run(t, fmt.Sprintf("grep -l v1.%d.0+kelp1 %s/server/snapshots/before-upgrade-*.json", minor-1, dataDir))
+	s.MustStartKelp(t)
+	s.MustKubectl(t, "create", "configmap", "after-the-upgrade")
+	s.MustStopKelp(t)
+	saved := s.MustShell(t, fmt.Sprintf("grep -l v1.%d.0+kelp1 %s/server/snapshots/before-upgrade-*.json", minor-1, scenario.DataDir))
 
 	wroteWith(minor + 1)
-	s.checkError(t, "written by the newer kelp", "server")
-	s.run(t, "kelp snapshot restore "+strings.TrimSuffix(saved, ".json"))
-	s.start(t)
-	if s.hasConfigMap(t, "after-the-upgrade") {
+	s.CheckError(t, "written by the newer kelp", "server")
+	s.MustShell(t, "kelp snapshot restore "+strings.TrimSuffix(saved, ".json"))
+	s.MustStartKelp(t)
+	if s.HasConfigMap(t, "after-the-upgrade") {
 		t.Error("the snapshot was saved after the new version had started")
 	}
 }

@@ -7,33 +7,35 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/kelp-project/kelp/tests/scenario"
 )
 
 // Three servers and an agent are upgraded one at a time, servers first, under constant writes. etcd
 // keeps its majority, and no acknowledged write is lost.
 func TestUpgradeThreeServers(t *testing.T) {
-	needHosts(t, 4)
-	one := bootUpgradable(t, "three-one", "server", "")
-	joins := serverConfig(one.server, one.serverToken(t))
-	two, three := bootUpgradable(t, "three-two", "server", joins), bootUpgradable(t, "three-three", "server", joins)
-	agent := bootUpgradable(t, "three-agent", "agent", agentConfig(one.server, one.agentToken(t)))
-	all := []upgradable{one, two, three, agent}
-	one.awaitVoters(t, 3*soon, 3, 0)
+	scenario.NeedHosts(t, 4)
+	one := scenario.BootUpgradable(t, "three-one", "server", "")
+	joins := scenario.ServerConfig(one.Server, one.ServerToken(t))
+	two, three := scenario.BootUpgradable(t, "three-two", "server", joins), scenario.BootUpgradable(t, "three-three", "server", joins)
+	agent := scenario.BootUpgradable(t, "three-agent", "agent", scenario.AgentConfig(one.Server, one.AgentToken(t)))
+	all := []scenario.Upgradable{one, two, three, agent}
+	one.AwaitVoters(t, 3*scenario.Soon, 3, 0)
 	for _, u := range all {
-		one.awaitNode(t, u.Name, joined)
+		one.AwaitNode(t, u.Name, scenario.Joined)
 	}
-	l := startLedger(t, one.clientThrough(t, agent.server))
-	l.awaitWrites(t, soon)
-	l.longestPause()
+	l := scenario.StartLedger(t, one.ClientThrough(t, agent.Server))
+	l.AwaitWrites(t, scenario.Soon)
+	l.LongestPause()
 
-	out, took := two.upgrade(t, "--cluster", "--cordon", "-o", "json", "/opt/kelp/next")
-	var r rollout
+	out, took := two.Upgrade(t, "--cluster", "--cordon", "-o", "json", "/opt/kelp/next")
+	var r scenario.Rollout
 	if err := json.Unmarshal([]byte(out.Stdout), &r); err != nil || out.Code != 0 || r.Status.Phase != "Done" {
 		t.Fatalf("kelp upgrade --cluster: %+v, %v", out, err)
 	}
-	t.Logf("the upgrade took %s, writes paused for up to %s\n%s", took.Round(100*time.Millisecond), l.longestPause().Round(10*time.Millisecond), out.Stderr)
+	t.Logf("the upgrade took %s, writes paused for up to %s\n%s", took.Round(100*time.Millisecond), l.LongestPause().Round(10*time.Millisecond), out.Stderr)
 	nodes := r.Status.Nodes
-	slices.SortFunc(nodes, func(a, b upgradedNode) int { return a.Started.Compare(b.Started) })
+	slices.SortFunc(nodes, func(a, b scenario.UpgradedNode) int { return a.Started.Compare(b.Started) })
 	if len(nodes) != 4 || nodes[3].Name != agent.Name {
 		t.Errorf("the agent was not upgraded last: %+v", nodes)
 	}
@@ -43,13 +45,13 @@ func TestUpgradeThreeServers(t *testing.T) {
 		}
 	}
 	for _, u := range all {
-		if got := u.version(t); got != nextVersion {
-			t.Errorf("%s runs kelp %s, want %s", u.Name, got, nextVersion)
+		if got := u.Version(t); got != scenario.NextVersion {
+			t.Errorf("%s runs kelp %s, want %s", u.Name, got, scenario.NextVersion)
 		}
 	}
-	one.awaitUncordoned(t)
-	one.awaitVoters(t, 2*soon, 3, 0)
-	l.awaitWrites(t, soon)
-	l.checkWrites(t, three.client(t))
-	t.Run("kelp doctor", func(t *testing.T) { checkDoctorOnServers(t, one.server, two.server, three.server, agent.server) })
+	one.AwaitUncordoned(t)
+	one.AwaitVoters(t, 2*scenario.Soon, 3, 0)
+	l.AwaitWrites(t, scenario.Soon)
+	l.CheckWrites(t, three.Client(t))
+	t.Run("kelp doctor", func(t *testing.T) { checkDoctorOnServers(t, one.Server, two.Server, three.Server, agent.Server) })
 }

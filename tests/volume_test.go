@@ -3,8 +3,6 @@
 package tests
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,46 +10,25 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/tests/hosts"
+	"github.com/kelp-project/kelp/tests/scenario"
 )
-
-const podWithVolume = `
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: {name: disk, namespace: keep}
-spec:
-  accessModes: [ReadWriteOnce]
-  resources: {requests: {storage: 10Mi}}
----
-apiVersion: v1
-kind: Pod
-metadata: {name: %[1]s, namespace: keep, labels: {app: %[1]s}}
-spec:
-  terminationGracePeriodSeconds: 1
-  containers:
-  - name: web
-    image: ` + webImage + `
-    imagePullPolicy: Never
-    volumeMounts: [{name: disk, mountPath: /data}]
-  volumes: [{name: disk, persistentVolumeClaim: {claimName: disk}}]
-`
 
 // A PersistentVolumeClaim without a StorageClass gets a volume, which keeps its data for the next
 // pod.
 func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
-	s := sharedServer(t)
-	s.namespace(t, "keep")
-	s.apply(t, fmt.Sprintf(podWithVolume, "first"))
-	s.awaitPod(t, "keep", "app=first", podUp)
-	s.kubectl(t, "-n", "keep", "exec", "first", "--", "sh", "-c", "echo precious >/data/file")
-	s.kubectl(t, "-n", "keep", "delete", "pod", "first")
+	s := scenario.SharedServer(t)
+	s.Namespace(t, "keep")
+	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "first"))
+	s.AwaitPod(t, "keep", "app=first", scenario.PodUp)
+	s.MustKubectl(t, "-n", "keep", "exec", "first", "--", "sh", "-c", "echo precious >/data/file")
+	s.MustKubectl(t, "-n", "keep", "delete", "pod", "first")
 
-	s.apply(t, fmt.Sprintf(podWithVolume, "second"))
-	s.awaitPod(t, "keep", "app=second", podUp)
-	if got := s.kubectl(t, "-n", "keep", "exec", "second", "--", "cat", "/data/file"); got != "precious" {
+	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "second"))
+	s.AwaitPod(t, "keep", "app=second", scenario.PodUp)
+	if got := s.MustKubectl(t, "-n", "keep", "exec", "second", "--", "cat", "/data/file"); got != "precious" {
 		t.Errorf("the second pod reads %q from the volume", got)
 	}
-	if got := s.run(t, "cat "+dataDir+"/storage/*/file"); got != "precious" {
+	if got := s.MustShell(t, "cat "+scenario.DataDir+"/storage/*/file"); got != "precious" {
 		t.Errorf("the volume in the data directory contains %q", got)
 	}
 	t.Run("missing directory", func(t *testing.T) { checkPodWaitsForVolume(t, s) })
@@ -59,102 +36,63 @@ func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
 
 // checkPodWaitsForVolume moves the directory of a volume away while no pod uses it. The next pod has an
 // fsGroup, and reads a file that only root could read.
-func checkPodWaitsForVolume(t *testing.T, s *server) {
-	s.kubectl(t, "-n", "keep", "delete", "pod", "second")
-	dir := s.run(t, "echo "+dataDir+"/storage/*_keep_disk")
-	s.run(t, "chmod 0600 "+dir+"/file && mv "+dir+" "+dataDir+"/storage/away")
+func checkPodWaitsForVolume(t *testing.T, s *scenario.Server) {
+	s.MustKubectl(t, "-n", "keep", "delete", "pod", "second")
+	dir := s.MustShell(t, "echo "+scenario.DataDir+"/storage/*_keep_disk")
+	s.MustShell(t, "chmod 0600 "+dir+"/file && mv "+dir+" "+scenario.DataDir+"/storage/away")
 	withGroup := func(name string) string {
-		return strings.Replace(fmt.Sprintf(podWithVolume, name), "  containers:", "  securityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 2000}\n  containers:", 1)
+		return strings.Replace(fmt.Sprintf(scenario.PodWithVolume, name), "  containers:", "  securityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 2000}\n  containers:", 1)
 	}
-	s.apply(t, withGroup("third"))
-	s.awaitEvent(t, "keep", "third", dir+" is missing")
-	s.awaitDiagnosis(t, soon, "problem", "volumes: the volume of PersistentVolumeClaim keep/disk is missing", dir)
-	s.run(t, "mv -T "+dataDir+"/storage/away "+dir)
-	s.awaitPod(t, "keep", "app=third", 2*podUp)
-	if got := s.kubectl(t, "-n", "keep", "exec", "third", "--", "cat", "/data/file"); got != "precious" {
+	s.Apply(t, withGroup("third"))
+	s.AwaitEvent(t, "keep", "third", dir+" is missing")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "volumes: the volume of PersistentVolumeClaim keep/disk is missing", dir)
+	s.MustShell(t, "mv -T "+scenario.DataDir+"/storage/away "+dir)
+	s.AwaitPod(t, "keep", "app=third", 2*scenario.PodUp)
+	if got := s.MustKubectl(t, "-n", "keep", "exec", "third", "--", "cat", "/data/file"); got != "precious" {
 		t.Errorf("the pod reads %q from the volume that is back", got)
 	}
 	// The group applies also while the last pod still has the volume mounted.
-	s.run(t, "chmod 0600 "+dir+"/file")
-	s.apply(t, withGroup("fourth"))
-	s.awaitPod(t, "keep", "app=fourth", podUp)
-	s.kubectl(t, "-n", "keep", "exec", "fourth", "--", "cat", "/data/file")
+	s.MustShell(t, "chmod 0600 "+dir+"/file")
+	s.Apply(t, withGroup("fourth"))
+	s.AwaitPod(t, "keep", "app=fourth", scenario.PodUp)
+	s.MustKubectl(t, "-n", "keep", "exec", "fourth", "--", "cat", "/data/file")
 }
-
-// podWithVolumeOnNode is a pod on one node that writes to a volume without root.
-const podWithVolumeOnNode = `
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: {name: disk-%[1]s, namespace: %[2]s}
-spec:
-  accessModes: [ReadWriteOnce]
-  resources: {requests: {storage: 10Mi}}
----
-apiVersion: v1
-kind: Pod
-metadata: {name: user-%[1]s, namespace: %[2]s, labels: {app: user-%[1]s}}
-spec:
-  nodeSelector: {kubernetes.io/hostname: %[1]s}
-  terminationGracePeriodSeconds: 1
-  securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true}
-  containers:
-  - name: web
-    image: ` + webImage + `
-    imagePullPolicy: Never
-    volumeMounts: [{name: disk, mountPath: /data}]
-  volumes: [{name: disk, persistentVolumeClaim: {claimName: disk-%[1]s}}]
-`
 
 // checkVolumeKeepsData writes to a volume from two pods, one after the other, on the same host. It
 // returns the name of the PersistentVolume and its directory.
-func checkVolumeKeepsData(t *testing.T, s, on *server, namespace string) (pv, dir string) {
+func checkVolumeKeepsData(t *testing.T, s, on *scenario.Server, namespace string) (pv, dir string) {
 	t.Helper()
 	user, claim := "user-"+on.Name, "disk-"+on.Name
 	for _, file := range []string{"first", "second"} {
-		s.apply(t, fmt.Sprintf(podWithVolumeOnNode, on.Name, namespace))
-		s.awaitPod(t, namespace, "app="+user, podUp)
-		s.kubectl(t, "-n", namespace, "exec", user, "--", "touch", "/data/"+file)
-		s.kubectl(t, "-n", namespace, "delete", "pod", user)
+		s.Apply(t, fmt.Sprintf(scenario.PodWithVolumeOnNode, on.Name, namespace))
+		s.AwaitPod(t, namespace, "app="+user, scenario.PodUp)
+		s.MustKubectl(t, "-n", namespace, "exec", user, "--", "touch", "/data/"+file)
+		s.MustKubectl(t, "-n", namespace, "delete", "pod", user)
 	}
-	pv = s.kubectl(t, "-n", namespace, "get", "pvc", claim, "-o", "jsonpath={.spec.volumeName}")
-	dir = dataDir + "/storage/" + pv + "_" + namespace + "_" + claim
-	if got := on.run(t, "ls "+dir); got != "first\nsecond" {
+	pv = s.MustKubectl(t, "-n", namespace, "get", "pvc", claim, "-o", "jsonpath={.spec.volumeName}")
+	dir = scenario.DataDir + "/storage/" + pv + "_" + namespace + "_" + claim
+	if got := on.MustShell(t, "ls "+dir); got != "first\nsecond" {
 		t.Errorf("after writes of two pods on %s, the volume contains %q", on.Name, got)
 	}
 	return pv, dir
 }
 
-// awaitVolumeRemoved waits until the PersistentVolume and its directory are deleted.
-func awaitVolumeRemoved(t *testing.T, s, on *server, pv, dir string) {
-	t.Helper()
-	hosts.Eventually(t, 2*soon, "the volume on "+on.Name+" is deleted", func(ctx context.Context) error {
-		if _, err := on.Run(ctx, "test", "!", "-e", dir); err != nil {
-			return errors.New("its directory exists")
-		}
-		out, err := s.Kubectl(ctx, "get", "pv", pv, "--ignore-not-found", "-o", "name")
-		if err == nil && out != "" {
-			err = errors.New("the PersistentVolume exists")
-		}
-		return err
-	})
-}
-
 // checkVolumesOnAgent deletes a volume on an agent. kelp does not delete a file system that is
 // mounted in it, and waits for an agent that is stopped.
-func checkVolumesOnAgent(t *testing.T, s, agent *server, namespace string) {
+func checkVolumesOnAgent(t *testing.T, s, agent *scenario.Server, namespace string) {
 	pv, dir := checkVolumeKeepsData(t, s, agent, namespace)
-	stray := dataDir + "/storage/pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db"
-	agent.run(t, "mkdir -m 0777 "+stray)
-	s.awaitDiagnosis(t, soon, "warning", "volumes: directory "+stray+" on node "+agent.Name+" has no PersistentVolume")
-	agent.run(t, "rmdir "+stray)
-	agent.run(t, "mkdir "+dir+"/mounted && mount -t tmpfs none "+dir+"/mounted && touch "+dir+"/mounted/file")
-	s.kubectl(t, "-n", namespace, "delete", "pvc", "disk-"+agent.Name)
-	s.awaitEvent(t, "default", pv, "busy")
-	agent.stopKelp(t)
-	s.awaitEvent(t, "default", pv, "unreachable")
-	agent.run(t, "test -e "+dir+"/mounted/file && umount "+dir+"/mounted")
-	agent.start(t)
-	awaitVolumeRemoved(t, s, agent, pv, dir)
+	stray := scenario.DataDir + "/storage/pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db"
+	agent.MustShell(t, "mkdir -m 0777 "+stray)
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "volumes: directory "+stray+" on node "+agent.Name+" has no PersistentVolume")
+	agent.MustShell(t, "rmdir "+stray)
+	agent.MustShell(t, "mkdir "+dir+"/mounted && mount -t tmpfs none "+dir+"/mounted && touch "+dir+"/mounted/file")
+	s.MustKubectl(t, "-n", namespace, "delete", "pvc", "disk-"+agent.Name)
+	s.AwaitEvent(t, "default", pv, "busy")
+	agent.MustStopKelp(t)
+	s.AwaitEvent(t, "default", pv, "unreachable")
+	agent.MustShell(t, "test -e "+dir+"/mounted/file && umount "+dir+"/mounted")
+	agent.MustStartKelp(t)
+	scenario.AwaitVolumeRemoved(t, s, agent, pv, dir)
 }
 
 // adminPermissions are permissions in kube-system that lead to those of an administrator: verb,
@@ -166,8 +104,8 @@ var adminPermissions = [][3]string{
 
 // checkNoPodIsAdmin checks the permissions of all pods: an attacker with root on an agent could use
 // their tokens.
-func checkNoPodIsAdmin(t *testing.T, s *server) {
-	client := s.client(t)
+func checkNoPodIsAdmin(t *testing.T, s *scenario.Server) {
+	client := s.Client(t)
 	pods, err := client.CoreV1().Pods("").List(t.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -199,10 +137,10 @@ func checkNoPodIsAdmin(t *testing.T, s *server) {
 // everyServerHasVolumes provisions volumes on all servers through one of them.
 func (c *haCluster) everyServerHasVolumes(t *testing.T) {
 	s := c.servers["one"]
-	namespace := s.namespace(t, "volumes")
+	namespace := s.Namespace(t, "volumes")
 	for name, on := range c.servers {
 		pv, dir := checkVolumeKeepsData(t, s, on, namespace)
-		s.kubectl(t, "-n", namespace, "delete", "pvc", "disk-"+name)
-		awaitVolumeRemoved(t, s, on, pv, dir)
+		s.MustKubectl(t, "-n", namespace, "delete", "pvc", "disk-"+name)
+		scenario.AwaitVolumeRemoved(t, s, on, pv, dir)
 	}
 }

@@ -1,6 +1,4 @@
-//go:build e2e
-
-package tests
+package scenario
 
 import (
 	"context"
@@ -19,16 +17,17 @@ import (
 	"github.com/kelp-project/kelp/tests/hosts"
 )
 
-// fileServer serves the output of make dist to the hosts. Below /damaged/ and /portal/ it serves
+// FileServer serves the output of make dist to the hosts. Below /damaged/ and /portal/ it serves
 // the same files with errors.
-type fileServer struct {
-	url, dir, version string
+type FileServer struct {
+	URL, dir, Version string
 
 	mu      sync.Mutex
 	fetched map[string][]string // paths by the address of the host
 }
 
-func (s *fileServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// ServeHTTP serves a file, and records the request.
+func (s *FileServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	from, _, _ := net.SplitHostPort(r.RemoteAddr)
 	s.fetched[from] = append(s.fetched[from], r.URL.Path)
@@ -36,20 +35,20 @@ func (s *fileServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	dir, name := filepath.Split(r.URL.Path)
 	switch {
 	case dir == "/channels/" && name == "stable":
-		fmt.Fprintln(w, s.version)
+		fmt.Fprintln(w, s.Version)
 	case dir == "/damaged/" && strings.HasSuffix(name, ".sha256"):
 		fmt.Fprintln(w, strings.Repeat("0123456789abcdef", 4))
 	case dir == "/portal/":
 		fmt.Fprintln(w, "<html>log in first</html>")
-	case dir == "/", dir == "/"+s.version+"/", dir == "/damaged/":
+	case dir == "/", dir == "/"+s.Version+"/", dir == "/damaged/":
 		http.ServeFile(w, r, filepath.Join(s.dir, name))
 	default:
 		http.NotFound(w, r)
 	}
 }
 
-// programDownloads returns how often a host has downloaded the kelp program.
-func (s *fileServer) programDownloads(h *server) (n int) {
+// ProgramDownloads returns how often a host has downloaded the kelp program.
+func (s *FileServer) ProgramDownloads(h *Server) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, path := range s.fetched[h.Address] {
@@ -60,8 +59,8 @@ func (s *fileServer) programDownloads(h *server) (n int) {
 	return n
 }
 
-// downloads returns how many files a host has downloaded.
-func (s *fileServer) downloads(h *server) int {
+// Downloads returns how many files a host has downloaded.
+func (s *FileServer) Downloads(h *Server) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.fetched[h.Address])
@@ -70,13 +69,13 @@ func (s *fileServer) downloads(h *server) int {
 // dist is the file server of all tests, because make dist takes long.
 var dist struct {
 	once  sync.Once
-	files *fileServer
+	files *FileServer
 	stop  func()
 	err   error
 }
 
-// startFileServer returns the file server. The first call runs make dist.
-func startFileServer(t *testing.T) *fileServer {
+// StartFileServer returns the file server. The first call runs make dist.
+func StartFileServer(t *testing.T) *FileServer {
 	t.Helper()
 	dist.once.Do(func() {
 		started := time.Now()
@@ -89,14 +88,14 @@ func startFileServer(t *testing.T) *fileServer {
 	return dist.files
 }
 
-func newFileServer(ctx context.Context) (*fileServer, error) {
-	s := &fileServer{dir: filepath.Join(env.lab.Dir, "dist"), fetched: map[string][]string{}}
-	listener, err := env.lab.Listen(ctx, "tcp", hosts.Gateway+":0")
+func newFileServer(ctx context.Context) (*FileServer, error) {
+	s := &FileServer{dir: filepath.Join(Env.Lab.Dir, "dist"), fetched: map[string][]string{}}
+	listener, err := Env.Lab.Listen(ctx, "tcp", hosts.Gateway+":0")
 	if err != nil {
 		return nil, err
 	}
-	s.url = "http://" + listener.Addr().String()
-	key := filepath.Join(env.lab.Dir, "key.pem")
+	s.URL = "http://" + listener.Addr().String()
+	key := filepath.Join(Env.Lab.Dir, "key.pem")
 	for _, args := range [][]string{
 		{"openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key},
 		{"make", "--no-print-directory", "dist"},
@@ -104,7 +103,7 @@ func newFileServer(ctx context.Context) (*fileServer, error) {
 	} {
 		command := exec.CommandContext(ctx, args[0], args[1:]...)
 		command.Dir = ".."
-		command.Env = append(os.Environ(), "ARCHS="+runtime.GOARCH, "DIST="+s.dir, "DIST_URL="+s.url, "SIGNING_KEY="+key, "LEVEL=1")
+		command.Env = append(os.Environ(), "ARCHS="+runtime.GOARCH, "DIST="+s.dir, "DIST_URL="+s.URL, "SIGNING_KEY="+key, "LEVEL=1")
 		if out, err := command.CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
 		}
@@ -113,7 +112,7 @@ func newFileServer(ctx context.Context) (*fileServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.version = strings.TrimSpace(string(version))
+	s.Version = strings.TrimSpace(string(version))
 	server := &http.Server{Handler: s, ReadHeaderTimeout: time.Minute}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()

@@ -1,6 +1,4 @@
-//go:build e2e
-
-package tests
+package scenario
 
 import (
 	"context"
@@ -15,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/tests/hosts"
 )
@@ -24,9 +21,9 @@ import (
 // write costs CPU time on all servers. TestKillLosesNoAcknowledgedWrite writes without pauses.
 const ledgerInterval = 200 * time.Millisecond
 
-// ledger writes ConfigMaps continuously, each twice, and records which writes the API server has
+// Ledger writes ConfigMaps continuously, each twice, and records which writes the API server has
 // acknowledged. It retries while the API is unavailable.
-type ledger struct {
+type Ledger struct {
 	client kubernetes.Interface
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -37,26 +34,28 @@ type ledger struct {
 	gap   time.Duration     // longest time between two of them
 }
 
-func startLedger(t *testing.T, client kubernetes.Interface) *ledger {
+// StartLedger starts a ledger, which writes until the end of the test.
+func StartLedger(t *testing.T, client kubernetes.Interface) *Ledger {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	l := &ledger{client: client, cancel: cancel, acked: map[string]string{}, last: time.Now()}
+	l := &Ledger{client: client, cancel: cancel, acked: map[string]string{}, last: time.Now()}
 	l.done.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
 			l.write(ctx, fmt.Sprintf("entry-%06d", i))
 		}
 	})
-	t.Cleanup(l.stop)
+	t.Cleanup(l.Stop)
 	return l
 }
 
-func (l *ledger) stop() {
+// Stop ends the writes.
+func (l *Ledger) Stop() {
 	l.cancel()
 	l.done.Wait()
 }
 
 // write writes an entry and retries until it is acknowledged or ctx is done.
-func (l *ledger) write(ctx context.Context, name string) {
+func (l *Ledger) write(ctx context.Context, name string) {
 	made := false
 	pace := time.NewTicker(ledgerInterval)
 	defer pace.Stop()
@@ -80,7 +79,7 @@ func (l *ledger) write(ctx context.Context, name string) {
 	}
 }
 
-func (l *ledger) record(name, version string) {
+func (l *Ledger) record(name, version string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.acked[name] = version
@@ -88,8 +87,8 @@ func (l *ledger) record(name, version string) {
 	l.last = time.Now()
 }
 
-// longestPause returns the longest time between two writes since the last call.
-func (l *ledger) longestPause() time.Duration {
+// LongestPause returns the longest time between two writes since the last call.
+func (l *Ledger) LongestPause() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	gap := max(l.gap, time.Since(l.last))
@@ -97,8 +96,8 @@ func (l *ledger) longestPause() time.Duration {
 	return gap
 }
 
-// awaitWrites waits until a write that started after this call is acknowledged.
-func (l *ledger) awaitWrites(t *testing.T, limit time.Duration) {
+// AwaitWrites waits until a write that started after this call is acknowledged.
+func (l *Ledger) AwaitWrites(t *testing.T, limit time.Duration) {
 	t.Helper()
 	l.mu.Lock()
 	before := len(l.acked)
@@ -113,14 +112,14 @@ func (l *ledger) awaitWrites(t *testing.T, limit time.Duration) {
 	})
 }
 
-// checkWrites fails the test if an acknowledged write is lost, or was replaced by an older one.
-func (l *ledger) checkWrites(t *testing.T, client kubernetes.Interface) {
+// CheckWrites fails the test if an acknowledged write is lost, or was replaced by an older one.
+func (l *Ledger) CheckWrites(t *testing.T, client kubernetes.Interface) {
 	t.Helper()
 	l.mu.Lock()
 	acked := maps.Clone(l.acked)
 	l.mu.Unlock()
 	var list *corev1.ConfigMapList
-	hosts.Eventually(t, soon, "list ConfigMaps", func(ctx context.Context) (err error) {
+	hosts.Eventually(t, Soon, "list ConfigMaps", func(ctx context.Context) (err error) {
 		list, err = client.CoreV1().ConfigMaps("default").List(ctx, metav1.ListOptions{})
 		return err
 	})
@@ -139,16 +138,4 @@ func (l *ledger) checkWrites(t *testing.T, client kubernetes.Interface) {
 	if lost > 0 {
 		t.Fatalf("%d of %d acknowledged writes are lost", lost, len(acked))
 	}
-}
-
-// clientThrough returns a client that connects through the load balancer of an agent.
-func (s *server) clientThrough(t *testing.T, agent *server) kubernetes.Interface {
-	t.Helper()
-	cfg := rest.CopyConfig(s.restConfig(t))
-	cfg.Host, cfg.Dial = "https://127.0.0.1:6444", agent.Dial
-	client, err := kubernetes.NewForConfig(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return client
 }

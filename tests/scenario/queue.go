@@ -1,14 +1,8 @@
-//go:build e2e
-
-package tests
+package scenario
 
 import (
 	"cmp"
-	"fmt"
-	"io"
-	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -29,22 +23,12 @@ func newQueue(hosts int) *queue {
 	return q
 }
 
-// Ten hosts keep two processors busy. With more, tests would time out. A test counts as at least two
-// hosts: while it starts a server, it needs a processor for itself.
+// Ten hosts keep two processors busy. With more, tests would time out. A test counts as at least
+// two hosts: while it starts a server, it needs a processor for itself.
 var (
 	ownHosts   = newQueue(10)
-	sharedHost = newQueue(1) // see sharedServer
+	sharedHost = newQueue(1) // see SharedServer
 )
-
-// needHosts is for tests that boot this many hosts. It must be the first call of a test, instead of
-// t.Parallel.
-func needHosts(t *testing.T, hosts int) {
-	t.Helper()
-	if !slices.Contains(mainScenarios, t.Name()) {
-		fullOnly(t)
-	}
-	ownHosts.join(t, max(hosts, 2))
-}
 
 // next returns the largest waiting test that fits.
 func (q *queue) next() *int {
@@ -81,32 +65,4 @@ func (q *queue) join(t *testing.T, hosts int) {
 		q.mu.Unlock()
 		q.changed.Broadcast()
 	})
-}
-
-// timings are the durations of tests, without their time in the queue.
-type timings struct {
-	mu   sync.Mutex
-	took map[string]time.Duration
-}
-
-var durations = timings{took: map[string]time.Duration{}}
-
-func (d *timings) add(name string, took time.Duration) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.took[name] = took
-}
-
-// print prints the duration of each test, the slowest first.
-func (d *timings) print(w io.Writer) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(d.took) == 0 {
-		return
-	}
-	names := slices.SortedFunc(maps.Keys(d.took), func(a, b string) int { return cmp.Compare(d.took[b], d.took[a]) })
-	fmt.Fprintln(w, "durations:")
-	for _, name := range names {
-		fmt.Fprintf(w, "%8s %s\n", d.took[name].Round(time.Second), strings.TrimPrefix(name, "Test"))
-	}
 }

@@ -1,6 +1,4 @@
-//go:build e2e
-
-package tests
+package scenario
 
 import (
 	"context"
@@ -18,9 +16,9 @@ import (
 )
 
 // dnsNodes returns the nodes on which a ready pod of CoreDNS runs.
-func (s *server) dnsNodes(ctx context.Context, t *testing.T) ([]string, error) {
+func (s *Server) dnsNodes(ctx context.Context, t *testing.T) ([]string, error) {
 	t.Helper()
-	pods, err := s.client(t).CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
+	pods, err := s.Client(t).CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
 	if err != nil {
 		return nil, err
 	}
@@ -37,8 +35,8 @@ func (s *server) dnsNodes(ctx context.Context, t *testing.T) ([]string, error) {
 	return nodes, nil
 }
 
-// awaitDNSOnTwoNodes waits until CoreDNS runs on two nodes, and not on a lost one.
-func (s *server) awaitDNSOnTwoNodes(t *testing.T, limit time.Duration, lost string) {
+// AwaitDNSOnTwoNodes waits until CoreDNS runs on two nodes, and not on a lost one.
+func (s *Server) AwaitDNSOnTwoNodes(t *testing.T, limit time.Duration, lost string) {
 	t.Helper()
 	hosts.Eventually(t, limit, "CoreDNS runs on two nodes", func(ctx context.Context) error {
 		nodes, err := s.dnsNodes(ctx, t)
@@ -49,8 +47,8 @@ func (s *server) awaitDNSOnTwoNodes(t *testing.T, limit time.Duration, lost stri
 	})
 }
 
-// awaitName waits until the cluster DNS resolves a name to an address, or to any if it is empty.
-func (s *server) awaitName(t *testing.T, limit time.Duration, name, address string) {
+// AwaitName waits until the cluster DNS resolves a name to an address, or to any if it is empty.
+func (s *Server) AwaitName(t *testing.T, limit time.Duration, name, address string) {
 	t.Helper()
 	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return s.Dial(ctx, "tcp", "10.43.0.10:53")
