@@ -75,5 +75,6 @@ func apiClient(cfg config.Config) (kubernetes.Interface, error) {
 		return nil, err
 	}
 	rest.Timeout = requestTimeout
-	return kubernetes.NewForConfig(rest)
+	clients, err := kubeclient.For(rest)
+	return clients.Kube, err
 }

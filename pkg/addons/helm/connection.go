@@ -2,7 +2,6 @@ package helm
 
 import (
 	"context"
-	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,19 +25,12 @@ type connection struct {
 }
 
 func connect(kubeconfig string, servers func(context.Context, kubernetes.Interface) ([]string, error)) (*connection, error) {
-	config, err := kubeclient.Config(kubeconfig)
+	all, err := kubeclient.Connect(kubeconfig, fieldManager)
 	if err != nil {
 		return nil, err
 	}
-	config.UserAgent = fieldManager
-	c := &connection{}
-	if c.kube, c.dynamic, err = kubeclient.Both(config); err != nil {
-		return nil, err
-	}
-	if c.metadata, err = metadata.NewForConfig(config); err != nil {
-		return nil, fmt.Errorf("create metadata client: %w", err)
-	}
-	c.servers, err = nodeclient.New(config, func(ctx context.Context) ([]string, error) { return servers(ctx, c.kube) })
+	c := &connection{kube: all.Kube, dynamic: all.Dynamic, metadata: all.Metadata}
+	c.servers, err = nodeclient.New(all.Config, func(ctx context.Context) ([]string, error) { return servers(ctx, c.kube) })
 	return c, err
 }
 

@@ -3,7 +3,6 @@ package localstorage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,18 +49,14 @@ func (p *Provisioner) Ready(context.Context) error {
 
 // Run provisions and deletes volumes until ctx is done. It can be called again.
 func (p *Provisioner) Run(ctx context.Context) error {
-	config, err := kubeclient.Config(p.opts.Kubeconfig)
+	clients, err := kubeclient.Connect(p.opts.Kubeconfig, "kelp-local-storage")
 	if err != nil {
 		return err
 	}
-	config.UserAgent = "kelp-local-storage"
-	client, err := kubernetes.NewForConfig(config)
-	if err != nil {
-		return fmt.Errorf("create client: %w", err)
-	}
+	client := clients.Kube
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(kubeclient.WithoutManagedFields))
 	claims, volumes, classes := factory.Core().V1().PersistentVolumeClaims(), factory.Core().V1().PersistentVolumes(), factory.Storage().V1().StorageClasses()
-	nodeAPI, err := nodeclient.New(config, func(ctx context.Context) ([]string, error) { return p.opts.Servers(ctx, client) })
+	nodeAPI, err := nodeclient.New(clients.Config, func(ctx context.Context) ([]string, error) { return p.opts.Servers(ctx, client) })
 	if err != nil {
 		return err
 	}

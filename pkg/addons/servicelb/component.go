@@ -74,15 +74,12 @@ func (c *Controller) Ready(context.Context) error {
 
 // Run updates the status of Services until ctx is done.
 func (c *Controller) Run(ctx context.Context) error {
-	rest, err := kubeclient.Config(c.opts.Kubeconfig)
+	clients, err := kubeclient.Connect(c.opts.Kubeconfig, "kelp-servicelb")
 	if err != nil {
 		return err
 	}
-	rest.UserAgent = "kelp-servicelb"
-	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
-		return fmt.Errorf("create client: %w", err)
-	}
-	nodeAPI, err := nodeclient.New(rest, func(ctx context.Context) ([]string, error) { return c.opts.Servers(ctx, c.client) })
+	c.client = clients.Kube
+	nodeAPI, err := nodeclient.New(clients.Config, func(ctx context.Context) ([]string, error) { return c.opts.Servers(ctx, c.client) })
 	if err != nil {
 		return err
 	}

@@ -44,15 +44,15 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 		return nil, err
 	}
 	rest.UserAgent, rest.Timeout = "kelp-volumes", 30*time.Second
-	kube, err := kubernetes.NewForConfig(rest)
-	if err != nil {
-		return nil, fmt.Errorf("create client: %w", err)
-	}
-	nodes, err := nodeclient.New(rest, func(ctx context.Context) ([]string, error) { return registry.RunningAPIServers(ctx, kube) })
+	clients, err := kubeclient.For(rest)
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{Client: NewClient(documents), kube: kube, send: nodes.Do, patience: 30 * time.Second, pause: 2 * time.Second}, nil
+	nodes, err := nodeclient.New(rest, func(ctx context.Context) ([]string, error) { return registry.RunningAPIServers(ctx, clients.Kube) })
+	if err != nil {
+		return nil, err
+	}
+	return &Cluster{Client: NewClient(documents), kube: clients.Kube, send: nodes.Do, patience: 30 * time.Second, pause: 2 * time.Second}, nil
 }
 
 // Open returns the Cluster for a command on a server. The caller must close it.

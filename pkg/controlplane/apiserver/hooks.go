@@ -14,6 +14,7 @@ import (
 	rbacrest "k8s.io/kubernetes/pkg/registry/rbac/rest"
 	schedulingrest "k8s.io/kubernetes/pkg/registry/scheduling/rest"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -52,11 +53,11 @@ func addFastHooks(server *genericapiserver.GenericAPIServer, rolesWritten func()
 
 func hook(ensure func(context.Context, kubernetes.Interface) error) genericapiserver.PostStartHookFunc {
 	return func(hook genericapiserver.PostStartHookContext) error {
-		client, err := kubernetes.NewForConfig(hook.LoopbackClientConfig)
+		clients, err := kubeclient.For(hook.LoopbackClientConfig)
 		if err != nil {
-			return fmt.Errorf("create API client: %w", err)
+			return err
 		}
-		return poll.Until(hook, hookTimeout, func(ctx context.Context) error { return ensure(ctx, client) })
+		return poll.Until(hook, hookTimeout, func(ctx context.Context) error { return ensure(ctx, clients.Kube) })
 	}
 }
 

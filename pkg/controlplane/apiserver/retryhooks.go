@@ -3,7 +3,6 @@ package apiserver
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 	"sync"
 	"time"
@@ -11,9 +10,9 @@ import (
 	"github.com/containerd/log"
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/client-go/informers"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/kubernetes/pkg/registry/core/service/ipallocator/controller"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -71,11 +70,11 @@ func retried(ctx context.Context, name string, hook, again genericapiserver.Post
 // addresses, which background tracks; the check of node ports is still running.
 func checkAddresses(factory informers.SharedInformerFactory, background *sync.WaitGroup) genericapiserver.PostStartHookFunc {
 	return func(server genericapiserver.PostStartHookContext) error {
-		client, err := kubernetes.NewForConfig(server.LoopbackClientConfig)
+		clients, err := kubeclient.For(server.LoopbackClientConfig)
 		if err != nil {
-			return fmt.Errorf("create API client: %w", err)
+			return err
 		}
-		repair := controller.NewRepairIPAddress(addressesInterval, client, factory.Core().V1().Services(),
+		repair := controller.NewRepairIPAddress(addressesInterval, clients.Kube, factory.Core().V1().Services(),
 			factory.Networking().V1().ServiceCIDRs(), factory.Networking().V1().IPAddresses())
 		checked, ended, stop := make(chan struct{}), make(chan struct{}), make(chan struct{})
 		context.AfterFunc(server, func() { close(stop) })

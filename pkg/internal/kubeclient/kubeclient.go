@@ -1,4 +1,4 @@
-// Package kubeclient creates Kubernetes clients from kubeconfigs.
+// Package kubeclient creates the API clients of kelp's own components.
 package kubeclient
 
 import (
@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -33,12 +34,43 @@ func New(kubeconfig string) (kubernetes.Interface, error) {
 	return kubernetes.NewForConfig(config)
 }
 
+// Set contains the clients for one configuration.
+type Set struct {
+	Config   *rest.Config
+	Kube     kubernetes.Interface // for the built-in resources
+	Dynamic  dynamic.Interface    // for all others
+	Metadata metadata.Interface
+}
+
+// Connect returns the clients of a component. The API server logs the user agent, and names the
+// manager of fields after it.
+func Connect(kubeconfig, userAgent string) (Set, error) {
+	config, err := Config(kubeconfig)
+	if err != nil {
+		return Set{}, err
+	}
+	config.UserAgent = userAgent
+	return For(config)
+}
+
+// For returns the clients for a configuration that the caller has changed, or got from upstream.
+func For(config *rest.Config) (Set, error) {
+	s := Set{Config: config}
+	var err error
+	if s.Kube, err = kubernetes.NewForConfig(config); err == nil {
+		s.Dynamic, err = dynamic.NewForConfig(config)
+	}
+	if err == nil {
+		s.Metadata, err = metadata.NewForConfig(config)
+	}
+	if err != nil {
+		return Set{}, fmt.Errorf("create API client: %w", err)
+	}
+	return s, nil
+}
+
 // Both returns a client for the built-in resources, and one for all others.
 func Both(config *rest.Config) (kubernetes.Interface, dynamic.Interface, error) {
-	kube, err := kubernetes.NewForConfig(config)
-	if err != nil {
-		return nil, nil, fmt.Errorf("create client: %w", err)
-	}
-	others, err := dynamic.NewForConfig(config)
-	return kube, others, err
+	s, err := For(config)
+	return s.Kube, s.Dynamic, err
 }

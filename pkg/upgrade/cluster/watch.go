@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/containerd/log"
@@ -35,17 +34,9 @@ type clients struct {
 	metadata metadata.Interface
 }
 
-func connect(kubeconfig string) (c clients, err error) {
-	rest, err := kubeclient.Config(kubeconfig)
-	if err != nil {
-		return c, err
-	}
-	rest.UserAgent = "kelp-upgrades"
-	if c.metadata, err = metadata.NewForConfig(rest); err != nil {
-		return c, fmt.Errorf("create client: %w", err)
-	}
-	c.kube, c.dynamic, err = kubeclient.Both(rest)
-	return c, err
+func connect(kubeconfig string) (clients, error) {
+	all, err := kubeclient.Connect(kubeconfig, "kelp-upgrades")
+	return clients{dynamic: all.Dynamic, kube: all.Kube, metadata: all.Metadata}, err
 }
 
 // watchUpgrades calls act with all Upgrades until ctx ends: when one changes for which concerns

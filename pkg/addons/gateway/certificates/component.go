@@ -80,17 +80,11 @@ func (c *Controller) Message() string {
 
 // Run provides certificates until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
-	rest, err := kubeclient.Config(c.kubeconfig)
+	clients, err := kubeclient.Connect(c.kubeconfig, "kelp-gateway-certificates")
 	if err != nil {
 		return err
 	}
-	rest.UserAgent = "kelp-gateway-certificates"
-	if c.client, err = kubernetes.NewForConfig(rest); err != nil {
-		return fmt.Errorf("create client: %w", err)
-	}
-	if c.objects, err = metadata.NewForConfig(rest); err != nil {
-		return fmt.Errorf("create metadata client: %w", err)
-	}
+	c.client, c.objects = clients.Kube, clients.Metadata
 	return c.run(ctx)
 }
 

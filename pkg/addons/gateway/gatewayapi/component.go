@@ -70,21 +70,15 @@ type clients struct {
 }
 
 func connect(kubeconfig string) (clients, error) {
-	config, err := kubeclient.Config(kubeconfig)
+	all, err := kubeclient.Connect(kubeconfig, fieldManager)
 	if err != nil {
 		return clients{}, err
 	}
-	config.UserAgent = fieldManager
-	var c clients
-	var problems [4]error
-	c.dynamic, problems[3] = dynamic.NewForConfig(config)
-	c.kube, problems[0] = kubernetes.NewForConfig(config)
-	c.gateway, problems[1] = versioned.NewForConfig(config)
-	c.metadata, problems[2] = metadata.NewForConfig(config)
-	if err := errors.Join(problems[:]...); err != nil {
-		return clients{}, fmt.Errorf("create clients: %w", err)
+	gateway, err := versioned.NewForConfig(all.Config)
+	if err != nil {
+		return clients{}, fmt.Errorf("create client of the Gateway API: %w", err)
 	}
-	return c, nil
+	return clients{kube: all.Kube, gateway: gateway, metadata: all.Metadata, dynamic: all.Dynamic}, nil
 }
 
 // Run installs the Gateway API, and publishes documents until ctx is done. It can be called again.

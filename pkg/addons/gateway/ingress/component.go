@@ -3,13 +3,8 @@ package ingress
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
-
-	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/metadata"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
@@ -43,27 +38,8 @@ func (c *Controller) Ready(context.Context) error {
 	return errors.New("ingresses have not been listed yet")
 }
 
-// clients are the clients of the API server.
-type clients struct {
-	kube     kubernetes.Interface
-	metadata metadata.Interface
-	dynamic  dynamic.Interface
-}
-
-func (c *Controller) connect() (all clients, err error) {
-	config, err := kubeclient.Config(c.opts.Kubeconfig)
-	if err != nil {
-		return all, err
-	}
-	config.UserAgent = "kelp-ingress"
-	var problems [3]error
-	all.kube, problems[0] = kubernetes.NewForConfig(config)
-	all.metadata, problems[1] = metadata.NewForConfig(config)
-	all.dynamic, problems[2] = dynamic.NewForConfig(config)
-	if err := errors.Join(problems[:]...); err != nil {
-		return all, fmt.Errorf("create clients: %w", err)
-	}
-	return all, nil
+func (c *Controller) connect() (kubeclient.Set, error) {
+	return kubeclient.Connect(c.opts.Kubeconfig, "kelp-ingress")
 }
 
 // Run publishes documents until ctx is done. It can be called again.
@@ -72,7 +48,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := traefik.Install(ctx, all.dynamic); err != nil {
+	if err := traefik.Install(ctx, all.Dynamic); err != nil {
 		return err
 	}
 	r, stop, err := watch(ctx, all)

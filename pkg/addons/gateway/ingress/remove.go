@@ -21,7 +21,7 @@ func (c *Controller) Remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	client := all.kube
+	client := all.Kube
 	secrets := client.CoreV1().Secrets(routing.Namespace)
 	list, err := secrets.List(ctx, metav1.ListOptions{LabelSelector: routing.SourceLabel + "=" + names.Ingress})
 	if err != nil {

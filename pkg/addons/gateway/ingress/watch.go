@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
@@ -40,19 +41,18 @@ const (
 )
 
 // watch lists all objects, and returns a reconciler whose queue gets the keys of those that change.
-func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err error) {
-	client, metadataClient := all.kube, all.metadata
+func watch(ctx context.Context, all kubeclient.Set) (r *reconciler, stop func(), err error) {
 	index := cache.Indexers{byReference: func(o any) ([]string, error) { return references(sourceOf(o).Ingress), nil }}
-	routes, err := traefik.NewCache(all.dynamic, traefik.IngressRouteKind, index)
+	routes, err := traefik.NewCache(all.Dynamic, traefik.IngressRouteKind, index)
 	if err != nil {
 		return nil, nil, err
 	}
-	middlewares, err := traefik.NewCache(all.dynamic, traefik.MiddlewareKind, nil)
+	middlewares, err := traefik.NewCache(all.Dynamic, traefik.MiddlewareKind, nil)
 	if err != nil {
 		return nil, nil, err
 	}
-	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
-	others := metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(trim))
+	factory := informers.NewSharedInformerFactoryWithOptions(all.Kube, 0, informers.WithTransform(trim))
+	others := metadatainformer.NewSharedInformerFactoryWithOptions(all.Metadata, 0, metadatainformer.WithTransform(trim))
 	ingresses, services, classes := factory.Networking().V1().Ingresses().Informer(), factory.Core().V1().Services(), factory.Networking().V1().IngressClasses()
 	shared := cache.Indexers{byShared: func(o any) ([]string, error) { return sharedKeys(sourceOf(o).Ingress), nil }}
 	if err := errors.Join(ingresses.AddIndexers(index), ingresses.AddIndexers(shared)); err != nil {
@@ -65,7 +65,7 @@ func watch(ctx context.Context, all clients) (r *reconciler, stop func(), err er
 		})
 	})
 	r = &reconciler{
-		client: client, services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
+		client: all.Kube, services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
 		queue:       workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),
 		sources:     map[string]store{ingressKind: ingresses.GetIndexer(), traefik.IngressRouteKind: routes},
 		middlewares: middlewares, problems: map[string]problem{},

@@ -61,14 +61,11 @@ func connect(kubeconfig, namespace string) (*cluster, error) {
 		return nil, fmt.Errorf("configure Helm: unexpected type of client %T", cfg.KubeClient)
 	}
 	cfg.KubeClient, cfg.Releases.MaxHistory = keepingDefinitions{stock}, maxHistory
-	all := &cluster{helm: cfg}
-	if all.kube, err = kubernetes.NewForConfig(config); err != nil {
-		return nil, fmt.Errorf("create client: %w", err)
+	all, err := kubeclient.For(config)
+	if err != nil {
+		return nil, err
 	}
-	if all.metadata, err = metadata.NewForConfig(config); err != nil {
-		return nil, fmt.Errorf("create metadata client: %w", err)
-	}
-	return all, nil
+	return &cluster{helm: cfg, kube: all.Kube, metadata: all.Metadata}, nil
 }
 
 // ToRESTConfig returns the configuration of clients.
