@@ -10,12 +10,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/informers"
-	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -49,14 +49,15 @@ func (u *updater) watchServers(ctx context.Context) error {
 		informers.WithTweakListOptions(func(o *metav1.ListOptions) {
 			o.FieldSelector = fields.OneTermEqualSelector("metadata.name", "kubernetes").String()
 		}))
-	if _, err := factory.Discovery().V1().EndpointSlices().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: func(any) { u.changed.Send() }, UpdateFunc: func(_, _ any) { u.changed.Send() },
-	}); err != nil {
-		return fmt.Errorf("watch API servers: %w", err)
-	}
-	factory.StartWithContext(ctx)
+	var watches kubewatch.Group
+	defer watches.Stop()
+	kubewatch.OnChange(&watches, factory.Discovery().V1().EndpointSlices().Informer(), func(_, after any) {
+		if after != nil {
+			u.changed.Send()
+		}
+	})
+	watches.Start(ctx, factory)
 	<-ctx.Done()
-	factory.Shutdown()
 	return nil
 }
 

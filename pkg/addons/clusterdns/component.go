@@ -70,9 +70,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	defer nodes.Close()
 	c.nodes = nodes.Lister()
 	changed := wakeup.New()
-	if err := nodes.OnChange(changed.Send); err != nil {
-		return err
-	}
+	nodes.OnChange(nil, changed.Send)
 	if nodes.WaitForSync(ctx) != nil {
 		return nil // ctx is done
 	}

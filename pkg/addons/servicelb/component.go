@@ -9,6 +9,7 @@ import (
 
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/informers"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
@@ -103,38 +105,30 @@ func (c *Controller) watch(ctx context.Context, changed func()) (stop func(), er
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
 	balanced := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithTransform(kubeclient.WithoutManagedFields), informers.WithTweakListOptions(func(o *metav1.ListOptions) {
 		o.FieldSelector = fields.OneTermEqualSelector("spec.type", string(corev1.ServiceTypeLoadBalancer)).String()
 	}))
 	endpoints := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithTransform(trimSlice))
+	var watches kubewatch.Group
 	stop = func() {
-		cancel()
-		balanced.Shutdown()
-		endpoints.Shutdown()
+		watches.Stop()
 		nodes.Close()
 	}
 	services, slices := balanced.Core().V1().Services(), endpoints.Discovery().V1().EndpointSlices().Informer()
 	c.services, c.nodes, c.slices = services.Lister(), nodes.Lister(), slices.GetIndexer()
-	_, servicesErr := services.Informer().AddEventHandler(notify(changed))
-	_, slicesErr := slices.AddEventHandler(c.endpointHandler(changed))
-	if err := errors.Join(nodes.OnChange(changed), servicesErr, slicesErr, slices.AddIndexers(sliceIndex)); err != nil {
+	if err := slices.AddIndexers(sliceIndex); err != nil {
 		stop()
-		return nil, fmt.Errorf("watch for changes: %w", err)
+		return nil, fmt.Errorf("index endpoints: %w", err)
 	}
-	balanced.StartWithContext(ctx)
-	endpoints.StartWithContext(ctx)
-	cache.WaitForCacheSync(ctx.Done(), services.Informer().HasSynced, slices.HasSynced, nodes.Informer().HasSynced)
+	nodes.OnChange(&watches, changed)
+	kubewatch.Notify(&watches, services.Informer(), changed)
+	kubewatch.OnChange(&watches, slices, func(before, after *discoveryv1.EndpointSlice) {
+		if c.matters(before, after) {
+			changed()
+		}
+	})
+	watches.Start(ctx, balanced, endpoints)
 	return stop, nil
-}
-
-// notify returns a handler that calls changed for each event.
-func notify(changed func()) cache.ResourceEventHandler {
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(any) { changed() },
-		UpdateFunc: func(any, any) { changed() },
-		DeleteFunc: func(any) { changed() },
-	}
 }
 
 func (c *Controller) update(ctx context.Context) (again time.Duration) {

@@ -1,6 +1,7 @@
 package servicelb
 
 import (
+	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -50,29 +51,12 @@ func readyNodes(s *discoveryv1.EndpointSlice) []string {
 
 // matters reports whether the addresses of a Service depend on a change of an EndpointSlice. Most do
 // not: only traffic that stays local needs a ready endpoint on the node. Before is nil for a new
-// slice.
-func (c *Controller) matters(before, now *discoveryv1.EndpointSlice) bool {
-	s, err := c.services.Services(now.Namespace).Get(now.Labels[discoveryv1.LabelServiceName])
+// slice, and after for a deleted one.
+func (c *Controller) matters(before, after *discoveryv1.EndpointSlice) bool {
+	last := cmp.Or(after, before)
+	s, err := c.services.Services(last.Namespace).Get(last.Labels[discoveryv1.LabelServiceName])
 	if err != nil || !ours(s) || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal {
 		return false
 	}
-	return before == nil || !slices.Equal(readyNodes(before), readyNodes(now))
-}
-
-// endpointHandler calls changed when an EndpointSlice changes that matters.
-func (c *Controller) endpointHandler(changed func()) cache.ResourceEventHandler {
-	notify := func(before, now any) {
-		if last, ok := now.(cache.DeletedFinalStateUnknown); ok {
-			now = last.Obj
-		}
-		old, _ := before.(*discoveryv1.EndpointSlice)
-		if s, ok := now.(*discoveryv1.EndpointSlice); ok && c.matters(old, s) {
-			changed()
-		}
-	}
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(o any) { notify(nil, o) },
-		UpdateFunc: notify,
-		DeleteFunc: func(o any) { notify(nil, o) },
-	}
+	return before == nil || after == nil || !slices.Equal(readyNodes(before), readyNodes(after))
 }

@@ -97,18 +97,12 @@ func TestOnlyEndpointsOfLocalTrafficMatter(t *testing.T) {
 		"another pod on the same node": {slice("local", "one"), slice("local", "one", "one"), false},
 		"a pod on another node":        {slice("local", "one"), slice("local", "one", "two"), true},
 		"a new slice":                  {nil, slice("local", "one"), true},
+		"a deleted slice":              {slice("local", "one"), nil, true},
 		"traffic to all nodes":         {nil, slice("cluster", "one"), false},
 		"no load balancer":             {nil, slice("other", "one"), false},
 	} {
-		calls := 0
-		handler := w.endpointHandler(func() { calls++ })
-		if c.before == nil {
-			handler.OnAdd(c.now, false)
-		} else {
-			handler.OnUpdate(c.before, c.now)
-		}
-		if (calls > 0) != c.want {
-			t.Errorf("%s: %d updates", name, calls)
+		if got := w.matters(c.before, c.now); got != c.want {
+			t.Errorf("%s: matters is %v", name, got)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -16,9 +15,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -47,19 +46,12 @@ func (c *Controller) recordNodes(ctx context.Context, client kubernetes.Interfac
 	queue := workqueue.NewTypedDelayingQueue[string]()
 	defer queue.ShutDown()
 	defer context.AfterFunc(ctx, queue.ShutDown)()
-	add := func(o any) {
-		if name, err := cache.DeletionHandlingMetaNamespaceKeyFunc(o); err == nil {
-			queue.Add(name)
-		}
-	}
 	nodes, err := all.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer nodes.Close()
-	if _, err := nodes.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: add, UpdateFunc: func(_, o any) { add(o) }, DeleteFunc: add}); err != nil {
-		return fmt.Errorf("watch nodes: %w", err)
-	}
+	kubewatch.OnChange(nil, nodes.Informer(), func(before, after *corev1.Node) { queue.Add(cmp.Or(after, before).Name) })
 	if nodes.WaitForSync(ctx) != nil {
 		return nil // ctx is done
 	}

@@ -2,7 +2,6 @@ package controllermanager
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -13,13 +12,13 @@ import (
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
-	"k8s.io/client-go/tools/cache"
 	generic "k8s.io/controller-manager/app"
 	"k8s.io/controller-manager/pkg/clientbuilder"
 	"k8s.io/kubernetes/cmd/kube-controller-manager/app"
 	"k8s.io/kubernetes/cmd/kube-controller-manager/app/config"
 	"k8s.io/kubernetes/cmd/kube-controller-manager/names"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -46,14 +45,13 @@ func takePolicyStatus(cfg *config.Config) bool {
 // runPolicyStatus waits for a policy, and then runs the controller until ctx ends.
 func runPolicyStatus(ctx context.Context, cfg *config.Config) error {
 	factory := informers.NewSharedInformerFactory(cfg.Client, 0)
-	defer factory.Shutdown()
+	var watches kubewatch.Group
+	defer watches.Stop()
 	exists := make(chan struct{})
 	found := sync.OnceFunc(func() { close(exists) })
 	policies := factory.Admissionregistration().V1().ValidatingAdmissionPolicies().Informer()
-	if _, err := policies.AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: func(any) { found() }}); err != nil {
-		return fmt.Errorf("watch ValidatingAdmissionPolicies: %w", err)
-	}
-	factory.StartWithContext(ctx)
+	kubewatch.Notify(&watches, policies, found) // the first change is an addition
+	watches.Start(ctx, factory)
 	select {
 	case <-ctx.Done():
 		return nil

@@ -9,13 +9,14 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/openapi"
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/client-go/informers"
-	"k8s.io/client-go/tools/cache"
 	apiregistration "k8s.io/kube-aggregator/pkg/client/informers/externalversions/apiregistration/v1"
 	"k8s.io/kube-openapi/pkg/common"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 	kubelet "k8s.io/kubernetes/pkg/kubelet/client"
 	"k8s.io/metrics/pkg/apis/metrics/v1beta1"
 	"sigs.k8s.io/metrics-server/pkg/api"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // Options are the parts of the API server that the Metrics API uses.
@@ -57,12 +58,7 @@ func Install(ctx context.Context, server *genericapiserver.GenericAPIServer, opt
 			service.Filter(r.filter)
 		}
 	}
-	update := func(any) { r.update() }
-	if _, err := opts.APIServices.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: update, UpdateFunc: func(_, _ any) { r.update() }, DeleteFunc: update,
-	}); err != nil {
-		return fmt.Errorf("watch APIServices: %w", err)
-	}
+	kubewatch.Notify(nil, opts.APIServices.Informer(), r.update)
 	return nil
 }
 

@@ -3,7 +3,6 @@ package nodecache
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 	"sync"
 
@@ -14,6 +13,7 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
@@ -94,21 +94,13 @@ func (n *Nodes) WaitForSync(ctx context.Context) error {
 }
 
 // OnChange calls changed when a Node is added or deleted, or a field changes that the cache stores.
-// Heartbeats are no changes.
-func (n *Nodes) OnChange(changed func()) error {
-	_, err := n.informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(any) { changed() },
-		DeleteFunc: func(any) { changed() },
-		UpdateFunc: func(before, after any) {
-			if !equal(before, after) {
-				changed()
-			}
-		},
+// Heartbeats are no changes. The group is that of kubewatch.OnChange.
+func (n *Nodes) OnChange(g *kubewatch.Group, changed func()) {
+	kubewatch.OnChange(g, n.informer, func(before, after *corev1.Node) {
+		if before == nil || after == nil || !equal(before, after) {
+			changed()
+		}
 	})
-	if err != nil {
-		return fmt.Errorf("watch nodes: %w", err)
-	}
-	return nil
 }
 
 // Close removes the component's event handlers. The watch ends with the last component.
@@ -146,13 +138,8 @@ func (i *informer) removeHandlers() {
 }
 
 // equal reports whether two versions of a Node have the same content.
-func equal(a, b any) bool {
-	x, isX := a.(*corev1.Node)
-	y, isY := b.(*corev1.Node)
-	if !isX || !isY {
-		return false
-	}
-	same := *x
-	same.ResourceVersion = y.ResourceVersion
-	return reflect.DeepEqual(&same, y)
+func equal(a, b *corev1.Node) bool {
+	same := *a
+	same.ResourceVersion = b.ResourceVersion
+	return reflect.DeepEqual(&same, b)
 }

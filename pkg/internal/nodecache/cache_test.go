@@ -75,9 +75,7 @@ func TestOnlyChangesAreReported(t *testing.T) {
 	n := open(t, New(func() (kubernetes.Interface, error) { return client, nil }))
 	defer n.Close()
 	changes := make(chan struct{}, 10)
-	if err := n.OnChange(func() { changes <- struct{}{} }); err != nil {
-		t.Fatal(err)
-	}
+	n.OnChange(nil, func() { changes <- struct{}{} })
 	<-changes // the existing Node
 	update := func(version string, change func(*corev1.Node)) {
 		t.Helper()

@@ -15,6 +15,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 const (
@@ -59,16 +61,10 @@ func factoryFor(client kubernetes.Interface, namespace, name string) informers.S
 
 // start runs an informer, and waits until it has listed its objects or ctx is done.
 func start(ctx context.Context, factory informers.SharedInformerFactory, informer cache.SharedIndexInformer, changed func()) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	_, _ = informer.AddEventHandler(cache.ResourceEventHandlerFuncs{ // fails only after a stop
-		AddFunc: func(any) { changed() }, UpdateFunc: func(_, _ any) { changed() }, DeleteFunc: func(any) { changed() },
-	})
-	factory.StartWithContext(ctx)
-	cache.WaitForCacheSync(ctx.Done(), informer.HasSynced)
-	return func() {
-		cancel()
-		factory.Shutdown()
-	}
+	var watches kubewatch.Group
+	kubewatch.Notify(&watches, informer, changed)
+	watches.Start(ctx, factory)
+	return watches.Stop
 }
 
 func (s *Store) data() map[string]string {

@@ -15,10 +15,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/cache"
 	"k8s.io/kubelet/pkg/apis"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -58,23 +58,23 @@ func (r *registration) watch(ctx context.Context) error {
 	factory := informers.NewSharedInformerFactoryWithOptions(r.client, 0, informers.WithTweakListOptions(func(o *metav1.ListOptions) {
 		o.FieldSelector = "metadata.name=" + r.name
 	}))
-	if _, err := factory.Core().V1().Nodes().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(o any) { r.saveDrivers(ctx, o) },
-		UpdateFunc: func(_, o any) { r.saveDrivers(ctx, o) },
-		DeleteFunc: func(o any) { r.deleted(ctx, o) },
-	}); err != nil {
-		return fmt.Errorf("watch node %s: %w", r.name, err)
-	}
-	factory.StartWithContext(ctx)
-	defer factory.Shutdown()
+	var watches kubewatch.Group
+	defer watches.Stop()
+	kubewatch.OnChange(&watches, factory.Core().V1().Nodes().Informer(), func(before, after *corev1.Node) {
+		if after == nil {
+			r.deleted(ctx, before)
+		} else {
+			r.saveDrivers(ctx, after)
+		}
+	})
+	watches.Start(ctx, factory)
 	<-ctx.Done()
 	return nil
 }
 
 // saveDrivers stores the node's CSI drivers, so that they are known when the Node is deleted.
-func (r *registration) saveDrivers(ctx context.Context, o any) {
-	node, ok := o.(*corev1.Node)
-	if !ok || node.Annotations[csiNodeID] == "" {
+func (r *registration) saveDrivers(ctx context.Context, node *corev1.Node) {
+	if node.Annotations[csiNodeID] == "" {
 		return
 	}
 	if csi, err := r.client.StorageV1().CSINodes().Get(ctx, r.name, metav1.GetOptions{}); err == nil {
@@ -82,14 +82,7 @@ func (r *registration) saveDrivers(ctx context.Context, o any) {
 	}
 }
 
-func (r *registration) deleted(ctx context.Context, o any) {
-	if last, ok := o.(cache.DeletedFinalStateUnknown); ok {
-		o = last.Obj
-	}
-	node, ok := o.(*corev1.Node)
-	if !ok {
-		return
-	}
+func (r *registration) deleted(ctx context.Context, node *corev1.Node) {
 	for ctx.Err() == nil {
 		err := r.register(ctx, node)
 		if err == nil {

@@ -3,7 +3,6 @@ package network
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net"
 	"reflect"
 
@@ -11,9 +10,9 @@ import (
 	"github.com/flannel-io/flannel/pkg/lease"
 	"github.com/flannel-io/flannel/pkg/subnet"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 )
 
@@ -50,27 +49,14 @@ func (m *nodeLeases) WatchLeases(ctx context.Context, receiver chan []lease.Leas
 		case <-ctx.Done():
 		}
 	}
-	if _, err := nodes.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: func(o any) {
-			l, found := m.leaseOf(o)
+	kubewatch.OnChange(nil, nodes.Informer(), func(before, after *corev1.Node) {
+		old, existed := m.leaseOf(before)
+		if after == nil {
+			send(lease.EventRemoved, old, existed)
+		} else if l, found := m.leaseOf(after); before == nil || !reflect.DeepEqual(old, l) {
 			send(lease.EventAdded, l, found)
-		},
-		UpdateFunc: func(before, now any) {
-			old, _ := m.leaseOf(before)
-			if l, found := m.leaseOf(now); !reflect.DeepEqual(old, l) {
-				send(lease.EventAdded, l, found)
-			}
-		},
-		DeleteFunc: func(o any) {
-			if last, ok := o.(cache.DeletedFinalStateUnknown); ok {
-				o = last.Obj
-			}
-			l, found := m.leaseOf(o)
-			send(lease.EventRemoved, l, found)
-		},
-	}); err != nil {
-		return fmt.Errorf("watch nodes: %w", err)
-	}
+		}
+	})
 	for {
 		select {
 		case e := <-events:
@@ -83,9 +69,8 @@ func (m *nodeLeases) WatchLeases(ctx context.Context, receiver chan []lease.Leas
 
 // leaseOf returns the lease that flannel has written into a Node, if there is one for each address
 // family of the network.
-func (m *nodeLeases) leaseOf(o any) (l lease.Lease, found bool) {
-	n, ok := o.(*corev1.Node)
-	if !ok || n.Annotations[annotationPrefix+"/kube-subnet-manager"] != "true" {
+func (m *nodeLeases) leaseOf(n *corev1.Node) (l lease.Lease, found bool) {
+	if n == nil || n.Annotations[annotationPrefix+"/kube-subnet-manager"] != "true" {
 		return l, false
 	}
 	l.Attrs.BackendType = n.Annotations[annotationPrefix+"/backend-type"]

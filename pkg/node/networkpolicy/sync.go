@@ -1,8 +1,10 @@
 package networkpolicy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"sync"
 
 	"github.com/containerd/log"
@@ -10,9 +12,9 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/knftables"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
@@ -70,15 +72,15 @@ func (e *Enforcer) watchPolicies(ctx context.Context, client kubernetes.Interfac
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trimMetadata))
 	policies := factory.Networking().V1().NetworkPolicies()
 	lister := policies.Lister()
-	listed, err := policies.Informer().AddEventHandler(handler(equalPolicy, func(p *networkingv1.NetworkPolicy, _ bool) {
-		e.queueChange(e.changes, func(s *state) { e.updatePolicy(s, p.Namespace, p.Name) })
-	}))
-	if err != nil {
-		return fmt.Errorf("watch network policies: %w", err)
-	}
-	factory.StartWithContext(ctx)
-	defer factory.Shutdown()
-	if !cache.WaitForCacheSync(ctx.Done(), listed.HasSynced) {
+	var watches kubewatch.Group
+	defer watches.Stop()
+	kubewatch.OnChange(&watches, policies.Informer(), func(before, after *networkingv1.NetworkPolicy) {
+		if before == nil || after == nil || !reflect.DeepEqual(before.Spec, after.Spec) {
+			p := cmp.Or(after, before)
+			e.queueChange(e.changes, func(s *state) { e.updatePolicy(s, p.Namespace, p.Name) })
+		}
+	})
+	if !watches.Start(ctx, factory) {
 		return nil
 	}
 	e.policies.Set(lister)
@@ -202,7 +204,7 @@ func (s *syncer) write(ctx context.Context) error {
 
 func (s *syncer) unwatch() {
 	if s.cluster != nil {
-		s.cluster.stop()
+		s.cluster.watches.Stop()
 		s.cluster = nil
 	}
 }

@@ -3,23 +3,22 @@ package networkpolicy
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 	"reflect"
 
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // clusterWatch watches the pods and namespaces of the cluster.
 type clusterWatch struct {
 	changes *queue
-	stop    func()
+	watches kubewatch.Group
 }
 
 // notTerminated selects pods that have not terminated: others may have the addresses of
@@ -28,85 +27,34 @@ const notTerminated = "status.phase!=Succeeded,status.phase!=Failed"
 
 // watchCluster starts the watches. It returns when changes contains all existing objects.
 func watchCluster(ctx context.Context, client kubernetes.Interface, e *Enforcer) (*clusterWatch, error) {
-	ctx, cancel := context.WithCancel(ctx)
 	namespaces := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trimMetadata))
 	pods := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trimPod),
 		informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.FieldSelector = notTerminated }))
 	w := &clusterWatch{changes: &queue{}}
-	w.stop = func() {
-		cancel()
-		pods.Shutdown()
-		namespaces.Shutdown()
-	}
-	allPods, err := pods.Core().V1().Pods().Informer().AddEventHandler(handler(equalPod, func(p *corev1.Pod, deleted bool) {
-		pod := convertPod(p, e.cfg.Node.Name)
-		if deleted {
-			pod = nil
+	kubewatch.OnChange(&w.watches, pods.Core().V1().Pods().Informer(), func(before, after *corev1.Pod) {
+		if after == nil {
+			e.queueChange(w.changes, func(s *state) { s.setKnownPod(before.Namespace, before.Name, nil) })
+		} else if before == nil || !equalPod(before, after) {
+			pod := convertPod(after, e.cfg.Node.Name)
+			e.queueChange(w.changes, func(s *state) { s.setKnownPod(after.Namespace, after.Name, pod) })
 		}
-		e.queueChange(w.changes, func(s *state) { s.setKnownPod(p.Namespace, p.Name, pod) })
-	}))
-	if err != nil {
-		w.stop()
-		return nil, fmt.Errorf("watch pods: %w", err)
-	}
-	allNamespaces, err := namespaces.Core().V1().Namespaces().Informer().AddEventHandler(handler(equalLabels, func(n *corev1.Namespace, deleted bool) {
-		set := n.Labels
-		if deleted {
-			set = nil
+	})
+	kubewatch.OnChange(&w.watches, namespaces.Core().V1().Namespaces().Informer(), func(before, after *corev1.Namespace) {
+		if after == nil {
+			e.queueChange(w.changes, func(s *state) { s.setLabels(before.Name, nil) })
+		} else if before == nil || !reflect.DeepEqual(before.Labels, after.Labels) {
+			e.queueChange(w.changes, func(s *state) { s.setLabels(after.Name, after.Labels) })
 		}
-		e.queueChange(w.changes, func(s *state) { s.setLabels(n.Name, set) })
-	}))
-	if err != nil {
-		w.stop()
-		return nil, fmt.Errorf("watch namespaces: %w", err)
-	}
-	pods.StartWithContext(ctx)
-	namespaces.StartWithContext(ctx)
-	if !cache.WaitForCacheSync(ctx.Done(), allNamespaces.HasSynced, allPods.HasSynced) {
-		w.stop()
+	})
+	if !w.watches.Start(ctx, pods, namespaces) {
+		w.watches.Stop()
 		return nil, errors.New("stopped while listing pods and namespaces")
 	}
 	return w, nil
 }
 
-// handler calls changed for each object that is added, updated or deleted, except for
-// updates between equal objects.
-func handler[T any](equal func(a, b any) bool, changed func(o T, deleted bool)) cache.ResourceEventHandler {
-	call := func(o any, deleted bool) {
-		if last, ok := o.(cache.DeletedFinalStateUnknown); ok {
-			o = last.Obj
-		}
-		if object, ok := o.(T); ok {
-			changed(object, deleted)
-		}
-	}
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc: func(o any) { call(o, false) },
-		UpdateFunc: func(a, b any) {
-			if !equal(a, b) {
-				call(b, false)
-			}
-		},
-		DeleteFunc: func(o any) { call(o, true) },
-	}
-}
-
-func equalPolicy(a, b any) bool {
-	x, isX := a.(*networkingv1.NetworkPolicy)
-	y, isY := b.(*networkingv1.NetworkPolicy)
-	return isX && isY && reflect.DeepEqual(x.Spec, y.Spec)
-}
-
-func equalLabels(a, b any) bool {
-	x, errX := meta.Accessor(a)
-	y, errY := meta.Accessor(b)
-	return errX == nil && errY == nil && reflect.DeepEqual(x.GetLabels(), y.GetLabels())
-}
-
-func equalPod(a, b any) bool {
-	x, isX := a.(*corev1.Pod)
-	y, isY := b.(*corev1.Pod)
-	return isX && isY && equalLabels(x, y) && reflect.DeepEqual(x.Status, y.Status) && reflect.DeepEqual(x.Spec, y.Spec)
+func equalPod(a, b *corev1.Pod) bool {
+	return reflect.DeepEqual(a.Labels, b.Labels) && reflect.DeepEqual(a.Status, b.Status) && reflect.DeepEqual(a.Spec, b.Spec)
 }
 
 // trimMetadata removes metadata that is not needed here, to save memory.

@@ -17,7 +17,7 @@ func testConfig() config.Config {
 
 func TestTrimmedPodsKeepWhatPoliciesNeed(t *testing.T) {
 	t.Parallel()
-	pod := func(change func(*corev1.Pod)) any {
+	pod := func(change func(*corev1.Pod)) *corev1.Pod {
 		p := &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Name: "web", Labels: map[string]string{"app": "web"}, Annotations: map[string]string{"much": "text"}},
 			Spec: corev1.PodSpec{NodeName: "node-1", Containers: []corev1.Container{{
@@ -30,7 +30,7 @@ func TestTrimmedPodsKeepWhatPoliciesNeed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return slimmed
+		return slimmed.(*corev1.Pod)
 	}
 	was := pod(func(*corev1.Pod) {})
 	for name, c := range map[string]struct {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
@@ -35,22 +34,6 @@ func newCatalog() *catalog {
 		index: newIndex(), hosts: map[string]host{}, stored: map[string]certificate{}, hostOf: map[string]string{},
 		failing: map[string]bool{}, strays: map[string]string{}, unordered: map[string]bool{},
 	}
-}
-
-// handler returns the handler for the watch. It calls changed after each event.
-func (c *catalog) handler(changed func()) cache.ResourceEventHandler {
-	written := func(o any) {
-		if s, ok := o.(*corev1.Secret); ok {
-			c.set(s.Name, s)
-			changed()
-		}
-	}
-	return cache.ResourceEventHandlerFuncs{AddFunc: written, UpdateFunc: func(_, now any) { written(now) }, DeleteFunc: func(o any) {
-		if name, err := cache.DeletionHandlingObjectToName(o); err == nil {
-			c.set(name.Name, nil)
-			changed()
-		}
-	}}
 }
 
 // trim removes from Secrets what is not needed before they are cached, such as keys.

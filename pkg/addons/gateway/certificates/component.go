@@ -1,21 +1,22 @@
 package certificates
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
-	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
@@ -93,13 +94,13 @@ func (c *Controller) run(ctx context.Context) error {
 	defer c.message.Store(nil)
 	c.reset()
 	factory := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithNamespace(routing.Namespace), informers.WithTransform(trim))
-	handler, err := factory.Core().V1().Secrets().Informer().AddEventHandler(c.catalog.handler(c.changed.Send))
-	if err != nil {
-		return fmt.Errorf("watch for changes: %w", err)
-	}
-	factory.StartWithContext(ctx)
-	defer factory.Shutdown()
-	if !cache.WaitForCacheSync(ctx.Done(), handler.HasSynced) {
+	var watches kubewatch.Group
+	defer watches.Stop()
+	kubewatch.OnChange(&watches, factory.Core().V1().Secrets().Informer(), func(before, after *corev1.Secret) {
+		c.catalog.set(cmp.Or(after, before).Name, after)
+		c.changed.Send()
+	})
+	if !watches.Start(ctx, factory) {
 		return nil // ctx is done
 	}
 	c.ready.Store(true)

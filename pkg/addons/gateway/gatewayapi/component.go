@@ -124,7 +124,7 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 		}
 	}
 	cached := newCluster(client, served, c.opts.Addresses)
-	defer cached.shutdown()
+	defer cached.watches.Stop()
 	if err := cached.watchKinds(ctx, baseResources); err != nil && ctx.Err() == nil {
 		return err
 	}

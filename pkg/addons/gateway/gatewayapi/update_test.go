@@ -97,7 +97,7 @@ func (w *watchedCluster) react(a clienttesting.Action) (bool, runtime.Object, er
 	return true, o, nil
 }
 
-func (w *watchedCluster) handlerOf(resource string) cache.ResourceEventHandler {
+func (w *watchedCluster) handlerOf(resource string) func(old, now any) {
 	switch resource {
 	case "services":
 		return w.handler(w.others.references.unaffected("Service"))
@@ -112,13 +112,13 @@ func (w *watchedCluster) put(resource string, o runtime.Object) {
 	if err := w.stores[resource].Update(o); err != nil {
 		w.t.Fatal(err)
 	}
-	w.handlerOf(resource).OnUpdate(old, o)
+	w.handlerOf(resource)(old, o)
 }
 
 func (w *watchedCluster) remove(resource, key string) {
 	if o, exists, _ := w.stores[resource].GetByKey(key); exists {
 		_ = w.stores[resource].Delete(o) // it has a key
-		w.handlerOf(resource).OnDelete(o)
+		w.handlerOf(resource)(o, nil)
 	}
 }
 

@@ -20,8 +20,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 // baseResources are the resources of the Gateway API that this package always watches. The others
@@ -44,7 +44,7 @@ type cluster struct {
 	kinds     map[string]cache.Store // of the Gateway API, by resource
 	others    *others                // nil until there is a Gateway
 	gateways  gatewayinformers.SharedInformerFactory
-	factories []factory
+	watches   kubewatch.Group
 }
 
 // others caches the objects that Gateways and routes refer to.
@@ -56,21 +56,11 @@ type others struct {
 	middlewares *traefik.Cache
 }
 
-// factory runs informers.
-type factory interface{ Shutdown() }
-
 func newCluster(client clients, served api, addresses func() []config.AddressRange) *cluster {
 	f := gatewayinformers.NewSharedInformerFactoryWithOptions(client.gateway, 0, gatewayinformers.WithTransform(trim))
 	return &cluster{
-		clients: client, served: served, addresses: addresses, changed: wakeup.New(), kinds: map[string]cache.Store{}, gateways: f, factories: []factory{f},
+		clients: client, served: served, addresses: addresses, changed: wakeup.New(), kinds: map[string]cache.Store{}, gateways: f,
 		pending: pending{changes: noChanges()},
-	}
-}
-
-// shutdown waits until the watches have stopped. Their context must be done.
-func (c *cluster) shutdown() {
-	for _, f := range c.factories {
-		f.Shutdown()
 	}
 }
 
@@ -84,13 +74,10 @@ func (c *cluster) watchKinds(ctx context.Context, resources []string) error {
 		if err != nil {
 			return err
 		}
-		if _, err := generic.Informer().AddEventHandler(c.handler(sameSpec)); err != nil {
-			return fmt.Errorf("watch %s: %w", resource, err)
-		}
+		kubewatch.OnChange(&c.watches, generic.Informer(), c.handler(sameSpec))
 		c.kinds[resource] = generic.Informer().GetStore()
 	}
-	c.gateways.StartWithContext(ctx)
-	c.gateways.WaitForCacheSync(ctx.Done())
+	c.watches.Start(ctx, c.gateways)
 	return ctx.Err()
 }
 
@@ -104,9 +91,6 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 		return err
 	}
 	middlewares, err := traefik.NewCache(c.dynamic, traefik.MiddlewareKind, nil)
-	if err == nil {
-		err = middlewares.AddEventHandler(c.handler(sameSpec))
-	}
 	if err != nil {
 		return err
 	}
@@ -127,18 +111,10 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 		configMaps.Informer():                    refs.unaffected("ConfigMap"),
 		published:                                func(any, any) bool { return false },
 	} {
-		if _, err := informer.AddEventHandler(c.handler(unchanged)); err != nil {
-			return fmt.Errorf("watch for changes: %w", err)
-		}
+		kubewatch.OnChange(&c.watches, informer, c.handler(unchanged))
 	}
-	c.factories = append(c.factories, core, own, content, middlewares)
-	core.StartWithContext(ctx)
-	own.StartWithContext(ctx)
-	watchhealth.StartMetadata(ctx, content)
-	middlewares.Start(ctx)
-	core.WaitForCacheSync(ctx.Done())
-	own.WaitForCacheSync(ctx.Done())
-	content.WaitForCacheSync(ctx.Done())
+	middlewares.OnChange(&c.watches, c.handler(sameSpec))
+	c.watches.Start(ctx, core, own, kubewatch.Metadata(content), middlewares)
 	c.others = &others{
 		services: core.Core().V1().Services().Lister(), namespaces: core.Core().V1().Namespaces().Lister(),
 		documents: published.GetIndexer(), references: refs, middlewares: middlewares,
@@ -146,10 +122,13 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// handler wakes the loop, unless a change does not matter. The old object is nil if one was added or
-// deleted.
-func (c *cluster) handler(unchanged func(old, now any) bool) cache.ResourceEventHandler {
-	update := func(old, now any) {
+// handler returns a function that wakes the loop, unless a change does not matter. The old object of
+// unchanged is nil if one was added or deleted.
+func (c *cluster) handler(unchanged func(old, now any) bool) func(old, now any) {
+	return func(old, now any) {
+		if now == nil {
+			old, now = nil, old
+		}
 		matters := !unchanged(old, now)
 		if _, isRoute := routeOf(now); matters || isRoute { // the next pass corrects the status of a route
 			c.pending.add(now)
@@ -157,16 +136,6 @@ func (c *cluster) handler(unchanged func(old, now any) bool) cache.ResourceEvent
 		if matters {
 			c.changed.Send()
 		}
-	}
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(o any) { update(nil, o) },
-		UpdateFunc: update,
-		DeleteFunc: func(o any) {
-			if last, missed := o.(cache.DeletedFinalStateUnknown); missed {
-				o = last.Obj
-			}
-			update(nil, o)
-		},
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
@@ -70,46 +70,20 @@ func watch(ctx context.Context, all kubeclient.Set) (r *reconciler, stop func(),
 		sources:     map[string]store{ingressKind: ingresses.GetIndexer(), traefik.IngressRouteKind: routes},
 		middlewares: middlewares, problems: map[string]problem{},
 	}
-	for informer, changed := range map[cache.SharedIndexInformer]func(before, after any){
-		ingresses:           r.sourceChanged,
-		services.Informer(): r.serviceChanged,
-		classes.Informer():  r.classChanged,
-		published:           r.publishedChanged,
-		others.ForResource(corev1.SchemeGroupVersion.WithResource("secrets")).Informer():    r.referredChanged(secretKind),
-		others.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps")).Informer(): r.referredChanged(configMapKind),
-	} {
-		if _, err := informer.AddEventHandler(handler(changed)); err != nil {
-			return nil, nil, fmt.Errorf("watch for changes: %w", err)
-		}
-	}
-	if err := errors.Join(routes.AddEventHandler(handler(r.sourceChanged)), middlewares.AddEventHandler(handler(r.middlewareChanged))); err != nil {
-		return nil, nil, fmt.Errorf("watch for changes: %w", err)
-	}
-	factory.StartWithContext(ctx)
-	watchhealth.StartMetadata(ctx, others)
-	routes.Start(ctx)
-	middlewares.Start(ctx)
-	factory.WaitForCacheSync(ctx.Done())
-	others.WaitForCacheSync(ctx.Done())
+	watches := &kubewatch.Group{}
+	kubewatch.OnChange(watches, ingresses, r.sourceChanged)
+	kubewatch.OnChange(watches, services.Informer(), r.serviceChanged)
+	kubewatch.Notify(watches, classes.Informer(), r.classChanged)
+	kubewatch.OnChange(watches, published, r.publishedChanged)
+	kubewatch.OnChange(watches, others.ForResource(corev1.SchemeGroupVersion.WithResource("secrets")).Informer(), r.referredChanged(secretKind))
+	kubewatch.OnChange(watches, others.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps")).Informer(), r.referredChanged(configMapKind))
+	routes.OnChange(watches, r.sourceChanged)
+	middlewares.OnChange(watches, r.middlewareChanged)
+	watches.Start(ctx, factory, kubewatch.Metadata(others), routes, middlewares)
 	for _, name := range listenerNames {
 		r.queue.Add(key(ingressKind, name))
 	}
-	return r, func() { factory.Shutdown(); others.Shutdown(); routes.Shutdown(); middlewares.Shutdown() }, nil
-}
-
-// handler calls changed with the object before and after each change. One of them is nil if the
-// object was added or deleted.
-func handler(changed func(before, after any)) cache.ResourceEventHandler {
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(o any) { changed(nil, o) },
-		UpdateFunc: changed,
-		DeleteFunc: func(o any) {
-			if last, missed := o.(cache.DeletedFinalStateUnknown); missed {
-				o = last.Obj
-			}
-			changed(o, nil)
-		},
-	}
+	return r, watches.Stop, nil
 }
 
 func (r *reconciler) sourceChanged(before, after any) {
@@ -152,7 +126,7 @@ func (r *reconciler) addCertificates(in *networkingv1.Ingress) {
 }
 
 // classChanged processes all Ingresses, because each can be served from now on, or no longer.
-func (r *reconciler) classChanged(any, any) { r.addAll(r.addCertificates) }
+func (r *reconciler) classChanged() { r.addAll(r.addCertificates) }
 
 // addAll adds all Ingresses to the queue.
 func (r *reconciler) addAll(each func(*networkingv1.Ingress)) {
@@ -165,9 +139,7 @@ func (r *reconciler) addAll(each func(*networkingv1.Ingress)) {
 	}
 }
 
-func (r *reconciler) serviceChanged(before, after any) {
-	old, _ := before.(*corev1.Service)
-	now, _ := after.(*corev1.Service)
+func (r *reconciler) serviceChanged(old, now *corev1.Service) {
 	if old != nil && now != nil && equality.Semantic.DeepEqual(old.Spec, now.Spec) && equality.Semantic.DeepEqual(old.Annotations, now.Annotations) &&
 		equality.Semantic.DeepEqual(old.Status, now.Status) {
 		return
@@ -182,15 +154,9 @@ func (r *reconciler) serviceChanged(before, after any) {
 }
 
 // referredChanged returns a function for changes of Secrets or ConfigMaps.
-func (r *reconciler) referredChanged(kind string) func(before, after any) {
-	return func(before, after any) {
-		o, _ := after.(*metav1.PartialObjectMetadata)
-		if o == nil {
-			o, _ = before.(*metav1.PartialObjectMetadata)
-		}
-		if o == nil {
-			return
-		}
+func (r *reconciler) referredChanged(kind string) func(before, after *metav1.PartialObjectMetadata) {
+	return func(before, after *metav1.PartialObjectMetadata) {
+		o := cmp.Or(after, before)
 		if object := key(kind, o.Namespace, o.Name); r.addReferring(object) && kind == secretKind {
 			r.queue.Add(object)
 		}
@@ -211,11 +177,7 @@ func (r *reconciler) addReferring(object string) bool {
 // publishedChanged corrects documents that others have changed, and those that are outdated because
 // this component did not run.
 func (r *reconciler) publishedChanged(before, after any) {
-	o := after
-	if o == nil {
-		o = before
-	}
-	object := objectOf(o)
+	object := objectOf(cmp.Or(after, before))
 	r.queue.Add(object)
 	if kind, _, _ := parse(object); kind == secretKind {
 		r.used.forget(object)

@@ -12,6 +12,8 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // byID is the index of the objects by their ID.
@@ -51,24 +53,24 @@ func NewCache(client dynamic.Interface, kind string, indexers cache.Indexers) (*
 	return c, nil
 }
 
-// AddEventHandler adds a handler for changes. An object that is no longer hidden counts as added.
-func (c *Cache) AddEventHandler(handler cache.ResourceEventHandler) error {
-	_, current := c.current.AddEventHandler(handler)
-	_, old := c.old.AddEventHandler(handler)
-	_, uncovered := c.current.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(o any) {
-		key, _ := cache.DeletionHandlingMetaNamespaceKeyFunc(o) // all objects have a name
-		if hidden, exists, _ := c.old.GetStore().GetByKey(key); exists {
-			handler.OnAdd(hidden, false)
+// OnChange is kubewatch.OnChange for both API groups. An object that is no longer hidden counts as added.
+func (c *Cache) OnChange(g *kubewatch.Group, changed func(before, after any)) {
+	kubewatch.OnChange(g, c.old, changed)
+	kubewatch.OnChange(g, c.current, func(before, after any) {
+		changed(before, after)
+		if after != nil {
+			return
 		}
-	}})
-	return errors.Join(current, old, uncovered)
+		if hidden, exists, _ := c.old.GetStore().Get(before); exists { // all objects have a name
+			changed(nil, hidden)
+		}
+	})
 }
 
-// Start starts the watches, and returns when all objects have been listed or ctx is done.
-func (c *Cache) Start(ctx context.Context) {
+// StartWithContext implements kubewatch.Factory.
+func (c *Cache) StartWithContext(ctx context.Context) {
 	c.running.Go(func() { c.current.RunWithContext(ctx) })
 	c.running.Go(func() { c.old.RunWithContext(ctx) })
-	cache.WaitFor(ctx, "", c.current.HasSyncedChecker(), c.old.HasSyncedChecker())
 }
 
 // Shutdown waits until the watches have stopped. Their context must be done.
