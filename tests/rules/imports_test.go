@@ -98,3 +98,12 @@ func TestPackagesImportWhatTheDesignLists(t *testing.T) {
 		}
 	}
 }
+
+func TestOnePackageWatchesFiles(t *testing.T) {
+	t.Parallel()
+	for _, s := range sources(t) {
+		if !s.test() && s.dir != "pkg/internal/watch" && strings.Contains(s.text, `"github.com/fsnotify/fsnotify"`) {
+			t.Errorf("%s imports fsnotify: use pkg/internal/watch, which handles lost events and busy directories", s.path)
+		}
+	}
+}

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	"github.com/fsnotify/fsnotify"
 	"github.com/sirupsen/logrus"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
 
 const (
@@ -120,7 +120,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	defer c.cache.close()
 	c.packaged = r.server == ""
 	r.cluster = c
-	watcher, err := fsnotify.NewWatcher()
+	watcher, err := watch.New(watch.Options{Settle: quietPeriod, MaxDelay: maxDelay, Ignore: changesNoManifest})
 	if err != nil {
 		return fmt.Errorf("watch manifests directory: %w", err)
 	}
@@ -144,7 +144,8 @@ func (r *Reconciler) Run(ctx context.Context) error {
 				wait = rejectedCheck
 			}
 		}
-		if changed := r.wait(ctx, watcher, wait); changed {
+		// The time limit does not shorten the quiet period of a change.
+		if watcher.Wait(ctx, time.After(wait), r.trigger) || watcher.Pending() && watcher.Wait(ctx, nil, r.trigger) {
 			retry = minRetry
 		}
 	}
@@ -191,7 +192,7 @@ func (r *Reconciler) failure() error {
 }
 
 // watch creates the directory if needed, and watches it with its subdirectories.
-func (r *Reconciler) watch(ctx context.Context, w *fsnotify.Watcher) {
+func (r *Reconciler) watch(ctx context.Context, w *watch.Watcher) {
 	err := os.MkdirAll(r.dir, 0o700)
 	if err == nil {
 		err = filepath.WalkDir(r.dir+"/.", func(path string, e fs.DirEntry, err error) error {
@@ -206,34 +207,7 @@ func (r *Reconciler) watch(ctx context.Context, w *fsnotify.Watcher) {
 	}
 }
 
-// wait returns true after a change and a quiet period, and false after the limit or when ctx is
-// done.
-func (r *Reconciler) wait(ctx context.Context, w *fsnotify.Watcher, limit time.Duration) (changed bool) {
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	var deadline <-chan time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return changed
-		case <-timer.C:
-			return changed
-		case <-deadline:
-			return changed
-		case <-r.trigger:
-			return true
-		case e, ok := <-w.Events:
-			if !ok || e.Op == fsnotify.Chmod || strings.Contains(filepath.Base(e.Name), recordName) {
-				continue // no manifest has changed
-			}
-			if !changed {
-				deadline = time.After(maxDelay)
-			}
-			changed = true
-			timer.Reset(quietPeriod)
-		case <-w.Errors: // events were lost
-			changed = true
-			timer.Reset(quietPeriod)
-		}
-	}
+// changesNoManifest reports whether an event is about attributes or about kelp's own record.
+func changesNoManifest(path string, attributes bool) bool {
+	return attributes || strings.Contains(filepath.Base(path), recordName)
 }

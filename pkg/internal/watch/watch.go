@@ -6,9 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/containerd/log"
-	"github.com/fsnotify/fsnotify"
 )
 
 const (
@@ -23,38 +20,22 @@ const (
 // files need not exist. Files calls the function files again after each change. A value from
 // changed, which may be nil, counts as a change.
 func Files(ctx context.Context, files func() []string, changed <-chan struct{}, read func()) error {
-	w, err := fsnotify.NewWatcher()
+	w, err := New(Options{Settle: settleTime, MaxDelay: maxDelay})
 	if err != nil {
 		return fmt.Errorf("watch files: %w", err)
 	}
 	defer w.Close()
-	quiet := time.NewTimer(0) // read once at the start
-	defer quiet.Stop()
-	var latest time.Time // when to read at the latest, zero without a change
-	wait := func() {
-		if latest.IsZero() {
-			latest = time.Now().Add(maxDelay)
-		}
-		quiet.Reset(min(settleTime, time.Until(latest)))
-	}
+	w.dueNow() // read once at the start
 	for {
 		for _, file := range files() {
 			if err := w.Add(nearestDir(file)); err != nil {
 				return fmt.Errorf("watch %s: %w", file, err)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		switch due, ended := w.next(ctx, nil, changed); {
+		case ended:
 			return nil
-		case <-w.Events:
-			wait()
-		case err := <-w.Errors:
-			log.G(ctx).WithError(err).Warn("missed file events, reading all files")
-			wait()
-		case <-changed:
-			quiet.Reset(0)
-		case <-quiet.C:
-			latest = time.Time{}
+		case due:
 			read()
 		}
 	}

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	"github.com/fsnotify/fsnotify"
+
+	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
 
 const (
@@ -25,7 +26,8 @@ func (i *Importer) watch(ctx context.Context, s store) error {
 	if err := os.MkdirAll(i.dir, 0o755); err != nil {
 		return fmt.Errorf("create images directory: %w", err)
 	}
-	w, err := fsnotify.NewWatcher()
+	// While a large file is being written, the directory changes all the time.
+	w, err := watch.New(watch.Options{Settle: scanDelay, MaxDelay: scanDelay})
 	if err != nil {
 		return fmt.Errorf("watch images directory: %w", err)
 	}
@@ -37,35 +39,20 @@ func (i *Importer) watch(ctx context.Context, s store) error {
 	if err := a.read(); err != nil {
 		log.G(ctx).WithError(err).WithField("path", i.record).Warn("failed to read record of imported archives; importing all of them again")
 	}
-	var wake <-chan time.Time // nil while no scan is scheduled
-	schedule := func() {
-		// While a large file is being written, the directory changes all the time.
-		if wake == nil {
-			wake = time.After(scanDelay)
-		}
-	}
 	if a.scan(ctx) {
-		schedule()
+		w.Schedule()
 	}
 	check := time.NewTicker(i.interval)
 	defer check.Stop()
 	for {
-		select {
-		case <-check.C:
-			i.restoreEmbedded(ctx, s)
-			schedule()
-		case <-ctx.Done():
+		switch changed := w.Wait(ctx, check.C, nil); {
+		case ctx.Err() != nil:
 			return nil
-		case <-wake:
-			wake = nil
-			if a.scan(ctx) {
-				schedule()
-			}
-		case <-w.Events:
-			schedule()
-		case err := <-w.Errors:
-			log.G(ctx).WithError(err).Warn("lost events of the images directory; scanning it")
-			schedule()
+		case !changed:
+			i.restoreEmbedded(ctx, s)
+			w.Schedule()
+		case a.scan(ctx):
+			w.Schedule()
 		}
 	}
 }
