@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -9,21 +10,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 )
 
-var resource = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "snapshots"}
-
 const (
-	manager = "kelp-snapshots"
-	// nodeLabel is the label with the name of the server that has the snapshot.
-	nodeLabel = "kelp.io/node"
-	pageSize  = 500
+	manager  = "kelp-snapshots"
+	pageSize = 500
 )
 
 // apiClient manages the Snapshot objects of a server, and its events.
@@ -41,7 +37,7 @@ func (c *apiClient) sync(ctx context.Context, list []Entry) error {
 	}
 	for _, e := range list {
 		name := objectName(e.Name)
-		if o := existing[name]; o == nil || !upToDate(o, e) {
+		if o, found := existing[name]; !found || !upToDate(o, e) {
 			if err := c.apply(ctx, e); err != nil {
 				return err
 			}
@@ -49,7 +45,7 @@ func (c *apiClient) sync(ctx context.Context, list []Entry) error {
 		delete(existing, name)
 	}
 	for name := range existing {
-		if err := c.dynamic.Resource(resource).Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+		if err := c.dynamic.Resource(apis.Snapshots).Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("delete object of snapshot %s: %w", name, err)
 		}
 	}
@@ -57,16 +53,17 @@ func (c *apiClient) sync(ctx context.Context, list []Entry) error {
 }
 
 // objects returns the objects of this server by name.
-func (c *apiClient) objects(ctx context.Context) (map[string]*unstructured.Unstructured, error) {
-	found := map[string]*unstructured.Unstructured{}
-	opts := metav1.ListOptions{LabelSelector: nodeLabel + "=" + c.node, Limit: pageSize}
+func (c *apiClient) objects(ctx context.Context) (map[string]apis.Snapshot, error) {
+	found := map[string]apis.Snapshot{}
+	opts := metav1.ListOptions{LabelSelector: apis.SnapshotNodeLabel + "=" + c.node, Limit: pageSize}
 	for {
-		list, err := c.dynamic.Resource(resource).List(ctx, opts)
+		list, err := c.dynamic.Resource(apis.Snapshots).List(ctx, opts)
 		if err != nil {
 			return nil, fmt.Errorf("list snapshot objects: %w", err)
 		}
 		for i := range list.Items {
-			found[list.Items[i].GetName()] = &list.Items[i]
+			o, _ := apis.Decode[apis.Snapshot](&list.Items[i]) // an invalid one is not up to date
+			found[list.Items[i].GetName()] = o
 		}
 		if opts.Continue = list.GetContinue(); opts.Continue == "" {
 			return found, nil
@@ -81,46 +78,42 @@ func objectName(file string) string {
 
 func stateOf(e Entry) string {
 	if e.Problem != "" {
-		return "Failed"
+		return apis.SnapshotFailed
 	}
-	return "Good"
+	return apis.SnapshotGood
 }
 
-func upToDate(o *unstructured.Unstructured, e Entry) bool {
-	get := func(path ...string) string {
-		v, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
-		return fmt.Sprint(v)
-	}
-	return get("status", "state") == stateOf(e) && get("status", "message") == e.Problem &&
-		get("status", "verified") == formatTime(e.Verified) && get("status", "uploaded") == e.Uploaded && get("spec", "location") == e.Location
+func upToDate(o apis.Snapshot, e Entry) bool {
+	return o.Status.State == stateOf(e) && o.Status.Message == e.Problem &&
+		o.Status.Verified.Equal(apiTime(e.Verified)) && o.Status.Uploaded == e.Uploaded && o.Spec.Location == e.Location
 }
 
-func formatTime(t time.Time) string {
+// apiTime returns a time as objects have it.
+func apiTime(t time.Time) time.Time {
 	if t.IsZero() {
 		t = time.Unix(0, 0) // the field cannot be empty
 	}
-	return t.UTC().Format(time.RFC3339)
+	return t.UTC().Truncate(time.Second)
 }
 
 func (c *apiClient) apply(ctx context.Context, e Entry) error {
-	content := func() map[string]any {
-		return map[string]any{
-			"apiVersion": resource.GroupVersion().String(), "kind": "Snapshot",
-			"metadata": map[string]any{"name": objectName(e.Name), "labels": map[string]any{nodeLabel: c.node}},
-		}
-	}
-	object, status := content(), content()
-	object["spec"] = map[string]any{"node": e.Node, "location": e.Location, "reason": e.Reason, "pinned": e.Pinned, "created": formatTime(e.Created)}
-	status["status"] = map[string]any{
-		"state": stateOf(e), "message": e.Problem, "size": e.Size, "revision": e.Revision, "keys": int64(e.Summary.Keys),
-		"sha256": e.SHA256, "verified": formatTime(e.Verified), "uploaded": e.Uploaded,
+	meta := metav1.ObjectMeta{Name: objectName(e.Name), Labels: map[string]string{apis.SnapshotNodeLabel: c.node}}
+	spec, specErr := apis.Encode(apis.SnapshotKind, apis.Snapshot{ObjectMeta: meta, Spec: apis.SnapshotSpec{
+		Node: e.Node, Location: e.Location, Reason: e.Reason, Pinned: e.Pinned, Created: apiTime(e.Created),
+	}})
+	status, statusErr := apis.Encode(apis.SnapshotKind, apis.Snapshot{ObjectMeta: meta, Status: apis.SnapshotStatus{
+		State: stateOf(e), Message: e.Problem, Size: e.Size, Revision: e.Revision, Keys: int64(e.Summary.Keys),
+		SHA256: e.SHA256, Verified: apiTime(e.Verified), Uploaded: e.Uploaded,
+	}})
+	if err := cmp.Or(specErr, statusErr); err != nil {
+		return err
 	}
 	opts := metav1.ApplyOptions{FieldManager: manager, Force: true}
-	r := c.dynamic.Resource(resource)
-	if _, err := r.Apply(ctx, objectName(e.Name), &unstructured.Unstructured{Object: object}, opts); err != nil {
+	r := c.dynamic.Resource(apis.Snapshots)
+	if _, err := r.Apply(ctx, objectName(e.Name), spec, opts); err != nil {
 		return fmt.Errorf("update object of snapshot %s: %w", e.Name, err)
 	}
-	if _, err := r.ApplyStatus(ctx, objectName(e.Name), &unstructured.Unstructured{Object: status}, opts); err != nil {
+	if _, err := r.ApplyStatus(ctx, objectName(e.Name), status, opts); err != nil {
 		return fmt.Errorf("update object of snapshot %s: %w", e.Name, err)
 	}
 	return nil

@@ -179,8 +179,7 @@ func TestObjects(t *testing.T) {
 	}
 	var found []string
 	for name, o := range objects {
-		state, _, _ := nested(o, "status", "state")
-		found = append(found, name+"="+state)
+		found = append(found, name+"="+o.Status.State)
 	}
 	slices.Sort(found)
 	if got := strings.Join(found, " "); got != "a=Good b=Failed" {

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/testing"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // fakeCluster returns a client of a fake API with two objects: one for a snapshot that does not
@@ -17,10 +19,10 @@ func fakeCluster(node, deleted string) *apiClient {
 	object := func(name, node string) *unstructured.Unstructured {
 		return &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": "kelp.io/v1", "kind": "Snapshot",
-			"metadata": map[string]any{"name": name, "labels": map[string]any{nodeLabel: node}},
+			"metadata": map[string]any{"name": name, "labels": map[string]any{apis.SnapshotNodeLabel: node}},
 		}}
 	}
-	kinds := map[schema.GroupVersionResource]string{resource: "SnapshotList"}
+	kinds := map[schema.GroupVersionResource]string{apis.Snapshots: "SnapshotList"}
 	client := fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), kinds, object(deleted, node), object("other", "two"))
 	client.PrependReactor("patch", "snapshots", apply(client.Tracker()))
 	return &apiClient{node: node, dynamic: client}
@@ -34,16 +36,12 @@ func apply(tracker testing.ObjectTracker) testing.ReactionFunc {
 		if err := json.Unmarshal(patch.GetPatch(), &o.Object); err != nil {
 			return true, nil, err
 		}
-		existing, err := tracker.Get(resource, "", patch.GetName())
+		existing, err := tracker.Get(apis.Snapshots, "", patch.GetName())
 		if err != nil {
-			return true, &o, tracker.Create(resource, &o, "")
+			return true, &o, tracker.Create(apis.Snapshots, &o, "")
 		}
 		merged := existing.(*unstructured.Unstructured).DeepCopy()
 		maps.Copy(merged.Object, o.Object)
-		return true, merged, tracker.Update(resource, merged, "")
+		return true, merged, tracker.Update(apis.Snapshots, merged, "")
 	}
-}
-
-func nested(o *unstructured.Unstructured, path ...string) (string, bool, error) {
-	return unstructured.NestedString(o.Object, path...)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/containerd/log"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -114,15 +114,17 @@ func (m lostMachine) deleteAddons(ctx context.Context, cfg config.Config) error 
 	if err != nil {
 		return err
 	}
-	addons := client.Resource(resource.GroupVersion().WithResource("addons")).Namespace(metav1.NamespaceSystem)
+	addons := client.Resource(apis.Addons).Namespace(metav1.NamespaceSystem)
 	list, err := addons.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list addons: %w", err)
 	}
-	for _, a := range list.Items {
-		server, _, _ := unstructured.NestedString(a.Object, "spec", "server")
-		file, _, _ := unstructured.NestedString(a.Object, "spec", "file")
-		if server != m.Name || !slices.Contains(m.Manifests, file) {
+	all, err := apis.DecodeAll[apis.Addon](list.Items)
+	if err != nil {
+		return err
+	}
+	for _, a := range all {
+		if a.Spec.Server != m.Name || !slices.Contains(m.Manifests, a.Spec.File) {
 			continue
 		}
 		if err := addons.Delete(ctx, a.GetName(), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {

@@ -65,7 +65,7 @@ func TestPruneWithTenThousandSnapshots(t *testing.T) {
 		t.Errorf("%d objects for %d snapshots, %v", len(objects), len(list), err)
 	}
 	if !slices.ContainsFunc(list, func(e Entry) bool {
-		return strings.HasPrefix(e.Name, "kelp-one-two-") && objects[objectName(e.Name)] != nil
+		return strings.HasPrefix(e.Name, "kelp-one-two-") && objects[objectName(e.Name)].Name != ""
 	}) {
 		t.Error("snapshots of the other server have no objects")
 	}

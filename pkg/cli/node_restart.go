@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
@@ -31,7 +32,7 @@ func nodeRestartCommand() *cli.Command {
   # Apply changed settings, and keep the pods running
   kelp node restart --all --if-required --no-drain`,
 		Flags:  restartFlags("Skip nodes without changed settings that need a restart"),
-		Action: func(c *cli.Context) error { return restartNodes(c, cluster.Restart) },
+		Action: func(c *cli.Context) error { return restartNodes(c, apis.Restart) },
 	}
 }
 
@@ -45,7 +46,7 @@ func nodeRebootCommand() *cli.Command {
   # Reboot two machines
   kelp node reboot worker-1 worker-2`,
 		Flags:  restartFlags("Skip nodes without the file /run/reboot-required or /run/reboot-needed"),
-		Action: func(c *cli.Context) error { return restartNodes(c, cluster.Reboot) },
+		Action: func(c *cli.Context) error { return restartNodes(c, apis.Reboot) },
 	}
 }
 
@@ -61,20 +62,20 @@ func restartFlags(ifRequired string) []cli.Flag {
 }
 
 // restartSpec returns the request of a command line.
-func restartSpec(c *cli.Context, action cluster.Action) (cluster.Spec, error) {
+func restartSpec(c *cli.Context, action apis.Action) (apis.UpgradeSpec, error) {
 	switch {
 	case c.Bool("all") == (c.NArg() > 0):
-		return cluster.Spec{}, hinted{fmt.Errorf("kelp node %s takes either names of nodes or --all", c.Command.Name), "kelp node list shows the names"}
+		return apis.UpgradeSpec{}, hinted{fmt.Errorf("kelp node %s takes either names of nodes or --all", c.Command.Name), "kelp node list shows the names"}
 	case c.Duration("timeout") <= 0 || c.Duration("drain-timeout") <= 0:
-		return cluster.Spec{}, errors.New("--timeout and --drain-timeout must be greater than 0")
+		return apis.UpgradeSpec{}, errors.New("--timeout and --drain-timeout must be greater than 0")
 	}
-	return cluster.Spec{
+	return apis.UpgradeSpec{
 		Action: action, Nodes: slices.Compact(slices.Sorted(slices.Values(c.Args().Slice()))), IfRequired: c.Bool("if-required"),
 		Drain: !c.Bool("no-drain"), Timeout: c.Duration("timeout").String(), DrainTimeout: c.Duration("drain-timeout").String(),
 	}, nil
 }
 
-func restartNodes(c *cli.Context, action cluster.Action) error {
+func restartNodes(c *cli.Context, action apis.Action) error {
 	spec, err := restartSpec(c, action)
 	if err != nil {
 		return err
@@ -96,7 +97,7 @@ func restartNodes(c *cli.Context, action cluster.Action) error {
 	}
 	done, err := cluster.Wait(ctx, cfg, created, progress)
 	if err == nil {
-		progress(done.Status.Summary(spec))
+		progress(cluster.Summary(done.Status, spec))
 	}
 	return err
 }

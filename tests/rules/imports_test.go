@@ -74,7 +74,7 @@ func TestPackagesImportWhatTheDesignLists(t *testing.T) {
 		for _, i := range s.imports() {
 			i, ours := strings.CutPrefix(i, "pkg/")
 			to := layerOf(list, i)
-			if !ours || strings.Contains(i, "internal/") || to == from {
+			if !ours || i == "apis" || strings.Contains(i, "internal/") || to == from {
 				continue
 			}
 			if to >= 0 && list[from].any && to < from {

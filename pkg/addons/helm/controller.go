@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
@@ -90,12 +91,12 @@ func (c *Controller) Run(ctx context.Context) error {
 	defer c.queue.ShutDown()
 
 	factory := metadatainformer.NewSharedInformerFactory(c.metadata, 0)
-	for _, resource := range []schema.GroupVersionResource{chartResource, configResource} {
+	for _, resource := range []schema.GroupVersionResource{apis.HelmCharts, apis.HelmChartConfigs} {
 		if _, err := factory.ForResource(resource).Informer().AddEventHandler(onChange(c.replaced)); err != nil {
 			return fmt.Errorf("watch %s: %w", resource.Resource, err)
 		}
 	}
-	releases, err := c.watchReleases(factory.ForResource(chartResource).Informer().GetStore())
+	releases, err := c.watchReleases(factory.ForResource(apis.HelmCharts).Informer().GetStore())
 	if err != nil {
 		return fmt.Errorf("watch releases: %w", err)
 	}
@@ -118,7 +119,7 @@ func (c *Controller) Run(ctx context.Context) error {
 // awaitKinds waits until the API server serves HelmCharts. Their definition is a packaged manifest.
 func (c *Controller) awaitKinds(ctx context.Context) error {
 	for pause := minRetry / 4; ctx.Err() == nil; pause = min(2*pause, 10*time.Second) {
-		if _, err := c.kube.Discovery().ServerResourcesForGroupVersion(group.String()); err == nil {
+		if _, err := c.kube.Discovery().ServerResourcesForGroupVersion(apis.Helm.String()); err == nil {
 			return nil
 		}
 		poll.Pause(ctx, pause)

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/util/workqueue"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 var web = types.NamespacedName{Namespace: "shop", Name: "web"}
@@ -41,7 +43,7 @@ func TestChangesCancelOnlyTheOldOperation(t *testing.T) {
 func TestUnmanagedChartsCanBeDeleted(t *testing.T) {
 	t.Parallel()
 	o := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": group.String(), "kind": "HelmChart", "metadata": map[string]any{
+		"apiVersion": apis.Helm.String(), "kind": "HelmChart", "metadata": map[string]any{
 			"namespace": web.Namespace, "name": web.Name, "annotations": map[string]any{unmanaged: "true"},
 			"finalizers": []any{finalizer, "example.test/other"}, "deletionTimestamp": "2026-01-02T03:04:05Z",
 		},
@@ -51,7 +53,7 @@ func TestUnmanagedChartsCanBeDeleted(t *testing.T) {
 	if _, err := c.reconcile(t.Context(), web); err != nil {
 		t.Fatal(err)
 	}
-	now, err := c.dynamic.Resource(chartResource).Namespace(web.Namespace).Get(t.Context(), web.Name, metav1.GetOptions{})
+	now, err := c.dynamic.Resource(apis.HelmCharts).Namespace(web.Namespace).Get(t.Context(), web.Name, metav1.GetOptions{})
 	if err != nil || len(now.GetFinalizers()) != 1 || now.GetFinalizers()[0] != "example.test/other" {
 		t.Errorf("the finalizers are %v, %v", now.GetFinalizers(), err)
 	}

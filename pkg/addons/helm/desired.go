@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // reader reads the data of Secrets and ConfigMaps in the namespace of a HelmChart. Without the
@@ -23,8 +24,8 @@ type reader interface {
 	configMap(name string) (map[string]string, error)
 }
 
-// check returns why kelp cannot install a chart as its HelmChart demands.
-func (s ChartSpec) check() error {
+// checkSpec returns why kelp cannot install a chart as its HelmChart demands.
+func checkSpec(s apis.HelmChartSpec) error {
 	switch {
 	case s.Chart == "" && s.ChartContent == "":
 		return errors.New("set chart or chartContent")
@@ -33,13 +34,13 @@ func (s ChartSpec) check() error {
 	case !slices.Contains([]string{"", "secret", "secrets"}, s.Driver):
 		return fmt.Errorf("driver %s is not supported: kelp stores releases in Secrets", s.Driver)
 	}
-	if _, err := s.timeout(); err != nil {
+	if _, err := timeoutOf(s); err != nil {
 		return fmt.Errorf("timeout: %w", err)
 	}
 	return nil
 }
 
-func (s ChartSpec) timeout() (time.Duration, error) {
+func timeoutOf(s apis.HelmChartSpec) (time.Duration, error) {
 	if s.Timeout == "" {
 		return release.DefaultTimeout, nil
 	}
@@ -47,27 +48,27 @@ func (s ChartSpec) timeout() (time.Duration, error) {
 }
 
 // desired returns the request that installs or upgrades the release of a HelmChart, without the
-// archives of servers. The Config may be empty.
-func desired(c Chart, config Config, from reader) (release.Request, error) {
+// archives of servers. The HelmChartConfig may be empty.
+func desired(c apis.HelmChart, config apis.HelmChartConfig, from reader) (release.Request, error) {
 	s := c.Spec
-	if err := s.check(); err != nil {
+	if err := checkSpec(s); err != nil {
 		return release.Request{}, err
 	}
-	source, err := s.source(from)
+	source, err := sourceOf(s, from)
 	if err != nil {
 		return release.Request{}, err
 	}
-	timeout, _ := s.timeout() // was checked
+	timeout, _ := timeoutOf(s) // was checked
 	r := release.Request{
-		Name: c.Name, Namespace: c.namespace(), Timeout: timeout, Chart: source, Set: s.Set,
+		Name: c.Name, Namespace: c.ReleaseNamespace(), Timeout: timeout, Chart: source, Set: s.Set,
 		CreateNamespace: s.CreateNamespace, TakeOwnership: s.TakeOwnership,
 	}
 	var counted []release.Values // changes of the others do not upgrade the release
 	for _, o := range []struct {
 		kind string
-		Overrides
+		apis.Overrides
 	}{{"", s.Overrides}, {"HelmChartConfig: ", config.Spec}} {
-		values, ignored, err := o.all(o.kind, from)
+		values, ignored, err := valuesOf(o.Overrides, o.kind, from)
 		if err != nil {
 			return release.Request{}, err
 		}
@@ -92,16 +93,16 @@ const (
 )
 
 // policy returns what to do after a failed upgrade.
-func policy(c Chart, config Config) string {
+func policy(c apis.HelmChart, config apis.HelmChartConfig) string {
 	if config.Spec.FailurePolicy != "" {
 		return config.Spec.FailurePolicy
 	}
 	return c.Spec.FailurePolicy
 }
 
-// all returns the values in ascending priority, and the origins of those from Secrets whose updates
-// are ignored.
-func (o Overrides) all(kind string, from reader) (list []release.Values, ignored map[string]bool, err error) {
+// valuesOf returns the values in ascending priority, and the origins of those from Secrets whose
+// updates are ignored.
+func valuesOf(o apis.Overrides, kind string, from reader) (list []release.Values, ignored map[string]bool, err error) {
 	if o.ValuesContent != "" {
 		list = append(list, release.Values{Origin: kind + "valuesContent", Text: o.ValuesContent})
 	}
@@ -133,8 +134,8 @@ func (o Overrides) all(kind string, from reader) (list []release.Values, ignored
 	return list, ignored, nil
 }
 
-// source returns where the chart is, and how to download it.
-func (s ChartSpec) source(from reader) (release.Source, error) {
+// sourceOf returns where the chart is, and how to download it.
+func sourceOf(s apis.HelmChartSpec, from reader) (release.Source, error) {
 	source := release.Source{
 		Chart: s.Chart, Version: s.Version, Repo: s.Repo, CA: s.RepoCA,
 		SkipTLSVerify: s.InsecureSkipTLSVerify, PlainHTTP: s.PlainHTTP, PassCredentials: s.AuthPassCredentials,

@@ -10,10 +10,12 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // objects are Secrets and ConfigMaps by name.
@@ -42,15 +44,15 @@ func parse(t *testing.T, text string, into any) {
 	if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
 		t.Fatal(err)
 	}
-	if err := convert(o, into); err != nil {
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, into); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func request(t *testing.T, spec, config string, from reader) (release.Request, error) {
 	t.Helper()
-	var c Chart
-	var overrides Config
+	var c apis.HelmChart
+	var overrides apis.HelmChartConfig
 	parse(t, "metadata: {name: web, namespace: kube-system}\nspec: "+spec, &c)
 	if config != "" {
 		parse(t, "metadata: {name: web, namespace: kube-system}\nspec: "+config, &overrides)
@@ -190,17 +192,17 @@ func TestDecide(t *testing.T) {
 
 func TestDeletionKeepsWhatHelmChartFailedToTakeOver(t *testing.T) {
 	t.Parallel()
-	adopting, worked := Chart{Spec: ChartSpec{TakeOwnership: true}}, Chart{Spec: ChartSpec{TakeOwnership: true}, Status: ChartStatus{Revision: 1}}
+	adopting, worked := apis.HelmChart{Spec: apis.HelmChartSpec{TakeOwnership: true}}, apis.HelmChart{Spec: apis.HelmChartSpec{TakeOwnership: true}, Status: apis.HelmChartStatus{Revision: 1}}
 	for name, c := range map[string]struct {
-		chart Chart
+		chart apis.HelmChart
 		now   state
 		want  bool
 	}{
-		"failed installation":            {Chart{}, state{1, failed, "new", release.Installed}, false},
+		"failed installation":            {apis.HelmChart{}, state{1, failed, "new", release.Installed}, false},
 		"failed adoption":                {adopting, state{1, failed, "new", release.Installed}, true},
-		"earlier adoption":               {Chart{}, state{2, failed, "new", release.Adopted}, true},
-		"release of the helm command":    {Chart{}, state{1, deployed, "", ""}, true},
-		"its failed upgrade":             {Chart{}, state{2, failed, "new", release.Upgraded}, true},
+		"earlier adoption":               {apis.HelmChart{}, state{2, failed, "new", release.Adopted}, true},
+		"release of the helm command":    {apis.HelmChart{}, state{1, deployed, "", ""}, true},
+		"its failed upgrade":             {apis.HelmChart{}, state{2, failed, "new", release.Upgraded}, true},
 		"adoption, status not yet there": {adopting, state{1, deployed, "new", release.Adopted}, false},
 		"failed upgrade after adoption":  {worked, state{2, failed, "new", release.Upgraded}, false},
 		"deleted namespace":              {worked, state{}, false},

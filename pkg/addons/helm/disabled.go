@@ -8,6 +8,8 @@ import (
 	"github.com/containerd/log"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // Detach removes the finalizers of all HelmCharts, so that they can be deleted while the component is
@@ -17,7 +19,7 @@ func (c *Controller) Detach(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	list, err := clients.dynamic.Resource(chartResource).List(ctx, metav1.ListOptions{})
+	list, err := clients.dynamic.Resource(apis.HelmCharts).List(ctx, metav1.ListOptions{})
 	if isNotFound(err) {
 		return nil // the kind is not defined
 	}
@@ -26,8 +28,7 @@ func (c *Controller) Detach(ctx context.Context) error {
 	}
 	var errs []error
 	for i := range list.Items {
-		var chart Chart
-		err := convert(&list.Items[i], &chart)
+		chart, err := apis.Decode[apis.HelmChart](&list.Items[i])
 		if err == nil {
 			err = clients.setFinalizers(ctx, chart, withoutFinalizers(chart.Finalizers))
 		}

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 )
 
@@ -32,8 +33,7 @@ const (
 // reconcile does what a HelmChart demands. Without an error, it returns the time after which to check
 // again, or 0.
 func (c *Controller) reconcile(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
-	var chart Chart
-	err = read(ctx, c.dynamic, chartResource, key, &chart)
+	chart, err := read[apis.HelmChart](ctx, c.dynamic, apis.HelmCharts, key)
 	_, leave := chart.Annotations[unmanaged]
 	switch {
 	case ctx.Err() != nil:
@@ -71,18 +71,18 @@ func (c *Controller) reconcile(ctx context.Context, key types.NamespacedName) (a
 
 // install installs or upgrades the release of a HelmChart if necessary, and writes its status unless
 // there is an error.
-func (c *Controller) install(ctx context.Context, chart *Chart) (ChartStatus, error) {
+func (c *Controller) install(ctx context.Context, chart *apis.HelmChart) (apis.HelmChartStatus, error) {
 	status := chart.Status
 	if err := c.setFinalizers(ctx, *chart, append(slices.Clone(chart.Finalizers), finalizer)); err != nil {
 		return status, err
 	}
 	key := types.NamespacedName{Namespace: chart.Namespace, Name: chart.Name}
-	var config Config
-	if err := read(ctx, c.dynamic, configResource, key, &config); err != nil && !isNotFound(err) {
+	config, err := read[apis.HelmChartConfig](ctx, c.dynamic, apis.HelmChartConfigs, key)
+	if err != nil && !isNotFound(err) {
 		return status, err
 	}
 	c.secrets.follow(ctx, key, watchedSecrets(*chart, config))
-	if last := status.Namespace; last != "" && last != chart.namespace() {
+	if last := status.Namespace; last != "" && last != chart.ReleaseNamespace() {
 		if old, err := installed(ctx, c.metadata, last, chart.Name); err != nil || old.revision > 0 {
 			return status, errors.Join(err, fmt.Errorf("the release is in namespace %s; to move it, delete the HelmChart and create it again", last))
 		}
@@ -103,7 +103,7 @@ func (c *Controller) install(ctx context.Context, chart *Chart) (ChartStatus, er
 			if err != nil {
 				return status, err
 			}
-			status.Objects, status.ObjectsRevision = release.Union(status.Objects, found.Objects), status.Revision
+			status.Objects, status.ObjectsRevision = withObjects(status, found.Objects), status.Revision
 		}
 		return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
 	case stay:
@@ -113,7 +113,7 @@ func (c *Controller) install(ctx context.Context, chart *Chart) (ChartStatus, er
 }
 
 // apply installs or upgrades a release.
-func (c *Controller) apply(ctx context.Context, chart *Chart, r release.Request) (ChartStatus, error) {
+func (c *Controller) apply(ctx context.Context, chart *apis.HelmChart, r release.Request) (apis.HelmChartStatus, error) {
 	status := chart.Status
 	status.Namespace = r.Namespace // also if the release fails, so that it can be uninstalled
 	if err := c.report(ctx, chart, withState(status, chart.Generation, reasonInstalling, "installing or upgrading the release")); err != nil {
@@ -127,10 +127,10 @@ func (c *Controller) apply(ctx context.Context, chart *Chart, r release.Request)
 	}
 	done, err := operate(ctx, c.opts.Command, r)
 	if err != nil {
-		status.Objects = release.Union(status.Objects, done.Objects)
+		status.Objects = withObjects(status, done.Objects)
 		return status, err
 	}
-	status.Objects, status.ObjectsRevision = done.Objects, int64(done.Revision)
+	status.Objects, status.ObjectsRevision = objectsAs[apis.ReleaseObject](done.Objects), int64(done.Revision)
 	status.Revision, status.Version, status.AppVersion = int64(done.Revision), done.Version, done.AppVersion
 	return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
 }
@@ -161,7 +161,7 @@ func withoutFinalizers(list []string) []string {
 }
 
 // setFinalizers replaces the finalizers of a HelmChart if it does not have them.
-func (c *connection) setFinalizers(ctx context.Context, chart Chart, list []string) error {
+func (c *connection) setFinalizers(ctx context.Context, chart apis.HelmChart, list []string) error {
 	slices.Sort(list)
 	list = slices.Compact(list)
 	if before := slices.Sorted(slices.Values(chart.Finalizers)); slices.Equal(before, list) {
@@ -171,7 +171,7 @@ func (c *connection) setFinalizers(ctx context.Context, chart Chart, list []stri
 	if err != nil {
 		return fmt.Errorf("encode finalizers: %w", err)
 	}
-	_, err = c.dynamic.Resource(chartResource).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager})
+	_, err = c.dynamic.Resource(apis.HelmCharts).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager})
 	if err != nil && !isNotFound(err) {
 		return fmt.Errorf("write finalizers of HelmChart %s/%s: %w", chart.Namespace, chart.Name, err)
 	}

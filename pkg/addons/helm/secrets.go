@@ -11,6 +11,8 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // secretWatches watches the Secrets that contain values of charts, each on its own: there can be
@@ -73,7 +75,7 @@ func (w *secretWatches) stop() {
 }
 
 // watchedSecrets returns the Secrets whose changes upgrade a release.
-func watchedSecrets(c Chart, config Config) []string {
+func watchedSecrets(c apis.HelmChart, config apis.HelmChartConfig) []string {
 	var list []string
 	for _, s := range slices.Concat(c.Spec.ValuesSecrets, config.Spec.ValuesSecrets) {
 		if !s.IgnoreUpdates {

@@ -16,15 +16,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
-// Types and reasons of conditions, which are also those of events.
+// Reasons of conditions, which are also those of events.
 const (
-	conditionReady  = "Ready"  // the release is installed as the HelmChart demands
-	conditionFailed = "Failed" // as in k3s
-
 	reasonInstalling  = "Installing"
 	reasonDeployed    = "Deployed"
 	reasonFailed      = "Failed"
@@ -33,7 +31,7 @@ const (
 )
 
 // withState returns a status with the conditions for a reason.
-func withState(s ChartStatus, generation int64, reason, message string) ChartStatus {
+func withState(s apis.HelmChartStatus, generation int64, reason, message string) apis.HelmChartStatus {
 	s.Conditions = slices.Clone(s.Conditions)
 	is := func(yes bool) metav1.ConditionStatus {
 		if yes {
@@ -41,9 +39,9 @@ func withState(s ChartStatus, generation int64, reason, message string) ChartSta
 		}
 		return metav1.ConditionFalse
 	}
-	meta.SetStatusCondition(&s.Conditions, metav1.Condition{Type: conditionReady, Status: is(reason == reasonDeployed), Reason: reason, Message: message, ObservedGeneration: generation})
+	meta.SetStatusCondition(&s.Conditions, metav1.Condition{Type: apis.ChartReady, Status: is(reason == reasonDeployed), Reason: reason, Message: message, ObservedGeneration: generation})
 	if reason != reasonInstalling { // during another attempt, a HelmChart that failed is still failed
-		meta.SetStatusCondition(&s.Conditions, metav1.Condition{Type: conditionFailed, Status: is(reason == reasonFailed), Reason: reason, Message: message, ObservedGeneration: generation})
+		meta.SetStatusCondition(&s.Conditions, metav1.Condition{Type: apis.ChartFailed, Status: is(reason == reasonFailed), Reason: reason, Message: message, ObservedGeneration: generation})
 	}
 	return s
 }
@@ -52,7 +50,7 @@ func withState(s ChartStatus, generation int64, reason, message string) ChartSta
 const maxMessage = 1000
 
 // report writes the status of a HelmChart if it has changed, with an event for a new result.
-func (c *connection) report(ctx context.Context, chart *Chart, next ChartStatus) error {
+func (c *connection) report(ctx context.Context, chart *apis.HelmChart, next apis.HelmChartStatus) error {
 	if reflect.DeepEqual(chart.Status, next) {
 		return nil
 	}
@@ -60,13 +58,13 @@ func (c *connection) report(ctx context.Context, chart *Chart, next ChartStatus)
 	if err != nil {
 		return fmt.Errorf("encode status: %w", err)
 	}
-	stored, err := c.dynamic.Resource(chartResource).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager}, "status")
+	stored, err := c.dynamic.Resource(apis.HelmCharts).Namespace(chart.Namespace).Patch(ctx, chart.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: fieldManager}, "status")
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("write status of HelmChart %s/%s: %w", chart.Namespace, chart.Name, err)
 	}
-	before, now := meta.FindStatusCondition(chart.Status.Conditions, conditionFailed), meta.FindStatusCondition(next.Conditions, conditionFailed)
+	before, now := meta.FindStatusCondition(chart.Status.Conditions, apis.ChartFailed), meta.FindStatusCondition(next.Conditions, apis.ChartFailed)
 	if now != nil && (before == nil || before.Reason != now.Reason || before.Message != now.Message) {
-		c.event(ctx, chart.ObjectMeta, "HelmChart", now.Reason, now.Message)
+		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, now.Reason, now.Message)
 	}
 	chart.Status = next
 	if err == nil {
@@ -79,7 +77,7 @@ func (c *connection) report(ctx context.Context, chart *Chart, next ChartStatus)
 func (c *connection) event(ctx context.Context, o metav1.ObjectMeta, kind, reason, message string) {
 	entry := log.G(ctx).WithField("name", o.Namespace+"/"+o.Name)
 	switch {
-	case kind != "HelmChart":
+	case kind != apis.HelmChartKind:
 		entry.WithField("reason", message).Warn("ignored HelmChartConfig")
 	case reason == reasonDeployed:
 		entry.WithField("output", message).Info("installed Helm chart")
@@ -91,13 +89,13 @@ func (c *connection) event(ctx context.Context, o metav1.ObjectMeta, kind, reaso
 		entry.WithField("reason", message).Warn("failed to install Helm chart")
 	}
 	kubeclient.Record(ctx, c.kube, kubeclient.Event{
-		Object:  corev1.ObjectReference{APIVersion: group.String(), Kind: kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID},
-		Warning: reason != reasonDeployed && reason != reasonUninstalled, Reason: reason, Message: message, Component: names.Helm, Once: kind != "HelmChart",
+		Object:  corev1.ObjectReference{APIVersion: apis.Helm.String(), Kind: kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID},
+		Warning: reason != reasonDeployed && reason != reasonUninstalled, Reason: reason, Message: message, Component: names.Helm, Once: kind != apis.HelmChartKind,
 	})
 }
 
 // deployedMessage describes an installed release.
-func deployedMessage(s ChartStatus) string {
+func deployedMessage(s apis.HelmChartStatus) string {
 	if s.Version == "" {
 		return "the release is installed"
 	}
@@ -105,8 +103,8 @@ func deployedMessage(s ChartStatus) string {
 }
 
 // messageOf returns the reason of the last failure, or another text if there is none.
-func messageOf(s ChartStatus, otherwise string) string {
-	if last := meta.FindStatusCondition(s.Conditions, conditionFailed); last != nil && last.Status == metav1.ConditionTrue {
+func messageOf(s apis.HelmChartStatus, otherwise string) string {
+	if last := meta.FindStatusCondition(s.Conditions, apis.ChartFailed); last != nil && last.Status == metav1.ConditionTrue {
 		return last.Message
 	}
 	return otherwise

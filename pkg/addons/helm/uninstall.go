@@ -7,23 +7,24 @@ import (
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // uninstall uninstalls the release of a deleted HelmChart, and lets the API server remove the object.
-func (c *Controller) uninstall(ctx context.Context, chart Chart) error {
+func (c *Controller) uninstall(ctx context.Context, chart apis.HelmChart) error {
 	if !slices.Contains(chart.Finalizers, finalizer) && !slices.Contains(chart.Finalizers, finalizerK3s) {
 		return nil
 	}
 	namespace := chart.Status.Namespace
 	if namespace == "" {
-		namespace = chart.namespace()
+		namespace = chart.ReleaseNamespace()
 	}
 	now, err := installed(ctx, c.metadata, namespace, chart.Name)
 	keep := keepsRelease(chart, now)
 	if err == nil && !keep && (now.revision > 0 || len(chart.Status.Objects) > 0) {
-		timeout, _ := chart.Spec.timeout() // 0 is the default
+		timeout, _ := timeoutOf(chart.Spec) // 0 is the default
 		_, err = operate(ctx, c.opts.Command, release.Request{
-			Kubeconfig: c.opts.Kubeconfig, Name: chart.Name, Namespace: namespace, Timeout: timeout, Uninstall: true, Objects: chart.Status.Objects,
+			Kubeconfig: c.opts.Kubeconfig, Name: chart.Name, Namespace: namespace, Timeout: timeout, Uninstall: true, Objects: objectsAs[release.Object](chart.Status.Objects),
 		})
 	}
 	switch {
@@ -33,18 +34,18 @@ func (c *Controller) uninstall(ctx context.Context, chart Chart) error {
 		err = fmt.Errorf("uninstall: %w", err)
 		return errors.Join(err, c.report(ctx, &chart, withState(chart.Status, chart.Generation, reasonFailed, shorten(err.Error()))))
 	case keep && now.revision > 0:
-		c.event(ctx, chart.ObjectMeta, "HelmChart", reasonKept, fmt.Sprintf("kept the release, because this HelmChart never deployed it and its objects may be older; to delete them, run helm uninstall -n %s %s", namespace, chart.Name))
+		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonKept, fmt.Sprintf("kept the release, because this HelmChart never deployed it and its objects may be older; to delete them, run helm uninstall -n %s %s", namespace, chart.Name))
 	case now.revision > 0:
-		c.event(ctx, chart.ObjectMeta, "HelmChart", reasonUninstalled, "uninstalled the release")
+		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonUninstalled, "uninstalled the release")
 	case !keep && len(chart.Status.Objects) > 0:
-		c.event(ctx, chart.ObjectMeta, "HelmChart", reasonUninstalled, "the release was gone: deleted its objects outside namespace "+namespace+", without running its hooks")
+		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonUninstalled, "the release was gone: deleted its objects outside namespace "+namespace+", without running its hooks")
 	}
 	return c.setFinalizers(ctx, chart, withoutFinalizers(chart.Finalizers))
 }
 
 // keepsRelease reports whether the deletion of a HelmChart leaves the objects alone: it failed to take
 // over objects or a release that existed before.
-func keepsRelease(chart Chart, now state) bool {
+func keepsRelease(chart apis.HelmChart, now state) bool {
 	worked := chart.Status.Revision > 0 || now.status == deployed && now.inputs != ""
 	takesOver := chart.Spec.TakeOwnership || now.revision > 0 && now.action != release.Installed
 	return !worked && takesOver

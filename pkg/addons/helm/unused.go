@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // chartDelay is how long after a HelmChartConfig its HelmChart may be created.
@@ -28,8 +30,8 @@ var replacements = map[string]string{
 // checkUnused reports a HelmChartConfig that has no effect, because there is no HelmChart with its
 // name.
 func (c *Controller) checkUnused(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
-	var config Config
-	if err := read(ctx, c.dynamic, configResource, key, &config); err != nil {
+	config, err := read[apis.HelmChartConfig](ctx, c.dynamic, apis.HelmChartConfigs, key)
+	if err != nil {
 		if isNotFound(err) {
 			return 0, nil
 		}
@@ -38,7 +40,7 @@ func (c *Controller) checkUnused(ctx context.Context, key types.NamespacedName) 
 	if wait := chartDelay - time.Since(config.CreationTimestamp.Time); wait > 0 {
 		return wait, nil
 	}
-	c.event(ctx, config.ObjectMeta, "HelmChartConfig", "NotUsed", unusedMessage(key.Name))
+	c.event(ctx, config.ObjectMeta, apis.HelmChartConfigKind, "NotUsed", unusedMessage(key.Name))
 	return 0, nil
 }
 

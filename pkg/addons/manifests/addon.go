@@ -1,33 +1,22 @@
 package manifests
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
-// State is the state of a manifest.
-type State string
-
-// The states of an Addon.
-const (
-	Applying State = "Applying" // its objects are listed, but may not exist yet
-	Applied  State = "Applied"
-	Failed   State = "Failed"
-	Skipped  State = "Skipped"
-	Orphaned State = "Orphaned" // the file is missing, but was not deleted; its objects are kept
-)
-
-// Addon is the state of a manifest in the cluster.
+// Addon is the state of a manifest in the cluster: an apis.Addon without the metadata that kelp
+// does not read.
 type Addon struct {
 	Name    string
 	Server  string // node name of the server that has the file; empty for packaged manifests
 	File    string
-	State   State
+	State   apis.AddonState
 	Hash    string
 	Message string
 	Applied time.Time
@@ -40,51 +29,24 @@ func (a Addon) equal(b Addon) bool {
 }
 
 // object returns an Addon for the API server, or its status only.
-func (a Addon) object(status bool) *unstructured.Unstructured {
-	content := map[string]any{
-		"apiVersion": addonResource.GroupVersion().String(),
-		"kind":       "Addon",
-		"metadata":   map[string]any{"name": a.Name, "namespace": addonNamespace},
-	}
-	if !status {
-		spec := map[string]any{"file": a.File}
-		if a.Server != "" {
-			spec["server"] = a.Server
+func (a Addon) object(status bool) (*unstructured.Unstructured, error) {
+	o := apis.Addon{ObjectMeta: metav1.ObjectMeta{Name: a.Name, Namespace: addonNamespace}}
+	if status {
+		o.Status = apis.AddonStatus{
+			State: a.State, Hash: a.Hash, Message: a.Message, Applied: a.Applied.UTC().Truncate(time.Second),
+			Count: int64(len(a.Objects)), Objects: append([]Ref{}, a.Objects...), // not null
 		}
-		content["spec"] = spec
-		return &unstructured.Unstructured{Object: content}
+	} else {
+		o.Spec = apis.AddonSpec{File: a.File, Server: a.Server}
 	}
-	objects := make([]any, len(a.Objects))
-	for i, r := range a.Objects {
-		objects[i] = map[string]any{"version": r.Version, "kind": r.Kind, "name": r.Name, "group": r.Group, "namespace": r.Namespace}
-	}
-	content["status"] = map[string]any{
-		"state": string(a.State), "hash": a.Hash, "message": a.Message,
-		"applied": a.Applied.UTC().Format(time.RFC3339), "count": int64(len(objects)), "objects": objects,
-	}
-	return &unstructured.Unstructured{Object: content}
+	return apis.Encode(apis.AddonKind, o)
 }
 
 func addonFrom(o *unstructured.Unstructured) (Addon, error) {
-	var content struct {
-		Spec struct {
-			File   string `json:"file"`
-			Server string `json:"server"`
-		} `json:"spec"`
-		Status struct {
-			State   State       `json:"state"`
-			Hash    string      `json:"hash"`
-			Message string      `json:"message"`
-			Applied metav1.Time `json:"applied"`
-			Objects []Ref       `json:"objects"`
-		} `json:"status"`
-	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &content); err != nil {
-		return Addon{}, fmt.Errorf("read addon %s: %w", o.GetName(), err)
-	}
-	st := content.Status
+	a, err := apis.Decode[apis.Addon](o)
+	st := a.Status
 	return Addon{
-		Name: o.GetName(), Server: content.Spec.Server, File: content.Spec.File, State: st.State,
-		Hash: st.Hash, Message: st.Message, Applied: st.Applied.Time, Objects: st.Objects,
-	}, nil
+		Name: a.Name, Server: a.Spec.Server, File: a.Spec.File, State: st.State,
+		Hash: st.Hash, Message: st.Message, Applied: st.Applied, Objects: st.Objects,
+	}, err
 }

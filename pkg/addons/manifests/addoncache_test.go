@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -51,7 +52,7 @@ func newAddonServer(t *testing.T, addons int) (*addonServer, *client) {
 func (s *addonServer) set(name, hash string) *unstructured.Unstructured {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	o, kind := Addon{Name: name, Hash: hash}.object(true), watch.Modified
+	o, kind := addonWithHash(name, hash), watch.Modified
 	if s.hashes[name] = hash; hash == "" {
 		delete(s.hashes, name)
 		kind = watch.Deleted
@@ -72,14 +73,14 @@ func (s *addonServer) ApplyStatus(_ context.Context, name string, o *unstructure
 
 func (s *addonServer) Patch(_ context.Context, name string, _ types.PatchType, _ []byte, _ metav1.PatchOptions, _ ...string) (*unstructured.Unstructured, error) {
 	if s.hashes[name] == "" {
-		return nil, apierrors.NewNotFound(addonResource.GroupResource(), name)
+		return nil, apierrors.NewNotFound(apis.Addons.GroupResource(), name)
 	}
 	return s.set(name, s.hashes[name]), s.fails
 }
 
 func (s *addonServer) Delete(_ context.Context, name string, _ metav1.DeleteOptions, _ ...string) error {
 	if s.hashes[name] == "" {
-		return apierrors.NewNotFound(addonResource.GroupResource(), name)
+		return apierrors.NewNotFound(apis.Addons.GroupResource(), name)
 	}
 	s.set(name, "")
 	return s.fails
@@ -90,7 +91,7 @@ func (s *addonServer) List(context.Context, metav1.ListOptions) (*unstructured.U
 	list := &unstructured.UnstructuredList{}
 	list.SetResourceVersion(strconv.Itoa(len(s.events)))
 	for name, hash := range s.hashes {
-		list.Items = append(list.Items, *Addon{Name: name, Hash: hash}.object(true))
+		list.Items = append(list.Items, *addonWithHash(name, hash))
 	}
 	return list, nil
 }
@@ -196,4 +197,9 @@ func TestWatchedAddonsEqualListedOnes(t *testing.T) {
 			}
 		})
 	}
+}
+
+func addonWithHash(name, hash string) *unstructured.Unstructured {
+	o, _ := Addon{Name: name, Hash: hash}.object(true) // TestAddonIsAppliedWithAllFields checks the error
+	return o
 }

@@ -1,6 +1,7 @@
 package manifests
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"k8s.io/client-go/restmapper"
 	"k8s.io/client-go/util/retry"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
@@ -37,8 +39,6 @@ const (
 	// addonNamespace is the namespace of Addons.
 	addonNamespace = "kube-system"
 )
-
-var addonResource = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "addons"}
 
 // cluster is the API that a Reconciler needs. Its methods for objects are safe for concurrent use.
 type cluster interface {
@@ -102,7 +102,7 @@ func newClient(kubeconfig string) (*client, error) {
 		return nil, fmt.Errorf("create discovery client: %w", err)
 	}
 	mapper := restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disc))
-	cache := newAddonCache(dyn.Resource(addonResource).Namespace(addonNamespace))
+	cache := newAddonCache(dyn.Resource(apis.Addons).Namespace(addonNamespace))
 	return &client{dynamic: dyn, kube: kube, mapper: mapper, cache: cache}, nil
 }
 
@@ -266,19 +266,24 @@ func (c *client) reportAddon(ctx context.Context, a Addon, message string) error
 		return err
 	}
 	kubeclient.Record(ctx, c.kube, kubeclient.Event{
-		Object:  corev1.ObjectReference{APIVersion: addonResource.GroupVersion().String(), Kind: "Addon", Name: a.Name, Namespace: addonNamespace, UID: uid},
-		Warning: a.State == Failed, Reason: string(a.State), Message: message, Component: names.Manifests,
+		Object:  corev1.ObjectReference{APIVersion: apis.Kelp.String(), Kind: apis.AddonKind, Name: a.Name, Namespace: addonNamespace, UID: uid},
+		Warning: a.State == apis.AddonFailed, Reason: string(a.State), Message: message, Component: names.Manifests,
 	})
 	return nil
 }
 
 func (c *client) writeAddon(ctx context.Context, a Addon) (types.UID, error) {
+	spec, specErr := a.object(false)
+	status, statusErr := a.object(true)
+	if err := cmp.Or(specErr, statusErr); err != nil {
+		return "", err
+	}
 	options := metav1.ApplyOptions{FieldManager: fieldManager, Force: true}
-	o, err := c.cache.resource.Apply(ctx, a.Name, a.object(false), options)
+	o, err := c.cache.resource.Apply(ctx, a.Name, spec, options)
 	if c.cache.wrote(o, err); err != nil {
 		return "", fmt.Errorf("write addon %s: %w", a.Name, err)
 	}
-	o, err = c.cache.resource.ApplyStatus(ctx, a.Name, a.object(true), options)
+	o, err = c.cache.resource.ApplyStatus(ctx, a.Name, status, options)
 	if c.cache.wrote(o, err); err != nil {
 		return "", fmt.Errorf("write status of addon %s: %w", a.Name, err)
 	}

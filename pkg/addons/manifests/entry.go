@@ -43,8 +43,8 @@ func (e entry) object() (*unstructured.Unstructured, error) {
 	return o, nil
 }
 
-// stub returns an object that has only the fields of a reference.
-func (r Ref) stub() *unstructured.Unstructured {
+// stubOf returns an object that has only the fields of a reference.
+func stubOf(r Ref) *unstructured.Unstructured {
 	o := &unstructured.Unstructured{}
 	o.SetGroupVersionKind(schema.GroupVersionKind{Group: r.Group, Version: r.Version, Kind: r.Kind})
 	o.SetNamespace(r.Namespace)

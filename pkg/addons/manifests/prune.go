@@ -10,6 +10,8 @@ import (
 
 	"github.com/containerd/log"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // prune deletes the objects of an Addon that are not in keep and that no other Addon lists. The
@@ -56,7 +58,7 @@ func (r *Reconciler) pruneMissing(ctx context.Context) (incomplete bool, err err
 		case a.Server != r.server || r.present[a.File]:
 		case r.source.applied(a.File):
 			deleted = append(deleted, name)
-		case r.server != "" && a.State != Orphaned:
+		case r.server != "" && a.State != apis.AddonOrphaned:
 			err = r.orphan(ctx, a)
 		}
 		if err != nil {
@@ -66,7 +68,7 @@ func (r *Reconciler) pruneMissing(ctx context.Context) (incomplete bool, err err
 	}
 	for _, name := range deleted {
 		a := r.known[name]
-		if a.State == Skipped {
+		if a.State == apis.AddonSkipped {
 			a.Objects = nil // objects of a skipped file are left alone
 		}
 		pruned, err := r.deleteWithObjects(ctx, a, deleted)
@@ -94,7 +96,7 @@ func (r *Reconciler) replaces(a Addon) bool {
 
 // orphan marks an Addon whose file is missing but was not deleted.
 func (r *Reconciler) orphan(ctx context.Context, a Addon) error {
-	a.State, a.Applied = Orphaned, time.Now()
+	a.State, a.Applied = apis.AddonOrphaned, time.Now()
 	a.Message = fmt.Sprintf("%s does not exist on server %s, but was not deleted there: the manifests directory is new, or the cluster was restored; the objects are kept", a.File, a.Server)
 	log.G(ctx).WithField("path", a.File).WithField("count", len(a.Objects)).Warn("kept objects of missing manifest")
 	return r.cluster.reportAddon(ctx, a, a.Message)

@@ -11,6 +11,8 @@ import (
 	"github.com/containerd/log"
 	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // task is a file that is applied in a pass.
@@ -127,7 +129,7 @@ func (r *Reconciler) tasks(ctx context.Context, files []File) ([]*task, error) {
 // is unchanged.
 func (r *Reconciler) upToDate(f File) bool {
 	a, ok := r.done[f.Path]
-	return ok && a.Hash == f.Hash && a.State != Failed && a.State != Applying && (a.State == Skipped) == f.Skipped && a.equal(r.known[a.Name])
+	return ok && a.Hash == f.Hash && a.State != apis.AddonFailed && a.State != apis.AddonApplying && (a.State == apis.AddonSkipped) == f.Skipped && a.equal(r.known[a.Name])
 }
 
 // addonOf returns the Addon of a file, without objects that were applied from another directory:
@@ -146,7 +148,7 @@ func (r *Reconciler) listObjects(ctx context.Context, t *task) error {
 	var objects []Ref
 	for i, doc := range t.docs {
 		// An object whose kind is not defined yet is applied in a later pass.
-		if ref, err := r.cluster.resolve(doc.ref.stub()); err == nil {
+		if ref, err := r.cluster.resolve(stubOf(doc.ref)); err == nil {
 			t.docs[i].ref, objects = ref, append(objects, ref)
 		}
 	}
@@ -156,7 +158,7 @@ func (r *Reconciler) listObjects(ctx context.Context, t *task) error {
 		t.addon.Objects = a.Objects
 		return nil
 	}
-	a.Hash, a.Applied, a.State, a.Message = t.file.Hash, time.Now(), Applying, ""
+	a.Hash, a.Applied, a.State, a.Message = t.file.Hash, time.Now(), apis.AddonApplying, ""
 	err := r.cluster.saveAddon(ctx, a)
 	if err != nil && (r.server != "" || !apierrors.IsNotFound(err)) {
 		return err
@@ -259,12 +261,12 @@ func (r *Reconciler) rejects(ctx context.Context, t *task, causes []error) bool 
 // finish prunes objects that are no longer in the file, and updates the Addon.
 func (r *Reconciler) finish(ctx context.Context, t *task) error {
 	a := t.addon
-	a.Hash, a.Applied, a.State, a.Message = t.file.Hash, time.Now(), Applied, ""
+	a.Hash, a.Applied, a.State, a.Message = t.file.Hash, time.Now(), apis.AddonApplied, ""
 	applied := slices.DeleteFunc(slices.Clone(t.refs), func(ref Ref) bool { return ref.Kind == "" })
 	var pruned []Ref
 	switch {
 	case t.file.Skipped:
-		a.State = Skipped
+		a.State = apis.AddonSkipped
 	case t.err == nil:
 		var remaining []Ref
 		pruned, remaining, t.err = r.prune(ctx, t.addon, applied, a.Name)
@@ -273,9 +275,9 @@ func (r *Reconciler) finish(ctx context.Context, t *task) error {
 		a.Objects = merge(t.addon.Objects, applied)
 	}
 	if t.err != nil {
-		a.State, a.Message = Failed, t.err.Error()
+		a.State, a.Message = apis.AddonFailed, t.err.Error()
 		if t.deleting {
-			a.State = Applying
+			a.State = apis.AddonApplying
 		}
 	} else if file, ref, found := r.duplicate(a, applied); found {
 		a.Message = fmt.Sprintf("%s is also in %s; the last applied file wins", ref, file)
@@ -299,9 +301,9 @@ func (r *Reconciler) finish(ctx context.Context, t *task) error {
 func logResult(ctx context.Context, a Addon, pruned int) {
 	entry := log.G(ctx).WithField("path", a.File)
 	switch {
-	case a.State == Failed:
+	case a.State == apis.AddonFailed:
 		entry.WithField("error", a.Message).Warn("failed to apply manifest")
-	case a.State == Applying:
+	case a.State == apis.AddonApplying:
 		entry.WithField("reason", a.Message).Info("manifest is not applied completely yet")
 	case pruned > 0:
 		entry.WithField("count", pruned).Info("applied manifest and pruned objects")
@@ -323,10 +325,10 @@ func (r *Reconciler) duplicate(a Addon, refs []Ref) (file string, ref Ref, found
 		switch {
 		case name == a.Name, other.File == a.File && other.Hash == a.Hash:
 			continue
-		case other.State == Skipped, other.State == Orphaned, other.Server == r.server && !r.present[other.File]:
+		case other.State == apis.AddonSkipped, other.State == apis.AddonOrphaned, other.Server == r.server && !r.present[other.File]:
 			continue
 		}
-		i := slices.IndexFunc(objects, func(o Ref) bool { return own[o.object()] })
+		i := slices.IndexFunc(objects, func(o Ref) bool { return own[objectOf(o)] })
 		if i < 0 {
 			continue
 		}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 func TestClusterFollowsChangesOfFile(t *testing.T) {
@@ -82,7 +84,7 @@ func TestInvalidFileDoesNotBlockOthersAndPrunesNothing(t *testing.T) {
 		t.Error("an invalid file is retried although it has not changed")
 	}
 	f.wantObjects("ConfigMap a=2", "ConfigMap b=1", "ConfigMap c=2")
-	if a := f.cluster.stored["broken.one"]; a.State != Failed || !strings.HasPrefix(a.Message, "broken.yaml: document 2, line 6: ") || len(a.Objects) != 2 {
+	if a := f.cluster.stored["broken.one"]; a.State != apis.AddonFailed || !strings.HasPrefix(a.Message, "broken.yaml: document 2, line 6: ") || len(a.Objects) != 2 {
 		t.Errorf("the addon is %+v", a)
 	}
 	f.pass()
@@ -207,7 +209,7 @@ func TestUserManifestsWaitForDefinitionOfAddons(t *testing.T) {
 	user.write("web.yaml", "ConfigMap/a=1")
 	leader := user.server("two")
 	leader.usePackaged()
-	user.cluster.err = apierrors.NewNotFound(addonResource.GroupResource(), "any")
+	user.cluster.err = apierrors.NewNotFound(apis.Addons.GroupResource(), "any")
 	if !user.pass() || !leader.pass() {
 		t.Error("no retry without the definition of Addons")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/sirupsen/logrus"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
@@ -184,7 +185,7 @@ func (r *Reconciler) readAndReconcile(ctx context.Context) (incomplete bool, err
 // failure returns the error of a manifest that failed, or nil.
 func (r *Reconciler) failure() error {
 	for path, a := range r.done {
-		if a.State == Failed {
+		if a.State == apis.AddonFailed {
 			return fmt.Errorf("apply packaged manifest %s: %s", path, a.Message)
 		}
 	}

@@ -2,24 +2,19 @@ package manifests
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // Ref refers to an object.
-type Ref struct {
-	Group     string `json:"group,omitempty"`
-	Version   string `json:"version"`
-	Kind      string `json:"kind"`
-	Namespace string `json:"namespace,omitempty"`
-	Name      string `json:"name"`
-}
+type Ref = apis.AddonObject
 
-// object returns the reference without the API version. It is the same for all references to an
+// objectOf returns a reference without the API version. It is the same for all references to an
 // object.
-func (r Ref) object() Ref {
+func objectOf(r Ref) Ref {
 	r.Version = ""
 	return r
 }
@@ -28,21 +23,9 @@ func (r Ref) object() Ref {
 func objectsOf(refs []Ref) map[Ref]bool {
 	set := make(map[Ref]bool, len(refs))
 	for _, r := range refs {
-		set[r.object()] = true
+		set[objectOf(r)] = true
 	}
 	return set
-}
-
-// String returns a reference such as Deployment.apps default/web.
-func (r Ref) String() string {
-	kind := r.Kind
-	if r.Group != "" {
-		kind += "." + r.Group
-	}
-	if r.Namespace == "" {
-		return kind + " " + r.Name
-	}
-	return fmt.Sprintf("%s %s/%s", kind, r.Namespace, r.Name)
 }
 
 // phases contains the phase in which objects of a kind are applied.
@@ -86,7 +69,7 @@ func inPhases(refs []Ref, reverse bool) [][]int {
 // without returns the references to objects that are not in others.
 func without(refs, others []Ref) []Ref {
 	set := objectsOf(others)
-	return slices.DeleteFunc(slices.Clone(refs), func(r Ref) bool { return set[r.object()] })
+	return slices.DeleteFunc(slices.Clone(refs), func(r Ref) bool { return set[objectOf(r)] })
 }
 
 // splitPrunable returns the objects of an inventory that can be pruned, and those that must remain,
@@ -113,7 +96,7 @@ func splitPrunable(inventory, keep []Ref) (prunable, remaining []Ref) {
 func merge(inventory, more []Ref) []Ref {
 	newest := make(map[Ref]Ref, len(inventory)+len(more)) // by object
 	for _, r := range slices.Concat(inventory, more) {
-		newest[r.object()] = r
+		newest[objectOf(r)] = r
 	}
 	merged := slices.Collect(maps.Values(newest))
 	slices.SortFunc(merged, func(a, b Ref) int {

@@ -3,6 +3,8 @@ package manifests
 import (
 	"testing"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 const fastClass = "StorageClass default/fast"
@@ -39,7 +41,7 @@ func TestRejectedManifestWaitsForAChange(t *testing.T) {
 			if f.pass() || len(f.cluster.requests) == 0 || f.reconciler.checksObjects() {
 				t.Errorf("after the change: requests %v", f.cluster.requests)
 			}
-			if a := f.cluster.stored["storage.one"]; a.State != Applied {
+			if a := f.cluster.stored["storage.one"]; a.State != apis.AddonApplied {
 				t.Errorf("the addon is %+v", a)
 			}
 		})
@@ -53,7 +55,7 @@ func TestObjectIsCreatedAfterTheOldOneIsGone(t *testing.T) {
 	if !f.pass() {
 		t.Error("no retry while the old object is being deleted")
 	}
-	if a := f.cluster.stored["job.one"]; a.State != Applying || a.Message == "" {
+	if a := f.cluster.stored["job.one"]; a.State != apis.AddonApplying || a.Message == "" {
 		t.Errorf("the addon is %+v", a)
 	}
 	if !f.pass() || len(f.cluster.requests) == 0 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -234,12 +235,12 @@ func TestLeaderPrunesDisabledPackagedComponents(t *testing.T) {
 	user.write("web.yaml", "ConfigMap/a=1")
 	user.pass()
 	// Packaged by a newer version of kelp.
-	user.cluster.stored["newer"] = Addon{Name: "newer", File: "newer.yaml", State: Applied, Objects: []Ref{{Version: "v1", Kind: "ConfigMap", Namespace: "default", Name: "newer"}}}
+	user.cluster.stored["newer"] = Addon{Name: "newer", File: "newer.yaml", State: apis.AddonApplied, Objects: []Ref{{Version: "v1", Kind: "ConfigMap", Namespace: "default", Name: "newer"}}}
 	leader := user.server("two")
 	leader.usePackaged()
 	leader.pass()
 	for _, name := range []string{"coredns", "metrics-server"} {
-		if a := user.cluster.stored[name]; a.State != Applied || a.Server != "" {
+		if a := user.cluster.stored[name]; a.State != apis.AddonApplied || a.Server != "" {
 			t.Errorf("%s is %+v", name, a)
 		}
 	}

@@ -1,18 +1,18 @@
 package doctor
 
 import (
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // checkCharts reports Helm charts that kelp could not install or upgrade.
 func checkCharts(e Evidence) []Finding {
 	var list []Finding
 	for _, o := range e.Cluster.Charts {
-		conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
-		for _, condition := range conditions {
-			c, _ := condition.(map[string]any)
-			if message, _ := c["message"].(string); c["type"] == "Failed" && c["status"] == "True" {
-				list = append(list, problem(subjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+" failed to install or upgrade", message, describe("helmchart", &o)))
+		for _, c := range o.Status.Conditions {
+			if c.Type == apis.ChartFailed && c.Status == metav1.ConditionTrue {
+				list = append(list, problem(subjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+" failed to install or upgrade", c.Message, describe("helmchart", &o)))
 			}
 		}
 	}

@@ -3,17 +3,19 @@ package doctor
 import (
 	"testing"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 func TestFailedChartsAreReported(t *testing.T) {
 	t.Parallel()
-	chart := func(status string) func(*Evidence) {
+	chart := func(status metav1.ConditionStatus) func(*Evidence) {
 		return func(e *Evidence) {
-			e.Cluster.Charts = []unstructured.Unstructured{{Object: map[string]any{
-				"metadata": map[string]any{"name": "web", "namespace": "kube-system"},
-				"status":   map[string]any{"conditions": []any{map[string]any{"type": "Failed", "status": status, "message": "set text"}}},
-			}}}
+			e.Cluster.Charts = []apis.HelmChart{{
+				ObjectMeta: metav1.ObjectMeta{Name: "web", Namespace: "kube-system"},
+				Status:     apis.HelmChartStatus{Conditions: []metav1.Condition{{Type: "Failed", Status: status, Message: "set text"}}},
+			}}
 		}
 	}
 	fault{chart("True"), Problem, []string{"charts: HelmChart kube-system/web failed", "set text", "kelp kubectl -n kube-system describe helmchart web"}}.check(t, "failed")

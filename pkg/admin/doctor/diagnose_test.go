@@ -14,11 +14,11 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -68,17 +68,17 @@ func healthy() Evidence {
 			DNSSlices:   []discoveryv1.EndpointSlice{{Endpoints: []discoveryv1.Endpoint{{Addresses: []string{"10.42.0.2"}}}}},
 			Classes:     []storagev1.StorageClass{{ObjectMeta: metav1.ObjectMeta{Name: "local-path"}}},
 			Tunnels:     map[string]string{"main": ""},
-			Snapshots:   []unstructured.Unstructured{snapshotObject("s1", "Good", noon.Add(-time.Hour))},
+			Snapshots:   []apis.Snapshot{snapshotObject("s1", "Good", noon.Add(-time.Hour))},
 		},
 	}
 }
 
-func snapshotObject(name, state string, created time.Time) unstructured.Unstructured {
-	return unstructured.Unstructured{Object: map[string]any{
-		"metadata": map[string]any{"name": name, "labels": map[string]any{"kelp.io/node": "main"}},
-		"spec":     map[string]any{"node": "main", "location": "/s/" + name + ".snapshot.zst", "created": created.Format(time.RFC3339)},
-		"status":   map[string]any{"state": state, "message": "truncated"},
-	}}
+func snapshotObject(name, state string, created time.Time) apis.Snapshot {
+	return apis.Snapshot{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"kelp.io/node": "main"}},
+		Spec:       apis.SnapshotSpec{Node: "main", Location: "/s/" + name + ".snapshot.zst", Created: created},
+		Status:     apis.SnapshotStatus{State: state, Message: "truncated"},
+	}
 }
 
 func TestHealthyServerHasNoProblems(t *testing.T) {

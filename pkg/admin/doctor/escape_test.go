@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // hostile is text that tenants and nodes can write to fields without validation.
@@ -31,8 +32,8 @@ func attacked() Evidence {
 	e.Connections = []Connection{{Node: "agent", Address: kubeletAddress(hostile), Err: "timeout"}}
 	old := metav1.NewMicroTime(noon.Add(-time.Hour))
 	e.Cluster.Leases = []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: coordinationv1.LeaseSpec{HolderIdentity: ptr.To(hostile), RenewTime: &old, LeaseDurationSeconds: ptr.To(int32(15))}}}
-	e.Cluster.Snapshots[0].Object["status"] = map[string]any{"state": "Failed", "message": hostile}
-	e.Cluster.Snapshots[0].Object["spec"] = map[string]any{"location": hostile}
+	e.Cluster.Snapshots[0].Status = apis.SnapshotStatus{State: "Failed", Message: hostile}
+	e.Cluster.Snapshots[0].Spec = apis.SnapshotSpec{Location: hostile}
 	return e
 }
 

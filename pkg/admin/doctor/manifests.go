@@ -9,9 +9,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 )
@@ -26,11 +26,11 @@ func checkManifests(e Evidence) []Finding {
 			list = append(list, waiting)
 			continue
 		}
-		if objects.Field(o, "status", "state") != "Failed" {
+		if o.Status.State != apis.AddonFailed {
 			applied++
 			continue
 		}
-		list = append(list, problem(subjectManifests, objects.Field(o, "spec", "file")+" was not applied", objects.Field(o, "status", "message"), describe("addon", &o)))
+		list = append(list, problem(subjectManifests, o.Spec.File+" was not applied", o.Status.Message, describe("addon", &o)))
 	}
 	if len(list) == 0 && applied > 0 {
 		list = append(list, good(subjectManifests, "%d manifests are applied or disabled", applied))
@@ -42,13 +42,12 @@ func checkManifests(e Evidence) []Finding {
 const maxDeletion = 2 * time.Minute
 
 // checkDeleting reports a manifest that waits for the deletion of an old object.
-func checkDeleting(e Evidence, o unstructured.Unstructured) Finding {
-	since, err := time.Parse(time.RFC3339, objects.Field(o, "status", "applied"))
-	message := objects.Field(o, "status", "message")
-	if objects.Field(o, "status", "state") != "Applying" || message == "" || err != nil || e.Now.Sub(since) < maxDeletion {
+func checkDeleting(e Evidence, o apis.Addon) Finding {
+	since, message := o.Status.Applied, o.Status.Message
+	if o.Status.State != apis.AddonApplying || message == "" || since.IsZero() || e.Now.Sub(since) < maxDeletion {
 		return Finding{}
 	}
-	return problem(subjectManifests, objects.Field(o, "spec", "file")+" is not applied completely yet", message, describe("addon", &o))
+	return problem(subjectManifests, o.Spec.File+" is not applied completely yet", message, describe("addon", &o))
 }
 
 func checkOrphans(e Evidence) []Finding {
@@ -70,8 +69,8 @@ func checkOrphans(e Evidence) []Finding {
 func orphans(e Evidence) map[string][]string {
 	found := map[string][]string{}
 	for _, o := range e.Cluster.Addons {
-		server := objects.Field(o, "spec", "server")
-		if server != "" && (objects.Field(o, "status", "state") == "Orphaned" || removed(e, server)) {
+		server := o.Spec.Server
+		if server != "" && (o.Status.State == apis.AddonOrphaned || removed(e, server)) {
 			found[server] = append(found[server], o.GetName())
 		}
 	}

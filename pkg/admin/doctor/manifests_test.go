@@ -3,24 +3,25 @@ package doctor
 import (
 	"testing"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 )
 
-func addonObject(name, server, state string) unstructured.Unstructured {
-	return unstructured.Unstructured{Object: map[string]any{
-		"metadata": map[string]any{"name": name, "namespace": "kube-system"},
-		"spec":     map[string]any{"file": name + ".yaml", "server": server},
-		"status":   map[string]any{"state": state},
-	}}
+func addonObject(name, server string, state apis.AddonState) apis.Addon {
+	return apis.Addon{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "kube-system"},
+		Spec:       apis.AddonSpec{File: name + ".yaml", Server: server},
+		Status:     apis.AddonStatus{State: state},
+	}
 }
 
 func TestOrphanedManifests(t *testing.T) {
 	t.Parallel()
 	const applied = "manifests are applied or disabled"
-	with := func(change func(*Evidence), addons ...unstructured.Unstructured) func(*Evidence) {
+	with := func(change func(*Evidence), addons ...apis.Addon) func(*Evidence) {
 		return func(e *Evidence) {
 			e.Cluster.Addons = addons
 			change(e)

@@ -9,9 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -131,10 +131,8 @@ func TestNetworkAndDNS(t *testing.T) {
 
 func TestManifestsAndSnapshots(t *testing.T) {
 	t.Parallel()
-	addon := unstructured.Unstructured{Object: map[string]any{
-		"metadata": map[string]any{"name": "web", "namespace": "kube-system"}, "spec": map[string]any{"file": "/m/web.yaml"},
-		"status": map[string]any{"state": "Failed", "message": "no kind Foo"},
-	}}
+	addon := addonObject("web", "", "Failed")
+	addon.Spec.File, addon.Status.Message = "/m/web.yaml", "no kind Foo"
 	for name, f := range map[string]fault{
 		"manifest that was not applied": {func(e *Evidence) { e.Cluster.Addons = append(e.Cluster.Addons, addon) }, Problem, []string{"manifests: /m/web.yaml was not applied", "no kind Foo", "describe addon web"}},
 		"unusable snapshot": {func(e *Evidence) {
@@ -144,11 +142,11 @@ func TestManifestsAndSnapshots(t *testing.T) {
 			e.Status.Components = append(e.Status.Components, supervisor.Status{Name: "snapshot-schedule", State: supervisor.Degraded, LastError: "read-only file system"})
 		}, Problem, []string{"snapshots: the last scheduled snapshot failed", "read-only file system", "df -h /var/lib/kelp/server/snapshots"}},
 		"old snapshots": {func(e *Evidence) {
-			e.Cluster.Snapshots = []unstructured.Unstructured{snapshotObject("s0", "Good", noon.Add(-72*time.Hour))}
+			e.Cluster.Snapshots = []apis.Snapshot{snapshotObject("s0", "Good", noon.Add(-72*time.Hour))}
 		}, Warning, []string{"snapshots: the newest valid snapshot is 3d old", "kelp snapshot save"}},
 		"weekly snapshots": {func(e *Evidence) {
 			e.Config.Snapshots.Schedule = "0 0 * * 0"
-			e.Cluster.Snapshots = []unstructured.Unstructured{snapshotObject("s0", "Good", noon.Add(-72*time.Hour))}
+			e.Cluster.Snapshots = []apis.Snapshot{snapshotObject("s0", "Good", noon.Add(-72*time.Hour))}
 		}, Good, []string{"snapshots: the newest snapshot was created 3d ago"}},
 		"none yet": {func(e *Evidence) { e.Cluster.Snapshots = nil }, Good, []string{"snapshots: the first snapshot is not due yet"}},
 		"none":     {func(e *Evidence) { e.Cluster.Snapshots = nil; e.Status.Started = noon.AddDate(0, -1, 0) }, Warning, []string{"snapshots: there is no valid snapshot"}},

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
@@ -28,10 +29,10 @@ func checkSnapshots(e Evidence) []Finding {
 	}
 	var list []Finding
 	for _, o := range e.Cluster.Snapshots {
-		if objects.Field(o, "status", "state") == "Failed" {
+		if o.Status.State == apis.SnapshotFailed {
 			// The label and the location are known even if the snapshot cannot be read.
-			list = append(list, warning(subjectSnapshots, fmt.Sprintf("snapshot %s is unusable", o.GetName()), objects.Field(o, "status", "message"),
-				on(o.GetLabels()["kelp.io/node"], command("kelp", "snapshot", "delete", filepath.Base(objects.Field(o, "spec", "location"))))))
+			list = append(list, warning(subjectSnapshots, fmt.Sprintf("snapshot %s is unusable", o.GetName()), o.Status.Message,
+				on(o.Labels[apis.SnapshotNodeLabel], command("kelp", "snapshot", "delete", filepath.Base(o.Spec.Location)))))
 		}
 	}
 	const save = "kelp snapshot save"

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
@@ -106,7 +106,7 @@ func (c *Cluster) add(found objects.Cluster, members []voters.Member) {
 	c.Upgrade, c.Restart = newestUpgrade(found.Upgrades), newestRestart(found.Upgrades)
 	c.Snapshots.Newest, c.Snapshots.Node = objects.NewestSnapshot(found.Snapshots)
 	for _, s := range found.Snapshots {
-		if objects.Field(s, "status", "state") == "Good" {
+		if s.Status.State == apis.SnapshotGood {
 			c.Snapshots.Valid++
 		} else {
 			c.Snapshots.Failed++
@@ -199,12 +199,12 @@ func newNode(n *corev1.Node) Node {
 	return node
 }
 
-func newestUpgrade(all []unstructured.Unstructured) (newest Upgrade) {
+func newestUpgrade(all []apis.Upgrade) (newest Upgrade) {
 	var created time.Time
 	for _, u := range all {
-		if at := u.GetCreationTimestamp().Time; actionOf(u) == "" && (newest.Name == "" || at.After(created)) {
+		if at := u.GetCreationTimestamp().Time; u.Spec.Action == "" && (newest.Name == "" || at.After(created)) {
 			created = at
-			newest = Upgrade{u.GetName(), objects.Field(u, "spec", "version"), objects.Field(u, "status", "phase"), objects.Field(u, "status", "message")}
+			newest = Upgrade{u.GetName(), u.Spec.Version, u.Status.Phase, u.Status.Message}
 		}
 	}
 	return newest

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -19,15 +17,12 @@ type Restart struct {
 	Message string `json:"message,omitempty"`
 }
 
-// actionOf returns the action of an Upgrade, empty if it installs a version.
-func actionOf(u unstructured.Unstructured) string { return objects.Field(u, "spec", "action") }
-
-func newestRestart(all []unstructured.Unstructured) (newest Restart) {
+func newestRestart(all []apis.Upgrade) (newest Restart) {
 	var created time.Time
 	for _, u := range all {
-		if at := u.GetCreationTimestamp().Time; actionOf(u) != "" && (newest.Name == "" || at.After(created)) {
+		if at := u.GetCreationTimestamp().Time; u.Spec.Action != "" && (newest.Name == "" || at.After(created)) {
 			created = at
-			newest = Restart{u.GetName(), actionOf(u), cmp.Or(objects.Field(u, "status", "phase"), "Pending"), objects.Field(u, "status", "message")}
+			newest = Restart{u.GetName(), string(u.Spec.Action), cmp.Or(u.Status.Phase, apis.Pending), u.Status.Message}
 		}
 	}
 	return newest

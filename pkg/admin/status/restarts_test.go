@@ -1,24 +1,25 @@
 package status
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 )
 
 func TestStatusListsNodesThatNeedRestartOrReboot(t *testing.T) {
 	t.Parallel()
-	var request unstructured.Unstructured
-	if err := request.UnmarshalJSON([]byte(`{"kind": "Upgrade", "metadata": {"name": "reboot-x"}, "spec": {"action": "Reboot"}, "status": {"phase": "Running", "message": "draining b"}}`)); err != nil {
+	var request apis.Upgrade
+	if err := json.Unmarshal([]byte(`{"kind": "Upgrade", "metadata": {"name": "reboot-x"}, "spec": {"action": "Reboot"}, "status": {"phase": "Running", "message": "draining b"}}`), &request); err != nil {
 		t.Fatal(err)
 	}
-	found := objects.Cluster{Upgrades: []unstructured.Unstructured{request}}
+	found := objects.Cluster{Upgrades: []apis.Upgrade{request}}
 	for name, report := range map[string]string{"a": `{"needsRestart":["debug"]}`, "b": `{"needsRestart":["debug"],"needsReboot":true}`, "c": "{}", "d": ""} {
 		var n corev1.Node
 		n.Name, n.Annotations = name, map[string]string{restartreport.Annotation: report}

@@ -11,11 +11,11 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -40,17 +40,12 @@ func node(name string, server bool, ready corev1.ConditionStatus) corev1.Node {
 	return n
 }
 
-func snapshot(state string, created time.Time) unstructured.Unstructured {
-	return unstructured.Unstructured{Object: map[string]any{
-		"spec":   map[string]any{"node": "server-1", "created": created.Format(time.RFC3339)},
-		"status": map[string]any{"state": state},
-	}}
+func snapshot(state string, created time.Time) apis.Snapshot {
+	return apis.Snapshot{Spec: apis.SnapshotSpec{Node: "server-1", Created: created}, Status: apis.SnapshotStatus{State: state}}
 }
 
-func upgrade(name, phase string, created time.Time) unstructured.Unstructured {
-	o := unstructured.Unstructured{Object: map[string]any{
-		"spec": map[string]any{"version": "v1.37.3"}, "status": map[string]any{"phase": phase, "message": "server-1: no space"},
-	}}
+func upgrade(name, phase string, created time.Time) apis.Upgrade {
+	o := apis.Upgrade{Spec: apis.UpgradeSpec{Version: "v1.37.3"}, Status: apis.UpgradeStatus{Phase: phase, Message: "server-1: no space"}}
 	o.SetName(name)
 	o.SetCreationTimestamp(metav1.NewTime(created))
 	return o
@@ -66,8 +61,8 @@ func TestPrintCluster(t *testing.T) {
 	c.add(objects.Cluster{
 		Nodes:     []corev1.Node{node("agent-1", false, corev1.ConditionUnknown), node("server-1", true, corev1.ConditionTrue), cordoned},
 		Leases:    []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: coordinationv1.LeaseSpec{HolderIdentity: ptr.To("server-2")}}},
-		Upgrades:  []unstructured.Unstructured{upgrade("new", "Failed", noon), upgrade("old", "Done", noon.Add(-time.Hour))},
-		Snapshots: []unstructured.Unstructured{snapshot("Good", noon.Add(-3*time.Hour)), snapshot("Failed", noon), snapshot("Good", noon.Add(-2*time.Hour))},
+		Upgrades:  []apis.Upgrade{upgrade("new", "Failed", noon), upgrade("old", "Done", noon.Add(-time.Hour))},
+		Snapshots: []apis.Snapshot{snapshot("Good", noon.Add(-3*time.Hour)), snapshot("Failed", noon), snapshot("Good", noon.Add(-2*time.Hour))},
 	}, []voters.Member{
 		{Name: "server-1", Leader: true, DBSize: 4_200_000}, {Name: "server-2"}, {Name: "server-3", Problem: "unreachable"}, {Learner: true},
 	})

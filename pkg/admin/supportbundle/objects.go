@@ -10,9 +10,9 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // shareable returns objects with only the fields that a support bundle may contain. It copies them
@@ -28,7 +28,12 @@ func shareable(c objects.Cluster) objects.Cluster {
 		DNSSlices: each(c.DNSSlices, func(s *discoveryv1.EndpointSlice) discoveryv1.EndpointSlice {
 			return discoveryv1.EndpointSlice{ObjectMeta: shareableMeta(s.ObjectMeta), AddressType: s.AddressType, Endpoints: s.Endpoints, Ports: s.Ports}
 		}),
-		Addons: each(c.Addons, shareableOwn), Snapshots: each(c.Snapshots, shareableOwn),
+		Addons: each(c.Addons, func(a *apis.Addon) apis.Addon {
+			return apis.Addon{TypeMeta: metav1.TypeMeta{Kind: a.Kind}, ObjectMeta: ownMeta(a.ObjectMeta), Spec: a.Spec, Status: a.Status}
+		}),
+		Snapshots: each(c.Snapshots, func(s *apis.Snapshot) apis.Snapshot {
+			return apis.Snapshot{TypeMeta: metav1.TypeMeta{Kind: s.Kind}, ObjectMeta: ownMeta(s.ObjectMeta), Spec: s.Spec, Status: s.Status}
+		}),
 		Denied: c.Denied, Tunnels: c.Tunnels, Errs: c.Errs,
 	}
 	if c.DNS != nil {
@@ -56,15 +61,9 @@ func shareableMeta(m metav1.ObjectMeta) metav1.ObjectMeta {
 	}
 }
 
-// shareableOwn copies an object of one of kelp's own types, whose fields kelp writes.
-func shareableOwn(o *unstructured.Unstructured) unstructured.Unstructured {
-	shared := unstructured.Unstructured{Object: map[string]any{"spec": o.Object["spec"], "status": o.Object["status"]}}
-	shared.SetKind(o.GetKind())
-	shared.SetNamespace(o.GetNamespace())
-	shared.SetName(o.GetName())
-	shared.SetLabels(o.GetLabels())
-	shared.SetCreationTimestamp(o.GetCreationTimestamp())
-	return shared
+// ownMeta copies the metadata of one of kelp's own types, whose other fields kelp writes.
+func ownMeta(m metav1.ObjectMeta) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Name: m.Name, Namespace: m.Namespace, Labels: m.Labels, CreationTimestamp: m.CreationTimestamp}
 }
 
 // shareableNode includes the annotations of flannel, which contain its addresses.

@@ -3,6 +3,8 @@ package apiserver
 import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // kelpRoles returns the roles of kelp's own clients. The first pods on a node need them, so they
@@ -25,7 +27,7 @@ func kelpRoles() []rbacv1.ClusterRole {
 	}, {
 		// A node watches for its turn in a cluster upgrade.
 		ObjectMeta: metav1.ObjectMeta{Name: "kelp:upgrades"},
-		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{"kelp.io"}, Resources: []string{"upgrades"}, Verbs: []string{"get", "list", "watch"}}},
+		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{apis.Upgrades.Group}, Resources: []string{apis.Upgrades.Resource}, Verbs: []string{"get", "list", "watch"}}},
 	}, {
 		// For users to bind to their monitoring. It can find nodes, and read metrics from kelp, the
 		// API server and kubelets.

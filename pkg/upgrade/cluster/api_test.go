@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -23,17 +24,17 @@ func TestUpgradeSurvivesConversion(t *testing.T) {
 	at := metav1.NewTime(now.Local())
 	u := Upgrade{
 		ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1", ResourceVersion: "7"},
-		Spec:       Spec{Version: "v2", URL: "https://kelp.example/", Cordon: true},
-		Status:     Status{Phase: Running, Nodes: []NodeStatus{{Name: "a", State: Running, Started: &at}, {Name: "b"}}},
+		Spec:       apis.UpgradeSpec{Version: "v2", URL: "https://kelp.example/", Cordon: true},
+		Status:     apis.UpgradeStatus{Phase: apis.Running, Nodes: []apis.UpgradeNode{{Name: "a", State: apis.Running, Started: &at}, {Name: "b"}}},
 	}
-	o, err := u.object()
+	o, err := apis.Encode(apis.UpgradeKind, u)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.GetKind() != kind || o.GetAPIVersion() != "kelp.io/v1" || o.GetResourceVersion() != "7" {
+	if o.GetKind() != apis.UpgradeKind || o.GetAPIVersion() != "kelp.io/v1" || o.GetResourceVersion() != "7" {
 		t.Errorf("object: %v", o)
 	}
-	back, err := parse(o)
+	back, err := apis.Decode[Upgrade](o)
 	if err != nil || !reflect.DeepEqual(back, u) {
 		t.Errorf("%+v, %v; want %+v", back, err, u)
 	}
@@ -42,7 +43,7 @@ func TestUpgradeSurvivesConversion(t *testing.T) {
 func TestTimeoutHasDefault(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]time.Duration{"": 5 * time.Minute, "90s": 90 * time.Second, "-1s": 5 * time.Minute, "soon": 5 * time.Minute} {
-		if got := (Upgrade{Spec: Spec{Timeout: text}}).timeout(); got != want {
+		if got := timeoutOf(Upgrade{Spec: apis.UpgradeSpec{Timeout: text}}); got != want {
 			t.Errorf("%q is %s, want %s", text, got, want)
 		}
 	}
@@ -50,14 +51,14 @@ func TestTimeoutHasDefault(t *testing.T) {
 
 func TestChecksumForArchitecture(t *testing.T) {
 	t.Parallel()
-	one := Spec{SHA256: "1"}
-	directory := Spec{Checksums: map[string]string{"amd64": "2"}}
+	one := apis.UpgradeSpec{SHA256: "1"}
+	directory := apis.UpgradeSpec{Checksums: map[string]string{"amd64": "2"}}
 	for _, c := range []struct {
-		spec       Spec
+		spec       apis.UpgradeSpec
 		arch, want string
 		fails      bool
-	}{{one, "amd64", "1", false}, {directory, "amd64", "2", false}, {directory, "arm64", "", true}, {Spec{}, "amd64", "", false}} {
-		if got, err := c.spec.checksum(c.arch); got != c.want || (err != nil) != c.fails {
+	}{{one, "amd64", "1", false}, {directory, "amd64", "2", false}, {directory, "arm64", "", true}, {apis.UpgradeSpec{}, "amd64", "", false}} {
+		if got, err := checksumOf(c.spec, c.arch); got != c.want || (err != nil) != c.fails {
 			t.Errorf("%+v on %s: %q, %v; want %q", c.spec, c.arch, got, err, c.want)
 		}
 	}
@@ -155,7 +156,7 @@ func TestRemovePrograms(t *testing.T) {
 			}
 		}
 	}
-	all := []Upgrade{{Spec: Spec{SHA256: needed}}, {Spec: Spec{SHA256: finished}, Status: Status{Phase: Done}}}
+	all := []Upgrade{{Spec: apis.UpgradeSpec{SHA256: needed}}, {Spec: apis.UpgradeSpec{SHA256: finished}, Status: apis.UpgradeStatus{Phase: apis.Done}}}
 	if err := m.removePrograms(all); err != nil {
 		t.Fatal(err)
 	}

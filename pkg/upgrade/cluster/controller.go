@@ -14,6 +14,7 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
@@ -89,7 +90,7 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (t
 	}
 	for _, other := range all {
 		if !other.Finished() && other.UID != u.UID {
-			pending := Status{Phase: Pending, Message: "waiting for upgrade " + u.Name, Epoch: epochOf(other, epoch)}
+			pending := apis.UpgradeStatus{Phase: apis.Pending, Message: "waiting for upgrade " + u.Name, Epoch: epochOf(other, epoch)}
 			if err := l.updateStatus(ctx, c, other, pending); err != nil {
 				return 0, err
 			}
@@ -108,7 +109,7 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (t
 // view returns the input of Decide.
 func (l *Controller) view(ctx context.Context, u Upgrade, nodes []*corev1.Node, epoch fencing.Epoch) View {
 	v := View{
-		Spec: u.Spec, Status: u.Status, Timeout: u.timeout(), EtcdProblem: l.opts.EtcdProblem(ctx),
+		Spec: u.Spec, Status: u.Status, Timeout: timeoutOf(u), EtcdProblem: l.opts.EtcdProblem(ctx),
 		Now: time.Now().UTC().Truncate(time.Second), LeaderSince: l.since,
 	}
 	v.Status.Epoch = epochOf(u, epoch)
@@ -133,12 +134,12 @@ func (l *Controller) nodeOf(n *corev1.Node, u Upgrade) Node {
 }
 
 // updateStatus writes the status if it has changed.
-func (l *Controller) updateStatus(ctx context.Context, c clients, u Upgrade, s Status) error {
+func (l *Controller) updateStatus(ctx context.Context, c clients, u Upgrade, s apis.UpgradeStatus) error {
 	if equality.Semantic.DeepEqual(u.Status, s) {
 		return nil
 	}
 	u.Status = s
-	o, err := u.object()
+	o, err := apis.Encode(apis.UpgradeKind, u)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -55,39 +56,39 @@ func checkNoneActive(all []Upgrade) error {
 	}
 	what := fmt.Sprintf("upgrade %s to kelp %s", u.Name, u.Spec.Version)
 	if u.Spec.Action != "" {
-		what = "a " + u.Spec.noun() + " of nodes"
+		what = "a " + noun(u.Spec) + " of nodes"
 	}
 	return fmt.Errorf("%s is in progress: see kelp kubectl get upgrade %s, or cancel it with kelp kubectl delete upgrade %s", what, u.Name, u.Name)
 }
 
 // create creates an Upgrade whose name starts with prefix.
-func create(ctx context.Context, c clients, prefix string, spec Spec) (Upgrade, error) {
+func create(ctx context.Context, c clients, prefix string, spec apis.UpgradeSpec) (Upgrade, error) {
 	created := Upgrade{ObjectMeta: metav1.ObjectMeta{GenerateName: prefix}, Spec: spec}
-	o, err := created.object()
+	o, err := apis.Encode(apis.UpgradeKind, created)
 	if err != nil {
 		return Upgrade{}, err
 	}
 	if o, err = c.dynamic.Resource(Resource).Create(ctx, o, metav1.CreateOptions{FieldManager: "kelp"}); err != nil {
 		return Upgrade{}, fmt.Errorf("create upgrade: %w", err)
 	}
-	return parse(o)
+	return apis.Decode[Upgrade](o)
 }
 
 // newSpec downloads and checks the program, and returns the spec with its checksums, so that all
 // nodes install the same program.
-func newSpec(ctx context.Context, u *machine.Upgrade, r Request) (Spec, error) {
+func newSpec(ctx context.Context, u *machine.Upgrade, r Request) (apis.UpgradeSpec, error) {
 	dir := u.Config.Paths().Programs
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return Spec{}, fmt.Errorf("create program directory: %w", err)
+		return apis.UpgradeSpec{}, fmt.Errorf("create program directory: %w", err)
 	}
 	staged := filepath.Join(dir, "new")
 	defer os.Remove(staged)
 	p, err := u.Stage(ctx, r.Request, staged)
 	var same *machine.AlreadyRunningError
 	if err != nil && !errors.As(err, &same) { // other nodes may have another version
-		return Spec{}, err
+		return apis.UpgradeSpec{}, err
 	}
-	spec := Spec{Version: p.Kelp, URL: r.Source, SHA256: p.SHA256, Cordon: r.Cordon || r.Drain, Drain: r.Drain, Timeout: r.Timeout.String()}
+	spec := apis.UpgradeSpec{Version: p.Kelp, URL: r.Source, SHA256: p.SHA256, Cordon: r.Cordon || r.Drain, Drain: r.Drain, Timeout: r.Timeout.String()}
 	if strings.Contains(r.Source, "://") {
 		if !p.Named { // a directory with one program for each architecture
 			spec.SHA256 = ""
@@ -98,10 +99,10 @@ func newSpec(ctx context.Context, u *machine.Upgrade, r Request) (Spec, error) {
 	}
 	address := registry.APIAddress(u.Config)
 	if address == "" {
-		return Spec{}, errors.New("the address of this server is unknown: set api.advertiseAddress")
+		return apis.UpgradeSpec{}, errors.New("the address of this server is unknown: set api.advertiseAddress")
 	}
 	if err := errors.Join(os.Rename(staged, programPath(u.Config, p.SHA256)), atomicfile.SyncDir(dir)); err != nil {
-		return Spec{}, fmt.Errorf("store program: %w", err)
+		return apis.UpgradeSpec{}, fmt.Errorf("store program: %w", err)
 	}
 	spec.URL = "https://" + address + programsPath + p.SHA256
 	return spec, nil

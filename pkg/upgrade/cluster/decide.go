@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 )
 
@@ -37,8 +38,8 @@ type Node struct {
 
 // View is the input of Decide.
 type View struct {
-	Spec        Spec
-	Status      Status
+	Spec        apis.UpgradeSpec
+	Status      apis.UpgradeStatus
 	Nodes       []Node
 	EtcdProblem string // the problem of an etcd member, if any
 	Timeout     time.Duration
@@ -50,7 +51,7 @@ type View struct {
 }
 
 // Decide returns the next status. A node that is Running in it upgrades itself.
-func Decide(v View) Status {
+func Decide(v View) apis.UpgradeStatus {
 	v.nodes = map[string]Node{}
 	for _, n := range v.Nodes {
 		v.nodes[n.Name] = n
@@ -58,7 +59,7 @@ func Decide(v View) Status {
 	if v.Spec.Action != "" {
 		return v.decideRestart()
 	}
-	s, last := Status{Phase: Running}, map[string]NodeStatus{}
+	s, last := apis.UpgradeStatus{Phase: apis.Running}, map[string]apis.UpgradeNode{}
 	for _, e := range v.Status.Nodes {
 		last[e.Name] = e
 	}
@@ -66,71 +67,71 @@ func Decide(v View) Status {
 		s.Nodes = append(s.Nodes, v.nodeStatus(n, last[n.Name]))
 	}
 	sortNodes(v, s.Nodes)
-	if final, ok := s.final(); ok {
+	if final, ok := finalStatus(s); ok {
 		return final
 	}
 	if s.Message = v.blockedBy(s); s.Message != "" {
 		return s
 	}
 	if v.Spec.Paused {
-		s.Phase, s.Message = Paused, pausedMessage
+		s.Phase, s.Message = apis.Paused, pausedMessage
 		return s
 	}
 	v.startNodes(&s)
 	return s
 }
 
-// final returns the status if a node has failed or none is left. Ok is false otherwise.
-func (s Status) final() (_ Status, ok bool) {
+// finalStatus returns the status if a node has failed or none is left. Ok is false otherwise.
+func finalStatus(s apis.UpgradeStatus) (_ apis.UpgradeStatus, ok bool) {
 	for _, n := range s.Nodes {
-		if n.State == Failed {
+		if n.State == apis.Failed {
 			s.Message = fmt.Sprintf("%s: %s", n.Name, n.Message)
-			return s.finished(Failed), true
+			return withFinalPhase(s, apis.Failed), true
 		}
 	}
-	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !n.over() }) {
+	if slices.ContainsFunc(s.Nodes, func(n apis.UpgradeNode) bool { return !n.Over() }) {
 		return s, false
 	}
-	return s.finished(Done), true
+	return withFinalPhase(s, apis.Done), true
 }
 
-// finished sets the final phase once all cordoned nodes are uncordoned.
-func (s Status) finished(phase string) Status {
-	if !slices.ContainsFunc(s.Nodes, NodeStatus.needsUncordon) {
+// withFinalPhase sets the final phase once all cordoned nodes are uncordoned.
+func withFinalPhase(s apis.UpgradeStatus, phase string) apis.UpgradeStatus {
+	if !slices.ContainsFunc(s.Nodes, needsUncordon) {
 		s.Phase = phase
 	}
 	return s
 }
 
 // needsUncordon reports whether the upgrade of a node is finished and the node is still cordoned.
-func (n NodeStatus) needsUncordon() bool { return n.Cordoned && n.over() }
+func needsUncordon(n apis.UpgradeNode) bool { return n.Cordoned && n.Over() }
 
 // nodeStatus returns the new status of a node. The last one is empty for a new node.
-func (v View) nodeStatus(n Node, e NodeStatus) NodeStatus {
+func (v View) nodeStatus(n Node, e apis.UpgradeNode) apis.UpgradeNode {
 	e.Name, e.Version = n.Name, n.Version
 	upgraded := n.Ready && n.Version == v.Spec.Version
 	switch e.State {
-	case Running:
+	case apis.Running:
 		limit := v.Timeout + preparationTime
 		switch {
 		case n.Failure != "":
-			return e.ended(Failed, n.Failure, v.Now)
+			return ended(e, apis.Failed, n.Failure, v.Now)
 		case upgraded:
-			return e.ended(Done, "", v.Now)
+			return ended(e, apis.Done, "", v.Now)
 		case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
-			return e.ended(Failed, fmt.Sprintf("timed out after %s", limit), v.Now)
+			return ended(e, apis.Failed, fmt.Sprintf("timed out after %s", limit), v.Now)
 		}
 	case "":
 		if upgraded {
-			return e.ended(Done, "", v.Now)
+			return ended(e, apis.Done, "", v.Now)
 		}
 	}
 	return e
 }
 
 // sortNodes sorts servers before agents, and the leading server last of the servers.
-func sortNodes(v View, entries []NodeStatus) {
-	rank := func(e NodeStatus) int {
+func sortNodes(v View, entries []apis.UpgradeNode) {
+	rank := func(e apis.UpgradeNode) int {
 		switch n := v.node(e.Name); {
 		case n.Server && !n.Leader:
 			return 0
@@ -139,7 +140,7 @@ func sortNodes(v View, entries []NodeStatus) {
 		}
 		return 2
 	}
-	slices.SortStableFunc(entries, func(a, b NodeStatus) int {
+	slices.SortStableFunc(entries, func(a, b apis.UpgradeNode) int {
 		if diff := rank(a) - rank(b); diff != 0 {
 			return diff
 		}
@@ -155,13 +156,13 @@ func (v View) node(name string) Node {
 }
 
 // blockedBy returns why no further node can be upgraded now, empty if one can.
-func (v View) blockedBy(s Status) string {
+func (v View) blockedBy(s apis.UpgradeStatus) string {
 	for _, e := range s.Nodes {
 		n := v.node(e.Name)
 		switch {
-		case e.State == Done && (!n.Ready || n.Version != v.Spec.Version):
+		case e.State == apis.Done && (!n.Ready || n.Version != v.Spec.Version):
 			return fmt.Sprintf("waiting for %s, which is not ready after its upgrade", n.Name)
-		case n.Server && e.busy():
+		case n.Server && e.Busy():
 			return "upgrading " + n.Name
 		}
 	}
@@ -202,18 +203,18 @@ func (v View) controlPlaneProblem() string {
 }
 
 // hasWaiting reports whether there are servers, or agents, whose upgrade has not started.
-func (v View) hasWaiting(s Status, servers bool) bool {
-	return slices.ContainsFunc(s.Nodes, func(e NodeStatus) bool { return e.State == "" && v.node(e.Name).Server == servers })
+func (v View) hasWaiting(s apis.UpgradeStatus, servers bool) bool {
+	return slices.ContainsFunc(s.Nodes, func(e apis.UpgradeNode) bool { return e.State == "" && v.node(e.Name).Server == servers })
 }
 
 // startNodes starts the upgrade of the next nodes.
-func (v View) startNodes(s *Status) {
+func (v View) startNodes(s *apis.UpgradeStatus) {
 	servers, slots := v.hasWaiting(*s, true), maxParallelAgents
 	if servers || v.Spec.Drain {
 		slots = 1
 	}
 	for _, e := range s.Nodes {
-		if e.busy() {
+		if e.Busy() {
 			slots--
 		}
 	}
@@ -227,11 +228,11 @@ func (v View) startNodes(s *Status) {
 			notReady = append(notReady, n.Name)
 		case slots > 0:
 			now := metav1.NewTime(v.Now)
-			e.State, e.Started = v.Spec.firstState(), &now
+			e.State, e.Started = firstState(v.Spec), &now
 			slots--
 		}
 	}
-	if !slices.ContainsFunc(s.Nodes, NodeStatus.busy) && len(notReady) > 0 {
+	if !slices.ContainsFunc(s.Nodes, apis.UpgradeNode.Busy) && len(notReady) > 0 {
 		s.Message = fmt.Sprintf("waiting for %s, which is not ready", strings.Join(notReady, ", "))
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 var now = time.Date(2026, 11, 27, 12, 0, 0, 0, time.UTC)
@@ -32,16 +34,16 @@ func nodesOf(lines ...string) (nodes []Node) {
 }
 
 // statusOf parses "s1=Done a1=Running!". The exclamation mark stands for a cordoned node.
-func statusOf(text string) (s Status) {
+func statusOf(text string) (s apis.UpgradeStatus) {
 	for _, pair := range strings.Fields(text) {
 		name, state, _ := strings.Cut(pair, "=")
 		started := metav1.NewTime(now.Add(-time.Minute))
-		s.Nodes = append(s.Nodes, NodeStatus{Name: name, State: strings.TrimSuffix(state, "!"), Started: &started, Cordoned: strings.HasSuffix(state, "!")})
+		s.Nodes = append(s.Nodes, apis.UpgradeNode{Name: name, State: strings.TrimSuffix(state, "!"), Started: &started, Cordoned: strings.HasSuffix(state, "!")})
 	}
 	return s
 }
 
-func (s Status) text() string {
+func statusText(s apis.UpgradeStatus) string {
 	words := []string{s.Phase + ":"}
 	for _, n := range s.Nodes {
 		if n.State != "" {
@@ -92,13 +94,13 @@ func TestDecide(t *testing.T) {
 		"a node was removed":               {[]string{"s1* v2"}, "s1=Done a1=Running", nil, "Done: s1=Done", ""},
 		"a node joined":                    {[]string{"s1* v2", "a9 v1"}, "s1=Done", nil, "Running: s1=Done a9=Running", ""},
 	} {
-		v := View{Spec: Spec{Version: "v2"}, Nodes: nodesOf(c.nodes...), Status: statusOf(c.status), Timeout: time.Minute, Now: now}
+		v := View{Spec: apis.UpgradeSpec{Version: "v2"}, Nodes: nodesOf(c.nodes...), Status: statusOf(c.status), Timeout: time.Minute, Now: now}
 		if c.change != nil {
 			c.change(&v)
 		}
 		got := Decide(v)
-		if got.text() != c.want || !strings.Contains(got.Message, c.message) || c.message == "" && got.Message != "" {
-			t.Errorf("%s: %s (%s), want %s (%s)", name, got.text(), got.Message, c.want, c.message)
+		if statusText(got) != c.want || !strings.Contains(got.Message, c.message) || c.message == "" && got.Message != "" {
+			t.Errorf("%s: %s (%s), want %s (%s)", name, statusText(got), got.Message, c.want, c.message)
 		}
 	}
 }
@@ -108,13 +110,13 @@ func TestDecideUpgradesAllNodesInOrder(t *testing.T) {
 	t.Parallel()
 	nodes := nodesOf("s1 v1", "s2* v1", "s3 v1", "a1 v1", "a2 v1", "a3 v1", "a4 v1")
 	var order []string
-	v := View{Spec: Spec{Version: "v2"}, Timeout: time.Minute, Now: now}
+	v := View{Spec: apis.UpgradeSpec{Version: "v2"}, Timeout: time.Minute, Now: now}
 	for range 20 {
 		v.Nodes = nodes
 		v.Status = Decide(v)
 		servers := 0
 		for i := range nodes {
-			if v.Status.node(nodes[i].Name).State != Running {
+			if v.Status.Node(nodes[i].Name).State != apis.Running {
 				continue
 			}
 			if nodes[i].Server {
@@ -124,10 +126,10 @@ func TestDecideUpgradesAllNodesInOrder(t *testing.T) {
 			nodes[i].Version = "v2"
 		}
 		if servers > 1 {
-			t.Fatalf("%d servers at once: %s", servers, v.Status.text())
+			t.Fatalf("%d servers at once: %s", servers, statusText(v.Status))
 		}
 	}
-	if got := fmt.Sprint(order); got != "[s1 s3 s2 a1 a2 a3 a4]" || v.Status.Phase != Done {
-		t.Errorf("%s, %s", got, v.Status.text())
+	if got := fmt.Sprint(order); got != "[s1 s3 s2 a1 a2 a3 a4]" || v.Status.Phase != apis.Done {
+		t.Errorf("%s, %s", got, statusText(v.Status))
 	}
 }

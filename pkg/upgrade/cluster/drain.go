@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/kubectl/pkg/drain"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // DefaultDrainTimeout is the limit for the eviction of a node's pods.
@@ -23,8 +25,8 @@ const evictionTimeout = 30 * time.Second
 
 // prepare does the next step of each drain, uncordons the nodes that are finished, and stores the
 // result in the status. It does not wait for pods, so the Controller notices a cancellation.
-func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, s Status) error {
-	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State == Draining || n.needsUncordon() }) {
+func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, s apis.UpgradeStatus) error {
+	if !slices.ContainsFunc(s.Nodes, func(n apis.UpgradeNode) bool { return n.State == apis.Draining || needsUncordon(n) }) {
 		return nil
 	}
 	next := s
@@ -32,9 +34,9 @@ func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, 
 	for i := range next.Nodes {
 		var err error
 		switch e := &next.Nodes[i]; {
-		case e.State == Draining:
+		case e.State == apis.Draining:
 			err = drainStep(ctx, c.kube, u, v, e)
-		case e.needsUncordon():
+		case needsUncordon(*e):
 			err = uncordon(ctx, c.kube, e.Name)
 			e.Cordoned = false
 		}
@@ -58,7 +60,7 @@ func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, 
 }
 
 // drainStep cordons a node and evicts its pods. When they are gone, it is the node's turn.
-func drainStep(ctx context.Context, client kubernetes.Interface, u Upgrade, v View, e *NodeStatus) error {
+func drainStep(ctx context.Context, client kubernetes.Interface, u Upgrade, v View, e *apis.UpgradeNode) error {
 	ours, err := cordon(ctx, client, e.Name, u.UID)
 	if apierrors.IsNotFound(err) {
 		return nil
@@ -77,13 +79,13 @@ func drainStep(ctx context.Context, client kubernetes.Interface, u Upgrade, v Vi
 		e.Message = v.unsafeToStop(e.Name) // the cluster was healthy before the drain
 	}
 	now := metav1.NewTime(v.Now)
-	switch limit := u.drainTimeout(); {
+	switch limit := drainTimeoutOf(u); {
 	case err != nil:
-		e.State, e.Ended, e.Message = Failed, &now, fmt.Sprintf("drain node %s: %s", e.Name, err)
+		e.State, e.Ended, e.Message = apis.Failed, &now, fmt.Sprintf("drain node %s: %s", e.Name, err)
 	case e.Message == "":
-		e.State, e.Started = u.Spec.activeState(), &now
+		e.State, e.Started = activeState(u.Spec), &now
 	case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
-		e.State, e.Ended, e.Message = Failed, &now, fmt.Sprintf("drain node %s: timed out after %s, %s", e.Name, limit, e.Message)
+		e.State, e.Ended, e.Message = apis.Failed, &now, fmt.Sprintf("drain node %s: timed out after %s, %s", e.Name, limit, e.Message)
 	}
 	return nil
 }

@@ -15,6 +15,8 @@ import (
 	dynamicfake "k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 func noEtcdProblem(context.Context) string { return "" }
@@ -23,7 +25,7 @@ func fakeClients(t *testing.T, upgrades []Upgrade, objects ...runtime.Object) cl
 	t.Helper()
 	var custom []runtime.Object
 	for _, u := range upgrades {
-		o, err := u.object()
+		o, err := apis.Encode(apis.UpgradeKind, u)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +33,7 @@ func fakeClients(t *testing.T, upgrades []Upgrade, objects ...runtime.Object) cl
 	}
 	return clients{
 		kube:    fake.NewSimpleClientset(objects...),
-		dynamic: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{Resource: kind + "List"}, custom...),
+		dynamic: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{Resource: apis.UpgradeKind + "List"}, custom...),
 	}
 }
 
@@ -51,8 +53,8 @@ func getNode(t *testing.T, c clients, name string) *corev1.Node {
 // A leader of format 2 records a cordon only in the status.
 func TestUpgradedNodeIsUncordoned(t *testing.T) {
 	t.Parallel()
-	u := Upgrade{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1"}, Status: Status{Phase: Running, Nodes: []NodeStatus{
-		{Name: "a", State: Done, Cordoned: true}, {Name: "deleted", State: Done, Cordoned: true},
+	u := Upgrade{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1"}, Status: apis.UpgradeStatus{Phase: apis.Running, Nodes: []apis.UpgradeNode{
+		{Name: "a", State: apis.Done, Cordoned: true}, {Name: "deleted", State: apis.Done, Cordoned: true},
 	}}}
 	c := fakeClients(t, []Upgrade{u}, newNode("a", true))
 	if err := NewController(ControllerOptions{}).prepare(t.Context(), c, u, View{}, u.Status); err != nil {
@@ -61,7 +63,7 @@ func TestUpgradedNodeIsUncordoned(t *testing.T) {
 	if getNode(t, c, "a").Spec.Unschedulable {
 		t.Error("the node is still cordoned")
 	}
-	if all, _, err := list(t.Context(), c.dynamic); err != nil || len(all) != 1 || all[0].Status.node("a").Cordoned {
+	if all, _, err := list(t.Context(), c.dynamic); err != nil || len(all) != 1 || all[0].Status.Node("a").Cordoned {
 		t.Errorf("the status is %+v, %v", all, err)
 	}
 }
@@ -123,7 +125,7 @@ func TestDrainStep(t *testing.T) {
 			}
 			return true, nil, nil
 		})
-		v := View{Spec: Spec{Action: Reboot, Drain: true}, Nodes: nodesOf("a1 v1", "s1* v1"), Now: now}
+		v := View{Spec: apis.UpgradeSpec{Action: apis.Reboot, Drain: true}, Nodes: nodesOf("a1 v1", "s1* v1"), Now: now}
 		if c.change != nil {
 			c.change(&v)
 		}

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -74,7 +75,7 @@ func (m *NodeUpgrader) follow(ctx context.Context, c clients, u Upgrade) (time.D
 	if m.reported == u.UID || version.Version == u.Spec.Version {
 		return idleInterval, nil
 	}
-	if u.Status.node(m.cfg.Node.Name).State != Running {
+	if u.Status.Node(m.cfg.Node.Name).State != apis.Running {
 		return checkInterval(len(u.Status.Nodes)), nil
 	}
 	err := m.upgrade(ctx, u)
@@ -121,11 +122,11 @@ func (m *NodeUpgrader) upgrade(ctx context.Context, u Upgrade) error {
 		}
 		defer upgrade.Client.CloseIdleConnections()
 	}
-	sum, err := u.Spec.checksum(runtime.GOARCH)
+	sum, err := checksumOf(u.Spec, runtime.GOARCH)
 	if err != nil {
 		return err
 	}
-	record, err := upgrade.Prepare(ctx, machine.Request{Source: u.Spec.URL, SHA256: sum, Version: u.Spec.Version, Timeout: u.timeout(), RequestedBy: string(u.UID)})
+	record, err := upgrade.Prepare(ctx, machine.Request{Source: u.Spec.URL, SHA256: sum, Version: u.Spec.Version, Timeout: timeoutOf(u), RequestedBy: string(u.UID)})
 	if err != nil {
 		return err
 	}

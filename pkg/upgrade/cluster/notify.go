@@ -11,6 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // runningAnnotation is the annotation of an Upgrade with the names of the nodes that upgrade or
@@ -18,10 +20,10 @@ import (
 const runningAnnotation = "kelp.io/running-nodes"
 
 // runningNodes returns the content of the annotation.
-func (s Status) runningNodes() string {
+func runningNodes(s apis.UpgradeStatus) string {
 	var names []string
 	for _, n := range s.Nodes {
-		if n.State == Running || n.State == Restarting {
+		if n.State == apis.Running || n.State == apis.Restarting {
 			names = append(names, n.Name)
 		}
 	}
@@ -42,7 +44,7 @@ func checkInterval(nodes int) time.Duration {
 
 // notifyNodes updates the annotation according to the status.
 func notifyNodes(ctx context.Context, c clients, u *Upgrade) error {
-	names := u.Status.runningNodes()
+	names := runningNodes(u.Status)
 	if have, set := u.Annotations[runningAnnotation]; set && have == names {
 		return nil
 	}

@@ -19,7 +19,7 @@ func annotated(text string) *metav1.PartialObjectMetadata {
 // reads it only when the change concerns it.
 func TestNodesIgnoreUpgradesOfOthers(t *testing.T) {
 	t.Parallel()
-	if got := statusOf("s1=Done a1=Running a2=Draining a3=Running a4=").runningNodes(); got != "a1 a3" {
+	if got := runningNodes(statusOf("s1=Done a1=Running a2=Draining a3=Running a4=")); got != "a1 a3" {
 		t.Errorf("the annotation is %q", got)
 	}
 	events := watch.NewFakeWithChanSize(10, false)

@@ -6,6 +6,7 @@ import (
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 )
 
@@ -17,26 +18,26 @@ type messages struct {
 
 var (
 	upgradeMessages = messages{
-		states: map[string]string{Draining: "draining node", Running: "upgrading node", Done: "upgraded node", Failed: "node upgrade failed"},
+		states: map[string]string{apis.Draining: "draining node", apis.Running: "upgrading node", apis.Done: "upgraded node", apis.Failed: "node upgrade failed"},
 		done:   "upgraded cluster", failed: "cluster upgrade failed",
 	}
 	restartMessages = messages{
-		states: map[string]string{Draining: "draining node", Restarting: "restarting node", Done: "restarted node", Failed: "node restart failed"},
+		states: map[string]string{apis.Draining: "draining node", apis.Restarting: "restarting node", apis.Done: "restarted node", apis.Failed: "node restart failed"},
 		done:   "restarted nodes", failed: "restart of nodes failed",
 	}
 )
 
 // report logs the changes, and records the end of the upgrade as an event.
-func (l *Controller) report(ctx context.Context, c clients, u Upgrade, next Status) {
+func (l *Controller) report(ctx context.Context, c clients, u Upgrade, next apis.UpgradeStatus) {
 	texts, entry := upgradeMessages, log.G(ctx).WithField("version", u.Spec.Version)
 	event := kubeclient.Event{
-		Object:    corev1.ObjectReference{APIVersion: Resource.GroupVersion().String(), Kind: kind, Name: u.Name, UID: u.UID},
+		Object:    corev1.ObjectReference{APIVersion: apis.Kelp.String(), Kind: apis.UpgradeKind, Name: u.Name, UID: u.UID},
 		Component: "upgrades", Node: l.opts.Node, Reason: "Upgraded", Message: "all nodes run kelp " + u.Spec.Version,
 	}
 	failedReason := "UpgradeFailed"
 	if action := string(u.Spec.Action); action != "" {
 		texts, entry = restartMessages, log.G(ctx).WithField("name", u.Name)
-		event.Reason, event.Message, failedReason = action+"ed", next.Summary(u.Spec), action+"Failed"
+		event.Reason, event.Message, failedReason = action+"ed", Summary(next, u.Spec), action+"Failed"
 	}
 	before := map[string]string{}
 	for _, n := range u.Status.Nodes {
@@ -45,7 +46,7 @@ func (l *Controller) report(ctx context.Context, c clients, u Upgrade, next Stat
 	for _, n := range next.Nodes {
 		switch text := texts.states[n.State]; {
 		case text == "" || before[n.Name] == n.State:
-		case n.State == Failed:
+		case n.State == apis.Failed:
 			entry.WithField("node", n.Name).WithField("reason", n.Message).Warn(text)
 		default:
 			entry.WithField("node", n.Name).Info(text)
@@ -54,9 +55,9 @@ func (l *Controller) report(ctx context.Context, c clients, u Upgrade, next Stat
 	switch next.Phase {
 	case u.Status.Phase:
 		return
-	case Done:
+	case apis.Done:
 		entry.Info(texts.done)
-	case Failed:
+	case apis.Failed:
 		entry.WithField("reason", next.Message).Error(texts.failed)
 		event.Warning, event.Reason, event.Message = true, failedReason, next.Message
 	default:

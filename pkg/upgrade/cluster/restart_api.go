@@ -4,23 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
-)
 
-// Action is what an Upgrade does instead of installing a version.
-type Action string
-
-// The actions.
-const (
-	Restart Action = "Restart" // kelp
-	Reboot  Action = "Reboot"  // the machine
-)
-
-// States of a node during a restart or a reboot.
-const (
-	// Restarting takes the place of Running, on which a node of format 2 would start an upgrade.
-	Restarting = "Restarting"
-	// Skipped is the state of a node that needs no restart or reboot, with spec.ifRequired.
-	Skipped = "Skipped"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // DefaultRestartTimeout is how long a node may take to be ready again. The firmware of a large
@@ -28,7 +13,7 @@ const (
 const DefaultRestartTimeout = 15 * time.Minute
 
 // noun returns upgrade, restart or reboot.
-func (s Spec) noun() string {
+func noun(s apis.UpgradeSpec) string {
 	if s.Action == "" {
 		return "upgrade"
 	}
@@ -36,26 +21,26 @@ func (s Spec) noun() string {
 }
 
 // activeState returns the state in which a node acts.
-func (s Spec) activeState() string {
+func activeState(s apis.UpgradeSpec) string {
 	if s.Action == "" {
-		return Running
+		return apis.Running
 	}
-	return Restarting
+	return apis.Restarting
 }
 
 // firstState returns the state of a node whose turn begins.
-func (s Spec) firstState() string {
+func firstState(s apis.UpgradeSpec) string {
 	if s.Cordon || s.Drain {
-		return Draining
+		return apis.Draining
 	}
-	return s.activeState()
+	return activeState(s)
 }
 
-// progress describes a node that is drained or restarted.
-func (s Spec) progress(e NodeStatus) string {
+// progressOf describes a node that is drained or restarted.
+func progressOf(s apis.UpgradeSpec, e apis.UpgradeNode) string {
 	switch {
-	case e.State != Draining:
-		return s.noun() + "ing " + e.Name
+	case e.State != apis.Draining:
+		return noun(s) + "ing " + e.Name
 	case e.Message != "":
 		return "draining " + e.Name + ": " + e.Message
 	}
@@ -63,12 +48,12 @@ func (s Spec) progress(e NodeStatus) string {
 }
 
 // Summary says how many nodes were restarted or rebooted.
-func (s Status) Summary(spec Spec) string {
+func Summary(s apis.UpgradeStatus, spec apis.UpgradeSpec) string {
 	done := 0
 	for _, n := range s.Nodes {
-		if n.State == Done {
+		if n.State == apis.Done {
 			done++
 		}
 	}
-	return fmt.Sprintf("%sed %d of %d nodes", spec.noun(), done, len(s.Nodes))
+	return fmt.Sprintf("%sed %d of %d nodes", noun(spec), done, len(s.Nodes))
 }

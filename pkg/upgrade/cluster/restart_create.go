@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -22,10 +23,10 @@ import (
 
 // CreateRestart creates an Upgrade with a spec that has an action, and deletes the finished ones that
 // it has created before. It calls note with what the user must know about the request.
-func CreateRestart(ctx context.Context, cfg config.Config, spec Spec, note func(string)) (Upgrade, error) {
+func CreateRestart(ctx context.Context, cfg config.Config, spec apis.UpgradeSpec, note func(string)) (Upgrade, error) {
 	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kelp)
 	if !atomicfile.Exists(kubeconfig) {
-		return Upgrade{}, fmt.Errorf("this machine is not a server: run kelp node %s on a server", spec.noun())
+		return Upgrade{}, fmt.Errorf("this machine is not a server: run kelp node %s on a server", noun(spec))
 	}
 	c, err := connect(kubeconfig)
 	if err != nil {
@@ -43,7 +44,7 @@ func CreateRestart(ctx context.Context, cfg config.Config, spec Spec, note func(
 }
 
 // createRestart is CreateRestart with the names of all servers, this one first.
-func createRestart(ctx context.Context, c clients, spec Spec, servers []string, note func(string)) (Upgrade, error) {
+func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, servers []string, note func(string)) (Upgrade, error) {
 	all, _, err := list(ctx, c.dynamic)
 	if err != nil {
 		return Upgrade{}, err
@@ -67,7 +68,7 @@ func createRestart(ctx context.Context, c clients, spec Spec, servers []string, 
 			return Upgrade{}, fmt.Errorf("delete finished upgrade %s: %w", old.Name, err)
 		}
 	}
-	created, err := create(ctx, c, spec.noun()+"-", spec)
+	created, err := create(ctx, c, noun(spec)+"-", spec)
 	if apierrors.IsInvalid(err) { // the leader applies the definition of its own version
 		return created, fmt.Errorf("%w; upgrade all servers first", err)
 	} else if err != nil {
@@ -80,7 +81,7 @@ func createRestart(ctx context.Context, c clients, spec Spec, servers []string, 
 }
 
 // checkNodes returns an error if a request cannot succeed with these nodes, and else notes for the user.
-func checkNodes(spec Spec, nodes []corev1.Node, servers []string) (notes []string, err error) {
+func checkNodes(spec apis.UpgradeSpec, nodes []corev1.Node, servers []string) (notes []string, err error) {
 	selected := func(name string) bool { return len(spec.Nodes) == 0 || slices.Contains(spec.Nodes, name) }
 	exists := map[string]bool{}
 	var outdated []string
@@ -95,7 +96,7 @@ func checkNodes(spec Spec, nodes []corev1.Node, servers []string) (notes []strin
 	const withoutNode = "server %s has no Node: %s it yourself"
 	for _, name := range spec.Nodes {
 		if !exists[name] && slices.Contains(servers, name) {
-			return nil, fmt.Errorf(withoutNode, name, spec.noun())
+			return nil, fmt.Errorf(withoutNode, name, noun(spec))
 		} else if !exists[name] {
 			return nil, fmt.Errorf("node %q does not exist: kelp node list shows the nodes", name)
 		}
@@ -104,16 +105,16 @@ func checkNodes(spec Spec, nodes []corev1.Node, servers []string) (notes []strin
 	case len(nodes) == 0:
 		return nil, errors.New("the cluster has no Nodes")
 	case len(outdated) > 0:
-		return nil, fmt.Errorf("the version of kelp on %s does not support kelp node %s: run kelp upgrade --cluster first", strings.Join(outdated, ", "), spec.noun())
+		return nil, fmt.Errorf("the version of kelp on %s does not support kelp node %s: run kelp upgrade --cluster first", strings.Join(outdated, ", "), noun(spec))
 	case len(nodes) == 1 && spec.Drain:
 		notes = append(notes, "no pods are evicted, because there is no other node")
 	}
 	for _, name := range servers {
 		if !exists[name] && selected(name) {
-			notes = append(notes, fmt.Sprintf(withoutNode+", afterwards", name, spec.noun()))
+			notes = append(notes, fmt.Sprintf(withoutNode+", afterwards", name, noun(spec)))
 		}
 	}
-	if spec.Action == Reboot && exists[servers[0]] && selected(servers[0]) {
+	if spec.Action == apis.Reboot && exists[servers[0]] && selected(servers[0]) {
 		notes = append(notes, "a reboot of this machine ends this command, but not the request: kelp status shows its progress")
 	}
 	return notes, nil

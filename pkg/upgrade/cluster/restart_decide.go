@@ -6,6 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 )
 
@@ -14,33 +15,33 @@ const maxInstance, maxProblem = 64, 500
 
 // decideRestart is Decide for a restart or a reboot. It takes one node at a time. No wait is longer
 // than the timeout, so that no node reboots long after the request.
-func (v View) decideRestart() Status {
-	s := Status{Phase: Running, Epoch: v.Status.Epoch, Nodes: v.restartEntries()}
+func (v View) decideRestart() apis.UpgradeStatus {
+	s := apis.UpgradeStatus{Phase: apis.Running, Epoch: v.Status.Epoch, Nodes: v.restartEntries()}
 	if v.Restored {
-		s.Phase, s.Message = Failed, "cancelled, because the cluster was restored or reset after the request"
+		s.Phase, s.Message = apis.Failed, "cancelled, because the cluster was restored or reset after the request"
 		for i, e := range s.Nodes {
-			if e.busy() {
-				s.Nodes[i] = NodeStatus{Name: e.Name, Version: e.Version} // uncordonAbandoned uncordons it
+			if e.Busy() {
+				s.Nodes[i] = apis.UpgradeNode{Name: e.Name, Version: e.Version} // uncordonAbandoned uncordons it
 			}
 		}
 		return s
 	}
-	if final, ok := s.final(); ok {
+	if final, ok := finalStatus(s); ok {
 		return final
 	}
-	if i := slices.IndexFunc(s.Nodes, NodeStatus.busy); i >= 0 {
-		s.Message = v.Spec.progress(s.Nodes[i])
+	if i := slices.IndexFunc(s.Nodes, apis.UpgradeNode.Busy); i >= 0 {
+		s.Message = progressOf(v.Spec, s.Nodes[i])
 		return s
 	}
 	if v.Spec.Paused {
-		s.Phase, s.Message = Paused, pausedMessage
+		s.Phase, s.Message = apis.Paused, pausedMessage
 		return s
 	}
 	now := metav1.NewTime(v.Now)
 	next, waiting := v.nextRestart(s)
 	if waiting == "" {
-		s.Nodes[next].State, s.Nodes[next].Started = v.Spec.firstState(), &now
-		s.Message = v.Spec.progress(s.Nodes[next])
+		s.Nodes[next].State, s.Nodes[next].Started = firstState(v.Spec), &now
+		s.Message = progressOf(v.Spec, s.Nodes[next])
 		return s
 	}
 	if s.Message, s.WaitingSince = waiting, v.Status.WaitingSince; s.WaitingSince == nil {
@@ -48,22 +49,22 @@ func (v View) decideRestart() Status {
 	}
 	if v.timedOut(s.WaitingSince) {
 		s.Message = fmt.Sprintf("timed out after %s, %s", v.Timeout, waiting)
-		return s.finished(Failed)
+		return withFinalPhase(s, apis.Failed)
 	}
 	return s
 }
 
 // restartEntries returns the new status of the nodes that the request is for, in their order.
-func (v View) restartEntries() (entries []NodeStatus) {
-	last, named, idle := map[string]NodeStatus{}, map[string]bool{}, !slices.ContainsFunc(v.Status.Nodes, NodeStatus.busy)
+func (v View) restartEntries() (entries []apis.UpgradeNode) {
+	last, named, idle := map[string]apis.UpgradeNode{}, map[string]bool{}, !slices.ContainsFunc(v.Status.Nodes, apis.UpgradeNode.Busy)
 	for _, name := range v.Spec.Nodes {
 		named[name] = true
 	}
 	for _, e := range v.Status.Nodes {
 		last[e.Name] = e
 		// The next node may not come back either.
-		if _, exists := v.nodes[e.Name]; !exists && (e.State == Restarting || e.State == Failed) {
-			entries = append(entries, e.ended(Failed, "its Node was deleted before it was ready again", v.Now))
+		if _, exists := v.nodes[e.Name]; !exists && (e.State == apis.Restarting || e.State == apis.Failed) {
+			entries = append(entries, ended(e, apis.Failed, "its Node was deleted before it was ready again", v.Now))
 		}
 	}
 	for _, n := range v.Nodes {
@@ -76,7 +77,7 @@ func (v View) restartEntries() (entries []NodeStatus) {
 }
 
 // restartStatus returns the new status of a node. Idle is whether no node is drained or restarted.
-func (v View) restartStatus(n Node, e NodeStatus, idle bool) NodeStatus {
+func (v View) restartStatus(n Node, e apis.UpgradeNode, idle bool) apis.UpgradeNode {
 	e.Name, e.Version = n.Name, n.Version
 	answer := n.Report.Answer
 	instance, problem := fmt.Sprintf("%.*s", maxInstance, answer.Instance), fmt.Sprintf("%.*s", maxProblem, answer.Problem)
@@ -85,19 +86,19 @@ func (v View) restartStatus(n Node, e NodeStatus, idle bool) NodeStatus {
 	}
 	restarted := instance != "" && instance != e.Instance
 	required := n.Report.NeedsReboot
-	if v.Spec.Action == Restart {
+	if v.Spec.Action == apis.Restart {
 		required = len(n.Report.NeedsRestart) > 0
 	}
 	switch {
-	case e.over():
+	case e.Over():
 	case restarted && n.Ready: // also if the user was faster
-		return e.ended(Done, "", v.Now)
+		return ended(e, apis.Done, "", v.Now)
 	case e.State == "" && answer.Request != "" && v.Spec.IfRequired && !required:
-		return e.ended(Skipped, "not required", v.Now)
+		return ended(e, apis.Skipped, "not required", v.Now)
 	case problem != "" && (idle || e.State != ""):
-		return e.ended(Failed, problem, v.Now)
-	case e.State == Restarting && v.timedOut(e.Started):
-		return e.ended(Failed, fmt.Sprintf("not ready %s after the start of its %s", v.Timeout, v.Spec.noun()), v.Now)
+		return ended(e, apis.Failed, problem, v.Now)
+	case e.State == apis.Restarting && v.timedOut(e.Started):
+		return ended(e, apis.Failed, fmt.Sprintf("not ready %s after the start of its %s", v.Timeout, noun(v.Spec)), v.Now)
 	}
 	return e
 }
@@ -109,13 +110,13 @@ func (v View) timedOut(since *metav1.Time) bool {
 }
 
 // nextRestart returns the index of the node whose turn it is, or what the request is waiting for.
-func (v View) nextRestart(s Status) (next int, waiting string) {
+func (v View) nextRestart(s apis.UpgradeStatus) (next int, waiting string) {
 	if problem := v.controlPlaneProblem(); problem != "" {
 		return 0, problem
 	}
 	for _, e := range s.Nodes {
-		if e.State == Done && !v.node(e.Name).Ready {
-			return 0, fmt.Sprintf("waiting for %s, which is not ready after its %s", e.Name, v.Spec.noun())
+		if e.State == apis.Done && !v.node(e.Name).Ready {
+			return 0, fmt.Sprintf("waiting for %s, which is not ready after its %s", e.Name, noun(v.Spec))
 		}
 	}
 	for i, e := range s.Nodes {

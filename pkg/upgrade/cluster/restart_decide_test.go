@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 )
@@ -71,13 +72,13 @@ func TestDecideReboot(t *testing.T) {
 		"a reboot is not abandoned":      {"s1* 1, a1 1 disabled", "s1=Restarting", nil, "Running: s1=Restarting", "rebooting s1"},
 		"the reboot fails":               {"s1* 1 denied, a1 1", "s1=Restarting", nil, "Failed: s1=Failed", "s1: denied"},
 		"if required":                    {"s1* 1 disabled, a1 1 required, a2 -", "", ifRequired, "Running: s1=Skipped a1=Draining", "draining a1"},
-		"not required for a restart":     {"s1* 1 required", "", func(v *View) { ifRequired(v); v.Spec.Action = Restart }, "Done: s1=Skipped", ""},
+		"not required for a restart":     {"s1* 1 required", "", func(v *View) { ifRequired(v); v.Spec.Action = apis.Restart }, "Done: s1=Skipped", ""},
 		"named nodes":                    {"s1* -, a1 -, a2 2", "a2=Restarting", func(v *View) { v.Spec.Nodes = []string{"a2"} }, "Done: a2=Done", ""},
 		"a node joins after the request": {"s1* 2, a1 1 new", "s1=Done", nil, "Done: s1=Done", ""},
 		"paused":                         {three, "", func(v *View) { later(v); v.Spec.Paused = true }, "Paused:", "paused"},
 		"restored":                       {three, "s1=Done s3=Restarting!", func(v *View) { v.Restored = true }, "Failed: s1=Done", "restored"},
 	} {
-		v := View{Spec: Spec{Action: Reboot, Drain: true}, Nodes: answering(c.nodes), Status: statusOf(c.status), Timeout: DefaultRestartTimeout, Now: now}
+		v := View{Spec: apis.UpgradeSpec{Action: apis.Reboot, Drain: true}, Nodes: answering(c.nodes), Status: statusOf(c.status), Timeout: DefaultRestartTimeout, Now: now}
 		for i := range v.Status.Nodes {
 			v.Status.Nodes[i].Instance = "1"
 		}
@@ -85,8 +86,8 @@ func TestDecideReboot(t *testing.T) {
 			c.change(&v)
 		}
 		got := Decide(v)
-		if got.text() != c.want || !strings.Contains(got.Message, c.message) || c.message == "" && got.Message != "" {
-			t.Errorf("%s: %s (%s), want %s (%s)", name, got.text(), got.Message, c.want, c.message)
+		if statusText(got) != c.want || !strings.Contains(got.Message, c.message) || c.message == "" && got.Message != "" {
+			t.Errorf("%s: %s (%s), want %s (%s)", name, statusText(got), got.Message, c.want, c.message)
 		}
 	}
 }
@@ -97,16 +98,16 @@ func TestRequestFromBeforeRestoreIsRecognized(t *testing.T) {
 	l := NewController(ControllerOptions{EtcdProblem: noEtcdProblem})
 	for name, c := range map[string]struct {
 		age      time.Duration
-		status   Status
+		status   apis.UpgradeStatus
 		restored bool
 	}{
-		"new":                     {0, Status{}, false},
-		"running":                 {0, Status{Phase: Running, Epoch: "second"}, false},
-		"old, and not started":    {time.Hour, Status{}, true},
-		"of the first epoch":      {time.Hour, Status{Phase: Running}, true},
-		"old, with a wrong clock": {-time.Hour, Status{Phase: Pending, Epoch: "first"}, true},
+		"new":                     {0, apis.UpgradeStatus{}, false},
+		"running":                 {0, apis.UpgradeStatus{Phase: apis.Running, Epoch: "second"}, false},
+		"old, and not started":    {time.Hour, apis.UpgradeStatus{}, true},
+		"of the first epoch":      {time.Hour, apis.UpgradeStatus{Phase: apis.Running}, true},
+		"old, with a wrong clock": {-time.Hour, apis.UpgradeStatus{Phase: apis.Pending, Epoch: "first"}, true},
 	} {
-		u := Upgrade{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now.Add(-c.age))}, Spec: Spec{Action: Reboot}, Status: c.status}
+		u := Upgrade{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now.Add(-c.age))}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: c.status}
 		v := l.view(t.Context(), u, nil, epoch)
 		if next := Decide(v); v.Restored != c.restored || (next.Epoch != epoch.ID) != c.restored {
 			t.Errorf("%s: restored is %t and the next status has the epoch %q", name, v.Restored, next.Epoch)

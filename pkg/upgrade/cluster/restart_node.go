@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -55,8 +56,8 @@ func (r *restarter) follow(ctx context.Context, client kubernetes.Interface, u U
 		answer = r.answerTo(ctx, u)
 	}
 	// The request is for one process or one boot, so it cannot cause a second restart.
-	e := u.Status.node(r.node)
-	if e.State == Restarting && e.Instance != "" && e.Instance == answer.Instance && answer.Problem == "" && r.acted != u.UID {
+	e := u.Status.Node(r.node)
+	if e.State == apis.Restarting && e.Instance != "" && e.Instance == answer.Instance && answer.Problem == "" && r.acted != u.UID {
 		r.acted = u.UID
 		if err := r.act(ctx, u); err != nil && ctx.Err() == nil {
 			log.G(ctx).WithError(err).WithField("name", u.Name).Error("failed to restart or reboot node")
@@ -74,9 +75,9 @@ func (r *restarter) answerTo(ctx context.Context, u Upgrade) restartreport.Answe
 	answer := restartreport.Answer{Request: u.UID}
 	var err error
 	switch u.Spec.Action {
-	case Restart:
+	case apis.Restart:
 		answer.Instance = r.process
-	case Reboot:
+	case apis.Reboot:
 		if answer.Instance, err = r.host.BootID(); err == nil {
 			err = r.host.CheckReboot(ctx)
 		}
@@ -91,7 +92,7 @@ func (r *restarter) answerTo(ctx context.Context, u Upgrade) restartreport.Answe
 
 func (r *restarter) act(ctx context.Context, u Upgrade) error {
 	entry := log.G(ctx).WithField("name", u.Name)
-	if u.Spec.Action == Reboot {
+	if u.Spec.Action == apis.Reboot {
 		entry.Info("rebooting machine on request")
 		return r.host.Reboot(ctx)
 	}

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -43,25 +44,25 @@ func nodeWith(name, kelp string, server bool) *corev1.Node {
 func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		spec            Spec
+		spec            apis.UpgradeSpec
 		state, instance string
 		host            fakeHost
 		calls, answer   string
 	}{
-		"reboot":                {Spec{Action: Reboot}, Restarting, "boot", fakeHost{}, "reboot", "{1 boot }"},
-		"restart":               {Spec{Action: Restart}, Restarting, "process", fakeHost{unable: errors.New("disabled")}, "restart", "{1 process }"},
-		"being drained":         {Spec{Action: Reboot}, Draining, "boot", fakeHost{}, "", "{1 boot }"},
-		"after the reboot":      {Spec{Action: Reboot}, Restarting, "earlier", fakeHost{}, "", "{1 boot }"},
-		"leader of format 2":    {Spec{Action: Reboot}, Running, "", fakeHost{}, "", "{1 boot }"},
-		"for another node":      {Spec{Action: Reboot, Nodes: []string{"b"}}, Restarting, "boot", fakeHost{}, "", "{  }"},
-		"upgrade":               {Spec{Version: "v2"}, Restarting, "", fakeHost{}, "", "{  }"},
-		"unable":                {Spec{Action: Reboot}, Restarting, "boot", fakeHost{unable: errors.New("disabled")}, "", "{1 boot disabled}"},
-		"the reboot is refused": {Spec{Action: Reboot}, Restarting, "boot", fakeHost{failure: errors.New("denied")}, "reboot", "{1 boot denied}"},
-		"unknown action":        {Spec{Action: "Halt"}, Restarting, "", fakeHost{}, "", "{1  kelp "},
+		"reboot":                {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{}, "reboot", "{1 boot }"},
+		"restart":               {apis.UpgradeSpec{Action: apis.Restart}, apis.Restarting, "process", fakeHost{unable: errors.New("disabled")}, "restart", "{1 process }"},
+		"being drained":         {apis.UpgradeSpec{Action: apis.Reboot}, apis.Draining, "boot", fakeHost{}, "", "{1 boot }"},
+		"after the reboot":      {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "earlier", fakeHost{}, "", "{1 boot }"},
+		"leader of format 2":    {apis.UpgradeSpec{Action: apis.Reboot}, apis.Running, "", fakeHost{}, "", "{1 boot }"},
+		"for another node":      {apis.UpgradeSpec{Action: apis.Reboot, Nodes: []string{"b"}}, apis.Restarting, "boot", fakeHost{}, "", "{  }"},
+		"upgrade":               {apis.UpgradeSpec{Version: "v2"}, apis.Restarting, "", fakeHost{}, "", "{  }"},
+		"unable":                {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{unable: errors.New("disabled")}, "", "{1 boot disabled}"},
+		"the reboot is refused": {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{failure: errors.New("denied")}, "reboot", "{1 boot denied}"},
+		"unknown action":        {apis.UpgradeSpec{Action: "Halt"}, apis.Restarting, "", fakeHost{}, "", "{1  kelp "},
 	} {
 		api := fakeClients(t, nil, nodeWith("a", version.Version, false))
 		r := &restarter{node: "a", process: "process", host: &c.host, config: &c.host}
-		u := Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: Status{Nodes: []NodeStatus{{Name: "a", State: c.state, Instance: c.instance}}}}
+		u := Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: apis.UpgradeStatus{Nodes: []apis.UpgradeNode{{Name: "a", State: c.state, Instance: c.instance}}}}
 		if err := errors.Join(r.follow(t.Context(), api.kube, u), r.follow(t.Context(), api.kube, u)); err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +109,7 @@ func TestCheckNodes(t *testing.T) {
 		"the only node":           {"s1", []corev1.Node{server}, "[no pods are evicted"},
 		"no Nodes":                {"", nil, "has no Nodes"},
 	} {
-		notes, err := checkNodes(Spec{Action: Reboot, Drain: true, Nodes: strings.Fields(c.names)}, c.nodes, []string{"s1", "s2"})
+		notes, err := checkNodes(apis.UpgradeSpec{Action: apis.Reboot, Drain: true, Nodes: strings.Fields(c.names)}, c.nodes, []string{"s1", "s2"})
 		if got := fmt.Sprintf("%v %v", notes, err); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
@@ -117,14 +118,14 @@ func TestCheckNodes(t *testing.T) {
 
 func TestNewRequestReplacesOnlyFinishedOnesOfTheCommand(t *testing.T) {
 	t.Parallel()
-	done := Status{Phase: Done}
+	done := apis.UpgradeStatus{Phase: apis.Done}
 	api := fakeClients(t, []Upgrade{
-		{ObjectMeta: metav1.ObjectMeta{Name: "reboot-1", GenerateName: "reboot-"}, Spec: Spec{Action: Reboot}, Status: done},
-		{ObjectMeta: metav1.ObjectMeta{Name: "declared"}, Spec: Spec{Action: Reboot}, Status: done},
-		{ObjectMeta: metav1.ObjectMeta{Name: "to-v2-1", GenerateName: "to-v2-"}, Spec: Spec{Version: "v2"}, Status: done},
+		{ObjectMeta: metav1.ObjectMeta{Name: "reboot-1", GenerateName: "reboot-"}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: done},
+		{ObjectMeta: metav1.ObjectMeta{Name: "declared"}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: done},
+		{ObjectMeta: metav1.ObjectMeta{Name: "to-v2-1", GenerateName: "to-v2-"}, Spec: apis.UpgradeSpec{Version: "v2"}, Status: done},
 	}, nodeWith("s1", version.Version, true))
 	request := func() error {
-		_, err := createRestart(t.Context(), api, Spec{Action: Restart}, []string{"s1"}, func(string) {})
+		_, err := createRestart(t.Context(), api, apis.UpgradeSpec{Action: apis.Restart}, []string{"s1"}, func(string) {})
 		return err
 	}
 	if err := request(); err != nil {

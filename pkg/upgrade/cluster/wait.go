@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -25,25 +26,25 @@ func Wait(ctx context.Context, cfg config.Config, u Upgrade, progress func(strin
 	}
 	for {
 		var now Upgrade
-		err := poll.Until(ctx, max(apiTimeout, u.timeout()), func(ctx context.Context) (err error) {
+		err := poll.Until(ctx, max(apiTimeout, timeoutOf(u)), func(ctx context.Context) (err error) {
 			now, err = get(ctx, c, u.Name)
 			return err
 		})
 		switch {
 		case ctx.Err() != nil:
-			return u, fmt.Errorf("the %s continues in the background: see kelp kubectl get upgrade %s -o yaml", u.Spec.noun(), u.Name)
+			return u, fmt.Errorf("the %s continues in the background: see kelp kubectl get upgrade %s -o yaml", noun(u.Spec), u.Name)
 		case err != nil:
 			return u, err
 		case now.UID != u.UID:
-			return u, fmt.Errorf("the %s was cancelled: %s was deleted", u.Spec.noun(), u.Name)
+			return u, fmt.Errorf("the %s was cancelled: %s was deleted", noun(u.Spec), u.Name)
 		}
 		printChanges(u.Status, now, progress)
 		switch u = now; {
-		case u.Status.Phase == Failed && u.Spec.Action != "":
-			return u, fmt.Errorf("%s failed: %s; %s", u.Spec.noun(), u.Status.Message, u.Status.Summary(u.Spec))
-		case u.Status.Phase == Failed:
+		case u.Status.Phase == apis.Failed && u.Spec.Action != "":
+			return u, fmt.Errorf("%s failed: %s; %s", noun(u.Spec), u.Status.Message, Summary(u.Status, u.Spec))
+		case u.Status.Phase == apis.Failed:
 			return u, fmt.Errorf("upgrade of the cluster to kelp %s failed: %s; nodes that were already upgraded keep the new version, the others keep the old one", u.Spec.Version, u.Status.Message)
-		case u.Status.Phase == Done:
+		case u.Status.Phase == apis.Done:
 			return u, nil
 		}
 		poll.Pause(ctx, busyInterval/4)
@@ -62,22 +63,22 @@ func get(ctx context.Context, c clients, name string) (Upgrade, error) {
 	if err != nil {
 		return Upgrade{}, fmt.Errorf("get upgrade %s: %w", name, err)
 	}
-	return parse(o)
+	return apis.Decode[Upgrade](o)
 }
 
 // printChanges prints what has changed since an earlier status.
-func printChanges(before Status, u Upgrade, progress func(string)) {
+func printChanges(before apis.UpgradeStatus, u Upgrade, progress func(string)) {
 	now := u.Status
 	for _, n := range now.Nodes {
-		was := before.node(n.Name)
+		was := before.Node(n.Name)
 		if n.State == "" || n.State == was.State && n.Message == was.Message {
 			continue
 		}
 		line := n.Name + ": " + strings.ToLower(n.State)
 		switch {
-		case n.State == Restarting:
-			line = n.Name + ": " + u.Spec.noun() + "ing"
-		case n.State == Done && u.Spec.Action == "":
+		case n.State == apis.Restarting:
+			line = n.Name + ": " + noun(u.Spec) + "ing"
+		case n.State == apis.Done && u.Spec.Action == "":
 			line = n.Name + ": kelp " + n.Version
 		}
 		if n.Message != "" {
@@ -85,7 +86,7 @@ func printChanges(before Status, u Upgrade, progress func(string)) {
 		}
 		progress(line)
 	}
-	if now.Message != before.Message && now.Phase != Failed && strings.HasPrefix(now.Message, "waiting") {
+	if now.Message != before.Message && now.Phase != apis.Failed && strings.HasPrefix(now.Message, "waiting") {
 		progress(now.Message)
 	}
 }

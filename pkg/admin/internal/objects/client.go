@@ -16,17 +16,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/pki"
-)
-
-// Resources that only kelp writes the status of.
-var (
-	addons    = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "addons"}
-	upgrades  = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "upgrades"}
-	snapshots = schema.GroupVersionResource{Group: "kelp.io", Version: "v1", Resource: "snapshots"}
-	charts    = schema.GroupVersionResource{Group: "helm.cattle.io", Version: "v1", Resource: "helmcharts"}
 )
 
 const (
@@ -74,8 +67,8 @@ func (c Client) Nodes(ctx context.Context) ([]corev1.Node, error) {
 }
 
 // Addons returns the Addon objects of all namespaces.
-func (c Client) Addons(ctx context.Context) ([]unstructured.Unstructured, error) {
-	return c.custom(ctx, addons)
+func (c Client) Addons(ctx context.Context) ([]apis.Addon, error) {
+	return own[apis.Addon](ctx, c, apis.Addons)
 }
 
 func (c Client) pods(ctx context.Context, opts metav1.ListOptions) ([]corev1.Pod, error) {
@@ -96,7 +89,16 @@ func (c Client) pods(ctx context.Context, opts metav1.ListOptions) ([]corev1.Pod
 	}
 }
 
-// custom returns the objects of one of kelp's own resources, none before its definition is applied.
+// own returns the objects of one of kelp's own resources.
+func own[T any](ctx context.Context, c Client, r schema.GroupVersionResource) ([]T, error) {
+	list, err := c.custom(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return apis.DecodeAll[T](list)
+}
+
+// custom returns the objects of a custom resource, none before its definition is applied.
 func (c Client) custom(ctx context.Context, r schema.GroupVersionResource) ([]unstructured.Unstructured, error) {
 	list, err := c.dynamic.Resource(r).List(ctx, metav1.ListOptions{})
 	if apierrors.IsNotFound(err) {

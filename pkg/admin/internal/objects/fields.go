@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	nodeutil "k8s.io/component-helpers/node/util"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 )
 
@@ -61,11 +62,10 @@ func InternalIP(n *corev1.Node) string {
 
 // NewestSnapshot returns when the newest valid snapshot was created, and on which server. The time
 // is zero if there is none.
-func NewestSnapshot(list []unstructured.Unstructured) (created time.Time, node string) {
+func NewestSnapshot(list []apis.Snapshot) (created time.Time, node string) {
 	for _, o := range list {
-		at, err := time.Parse(time.RFC3339, Field(o, "spec", "created"))
-		if err == nil && Field(o, "status", "state") == "Good" && at.After(created) {
-			created, node = at, Field(o, "spec", "node")
+		if at := o.Spec.Created; o.Status.State == apis.SnapshotGood && at.After(created) {
+			created, node = at, o.Spec.Node
 		}
 	}
 	return created, node

@@ -15,6 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // Cluster contains the objects that were read. An agent can read only its own node and the pods on
@@ -38,10 +40,10 @@ type Cluster struct {
 	Routes         []RouteProblem
 	Webhooks       []Webhook
 	APIServices    []unstructured.Unstructured // of aggregated APIs
-	Addons         []unstructured.Unstructured
-	Charts         []unstructured.Unstructured // HelmCharts
-	Snapshots      []unstructured.Unstructured
-	Upgrades       []unstructured.Unstructured
+	Addons         []apis.Addon
+	Charts         []apis.HelmChart
+	Snapshots      []apis.Snapshot
+	Upgrades       []apis.Upgrade
 	// Denied lists required permissions that control plane users lack, by user.
 	Denied map[string][]string
 	// Tunnels contains, by node, why the API server cannot reach the kubelet, or "" if it can.
@@ -103,7 +105,7 @@ func (c Client) List(ctx context.Context, node string, server bool) (Cluster, ti
 		c.listDNS(ctx, r, &all)
 		c.listServed(ctx, r, &all)
 		r.addUntimed("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
-		r.addUntimed("helmcharts", func() (err error) { all.Charts, err = c.custom(ctx, charts); return err })
+		r.addUntimed("helmcharts", func() (err error) { all.Charts, err = own[apis.HelmChart](ctx, c, apis.HelmCharts); return err })
 		r.addUntimed("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
 	} else {
 		c.listOwn(ctx, r, &all, node)
@@ -129,8 +131,8 @@ func (c Client) ListForStatus(ctx context.Context, node string, server bool) Clu
 
 func (c Client) listForStatus(ctx context.Context, r *requests, all *Cluster) {
 	r.add("nodes", func() (err error) { all.Nodes, err = c.Nodes(ctx); return err })
-	r.addUntimed("snapshots", func() (err error) { all.Snapshots, err = c.custom(ctx, snapshots); return err })
-	r.addUntimed("upgrades", func() (err error) { all.Upgrades, err = c.custom(ctx, upgrades); return err })
+	r.addUntimed("snapshots", func() (err error) { all.Snapshots, err = own[apis.Snapshot](ctx, c, apis.Snapshots); return err })
+	r.addUntimed("upgrades", func() (err error) { all.Upgrades, err = own[apis.Upgrade](ctx, c, apis.Upgrades); return err })
 	r.add("leases", func() error {
 		list, err := c.Kube.CoordinationV1().Leases(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{})
 		if err == nil {
