@@ -85,8 +85,9 @@ func (c *Controller) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.reports = &reports{client: nodeAPI, pods: c.client, maxAge: reportAge}
 	changed := wakeup.New()
+	c.reports = &reports{client: nodeAPI, pods: c.client, maxAge: reportAge, late: changed.Send}
+	defer c.reports.running.Wait()
 	stop, err := c.watch(ctx, changed.Send)
 	if err != nil {
 		return err

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +22,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 // fixture is a Controller with a fake cluster.
@@ -28,9 +32,12 @@ type fixture struct {
 	client   *fake.Clientset
 	services cache.Indexer
 	nodes    cache.Indexer
-	taken    int      // port on which a process of the node listens
-	asked    []string // paths of requests to the node
-	status   int      // of the responses, if it is not 200
+	mu       sync.Mutex // held during a response
+	taken    int        // port on which a process of the node listens
+	asked    []string   // paths of requests to the node
+	slow     string     // path to which the response takes three seconds
+	late     wakeup.Signal
+	status   int // of the responses, if it is not 200
 }
 
 // inMemory is an http.RoundTripper that calls a handler without a network.
@@ -49,8 +56,13 @@ func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 	index := func() cache.Indexer {
 		return cache.NewIndexer(cache.MetaNamespaceKeyFunc, cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc})
 	}
-	w := &fixture{Controller: New(config.Default(), Options{}), client: fake.NewClientset(), services: index(), taken: 22}
+	w := &fixture{Controller: New(config.Default(), Options{}), client: fake.NewClientset(), services: index(), taken: 22, late: wakeup.New()}
 	server := inMemory(func(rw http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == w.slow {
+			poll.Pause(r.Context(), 3*time.Second)
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
 		w.asked = append(w.asked, r.URL.Path)
 		if w.status != 0 {
 			rw.WriteHeader(w.status)
@@ -72,7 +84,7 @@ func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 			t.Fatal(err)
 		}
 	}
-	w.Controller.client, w.reports = w.client, &reports{client: client, pods: w.client}
+	w.Controller.client, w.reports = w.client, &reports{client: client, pods: w.client, late: w.late.Send}
 	w.Controller.services, w.Controller.nodes = corelisters.NewServiceLister(w.services), corelisters.NewNodeLister(w.nodes)
 	w.Controller.slices = cache.NewIndexer(cache.MetaNamespaceKeyFunc, sliceIndex)
 	return w

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
@@ -22,9 +23,11 @@ const (
 	// maxPause is the longest pause between two requests to a node that does not respond. It starts
 	// with retryInterval and doubles.
 	maxPause = time.Minute
-	// reportTimeout is the timeout of a request to a node, and allReportsTimeout that of all
-	// requests together. A new Service gets the addresses of the other nodes then.
-	reportTimeout, allReportsTimeout = 5 * time.Second, 10 * time.Second
+	// reportTimeout is the timeout of a request to a node.
+	reportTimeout = 5 * time.Second
+	// patience is how long a decision waits for reports. A new Service gets the addresses of the nodes
+	// that have responded then, and the others later.
+	patience = 500 * time.Millisecond
 	// parallelReports is the number of concurrent requests.
 	parallelReports = 32
 )
@@ -35,63 +38,88 @@ type reports struct {
 	client *nodeclient.Client
 	pods   kubernetes.Interface
 	maxAge time.Duration
-	last   map[string]report // by node
+	late   func() // is called when a report has changed after the patience
+
+	running sync.WaitGroup
+	mu      sync.Mutex
+	last    map[string]report // by node
 }
 
 type report struct {
+	asked bool          // whether a request is under way
 	ports inUse         // nil if the node did not respond
 	due   time.Time     // of the next request
 	pause time.Duration // after the last failed request
 }
 
-// of returns the ports in use by node, without nodes that do not respond.
-func (r *reports) of(ctx context.Context, nodes []string) map[string]inUse {
-	limited, cancel := context.WithTimeout(ctx, allReportsTimeout)
-	defer cancel()
-	var (
-		mu     sync.Mutex
-		all    sync.WaitGroup
-		slots  = make(chan struct{}, parallelReports)
-		next   = map[string]report{}
-		failed []string
-		reason error
-	)
+// of returns the ports in use by node, without nodes that do not respond. Awaited contains those that
+// may still do so. Their requests go on until ctx is done.
+func (r *reports) of(ctx context.Context, nodes []string) (found map[string]inUse, awaited map[string]bool) {
+	due := r.due(nodes)
+	waiting, cancel := context.WithTimeout(ctx, patience)
+	r.running.Go(func() {
+		defer cancel()
+		r.ask(ctx, due, func() bool { return waiting.Err() != nil })
+	})
+	<-waiting.Done()
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	found, awaited = map[string]inUse{}, map[string]bool{}
 	for _, node := range nodes {
-		last := r.last[node]
-		if time.Now().Before(last.due) {
-			mu.Lock()
-			next[node] = last
-			mu.Unlock()
-			continue
-		}
-		slots <- struct{}{}
-		all.Go(func() {
-			defer func() { <-slots }()
-			ports, err := r.request(limited, node)
-			mu.Lock()
-			defer mu.Unlock()
-			if limited.Err() != nil {
-				next[node] = last // the next call tries again
-				return
-			}
-			if err != nil && last.pause == 0 {
-				failed, reason = append(failed, node), err
-			}
-			next[node] = last.next(ports, err, r.maxAge)
-		})
-	}
-	all.Wait()
-	r.last = next
-	if len(failed) > 0 {
-		log.G(ctx).WithError(reason).WithField("node", failed[0]).WithField("count", len(failed)).Warn("failed to list ports in use on nodes")
-	}
-	found := map[string]inUse{}
-	for node, have := range next {
-		if have.ports != nil {
+		if have := r.last[node]; have.asked {
+			awaited[node] = true
+		} else if have.ports != nil {
 			found[node] = have.ports
 		}
 	}
-	return found
+	return found, awaited
+}
+
+// due returns the nodes that must be asked, and forgets all but the given ones.
+func (r *reports) due(nodes []string) (due []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := make(map[string]report, len(nodes))
+	for _, node := range nodes {
+		last := r.last[node]
+		if !last.asked && !time.Now().Before(last.due) {
+			last.asked, due = true, append(due, node)
+		}
+		next[node] = last
+	}
+	r.last = next
+	return due
+}
+
+// ask requests the reports of nodes.
+func (r *reports) ask(ctx context.Context, nodes []string, isLate func() bool) {
+	var (
+		all    errgroup.Group
+		failed []string
+		reason error
+	)
+	all.SetLimit(parallelReports)
+	for _, node := range nodes {
+		all.Go(func() error {
+			ports, err := r.request(ctx, node)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			last := r.last[node]
+			if err != nil && last.pause == 0 {
+				failed, reason = append(failed, node), err
+			}
+			r.last[node] = last.next(ports, err, r.maxAge)
+			if isLate() && (err == nil || last.ports != nil) {
+				r.late()
+			}
+			return nil
+		})
+	}
+	_ = all.Wait() // no function fails
+	if len(failed) > 0 && ctx.Err() == nil {
+		log.G(ctx).WithError(reason).WithField("node", failed[0]).WithField("count", len(failed)).Warn("failed to list ports in use on nodes")
+	}
 }
 
 // next returns the report after a request.

@@ -27,8 +27,9 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 	c.settled.check(v.nodes)
 	v.settled = c.settled.addresses
 	decisions := decide(v)
+	var awaited map[string]bool
 	if nodes := unknown(decisions); len(nodes) > 0 {
-		v.reports = c.reports.of(ctx, nodes)
+		v.reports, awaited = c.reports.of(ctx, nodes)
 		decisions = decide(v)
 	}
 	problems := []error{c.announce(ctx, v, decisions)}
@@ -40,6 +41,9 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 				next[s] = d.addresses
 			}
 			continue
+		}
+		if meta.IsStatusConditionTrue(s.Status.Conditions, corev1.LoadBalancerPortsError) && slices.ContainsFunc(d.unknown, func(node string) bool { return awaited[node] }) {
+			continue // the condition would disappear and return with each slow report
 		}
 		// After a conflict the loop runs again with the newer Service.
 		if err := c.write(ctx, s, d); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
