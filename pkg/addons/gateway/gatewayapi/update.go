@@ -110,7 +110,7 @@ func byKey[T metav1.Object](objects []T) map[string]T {
 
 // current returns the current version of an object, unless more than its status has changed.
 func current[T metav1.Object](old T, objects map[string]T) T {
-	if now, exists := objects[keyOf(old)]; exists && now.GetUID() == old.GetUID() && sameSpec(old, now) {
+	if now, exists := objects[keyOf(old)]; exists && sameSpec(old, now) {
 		return now
 	}
 	return old

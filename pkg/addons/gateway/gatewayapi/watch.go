@@ -143,7 +143,7 @@ func (c *cluster) handler(unchanged func(old, now any) bool) func(old, now any) 
 func sameSpec(old, now any) bool {
 	before, ok := old.(metav1.Object)
 	after, isObject := now.(metav1.Object)
-	return ok && isObject && before.GetGeneration() == after.GetGeneration() && equality.Semantic.DeepEqual(before.GetAnnotations(), after.GetAnnotations())
+	return ok && isObject && before.GetUID() == after.GetUID() && before.GetGeneration() == after.GetGeneration() && equality.Semantic.DeepEqual(before.GetAnnotations(), after.GetAnnotations())
 }
 
 func sameLabels(old, now any) bool {

@@ -111,12 +111,14 @@ func (r *reconciler) middlewareChanged(before, after any) {
 
 // addCertificates adds the certificates of an Ingress, and the listener that lists them, to the queue.
 func (r *reconciler) addCertificates(in *networkingv1.Ingress) {
+	for _, t := range in.Spec.TLS {
+		r.used.forget(key(secretKind, in.Namespace, t.SecretName))
+	}
 	if tooLarge(in) {
 		return
 	}
 	for _, t := range in.Spec.TLS {
 		if t.SecretName != "" {
-			r.used.forget(key(secretKind, in.Namespace, t.SecretName))
 			r.queue.Add(key(secretKind, in.Namespace, t.SecretName))
 		}
 	}
