@@ -53,7 +53,7 @@ func (o *errorPages) statuses() ([]routing.StatusRange, error) {
 		caught = append(caught, r)
 	}
 	if len(caught)*len(o.StatusRewrites) > maxRanges {
-		return nil, errors.New("statusRewrites is too long")
+		return nil, fmt.Errorf("status and statusRewrites have more than %d combinations", maxRanges)
 	}
 	for _, text := range slices.Sorted(maps.Keys(o.StatusRewrites)) {
 		r, err := parseRange(text)

@@ -28,7 +28,7 @@ type Alternative struct {
 // Traefik 2 or 3. Like Traefik, it uses the parser of Go.
 func ParseRule(text string) ([]Alternative, error) {
 	if len(text) > maxRuleText {
-		return nil, errors.New("the rule is too long")
+		return nil, fmt.Errorf("the rule has %d bytes; the maximum is %d", len(text), maxRuleText)
 	}
 	expression, err := parser.ParseExpr(text)
 	if err != nil {

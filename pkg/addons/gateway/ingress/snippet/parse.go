@@ -2,6 +2,7 @@ package snippet
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -28,7 +29,7 @@ var unescape = strings.NewReplacer(`\"`, `"`, `\'`, `'`, `\\`, `\`, `\n`, "\n", 
 func parse(text string) ([]directive, error) {
 	words := word.FindAllString(text, maxWords+1)
 	if len(words) > maxWords {
-		return nil, errors.New("it is too long")
+		return nil, fmt.Errorf("it has more than %d words", maxWords)
 	}
 	return parseBlock(&words, 0)
 }
