@@ -1,9 +1,11 @@
 package manifests
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -62,14 +64,15 @@ func (h *hashes) of(path string, info fs.FileInfo) (string, error) {
 func (h *hashes) content(path, hash string, size int64) ([]byte, error) {
 	if f, err := os.Open(path); err == nil {
 		defer f.Close()
-		data := make([]byte, size+1)
-		n, _ := io.ReadFull(f, data) // the hash shows whether it is complete
-		if hashOf(data[:n]) == hash {
-			return data[:n], nil
+		// Some file systems report no size.
+		data := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
+		_, _ = data.ReadFrom(io.LimitReader(f, maxFile)) // the hash shows whether it is complete
+		if hashOf(data.Bytes()) == hash {
+			return data.Bytes(), nil
 		}
 	}
 	delete(h.next, path)
-	return nil, errChanged
+	return nil, fmt.Errorf("%s: %w", path, errChanged)
 }
 
 func hashOf(data []byte) string {

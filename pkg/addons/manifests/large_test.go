@@ -178,3 +178,12 @@ func TestLargeObjectsAreAppliedOneAtATime(t *testing.T) {
 		}
 	}
 }
+
+func TestAnchorOfAnotherItemOfALargeListIsExplained(t *testing.T) {
+	t.Parallel()
+	item := "- {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: %s}, value: " + strings.Repeat("v", maxObject*2/3) + "}\n"
+	_, err := Parse("a.yaml", fmt.Appendf(nil, "kind: List\nitems:\n"+item+item, "&shared {}", "*shared"))
+	if !strings.HasSuffix(fmt.Sprint(err), "cannot share anchors: split it into smaller Lists") {
+		t.Errorf("got %.300v", err)
+	}
+}

@@ -88,6 +88,9 @@ func (p *parser) document(document part) {
 		document = document.splitList(func(item part) bool {
 			items++
 			o, err := item.parse()
+			if err != nil && strings.Contains(err.Error(), "unknown anchor") {
+				err = fmt.Errorf("%w; the items of a List of this size cannot share anchors: split it into smaller Lists", err)
+			}
 			p.add(o, err, fmt.Sprintf("item %d: ", items))
 			return p.objects <= maxObjects
 		})

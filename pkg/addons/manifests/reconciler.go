@@ -170,6 +170,7 @@ func (r *Reconciler) readAndReconcile(ctx context.Context) (incomplete bool, err
 		incomplete, err = r.reconcile(ctx, files)
 	}
 	if errors.Is(err, errChanged) {
+		log.G(ctx).WithError(err).Info("reading manifests again")
 		return true, nil // nothing was applied or pruned
 	}
 	var notReady error
