@@ -110,11 +110,11 @@ func (m lostMachine) deleteAddons(ctx context.Context, cfg config.Config) error 
 	if err != nil {
 		return err
 	}
-	_, client, err := kubeclient.Both(rest)
+	clients, err := kubeclient.For(rest)
 	if err != nil {
 		return err
 	}
-	addons := client.Resource(apis.Addons).Namespace(metav1.NamespaceSystem)
+	addons := clients.Dynamic.Resource(apis.Addons).Namespace(metav1.NamespaceSystem)
 	list, err := addons.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list addons: %w", err)

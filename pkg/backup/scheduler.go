@@ -122,16 +122,11 @@ func (s *Scheduler) connect() (*apiClient, error) {
 	if s.api != nil {
 		return s.api, nil
 	}
-	rest, err := kubeclient.Config(s.kubeconfig)
+	all, err := kubeclient.Connect(s.kubeconfig, manager)
 	if err != nil {
 		return nil, err
 	}
-	rest.UserAgent = manager
-	kube, dyn, err := kubeclient.Both(rest)
-	if err != nil {
-		return nil, err
-	}
-	s.api = &apiClient{dynamic: dyn, kube: kube, node: s.cfg().Node.Name}
+	s.api = &apiClient{dynamic: all.Dynamic, kube: all.Kube, node: s.cfg().Node.Name}
 	return s.api, nil
 }
 

@@ -72,10 +72,11 @@ type charts struct {
 // must be running, because they define the kinds.
 func chartsFollowTheirObjects(t testing.TB, p *plane, cfg config.Config) {
 	t.Helper()
-	client, dyn, err := kubeclient.Both(must(kubeclient.Config(cfg.Kubeconfig.Path))(t))
+	all, err := kubeclient.Connect(cfg.Kubeconfig.Path, "")
 	if err != nil {
 		t.Fatal(err)
 	}
+	client, dyn := all.Kube, all.Dynamic
 	archive := must(charttest.Archive("greeting", "1.0.0", greeting))(t)
 	c := &charts{TB: t, p: p, kube: client, dynamic: dyn, content: base64.StdEncoding.EncodeToString(archive)}
 	stop := c.run(cfg)

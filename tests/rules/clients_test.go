@@ -49,10 +49,6 @@ func TestOnePackageHandlesEventsOfInformers(t *testing.T) {
 	t.Parallel()
 	names := regexp.MustCompile(`^(Add\w*EventHandler\w*|\w*ResourceEventHandler\w*Funcs|DeletedFinalStateUnknown)$`)
 	onlyIn(t, "pkg/internal/kubewatch", names, "it also handles the deletions that a watch has missed", map[string]string{
-		"pkg/addons/helm/controller.go":   "has handlers of its own, which can move to kubewatch",
-		"pkg/addons/helm/releases.go":     "has handlers of its own, which can move to kubewatch",
-		"pkg/addons/helm/secrets.go":      "has handlers of its own, which can move to kubewatch",
-		"pkg/addons/manifests/patches.go": "has handlers of its own, which can move to kubewatch",
 		"pkg/internal/nodecache/cache.go": "records the handlers of a component, also those of upstream, to remove them",
 	})
 }

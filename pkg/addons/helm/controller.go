@@ -1,9 +1,9 @@
 package helm
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os/exec"
 	"reflect"
 	"sync"
@@ -15,12 +15,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata/metadatainformer"
-	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
 const (
@@ -91,19 +90,14 @@ func (c *Controller) Run(ctx context.Context) error {
 	defer c.queue.ShutDown()
 
 	factory := metadatainformer.NewSharedInformerFactory(c.metadata, 0)
+	var watches kubewatch.Group
 	for _, resource := range []schema.GroupVersionResource{apis.HelmCharts, apis.HelmChartConfigs} {
-		if _, err := factory.ForResource(resource).Informer().AddEventHandler(onChange(c.replaced)); err != nil {
-			return fmt.Errorf("watch %s: %w", resource.Resource, err)
-		}
+		kubewatch.OnChange(&watches, factory.ForResource(resource).Informer(), c.objectChanged)
 	}
-	releases, err := c.watchReleases(factory.ForResource(apis.HelmCharts).Informer().GetStore())
-	if err != nil {
-		return fmt.Errorf("watch releases: %w", err)
-	}
+	releases := c.watchReleases(factory.ForResource(apis.HelmCharts).Informer().GetStore())
 	all.Go(func() { releases.RunWithContext(ctx) })
-	watchhealth.StartMetadata(ctx, factory)
-	defer factory.Shutdown()
-	factory.WaitForCacheSync(ctx.Done())
+	defer watches.Stop()
+	watches.Start(ctx, kubewatch.Metadata(factory))
 	c.ready.Store(true)
 	defer c.ready.Store(false)
 	for range workers {
@@ -192,26 +186,13 @@ func (o *operations) stop(key types.NamespacedName) {
 	}
 }
 
-// onChange calls changed for each object, except for changes of its status and managed fields.
-func onChange(changed func(types.NamespacedName)) cache.ResourceEventHandler {
-	notify := func(o any) {
-		if deleted, ok := o.(cache.DeletedFinalStateUnknown); ok {
-			o = deleted.Obj
-		}
-		if m, ok := o.(metav1.Object); ok {
-			changed(types.NamespacedName{Namespace: m.GetNamespace(), Name: m.GetName()})
-		}
+// objectChanged processes a HelmChart or HelmChartConfig, unless only its status or managed fields have
+// changed.
+func (c *Controller) objectChanged(before, after metav1.Object) {
+	if before != nil && after != nil && before.GetUID() == after.GetUID() && before.GetGeneration() == after.GetGeneration() &&
+		reflect.DeepEqual(before.GetAnnotations(), after.GetAnnotations()) && before.GetDeletionTimestamp().Equal(after.GetDeletionTimestamp()) {
+		return
 	}
-	return cache.ResourceEventHandlerFuncs{
-		AddFunc: notify,
-		UpdateFunc: func(before, now any) {
-			a, isMetadata := before.(metav1.Object)
-			if b, ok := now.(metav1.Object); isMetadata && ok && a.GetGeneration() == b.GetGeneration() &&
-				reflect.DeepEqual(a.GetAnnotations(), b.GetAnnotations()) && a.GetDeletionTimestamp().Equal(b.GetDeletionTimestamp()) {
-				return
-			}
-			notify(now)
-		},
-		DeleteFunc: notify,
-	}
+	o := cmp.Or(after, before)
+	c.replaced(types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()})
 }

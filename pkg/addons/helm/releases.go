@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // uninstallDelay lets helm uninstall, or the deletion of a namespace, finish before kelp acts.
@@ -15,17 +17,13 @@ const uninstallDelay = 10 * time.Second
 
 // watchReleases returns an informer that processes HelmCharts again whose release was uninstalled or
 // deleted with its namespace. Otherwise they would stay Deployed.
-func (c *Controller) watchReleases(charts cache.Store) (cache.SharedIndexInformer, error) {
+func (c *Controller) watchReleases(charts cache.Store) cache.SharedIndexInformer {
 	informer := metadatainformer.NewFilteredMetadataInformer(c.metadata, secretsResource, metav1.NamespaceAll, 0, cache.Indexers{}, func(o *metav1.ListOptions) {
 		o.LabelSelector = "owner=helm"
 	}).Informer()
-	_, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(o any) {
-		if deleted, ok := o.(cache.DeletedFinalStateUnknown); ok {
-			o = deleted.Obj
-		}
-		secret, ok := o.(metav1.Object)
+	kubewatch.OnChange(nil, informer, func(secret, after metav1.Object) {
 		// Helm also deletes old revisions during an upgrade.
-		if !ok || slices.Contains([]string{superseded, failed}, secret.GetLabels()["status"]) {
+		if after != nil || slices.Contains([]string{superseded, failed}, secret.GetLabels()["status"]) {
 			return
 		}
 		for _, o := range charts.List() {
@@ -33,6 +31,6 @@ func (c *Controller) watchReleases(charts cache.Store) (cache.SharedIndexInforme
 				c.queue.AddAfter(types.NamespacedName{Namespace: chart.GetNamespace(), Name: chart.GetName()}, uninstallDelay)
 			}
 		}
-	}})
-	return informer, err
+	})
+	return informer
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // secretWatches watches the Secrets that contain values of charts, each on its own: there can be
@@ -57,9 +58,7 @@ func (w *secretWatches) follow(ctx context.Context, chart types.NamespacedName, 
 		informer := metadatainformer.NewFilteredMetadataInformer(w.client, secretsResource, chart.Namespace, 0, cache.Indexers{}, func(o *metav1.ListOptions) {
 			o.FieldSelector = fields.OneTermEqualSelector("metadata.name", name).String()
 		}).Informer()
-		notify := func(any) { w.changed(chart) }
-		// An error means that the informer has stopped, which it has not.
-		_, _ = informer.AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: notify, UpdateFunc: func(_, _ any) { notify(nil) }, DeleteFunc: notify})
+		kubewatch.Notify(nil, informer, func() { w.changed(chart) })
 		w.all.Go(func() { informer.RunWithContext(ctx) })
 	}
 }

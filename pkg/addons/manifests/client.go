@@ -93,7 +93,7 @@ func newClient(kubeconfig string) (*client, error) {
 	}
 	cfg.UserAgent = fieldManager
 	cfg.WarningHandler = rest.NoWarnings{} // about deprecated fields in manifests
-	kube, dyn, err := kubeclient.Both(cfg)
+	all, err := kubeclient.For(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,8 @@ func newClient(kubeconfig string) (*client, error) {
 		return nil, fmt.Errorf("create discovery client: %w", err)
 	}
 	mapper := restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disc))
-	cache := newAddonCache(dyn.Resource(apis.Addons).Namespace(addonNamespace))
-	return &client{dynamic: dyn, kube: kube, mapper: mapper, cache: cache}, nil
+	cache := newAddonCache(all.Dynamic.Resource(apis.Addons).Namespace(addonNamespace))
+	return &client{dynamic: all.Dynamic, kube: all.Kube, mapper: mapper, cache: cache}, nil
 }
 
 func (c *client) startPass() { c.discovery = sync.Once{} }

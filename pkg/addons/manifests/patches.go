@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
@@ -43,23 +44,17 @@ func (p *Packaged) Run(ctx context.Context) error {
 
 // watchPatches starts a pass when the patches have changed, until ctx is done.
 func (p *Packaged) watchPatches(ctx context.Context, client kubernetes.Interface) {
-	changed := func(data map[string]string) {
-		if p.files.setPatches(data) {
+	informer := cache.NewSharedInformer(
+		cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "configmaps", addonNamespace, fields.OneTermEqualSelector("metadata.name", patchesName)), &corev1.ConfigMap{}, 0)
+	kubewatch.OnChange(nil, informer, func(_, after *corev1.ConfigMap) {
+		var patches map[string]string
+		if after != nil {
+			reportUnknown(ctx, client, after)
+			patches = after.Data
+		}
+		if p.files.setPatches(patches) {
 			p.trigger.Send()
 		}
-	}
-	written := func(o any) {
-		if m, ok := o.(*corev1.ConfigMap); ok {
-			reportUnknown(ctx, client, m)
-			changed(m.Data)
-		}
-	}
-	_, informer := cache.NewInformerWithOptions(cache.InformerOptions{
-		ListerWatcher: cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "configmaps", addonNamespace, fields.OneTermEqualSelector("metadata.name", patchesName)),
-		ObjectType:    &corev1.ConfigMap{},
-		Handler: cache.ResourceEventHandlerFuncs{
-			AddFunc: written, UpdateFunc: func(_, now any) { written(now) }, DeleteFunc: func(any) { changed(nil) },
-		},
 	})
 	informer.RunWithContext(ctx)
 }

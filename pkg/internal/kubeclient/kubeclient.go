@@ -68,9 +68,3 @@ func For(config *rest.Config) (Set, error) {
 	}
 	return s, nil
 }
-
-// Both returns a client for the built-in resources, and one for all others.
-func Both(config *rest.Config) (kubernetes.Interface, dynamic.Interface, error) {
-	s, err := For(config)
-	return s.Kube, s.Dynamic, err
-}

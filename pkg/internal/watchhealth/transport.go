@@ -1,11 +1,8 @@
 package watchhealth
 
 import (
-	"context"
 	"errors"
 	"net/http"
-
-	"k8s.io/client-go/metadata/metadatainformer"
 )
 
 // Transport returns a transport that reports to the Monitor in the context of each request. A request
@@ -30,11 +27,3 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // WrappedRoundTripper lets client-go find the transport.
 func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }
-
-// StartMetadata starts the informers of a factory with a context.
-//
-// Upstream (client-go 0.37): the factory has StartWithContext, but its interface does not. Remove it
-// when it has.
-func StartMetadata(ctx context.Context, factory metadatainformer.SharedInformerFactory) {
-	factory.(interface{ StartWithContext(context.Context) }).StartWithContext(ctx)
-}

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -47,7 +48,7 @@ func TestInformersThatKeepFailingAreReported(t *testing.T) {
 		factory := metadatainformer.NewSharedInformerFactory(metadata.NewForConfigOrDie(&rest.Config{Host: "api.test", Transport: server, WrapTransport: Transport}), 0)
 		informer := factory.ForResource(schema.GroupVersionResource{Group: "example.com", Version: "v1", Resource: "grants"}).Informer()
 		_ = informer.SetWatchErrorHandler(func(*cache.Reflector, error) {}) // the default one waits for the real clock
-		StartMetadata(shared, factory)
+		kubewatch.Metadata(factory).StartWithContext(shared)
 		defer factory.Shutdown()
 		defer cancel()
 		for _, step := range []struct {

@@ -53,8 +53,8 @@ func Connect(cfg config.Config, server bool) (Client, error) {
 		return Client{}, err
 	}
 	conf.WarningHandler = rest.NoWarnings{}
-	kube, dyn, err := kubeclient.Both(conf)
-	return Client{URL: conf.Host, Kube: kube, dynamic: dyn, config: conf}, err
+	all, err := kubeclient.For(conf)
+	return Client{URL: conf.Host, Kube: all.Kube, dynamic: all.Dynamic, config: conf}, err
 }
 
 // Nodes returns all nodes.
