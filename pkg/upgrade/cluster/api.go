@@ -14,12 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
 )
 
-// Upgrade is the request to upgrade, restart or reboot nodes.
-type Upgrade = apis.Upgrade
-
-// Resource is the resource of Upgrades.
-var Resource = apis.Upgrades
-
 // ended returns the status with a final state, unless it has one.
 func ended(n apis.UpgradeNode, state, message string, at time.Time) apis.UpgradeNode {
 	if !n.Over() {
@@ -42,7 +36,7 @@ func checksumOf(s apis.UpgradeSpec, arch string) (string, error) {
 }
 
 // timeoutOf returns how long a start may take.
-func timeoutOf(u Upgrade) time.Duration {
+func timeoutOf(u apis.Upgrade) time.Duration {
 	if u.Spec.Action != "" {
 		return durationOr(u.Spec.Timeout, DefaultRestartTimeout)
 	}
@@ -50,7 +44,7 @@ func timeoutOf(u Upgrade) time.Duration {
 }
 
 // drainTimeoutOf returns how long the drain of a node may take.
-func drainTimeoutOf(u Upgrade) time.Duration {
+func drainTimeoutOf(u apis.Upgrade) time.Duration {
 	return durationOr(u.Spec.DrainTimeout, DefaultDrainTimeout)
 }
 
@@ -62,15 +56,15 @@ func durationOr(text string, fallback time.Duration) time.Duration {
 }
 
 // list returns all Upgrades, the oldest first.
-func list(ctx context.Context, client dynamic.Interface) (all []Upgrade, version string, err error) {
-	found, err := client.Resource(Resource).List(ctx, metav1.ListOptions{})
+func list(ctx context.Context, client dynamic.Interface) (all []apis.Upgrade, version string, err error) {
+	found, err := client.Resource(apis.Upgrades).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, "", fmt.Errorf("list upgrades: %w", err)
 	}
-	if all, err = apis.DecodeAll[Upgrade](found.Items); err != nil {
+	if all, err = apis.DecodeAll[apis.Upgrade](found.Items); err != nil {
 		return nil, "", err
 	}
-	slices.SortFunc(all, func(a, b Upgrade) int {
+	slices.SortFunc(all, func(a, b apis.Upgrade) int {
 		if c := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); c != 0 {
 			return c
 		}
@@ -80,10 +74,10 @@ func list(ctx context.Context, client dynamic.Interface) (all []Upgrade, version
 }
 
 // activeUpgrade returns the oldest Upgrade that has not ended.
-func activeUpgrade(all []Upgrade) (Upgrade, bool) {
-	i := slices.IndexFunc(all, func(u Upgrade) bool { return !u.Finished() })
+func activeUpgrade(all []apis.Upgrade) (apis.Upgrade, bool) {
+	i := slices.IndexFunc(all, func(u apis.Upgrade) bool { return !u.Finished() })
 	if i < 0 {
-		return Upgrade{}, false
+		return apis.Upgrade{}, false
 	}
 	return all[i], true
 }

@@ -22,7 +22,7 @@ import (
 func TestUpgradeSurvivesConversion(t *testing.T) {
 	t.Parallel()
 	at := metav1.NewTime(now.Local())
-	u := Upgrade{
+	u := apis.Upgrade{
 		ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1", ResourceVersion: "7"},
 		Spec:       apis.UpgradeSpec{Version: "v2", URL: "https://kelp.example/", Cordon: true},
 		Status:     apis.UpgradeStatus{Phase: apis.Running, Nodes: []apis.UpgradeNode{{Name: "a", State: apis.Running, Started: &at}, {Name: "b"}}},
@@ -34,7 +34,7 @@ func TestUpgradeSurvivesConversion(t *testing.T) {
 	if o.GetKind() != apis.UpgradeKind || o.GetAPIVersion() != "kelp.io/v1" || o.GetResourceVersion() != "7" {
 		t.Errorf("object: %v", o)
 	}
-	back, err := apis.Decode[Upgrade](o)
+	back, err := apis.Decode[apis.Upgrade](o)
 	if err != nil || !reflect.DeepEqual(back, u) {
 		t.Errorf("%+v, %v; want %+v", back, err, u)
 	}
@@ -43,7 +43,7 @@ func TestUpgradeSurvivesConversion(t *testing.T) {
 func TestTimeoutHasDefault(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]time.Duration{"": 5 * time.Minute, "90s": 90 * time.Second, "-1s": 5 * time.Minute, "soon": 5 * time.Minute} {
-		if got := timeoutOf(Upgrade{Spec: apis.UpgradeSpec{Timeout: text}}); got != want {
+		if got := timeoutOf(apis.Upgrade{Spec: apis.UpgradeSpec{Timeout: text}}); got != want {
 			t.Errorf("%q is %s, want %s", text, got, want)
 		}
 	}
@@ -156,7 +156,7 @@ func TestRemovePrograms(t *testing.T) {
 			}
 		}
 	}
-	all := []Upgrade{{Spec: apis.UpgradeSpec{SHA256: needed}}, {Spec: apis.UpgradeSpec{SHA256: finished}, Status: apis.UpgradeStatus{Phase: apis.Done}}}
+	all := []apis.Upgrade{{Spec: apis.UpgradeSpec{SHA256: needed}}, {Spec: apis.UpgradeSpec{SHA256: finished}, Status: apis.UpgradeStatus{Phase: apis.Done}}}
 	if err := m.removePrograms(all); err != nil {
 		t.Fatal(err)
 	}

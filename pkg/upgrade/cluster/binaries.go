@@ -16,6 +16,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -89,7 +90,7 @@ func compress(w io.Writer, program io.Reader) error {
 }
 
 // removePrograms deletes programs that no active Upgrade refers to.
-func (m *NodeUpgrader) removePrograms(all []Upgrade) error {
+func (m *NodeUpgrader) removePrograms(all []apis.Upgrade) error {
 	dir := m.cfg.Paths().Programs
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,7 +102,7 @@ func (m *NodeUpgrader) removePrograms(all []Upgrade) error {
 	for _, f := range files {
 		info, err := f.Info()
 		if err != nil || time.Since(info.ModTime()) < programGrace ||
-			slices.ContainsFunc(all, func(u Upgrade) bool { return !u.Finished() && u.Spec.SHA256 == f.Name() }) {
+			slices.ContainsFunc(all, func(u apis.Upgrade) bool { return !u.Finished() && u.Spec.SHA256 == f.Name() }) {
 			continue
 		}
 		if err := os.Remove(filepath.Join(dir, f.Name())); err != nil {

@@ -59,12 +59,12 @@ func (l *Controller) Run(ctx context.Context) error {
 	}
 	l.nodes, l.since = nodes.Lister(), time.Now()
 	always := func(*metav1.PartialObjectMetadata) bool { return true }
-	watchUpgrades(ctx, c, always, func(ctx context.Context, all []Upgrade) (time.Duration, error) { return l.reconcile(ctx, c, all) })
+	watchUpgrades(ctx, c, always, func(ctx context.Context, all []apis.Upgrade) (time.Duration, error) { return l.reconcile(ctx, c, all) })
 	return nil
 }
 
 // reconcile does the next step of the active Upgrade.
-func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (time.Duration, error) {
+func (l *Controller) reconcile(ctx context.Context, c clients, all []apis.Upgrade) (time.Duration, error) {
 	for i := range all {
 		if err := notifyNodes(ctx, c, &all[i]); err != nil {
 			return 0, err
@@ -107,7 +107,7 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []Upgrade) (t
 }
 
 // view returns the input of Decide.
-func (l *Controller) view(ctx context.Context, u Upgrade, nodes []*corev1.Node, epoch fencing.Epoch) View {
+func (l *Controller) view(ctx context.Context, u apis.Upgrade, nodes []*corev1.Node, epoch fencing.Epoch) View {
 	v := View{
 		Spec: u.Spec, Status: u.Status, Timeout: timeoutOf(u), EtcdProblem: l.opts.EtcdProblem(ctx),
 		Now: time.Now().UTC().Truncate(time.Second), LeaderSince: l.since,
@@ -120,7 +120,7 @@ func (l *Controller) view(ctx context.Context, u Upgrade, nodes []*corev1.Node, 
 	return v
 }
 
-func (l *Controller) nodeOf(n *corev1.Node, u Upgrade) Node {
+func (l *Controller) nodeOf(n *corev1.Node, u apis.Upgrade) Node {
 	_, server := n.Labels[nodelabels.ControlPlane]
 	report, _ := restartreport.Of(n)
 	if report.Answer.Request != u.UID {
@@ -134,7 +134,7 @@ func (l *Controller) nodeOf(n *corev1.Node, u Upgrade) Node {
 }
 
 // updateStatus writes the status if it has changed.
-func (l *Controller) updateStatus(ctx context.Context, c clients, u Upgrade, s apis.UpgradeStatus) error {
+func (l *Controller) updateStatus(ctx context.Context, c clients, u apis.Upgrade, s apis.UpgradeStatus) error {
 	if equality.Semantic.DeepEqual(u.Status, s) {
 		return nil
 	}
@@ -143,7 +143,7 @@ func (l *Controller) updateStatus(ctx context.Context, c clients, u Upgrade, s a
 	if err != nil {
 		return err
 	}
-	_, err = c.dynamic.Resource(Resource).UpdateStatus(ctx, o, metav1.UpdateOptions{FieldManager: "kelp"})
+	_, err = c.dynamic.Resource(apis.Upgrades).UpdateStatus(ctx, o, metav1.UpdateOptions{FieldManager: "kelp"})
 	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("update status of upgrade %s: %w", u.Name, err)
 	}

@@ -25,31 +25,31 @@ type Request struct {
 
 // Create checks the program and creates an Upgrade for it. If the program is a file, this server
 // stores it and provides it to the other nodes.
-func Create(ctx context.Context, u *machine.Upgrade, r Request) (Upgrade, error) {
+func Create(ctx context.Context, u *machine.Upgrade, r Request) (apis.Upgrade, error) {
 	if u.Running.Role != "server" {
-		return Upgrade{}, errors.New("this is an agent: run kelp upgrade --cluster on a server")
+		return apis.Upgrade{}, errors.New("this is an agent: run kelp upgrade --cluster on a server")
 	}
 	cfg := u.Config
 	c, err := connect(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	all, _, err := list(ctx, c.dynamic)
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	if err := checkNoneActive(all); err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	spec, err := newSpec(ctx, u, r)
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	return create(ctx, c, namePrefix(spec.Version), spec)
 }
 
 // checkNoneActive returns an error if an upgrade, a restart or a reboot is in progress.
-func checkNoneActive(all []Upgrade) error {
+func checkNoneActive(all []apis.Upgrade) error {
 	u, found := activeUpgrade(all)
 	if !found {
 		return nil
@@ -62,16 +62,16 @@ func checkNoneActive(all []Upgrade) error {
 }
 
 // create creates an Upgrade whose name starts with prefix.
-func create(ctx context.Context, c clients, prefix string, spec apis.UpgradeSpec) (Upgrade, error) {
-	created := Upgrade{ObjectMeta: metav1.ObjectMeta{GenerateName: prefix}, Spec: spec}
+func create(ctx context.Context, c clients, prefix string, spec apis.UpgradeSpec) (apis.Upgrade, error) {
+	created := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{GenerateName: prefix}, Spec: spec}
 	o, err := apis.Encode(apis.UpgradeKind, created)
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
-	if o, err = c.dynamic.Resource(Resource).Create(ctx, o, metav1.CreateOptions{FieldManager: "kelp"}); err != nil {
-		return Upgrade{}, fmt.Errorf("create upgrade: %w", err)
+	if o, err = c.dynamic.Resource(apis.Upgrades).Create(ctx, o, metav1.CreateOptions{FieldManager: "kelp"}); err != nil {
+		return apis.Upgrade{}, fmt.Errorf("create upgrade: %w", err)
 	}
-	return apis.Decode[Upgrade](o)
+	return apis.Decode[apis.Upgrade](o)
 }
 
 // newSpec downloads and checks the program, and returns the spec with its checksums, so that all

@@ -25,7 +25,7 @@ const evictionTimeout = 30 * time.Second
 
 // prepare does the next step of each drain, uncordons the nodes that are finished, and stores the
 // result in the status. It does not wait for pods, so the Controller notices a cancellation.
-func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, s apis.UpgradeStatus) error {
+func (l *Controller) prepare(ctx context.Context, c clients, u apis.Upgrade, v View, s apis.UpgradeStatus) error {
 	if !slices.ContainsFunc(s.Nodes, func(n apis.UpgradeNode) bool { return n.State == apis.Draining || needsUncordon(n) }) {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, 
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(current, func(o Upgrade) bool { return o.UID == u.UID })
+	i := slices.IndexFunc(current, func(o apis.Upgrade) bool { return o.UID == u.UID })
 	if i < 0 {
 		return errChanged
 	}
@@ -60,7 +60,7 @@ func (l *Controller) prepare(ctx context.Context, c clients, u Upgrade, v View, 
 }
 
 // drainStep cordons a node and evicts its pods. When they are gone, it is the node's turn.
-func drainStep(ctx context.Context, client kubernetes.Interface, u Upgrade, v View, e *apis.UpgradeNode) error {
+func drainStep(ctx context.Context, client kubernetes.Interface, u apis.Upgrade, v View, e *apis.UpgradeNode) error {
 	ours, err := cordon(ctx, client, e.Name, u.UID)
 	if apierrors.IsNotFound(err) {
 		return nil

@@ -21,7 +21,7 @@ import (
 
 func noEtcdProblem(context.Context) string { return "" }
 
-func fakeClients(t *testing.T, upgrades []Upgrade, objects ...runtime.Object) clients {
+func fakeClients(t *testing.T, upgrades []apis.Upgrade, objects ...runtime.Object) clients {
 	t.Helper()
 	var custom []runtime.Object
 	for _, u := range upgrades {
@@ -33,7 +33,7 @@ func fakeClients(t *testing.T, upgrades []Upgrade, objects ...runtime.Object) cl
 	}
 	return clients{
 		kube:    fake.NewSimpleClientset(objects...),
-		dynamic: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{Resource: apis.UpgradeKind + "List"}, custom...),
+		dynamic: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{apis.Upgrades: apis.UpgradeKind + "List"}, custom...),
 	}
 }
 
@@ -53,10 +53,10 @@ func getNode(t *testing.T, c clients, name string) *corev1.Node {
 // A leader of format 2 records a cordon only in the status.
 func TestUpgradedNodeIsUncordoned(t *testing.T) {
 	t.Parallel()
-	u := Upgrade{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1"}, Status: apis.UpgradeStatus{Phase: apis.Running, Nodes: []apis.UpgradeNode{
+	u := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1"}, Status: apis.UpgradeStatus{Phase: apis.Running, Nodes: []apis.UpgradeNode{
 		{Name: "a", State: apis.Done, Cordoned: true}, {Name: "deleted", State: apis.Done, Cordoned: true},
 	}}}
-	c := fakeClients(t, []Upgrade{u}, newNode("a", true))
+	c := fakeClients(t, []apis.Upgrade{u}, newNode("a", true))
 	if err := NewController(ControllerOptions{}).prepare(t.Context(), c, u, View{}, u.Status); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestDrainStep(t *testing.T) {
 			c.change(&v)
 		}
 		e := statusOf("a1=Draining").Nodes[0]
-		err := drainStep(t.Context(), api.kube, Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: v.Spec}, v, &e)
+		err := drainStep(t.Context(), api.kube, apis.Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: v.Spec}, v, &e)
 		if got := e.State + ": " + e.Message; err != nil || !strings.HasPrefix(got, c.want) || !e.Cordoned || !getNode(t, api, "a1").Spec.Unschedulable {
 			t.Errorf("%s: %+v, %v; want a cordoned node and %s", name, e, err, c.want)
 		}

@@ -52,7 +52,7 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 	var reporting sync.WaitGroup
 	defer reporting.Wait()
 	reporting.Go(func() { m.restarts.reportChanges(ctx, c.kube) })
-	watchUpgrades(ctx, c, concerns, func(ctx context.Context, all []Upgrade) (time.Duration, error) {
+	watchUpgrades(ctx, c, concerns, func(ctx context.Context, all []apis.Upgrade) (time.Duration, error) {
 		if err := m.removePrograms(all); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to delete programs of finished upgrades")
 		}
@@ -62,7 +62,7 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 			next, err = m.follow(ctx, c, u)
 		}
 		// No notification says that a request has become the active one.
-		if slices.ContainsFunc(all, func(o Upgrade) bool { return o.Spec.Action != "" && !o.Finished() }) {
+		if slices.ContainsFunc(all, func(o apis.Upgrade) bool { return o.Spec.Action != "" && !o.Finished() }) {
 			next = min(next, checkInterval(len(u.Status.Nodes)))
 		}
 		return next, err
@@ -71,7 +71,7 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 }
 
 // follow upgrades this machine if it is its turn. It returns when to check again.
-func (m *NodeUpgrader) follow(ctx context.Context, c clients, u Upgrade) (time.Duration, error) {
+func (m *NodeUpgrader) follow(ctx context.Context, c clients, u apis.Upgrade) (time.Duration, error) {
 	if m.reported == u.UID || version.Version == u.Spec.Version {
 		return idleInterval, nil
 	}
@@ -94,7 +94,7 @@ func (m *NodeUpgrader) follow(ctx context.Context, c clients, u Upgrade) (time.D
 }
 
 // upgrade upgrades this machine up to the restart. After a rollback it returns the reason.
-func (m *NodeUpgrader) upgrade(ctx context.Context, u Upgrade) error {
+func (m *NodeUpgrader) upgrade(ctx context.Context, u apis.Upgrade) error {
 	store := bootguard.Store{Dir: m.cfg.Paths().Upgrade}
 	if _, pending, err := store.Pending(); pending || err != nil {
 		return err // waiting for its result

@@ -43,7 +43,7 @@ func checkInterval(nodes int) time.Duration {
 }
 
 // notifyNodes updates the annotation according to the status.
-func notifyNodes(ctx context.Context, c clients, u *Upgrade) error {
+func notifyNodes(ctx context.Context, c clients, u *apis.Upgrade) error {
 	names := runningNodes(u.Status)
 	if have, set := u.Annotations[runningAnnotation]; set && have == names {
 		return nil
@@ -52,7 +52,7 @@ func notifyNodes(ctx context.Context, c clients, u *Upgrade) error {
 	if err != nil {
 		return fmt.Errorf("encode annotation: %w", err)
 	}
-	o, err := c.metadata.Resource(Resource).Patch(ctx, u.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kelp"})
+	o, err := c.metadata.Resource(apis.Upgrades).Patch(ctx, u.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kelp"})
 	if apierrors.IsNotFound(err) {
 		return errChanged
 	}

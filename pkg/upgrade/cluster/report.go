@@ -28,7 +28,7 @@ var (
 )
 
 // report logs the changes, and records the end of the upgrade as an event.
-func (l *Controller) report(ctx context.Context, c clients, u Upgrade, next apis.UpgradeStatus) {
+func (l *Controller) report(ctx context.Context, c clients, u apis.Upgrade, next apis.UpgradeStatus) {
 	texts, entry := upgradeMessages, log.G(ctx).WithField("version", u.Spec.Version)
 	event := kubeclient.Event{
 		Object:    corev1.ObjectReference{APIVersion: apis.Kelp.String(), Kind: apis.UpgradeKind, Name: u.Name, UID: u.UID},

@@ -23,18 +23,18 @@ import (
 
 // CreateRestart creates an Upgrade with a spec that has an action, and deletes the finished ones that
 // it has created before. It calls note with what the user must know about the request.
-func CreateRestart(ctx context.Context, cfg config.Config, spec apis.UpgradeSpec, note func(string)) (Upgrade, error) {
+func CreateRestart(ctx context.Context, cfg config.Config, spec apis.UpgradeSpec, note func(string)) (apis.Upgrade, error) {
 	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kelp)
 	if !atomicfile.Exists(kubeconfig) {
-		return Upgrade{}, fmt.Errorf("this machine is not a server: run kelp node %s on a server", noun(spec))
+		return apis.Upgrade{}, fmt.Errorf("this machine is not a server: run kelp node %s on a server", noun(spec))
 	}
 	c, err := connect(kubeconfig)
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	known, _, err := membership.Read(cfg.Paths())
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	servers := []string{cfg.Node.Name}
 	for _, s := range known.Servers {
@@ -44,28 +44,28 @@ func CreateRestart(ctx context.Context, cfg config.Config, spec apis.UpgradeSpec
 }
 
 // createRestart is CreateRestart with the names of all servers, this one first.
-func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, servers []string, note func(string)) (Upgrade, error) {
+func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, servers []string, note func(string)) (apis.Upgrade, error) {
 	all, _, err := list(ctx, c.dynamic)
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	if err := checkNoneActive(all); err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return Upgrade{}, fmt.Errorf("list nodes: %w", err)
+		return apis.Upgrade{}, fmt.Errorf("list nodes: %w", err)
 	}
 	notes, err := checkNodes(spec, nodes.Items, servers)
 	if err != nil {
-		return Upgrade{}, err
+		return apis.Upgrade{}, err
 	}
 	for _, old := range all {
 		if old.Spec.Action == "" || old.GenerateName == "" { // a manifest would bring it back, as a new request
 			continue
 		}
-		if err := c.dynamic.Resource(Resource).Delete(ctx, old.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-			return Upgrade{}, fmt.Errorf("delete finished upgrade %s: %w", old.Name, err)
+		if err := c.dynamic.Resource(apis.Upgrades).Delete(ctx, old.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+			return apis.Upgrade{}, fmt.Errorf("delete finished upgrade %s: %w", old.Name, err)
 		}
 	}
 	created, err := create(ctx, c, noun(spec)+"-", spec)

@@ -140,7 +140,7 @@ func (v View) nextRestart(s apis.UpgradeStatus) (next int, waiting string) {
 }
 
 // epochOf returns the ID of the epoch in which an Upgrade was created, if the current one is given.
-func epochOf(u Upgrade, current fencing.Epoch) string {
+func epochOf(u apis.Upgrade, current fencing.Epoch) string {
 	if u.Status.Phase != "" || u.CreationTimestamp.Time.Before(current.At) {
 		return u.Status.Epoch
 	}

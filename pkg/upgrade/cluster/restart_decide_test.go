@@ -107,7 +107,7 @@ func TestRequestFromBeforeRestoreIsRecognized(t *testing.T) {
 		"of the first epoch":      {time.Hour, apis.UpgradeStatus{Phase: apis.Running}, true},
 		"old, with a wrong clock": {-time.Hour, apis.UpgradeStatus{Phase: apis.Pending, Epoch: "first"}, true},
 	} {
-		u := Upgrade{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now.Add(-c.age))}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: c.status}
+		u := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now.Add(-c.age))}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: c.status}
 		v := l.view(t.Context(), u, nil, epoch)
 		if next := Decide(v); v.Restored != c.restored || (next.Epoch != epoch.ID) != c.restored {
 			t.Errorf("%s: restored is %t and the next status has the epoch %q", name, v.Restored, next.Epoch)

@@ -48,7 +48,7 @@ type restarter struct {
 }
 
 // follow answers the request for a restart or a reboot that is active, if any, and carries it out.
-func (r *restarter) follow(ctx context.Context, client kubernetes.Interface, u Upgrade) error {
+func (r *restarter) follow(ctx context.Context, client kubernetes.Interface, u apis.Upgrade) error {
 	answer := r.answer
 	if u.Spec.Action == "" || len(u.Spec.Nodes) > 0 && !slices.Contains(u.Spec.Nodes, r.node) {
 		answer = restartreport.Answer{}
@@ -71,7 +71,7 @@ func (r *restarter) follow(ctx context.Context, client kubernetes.Interface, u U
 }
 
 // answerTo checks whether this node can do what a request asks for, before it is drained.
-func (r *restarter) answerTo(ctx context.Context, u Upgrade) restartreport.Answer {
+func (r *restarter) answerTo(ctx context.Context, u apis.Upgrade) restartreport.Answer {
 	answer := restartreport.Answer{Request: u.UID}
 	var err error
 	switch u.Spec.Action {
@@ -90,7 +90,7 @@ func (r *restarter) answerTo(ctx context.Context, u Upgrade) restartreport.Answe
 	return answer
 }
 
-func (r *restarter) act(ctx context.Context, u Upgrade) error {
+func (r *restarter) act(ctx context.Context, u apis.Upgrade) error {
 	entry := log.G(ctx).WithField("name", u.Name)
 	if u.Spec.Action == apis.Reboot {
 		entry.Info("rebooting machine on request")

@@ -62,7 +62,7 @@ func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
 	} {
 		api := fakeClients(t, nil, nodeWith("a", version.Version, false))
 		r := &restarter{node: "a", process: "process", host: &c.host, config: &c.host}
-		u := Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: apis.UpgradeStatus{Nodes: []apis.UpgradeNode{{Name: "a", State: c.state, Instance: c.instance}}}}
+		u := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: apis.UpgradeStatus{Nodes: []apis.UpgradeNode{{Name: "a", State: c.state, Instance: c.instance}}}}
 		if err := errors.Join(r.follow(t.Context(), api.kube, u), r.follow(t.Context(), api.kube, u)); err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestCheckNodes(t *testing.T) {
 func TestNewRequestReplacesOnlyFinishedOnesOfTheCommand(t *testing.T) {
 	t.Parallel()
 	done := apis.UpgradeStatus{Phase: apis.Done}
-	api := fakeClients(t, []Upgrade{
+	api := fakeClients(t, []apis.Upgrade{
 		{ObjectMeta: metav1.ObjectMeta{Name: "reboot-1", GenerateName: "reboot-"}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: done},
 		{ObjectMeta: metav1.ObjectMeta{Name: "declared"}, Spec: apis.UpgradeSpec{Action: apis.Reboot}, Status: done},
 		{ObjectMeta: metav1.ObjectMeta{Name: "to-v2-1", GenerateName: "to-v2-"}, Spec: apis.UpgradeSpec{Version: "v2"}, Status: done},

@@ -19,13 +19,13 @@ import (
 const apiTimeout = 5 * time.Minute
 
 // Wait waits until an Upgrade is finished, and prints each change with progress.
-func Wait(ctx context.Context, cfg config.Config, u Upgrade, progress func(string)) (Upgrade, error) {
+func Wait(ctx context.Context, cfg config.Config, u apis.Upgrade, progress func(string)) (apis.Upgrade, error) {
 	c, err := connect(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 	if err != nil {
 		return u, err
 	}
 	for {
-		var now Upgrade
+		var now apis.Upgrade
 		err := poll.Until(ctx, max(apiTimeout, timeoutOf(u)), func(ctx context.Context) (err error) {
 			now, err = get(ctx, c, u.Name)
 			return err
@@ -52,22 +52,22 @@ func Wait(ctx context.Context, cfg config.Config, u Upgrade, progress func(strin
 }
 
 // get returns an Upgrade, or the zero value if it was deleted.
-func get(ctx context.Context, c clients, name string) (Upgrade, error) {
+func get(ctx context.Context, c clients, name string) (apis.Upgrade, error) {
 	ctx, cancel := context.WithTimeout(ctx, retryInterval)
 	defer cancel()
-	o, err := c.dynamic.Resource(Resource).Get(ctx, name, metav1.GetOptions{})
+	o, err := c.dynamic.Resource(apis.Upgrades).Get(ctx, name, metav1.GetOptions{})
 	// An API server that starts can respond with 404 for the whole resource.
 	if apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err) && strings.Contains(err.Error(), name) {
-		return Upgrade{}, nil
+		return apis.Upgrade{}, nil
 	}
 	if err != nil {
-		return Upgrade{}, fmt.Errorf("get upgrade %s: %w", name, err)
+		return apis.Upgrade{}, fmt.Errorf("get upgrade %s: %w", name, err)
 	}
-	return apis.Decode[Upgrade](o)
+	return apis.Decode[apis.Upgrade](o)
 }
 
 // printChanges prints what has changed since an earlier status.
-func printChanges(before apis.UpgradeStatus, u Upgrade, progress func(string)) {
+func printChanges(before apis.UpgradeStatus, u apis.Upgrade, progress func(string)) {
 	now := u.Status
 	for _, n := range now.Nodes {
 		was := before.Node(n.Name)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
@@ -41,7 +42,7 @@ func connect(kubeconfig string) (clients, error) {
 
 // watchUpgrades calls act with all Upgrades until ctx ends: when one changes for which concerns
 // returns true, and after the time that act returned.
-func watchUpgrades(ctx context.Context, c clients, concerns func(*metav1.PartialObjectMetadata) bool, act func(context.Context, []Upgrade) (time.Duration, error)) {
+func watchUpgrades(ctx context.Context, c clients, concerns func(*metav1.PartialObjectMetadata) bool, act func(context.Context, []apis.Upgrade) (time.Duration, error)) {
 	for ctx.Err() == nil {
 		all, version, err := list(ctx, c.dynamic)
 		// Without the definition there are no Upgrades, and other components report an unreachable API.
@@ -71,7 +72,7 @@ func watchUpgrades(ctx context.Context, c clients, concerns func(*metav1.Partial
 // waitForChange returns when an Upgrade has changed for which concerns returns true, or ctx is done.
 // It watches only metadata: the status lists all nodes, and all nodes watch.
 func waitForChange(ctx context.Context, client metadata.Interface, version string, concerns func(*metav1.PartialObjectMetadata) bool) {
-	w, err := client.Resource(Resource).Watch(ctx, metav1.ListOptions{ResourceVersion: version})
+	w, err := client.Resource(apis.Upgrades).Watch(ctx, metav1.ListOptions{ResourceVersion: version})
 	if err != nil {
 		poll.Pause(ctx, retryInterval)
 		return
