@@ -29,7 +29,7 @@ func (c Config) providerIDArgument() (id string) {
 func CheckProviderID(id string) error {
 	switch {
 	case len(id) > maxProviderID:
-		return fmt.Errorf("provider ID has %d bytes, but can have %d", len(id), maxProviderID)
+		return fmt.Errorf("provider ID has %d bytes; the maximum is %d", len(id), maxProviderID)
 	case !utf8.ValidString(id) || strings.ContainsFunc(id, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }):
 		return fmt.Errorf("provider ID %q contains a space or a control character", id)
 	}
