@@ -53,12 +53,8 @@ func memory(meminfo, name string) uint64 {
 	return 0
 }
 
-// Recommended memory in bytes. A server uses about 400 MB, an agent half of that; the rest is for
-// pods and the file cache.
-const (
-	serverMemory = 1 << 30
-	agentMemory  = 512 << 20
-)
+// minMemory is the recommended memory in bytes. On a server, it is enough for a small site.
+const minMemory = 512 << 20
 
 // Recommended inotify limits. kelp uses about 30 instances, other programs of root some dozens, and
 // pods that run as root count, too.
@@ -74,14 +70,10 @@ func checkMachine(m Machine, role Role) []Finding {
 
 func checkMemory(m Machine, role Role) []Finding {
 	const check = "memory and cpus"
-	need := uint64(serverMemory)
-	if role == Agent {
-		need = agentMemory
-	}
 	text := fmt.Sprintf("%d MB of memory, %d CPUs", m.Memory>>20, m.CPUs)
 	// The kernel reserves some memory.
-	if m.Memory != 0 && m.Memory < need*9/10 {
-		return []Finding{warning(check, fmt.Sprintf("%s; kelp %s should have at least %d MB", text, role, need>>20), "add memory, or disable components with --disable")}
+	if m.Memory != 0 && m.Memory < minMemory*9/10 {
+		return []Finding{warning(check, fmt.Sprintf("%s; kelp %s should have at least %d MB", text, role, minMemory>>20), "add memory, or disable components with --disable")}
 	}
 	return []Finding{good(check, text)}
 }

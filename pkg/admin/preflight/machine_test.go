@@ -26,9 +26,9 @@ func TestCheckMachine(t *testing.T) {
 		warns   string
 	}{
 		"fine":                   {machine: fine, role: Server},
-		"small for a server":     {machine: with(func(m *Machine) { m.Memory = 700 << 20 }), role: Server, warns: "700 MB of memory, 2 CPUs; kelp server should have at least 1024 MB: add memory, or disable components with --disable"},
+		"small for a server":     {machine: with(func(m *Machine) { m.Memory = 400 << 20 }), role: Server, warns: "400 MB of memory, 2 CPUs; kelp server should have at least 512 MB: add memory, or disable components with --disable"},
 		"enough for an agent":    {machine: with(func(m *Machine) { m.Memory = 700 << 20 }), role: Agent},
-		"one gigabyte":           {machine: with(func(m *Machine) { m.Memory = 970 << 20 }), role: Server},
+		"half a gigabyte":        {machine: with(func(m *Machine) { m.Memory = 469 << 20 }), role: Server},
 		"memory cannot be seen":  {machine: with(func(m *Machine) { m.Memory = 0 }), role: Server},
 		"swap":                   {machine: with(func(m *Machine) { m.Swap = 2 << 30 }), role: Server},
 		"few instances":          {machine: with(func(m *Machine) { m.Instances = 128 }), role: Server, warns: "limits per user: 128 instances, 1048576 watches; pods that watch files may fail with \"too many open files\": sysctl -w fs.inotify.max_user_instances=512, and add the settings to /etc/sysctl.d/90-kelp.conf"},
