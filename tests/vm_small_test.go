@@ -49,7 +49,6 @@ for ((end = SECONDS + 120; SECONDS < end; )); do
 done
 status=/proc/$(systemctl show -p MainPID --value kelp)/status
 say "memory: machine $(megabytes MemTotal /proc/meminfo) MB, available $(megabytes MemAvailable /proc/meminfo), anonymous $(megabytes AnonPages /proc/meminfo), of it kelp $(megabytes RssAnon $status)"
-say "for the kubelet: $(kelp kubectl get --raw '/api/v1/nodes/vm/proxy/stats/summary?only_cpu_and_memory=true' | grep -o '"availableBytes": *[0-9]*' | tr -d '\n')"
 grep -qx 'oom_kill 0' /proc/vmstat || fail "the kernel has killed a process"
 [ "$(systemctl show -p NRestarts --value kelp)" = 0 ] || fail "kelp has restarted"
 events=$(kelp kubectl get events -A -o 'jsonpath={.items[*].reason}') || fail "list events"
