@@ -49,21 +49,22 @@ func TestFullClusterRecoversWithLearnerAndMemberThatIsDown(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
-	learnerIsFull := func(want bool) func(context.Context) error {
+	// The bounds are in percent of the quota.
+	learnerUses := func(least, most int64) func(context.Context) error {
 		return func(ctx context.Context) error {
 			status, err := client.Status(ctx, learner.ClientURL())
-			if err == nil && (!status.IsLearner || status.DbSize > quota/2 != want) {
+			if err == nil && (!status.IsLearner || status.DbSize < quota*least/100 || status.DbSize >= quota*most/100) {
 				return fmt.Errorf("its status is %v", status)
 			}
 			return err
 		}
 	}
-	await("start of the learner", learnerIsFull(false))
+	await("start of the learner", learnerUses(0, 50))
 	var full error
 	for i := 0; full == nil; i++ {
 		_, full = client.Put(t.Context(), fmt.Sprintf("/fill/%d", i), strings.Repeat("x", 1<<20))
 	}
-	await("replication", learnerIsFull(true))
+	await("replication", learnerUses(50, 1000))
 	if _, err := client.Delete(t.Context(), "/fill/", clientv3.WithPrefix()); err != nil {
 		t.Fatal(errors.Join(full, err))
 	}
@@ -76,7 +77,8 @@ func TestFullClusterRecoversWithLearnerAndMemberThatIsDown(t *testing.T) {
 		return c, err
 	}})
 	running.Go(func() { _ = m.Maintain(t.Context()) }) // a failure shows below
-	await("defragmentation of the learner", learnerIsFull(false))
+	// If the learner was defragmented before the deletion, it can stay just below the warning.
+	await("defragmentation of the learner", learnerUses(0, 70))
 	await("a write", func(ctx context.Context) error {
 		_, err := client.Put(ctx, "/after", strings.Repeat("x", 1<<20))
 		return err
