@@ -110,6 +110,7 @@ func (c *chaos) join(t *testing.T, s *scenario.Server) {
 	if len(c.servers) > 1 {
 		c.heal(t)
 	}
+	s.MustShell(t, "rm -f /etc/kelp/config.yaml.d/test.yaml") // the first server has cluster settings there
 	s.MustWriteFile(t, "/etc/kelp/config.yaml", scenario.ServerConfig(c.servers[0], c.servers[0].MustShell(t, hosts.KelpPath+" token create --role=server --for="+s.Name)))
 	s.MustStartKelp(t)
 	c.servers, c.spare = append(c.servers, s), slices.DeleteFunc(c.spare, func(o *scenario.Server) bool { return o == s })
