@@ -247,6 +247,13 @@ func TestInterruptedAdoptionIsCompleted(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		found, err := Read(e.table)
+		if err == nil {
+			_, err = Plan(e.table, found, time.Now().Add(2*time.Hour))
+		}
+		if err != nil {
+			t.Errorf("killed after %d files, the checks before a start fail: %v", written, err)
+		}
 		if err := later(e, 2*time.Hour).Ensure(t.Context()); err != nil {
 			t.Fatal(err)
 		}

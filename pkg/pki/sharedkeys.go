@@ -99,6 +99,24 @@ func (e *Engine) startAdoption(next SharedKeys) error {
 	return atomicfile.WriteJSON(filepath.Join(e.cfg.Paths().TLS, nextFile), next)
 }
 
+// adopting returns the new CA if an adoption has replaced the key of a CA, but not yet its certificate.
+// That is no damage: the next Ensure completes it. Otherwise it returns what was found.
+func adopting(e Entry, f Found) Found {
+	if e.Usage != CA || f.Chain == nil || f.Key == nil || matches(f) {
+		return f
+	}
+	var next SharedKeys
+	if _, err := atomicfile.ReadJSON(filepath.Join(filepath.Dir(e.Files.Cert), nextFile), &next); err != nil {
+		return f
+	}
+	complete, err := next.Pairs[e.Name].parse()
+	if err != nil {
+		return f
+	}
+	complete.Mode = f.Mode
+	return complete
+}
+
 // finishAdoption moves the keys in nextFile, if it exists, to their own files.
 func (e *Engine) finishAdoption() error {
 	dir := e.cfg.Paths().TLS
