@@ -51,11 +51,15 @@ func setLevels(own *logrus.Logger, l config.LogLevel, debug bool) {
 	logrus.SetLevel(at)
 }
 
-// withComponent adds the component to messages of libraries.
+// withComponent adds the component to messages of libraries. Unless the level is debug, it omits those
+// that only say that their work was stopped, as kine's do if it stops right after its start.
 type withComponent struct{ logrus.Formatter }
 
 // Format implements logrus.Formatter.
 func (f withComponent) Format(e *logrus.Entry) ([]byte, error) {
+	if strings.HasSuffix(e.Message, context.Canceled.Error()) && !e.Logger.IsLevelEnabled(logrus.DebugLevel) {
+		return nil, nil
+	}
 	if _, ok := e.Data[componentKey]; !ok {
 		e.Data[componentKey] = caller() // e is a copy for this message
 	}

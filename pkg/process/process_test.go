@@ -32,6 +32,15 @@ func TestTextFormat(t *testing.T) {
 	}
 }
 
+func TestLibraryThatWasStoppedLogsNoError(t *testing.T) {
+	_, out := capture(t, config.Log{Level: config.LogInfo, Format: config.LogText})
+	logrus.Error("Failed to subscribe to broadcaster: context canceled")
+	logrus.Error("Failed to subscribe to broadcaster: disk I/O error")
+	if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "disk I/O error") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestJSONFormat(t *testing.T) {
 	logger, out := capture(t, config.Log{Level: config.LogInfo, Format: config.LogJSON})
 	logger.WithField("component", "kubelet").Warn("slow")
