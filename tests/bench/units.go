@@ -44,6 +44,7 @@ tlsCertFile: /etc/upstream/kubelet.crt
 tlsPrivateKeyFile: /etc/upstream/kubelet.key
 failSwapOn: false
 seccompDefault: true
+evictionHard: {memory.available: 100Mi, nodefs.available: 5%, imagefs.available: 5%}
 `,
 		"proxy.yaml": `apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
