@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// stampPrecision is the coarsest precision of file times. A file that was changed less long ago can
-// change again without a new time.
+// stampPrecision is the coarsest precision of file times. Within it, a file can change again and keep
+// its time.
 const stampPrecision = 2 * time.Second
 
 // errChanged is returned for a file that has changed since its hash was computed.

@@ -122,8 +122,8 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// handler returns a function that wakes the loop, unless a change does not matter. The old object of
-// unchanged is nil if one was added or deleted.
+// handler returns a function that wakes the loop, unless a change does not matter. For an addition or
+// a deletion, it passes nil as the old object to unchanged.
 func (c *cluster) handler(unchanged func(old, now any) bool) func(old, now any) {
 	return func(old, now any) {
 		if now == nil {
