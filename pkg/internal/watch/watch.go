@@ -2,9 +2,12 @@ package watch
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -26,12 +29,16 @@ func Files(ctx context.Context, files func() []string, changed <-chan struct{}, 
 	}
 	defer w.Close()
 	w.dueNow() // read once at the start
+	var watched []string
 	for {
-		for _, file := range files() {
-			if err := w.Add(nearestDir(file)); err != nil {
-				return fmt.Errorf("watch %s: %w", file, err)
-			}
+		dirs, err := w.addNearest(files())
+		if err != nil {
+			return err
 		}
+		if !slices.Equal(dirs, watched) {
+			w.Schedule() // a file may have changed after it was read, and before its directory was watched
+		}
+		watched = dirs
 		switch due, ended := w.next(ctx, nil, changed); {
 		case ended:
 			return nil
@@ -39,6 +46,22 @@ func Files(ctx context.Context, files func() []string, changed <-chan struct{}, 
 			read()
 		}
 	}
+}
+
+// addNearest watches the nearest directory above each file, and returns these directories.
+func (w *Watcher) addNearest(files []string) (dirs []string, err error) {
+	for _, file := range files {
+		dir := nearestDir(file)
+		switch err := w.Add(dir); {
+		case errors.Is(err, fs.ErrNotExist): // it has just been removed
+			w.Schedule()
+		case err != nil:
+			return nil, fmt.Errorf("watch %s: %w", file, err)
+		default:
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs, nil
 }
 
 // nearestDir returns the nearest directory above path that exists.

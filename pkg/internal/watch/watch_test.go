@@ -38,3 +38,27 @@ func TestFilesAreReadInABusyDirectory(t *testing.T) {
 		t.Errorf("read %d times while another file changed, want 3", reads)
 	}
 }
+
+// The file is written right after a read, when its directory is not watched yet.
+func TestFileInAnUnwatchedDirectoryIsReadAgain(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	file, later, found := filepath.Join(t.TempDir(), "config.yaml"), filepath.Join(t.TempDir(), "config.yaml"), false
+	if err := Files(ctx, func() []string { return []string{file} }, nil, func() {
+		if _, err := os.Stat(file); err == nil {
+			found = true
+			cancel()
+			return
+		}
+		file = later
+		if err := os.WriteFile(file, nil, 0o600); err != nil {
+			t.Error(err)
+		}
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if !found {
+		t.Error("the file was not read after it was written")
+	}
+}

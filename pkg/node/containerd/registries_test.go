@@ -191,7 +191,11 @@ func TestChangedRegistriesAreApplied(t *testing.T) {
 		{"mirrors:\n  a.example: {endpoint: [nonsense://]}\n", "b.example", "a.example"},
 		{"mirrors:\n  a.example: {endpoint: [https://m.example]}\n", "a.example", "b.example"},
 	} {
-		write(t, h.file, step.text)
+		// An empty file is valid, so the watcher must not find one between two steps.
+		write(t, h.file+".new", step.text)
+		if err := os.Rename(h.file+".new", h.file); err != nil {
+			t.Fatal(err)
+		}
 		if err := poll.Until(ctx, time.Minute, exists(step.there, true)); err != nil {
 			t.Fatalf("after %q: %v", step.text, err)
 		}
