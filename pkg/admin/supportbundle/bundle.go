@@ -148,7 +148,8 @@ func (b *bundle) addEvidence(e doctor.Evidence) {
 	c := e.Cluster
 	for name, list := range map[string]any{
 		"nodes": c.Nodes, "pods": c.Pods, "events": c.Events, "persistentvolumeclaims": c.Claims, "storageclasses": c.Classes,
-		"deployments": c.Deployments, "leases": c.Leases, "addons": c.Addons, "snapshots": c.Snapshots, "kube-dns": c.DNS, "kube-dns-endpoints": c.DNSSlices,
+		"deployments": c.Deployments, "leases": c.Leases, "kube-dns": c.DNS, "kube-dns-endpoints": c.DNSSlices,
+		"addons": each(c.Addons, listAddon), "snapshots": each(c.Snapshots, listSnapshot),
 		"denied": c.Denied, "tunnels": c.Tunnels, "errors": c.Errs,
 	} {
 		b.addJSON("objects/"+name+".json", list)

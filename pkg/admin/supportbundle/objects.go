@@ -1,6 +1,7 @@
 package supportbundle
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -42,8 +43,8 @@ func shareable(c objects.Cluster) objects.Cluster {
 	return shared
 }
 
-func each[T any](list []T, copied func(*T) T) []T {
-	shared := make([]T, len(list))
+func each[T, U any](list []T, copied func(*T) U) []U {
+	shared := make([]U, len(list))
 	for i := range list {
 		shared[i] = copied(&list[i])
 	}
@@ -64,6 +65,29 @@ func shareableMeta(m metav1.ObjectMeta) metav1.ObjectMeta {
 // ownMeta copies the metadata of one of kelp's own types, whose other fields kelp writes.
 func ownMeta(m metav1.ObjectMeta) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Name: m.Name, Namespace: m.Namespace, Labels: m.Labels, CreationTimestamp: m.CreationTimestamp}
+}
+
+// listed is an object of one of kelp's own types in a bundle. It has all keys: a missing spec or status is null.
+type listed[Spec, Status any] struct {
+	Kind     string            `json:"kind"`
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     *Spec             `json:"spec"`
+	Status   *Status           `json:"status"`
+}
+
+func listAddon(a *apis.Addon) listed[apis.AddonSpec, apis.AddonStatus] {
+	return listed[apis.AddonSpec, apis.AddonStatus]{a.Kind, a.ObjectMeta, unlessZero(&a.Spec), unlessZero(&a.Status)}
+}
+
+func listSnapshot(s *apis.Snapshot) listed[apis.SnapshotSpec, apis.SnapshotStatus] {
+	return listed[apis.SnapshotSpec, apis.SnapshotStatus]{s.Kind, s.ObjectMeta, unlessZero(&s.Spec), unlessZero(&s.Status)}
+}
+
+func unlessZero[T any](v *T) *T {
+	if reflect.ValueOf(v).Elem().IsZero() {
+		return nil
+	}
+	return v
 }
 
 // shareableNode includes the annotations of flannel, which contain its addresses.

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 func TestBundleContainsNoPasswordsFromPods(t *testing.T) {
@@ -164,5 +165,18 @@ func TestBundleContainsOnlyKnownFieldsOfPods(t *testing.T) {
 	slices.Sort(want)
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(found))); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestOwnObjectsWithoutStatusHaveItsKey(t *testing.T) {
+	t.Parallel()
+	meta := metav1.ObjectMeta{Name: "a"}
+	text, err := json.Marshal([]any{
+		listAddon(&apis.Addon{TypeMeta: metav1.TypeMeta{Kind: "Addon"}, ObjectMeta: meta, Spec: apis.AddonSpec{File: "a.yaml"}}),
+		listSnapshot(&apis.Snapshot{TypeMeta: metav1.TypeMeta{Kind: "Snapshot"}, ObjectMeta: meta}),
+	})
+	want := `[{"kind":"Addon","metadata":{"name":"a"},"spec":{"file":"a.yaml"},"status":null},{"kind":"Snapshot","metadata":{"name":"a"},"spec":null,"status":null}]`
+	if err != nil || string(text) != want {
+		t.Errorf("got %s and %v, want %s", text, err, want)
 	}
 }
