@@ -258,7 +258,9 @@ func (m *subject) packagedReady(ctx context.Context) error {
 // restart measures a restart while 40 pods are running.
 func (m *subject) restart(ctx context.Context, f *Figures) error {
 	began := time.Now()
-	if err := m.systemctl(ctx, append([]string{"stop"}, m.system.units()...)...); err != nil {
+	// With the unit that starts the others in front, systemd stops them in the order of their dependencies.
+	// An API server that loses etcd first does not exit.
+	if err := m.systemctl(ctx, append([]string{"stop", m.unit()}, m.system.units()...)...); err != nil {
 		return err
 	}
 	stopped := time.Now() // an earlier heartbeat can be that of the old process
