@@ -34,7 +34,7 @@ run: build ## start a cluster on this machine
 
 # The steps of the three tiers. Each test is run by one of them, which tests/rules checks.
 TEST_STEPS := lint test-unit test-main
-FULL_STEPS := lint test-unit test-hosts test-e2e test-vm test-race test-fuzz
+FULL_STEPS := lint test-unit test-race test-vm test-hosts test-fuzz test-e2e
 RELEASE_STEPS := test-upgrades test-debian13 gateway-conformance critest conformance conformance-etcd
 
 test: deps-test build ## run what CI runs: lint, the unit tests and the main scenarios
