@@ -58,3 +58,19 @@ func TestUnmanagedChartsCanBeDeleted(t *testing.T) {
 		t.Errorf("the finalizers are %v, %v", now.GetFinalizers(), err)
 	}
 }
+
+// After a broken watch, an informer reports an object that was deleted and created again as changed.
+func TestRecreatedChartIsProcessedWithTheSameGeneration(t *testing.T) {
+	t.Parallel()
+	chart := func(uid types.UID) metav1.Object {
+		return &metav1.ObjectMeta{Namespace: web.Namespace, Name: web.Name, UID: uid, Generation: 1}
+	}
+	for uid, want := range map[types.UID]bool{"old": false, "new": true} {
+		c, queued := New(Options{}), false
+		c.running = &operations{}
+		c.queue = fastWorker{start: func(key types.NamespacedName) { queued = key == web }}
+		if c.objectChanged(chart("old"), chart(uid)); queued != want {
+			t.Errorf("with the UID %s, the chart is processed: %t, want %t", uid, queued, want)
+		}
+	}
+}
