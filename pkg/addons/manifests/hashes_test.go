@@ -115,3 +115,12 @@ func TestScanWithKnownHashesEqualsAFirstOne(t *testing.T) {
 		}
 	}
 }
+
+func TestFileThatReportsNoSizeIsRead(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "a.yaml")
+	must(t, os.WriteFile(path, []byte(configMap), 0o600))
+	if data, err := newHashes().content(path, hashOf([]byte(configMap)), 0); err != nil || string(data) != configMap {
+		t.Errorf("got %q and %v, want the whole file", data, err)
+	}
+}
