@@ -3,7 +3,6 @@ package datastore
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
+	"github.com/kelp-project/kelp/pkg/internal/nettest"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -43,12 +43,7 @@ func newMachine(t *testing.T) machine {
 	m.paths.RunDir, m.paths.KineSocket = filepath.Join(dir, "run"), filepath.Join(dir, "run", "kine.sock")
 	m.in = EtcdInputs(cfg, m.paths)
 	for _, port := range []*uint16{&m.in.ClientPort, &m.in.PeerPort} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		*port = uint16(l.Addr().(*net.TCPAddr).Port)
+		*port = uint16(nettest.ReservePort(t))
 	}
 	return m
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
 	"github.com/kelp-project/kelp/pkg/datastore/kine"
 	"github.com/kelp-project/kelp/pkg/datastore/migrate"
+	"github.com/kelp-project/kelp/pkg/internal/freeport"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -50,29 +50,35 @@ func stagingPath(dir string) string { return dir + ".new" }
 // BuildScratch builds and verifies a datastore in a scratch directory, and removes it. The live
 // datastore may be running.
 func BuildScratch(ctx context.Context, cfg config.Config, kind config.DatastoreKind, c Content, scratch string) error {
-	b, err := scratchBuilder(ctx, cfg, kind, scratch)
+	b, release, err := scratchBuilder(cfg, kind, scratch)
 	if err != nil {
 		return err
 	}
+	defer release()
 	return errors.Join(b.build(ctx, c), os.RemoveAll(b.paths.SQLite), os.RemoveAll(b.paths.Etcd))
 }
 
-// scratchBuilder returns a builder for a scratch directory that uses free ports.
-func scratchBuilder(ctx context.Context, cfg config.Config, kind config.DatastoreKind, scratch string) (builder, error) {
-	b := builder{kind: kind, paths: cfg.Paths()}
+// scratchBuilder returns a builder for a scratch directory with ports of its own. They are reserved
+// until release is called: etcd starts much later, when a connection could have taken a free one.
+func scratchBuilder(cfg config.Config, kind config.DatastoreKind, scratch string) (b builder, release func(), err error) {
+	b = builder{kind: kind, paths: cfg.Paths()}
 	b.paths.SQLite, b.paths.Etcd = filepath.Join(scratch, "sqlite"), filepath.Join(scratch, "etcd")
 	b.paths.SQLiteFile = filepath.Join(b.paths.SQLite, "state.db")
 	b.paths.RunDir = scratch
 	b.paths.KineSocket = filepath.Join(scratch, "kine.sock")
 	b.member = EtcdInputs(cfg, b.paths)
 	b.member.Address, b.member.User = netip.Addr{}, nil
-	for _, port := range []*uint16{&b.member.ClientPort, &b.member.PeerPort} {
-		var err error
-		if *port, err = freePort(ctx); err != nil {
-			return b, err
-		}
+	client, releaseClient, err := freeport.Reserve()
+	if err != nil {
+		return b, nil, err
 	}
-	return b, nil
+	peer, releasePeer, err := freeport.Reserve()
+	if err != nil {
+		releaseClient()
+		return b, nil, err
+	}
+	b.member.ClientPort, b.member.PeerPort = client, peer
+	return b, func() { releaseClient(); releasePeer() }, nil
 }
 
 // ReadOffline calls do with the data on the disk of a server that is stopped. It reads a copy of
@@ -89,10 +95,11 @@ func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context
 		return fmt.Errorf("create directory for a copy of the etcd data: %w", err)
 	}
 	defer os.RemoveAll(scratch)
-	b, err := scratchBuilder(ctx, cfg, kind, scratch)
+	b, release, err := scratchBuilder(cfg, kind, scratch)
 	if err != nil {
 		return err
 	}
+	defer release()
 	if isLearner(cfg.Paths(), cfg.Node.Name) { // etcd panics if ForceNew leaves no voter
 		err = memberFrom(datadir.ToBackendFileName(cfg.Paths().Etcd), b.member, 0)
 	} else {
@@ -129,15 +136,6 @@ func errorsOnly(ctx context.Context) context.Context {
 	logger.SetFormatter(from.Logger.Formatter)
 	logger.SetLevel(min(logrus.ErrorLevel, from.Logger.GetLevel()))
 	return log.WithLogger(ctx, logger.WithFields(from.Data))
-}
-
-func freePort(ctx context.Context) (uint16, error) {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, fmt.Errorf("find free port: %w", err)
-	}
-	defer l.Close()
-	return netip.MustParseAddrPort(l.Addr().String()).Port(), nil
 }
 
 type builder struct {

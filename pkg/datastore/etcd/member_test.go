@@ -25,6 +25,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/storetest"
+	"github.com/kelp-project/kelp/pkg/internal/nettest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -115,12 +116,7 @@ func fixture(t *testing.T) (dir string, ports [2]uint16) {
 		t.Fatal(err)
 	}
 	for i := range ports {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		ports[i] = uint16(l.Addr().(*net.TCPAddr).Port)
+		ports[i] = uint16(nettest.ReservePort(t))
 	}
 	return dir, ports
 }
