@@ -4,6 +4,7 @@ package tests
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -120,7 +121,8 @@ func TestRelease1WithEtcdIsUpgraded(t *testing.T) {
 	servers, agent := threeOldServers(t, release1)
 	one := servers[0]
 	data := release1.fill(t, one, servers[1], agent)
-	for _, s := range servers {
+	// The leader stops last. In format 1, a new leader prunes the objects of manifests that it lacks.
+	for _, s := range slices.Backward(servers) {
 		replaceKelp(t, s, newKelp)
 	}
 	for _, s := range servers {
@@ -144,6 +146,7 @@ func TestRelease1WithEtcdIsUpgraded(t *testing.T) {
 	replaceKelp(t, one, oldKelp)
 	one.MustShell(t, "mkdir /root/new; mv "+scenario.DataDir+"/server "+scenario.DataDir+"/agent/tls "+scenario.DataDir+"/agent/cluster.json /root/new")
 	one.MustShell(t, "kelp snapshot restore --token-file=/root/new/server/token "+strings.Replace(saved, scenario.DataDir, "/root/new", 1))
+	one.MustShell(t, "install -D -t "+scenario.ManifestsDir+" /root/new/server/manifests/app.yaml")
 	one.MustStartKelp(t)
 	data.checkObjects(t, one)
 }
