@@ -37,7 +37,8 @@ func (b *bench) changes(ctx context.Context, o options, report *Report) error {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", kind.name)
 		few, f := max(o.changes/kind.fewer, 1), ChangeFigures{Change: kind.name}
 		if err := b.on(ctx, fmt.Sprint("changes-", i), kelp{"sqlite", kind.config}, func(m *subject) (err error) {
-			if err := m.start(ctx, &Figures{}, 0); err != nil {
+			// Work that a server does once, in its first minute, must not count as its idle load.
+			if err := m.start(ctx, &Figures{}, m.settle); err != nil {
 				return err
 			}
 			c := &changer{subject: m, changeKind: kind}
