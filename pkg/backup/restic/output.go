@@ -101,10 +101,19 @@ func (o *output) complaint(line []byte) {
 		}
 		o.unreadable = cmp.Or(o.unreadable, text)
 	}
-	if text = restURL.ReplaceAllString(text, "the server"); isStackTrace(text) || slices.Contains(o.complaints, text) {
+	if text = restURL.ReplaceAllString(text, "the server"); isStackTrace(text) || slices.Contains(o.complaints, shorten(text)) {
 		return
 	}
-	o.complaints = append(o.complaints[:min(len(o.complaints), maxComplaints-1)], text[:min(len(text), 300)])
+	o.complaints = append(o.complaints[:min(len(o.complaints), maxComplaints-1)], shorten(text))
+}
+
+// shorten omits the middle of a long message. Its end has the cause, often after long paths.
+func shorten(text string) string {
+	const kept = 150 // bytes at each end
+	if len(text) <= 2*kept {
+		return text
+	}
+	return strings.ToValidUTF8(text[:kept]+"..."+text[len(text)-kept:], "")
 }
 
 // vanished reports whether a file no longer exists. restic 0.14 reports some errors without a cause,
