@@ -1,5 +1,6 @@
 // Package printable escapes control characters in text that tenants and nodes can write, such as
 // messages of events. In a terminal they could clear the screen, set the clipboard or hide text.
+// It also shortens long messages.
 package printable
 
 import (
