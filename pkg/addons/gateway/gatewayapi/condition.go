@@ -7,7 +7,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
+
+// maxMessage limits the message of a condition, in bytes. The API server rejects a whole status with
+// a message of more than 32,768 characters.
+const maxMessage = 4000
 
 // problem is the reason why something is not valid. The zero value means that it is valid.
 type problem struct{ reason, message string }
@@ -41,6 +46,7 @@ func condition[T, R ~string](kind T, reason R, p problem) metav1.Condition {
 func conditions(old []metav1.Condition, generation int64, wanted ...metav1.Condition) []metav1.Condition {
 	for i, c := range wanted {
 		wanted[i].ObservedGeneration = generation
+		wanted[i].Message = printable.Shorten(c.Message, maxMessage)
 		if before := meta.FindStatusCondition(old, c.Type); before != nil && before.Status == c.Status {
 			wanted[i].LastTransitionTime = before.LastTransitionTime
 		} else {

@@ -14,9 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
-// maxNotes is the length of the notes in a condition.
-const maxNotes = 4000
-
 // compiled are the rules of a route.
 type compiled struct {
 	rules      []routing.Rule
@@ -51,8 +48,7 @@ func (r *compiled) conditions(o metav1.Object, refused problem) []metav1.Conditi
 		condition(gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, r.references),
 	}
 	if refused.none() && len(r.notes) > 0 {
-		notes := strings.Join(r.notes, "; ")
-		list[0].Message = strings.ToValidUTF8(notes[:min(len(notes), maxNotes)], "")
+		list[0].Message = strings.Join(r.notes, "; ")
 	}
 	if refused.none() && len(r.invalid) > 0 {
 		list = append(list, metav1.Condition{
