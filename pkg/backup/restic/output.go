@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -16,6 +18,8 @@ const (
 	maxLine = 64 << 10
 	// maxComplaints is how many of restic's errors are kept: the first ones and the last.
 	maxComplaints = 3
+	// maxComplaint limits each of them, in bytes.
+	maxComplaint = 300
 )
 
 // lines is a writer that calls a function with each line.
@@ -101,19 +105,12 @@ func (o *output) complaint(line []byte) {
 		}
 		o.unreadable = cmp.Or(o.unreadable, text)
 	}
-	if text = restURL.ReplaceAllString(text, "the server"); isStackTrace(text) || slices.Contains(o.complaints, shorten(text)) {
+	text = restURL.ReplaceAllString(text, "the server")
+	short := printable.Shorten(text, maxComplaint)
+	if isStackTrace(text) || slices.Contains(o.complaints, short) {
 		return
 	}
-	o.complaints = append(o.complaints[:min(len(o.complaints), maxComplaints-1)], shorten(text))
-}
-
-// shorten omits the middle of a long message. Its end has the cause, often after long paths.
-func shorten(text string) string {
-	const kept = 150 // bytes at each end
-	if len(text) <= 2*kept {
-		return text
-	}
-	return strings.ToValidUTF8(text[:kept]+"..."+text[len(text)-kept:], "")
+	o.complaints = append(o.complaints[:min(len(o.complaints), maxComplaints-1)], short)
 }
 
 // vanished reports whether a file no longer exists. restic 0.14 reports some errors without a cause,

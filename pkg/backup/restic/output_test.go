@@ -17,7 +17,7 @@ func TestComplaintAboutLongPathKeepsItsCause(t *testing.T) {
 		if len(o.complaints) != 1 {
 			t.Fatalf("the complaints are %q", o.complaints)
 		}
-		if got := o.complaints[0]; !strings.HasPrefix(got, start) || !strings.HasSuffix(got, cause) || len(got) > 303 || !utf8.ValidString(got) {
+		if got := o.complaints[0]; !strings.HasPrefix(got, start) || !strings.HasSuffix(got, cause) || len(got) > maxComplaint || !utf8.ValidString(got) {
 			t.Fatalf("with a name of %d characters, the complaint is %q", length, got)
 		}
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// maxReason limits an error of a machine, in bytes, because it is stored.
-const maxReason = 600
+// maxReason limits an error of a machine, in bytes, because it is stored. The messages of one run
+// of restic fit.
+const maxReason = 1000
 
 // errUnreachable reports a machine that does not respond to requests for jobs.
 var errUnreachable = errors.New("does not respond")
@@ -30,7 +31,7 @@ func failf(format string, args ...any) error { return failure{fmt.Errorf(format,
 func isFailure(err error) bool { return errors.As(err, new(failure)) }
 
 // reason returns a machine's text as one short line.
-func reason(text string) string { return printable.Line(text[:min(len(text), maxReason)]) }
+func reason(text string) string { return printable.Line(printable.Shorten(text, maxReason)) }
 
 // call runs a job on a machine and returns its report. An error of the job itself is a failure.
 // Progress may be nil.
