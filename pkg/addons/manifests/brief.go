@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -62,8 +64,5 @@ func withoutValue(message string) string {
 // firstLine returns the first line of a text, shortened to maxReason.
 func firstLine(text string) string {
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
-	if len(text) > maxReason {
-		text = strings.ToValidUTF8(text[:maxReason], "") + "…"
-	}
-	return text
+	return printable.Shorten(text, maxReason)
 }

@@ -35,8 +35,8 @@ func TestErrorsOfTheAPIServerBecomeOneShortLine(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
-	if got := brief(errors.New(strings.Repeat("ä", 2000))); len(got) > maxReason+len("…") {
-		t.Errorf("an error of 4000 bytes becomes one of %d", len(got))
+	if got := brief(errors.New(strings.Repeat("ä", 2000) + ": denied")); len(got) > maxReason || !strings.HasSuffix(got, ": denied") {
+		t.Errorf("an error of 4000 bytes becomes %q", got)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Prefixes of the annotations that kelp reads.
@@ -49,8 +51,8 @@ func (a *annotations) nginx(name string) string { return a.read(nginxPrefix + na
 func (a *annotations) traefik(name string) string { return a.read(traefikPrefix + name) }
 
 func (a *annotations) problemf(format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	if text = strings.ToValidUTF8(text[:min(len(text), maxProblemText)], ""); len(a.problems) < maxProblems && !slices.Contains(a.problems, text) {
+	text := printable.Shorten(fmt.Sprintf(format, args...), maxProblemText)
+	if len(a.problems) < maxProblems && !slices.Contains(a.problems, text) {
 		a.problems = append(a.problems, text)
 	}
 }
