@@ -12,6 +12,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Event is what happened to an object.
@@ -26,6 +28,9 @@ type Event struct {
 	Once bool
 }
 
+// maxEventMessage limits the message of an event, in bytes.
+const maxEventMessage = 1000
+
 // Record creates an event. It only logs errors, because events are not essential.
 func Record(ctx context.Context, client kubernetes.Interface, e Event) {
 	now, namespace, kind := metav1.Now(), cmp.Or(e.Object.Namespace, metav1.NamespaceDefault), corev1.EventTypeNormal
@@ -39,7 +44,7 @@ func Record(ctx context.Context, client kubernetes.Interface, e Event) {
 	}
 	if _, err := client.CoreV1().Events(namespace).Create(ctx, &corev1.Event{
 		ObjectMeta:     meta,
-		InvolvedObject: e.Object, Type: kind, Reason: e.Reason, Message: e.Message[:min(len(e.Message), 1000)],
+		InvolvedObject: e.Object, Type: kind, Reason: e.Reason, Message: printable.Shorten(e.Message, maxEventMessage),
 		Count: 1, FirstTimestamp: now, LastTimestamp: now,
 		Source: corev1.EventSource{Component: "kelp-" + e.Component, Host: e.Node}, ReportingController: "kelp.io/" + e.Component,
 	}, metav1.CreateOptions{}); err != nil && ctx.Err() == nil && !(e.Once && apierrors.IsAlreadyExists(err)) {
