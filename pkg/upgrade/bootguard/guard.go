@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Guard confirms the pending upgrade of this process, or starts the rollback. A nil Guard is valid
@@ -68,9 +70,7 @@ func (g *Guard) RecordFailure(err error) {
 
 func (g *Guard) saveError(text string) {
 	const limit = 2000
-	if len(text) > limit {
-		text = text[:limit] + "…"
-	}
+	text = printable.Shorten(text, limit)
 	_ = g.store.update(g.record.ID, func(r *Record) { r.LastError = text }) // it is in the log, too
 }
 

@@ -8,6 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // failureAnnotation is the annotation of a Node with the error of its upgrade.
@@ -31,9 +33,7 @@ func failureOf(n *corev1.Node, of types.UID) string {
 // reportFailure sets the annotation.
 func reportFailure(ctx context.Context, client kubernetes.Interface, node string, r failure) error {
 	const limit = 1000 // it is shown in a table
-	if len(r.Message) > limit {
-		r.Message = r.Message[:limit] + "…"
-	}
+	r.Message = printable.Shorten(r.Message, limit)
 	text, err := json.Marshal(r)
 	if err != nil {
 		return fmt.Errorf("encode upgrade failure: %w", err)
