@@ -93,6 +93,8 @@ func connect(ctx context.Context, dir string, in Inputs) (*clientv3.Client, erro
 		Endpoints: []string{in.ClientURL()}, TLS: tlsConfig, Logger: zap.NewNop(),
 		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 10 * time.Millisecond, Multiplier: 1, MaxDelay: 10 * time.Millisecond},
+			// Without it, the TLS handshake must end within the backoff.
+			MinConnectTimeout: time.Minute,
 		})},
 	})
 	if err != nil {
