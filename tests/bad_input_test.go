@@ -11,10 +11,11 @@ import (
 	"github.com/kelp-project/kelp/tests/scenario"
 )
 
-// hostState lists everything that a failed start could have changed.
+// hostState lists everything that a failed start could have changed. It omits the times of FIFOs,
+// because containers keep writing to them while kelp is stopped.
 const hostState = `
 find /etc/kelp /etc/cni /etc/systemd /etc/modules-load.d /etc/sysctl.d /usr/local/bin /opt/cni /var/lib/kelp /var/lib/kubelet /var/log/pods /var/lib/cni /srv /run/kelp \
-	-printf '%p %y %m %U:%G %s %T@ %l\n' 2>/dev/null | sort
+	-type p -printf '%p %y %m %U:%G\n' -o -printf '%p %y %m %U:%G %s %T@ %l\n' 2>/dev/null | sort
 ip -o addr | sed 's, tentative,,'
 ip route
 ip rule
