@@ -163,3 +163,14 @@ func TestRemovedKeysDoNotExist(t *testing.T) {
 		}
 	}
 }
+
+// The lists of valid names are shared by all checks, which can run at the same time.
+func TestSuggestionDoesNotChangeTheNames(t *testing.T) {
+	names := []string{"root", "boot"}
+	if got, want := didYouMean("foot", names), "; did you mean boot?"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if diff := cmp.Diff([]string{"root", "boot"}, names); diff != "" {
+		t.Errorf("the names changed (-want +got):\n%s", diff)
+	}
+}

@@ -153,8 +153,7 @@ func typeAt(t reflect.Type, key []string) reflect.Type {
 }
 
 func didYouMean(name string, known []string) string {
-	slices.Sort(known)
-	if near := nearest.Name(name, known); near != "" {
+	if near := nearest.Name(name, slices.Sorted(slices.Values(known))); near != "" {
 		return "; did you mean " + near + "?"
 	}
 	return ""
