@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -19,8 +18,6 @@ import (
 const (
 	// dialTimeout bounds the connection to a server that may be down.
 	dialTimeout = 5 * time.Second
-	// maxAnswer is how much of a response is read, in bytes.
-	maxAnswer = 64 << 20
 	// serversAge is how long the list of servers is used. Many requests can follow each other.
 	serversAge = 5 * time.Second
 )
@@ -51,28 +48,49 @@ func New(config *rest.Config, servers func(context.Context) ([]string, error)) (
 	return &Client{http: client, own: config.Host, servers: servers}, nil
 }
 
-// Do sends a request without a body and returns the body of the response. The path contains the
-// name of the node. Do tries the servers one after the other until one reaches the node.
-func (c *Client) Do(ctx context.Context, method, path string) (string, error) {
+// Do is like Open, and returns the whole body of the response.
+func (c *Client) Do(ctx context.Context, method, path string) (answer string, err error) {
+	err = c.try(ctx, method, path, func(b body) (err error) {
+		answer, err = b.text()
+		return err
+	})
+	return answer, err
+}
+
+// Open sends a request without a body and returns the body of the response, which the caller closes.
+// The path contains the name of the node. Open tries the servers one after the other until one
+// reaches the node.
+func (c *Client) Open(ctx context.Context, method, path string) (answer io.ReadCloser, err error) {
+	err = c.try(ctx, method, path, func(b body) error {
+		answer = b
+		return nil
+	})
+	return answer, err
+}
+
+// try sends a request to the servers until accept takes the body of a successful response.
+func (c *Client) try(ctx context.Context, method, path string, accept func(body) error) error {
 	unreachable := ErrUnreachable
 	for i, server := 0, c.own; ; i++ {
-		status, answer, err := c.send(ctx, method, server+path)
+		status, problem, err := c.send(ctx, method, server+path, accept)
 		switch {
+		case errors.Is(err, errTooLong):
+			return err
 		case err != nil:
 			unreachable = fmt.Errorf("%w; %w", unreachable, err)
 		case status == http.StatusOK:
-			return answer, nil
+			return nil
 		case status == http.StatusMethodNotAllowed:
-			return "", errors.New("not supported by the version of kelp on the node: upgrade it")
+			return errors.New("not supported by the version of kelp on the node: upgrade it")
 		case status != http.StatusNotFound:
-			return "", errors.New(answer)
+			return errors.New(problem)
 		}
 		others, err := c.listServers(ctx)
 		if err != nil {
-			return "", err
+			return err
 		}
 		if i >= len(others) {
-			return "", unreachable
+			return unreachable
 		}
 		server = others[i]
 	}
@@ -96,7 +114,7 @@ func (c *Client) listServers(ctx context.Context) ([]string, error) {
 	return c.others, nil
 }
 
-func (c *Client) send(ctx context.Context, method, target string) (status int, answer string, err error) {
+func (c *Client) send(ctx context.Context, method, target string, accept func(body) error) (status int, problem string, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
 	if err != nil {
 		return 0, "", fmt.Errorf("send request to %s: %w", target, err)
@@ -105,10 +123,10 @@ func (c *Client) send(ctx context.Context, method, target string) (status int, a
 	if err != nil {
 		return 0, "", err
 	}
-	defer res.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
-	if err != nil {
-		return 0, "", fmt.Errorf("read response of %s: %w", req.URL.Host, err)
+	b := body{ReadCloser: res.Body, host: req.URL.Host}
+	if res.StatusCode == http.StatusOK {
+		return res.StatusCode, "", accept(b)
 	}
-	return res.StatusCode, strings.TrimSpace(string(text)), nil
+	problem, err = b.text()
+	return res.StatusCode, problem, err
 }
