@@ -1,17 +1,21 @@
 package helm
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 )
 
 // ArchivesPath is the path on API servers for the archives of charts. Only servers may read it.
@@ -32,19 +36,41 @@ type Archives string
 // one.
 func (a Archives) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	file, err := a.find(query.Get(nameQuery), query.Get(versionQuery))
-	var text []byte
-	if err == nil {
-		text, err = os.ReadFile(file)
-	}
+	file, size, err := a.open(query.Get(nameQuery), query.Get(versionQuery))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		http.NotFound(w, r)
+		return
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
-	default:
-		_, _ = io.WriteString(w, base64.StdEncoding.EncodeToString(text)) // the client may have disconnected
+		return
 	}
+	defer file.Close()
+	// With the length, the client notices if the response ends early.
+	w.Header().Set("Content-Length", strconv.Itoa(base64.StdEncoding.EncodedLen(int(size))))
+	text := base64.NewEncoder(base64.StdEncoding, w)
+	if _, err := io.CopyN(text, file, size); err == nil {
+		_ = text.Close() // the client may have disconnected
+	}
+}
+
+// open opens the archive that find returns, unless it is too large. An empty file counts as missing.
+func (a Archives) open(name, version string) (file *os.File, size int64, err error) {
+	path, err := a.find(name, version)
+	if err != nil {
+		return nil, 0, err
+	}
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, 0, err
+	case info.Size() == 0: // also a pipe or a device, which would never end
+		return nil, 0, fs.ErrNotExist
+	case info.Size() > release.MaxArchive:
+		return nil, 0, fmt.Errorf("%s is larger than %d MiB", path, release.MaxArchive>>20)
+	}
+	file, err = os.Open(path)
+	return file, info.Size(), err
 }
 
 // find returns the path of the archive with a file name, or of the newest NAME-VERSION.tgz that
@@ -74,4 +100,30 @@ func (a Archives) find(name, version string) (string, error) {
 		return "", fs.ErrNotExist
 	}
 	return filepath.Join(string(a), files[newest]), nil
+}
+
+// operateWithArchive installs or upgrades a release. If a server has the archive of the chart, it is
+// preferred to a download.
+func (c *Controller) operateWithArchive(ctx context.Context, r release.Request) (release.Response, error) {
+	if len(r.Chart.Archive) > 0 {
+		return operate(ctx, c.opts.Command, r)
+	}
+	name, version, only := archive(r.Chart)
+	text, err := c.servers.Open(ctx, http.MethodGet, ArchivesPath+"?"+url.Values{nameQuery: {name}, versionQuery: {version}}.Encode())
+	missing := errors.Is(err, nodeclient.ErrUnreachable)
+	switch {
+	case err == nil:
+		defer text.Close()
+		r.Chart.Stream = base64.NewDecoder(base64.StdEncoding, text)
+		return operate(ctx, c.opts.Command, r)
+	case only && missing:
+		return release.Response{}, fmt.Errorf("chart %s: no reachable server has its archive in the charts directory, and repo is not set", name)
+	case only:
+		return release.Response{}, fmt.Errorf("read chart %s from a server: %w", name, err)
+	}
+	done, failed := operate(ctx, c.opts.Command, r)
+	if failed != nil && !missing {
+		failed = fmt.Errorf("%w; read chart %s from a server: %w", failed, name, err)
+	}
+	return done, failed
 }

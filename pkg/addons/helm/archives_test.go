@@ -1,6 +1,7 @@
 package helm
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -9,10 +10,17 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
+	"syscall"
 	"testing"
 
+	"k8s.io/client-go/rest"
+
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
+	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 )
 
 func TestArchivesAreFoundByNameAndVersion(t *testing.T) {
@@ -51,6 +59,50 @@ func TestArchivesAreFoundByNameAndVersion(t *testing.T) {
 	}
 	if _, err := Archives(filepath.Join(dir, "none")).find("web", ""); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("without the directory: %v", err)
+	}
+}
+
+// It is not parallel, because it counts the allocations of the process.
+func TestArchivesUpToTheLimitNeedNoMemory(t *testing.T) {
+	dir := t.TempDir()
+	for name, size := range map[string]int64{"largest": release.MaxArchive, "larger": release.MaxArchive + 1, "empty": 0} {
+		path := filepath.Join(dir, name+archiveSuffix)
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, size)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := syscall.Mkfifo(filepath.Join(dir, "pipe.tgz"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(Archives(dir))
+	defer server.Close()
+	servers, err := nodeclient.New(&rest.Config{Host: server.URL}, func(context.Context) ([]string, error) { return nil, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The process fails with the size of its input.
+	c := New(Options{Command: func(ctx context.Context) (*exec.Cmd, error) {
+		return exec.CommandContext(ctx, "sh", "-c", `echo "{\"error\": \"got $(($(wc -c) >> 20)) MiB\"}"`), nil
+	}})
+	c.connection = &connection{servers: servers}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for _, test := range []struct{ chart, repo, want string }{
+		{"largest", "", "^got 50 MiB$"},
+		{"larger", "", "^read chart larger from a server: .*/larger.tgz is larger than 50 MiB$"},
+		{"larger", "https://charts.example", "^got 0 MiB; read chart larger from a server: .* is larger than 50 MiB$"},
+		{"other", "https://charts.example", "^got 0 MiB$"},
+		{"empty", "", "no reachable server has its archive"},
+		{"pipe", "", "no reachable server has its archive"},
+	} {
+		_, err := c.operateWithArchive(t.Context(), release.Request{Chart: release.Source{Chart: test.chart, Repo: test.repo}})
+		if !regexp.MustCompile(test.want).MatchString(fmt.Sprint(err)) {
+			t.Errorf("%s %s: %v, want %s", test.chart, test.repo, err, test.want)
+		}
+	}
+	runtime.ReadMemStats(&after)
+	if used := after.TotalAlloc - before.TotalAlloc; used > release.MaxArchive/4 {
+		t.Errorf("allocated %d MiB", used>>20)
 	}
 }
 

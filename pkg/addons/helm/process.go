@@ -24,9 +24,9 @@ func (e *limitError) Error() string { return e.reason }
 
 // operate runs an operation in a process of its own. The process ends with ctx, and with this one.
 func operate(ctx context.Context, command func(context.Context) (*exec.Cmd, error), r release.Request) (release.Response, error) {
-	text, err := json.Marshal(r)
+	request, err := r.Encode()
 	if err != nil {
-		return release.Response{}, fmt.Errorf("encode request: %w", err)
+		return release.Response{}, err
 	}
 	limit := longest(r.Timeout)
 	inner, cancel := context.WithTimeout(ctx, limit)
@@ -36,7 +36,7 @@ func operate(ctx context.Context, command func(context.Context) (*exec.Cmd, erro
 		return release.Response{}, err
 	}
 	var out, problems bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(text), &out, &problems, program.WaitDelay
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = request, &out, &problems, program.WaitDelay
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	// The kernel sends the signal when the thread ends that has started the process.
 	runtime.LockOSThread()
@@ -67,7 +67,7 @@ func longest(timeout time.Duration) time.Duration { return 10*time.Minute + 4*ti
 func explain(err error, problems string) error {
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) {
-		return fmt.Errorf("start process for Helm: %w", err)
+		return fmt.Errorf("run process for Helm: %w", err)
 	}
 	status, _ := exit.Sys().(syscall.WaitStatus)
 	used := exit.UserTime() + exit.SystemTime()

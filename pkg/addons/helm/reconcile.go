@@ -3,12 +3,9 @@ package helm
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -18,7 +15,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 	"github.com/kelp-project/kelp/pkg/apis"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
 )
 
 const (
@@ -122,10 +118,7 @@ func (c *Controller) apply(ctx context.Context, chart *apis.HelmChart, r release
 	status = chart.Status
 	r.Kubeconfig, r.Chart.HostsDir = c.opts.Kubeconfig, c.opts.HostsDir
 	r.Chart.Namespace, r.Chart.ClusterDomain = chart.Namespace, cmp.Or(c.opts.ClusterDomain, "cluster.local")
-	if err := c.findArchive(ctx, &r.Chart); err != nil {
-		return status, err
-	}
-	done, err := operate(ctx, c.opts.Command, r)
+	done, err := c.operateWithArchive(ctx, r)
 	if err != nil {
 		status.Objects = withObjects(status, done.Objects)
 		return status, err
@@ -133,27 +126,6 @@ func (c *Controller) apply(ctx context.Context, chart *apis.HelmChart, r release
 	status.Objects, status.ObjectsRevision = objectsAs[apis.ReleaseObject](done.Objects), int64(done.Revision)
 	status.Revision, status.Version, status.AppVersion = int64(done.Revision), done.Version, done.AppVersion
 	return status, c.report(ctx, chart, withState(status, chart.Generation, reasonDeployed, deployedMessage(status)))
-}
-
-// findArchive sets the archive of a chart if a server has it. It is preferred to a download.
-func (c *Controller) findArchive(ctx context.Context, s *release.Source) error {
-	if len(s.Archive) > 0 {
-		return nil
-	}
-	name, version, only := archive(*s)
-	text, err := c.servers.Do(ctx, http.MethodGet, ArchivesPath+"?"+url.Values{nameQuery: {name}, versionQuery: {version}}.Encode())
-	switch {
-	case errors.Is(err, nodeclient.ErrUnreachable) && only:
-		return fmt.Errorf("chart %s: no reachable server has its archive in the charts directory, and repo is not set", name)
-	case err != nil && only:
-		return fmt.Errorf("read chart %s from a server: %w", name, err)
-	case err != nil:
-		return nil //nolint:nilerr // it is downloaded instead
-	}
-	if s.Archive, err = base64.StdEncoding.DecodeString(text); err != nil {
-		return fmt.Errorf("read chart %s from a server: %w", name, err)
-	}
-	return nil
 }
 
 func withoutFinalizers(list []string) []string {

@@ -70,7 +70,7 @@ func (s Source) pull(ctx context.Context, reference string) ([]byte, error) {
 	if i < 0 {
 		return nil, fmt.Errorf("%s is not a Helm chart", full)
 	}
-	return fetch(ctx, fetcher, content.Layers[i], maxArchive)
+	return fetch(ctx, fetcher, content.Layers[i], MaxArchive)
 }
 
 // splitReference returns a reference without its scheme, and its tag or digest with the separator.

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -59,14 +60,42 @@ type Response struct {
 	Objects []Object `json:"objects,omitempty"`
 }
 
+// input is the start of what Serve reads.
+type input struct {
+	Request
+	ArchiveFollows bool `json:"archiveFollows,omitempty"` // the rest is Chart.Stream
+}
+
+// Encode returns the request in the form that Serve reads.
+func (r Request) Encode() (io.Reader, error) {
+	text, err := json.Marshal(input{Request: r, ArchiveFollows: r.Chart.Stream != nil})
+	if err != nil {
+		return nil, fmt.Errorf("encode request: %w", err)
+	}
+	if r.Chart.Stream == nil {
+		return bytes.NewReader(text), nil
+	}
+	return io.MultiReader(bytes.NewReader(text), r.Chart.Stream), nil
+}
+
+func decodeRequest(in io.Reader) (Request, error) {
+	var read input
+	decoder := json.NewDecoder(in)
+	err := decoder.Decode(&read)
+	if read.ArchiveFollows {
+		read.Chart.Stream = io.MultiReader(decoder.Buffered(), in)
+	}
+	return read.Request, err
+}
+
 // Serve reads a Request, limits the resources of this process, does what was requested, and writes a
 // Response.
 func Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err := limitProcess(); err != nil {
 		return err
 	}
-	var r Request
-	if err := json.NewDecoder(in).Decode(&r); err != nil {
+	r, err := decodeRequest(in)
+	if err != nil {
 		return fmt.Errorf("read request: this command is for internal use by kelp: %w", err)
 	}
 	response, err := r.run(ctx)

@@ -18,16 +18,19 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 )
 
-// Limits of downloads, in bytes.
 const (
-	maxIndex   = 200 << 20
-	maxArchive = 50 << 20
+	// MaxArchive is the limit for the archive of a chart, in bytes.
+	MaxArchive = 50 << 20
+	// maxIndex is that for the index of a repository.
+	maxIndex = 200 << 20
 )
 
 // Source says where a chart is.
 type Source struct {
 	// Archive is the chart itself, as a .tgz file. The other fields are for charts to download.
 	Archive []byte `json:"archive,omitempty"`
+	// Stream replaces Archive for files of servers, which are too large for the memory of kelp.
+	Stream io.Reader `json:"-"`
 
 	Chart   string `json:"chart"` // name in the repository, or the URL of an archive or OCI chart
 	Version string `json:"version,omitempty"`
@@ -55,18 +58,26 @@ const ociScheme = "oci://"
 
 // load returns the chart.
 func (s Source) load(ctx context.Context) (*chart.Chart, error) {
-	archive, err := s.Archive, error(nil)
-	if len(archive) == 0 {
-		archive, err = s.download(ctx)
-	}
+	archive, err := s.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := loader.LoadArchive(bytes.NewReader(archive))
+	loaded, err := loader.LoadArchive(archive)
 	if err != nil {
 		return nil, fmt.Errorf("read chart archive: %w", err)
 	}
 	return loaded, nil
+}
+
+func (s Source) open(ctx context.Context) (io.Reader, error) {
+	switch {
+	case s.Stream != nil:
+		return s.Stream, nil
+	case len(s.Archive) > 0:
+		return bytes.NewReader(s.Archive), nil
+	}
+	archive, err := s.download(ctx)
+	return bytes.NewReader(archive), err
 }
 
 func (s Source) download(ctx context.Context) ([]byte, error) {
@@ -74,7 +85,7 @@ func (s Source) download(ctx context.Context) ([]byte, error) {
 	case strings.HasPrefix(s.Chart, ociScheme):
 		return s.pull(ctx, s.Chart)
 	case strings.HasPrefix(s.Chart, "https://"), strings.HasPrefix(s.Chart, "http://"):
-		return s.get(ctx, s.Chart, maxArchive)
+		return s.get(ctx, s.Chart, MaxArchive)
 	case strings.HasPrefix(s.Repo, ociScheme):
 		return s.pull(ctx, strings.TrimSuffix(s.Repo, "/")+"/"+s.Chart)
 	case s.Repo != "":
@@ -107,7 +118,7 @@ func (s Source) fromRepository(ctx context.Context) ([]byte, error) {
 	if address.Scheme == "oci" {
 		return s.pull(ctx, address.String())
 	}
-	archive, err := s.get(ctx, address.String(), maxArchive)
+	archive, err := s.get(ctx, address.String(), MaxArchive)
 	if err != nil {
 		return nil, err
 	}
