@@ -4,16 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"path/filepath"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
-
-// samplePercent is how much of a repository's data a check reads.
-const samplePercent = 10
 
 // task is a job on the machine that does it.
 type task struct {
@@ -86,91 +80,6 @@ func (t *task) own(at target) (volumedir.Volume, error) {
 		err = fmt.Errorf("directory %s is not in the storage directory %s of node %s", at.Path, t.paths.LocalStorage, t.name)
 	}
 	return v, err
-}
-
-// stage restores a backup beside a volume.
-func (t *task) stage(ctx context.Context, at target) error {
-	repo, _, err := t.open(ctx, at)
-	if err != nil {
-		return err
-	}
-	if err := t.checkDisk(at.Directory); err != nil {
-		return err
-	}
-	staging := t.storage().Staging(at.Directory, t.Operation)
-	dir, resumed, err := staging.Begin(ctx, repo.Program.RestoresChanges())
-	if err != nil {
-		return err
-	}
-	need := t.Backup.Used
-	if !repo.Program.RestoresHoles() {
-		need = max(need, t.Backup.Bytes)
-	}
-	if !resumed {
-		if err := checkSpace(t.paths.LocalStorage, need); err != nil {
-			return err
-		}
-	}
-	if t.Preliminary && !repo.Program.RestoresChanges() {
-		return nil
-	}
-	if err := repo.Restore(ctx, t.Backup.ID, dir, t.Backup.Sparse); err != nil {
-		return err
-	}
-	if t.Preliminary {
-		return nil
-	}
-	if t.Backup.Sparse && (resumed || !repo.Program.RestoresHoles()) {
-		if err := punchHoles(ctx, dir); err != nil {
-			return err
-		}
-	}
-	return staging.Complete()
-}
-
-// checkDisk returns an error if the disk of the volumes seems not to be mounted.
-func (t *task) checkDisk(name string) error {
-	marked := atomicfile.Exists(volumedir.Marker(filepath.Join(t.paths.LocalStorage, name)))
-	if t.Overrule || marked || !atomicfile.Exists(t.paths.LocalStorage) {
-		return nil
-	}
-	if err := t.storage().CheckDisk(); err != nil {
-		return fmt.Errorf("%w; if the disk is lost, run kelp volume restore for one of its claims", err)
-	}
-	return nil
-}
-
-// maintain does a job for a repository.
-func (t *task) maintain(ctx context.Context, at target, result *report) error {
-	files, err := t.stores.of(ctx, at.Location, at.Repository, accessDelete)
-	if err != nil {
-		return err
-	}
-	switch t.Kind {
-	case jobDestroy:
-		return files.destroy(ctx)
-	case jobList:
-		return files.list(ctx, "snapshots", func(name string, _ int64) error {
-			if id := path.Base(name); restic.ValidID(id) {
-				result.IDs = append(result.IDs, id)
-			}
-			return nil
-		})
-	}
-	repo, _, err := t.open(ctx, at)
-	if err != nil {
-		result.Damaged = errors.Is(err, errNoRepository)
-		return err
-	}
-	if t.Kind == jobCheck {
-		err := repo.Check(ctx, t.IDs, samplePercent)
-		result.Damaged = err != nil
-		return err
-	}
-	if dir, local := files.(directory); local {
-		dir.removePartial()
-	}
-	return repo.Prune(ctx, t.IDs)
 }
 
 // measureAll reports the space that each volume takes, and whether restic works.
