@@ -52,6 +52,8 @@ type transfer struct {
 	Recovery bool `json:"recovery,omitempty"`
 	// IfMissing keeps a directory that the target has.
 	IfMissing bool `json:"ifMissing,omitempty"`
+	// Expires is when the order to replace a directory ends, or zero. Afterwards IfMissing applies.
+	Expires time.Time `json:"expires,omitzero"`
 
 	Step  step      `json:"step"`
 	Path  string    `json:"path,omitempty"` // of the directory on the target

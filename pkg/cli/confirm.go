@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+// errDeclined is returned by confirm if the user does not answer yes.
+var errDeclined = errors.New("canceled; nothing was changed")
+
+// yesFlag returns the flag of commands that call confirm.
+func yesFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "Do not ask for confirmation on a terminal", DisableDefaultText: true}
+}
+
+// confirm prints what a command is about to replace or delete, and asks whether to continue. It asks
+// only a user on a terminal, so that scripts keep working.
+func confirm(c *cli.Context, consequence string) error {
+	input, isFile := c.App.Reader.(*os.File)
+	if c.Bool("yes") || !isFile || !isForeground(input) {
+		return nil
+	}
+	if !isTerminal(c.App.Writer) || !isTerminal(c.App.ErrWriter) {
+		return nil
+	}
+	return ask(c.Context, input, c.App.ErrWriter, consequence)
+}
+
+// isForeground reports whether this process can read from a terminal. The kernel stops a background
+// process that tries.
+func isForeground(terminal *os.File) bool {
+	group, err := unix.IoctlGetUint32(int(terminal.Fd()), unix.TIOCGPGRP)
+	return err == nil && int(group) == unix.Getpgrp()
+}
+
+// ask returns nil if the next line of input is yes.
+func ask(ctx context.Context, input *os.File, w io.Writer, consequence string) error {
+	fmt.Fprintf(w, "%s\nContinue? [y/N] ", printable.Text(consequence))
+	answer := readLine(ctx, input)
+	if !strings.HasSuffix(answer, "\n") {
+		fmt.Fprintln(w)
+	}
+	switch strings.ToLower(strings.TrimSpace(answer)) {
+	case "y", "yes":
+		return nil
+	}
+	return errDeclined
+}
+
+// readLine returns the next line of a terminal, or "" if ctx is done first.
+func readLine(ctx context.Context, input *os.File) string {
+	const milliseconds = 100
+	for ctx.Err() == nil {
+		ready, err := unix.Poll([]unix.PollFd{{Fd: int32(input.Fd()), Events: unix.POLLIN}}, milliseconds)
+		if ready == 0 || errors.Is(err, unix.EINTR) {
+			continue
+		}
+		line := make([]byte, 256)
+		n, _ := input.Read(line) // without a line the answer is no
+		return string(line[:n])
+	}
+	return ""
+}
