@@ -1,0 +1,22 @@
+package disk
+
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+)
+
+// Short reports whether the file system of an existing directory lacks need bytes beyond the reserve,
+// or the same part of its inodes. The kubelet also evicts pods for lack of inodes.
+func Short(dir string, need int64) (bool, error) {
+	space, err := Measure(dir)
+	if err != nil {
+		return false, err
+	}
+	var stat unix.Statfs_t
+	if err := unix.Statfs(dir, &stat); err != nil {
+		return false, fmt.Errorf("get free inodes of %s: %w", dir, err)
+	}
+	fewInodes := stat.Ffree < stat.Files/100*(EvictionPercent+marginPercent)
+	return fewInodes || space.Check(dir, need) != nil, nil
+}
