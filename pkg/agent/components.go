@@ -23,6 +23,7 @@ func components(s *subsystems) []supervisor.Component {
 		{Name: names.CertificateRenewal, After: afterBalancer, Run: update.run},
 		{Name: names.Tunnel, After: afterBalancer, Run: s.tunnels.Run},
 		{Name: names.VolumeJobs, Run: s.volumes.Run},
+		{Name: names.VolumeTrash, Run: s.trash.Run},
 		floatingAddresses(s),
 		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // apiAddress is the address of the load balancer, where the components of this node reach the API.
@@ -47,6 +48,7 @@ type subsystems struct {
 	balancer *loadbalancer.Balancer
 	tunnels  *tunnel.Agent
 	volumes  *volumes.Worker
+	trash    *volumes.Sweeper
 	reloader *reload.Reloader
 	status   http.Handler // health checks and metrics
 }
@@ -61,8 +63,10 @@ func newSubsystems(opts options) (*subsystems, error) {
 	}); err != nil {
 		return nil, err
 	}
+	s.trash = volumes.NewSweeper(cfg)
+	trash := reload.Applier{Name: names.VolumeTrash, Settings: []string{volumes.KeepSetting}, Apply: s.trash.Apply}
 	s.reloader = reload.New(reload.Options{
-		Source: opts.source, Running: cfg, WatchFiles: []string{cfg.Paths().ClusterFile}, Appliers: node.Appliers(opts.node),
+		Source: opts.source, Running: cfg, WatchFiles: []string{cfg.Paths().ClusterFile}, Appliers: append(node.Appliers(opts.node), trash),
 		Check: func(ctx context.Context, desired config.Config) error { return Check(ctx, desired, cfg) }, Restart: opts.restart,
 		Invalid: process.NotifyInvalid,
 	})

@@ -62,6 +62,9 @@ type Config struct {
 	// Upload of snapshots to S3. It is enabled by setting s3.bucket.
 	S3 S3 `yaml:"s3"`
 
+	// Volumes of the StorageClass local-path.
+	Volumes Volumes `yaml:"volumes"`
+
 	// Packaged components.
 	Components Components `yaml:"components"`
 
@@ -211,6 +214,12 @@ type Snapshots struct {
 
 	// Add the data of all local-path volumes to scheduled snapshots. Requires restic on all nodes.
 	Volumes bool `yaml:"volumes" flag:"snapshot-volumes" scope:"cluster" change:"live"`
+}
+
+// Volumes configures the volumes of the StorageClass local-path.
+type Volumes struct {
+	// How long the data of deleted, replaced and moved volumes stays in the trash, 0 to delete it at once.
+	KeepDeleted Duration `yaml:"keepDeleted" flag:"volumes-keep-deleted" scope:"cluster" change:"live"`
 }
 
 // S3 configures the upload of snapshots.

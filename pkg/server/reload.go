@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
@@ -32,10 +33,11 @@ const coreDNS = "coredns"
 func appliers(s *subsystems) []reload.Applier {
 	const disable = "components.disable"
 	return append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable, volumes.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
+		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumes.KeepSetting}, Apply: s.volumes.trash.Apply},
 		virtualAddressApplier(s),
 		switchApplier(names.SnapshotSchedule, "snapshots.disable", s.scheduledSnapshots, func(c config.Config) bool { return !c.Snapshots.Disable }),
 		switchApplier(names.ClusterDNS, disable, s.clusterDNS, func(c config.Config) bool { return !c.Disabled(coreDNS) }),

@@ -21,6 +21,7 @@ import (
 type volumeBackups struct {
 	stores   *volumes.Stores
 	worker   *volumes.Worker
+	trash    *volumes.Sweeper
 	endpoint *volumes.Endpoint
 }
 
@@ -29,7 +30,7 @@ func newVolumeBackups(s *subsystems) volumeBackups {
 		return backup.VolumeBucket(ctx, s.config.S3, s.connect)
 	})
 	return volumeBackups{
-		stores: stores, worker: volumes.NewWorker(volumes.MachineOf(s.config), stores),
+		stores: stores, worker: volumes.NewWorker(volumes.MachineOf(s.config), stores), trash: volumes.NewSweeper(s.config),
 		endpoint: &volumes.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
 	}
 }
@@ -51,7 +52,7 @@ func volumeJobs(s *subsystems) []supervisor.Component {
 			return volumes.Recover(ctx, s.config, s.documents, s.volumes.stores)
 		})
 		return group.Wait()
-	}}}
+	}}, {Name: names.VolumeTrash, Run: s.volumes.trash.Run}}
 }
 
 func volumeOperations(s *subsystems) []supervisor.Component {

@@ -19,6 +19,8 @@ const (
 	NodePath = "/storage/"
 	// pathQuery is the parameter for the path of the volume to remove.
 	pathQuery = "path"
+	// originQuery is the parameter for its volumedir.Origin, as JSON.
+	originQuery = "origin"
 	// othersQuery is true if the cluster has other volumes on the node.
 	othersQuery = "others"
 )
@@ -42,8 +44,10 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			path, err = v.Create(name)
 		}
 	case http.MethodDelete:
-		done = "removed volume"
-		err = v.Remove(r.Context(), name, r.URL.Query().Get(pathQuery))
+		done = "moved volume to the trash"
+		var origin volumedir.Origin
+		_ = json.Unmarshal([]byte(r.URL.Query().Get(originQuery)), &origin) // a leader of format 3 sends none
+		err = v.Remove(r.Context(), name, r.URL.Query().Get(pathQuery), origin)
 	default:
 		http.Error(w, "method not allowed; use GET, PUT or DELETE", http.StatusMethodNotAllowed)
 		return

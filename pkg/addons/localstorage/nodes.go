@@ -2,6 +2,7 @@ package localstorage
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -9,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // nodes creates and removes volumes on nodes.
@@ -29,9 +31,14 @@ func (n *nodes) create(ctx context.Context, node, volume string, others bool) (s
 	return path, nil
 }
 
-// remove removes a volume and its data from a node.
-func (n *nodes) remove(ctx context.Context, node, volume, path string) error {
-	if _, err := n.client.Do(ctx, http.MethodDelete, pathAt(node, volume)+"?"+url.Values{pathQuery: {path}}.Encode()); err != nil {
+// remove moves a volume to the trash of its node.
+func (n *nodes) remove(ctx context.Context, node, volume, path string, origin volumedir.Origin) error {
+	text, err := json.Marshal(origin)
+	if err != nil {
+		return err
+	}
+	query := url.Values{pathQuery: {path}, originQuery: {string(text)}}
+	if _, err := n.client.Do(ctx, http.MethodDelete, pathAt(node, volume)+"?"+query.Encode()); err != nil {
 		return fmt.Errorf("remove volume on node %s: %w", node, err)
 	}
 	return nil

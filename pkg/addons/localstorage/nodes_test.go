@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // asking returns nodes that are reached through servers with these handlers.
@@ -62,13 +63,17 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 		t.Fatalf("created %q, %v, want %s", path, err, want)
 	}
 	write(t, filepath.Join(path, "file"))
-	if err := n.remove(t.Context(), "node-1", volumeName, "/elsewhere/"+volumeName); err == nil || !strings.Contains(err.Error(), "not in the storage directory") {
+	origin := volumedir.Origin{Claim: "shop/name-that-the-directory-lacks", Shape: volumedir.Shape{Class: "fast"}}
+	if err := n.remove(t.Context(), "node-1", volumeName, "/elsewhere/"+volumeName, origin); err == nil || !strings.Contains(err.Error(), "not in the storage directory") {
 		t.Errorf("removing a volume elsewhere: %v", err)
 	}
-	if err := n.remove(t.Context(), "node-1", volumeName, path); err != nil || exists(t, path) {
+	if err := n.remove(t.Context(), "node-1", volumeName, path, origin); err != nil || exists(t, path) {
 		t.Errorf("remove: %v; the volume is there: %v", err, exists(t, path))
 	}
-	if err := n.remove(t.Context(), "node-2", volumeName, path); !errors.Is(err, nodeclient.ErrUnreachable) {
+	if trash, err := volumedir.At(filepath.Dir(path)).Trash().List(); len(trash) != 1 || trash[0].Claim != origin.Claim || trash[0].Shape.Class != "fast" {
+		t.Errorf("the trash has %+v, %v", trash, err)
+	}
+	if err := n.remove(t.Context(), "node-2", volumeName, path, origin); !errors.Is(err, nodeclient.ErrUnreachable) {
 		t.Errorf("a node that no server reaches: %v", err)
 	}
 }

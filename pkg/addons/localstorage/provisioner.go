@@ -26,7 +26,7 @@ type provisioner struct {
 	volumes corelisters.PersistentVolumeLister
 	nodes   interface {
 		create(ctx context.Context, node, volume string, others bool) (path string, err error)
-		remove(ctx context.Context, node, volume, path string) error
+		remove(ctx context.Context, node, volume, path string, origin volumedir.Origin) error
 	}
 }
 
@@ -53,8 +53,8 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 	return pv, controller.ProvisioningFinished, err
 }
 
-// Delete removes the data of a PersistentVolume. It reads the current object, because the cache of
-// the controller can be outdated.
+// Delete moves the data of a PersistentVolume to the trash. It reads the current object, because the
+// cache of the controller can be outdated.
 func (p *provisioner) Delete(ctx context.Context, cached *corev1.PersistentVolume) error {
 	pv, err := p.client.CoreV1().PersistentVolumes().Get(ctx, cached.Name, metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
@@ -71,7 +71,7 @@ func (p *provisioner) Delete(ctx context.Context, cached *corev1.PersistentVolum
 		return err
 	}
 	node, path := volumedir.NodeOf(pv), volumedir.PathOf(pv)
-	err = p.nodes.remove(ctx, node, filepath.Base(path), path)
+	err = p.nodes.remove(ctx, node, filepath.Base(path), path, originOf(pv))
 	if errors.Is(err, nodeclient.ErrUnreachable) {
 		if _, gone := p.client.CoreV1().Nodes().Get(ctx, node, metav1.GetOptions{}); apierrors.IsNotFound(gone) {
 			log.G(ctx).WithField("name", pv.Name).WithField("node", node).Info("deleted volume of removed node without its data")

@@ -29,7 +29,7 @@ func (r *recorder) create(_ context.Context, node, volume string, _ bool) (strin
 	return "/var/lib/kelp/storage/" + volume, r.err
 }
 
-func (r *recorder) remove(_ context.Context, node, volume, path string) error {
+func (r *recorder) remove(_ context.Context, node, volume, path string, _ volumedir.Origin) error {
 	r.asked = append(r.asked, "remove "+node+" "+volume+" "+path)
 	return r.err
 }

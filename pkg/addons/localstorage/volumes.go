@@ -44,15 +44,15 @@ func (v Volumes) Create(name string) (string, error) {
 	if err := storage.Chmod(name, volumeMode); err != nil { // Mkdir applies the umask
 		return "", fmt.Errorf("set mode of volume %s: %w", path, err)
 	}
-	if err := atomicfile.SyncDir(v.dir); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(path), atomicfile.SyncDir(v.dir)); err != nil {
 		return "", err
 	}
 	return path, volumedir.At(v.dir).Mark(name)
 }
 
-// Remove removes a volume and its data. It returns an error if the path is not in the storage
-// directory. If ctx is done before the end, a later call continues.
-func (v Volumes) Remove(ctx context.Context, name, path string) error {
+// Remove moves a volume to the trash. It returns an error if the path is not in the storage directory,
+// or if a container uses it.
+func (v Volumes) Remove(ctx context.Context, name, path string, origin volumedir.Origin) error {
 	own, err := v.path(name)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (v Volumes) Remove(ctx context.Context, name, path string) error {
 	if path != own {
 		return fmt.Errorf("remove volume %s: not in the storage directory %s of this node", path, v.dir)
 	}
-	return volumedir.At(v.dir).Remove(ctx, name)
+	return volumedir.At(v.dir).Discard(ctx, name, origin)
 }
 
 // path returns the path of a volume, or an error for an invalid name.

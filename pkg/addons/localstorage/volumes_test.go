@@ -51,6 +51,22 @@ func create(t *testing.T, v Volumes) string {
 	return path
 }
 
+// removeForGood removes a volume, and empties the trash.
+func (v Volumes) removeForGood(ctx context.Context, name, path string) error {
+	if err := v.Remove(ctx, name, path, volumedir.Origin{}); err != nil {
+		return err
+	}
+	trash := volumedir.At(v.dir).Trash()
+	entries, err := trash.List()
+	for _, e := range entries {
+		err = errors.Join(err, trash.Purge(ctx, e.ID))
+	}
+	if left, _ := os.ReadDir(trash.Dir()); len(left) > 0 {
+		err = errors.Join(err, errors.New("the trash is not empty"))
+	}
+	return err
+}
+
 func TestCreateAllowsAllUsersToWrite(t *testing.T) {
 	t.Parallel()
 	v, dir, _ := storage(t)
@@ -82,7 +98,7 @@ func TestVolumeNamesCannotLeaveStorageDirectory(t *testing.T) {
 		if path, err := v.Create(name); err == nil {
 			t.Errorf("Create(%q) created %s", name, path)
 		}
-		if err := v.Remove(t.Context(), name, filepath.Join(dir, name)); err == nil {
+		if err := v.removeForGood(t.Context(), name, filepath.Join(dir, name)); err == nil {
 			t.Errorf("Remove(%q) removed something", name)
 		}
 	}
@@ -116,7 +132,7 @@ func TestRemoveFollowsNoLink(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := v.Remove(t.Context(), volumeName, path); err != nil {
+	if err := v.removeForGood(t.Context(), volumeName, path); err != nil {
 		t.Fatal(err)
 	}
 	if exists(t, path) {
@@ -125,7 +141,7 @@ func TestRemoveFollowsNoLink(t *testing.T) {
 	if !exists(t, filepath.Join(outside, "file")) || !exists(t, filepath.Join(dir, "other", "file")) {
 		t.Error("data was removed through a link")
 	}
-	if err := v.Remove(t.Context(), volumeName, path); err != nil {
+	if err := v.removeForGood(t.Context(), volumeName, path); err != nil {
 		t.Errorf("removing a volume again: %v", err)
 	}
 }
@@ -137,7 +153,7 @@ func TestRemoveDoesNotFollowLinkInPlaceOfVolume(t *testing.T) {
 	if err := errors.Join(os.Mkdir(dir, 0o700), os.Symlink(outside, path)); err != nil {
 		t.Fatal(err)
 	}
-	if err := v.Remove(t.Context(), volumeName, path); err != nil || exists(t, path) || !exists(t, filepath.Join(outside, "file")) {
+	if err := v.removeForGood(t.Context(), volumeName, path); err != nil || exists(t, path) || !exists(t, filepath.Join(outside, "file")) {
 		t.Errorf("Remove: %v; the link is there: %v", err, exists(t, path))
 	}
 }
@@ -146,7 +162,7 @@ func TestRemoveRejectsVolumeInOtherDirectory(t *testing.T) {
 	t.Parallel()
 	v, _, _ := storage(t)
 	path := create(t, v)
-	if err := v.Remove(t.Context(), volumeName, "/var/lib/rancher/k3s/storage/"+volumeName); err == nil {
+	if err := v.removeForGood(t.Context(), volumeName, "/var/lib/rancher/k3s/storage/"+volumeName); err == nil {
 		t.Error("a volume in another directory was accepted")
 	}
 	if !exists(t, path) {
@@ -173,22 +189,7 @@ func TestRemoveDeepTree(t *testing.T) {
 		}
 		at = next
 	}
-	if err := errors.Join(unix.Close(at), v.Remove(t.Context(), volumeName, path)); err != nil || exists(t, path) {
-		t.Errorf("Remove: %v; the volume is there: %v", err, exists(t, path))
-	}
-}
-
-func TestRemoveContinuesAfterInterruption(t *testing.T) {
-	t.Parallel()
-	v, _, _ := storage(t)
-	path := create(t, v)
-	write(t, filepath.Join(path, "file"))
-	canceled, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := v.Remove(canceled, volumeName, path); !errors.Is(err, context.Canceled) || !exists(t, path) {
-		t.Errorf("Remove with a canceled context: %v", err)
-	}
-	if err := v.Remove(t.Context(), volumeName, path); err != nil || exists(t, path) {
+	if err := errors.Join(unix.Close(at), v.removeForGood(t.Context(), volumeName, path)); err != nil || exists(t, path) {
 		t.Errorf("Remove: %v; the volume is there: %v", err, exists(t, path))
 	}
 }

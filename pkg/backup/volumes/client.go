@@ -97,7 +97,11 @@ func (c *Client) operation(ctx context.Context, name string) (operation, error) 
 type busyError struct{ running operation }
 
 func (e busyError) Error() string {
-	return fmt.Sprintf("a %s of claim %s is in progress", e.running.Kind, e.running.Transfer.Claim)
+	article := "a"
+	if e.running.Kind == kindUndelete {
+		article = "an"
+	}
+	return fmt.Sprintf("%s %s of claim %s is in progress", article, e.running.Kind, e.running.Transfer.Claim)
 }
 
 // Hint returns what to do.

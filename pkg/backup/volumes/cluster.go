@@ -86,10 +86,9 @@ func (v volume) ephemeral() bool {
 func (v volume) wanted() bool { return !excluded(v.claim) && !v.ephemeral() }
 
 func (v volume) shape() shape {
-	return shape{
-		Node: v.node(), Class: v.pv.Spec.StorageClassName, Bytes: v.claim.Spec.Resources.Requests.Storage().Value(),
-		AccessModes: v.pv.Spec.AccessModes, Policy: v.pv.Spec.PersistentVolumeReclaimPolicy, HostPath: v.pv.Spec.HostPath != nil,
-	}
+	s := volumedir.ShapeOf(v.pv)
+	s.Bytes = v.claim.Spec.Resources.Requests.Storage().Value()
+	return s
 }
 
 // isLocal reports whether the provisioner has created a PersistentVolume.

@@ -23,10 +23,13 @@ const (
 	parallel = 4
 	// keepFinished is how long the result of an operation is stored.
 	keepFinished = 24 * time.Hour
+	// orderLife is how long a restore or move waits for a leader after its command was interrupted.
+	orderLife = time.Hour
 )
 
 var (
 	errCanceled = failure{errors.New("canceled")}
+	errExpired  = failure{errors.New("expired: no leader accepted it within an hour")}
 	errRestored = failure{errors.New("canceled by a restore or reset of the cluster")}
 )
 
@@ -83,6 +86,8 @@ func (c *controller) run(ctx context.Context) error {
 			c.cancels[op.ID](errRestored) // the snapshot was saved while it ran
 		case op.Cancel:
 			c.cancels[op.ID](errCanceled)
+		case op.Transfer != nil && !op.Accepted && time.Since(op.Submitted) > orderLife:
+			c.cancels[op.ID](errExpired)
 		}
 	}
 	return state.Mirror(ctx, c.documents, operationsDir, func(all map[string]operation) {
@@ -115,7 +120,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	switch op.Kind {
 	case kindBackup:
 		err = c.backUp(ctx, wanted, &op)
-	case kindRestore, kindMove:
+	case kindRestore, kindMove, kindUndelete:
 		err = c.transfer(ctx, wanted, &op)
 	case kindPrune:
 		err = c.retry(wanted, func() error { return c.prune(wanted) })

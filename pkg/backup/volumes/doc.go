@@ -1,4 +1,4 @@
-// Package volumes backs up, restores and moves the data of local-path volumes.
+// Package volumes backs up, restores and moves the data of local-path volumes, and manages their trash.
 //
 //	command, schedule ─► Client ─► operation in the cluster state ─► Controller (leader)
 //	                                                                    │ one job per step

@@ -29,8 +29,16 @@ const (
 	jobSwap    jobKind = "swap"
 	jobUndo    jobKind = "undo"
 	jobRelease jobKind = "release"
-	jobClean   jobKind = "clean" // removes what is left of stage and swap
-	jobRemove  jobKind = "remove"
+	jobClean   jobKind = "clean"  // removes what is left of stage and swap; replaced data goes to the trash
+	jobRemove  jobKind = "remove" // moves a volume to the trash
+	jobUsers   jobKind = "users"  // is jobInspect, and also returns what has the volume mounted
+)
+
+// Jobs for the trash of a node.
+const (
+	jobListTrash jobKind = "list-trash"
+	jobUndelete  jobKind = "undelete" // stages the entry with the first of IDs
+	jobPurge     jobKind = "purge"    // deletes the entries with IDs
 )
 
 // Jobs on the server of a repository.
@@ -60,8 +68,12 @@ type job struct {
 	Since time.Time `json:"since,omitzero"`
 	// Overrule stages a volume of this node even if the disk seems not to be mounted.
 	Overrule bool `json:"overrule,omitempty"`
-	// IDs are the restic snapshots that a prune keeps, or that a check expects.
+	// IDs are the restic snapshots that a prune keeps, or that a check expects, or entries of the trash.
 	IDs []string `json:"ids,omitempty"`
+	// IfMissing makes a swap keep a directory that exists.
+	IfMissing bool `json:"ifMissing,omitempty"`
+	// Origin describes the data that the job moves to the trash.
+	Origin volumedir.Origin `json:"origin,omitzero"`
 }
 
 // target is a volume, a repository, or both.
@@ -92,6 +104,10 @@ type report struct {
 	IDs     []string         `json:"ids,omitempty"`
 	Used    map[string]int64 `json:"used,omitempty"`   // bytes, by directory
 	Restic  string           `json:"restic,omitempty"` // why the machine cannot run restic
+
+	InUse string    `json:"inUse,omitempty"` // what has the volume mounted
+	Kept  bool      `json:"kept,omitempty"`  // because of IfMissing
+	Trash []Deleted `json:"trash,omitempty"`
 }
 
 // copied is the result of a backup for one target.

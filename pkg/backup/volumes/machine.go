@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/restic"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -97,7 +98,7 @@ func (t *task) open(ctx context.Context, at target) (restic.Repository, []podPla
 		return r, nil, fmt.Errorf("open backups through server %s: %w", at.Location.Server, err)
 	}
 	r.URL, r.Password = "rest:"+url, s.Password
-	if checkSpace(filepath.Dir(t.paths.VolumeCache), 0) == nil { // a node with a full disk needs its backup most
+	if disk.Check(filepath.Dir(t.paths.VolumeCache), 0) == nil { // a node with a full disk needs its backup most
 		r.CacheDir = t.paths.VolumeCache
 	}
 	return r, s.Pods, nil

@@ -10,11 +10,12 @@ import (
 type operationKind string
 
 const (
-	kindBackup  operationKind = "backup"
-	kindRestore operationKind = "restore"
-	kindMove    operationKind = "move"
-	kindPrune   operationKind = "prune"
-	kindVerify  operationKind = "verify"
+	kindBackup   operationKind = "backup"
+	kindRestore  operationKind = "restore"
+	kindMove     operationKind = "move"
+	kindUndelete operationKind = "undelete"
+	kindPrune    operationKind = "prune"
+	kindVerify   operationKind = "verify"
 )
 
 // operation is a request for the leader, and how far it has come.

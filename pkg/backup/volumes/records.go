@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // Directories of the cluster state.
@@ -125,14 +125,7 @@ const (
 )
 
 // shape is what is needed to create a claim and its volume again.
-type shape struct {
-	Node        string                               `json:"node"`
-	Class       string                               `json:"class"`
-	Bytes       int64                                `json:"bytes"` // requested
-	AccessModes []corev1.PersistentVolumeAccessMode  `json:"accessModes"`
-	Policy      corev1.PersistentVolumeReclaimPolicy `json:"policy"`
-	HostPath    bool                                 `json:"hostPath,omitempty"`
-}
+type shape = volumedir.Shape
 
 func (r repository) document() string { return repositoriesDir + "/" + r.Name }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,6 +22,22 @@ type RestoreRequest struct {
 	Snapshot string // "" for the newest backup
 	Node     string // "" for the node of the volume, or any if that is gone
 	To       string // a claim without a volume that gets the data instead, or ""
+	// Confirm is called before the data of a claim is replaced, and can refuse. It may be nil.
+	Confirm func(Replacement) error
+}
+
+// Replacement describes data that a request is about to replace.
+type Replacement struct {
+	Claim, Node string
+	With        time.Time // when the new data was backed up or deleted
+}
+
+// confirm asks whether a transfer may replace the data of its claim, if that has any.
+func (t transfer) confirm(ask func(Replacement) error, with time.Time) error {
+	if ask == nil || t.Source == "" || t.Lost {
+		return nil
+	}
+	return ask(Replacement{Claim: t.Claim, Node: t.Source, With: with})
 }
 
 // Result is how a restore or move has ended.
@@ -34,6 +51,9 @@ type Result struct {
 // Restore replaces the data of a claim with a backup. It creates the claim if that does not exist.
 func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, progress func(string)) Result {
 	t, err := c.planRestore(ctx, r)
+	if err == nil {
+		err = t.confirm(r.Confirm, t.Backup.Time)
+	}
 	if err != nil {
 		return Result{Claim: r.Claim, Err: err}
 	}
@@ -54,15 +74,7 @@ func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t transfer
 	if err != nil {
 		return t, err
 	}
-	claim := cmp.Or(r.To, r.Claim)
-	switch i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim }); {
-	case i >= 0 && r.To != "":
-		return t, fmt.Errorf("claim %s has a volume already: choose another name", claim)
-	case i >= 0:
-		t, err = c.transferOf(ctx, volumes[i])
-	default:
-		t, err = c.transferToNew(ctx, claim, b.repository.Shape)
-	}
+	t, err = c.transferInto(ctx, volumes, r.Claim, r.To, b.repository.Shape)
 	if err != nil {
 		return t, err
 	}
@@ -98,6 +110,22 @@ func inSnapshot(backups []stored, snapshot string) ([]stored, error) {
 	return found, nil
 }
 
+// transferInto returns a transfer for a claim, or for the new claim to if that is set. A claim without a
+// volume gets one with the shape.
+func (c *Cluster) transferInto(ctx context.Context, volumes []volume, claim, to string, s shape) (transfer, error) {
+	claim = cmp.Or(to, claim)
+	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
+	switch {
+	case i < 0:
+		return c.transferToNew(ctx, claim, s)
+	case volumes[i].claim.DeletionTimestamp != nil:
+		return transfer{}, fmt.Errorf("claim %s is being deleted: delete the pods that use it, and try again when it is gone", claim)
+	case to != "":
+		return transfer{}, fmt.Errorf("claim %s has a volume already: choose another name", claim)
+	}
+	return c.transferOf(ctx, volumes[i])
+}
+
 // transferOf returns a transfer for a claim that has a volume.
 func (c *Cluster) transferOf(ctx context.Context, v volume) (t transfer, err error) {
 	if v.ephemeral() {
@@ -118,6 +146,9 @@ func (c *Cluster) transferToNew(ctx context.Context, claim string, s shape) (tra
 	switch {
 	case apierrors.IsNotFound(err):
 		_, err = api.Create(ctx, t.newClaim(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		if apierrors.IsNotFound(err) {
+			err = fmt.Errorf("%w: create it with kelp kubectl create namespace %s", err, namespace)
+		}
 	case err == nil && existing.Spec.VolumeName != "":
 		err = fmt.Errorf("claim %s is bound to %s, which is not a local volume: use --to with another name", claim, existing.Spec.VolumeName)
 	}
@@ -156,8 +187,8 @@ func (c *Cluster) planMove(ctx context.Context, claim, node string) (t transfer,
 	return t, err
 }
 
-// begin submits a transfer. If the same one runs already, it returns that. A user's restore replaces
-// a recovery that has not succeeded.
+// begin submits a transfer. If the same one runs already, it returns that. A user's restore or
+// undelete replaces a recovery that has not succeeded.
 func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (operation, error) {
 	op := newOperation(kind)
 	t.Step = stepInspect
@@ -167,12 +198,12 @@ func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (op
 		return op, err
 	}
 	switch other := busy.running.Transfer; {
-	case other.Recovery && kind == kindRestore && other.reversible():
+	case other.Recovery && kind != kindMove && other.reversible():
 		if err := c.Cancel(ctx, t.Claim, nil); err != nil {
 			return op, err
 		}
 		return op, c.submit(ctx, op)
-	case busy.running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID:
+	case busy.running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
 		return busy.running, nil
 	}
 	return op, busy

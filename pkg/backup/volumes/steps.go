@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
-
-// errForeign reports a directory that a recovery neither keeps nor replaces.
-var errForeign = errors.New("kelp volume restore replaces it")
 
 // mover takes one step of a transfer. The changes of its copy count when it is saved.
 type mover struct {
@@ -29,10 +26,7 @@ func (m *mover) take(ctx context.Context) error {
 	case stepInspect:
 		return m.inspect(ctx)
 	case stepStage:
-		if m.op.Kind == kindMove {
-			return m.pass(ctx, true)
-		}
-		return m.restore(ctx)
+		return m.stageData(ctx)
 	case stepStop:
 		return m.stop(ctx)
 	case stepCopy:
@@ -41,9 +35,7 @@ func (m *mover) take(ctx context.Context) error {
 		}
 		return nil
 	case stepSwap:
-		m.c.show(ctx, m.op, "swapping the directory on node %s", m.Target)
-		_, err := m.on(ctx, m.Target, jobSwap)
-		return err
+		return m.swap(ctx)
 	case stepBind:
 		return m.bind(ctx)
 	case stepStart:
@@ -70,11 +62,25 @@ func (m *mover) on(ctx context.Context, node string, kind jobKind) (report, erro
 		return report{}, err
 	}
 	defer release()
-	r, err := m.c.call(ctx, node, job{Kind: kind, Operation: m.op.ID, Targets: []target{{Directory: m.Directory, Path: m.SourcePath}}}, nil)
+	r, err := m.c.call(ctx, node, m.job(kind), nil)
 	if errors.Is(err, errUnreachable) {
 		err = fmt.Errorf("%w; if it is lost, run kelp node evict %s, then kelp volume restore --lost", err, node)
 	}
 	return r, err
+}
+
+// job returns a job for the directory.
+func (m *mover) job(kind jobKind) job {
+	j := job{Kind: kind, Operation: m.op.ID, Targets: []target{{Directory: m.Directory, Path: m.SourcePath}}}
+	j.Origin = volumedir.Origin{Claim: m.Claim, Reason: volumedir.DataReplaced, Shape: m.Shape}
+	j.IfMissing = m.keepsExisting(time.Now())
+	switch m.op.Kind {
+	case kindMove:
+		j.Origin.Reason = volumedir.VolumeMoved
+	case kindUndelete:
+		j.IDs = []string{m.Entry}
+	}
+	return j
 }
 
 // ifThere is on, for a job that is not needed on a node that is gone.
@@ -86,34 +92,6 @@ func (m *mover) ifThere(ctx context.Context, node string, kind jobKind) error {
 		return err
 	}
 	return nil
-}
-
-func (m *mover) inspect(ctx context.Context) error {
-	r, err := m.on(ctx, m.Target, jobInspect)
-	if err != nil {
-		return err
-	}
-	v := r.Volume
-	if filepath.Clean(v.Path) != v.Path || !filepath.IsAbs(v.Path) || filepath.Base(v.Path) != m.Directory {
-		return failf("node %s returned the invalid path %q", m.Target, v.Path)
-	}
-	m.Path, m.Kept = v.Path, m.IfMissing && v.State == volumedir.Present
-	switch {
-	case m.IfMissing && v.State == volumedir.Replaced:
-		return failf("%s: mount its disk, or %w", v.Problem(), errForeign)
-	case m.Source == m.Target:
-		return nil
-	}
-	return m.ifThere(ctx, m.Source, jobInspect)
-}
-
-// stop keeps new pods from the old directory, and deletes those that use it.
-func (m *mover) stop(ctx context.Context) error {
-	m.c.show(ctx, m.op, "stopping the pods")
-	if err := m.ifThere(ctx, m.Source, jobHold); err != nil {
-		return err
-	}
-	return m.deletePods(ctx, func(node string) bool { return node == m.Source })
 }
 
 // start lets pods use the new directory. Those that wait on another node are deleted.
@@ -132,9 +110,9 @@ func (m *mover) replaceStrays(ctx context.Context) error {
 	return m.createPods(ctx, m.Target)
 }
 
-// clean deletes the old data. The volume works without that, so a node that fails only leaves a note.
+// clean moves the old data to the trash. The volume works without that, so a node that fails only leaves a note.
 func (m *mover) clean(ctx context.Context) error {
-	m.c.show(ctx, m.op, "deleting the old copy")
+	m.c.show(ctx, m.op, "moving the old data to the trash")
 	err := m.c.retry(ctx, func() error {
 		err := m.checkTarget(ctx)
 		if err == nil {
@@ -147,7 +125,7 @@ func (m *mover) clean(ctx context.Context) error {
 		return errors.Join(err, m.dropRepositories(ctx))
 	})
 	if err != nil {
-		m.Note = "old data was not deleted: " + err.Error()
+		m.Note = "the old data was not moved to the trash: " + err.Error()
 	}
 	return m.replaceStrays(ctx) // the scheduler may not have seen the new PersistentVolume at once
 }

@@ -21,7 +21,11 @@ func (t *task) storage() volumedir.Storage { return volumedir.At(t.paths.LocalSt
 
 // check returns an error if a name in the job could lead outside the volumes or the repositories.
 func (t *task) check() error {
-	if t.Kind != jobMeasure && len(t.Targets) == 0 || t.Operation != "" && !validRepository.MatchString(t.Operation) {
+	forWholeNode := t.Kind == jobMeasure || t.Kind == jobListTrash || t.Kind == jobPurge
+	lacksTarget := !forWholeNode && len(t.Targets) == 0
+	lacksEntry := t.Kind == jobUndelete && len(t.IDs) != 1
+	badOperation := t.Operation != "" && !validRepository.MatchString(t.Operation)
+	if lacksTarget || lacksEntry || badOperation {
 		return errors.New("invalid job")
 	}
 	onServer := t.Kind == jobList || t.Kind == jobPrune || t.Kind == jobCheck || t.Kind == jobDestroy
@@ -37,8 +41,13 @@ func (t *task) check() error {
 }
 
 func (t *task) do(ctx context.Context, result *report) (err error) {
-	if t.Kind == jobMeasure {
+	switch t.Kind {
+	case jobMeasure:
 		return t.measureAll(ctx, result)
+	case jobListTrash:
+		return t.listTrash(ctx, result)
+	case jobPurge:
+		return t.purge(ctx)
 	}
 	at := t.Targets[0]
 	switch t.Kind {
@@ -51,16 +60,20 @@ func (t *task) do(ctx context.Context, result *report) (err error) {
 	case jobHold:
 		err = t.storage().Hold(at.Directory)
 	case jobSwap:
-		err = t.storage().Staging(at.Directory, t.Operation).Swap()
+		err = t.swap(at, result)
+	case jobUsers:
+		err = t.findUsers(at, result)
+	case jobUndelete:
+		err = t.storage().Staging(at.Directory, t.Operation).Undelete(ctx, t.IDs[0])
 	case jobUndo:
 		err = t.storage().Staging(at.Directory, t.Operation).Undo()
 	case jobRelease:
 		err = t.storage().Release(at.Directory)
 	case jobClean:
-		err = t.storage().Clean(ctx, at.Directory)
+		err = t.storage().Clean(ctx, at.Directory, t.Origin)
 	case jobRemove:
 		if _, err = t.own(at); err == nil {
-			err = t.storage().Remove(ctx, at.Directory)
+			err = t.storage().Discard(ctx, at.Directory, t.Origin)
 		}
 	case jobList, jobPrune, jobCheck, jobDestroy:
 		return t.maintain(ctx, at, result)
@@ -69,6 +82,28 @@ func (t *task) do(ctx context.Context, result *report) (err error) {
 	}
 	if err == nil {
 		result.Volume, err = t.storage().Inspect(at.Directory)
+	}
+	return err
+}
+
+func (t *task) swap(at target, result *report) error {
+	staging := t.storage().Staging(at.Directory, t.Operation)
+	if !t.IfMissing {
+		return staging.Swap()
+	}
+	err := staging.SwapIfMissing()
+	if errors.Is(err, volumedir.ErrVolumeIsBack) {
+		result.Kept = true
+		return nil
+	}
+	return err
+}
+
+func (t *task) findUsers(at target, result *report) error {
+	err := t.storage().CheckUnused(at.Directory)
+	if errors.Is(err, volumedir.ErrInUse) {
+		result.InUse = err.Error()
+		return nil
 	}
 	return err
 }

@@ -19,20 +19,20 @@ type step string
 const (
 	stepInspect step = "inspect" // the nodes respond
 	stepStage   step = "stage"   // the data is copied while the pods run
-	stepStop    step = "stop"    // the old directory is held, and its pods are deleted
+	stepStop    step = "stop"    // the old directory is held, and its containers have ended
 	stepCopy    step = "copy"    // the second pass of a move
 	stepSwap    step = "swap"
 	stepBind    step = "bind" // the PersistentVolume leads to the new directory; there is no way back
 	stepStart   step = "start"
-	stepClean   step = "clean" // the old data is deleted
+	stepClean   step = "clean" // the old data goes to the trash
 	stepUndo    step = "undo"  // after an error, all is as before
 	stepDone    step = "done"
 )
 
 var steps = []step{stepInspect, stepStage, stepStop, stepCopy, stepSwap, stepBind, stepStart, stepClean, stepDone}
 
-// transfer puts data into the directory of a claim on a node: that of a backup, or that of the claim's
-// directory on another node.
+// transfer puts data into the directory of a claim on a node: that of a backup, that of an entry in the
+// node's trash, or that of the claim's directory on another node.
 type transfer struct {
 	Claim     string `json:"claim"`
 	Volume    string `json:"volume"`
@@ -48,6 +48,8 @@ type transfer struct {
 	// Repository and Backup are what a restore copies.
 	Repository string `json:"repository,omitempty"`
 	Backup     Backup `json:"backup,omitzero"`
+	// Entry is the ID of what an undelete takes out of the trash of the target.
+	Entry string `json:"entry,omitempty"`
 	// Recovery is set after the restore of a snapshot. No user waits, so it tries until it succeeds.
 	Recovery bool `json:"recovery,omitempty"`
 	// IfMissing keeps a directory that the target has.
@@ -75,12 +77,18 @@ func (t transfer) reversible() bool {
 	return t.Step != stepUndo && slices.Index(steps, t.Step) < slices.Index(steps, stepBind)
 }
 
+// keepsExisting reports whether a directory that the target has must stay.
+func (t transfer) keepsExisting(now time.Time) bool {
+	expired := !t.Expires.IsZero() && now.After(t.Expires)
+	return t.IfMissing || expired
+}
+
 // next returns the step after the current one.
 func (t transfer) next() step {
 	switch {
 	case t.Step == stepUndo:
 		return stepDone
-	case t.Step == stepInspect && t.Kept:
+	case t.Kept && t.reversible():
 		return stepBind
 	}
 	return steps[slices.Index(steps, t.Step)+1]
@@ -149,12 +157,21 @@ func (c *controller) announce(ctx context.Context, op operation) error {
 	case t.Cause != "" && op.Kind == kindMove:
 		c.event(ctx, t.Claim, true, "VolumeMoveFailed", t.Cause)
 		return errors.New(t.Cause)
+	case t.Cause != "" && op.Kind == kindUndelete:
+		c.event(ctx, t.Claim, true, "VolumeUndeleteFailed", t.Cause)
+		return errors.New(t.Cause)
 	case t.Cause != "":
 		c.event(ctx, t.Claim, true, "VolumeRestoreFailed", t.Cause)
 		return errors.New(t.Cause)
 	case op.Kind == kindMove:
 		entry.Info("moved volume")
 		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from node %s to node %s", t.Source, t.Target))
+	case op.Kind == kindUndelete:
+		entry.Info("undeleted volume")
+		c.event(ctx, t.Claim, false, "VolumeUndeleted", fmt.Sprintf("brought %s back from the trash of node %s", t.Entry, t.Target))
+	case t.Kept && !t.IfMissing:
+		entry.Warn("did not roll back volume, because the restore of the cluster is too long ago")
+		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")
 	case !t.Kept:
 		entry.Info("restored volume")
 		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s", t.Backup.Set, t.Target))

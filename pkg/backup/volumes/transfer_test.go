@@ -97,7 +97,8 @@ func TestMoveSurvivesNewLeaderAtEachStep(t *testing.T) {
 	moved := w.expect("data", "server", "final")
 	expectFiles(t, moved+"/*", 1)
 	expectFiles(t, filepath.Dir(moved)+"/*", 2)
-	expectFiles(t, filepath.Dir(dir)+"/*", 0)
+	expectFiles(t, filepath.Dir(dir)+"/*", 1)
+	w.expectTrash("moved on agent: final")
 	expectFiles(t, w.dir.Path+"/volumes/*", 0)
 	if got := slices.Compact(interrupted); !slices.Equal(got, steps[:len(steps)-1]) || result.Note != "" {
 		t.Errorf("the leaders ended in the steps %v, with the note %q", got, result.Note)
@@ -120,7 +121,8 @@ func TestBackupPruneAndRestoreSurviveNewLeaderAtEachStep(t *testing.T) {
 	w.write(dir, "third")
 	must(t, w.Restore(t.Context(), RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "second")
-	expectFiles(t, filepath.Dir(dir)+"/*", 2)
+	expectFiles(t, filepath.Dir(dir)+"/*", 3)
+	w.expectTrash("replaced on agent: third")
 	w.plainRestic("shop/data", "check", "--read-data")
 }
 

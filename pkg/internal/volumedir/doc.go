@@ -1,10 +1,12 @@
-// Package volumedir tells the directory of a local volume from one that only has its name.
+// Package volumedir tells the directory of a local volume from one that only has its name, replaces
+// it, and keeps what was deleted or replaced in a trash.
 //
 //	storage/pvc-UID_NAMESPACE_CLAIM/   the data
 //	storage/pvc-UID.volume             marker: this is the directory that the provisioner created
 //	agent/volumes/pvc-UID_…            record: this node has seen the marker
 //	storage/pvc-UID.hold               pods must not mount it: it is being restored or moved
 //	storage/.staging-pvc-UID.ID/       the directory that replaces it, and afterwards the old one
+//	storage/.trash/ID/                 data/ is a former volume, and entry.json describes it
 //
 // The marker is on the disk of the data, and the record is not. So a record without a marker means
 // that the disk is missing or another one. Volumes of earlier versions and copied ones have neither,

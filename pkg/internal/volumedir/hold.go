@@ -20,10 +20,10 @@ func (s Storage) Hold(name string) error {
 	if err := s.Make(); err != nil {
 		return err
 	}
-	if err := os.WriteFile(s.holdFile(name), nil, 0o600); err != nil {
+	if err := touch(s.holdFile(name)); err != nil {
 		return fmt.Errorf("hold volume: %w", err)
 	}
-	return atomicfile.SyncDir(s.dir)
+	return nil
 }
 
 // Release ends a Hold, if there is one.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,6 +20,7 @@ import (
 //	new/NAME   is being written
 //	ready      is complete, and on the disk
 //	old/       exists from the start of the swap; old/data is the replaced directory
+//	entry.json the new directory is from the trash, and returns there unless it is swapped in
 type Staging struct {
 	storage Storage
 	name    string // of the volume
@@ -48,7 +50,7 @@ func (g Staging) Begin(ctx context.Context, resume bool) (dir string, resumed bo
 	if err := g.storage.Make(); err != nil {
 		return "", false, err
 	}
-	if err := g.storage.Clean(ctx, g.name); err != nil {
+	if err := g.storage.Clean(ctx, g.name, Origin{}); err != nil {
 		return "", false, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -74,13 +76,60 @@ func (g Staging) Complete() error {
 	return rename(filepath.Join(dir.Name(), entries[0].Name()), g.path("ready"))
 }
 
-// Swap replaces the volume with the new directory, and marks it. No pod may use the volume.
+// Undelete takes an entry out of the trash, and allows Swap.
+func (g Staging) Undelete(ctx context.Context, id string) error {
+	if !ValidID(id) {
+		return fmt.Errorf("invalid ID %q", id)
+	}
+	if !exists(g.path(entryFile)) {
+		if err := g.storage.Clean(ctx, g.name, Origin{}); err != nil {
+			return err
+		}
+		data := g.storage.Trash().Path(id)
+		if info, err := os.Lstat(data); err != nil || !info.IsDir() {
+			return fmt.Errorf("the trash has no volume with the ID %s", id)
+		}
+		// Without this file, Clean would take the data for a mere copy.
+		if err := touch(filepath.Join(filepath.Dir(data), entryFile)); err != nil {
+			return fmt.Errorf("take %s out of the trash: %w", id, err)
+		}
+		if err := rename(filepath.Dir(data), g.path(".")); err != nil {
+			return fmt.Errorf("take %s out of the trash: %w", id, err)
+		}
+	}
+	if !exists(g.path(entryData)) {
+		return nil
+	}
+	return rename(g.path(entryData), g.path("ready"))
+}
+
+// ErrVolumeIsBack is returned by SwapIfMissing if the volume exists.
+var ErrVolumeIsBack = errors.New("the volume exists")
+
+// SwapIfMissing is Swap, but replaces nothing. The disk of a volume can be mounted at any time.
+func (g Staging) SwapIfMissing() error {
+	swapped := exists(g.path("old")) && !exists(g.path("ready"))
+	found, err := present(g.volume())
+	if err != nil {
+		return err
+	}
+	if found && !swapped {
+		return ErrVolumeIsBack
+	}
+	return g.Swap()
+}
+
+// Swap replaces the volume with the new directory, and marks it. It returns ErrInUse while a container
+// has the volume.
 func (g Staging) Swap() error {
 	if !exists(g.path("ready")) {
 		if !exists(g.path("old")) {
 			return fmt.Errorf("the new directory %s is missing", g.path("ready"))
 		}
 		return g.storage.Mark(g.name)
+	}
+	if err := g.storage.CheckUnused(g.name); err != nil {
+		return err
 	}
 	if err := os.MkdirAll(g.path("old"), 0o700); err != nil {
 		return fmt.Errorf("create directory for the old data: %w", err)
@@ -99,12 +148,16 @@ func (g Staging) Swap() error {
 	return g.storage.Mark(g.name)
 }
 
-// Undo reverses a Swap, complete or not. No pod may have used the volume since.
+// Undo reverses a Swap, complete or not. No pod may have used the volume since, because Clean then
+// deletes the new directory.
 func (g Staging) Undo() error {
 	if !exists(g.path("old")) {
 		return nil
 	}
 	if !exists(g.path("ready")) {
+		if err := g.storage.CheckUnused(g.name); err != nil {
+			return err
+		}
 		if err := rename(g.volume(), g.path("ready")); err != nil {
 			return err
 		}
@@ -121,30 +174,18 @@ func (g Staging) Undo() error {
 	return atomicfile.Remove(g.path("old"))
 }
 
-// Clean removes all staging directories of a volume. If a swap was interrupted between its renames,
-// the old directory returns first.
-func (s Storage) Clean(ctx context.Context, name string) error {
-	entries, _ := os.ReadDir(s.dir) // without a storage directory there are none
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), stagingPrefix(name)) {
-			continue
-		}
-		g := Staging{storage: s, name: name, base: e.Name()}
-		if exists(g.path("ready")) && exists(g.path("old/data")) && !exists(g.volume()) {
-			if err := rename(g.path("old/data"), g.volume()); err != nil {
-				return err
-			}
-		}
-		if err := s.removeBelow(ctx, g.base); err != nil {
-			return fmt.Errorf("remove %s: %w", g.path("."), err)
-		}
-	}
-	return nil
-}
-
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
+}
+
+// present is like exists, but returns an error if it cannot tell.
+func present(path string) (bool, error) {
+	_, err := os.Lstat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 func rename(from, to string) error {

@@ -27,11 +27,17 @@ func TestInterruptedSwapEndsWithOneCompleteDirectory(t *testing.T) {
 			for _, step := range crashes[:n+1] {
 				err = errors.Join(err, step(g))
 			}
-			if err = errors.Join(err, next(g), next(g), s.Clean(t.Context(), staged)); err != nil {
+			if err = errors.Join(err, next(g), next(g), s.Clean(t.Context(), staged, Origin{})); err != nil {
 				t.Fatalf("crash %d, to the %s directory: %v", n, want, err)
 			}
+			if replaced := trashed(t, s, "old"); replaced != (want == "new") {
+				t.Errorf("crash %d, to the %s directory: the old one is in the trash: %t", n, want, replaced)
+			}
+			if staging, _ := filepath.Glob(s.dir + "/.staging*"); len(staging) > 0 {
+				t.Errorf("crash %d: %v is left", n, staging)
+			}
 			v, _ := s.Inspect(staged)
-			if left, _ := os.ReadDir(s.dir); v.Err() != nil || !exists(filepath.Join(v.Path, want)) || len(left) != 2 {
+			if left, _ := filepath.Glob(s.dir + "/[^.]*"); v.Err() != nil || !exists(filepath.Join(v.Path, want)) || len(left) != 2 {
 				t.Errorf("crash %d: want only the %s directory and its marker, have %v: %v", n, want, left, v.Err())
 			}
 		}

@@ -1,7 +1,6 @@
 package volumedir
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -59,14 +58,25 @@ func (s Storage) Mark(name string) error {
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			return fmt.Errorf("mark volume: %w", err)
 		}
-		if err := os.WriteFile(file, nil, 0o600); err != nil {
+		if err := touch(file); err != nil {
 			return fmt.Errorf("mark volume: %w", err)
-		}
-		if err := atomicfile.SyncDir(filepath.Dir(file)); err != nil {
-			return err
 		}
 	}
 	return nil
+}
+
+// touch creates an empty file that outlasts a power cut, also in a new directory. It needs no block, so
+// it usually works on a full disk.
+func touch(path string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	dir := filepath.Dir(path)
+	return errors.Join(atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir)))
 }
 
 // Make creates the storage directory if needed.
@@ -78,30 +88,6 @@ func (s Storage) Make() error {
 		return fmt.Errorf("set mode of storage directory: %w", err)
 	}
 	return nil
-}
-
-// Remove removes a volume and its data. If ctx is done before the end, a later call continues.
-func (s Storage) Remove(ctx context.Context, name string) error {
-	if err := s.removeBelow(ctx, name); err != nil {
-		return fmt.Errorf("remove volume %s: %w", filepath.Join(s.dir, name), err)
-	}
-	if err := s.Forget(name); err != nil {
-		return err
-	}
-	return s.Release(name)
-}
-
-// removeBelow removes a directory below the storage directory, if it exists.
-func (s Storage) removeBelow(ctx context.Context, name string) error {
-	storage, err := os.OpenRoot(s.dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer storage.Close()
-	return removeTree(ctx, storage, name)
 }
 
 // CheckDisk returns an error if the disk of the volumes seems not to be mounted. It would hide a new
@@ -117,6 +103,10 @@ func (s Storage) CheckDisk() error {
 // Forget removes the record and the marker of a deleted volume.
 func (s Storage) Forget(name string) error {
 	if err := atomicfile.Remove(filepath.Join(s.records, name)); err != nil {
+		return err
+	}
+	// The record must not outlast the marker, and can be on another disk.
+	if err := atomicfile.SyncDir(s.records); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return atomicfile.Remove(Marker(filepath.Join(s.dir, name)))

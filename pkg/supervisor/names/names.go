@@ -29,6 +29,7 @@ const (
 	SnapshotUpload   = "snapshot-upload"
 	SnapshotRestore  = "snapshot-restore"
 	VolumeJobs       = "volume-jobs"       // copies the data of this machine's volumes
+	VolumeTrash      = "volume-trash"      // empties the trash of this machine's volumes
 	VolumeOperations = "volume-operations" // backs up, restores and moves volumes
 )
 

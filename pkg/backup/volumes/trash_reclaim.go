@@ -1,0 +1,98 @@
+package volumes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/pki"
+)
+
+// eventTimeout limits an event, because the API may be down while a disk fills.
+const eventTimeout = 2 * time.Second
+
+// reclaimer frees space in the trash of a node.
+type reclaimer struct {
+	trash volumedir.Trash
+	short func(dir string, need int64) (bool, error)
+	warn  func(ctx context.Context, message string)
+}
+
+func (m Machine) reclaimer() reclaimer {
+	return reclaimer{trash: volumedir.At(m.paths.LocalStorage).Trash(), short: disk.Short, warn: m.warnOfPurge}
+}
+
+// reclaim deletes entries in their order until the disk has need bytes beyond its reserve.
+func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need int64) error {
+	var failed []error
+	for _, e := range entries {
+		short, err := r.short(r.trash.Dir(), need)
+		if err != nil || !short {
+			return errors.Join(append(failed, err)...)
+		}
+		if _, err := os.Lstat(r.trash.Path(e.ID)); err != nil {
+			continue // it has left the trash
+		}
+		if err := r.trash.Purge(ctx, e.ID); err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		log.G(ctx).WithField("claim", e.Claim).WithField("id", e.ID).Warn("deleted volume from the trash early, because disk space is short")
+		r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s) from the trash", e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339)))
+		commit(r.trash.Dir())
+	}
+	return errors.Join(failed...)
+}
+
+// makeRoom returns an error unless need bytes fit on the disk of the volumes. It deletes from the trash
+// only if that is enough.
+func (m Machine) makeRoom(ctx context.Context, need int64) error {
+	var full *disk.FullError
+	if err := disk.Check(m.paths.LocalStorage, need); !errors.As(err, &full) {
+		return err
+	}
+	r := m.reclaimer()
+	entries, err := r.trash.List()
+	if err != nil {
+		return errors.Join(full, err)
+	}
+	trash, err := measure(ctx, r.trash.Dir())
+	if err != nil || full.Space.Spare()+trash.bytes < need {
+		return full
+	}
+	err = r.reclaim(ctx, entries, need)
+	if stillFull := disk.Check(m.paths.LocalStorage, need); stillFull != nil {
+		return errors.Join(stillFull, err)
+	}
+	return nil
+}
+
+// commit makes a file system count deleted files as free. btrfs does so only with its next transaction.
+func commit(dir string) {
+	if d, err := os.Open(dir); err == nil {
+		_ = unix.Syncfs(int(d.Fd())) // at worst one more entry is deleted
+		d.Close()
+	}
+}
+
+// warnOfPurge records an event of this node.
+func (m Machine) warnOfPurge(ctx context.Context, message string) {
+	client, err := kubeclient.New(pki.KubeconfigOf(m.paths, pki.Kubelet))
+	if err != nil {
+		return // the log has it
+	}
+	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
+	defer cancel()
+	node := corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: m.name, UID: types.UID(m.name)} // as the kubelet names it
+	kubeclient.Record(ctx, client, kubeclient.Event{Object: node, Warning: true, Reason: "VolumeTrashPurged", Message: message, Component: "volumes", Node: m.name})
+}

@@ -1,0 +1,196 @@
+package volumes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+)
+
+// expectTrash checks the entries of all nodes, the oldest first, as "REASON on NODE: CONTENT".
+func (w *world) expectTrash(want ...string) Trash {
+	w.t.Helper()
+	trash, err := w.ListTrash(w.t.Context(), time.Hour)
+	must(w.t, append(trash.Unknown, err)...)
+	var got []string
+	for _, d := range trash.Entries {
+		content, err := os.ReadFile(volumedir.At(w.machines[d.Node].paths.LocalStorage).Trash().Path(d.ID) + "/file")
+		must(w.t, err)
+		got = append(got, fmt.Sprintf("%s on %s: %s", d.Reason, d.Node, content))
+	}
+	if !slices.Equal(got, want) {
+		w.t.Fatalf("the trash has %q, want %q", got, want)
+	}
+	return trash
+}
+
+// deleteClaim does what the API and the provisioner do for the claim shop/NAME with a directory.
+func (w *world) deleteClaim(name, dir string) {
+	pv, _, _ := strings.Cut(filepath.Base(dir), "_")
+	must(w.t, w.api.CoreV1().PersistentVolumeClaims("shop").Delete(w.t.Context(), name, metav1.DeleteOptions{}),
+		w.api.CoreV1().PersistentVolumes().Delete(w.t.Context(), pv, metav1.DeleteOptions{}),
+		volumedir.At(filepath.Dir(dir)).Discard(w.t.Context(), filepath.Base(dir), volumedir.Origin{}))
+}
+
+func TestUndeleteSurvivesNewLeaderAtEachStep(t *testing.T) {
+	w := newWorld(t)
+	w.deleteClaim("data", w.provision("data", "agent", "orders"))
+	w.expectTrash("deleted on agent: orders")
+	w.leadWithCrashes(func(step) {})
+	must(t, w.Undelete(t.Context(), UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	dir := w.expect("data", "agent", "orders")
+	w.expectTrash()
+
+	// The application has created the claim again, on another node.
+	w.deleteClaim("data", dir)
+	w.provision("data", "server", "empty")
+	must(t, w.Undelete(t.Context(), UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	w.expect("data", "agent", "orders")
+	trash := w.expectTrash("replaced on server: empty")
+
+	must(t, w.Undelete(t.Context(), UndeleteRequest{Claim: "shop/data", ID: trash.Entries[0].ID, To: "shop/copy"}, nil).Err)
+	w.expect("copy", "server", "empty")
+	w.expect("data", "agent", "orders")
+	expectError(t, w.Undelete(t.Context(), UndeleteRequest{Claim: "shop/data"}, nil).Err, "the trash has no data of it")
+}
+
+func TestDeclinedOrFailedUndeleteKeepsEntry(t *testing.T) {
+	w := newWorld(t)
+	w.deleteClaim("data", w.provision("data", "agent", "orders"))
+	w.provision("data", "server", "current")
+	w.lead(fencing.Epoch{})
+	no := func(r Replacement) error { return fmt.Errorf("declined for %s on %s", r.Claim, r.Node) }
+	expectError(t, w.Undelete(t.Context(), UndeleteRequest{Claim: "shop/data", Confirm: no}, nil).Err, "declined for shop/data on server")
+
+	w.api.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, nil, errors.New("the API is down")
+	})
+	expectError(t, w.Undelete(t.Context(), UndeleteRequest{Claim: "shop/data"}, nil).Err, "the API is down")
+	w.expect("data", "server", "current")
+	trash := w.expectTrash("deleted on agent: orders")
+	must(t, w.Purge(t.Context(), trash.Entries))
+	w.expectTrash()
+}
+
+func TestNodeCannotPassItsDataOffAsNewest(t *testing.T) {
+	t.Parallel()
+	entry := func(id, node, directory string) Deleted {
+		return Deleted{Node: node, Entry: volumedir.Entry{ID: id, Directory: directory, Origin: volumedir.Origin{Claim: "shop/data"}}}
+	}
+	trash := Trash{Entries: []Deleted{entry("old", "a", "first"), entry("new", "b", "second")}}
+	for name, c := range map[string]struct {
+		id      string
+		current whereabouts
+		want    string // "" for a choice
+	}{
+		"no claim":         {},
+		"unrelated volume": {current: whereabouts{"a", "first"}},
+		"claim's node":     {current: whereabouts{"b", "third"}, want: "new"},
+		"moved volume":     {current: whereabouts{"a", "second"}, want: "new"},
+		"named":            {id: "old", want: "old"},
+	} {
+		got, err := chooseEntry(trash, UndeleteRequest{Claim: "shop/data", ID: c.id}, c.current)
+		offersChoice := strings.Contains(fmt.Sprint(err), "--id old")
+		if got.ID != c.want || offersChoice != (c.want == "") {
+			t.Errorf("%s: chose %q, %v", name, got.ID, err)
+		}
+	}
+}
+
+// mountInContainer starts a process that has a directory mounted in its own namespaces, as a container has.
+func mountInContainer(t *testing.T, dir string) (stop func()) {
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", `mount --bind "$1" "$2" && echo && exec cat`, "sh", dir, t.TempDir())
+	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+	if os.Getuid() != 0 {
+		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWUSER
+		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
+	}
+	input, inErr := cmd.StdinPipe()
+	output, outErr := cmd.StdoutPipe()
+	must(t, inErr, outErr)
+	if err := cmd.Start(); err != nil {
+		t.Skipf("this user cannot create a mount namespace: %v", err)
+	}
+	_, err := output.Read(make([]byte, 1))
+	must(t, err)
+	return func() { _, _ = input.Close(), cmd.Wait() }
+}
+
+func TestMoveWaitsForContainerWhosePodIsGone(t *testing.T) {
+	w := newWorld(t)
+	dir := w.provision("data", "agent", "first")
+	stop := mountInContainer(t, dir)
+	if err := volumedir.At(filepath.Dir(dir)).Discard(t.Context(), filepath.Base(dir), volumedir.Origin{}); !errors.Is(err, volumedir.ErrInUse) {
+		t.Fatalf("the deletion of a mounted volume returned %v", err)
+	}
+	w.lead(fencing.Epoch{})
+	must(t, w.Move(t.Context(), "shop/data", "server", func(progress string) {
+		if strings.Contains(progress, "is in use") {
+			w.write(dir, "last write")
+			stop()
+		}
+	}).Err)
+	w.expect("data", "server", "last write")
+}
+
+// recoverFrom submits the recovery of shop/data from its newest backup.
+func (w *world) recoverFrom(change func(*transfer)) {
+	t, err := w.planRestore(w.t.Context(), RestoreRequest{Claim: "shop/data"})
+	t.Recovery = true
+	change(&t)
+	_, submitErr := w.begin(w.t.Context(), kindRestore, t)
+	must(w.t, err, submitErr)
+}
+
+func TestRecoveryKeepsVolumeWhoseDiskIsMountedLate(t *testing.T) {
+	for _, late := range []step{stepStage, stepStop, stepSwap} {
+		t.Run(string(late), func(t *testing.T) {
+			w := newWorld(t)
+			dir := w.provision("data", "agent", "old")
+			stop := w.lead(fencing.Epoch{})
+			w.backUp("first", 1)
+			stop()
+			w.write(dir, "newer")
+			away := filepath.Join(t.TempDir(), "disk")
+			must(t, os.Rename(dir, away))
+			w.recoverFrom(func(t *transfer) { t.IfMissing = true })
+			send := w.send
+			w.send = func(ctx context.Context, method, path string) (string, error) {
+				if op, _ := w.operation(ctx, transferName("shop/data")); op.active() && op.Transfer.Step == late {
+					_ = os.Rename(away, dir) // succeeds once
+				}
+				return send(ctx, method, path)
+			}
+			w.lead(fencing.Epoch{})
+			w.settle()
+			w.expect("data", "agent", "newer")
+			w.expectTrash()
+			expectFiles(t, filepath.Dir(dir)+"/.staging*", 0)
+		})
+	}
+}
+
+func TestExpiredRollbackKeepsVolume(t *testing.T) {
+	w := newWorld(t)
+	dir := w.provision("data", "agent", "old")
+	w.lead(fencing.Epoch{})
+	w.backUp("first", 1)
+	w.write(dir, "days of writes")
+	w.recoverFrom(func(t *transfer) { t.Expires = time.Now().Add(-time.Minute) })
+	w.settle()
+	w.expect("data", "agent", "days of writes")
+}

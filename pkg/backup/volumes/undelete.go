@@ -1,0 +1,108 @@
+package volumes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// UndeleteRequest describes an undelete. Claims are namespace/name.
+type UndeleteRequest struct {
+	Claim string
+	ID    string // of the entry, or "" for the newest one of the claim
+	To    string // a claim without a volume that gets the data instead, or ""
+	// Confirm is called before the data of a claim is replaced, and can refuse. It may be nil.
+	Confirm func(Replacement) error
+}
+
+// Undelete makes an entry of the trash the volume of its claim, on the node that has it. The current
+// data of the claim goes to the trash. Undelete creates the claim if that does not exist.
+func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, progress func(string)) Result {
+	op, err := c.operation(ctx, transferName(cmp.Or(r.To, r.Claim)))
+	if err == nil && op.active() && op.Kind == kindUndelete && slices.Contains([]string{"", op.Transfer.Entry}, r.ID) {
+		return c.result(ctx, op, nil, progress) // its entry has left the trash
+	}
+	t, entry, err := c.planUndelete(ctx, r)
+	if err == nil {
+		err = t.confirm(r.Confirm, entry.Deleted)
+	}
+	if err != nil {
+		return Result{Claim: r.Claim, Err: err}
+	}
+	op, err = c.begin(ctx, kindUndelete, t)
+	return c.result(ctx, op, err, progress)
+}
+
+func (c *Cluster) planUndelete(ctx context.Context, r UndeleteRequest) (transfer, Deleted, error) {
+	trash, err := c.ListTrash(ctx, 0)
+	if err != nil {
+		return transfer{}, Deleted{}, err
+	}
+	volumes, err := c.volumes(ctx)
+	if err != nil {
+		return transfer{}, Deleted{}, err
+	}
+	var current whereabouts
+	if i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == r.Claim }); i >= 0 {
+		current = whereabouts{node: volumes[i].node(), directory: volumes[i].directory()}
+	}
+	entry, err := chooseEntry(trash, r, current)
+	if err != nil {
+		return transfer{}, entry, err
+	}
+	t, err := c.transferInto(ctx, volumes, r.Claim, r.To, shapeOf(entry))
+	t.Target, t.Entry = entry.Node, entry.ID
+	if len(trash.Unknown) > 0 && r.ID == "" {
+		t.Note = "a node that was not asked can have newer data: " + trash.Unknown[0].Error()
+	}
+	return t, entry, err
+}
+
+// whereabouts is where a claim has its volume now. It is zero without a volume.
+type whereabouts struct{ node, directory string }
+
+// chooseEntry returns the entry that a request means. Any node can list an entry for any claim. So
+// among those of several nodes, the newest counts only if it is from the claim's node or volume.
+func chooseEntry(trash Trash, r UndeleteRequest, current whereabouts) (Deleted, error) {
+	entries := trash.Of(r.Claim)
+	if r.ID != "" {
+		// A damaged description has no claim.
+		entries = slices.DeleteFunc(append(entries, trash.Of("")...), func(d Deleted) bool { return d.ID != r.ID })
+	}
+	if len(entries) == 0 {
+		none := errors.New("the trash has no data of it: kelp volume list --deleted shows the trash, and kelp volume restore uses a backup")
+		if r.ID != "" {
+			none = fmt.Errorf("the trash has no data of it with the ID %q: kelp volume list --deleted shows the IDs", r.ID)
+		}
+		return Deleted{}, errors.Join(append([]error{none}, trash.Unknown...)...)
+	}
+	newest := entries[len(entries)-1]
+	onOneNode := !slices.ContainsFunc(entries, func(d Deleted) bool { return d.Node != newest.Node })
+	sameVolume := current.directory != "" && newest.Directory == current.directory
+	if onOneNode || sameVolume || newest.Node == current.node {
+		return newest, nil
+	}
+	var choices []string
+	for _, d := range entries {
+		choices = append(choices, reason(fmt.Sprintf("--id %s: %s at %s on node %s", d.ID, d.Reason, d.Deleted.UTC().Format(time.RFC3339), d.Node)))
+	}
+	return Deleted{}, fmt.Errorf("several nodes have data of it in their trash; choose one:\n%s", strings.Join(choices, "\n"))
+}
+
+// shapeOf returns the shape of a new claim for an entry. That of a leader of format 3 has none.
+func shapeOf(d Deleted) shape {
+	if len(d.Shape.AccessModes) > 0 {
+		return d.Shape
+	}
+	const gibibyte = 1 << 30
+	return shape{
+		Class: "local-path", Bytes: (max(d.Bytes, 0)/gibibyte + 1) * gibibyte, Policy: corev1.PersistentVolumeReclaimDelete,
+		AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+	}
+}

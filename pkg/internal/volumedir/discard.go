@@ -1,0 +1,51 @@
+package volumedir
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
+)
+
+// Discard moves a volume to the trash, if it exists, and forgets it. It returns ErrInUse while a
+// container has it.
+func (s Storage) Discard(ctx context.Context, name string, origin Origin) error {
+	if err := s.Clean(ctx, name, origin); err != nil {
+		return err
+	}
+	dir := filepath.Join(s.dir, name)
+	found, err := present(dir)
+	if err != nil {
+		return fmt.Errorf("remove volume: %w", err)
+	}
+	if found {
+		origin.Reason = cmp.Or(origin.Reason, ClaimDeleted)
+		if err := s.Trash().accept(ctx, dir, newEntry(name, origin)); err != nil {
+			return err
+		}
+	}
+	if err := s.Forget(name); err != nil {
+		return err
+	}
+	return s.Release(name)
+}
+
+// accept is put, for a volume. Deleting a claim is the way out of a full disk. So if not even the
+// description fits, and no older entry can make room, the volume of a deleted claim is deleted at once.
+func (t Trash) accept(ctx context.Context, dir string, e Entry) error {
+	err := t.put(dir, e)
+	isFull := errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+	if !isFull || e.Reason != ClaimDeleted {
+		return err
+	}
+	older, listErr := t.List()
+	if listErr != nil || len(older) > 0 {
+		return errors.Join(err, listErr)
+	}
+	log.G(ctx).WithField("claim", e.Claim).Warn("disk is full, deleting volume without the trash")
+	return deleteTree(ctx, dir)
+}

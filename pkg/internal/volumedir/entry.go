@@ -1,0 +1,69 @@
+package volumedir
+
+import (
+	"crypto/rand"
+	"regexp"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Reason is why data is in the trash.
+type Reason string
+
+// The reasons.
+const (
+	ClaimDeleted Reason = "deleted"
+	DataReplaced Reason = "replaced" // by a restore or an undelete
+	VolumeMoved  Reason = "moved"
+)
+
+// Origin is what the leader tells a node about data that goes to the trash. A leader of format 3
+// tells nothing.
+type Origin struct {
+	Claim  string `json:"claim,omitempty"` // namespace/name
+	Reason Reason `json:"reason,omitempty"`
+	Shape  Shape  `json:"shape,omitzero"`
+}
+
+// Shape is what is needed to create a claim and its PersistentVolume again.
+type Shape struct {
+	Node        string                               `json:"node"`
+	Class       string                               `json:"class"`
+	Bytes       int64                                `json:"bytes"` // requested
+	AccessModes []corev1.PersistentVolumeAccessMode  `json:"accessModes"`
+	Policy      corev1.PersistentVolumeReclaimPolicy `json:"policy"`
+	HostPath    bool                                 `json:"hostPath,omitempty"` // else its type is local
+}
+
+// ShapeOf returns the shape of a PersistentVolume.
+func ShapeOf(pv *corev1.PersistentVolume) Shape {
+	return Shape{
+		Node: NodeOf(pv), Class: pv.Spec.StorageClassName, Bytes: pv.Spec.Capacity.Storage().Value(),
+		AccessModes: pv.Spec.AccessModes, Policy: pv.Spec.PersistentVolumeReclaimPolicy, HostPath: pv.Spec.HostPath != nil,
+	}
+}
+
+// Entry is a former volume in the trash.
+type Entry struct {
+	ID string `json:"id"`
+	Origin
+	Directory string    `json:"directory"` // the name that it had
+	Deleted   time.Time `json:"deleted"`
+}
+
+// validID matches the IDs of entries.
+var validID = regexp.MustCompile(`^[a-z2-7]{10}$`)
+
+// ValidID reports whether an entry of the trash could have this ID.
+func ValidID(id string) bool { return validID.MatchString(id) }
+
+// newEntry returns the entry for the data of a volume. Its name gives the claim, unless origin does.
+func newEntry(name string, origin Origin) Entry {
+	if origin.Claim == "" {
+		_, claim, _ := strings.Cut(name, "_")
+		origin.Claim = strings.Replace(claim, "_", "/", 1)
+	}
+	return Entry{ID: strings.ToLower(rand.Text()[:10]), Origin: origin, Directory: name, Deleted: time.Now()}
+}
