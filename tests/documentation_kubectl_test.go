@@ -55,6 +55,11 @@ func (p *pagesTest) volumes(t *testing.T) {
 	if out := one.RunBlock(t, "volumes.md", "volumes-find", nil); !strings.Contains(out, scenario.DataDir+"/storage/pvc-") || !strings.Contains(out, "pages-") {
 		t.Errorf("the node and the directory of the volume: %s", out)
 	}
+	one.MustKubectl(t, "delete", "deployment/notes", "pvc/notes")
+	one.AwaitOutput(t, "kelp volume list --deleted notes -o name | wc -l", "1")
+	one.RunBlock(t, "volumes.md", "volumes-undelete", nil)
+	one.RunBlock(t, "volumes.md", "volumes-purge", nil)
+	one.MustShell(t, "kelp kubectl apply -f notes.yaml && kelp kubectl rollout status deployment/notes")
 	one.RunBlock(t, "volumes.md", "volumes-backup", nil)
 	one.RunBlock(t, "volumes.md", "volumes-retain", nil)
 	kept := one.MustKubectl(t, "get", "pvc", "notes", "-o", "jsonpath={.spec.volumeName}")

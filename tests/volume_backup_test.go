@@ -86,6 +86,7 @@ func TestVolumeBackups(t *testing.T) {
 	t.Run("agent is refused", c.refuseAgent)
 	t.Run("kill during backup and prune", c.killDuringBackup)
 	t.Run("full disk", c.fillDisk)
+	t.Run("trash makes room", c.trashMakesRoom)
 	t.Run("kill during move and restore", c.killDuringMove)
 	t.Run("lost node", c.loseNode)
 	t.Run("without kelp", c.readWithoutKelp)
@@ -137,6 +138,10 @@ func (c *volumeCluster) backUp(t *testing.T) {
 func (c *volumeCluster) restore(t *testing.T) {
 	c.agent.MustShell(t, "cd "+shopData+" && echo damaged >large")
 	c.server.RunBlock(t, "volume-backups.md", "restore", nil)
+	c.expectOn(t, c.agent)
+	c.server.MustShell(t, "kelp volume undelete shop/data")
+	c.agent.AwaitOutput(t, "cat "+shopData+"/large", "damaged")
+	c.server.MustShell(t, "kelp volume undelete shop/data")
 	c.expectOn(t, c.agent)
 	c.server.AwaitOutput(t, "kelp kubectl -n shop get pvc data-old -o jsonpath={.status.phase}", "Bound")
 	// The copy is from between the hooks, and from one moment.
@@ -220,6 +225,24 @@ func (c *volumeCluster) fillDisk(t *testing.T) {
 	}
 }
 
+// trashMakesRoom fills a disk that has two volumes in its trash.
+func (c *volumeCluster) trashMakesRoom(t *testing.T) {
+	s, storage := c.server, scenario.DataDir+"/storage"
+	s.MustShell(t, "mount -t tmpfs -o size=64M none "+storage)
+	defer s.MustShell(t, "umount -l "+storage)
+	for _, claim := range []string{"older", "newer"} {
+		s.MustShell(t, "kelp volume restore shop/data --node "+s.Name+" --to "+claim)
+		s.AwaitOutput(t, "kelp kubectl -n shop get pvc "+claim+" -o jsonpath={.status.phase}", "Bound")
+		s.MustKubectl(t, "-n", "shop", "delete", "pvc", claim)
+		s.AwaitOutput(t, "kelp volume list --deleted shop/"+claim+" -o name | wc -l", "1")
+	}
+	s.MustShell(t, "head -c 22M /dev/zero >"+storage+"/filler")
+	s.AwaitEvent(t, "default", s.Name, "shop/older")
+	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/\\(older\\|newer\\)'", "shop/newer")
+	s.MustShell(t, "kelp volume purge")
+	s.AwaitOutput(t, "kelp volume list --deleted -o name; ls -A "+storage+"/.trash", "")
+}
+
 func (c *volumeCluster) killDuringMove(t *testing.T) {
 	c.agent.MustShell(t, "cd "+shopData+" && touch after-backup")
 	await, succeed := c.inBackground(t, "move shop/data "+c.server.Name)
@@ -232,7 +255,7 @@ func (c *volumeCluster) killDuringMove(t *testing.T) {
 	succeed()
 	c.expectOn(t, c.server)
 	c.server.MustShell(t, "cd "+shopData+" && test -e after-backup && test -z \"$(ls "+scenario.DataDir+"/server/snapshots/volumes)\"")
-	c.agent.MustShell(t, "test -z \"$(ls -A "+scenario.DataDir+"/storage)\"")
+	c.agent.MustShell(t, "cd "+scenario.DataDir+"/storage && test -z \"$(ls)\" && test -e .trash/*/data/after-backup")
 
 	await, succeed = c.inBackground(t, "restore shop/data")
 	await("waiting for pod")

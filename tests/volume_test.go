@@ -32,6 +32,25 @@ func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
 		t.Errorf("the volume in the data directory contains %q", got)
 	}
 	t.Run("missing directory", func(t *testing.T) { checkPodWaitsForVolume(t, s) })
+	t.Run("undelete", func(t *testing.T) { checkUndelete(t, s) })
+}
+
+// checkUndelete deletes a claim. The application creates it again, and gets its data back from the trash.
+func checkUndelete(t *testing.T, s *scenario.Server) {
+	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
+	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name | wc -l", "1")
+	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "fifth"))
+	s.AwaitPod(t, "keep", "app=fifth", scenario.PodUp)
+	s.MustShell(t, "kelp volume undelete keep/disk")
+	s.AwaitPod(t, "keep", "app=fifth", 2*scenario.PodUp)
+	if got := s.MustKubectl(t, "-n", "keep", "exec", "fifth", "--", "cat", "/data/file"); got != "precious" {
+		t.Errorf("the pod reads %q from the undeleted volume", got)
+	}
+	if got := s.MustShell(t, "kelp volume list --deleted keep/disk"); !strings.Contains(got, "replaced") {
+		t.Errorf("the trash lacks the replaced volume:\n%s", got)
+	}
+	s.MustShell(t, "kelp volume purge keep/disk")
+	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name", "")
 }
 
 // checkPodWaitsForVolume moves the directory of a volume away while no pod uses it. The next pod has an

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -47,6 +48,7 @@ var jsonOutputs = map[string]any{
 	"kelp status":                 statusOutput{},
 	"kelp token list":             []token.Record{},
 	"kelp upgrade":                bootguard.Outcome{},
+	"kelp volume list --deleted":  []volumes.Deleted{},
 	"kelp version":                versionOutput{},
 }
 

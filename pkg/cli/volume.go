@@ -24,10 +24,13 @@ func volumeCommand() *cli.Command {
 	snapshot := func() cli.Flag {
 		return &cli.StringFlag{Name: "snapshot", Usage: "Use the backup in the snapshot with this `NAME`", DefaultText: "the newest"}
 	}
+	entry := func() cli.Flag {
+		return &cli.StringFlag{Name: "id", Usage: "Use only the data with this `ID` in kelp volume list --deleted"}
+	}
 	return &cli.Command{
-		Name: "volume", Usage: "List, back up, restore and move local volumes",
+		Name: "volume", Usage: "List, back up, restore, move and undelete local volumes",
 		Subcommands: []*cli.Command{{
-			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, or the backups of one", ArgsUsage: "[CLAIM]",
+			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, the backups of one, or the trash", ArgsUsage: "[CLAIM]",
 			Description: `A claim is NAMESPACE/NAME, or NAME with --namespace. Run this on a server, as root.
 
 Examples:
@@ -35,8 +38,12 @@ Examples:
   kelp volume list
 
   # List the backups of a claim
-  kelp volume list shop/data`,
-			Flags: flags(listFlag()), Action: withVolumes(0, 1, listVolumes),
+  kelp volume list shop/data
+
+  # List the data in the trash
+  kelp volume list --deleted`,
+			Flags:  flags(listFlag(), &cli.BoolFlag{Name: "deleted", Usage: "List the data of deleted, replaced and moved volumes in the trash", DisableDefaultText: true}),
+			Action: withVolumes(0, 1, listVolumes),
 		}, {
 			Name: "backup", Usage: "Back up volumes without a snapshot of the datastore", ArgsUsage: "[CLAIM...]",
 			Description: `Without a claim, backs up all volumes that are not excluded. The backup is kept until you run
@@ -53,12 +60,12 @@ Examples:
 Examples:
   # Delete a backup
   kelp volume forget volumes-20270102t030405z`,
-			Flags: withConfigFlags(), Action: withVolumes(1, -1, forgetVolumes),
+			Flags: withConfigFlags(yesFlag()), Action: withVolumes(1, -1, forgetVolumes),
 		}, {
 			Name: "restore", Usage: "Replace the data of a volume with a backup", ArgsUsage: "[CLAIM]",
-			Description: `Builds the new directory, deletes the pods that use the claim, swaps the directories and deletes
-the old one. Pods without a controller are created again, and so is a claim that was deleted. The
-restore continues if you interrupt the command.
+			Description: `Builds the new directory, deletes the pods that use the claim, swaps the directories and moves
+the old one to the trash. Pods without a controller are created again, and so is a claim that was
+deleted. The restore continues if you interrupt the command.
 
 Examples:
   # Go back to the newest backup
@@ -69,22 +76,47 @@ Examples:
 
   # Put the volumes of evicted nodes on other nodes
   kelp volume restore --lost`,
-			Flags: flags(snapshot(),
+			Flags: flags(snapshot(), yesFlag(),
 				&cli.StringFlag{Name: "node", Usage: "Put the volume on this `NODE`", DefaultText: "its node, or any if that is gone"},
 				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
 				&cli.BoolFlag{Name: "lost", Usage: "Restore all volumes of nodes that have left the cluster", DisableDefaultText: true}),
 			Action: withVolumes(0, 1, restoreVolume),
 		}, {
 			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
-			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, and deletes the old
-copy last. The move continues if you interrupt the command.
+			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, compares the copy
+with its source, and moves the source to the trash. The move continues if you interrupt the command.
 
 Examples:
   # Move a volume and its pods to worker-2
   kelp volume move shop/data worker-2`,
 			Flags: flags(), Action: withVolumes(2, 2, moveVolume),
 		}, {
-			Name: "cancel", Usage: "Cancel the restore or move of a volume", ArgsUsage: "CLAIM",
+			Name: "undelete", Usage: "Bring the data of a volume back from the trash", ArgsUsage: "CLAIM",
+			Description: `Takes the newest data of the claim out of the trash, on the node that has it. A deleted claim is
+created again. If the claim exists, its pods are restarted and its current data goes to the trash.
+
+Examples:
+  # Undo the deletion of a claim, or a restore
+  kelp volume undelete shop/data
+
+  # Put older data into a new claim
+  kelp volume undelete shop/data --id k3m5q7xwab --to data-old`,
+			Flags:  flags(entry(), yesFlag(), &cli.StringFlag{Name: "to", Usage: "Put the data into this new `CLAIM`, and leave the original unchanged"}),
+			Action: withVolumes(1, 1, undeleteVolume),
+		}, {
+			Name: "purge", Usage: "Empty the trash of volumes", ArgsUsage: "[CLAIM]",
+			Description: `Deletes the data that kelp volume list --deleted shows, for good. Exits with status 1 if a node
+does not respond.
+
+Examples:
+  # Empty the trash on all nodes
+  kelp volume purge
+
+  # Delete the former data of one claim
+  kelp volume purge shop/data`,
+			Flags: flags(entry(), yesFlag()), Action: withVolumes(0, 1, purgeVolumes),
+		}, {
+			Name: "cancel", Usage: "Cancel the restore, move or undelete of a volume", ArgsUsage: "CLAIM",
 			Description: `The pods start again with the data that they had.
 
 Examples:
@@ -133,7 +165,12 @@ func withVolumes(least, most int, do func(context.Context, volumeCall) error) cl
 		}
 		ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
 		defer stop()
-		if err = do(ctx, volumeCall{c, cfg, cluster}); err != nil && ctx.Err() != nil {
+		c.Context = ctx // a signal also ends a question
+		err = do(ctx, volumeCall{c, cfg, cluster})
+		if errors.Is(err, errDeclined) {
+			return errDeclined
+		}
+		if err != nil && ctx.Err() != nil {
 			return hinted{errors.New("interrupted; the servers continue"), "kelp volume list shows the progress"}
 		}
 		return err

@@ -11,7 +11,7 @@ import (
 )
 
 func restoreVolume(ctx context.Context, v volumeCall) (err error) {
-	r := volumes.RestoreRequest{Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to")}
+	r := volumes.RestoreRequest{Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Confirm: v.confirmReplacement("its backup of")}
 	var results []volumes.Result
 	switch lost := v.cli.Bool("lost"); {
 	case lost == (v.cli.NArg() > 0), lost && (r.To != "" || v.cli.IsSet("namespace")):
@@ -21,10 +21,7 @@ func restoreVolume(ctx context.Context, v volumeCall) (err error) {
 			v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node evict first.")
 		}
 	default:
-		if r.Claim, err = v.claim(); err == nil && r.To != "" {
-			namespace, _, _ := strings.Cut(r.Claim, "/")
-			r.To, err = claimName(r.To, namespace)
-		}
+		r.Claim, r.To, err = v.claimAndCopy()
 		if err == nil {
 			results = append(results, v.cluster.Restore(ctx, r, v.progress))
 		}
@@ -38,6 +35,30 @@ func restoreVolume(ctx context.Context, v volumeCall) (err error) {
 		v.note(result)
 	}
 	return err
+}
+
+// claimAndCopy returns the claim in the first argument, and that of --to or "".
+func (v volumeCall) claimAndCopy() (claim, to string, err error) {
+	claim, err = v.claim()
+	if err != nil || v.cli.String("to") == "" {
+		return claim, "", err
+	}
+	namespace, _, _ := strings.Cut(claim, "/")
+	to, err = claimName(v.cli.String("to"), namespace)
+	return claim, to, err
+}
+
+// confirmReplacement returns the question of a command that replaces a volume. The time of the new data
+// follows with.
+func (v volumeCall) confirmReplacement(with string) func(volumes.Replacement) error {
+	return func(r volumes.Replacement) error {
+		fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", v.config.Volumes.KeepDeleted)
+		if v.config.Volumes.KeepDeleted == 0 {
+			fate = "The current data is deleted, because volumes.keepDeleted is 0."
+		}
+		return confirm(v.cli, fmt.Sprintf("This restarts the pods of %s, and replaces its data on node %s with %s %s.\n%s",
+			r.Claim, r.Node, with, r.With.UTC().Format(time.RFC3339), fate))
+	}
 }
 
 func (v volumeCall) note(r volumes.Result) {

@@ -60,6 +60,9 @@ var copyListing = listing[volumes.Copy]{
 }
 
 func listVolumes(ctx context.Context, v volumeCall) error {
+	if v.cli.Bool("deleted") {
+		return listDeleted(ctx, v)
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+measureTimeout)
 	defer cancel()
 	format := given(v.cli, "output")

@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	human "k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+)
+
+var deletedListing = listing[volumes.Deleted]{
+	columns: []string{"CLAIM", "ID", "NODE", "SIZE", "REASON", "AGE", "EXPIRES"},
+	wide:    []string{"DIRECTORY"},
+	row: func(d volumes.Deleted) []string {
+		size := "-"
+		if d.Bytes >= 0 {
+			size = volumes.Size(d.Bytes)
+		}
+		age, left := human.HumanDuration(time.Since(d.Deleted)), human.HumanDuration(max(time.Until(d.Expires), 0))
+		return []string{orDash(d.Claim), d.ID, d.Node, size, orDash(string(d.Reason)), age, "in " + left, orDash(d.Directory)}
+	},
+	name: func(d volumes.Deleted) string { return d.ID },
+}
+
+// trash returns what the nodes have in their trash of the claim, namespace and ID that the user named.
+func (v volumeCall) trash(ctx context.Context) (volumes.Trash, error) {
+	wanted := func(volumes.Deleted) bool { return true }
+	if namespace := v.cli.String("namespace"); namespace != "" {
+		wanted = func(d volumes.Deleted) bool { return strings.HasPrefix(d.Claim, namespace+"/") }
+	}
+	if v.cli.NArg() > 0 {
+		claim, err := v.claim()
+		if err != nil {
+			return volumes.Trash{}, err
+		}
+		wanted = func(d volumes.Deleted) bool { return d.Claim == claim }
+	}
+	trash, err := v.cluster.ListTrash(ctx, time.Duration(v.config.Volumes.KeepDeleted))
+	trash.Entries = slices.DeleteFunc(trash.Entries, func(d volumes.Deleted) bool {
+		otherID := v.cli.IsSet("id") && d.ID != v.cli.String("id")
+		return otherID || !wanted(d)
+	})
+	return trash, explainTimeout(err)
+}
+
+func listDeleted(ctx context.Context, v volumeCall) error {
+	trash, err := v.trash(ctx)
+	if err != nil {
+		return err
+	}
+	for _, unknown := range trash.Unknown {
+		v.progress("warning: " + unknown.Error())
+	}
+	return deletedListing.print(v.cli.App.Writer, given(v.cli, "output"), trash.Entries)
+}
+
+func undeleteVolume(ctx context.Context, v volumeCall) error {
+	claim, to, err := v.claimAndCopy()
+	if err != nil {
+		return err
+	}
+	r := volumes.UndeleteRequest{Claim: claim, To: to, ID: v.cli.String("id"), Confirm: v.confirmReplacement("the data that went to the trash at")}
+	result := v.cluster.Undelete(ctx, r, v.progress)
+	if result.Err != nil {
+		return fmt.Errorf("undelete %s: %w", claim, result.Err)
+	}
+	v.printf("Brought the data of %s back from the trash, on node %s.", cmp.Or(to, claim), result.Node)
+	v.note(result)
+	return nil
+}
+
+func purgeVolumes(ctx context.Context, v volumeCall) error {
+	if v.cli.IsSet("namespace") && v.cli.String("namespace") == "" {
+		return errors.New("the namespace is empty") // an unset variable must not widen a deletion
+	}
+	trash, err := v.trash(ctx)
+	if err != nil {
+		return err
+	}
+	unknown := errors.Join(trash.Unknown...)
+	if len(trash.Entries) == 0 {
+		if unknown == nil {
+			v.printf("The trash has nothing to delete.")
+		}
+		return unknown
+	}
+	var table strings.Builder
+	if err := deletedListing.print(&table, "table", trash.Entries); err != nil {
+		return err
+	}
+	if err := confirm(v.cli, table.String()+"This deletes the data above for good."); err != nil {
+		return err
+	}
+	if err := v.cluster.Purge(ctx, trash.Entries); err != nil {
+		return errors.Join(err, unknown)
+	}
+	for _, d := range trash.Entries {
+		v.printf("Deleted %s of %s on node %s.", d.ID, orDash(d.Claim), d.Node)
+	}
+	return unknown
+}
