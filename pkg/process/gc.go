@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -68,7 +69,7 @@ func DelayGC(first int64, debugging bool) {
 	if userTuned() {
 		return
 	}
-	limits := targets{memory: machineMemory(os.DirFS("/")), started: time.Now()}
+	limits := targets{memory: memory.Total(os.DirFS("/")), started: time.Now()}
 	debug.SetGCPercent(-1)
 	unlimited := debug.SetMemoryLimit(first)
 	afterCollection(func() {
