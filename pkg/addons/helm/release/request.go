@@ -91,7 +91,7 @@ func decodeRequest(in io.Reader) (Request, error) {
 // Serve reads a Request, limits the resources of this process, does what was requested, and writes a
 // Response.
 func Serve(ctx context.Context, in io.Reader, out io.Writer) error {
-	if err := limitProcess(); err != nil {
+	if err := Limits.Enforce(); err != nil {
 		return err
 	}
 	r, err := decodeRequest(in)
