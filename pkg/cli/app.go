@@ -44,7 +44,7 @@ func App() *cli.App {
 			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), snapshotCommand(), volumeCommand(), etcdCommand(), addonCommand(), imageCommand(), upgradeCommand()),
 			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), checkCommand(), configCommand(), argsCommand(), ingressCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
-			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), packagingCommand(), versionCommand()),
+			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), manifestCommand(), packagingCommand(), versionCommand()),
 			[]*cli.Command{helpCommand()},
 		),
 		Action:                root,

@@ -31,7 +31,9 @@ func removeRemote(ctx context.Context, r dynamic.ResourceInterface, o *unstructu
 	case err != nil:
 		return fmt.Errorf("get current state: %w", err)
 	}
-	if err := r.Delete(ctx, o.GetName(), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+	uid, version := current.GetUID(), current.GetResourceVersion()
+	err = r.Delete(ctx, o.GetName(), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid, ResourceVersion: &version}})
+	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete the old object: %w", err)
 	}
 	log.G(ctx).WithField("name", refOf(o)).Info("replacing APIService, because the API server serves the API itself")

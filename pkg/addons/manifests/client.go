@@ -57,8 +57,9 @@ type cluster interface {
 	// version returns a text that differs after each change of an object. It is empty if the object
 	// does not exist.
 	version(ctx context.Context, r Ref) (string, error)
-	// delete deletes an object, if it exists.
-	delete(ctx context.Context, r Ref) error
+	// delete deletes an object of an Addon, if it exists. The error is errForeign if it is another
+	// object with that name.
+	delete(ctx context.Context, r Ref, of Addon) error
 	// addons returns the Addons of all servers by name. Recent changes of other servers can be
 	// missing. The error is NotFound if the CustomResourceDefinition does not exist.
 	addons(ctx context.Context) (map[string]Addon, error)
@@ -228,7 +229,7 @@ func (c *client) version(ctx context.Context, r Ref) (string, error) {
 	return versionOf(o), nil
 }
 
-func (c *client) delete(ctx context.Context, r Ref) error {
+func (c *client) delete(ctx context.Context, r Ref, of Addon) error {
 	resource, err := c.resourceOf(r)
 	if meta.IsNoMatchError(err) {
 		return nil // the objects were deleted with their CustomResourceDefinition
@@ -236,12 +237,24 @@ func (c *client) delete(ctx context.Context, r Ref) error {
 	if err != nil {
 		return fmt.Errorf("delete %s: %w", r, err)
 	}
-	policy := metav1.DeletePropagationBackground
-	err = resource.Delete(ctx, r.Name, metav1.DeleteOptions{PropagationPolicy: &policy})
+	err = deleteOwn(ctx, resource, r.Name, of)
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete %s: %w", r, err)
 	}
 	return nil
+}
+
+// deleteOwn deletes an object after it has checked that it is that of an Addon.
+func deleteOwn(ctx context.Context, resource dynamic.ResourceInterface, name string, of Addon) error {
+	o, err := resource.Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	if isForeign(o, of) {
+		return errForeign
+	}
+	policy := metav1.DeletePropagationBackground
+	return resource.Delete(ctx, name, metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(o.GetUID())), PropagationPolicy: &policy})
 }
 
 func refOf(o *unstructured.Unstructured) Ref {

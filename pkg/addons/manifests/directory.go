@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -47,6 +48,19 @@ func (d *directory) read() ([]File, error) {
 	files, mounts, err := scan(d.paths.Manifests, d.hashes)
 	d.mounts = mounts
 	return slices.DeleteFunc(files, func(f File) bool { return isPackaged(f.Path) }), err
+}
+
+func (d *directory) reread() ([]File, error) {
+	now := *d
+	files, err := now.read()
+	if err != nil {
+		return nil, err
+	}
+	sameDirectory := now.record.Directory == d.record.Directory && now.record.Epoch == d.record.Epoch
+	if !sameDirectory || !maps.Equal(now.mounts, d.mounts) {
+		return nil, errChanged
+	}
+	return files, nil
 }
 
 // load reads the record. If another program such as rsync --delete removed it, the last one stays

@@ -10,7 +10,10 @@
 //
 // Each server applies the files in its own directory. A missing file counts as deleted only if the
 // record of the directory lists it, so that a new machine, a new disk or a restored cluster does
-// not delete objects. Objects that another Addon lists are never deleted.
+// not delete objects. Objects that another Addon lists are never deleted. Just before a deletion,
+// the directory and the object are read again.
+//
+// A document that is too large for the daemon is parsed item by item, or else in a child process.
 //
 // Packaged manifests belong to the cluster. The leader applies them from the binary; the copies in
 // its directory are for information. A file NAME.skip disables the file NAME.

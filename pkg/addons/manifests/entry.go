@@ -2,7 +2,6 @@ package manifests
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,23 +13,6 @@ type entry struct {
 	ref          Ref    // with the namespace in which the object is created, as soon as that is known
 	number, line int    // of its document
 	text         []byte // JSON
-}
-
-// entriesOf is Parse for a file of any size. A file with too many objects has none.
-func entriesOf(name string, data []byte) (entries []entry, err error) {
-	var invalid error
-	err = parseEach(name, data, func(d Document) {
-		text, err := json.Marshal(d.Object.Object)
-		if err != nil {
-			invalid = fmt.Errorf("%s: document %d, line %d: %w", name, d.Number, d.Line, err)
-			return
-		}
-		entries = append(entries, entry{ref: refOf(d.Object), number: d.Number, line: d.Line, text: text})
-	})
-	if errors.Is(err, errTooMany) {
-		return nil, err
-	}
-	return entries, errors.Join(err, invalid)
 }
 
 // object returns a copy of the object.

@@ -63,7 +63,7 @@ func (c *fakeCluster) version(_ context.Context, r Ref) (string, error) {
 	return c.objects[r.String()], nil
 }
 
-func (c *fakeCluster) delete(_ context.Context, r Ref) error {
+func (c *fakeCluster) delete(_ context.Context, r Ref, _ Addon) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.errors[r.String()]; err != nil {
@@ -120,6 +120,12 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Parallel()
+	return newSerialFixture(t)
+}
+
+// newSerialFixture is for tests that start processes. For a moment, these have the files open that
+// other tests write.
+func newSerialFixture(t *testing.T) *fixture {
 	f := &fixture{t: t, cluster: &fakeCluster{objects: map[string]string{}, stored: map[string]Addon{}, errors: map[string]error{}}}
 	return f.server("one")
 }

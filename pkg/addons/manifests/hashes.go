@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 )
@@ -60,10 +61,13 @@ func (h *hashes) of(path string, info fs.FileInfo) (string, error) {
 }
 
 // content returns the content of a file if it still has a hash, or else errChanged. The next scan then
-// reads the file, and reports why that fails.
+// reads the file, and reports why that fails. The error is errWriting if the file may not be complete.
 func (h *hashes) content(path, hash string, size int64) ([]byte, error) {
 	if f, err := os.Open(path); err == nil {
 		defer f.Close()
+		if hasWriter(f) {
+			return nil, fmt.Errorf("%s: %w", filepath.Base(path), errWriting)
+		}
 		// Some file systems report no size.
 		data := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
 		_, _ = data.ReadFrom(io.LimitReader(f, maxFile)) // the hash shows whether it is complete

@@ -133,11 +133,11 @@ func TestListCanBeLargerThanAnObject(t *testing.T) {
 
 func TestFileWithMoreObjectsThanAnAddonCanListIsNotApplied(t *testing.T) {
 	t.Parallel()
-	entries, err := entriesOf("a.yaml", []byte(configMap+strings.Repeat("---\n{}\n", maxObjects)))
+	entries, err := Parse("a.yaml", []byte(configMap+strings.Repeat("---\n{}\n", maxObjects)))
 	if want := "a.yaml: more than 50000 objects; split it into files of at most 10,000"; len(entries) > 0 || fmt.Sprint(err) != want {
 		t.Errorf("got %d objects and %.200v, want %s", len(entries), err, want)
 	}
-	_, err = entriesOf("a.yaml", []byte(strings.Repeat("---\n{}\n", maxProblems+7)))
+	_, err = Parse("a.yaml", []byte(strings.Repeat("---\n{}\n", maxProblems+7)))
 	if lines := strings.Split(err.Error(), "\n"); len(lines) != maxProblems+1 || lines[maxProblems] != "and 7 more" {
 		t.Errorf("the error has %d lines, and ends with %q", len(lines), lines[len(lines)-1])
 	}
@@ -176,14 +176,5 @@ func TestLargeObjectsAreAppliedOneAtATime(t *testing.T) {
 		if f.t = t; c.most.Load() != want {
 			t.Errorf("%d objects of %d bytes were applied at a time, want %d", c.most.Load(), size, want)
 		}
-	}
-}
-
-func TestAnchorOfAnotherItemOfALargeListIsExplained(t *testing.T) {
-	t.Parallel()
-	item := "- {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: %s}, value: " + strings.Repeat("v", maxObject*2/3) + "}\n"
-	_, err := Parse("a.yaml", fmt.Appendf(nil, "kind: List\nitems:\n"+item+item, "&shared {}", "*shared"))
-	if !strings.HasSuffix(fmt.Sprint(err), "cannot share anchors: split it into smaller Lists") {
-		t.Errorf("got %.300v", err)
 	}
 }

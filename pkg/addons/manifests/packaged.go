@@ -128,6 +128,8 @@ func (p *packaged) read() ([]File, error) {
 	return files, err
 }
 
+func (p *packaged) reread() ([]File, error) { return p.read() }
+
 // applied returns true for all manifests of this version: a missing one was disabled. Those of
 // other versions are left alone.
 func (p *packaged) applied(file string) bool { return isPackaged(file) }
@@ -181,15 +183,23 @@ func writePackaged(dir string, files []File) error {
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		i := slices.IndexFunc(files, func(f File) bool { return f.Path == e.Name() })
-		switch {
-		case i < 0:
-			if err := atomicfile.Remove(path); err != nil {
-				return err
-			}
-		case !files[i].Skipped && files[i].Err == nil: // a skipped manifest belongs to the user
-			if _, err := atomicfile.WriteIfChanged(path, files[i].Data, 0o600); err != nil {
-				return err
-			}
+		disabled := i < 0
+		if skipped(dir, e.Name()) {
+			continue // the file belongs to the user
+		}
+		if !disabled && files[i].Data == nil {
+			continue // it was skipped a moment ago, or its patch is invalid
+		}
+		if err := keepFileOfUser(dir, e.Name()); err != nil {
+			return err
+		}
+		if disabled {
+			err = atomicfile.Remove(path)
+		} else {
+			_, err = atomicfile.WriteIfChanged(path, files[i].Data, 0o600)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

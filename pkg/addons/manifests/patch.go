@@ -59,7 +59,7 @@ func patch(f File, from, patches string) ([]byte, error) {
 		return nil, err
 	}
 	var text bytes.Buffer
-	fmt.Fprintf(&text, "# With the patch in the %s in %s.\n", from, addonNamespace)
+	fmt.Fprintf(&text, "%s%s in %s.\n", patchedHeader, from, addonNamespace)
 	for _, d := range docs {
 		doc, err := yaml.Marshal(d.Object.Object)
 		if err != nil {

@@ -19,6 +19,9 @@ import (
 // deleted objects and those that remain in the Addon.
 func (r *Reconciler) prune(ctx context.Context, of Addon, keep []Ref, ignore ...string) (pruned, remaining []Ref, err error) {
 	inventory := without(of.Objects, keep)
+	if of.Server == "" && isPackaged(of.File) {
+		inventory = slices.DeleteFunc(inventory, containsOthers) // these can be objects of users
+	}
 	if len(inventory) == 0 {
 		return nil, nil, nil
 	}
@@ -38,9 +41,16 @@ func (r *Reconciler) prune(ctx context.Context, of Addon, keep []Ref, ignore ...
 			keep = append(keep, refs...)
 		}
 	}
-	pruned, remaining = splitPrunable(inventory, keep)
-	if err := r.deleteAll(ctx, pruned); err != nil {
-		return nil, append(remaining, pruned...), err
+	unused, remaining := splitPrunable(inventory, keep)
+	if len(unused) == 0 {
+		return nil, remaining, nil
+	}
+	if err := r.confirmUnused(unused); err != nil {
+		return nil, append(remaining, unused...), err
+	}
+	pruned, err = r.deleteAll(ctx, unused, of)
+	if err != nil {
+		return nil, append(remaining, unused...), err
 	}
 	return pruned, remaining, nil
 }
@@ -68,7 +78,7 @@ func (r *Reconciler) pruneMissing(ctx context.Context) (incomplete bool, err err
 	}
 	for _, name := range deleted {
 		a := r.known[name]
-		if a.State == apis.AddonSkipped {
+		if a.State == apis.AddonSkipped || skipped(r.dir, a.File) {
 			a.Objects = nil // objects of a skipped file are left alone
 		}
 		pruned, err := r.deleteWithObjects(ctx, a, deleted)
@@ -111,13 +121,28 @@ func (r *Reconciler) deleteWithObjects(ctx context.Context, a Addon, ignore []st
 	return pruned, r.cluster.deleteAddon(ctx, a.Name)
 }
 
-// deleteAll deletes objects in the reverse order of their creation.
-func (r *Reconciler) deleteAll(ctx context.Context, refs []Ref) error {
+// deleteAll deletes objects of an Addon in the reverse order of their creation. It returns them, without
+// those that are not from its manifest.
+func (r *Reconciler) deleteAll(ctx context.Context, refs []Ref, of Addon) (deleted []Ref, err error) {
 	var errs []error
+	foreign := make([]bool, len(refs))
 	for _, group := range inPhases(refs, true) {
-		errs = append(errs, inParallel(group, func(i int) error { return r.cluster.delete(ctx, refs[i]) }))
+		errs = append(errs, inParallel(group, func(i int) error {
+			err := r.cluster.delete(ctx, refs[i], of)
+			foreign[i] = errors.Is(err, errForeign)
+			if !foreign[i] {
+				return err
+			}
+			log.G(ctx).WithField("path", of.File).WithField("name", refs[i]).Warn("kept object that another program has created")
+			return nil
+		}))
 	}
-	return errors.Join(errs...)
+	for i, ref := range refs {
+		if !foreign[i] {
+			deleted = append(deleted, ref)
+		}
+	}
+	return deleted, errors.Join(errs...)
 }
 
 // inParallel calls do for each index, at most maxRequests at a time, and joins the errors in order.

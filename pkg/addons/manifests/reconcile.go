@@ -97,10 +97,10 @@ func (r *Reconciler) reconcile(ctx context.Context, files []File) (incomplete bo
 	return incomplete || remaining, err
 }
 
-// tasks returns the files that must be applied. The error is errChanged.
+// tasks returns the files that must be applied.
 func (r *Reconciler) tasks(ctx context.Context, files []File) ([]*task, error) {
 	var tasks []*task
-	r.present = map[string]bool{}
+	r.files, r.present = files, map[string]bool{}
 	for _, f := range files {
 		r.present[f.Path] = true
 		if r.upToDate(f) || r.mustWait(ctx, f) {
@@ -108,21 +108,39 @@ func (r *Reconciler) tasks(ctx context.Context, files []File) ([]*task, error) {
 		}
 		t := &task{file: f, addon: r.addonOf(f.Path)}
 		if !f.Skipped {
-			t.err = f.Err
-			if t.err == nil {
-				data, err := f.content()
-				if err != nil {
-					return nil, err
-				}
-				t.docs, t.err = entriesOf(f.Path, data)
-				t.parsed = t.err == nil
+			if err := r.readObjects(ctx, t); err != nil {
+				return nil, err
 			}
 			t.refs, t.errs = make([]Ref, len(t.docs)), make([]error, len(t.docs))
 		}
+		r.unparsed[f.Path] = !f.Skipped && !t.parsed
 		tasks = append(tasks, t)
 	}
 	r.forgetMissing()
 	return tasks, nil
+}
+
+// readObjects parses the file of a task. A problem of the file is the error of the task. The returned
+// error, such as errChanged, ends the pass.
+func (r *Reconciler) readObjects(ctx context.Context, t *task) error {
+	if t.file.Err != nil {
+		t.err = t.file.Err
+		return nil
+	}
+	data, err := t.file.content()
+	switch {
+	case errors.Is(err, errWriting):
+		t.file.Err, t.err = err, err
+		return nil
+	case err != nil:
+		return err
+	case isEmpty(data) && len(t.addon.Objects) > 0:
+		t.err = fmt.Errorf("%s: %w", t.file.Path, errEmpty)
+		return nil
+	}
+	t.docs, t.err = entriesOf(ctx, t.file.Path, data, r.memory())
+	t.parsed = t.err == nil
+	return nil
 }
 
 // upToDate reports whether this content of the file was applied since kelp started, and its Addon
@@ -276,7 +294,7 @@ func (r *Reconciler) finish(ctx context.Context, t *task) error {
 	}
 	if t.err != nil {
 		a.State, a.Message = apis.AddonFailed, t.err.Error()
-		if t.deleting {
+		if t.deleting || errors.Is(t.err, errWriting) || errors.Is(t.err, errChanged) {
 			a.State = apis.AddonApplying
 		}
 	} else if file, ref, found := r.duplicate(a, applied); found {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
@@ -39,6 +40,9 @@ const (
 type source interface {
 	// read returns all current manifests.
 	read() ([]File, error)
+	// reread returns them again, without an effect on the other methods. The error is errChanged if they
+	// now come from another directory or disk.
+	reread() ([]File, error)
 	// applied reports whether a file was applied from this source. If it is missing, it was
 	// deleted.
 	applied(file string) bool
@@ -53,13 +57,16 @@ type Reconciler struct {
 	server     string // node name of this server; empty for packaged manifests
 	source     source
 	cluster    cluster
+	memory     func() uint64       // returns the available bytes
 	trigger    wakeup.Signal       // starts a pass without a change in the directory
 	done       map[string]Addon    // by file, results since Run was called
 	rejected   map[string]rejected // by file
 	jobs       map[Ref]string      // hash of the file from which each Job was applied last
+	unparsed   map[string]bool     // files of which not all objects are known
 	ready      atomic.Pointer[error]
 
 	// State of the current pass.
+	files   []File           // as of the start of the pass
 	known   map[string]Addon // Addons of all servers by name, as of the start of the pass
 	present map[string]bool  // files that exist
 	desired map[string][]Ref // objects of the files in this pass, by name of the Addon
@@ -75,7 +82,10 @@ func New(cfg config.Config, kubeconfig string) *Reconciler {
 }
 
 func newReconciler(cfg config.Config, kubeconfig, server string, s source) *Reconciler {
-	return &Reconciler{kubeconfig: kubeconfig, dir: cfg.Paths().Manifests, server: server, source: s, trigger: wakeup.New(), rejected: map[string]rejected{}, jobs: map[Ref]string{}}
+	return &Reconciler{
+		kubeconfig: kubeconfig, dir: cfg.Paths().Manifests, server: server, source: s, trigger: wakeup.New(), rejected: map[string]rejected{}, jobs: map[Ref]string{}, unparsed: map[string]bool{},
+		memory: func() uint64 { return memory.Available(os.DirFS("/")) },
+	}
 }
 
 // Packaged is a Reconciler for the packaged components. Only the leader runs it.

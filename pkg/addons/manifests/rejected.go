@@ -45,9 +45,10 @@ func (t *task) classify(causes []error) {
 	}
 }
 
-// forgetMissing forgets rejected files that no longer exist.
+// forgetMissing forgets rejected and unparsed files that no longer exist.
 func (r *Reconciler) forgetMissing() {
 	maps.DeleteFunc(r.rejected, func(path string, _ rejected) bool { return !r.present[path] })
+	maps.DeleteFunc(r.unparsed, func(path string, _ bool) bool { return !r.present[path] })
 }
 
 // remember records a rejected file, and forgets one that was not rejected.

@@ -27,7 +27,7 @@ type File struct {
 	load func() ([]byte, error)
 }
 
-// content returns the content that has the hash, or errChanged.
+// content returns the content that has the hash, or errChanged or errWriting.
 func (f File) content() ([]byte, error) {
 	if f.load != nil {
 		return f.load()
@@ -71,6 +71,9 @@ func scan(dir string, h *hashes) (files []File, mounts map[string]string, err er
 			}
 			return nil
 		}
+		if d.Type() == fs.ModeSymlink {
+			mounts[rel] = "/link" // if it replaces a directory, the files in that were not deleted
+		}
 		if name, ok := strings.CutSuffix(rel, skipSuffix); ok {
 			skip[name] = true
 			return nil
@@ -93,12 +96,20 @@ func scan(dir string, h *hashes) (files []File, mounts map[string]string, err er
 	return kept, mounts, nil
 }
 
-// isMountPoint reports whether a file system is mounted on a directory. It is always false before
-// Linux 5.8.
+// isMountPoint reports whether a file system is mounted on a directory. Before Linux 5.8, it misses a
+// bind mount within one file system.
 func isMountPoint(dir string) bool {
-	var st unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, dir, unix.AT_SYMLINK_NOFOLLOW, 0, &st)
-	return err == nil && st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	var st, parent unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, dir, unix.AT_SYMLINK_NOFOLLOW, 0, &st) != nil {
+		return false
+	}
+	if st.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0 {
+		return st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	}
+	if unix.Statx(unix.AT_FDCWD, filepath.Dir(dir), 0, 0, &parent) != nil {
+		return false
+	}
+	return st.Dev_major != parent.Dev_major || st.Dev_minor != parent.Dev_minor
 }
 
 func isManifest(name string) bool {

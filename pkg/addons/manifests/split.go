@@ -61,7 +61,7 @@ func split(text []byte) iter.Seq[part] {
 	}
 }
 
-// checkSize returns an error if the part is too large for an object. Indentation and lines with comments
+// checkSize returns an error if the part is too large for the daemon. Indentation and lines with comments
 // do not count: they are two thirds of some CustomResourceDefinitions, and are not sent to the API server.
 func (p part) checkSize() error {
 	size, values := 0, 0
@@ -78,7 +78,7 @@ func (p part) checkSize() error {
 	}
 	switch {
 	case size > maxObject:
-		return fmt.Errorf("object has %.1f MiB; the API server accepts 3 MiB", float64(size)/(1<<20))
+		return tooLarge(size)
 	case size > anyObject && values > maxValues:
 		return fmt.Errorf("object has about %d values; the maximum is %d", values, maxValues)
 	}
