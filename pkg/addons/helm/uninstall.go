@@ -1,10 +1,13 @@
 package helm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -18,6 +21,14 @@ func (c *Controller) uninstall(ctx context.Context, chart apis.HelmChart) error 
 	namespace := chart.Status.Namespace
 	if namespace == "" {
 		namespace = chart.ReleaseNamespace()
+	}
+	other, err := c.otherOwner(ctx, chart, namespace)
+	if err != nil {
+		return err
+	}
+	if other != "" {
+		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonKept, "kept the release, because it is also that of the HelmChart in namespace "+other)
+		return c.setFinalizers(ctx, chart, withoutFinalizers(chart.Finalizers))
 	}
 	now, err := installed(ctx, c.metadata, namespace, chart.Name)
 	keep := keepsRelease(chart, now)
@@ -41,6 +52,26 @@ func (c *Controller) uninstall(ctx context.Context, chart apis.HelmChart) error 
 		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonUninstalled, "the release was gone: deleted its objects outside namespace "+namespace+", without running its hooks")
 	}
 	return c.setFinalizers(ctx, chart, withoutFinalizers(chart.Finalizers))
+}
+
+// otherOwner returns the namespace of another HelmChart with the same release that is not being deleted,
+// or "".
+func (c *Controller) otherOwner(ctx context.Context, chart apis.HelmChart, releaseNamespace string) (string, error) {
+	list, err := c.dynamic.Resource(apis.HelmCharts).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + chart.Name})
+	if err != nil {
+		return "", fmt.Errorf("list HelmCharts: %w", err)
+	}
+	others, err := apis.DecodeAll[apis.HelmChart](list.Items)
+	if err != nil {
+		return "", err
+	}
+	for _, other := range others {
+		sameRelease := cmp.Or(other.Status.Namespace, other.ReleaseNamespace()) == releaseNamespace
+		if sameRelease && other.DeletionTimestamp == nil {
+			return other.Namespace, nil
+		}
+	}
+	return "", nil
 }
 
 // keepsRelease reports whether the deletion of a HelmChart leaves the objects alone: it failed to take

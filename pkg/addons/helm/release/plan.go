@@ -46,6 +46,8 @@ func ActionOf(revision int, labels map[string]string) Action {
 type revision struct {
 	status common.Status
 	action Action
+	// interrupted is set if it has the status failed only because kelp stopped.
+	interrupted bool
 }
 
 func (r revision) worked() bool {
@@ -72,6 +74,8 @@ func plan(history []revision, reinstall bool) []step {
 		return []step{uninstall, install}
 	case last.status.IsPending():
 		return []step{recoverRelease, again}
+	case last.interrupted:
+		return []step{again}
 	case last.status == common.StatusFailed && reinstall && deployedByKelp:
 		return []step{uninstall, install}
 	}

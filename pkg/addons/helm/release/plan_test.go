@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"helm.sh/helm/v4/pkg/release/common"
+	v1 "helm.sh/helm/v4/pkg/release/v1"
 )
 
 func TestPlan(t *testing.T) {
@@ -37,11 +38,21 @@ func TestPlan(t *testing.T) {
 		var list []revision
 		for _, text := range strings.Fields(revisions) {
 			status, action, _ := strings.Cut(text, ":")
-			list = append(list, revision{common.Status(status), Action(action)})
+			list = append(list, revision{status: common.Status(status), action: Action(action)})
 		}
 		if got := strings.Trim(fmt.Sprint(plan(list, reinstall)), "[]"); got != want {
 			t.Errorf("after %q: %s, want %s", history, got, want)
 		}
+	}
+}
+
+// The attempt after a recovery can end before it has a revision of its own.
+func TestInterruptedUpgradeIsNoReasonToReinstall(t *testing.T) {
+	t.Parallel()
+	recovered := &v1.Release{Version: 2, Info: &v1.Info{Status: common.StatusFailed, Description: "interrupted, because kelp stopped"}}
+	history := []revision{{status: common.StatusDeployed, action: Installed}, revisionOf(recovered)}
+	if got := fmt.Sprint(plan(history, true)); got != "[upgrade]" {
+		t.Errorf("got %s, want an upgrade", got)
 	}
 }
 

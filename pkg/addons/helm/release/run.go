@@ -21,6 +21,9 @@ import (
 // maxHistory is how many revisions of a release are stored, as in helm upgrade.
 const maxHistory = 10
 
+// interruptedDescription is the description of a revision that kelp has recovered.
+const interruptedDescription = "interrupted, because kelp stopped"
+
 // run does what was requested.
 func (r Request) run(ctx context.Context) (Response, error) {
 	r.Timeout = cmp.Or(r.Timeout, DefaultTimeout)
@@ -51,7 +54,8 @@ func (r Request) run(ctx context.Context) (Response, error) {
 }
 
 func revisionOf(rel *v1.Release) revision {
-	return revision{status: rel.Info.Status, action: ActionOf(rel.Version, rel.Labels)}
+	interrupted := rel.Info.Status == common.StatusFailed && rel.Info.Description == interruptedDescription
+	return revision{status: rel.Info.Status, action: ActionOf(rel.Version, rel.Labels), interrupted: interrupted}
 }
 
 // apply installs or upgrades the release.
@@ -77,7 +81,7 @@ func (r Request) apply(ctx context.Context, cfg *action.Configuration, history [
 		switch next {
 		case recoverRelease:
 			last := history[len(history)-1]
-			last.SetStatus(common.StatusFailed, "interrupted, because kelp stopped")
+			last.SetStatus(common.StatusFailed, interruptedDescription)
 			err = cfg.Releases.Update(last)
 		case uninstall:
 			err = r.uninstall(cfg)
