@@ -104,8 +104,8 @@ func (c *observation) responds(ctx context.Context, m registry.Machine) bool {
 	})
 }
 
-// remove evicts a machine and deletes its Node. It returns errHeard if the kubelet has renewed its lease
-// within quiet, and errVolumes if the machine has volumes.
+// remove evicts a machine and deletes its Node. It returns errHeard if the kubelet reports, or has
+// renewed its lease within quiet, and errVolumes if the machine has volumes.
 func (c *observation) remove(ctx context.Context, m registry.Machine, quiet time.Duration, reason string) (err error) {
 	if c.kube == nil {
 		if c.kube, err = c.opts.Connect(); err != nil {
@@ -118,6 +118,15 @@ func (c *observation) remove(ctx context.Context, m registry.Machine, quiet time
 	case err != nil:
 		return fmt.Errorf("read lease: %w", err)
 	case lease.Spec.RenewTime != nil && c.now().Sub(lease.Spec.RenewTime.Time).Abs() < quiet:
+		return errHeard
+	}
+	// The cache can be outdated, and the time in the lease is from the clock of the machine.
+	node, err := c.kube.CoreV1().Nodes().Get(ctx, m.Name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+	case err != nil:
+		return fmt.Errorf("read node: %w", err)
+	case !unreachable(node):
 		return errHeard
 	}
 	// A move deletes the PersistentVolume and creates it again before it ends, so moves are read first.
@@ -140,5 +149,5 @@ func (c *observation) remove(ctx context.Context, m registry.Machine, quiet time
 		return errHeard
 	}
 	log.G(ctx).WithField("node", m.Name).WithField("reason", reason).Info("removed ephemeral machine")
-	return deleteNode(ctx, c.kube, m.Name)
+	return deleteNodeAndPods(ctx, c.kube, c.opts.Documents, m.Name)
 }

@@ -8,10 +8,6 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -49,7 +45,7 @@ func Evict(ctx context.Context, cfg config.Config, name string) (registry.Machin
 	if err != nil {
 		return m, err
 	}
-	return m, errors.Join(deleteNode(ctx, client, name), leave(ctx))
+	return m, errors.Join(deleteNodeAndPods(ctx, client, documents, name), leave(ctx))
 }
 
 // removeMember returns a function that removes the etcd member of a server, if it has one. It
@@ -82,23 +78,4 @@ func removeMember(ctx context.Context, ds *datastore.Datastore, name string) (fu
 		}
 		return awaitRemoval(ctx, ds, members, member)
 	}, nil
-}
-
-// deleteNode deletes a Node and its pods. It does not wait for the kubelet.
-func deleteNode(ctx context.Context, client kubernetes.Interface, name string) error {
-	if err := client.CoreV1().Nodes().Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("delete node %s: %w", name, err)
-	}
-	pods, err := client.CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.nodeName", name).String()})
-	if err != nil {
-		return fmt.Errorf("list pods of node %s: %w", name, err)
-	}
-	var failed []error
-	for _, p := range pods.Items {
-		err := client.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0))
-		if err != nil && !apierrors.IsNotFound(err) {
-			failed = append(failed, fmt.Errorf("delete pod %s/%s: %w", p.Namespace, p.Name, err))
-		}
-	}
-	return errors.Join(failed...)
 }

@@ -129,12 +129,9 @@ func (s *ServerNodes) ReleaseAll(ctx context.Context) error {
 	})
 }
 
-// Delete implements voters.Nodes.
+// Delete implements voters.Nodes. It keeps the Node of a machine that is not evicted.
 func (s *ServerNodes) Delete(ctx context.Context, name string) error {
-	if err := s.client.CoreV1().Nodes().Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("delete node %s: %w", name, err)
-	}
-	return nil
+	return deleteNode(ctx, s.client, s.documents, name)
 }
 
 // Evicted implements voters.Nodes.
