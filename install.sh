@@ -408,7 +408,9 @@ keep_cluster() {
 stage_proxy() {
 	names=$(proxy_variables)
 	echo "$names" | grep -qiE '^https?_proxy$' || return 0
-	grep -viE '^[[:space:]]*(https?|no)_proxy=' "$environment" >"$work/environment" 2>/dev/null || true
+	if [ -e "$environment" ]; then
+		grep -aviE '^[[:space:]]*(https?|no)_proxy=' "$environment" >"$work/environment" || [ $? = 1 ] || die "cannot read $environment"
+	fi
 	for name in $names; do
 		eval "value=\$$name"
 		case $value in
@@ -484,6 +486,10 @@ install_files() {
 		[ ! -e "$target" ] || ln -f "$target" "$(old "$target")" 2>/dev/null || cp -p "$target" "$(old "$target")"
 		placed="$placed $target"
 		mv -f "$(next "$target")" "$target"
+	done
+	# After a power cut, the old program must not meet data that the new one has migrated.
+	for target in $staged; do
+		sync "$(dirname "$target")" 2>/dev/null || sync
 	done
 	for name in kubectl ctr crictl; do
 		if command -v $name >/dev/null || [ -L "$bin/$name" ] || [ -e "$bin/$name" ]; then continue; fi

@@ -127,6 +127,14 @@ sort "$file"`)
 	}
 }
 
+func TestInstallDoesNotReplaceAnEnvironmentThatItCannotRead(t *testing.T) {
+	t.Parallel()
+	out, err := runInstall(t, `environment=$1/kelp.env staged='' created=''; mkdir $environment; export HTTP_PROXY=http://new; stage_proxy`)
+	if err == nil || !strings.Contains(out, "cannot read") {
+		t.Errorf("%v, %s", err, out)
+	}
+}
+
 func TestInstallReadsVariablesOfK3s(t *testing.T) {
 	t.Parallel()
 	const before = "export K3S_URL=https://a:6443 K3S_TOKEN=\"it's secret\" K3S_NODE_NAME=one INSTALL_K3S_EXEC='server --cluster-init' INSTALL_K3S_SKIP_START=true INSTALL_K3S_VERSION=v1.30.0+k3s1 KELP_URL=https://b:6443; "
