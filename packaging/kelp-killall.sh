@@ -1,7 +1,8 @@
 #!/bin/sh
 # Stops kelp and its pods, and removes their mounts, network interfaces, packet filter rules and
 # cgroups. Keeps all data: the pods start again with kelp. Does not affect other container runtimes,
-# disks in kelp's directories, or kelp processes in containers on this machine.
+# disks in kelp's directories, or kelp processes in containers on this machine. Fails if kelp
+# or a shim does not stop.
 #
 #	KELP_DATA_DIR  the data directory; by default the one that kelp uses
 set -eu
@@ -12,12 +13,7 @@ run=/run/kelp
 socket=$run/containerd/containerd.sock
 
 say() { echo "kelp-killall: $*" >&2; }
-
-[ "$(id -u)" = 0 ] || { say "must run as root: use sudo"; exit 1; }
-case $data in
-/*[!/]*) data=${data%/} ;;
-*) say "KELP_DATA_DIR is $data: want an absolute path other than /"; exit 1 ;;
-esac
+die() { say "$*" && exit 1; }
 
 # argument PID N prints the N-th argument of a process, starting at 1.
 argument() {
@@ -81,6 +77,11 @@ stop_kelp() {
 	for name in kelp kelp-agent; do
 		if [ -e "/etc/init.d/$name" ]; then rc-service --quiet "$name" stop 2>/dev/null || true; fi
 	done
+	stop_processes
+}
+
+# stop_processes stops the kelp processes that no service has started.
+stop_processes() {
 	pids=$(supervisors)
 	[ -n "$pids" ] || return 0
 	# shellcheck disable=SC2086 # a list of numbers
@@ -88,7 +89,7 @@ stop_kelp() {
 	wait_until_gone supervisors 20 && return 0
 	# shellcheck disable=SC2046
 	kill -KILL $(supervisors) 2>/dev/null || true
-	wait_until_gone supervisors 5 || say "a kelp process did not stop"
+	wait_until_gone supervisors 5 || die "a kelp process did not stop"
 }
 
 stop_pods() {
@@ -98,7 +99,7 @@ stop_pods() {
 	# Kill the shims, too: the cleanup that they would do follows below.
 	# shellcheck disable=SC2086
 	kill -KILL $pids 2>/dev/null || true
-	wait_until_gone shims 10 || say "a container shim did not stop"
+	wait_until_gone shims 10 || die "a container shim did not stop"
 }
 
 # runtime_state removes the state of kelp's containers and unused sockets from the directories that
@@ -188,13 +189,13 @@ iptables_rules() {
 	for program in iptables ip6tables; do
 		command -v "$program-save" >/dev/null || continue
 		saved=$("$program-save" 2>/dev/null) || continue
-		ours='KUBE-|FLANNEL-|CNI-' comments='flanneld|kubernetes|cni'
+		ours='KUBE-|FLANNEL-|CNI-'
 		if echo "$saved" | grep -E '^:CNI-FORWARD|name: .*-j CNI-' | grep -qvF 'name: \"kelp\"'; then
 			pods=$(echo "$saved" | grep -F 'name: \"kelp\"' | sed -n 's/.* -j \(CNI-DN-[0-9a-f]*\).*/|\1/p' | tr -d '\n')
-			ours="KUBE-|FLANNEL-$pods" comments='flanneld|kubernetes'
+			ours="KUBE-|FLANNEL-$pods"
 		fi
 		echo "$saved" | grep -qE "^:($ours)" || continue
-		echo "$saved" | grep -vE "^:($ours)|^-A ($ours)|-j ($ours)|-g ($ours)|--comment \"?($comments)" | "$program-restore" ||
+		echo "$saved" | grep -vE "^:($ours)|^-A ($ours)|-j ($ours)|-g ($ours)|--comment \"?flanneld" | "$program-restore" ||
 			say "cannot delete kelp's rules with $program"
 	done
 }
@@ -219,16 +220,32 @@ cgroups() {
 	find /sys/fs/cgroup -depth -type d \( -path '*/kubepods/*' -o -name kubepods -o -path '*/kubepods.slice/*' -o -name kubepods.slice \) -exec rmdir {} + 2>/dev/null || true
 }
 
-stop_kelp
-floating_addresses
-limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
-stop_pods
-unmount
-runtime_state
-interfaces
-routes
-nft_rules
-iptables_rules
-empty_tables
-cgroups
-[ ! -d "$run" ] || find "$run" -xdev -delete
+remove_run_dir() {
+	[ -d "$run" ] || return 0
+	# find would not stop at a bind mount of the same file system.
+	if mounts | grep -q "^$(readlink -f "$run")/"; then die "kept $run, because a file system is still mounted in it"; fi
+	find "$run" -xdev -delete
+}
+
+main() {
+	[ "$(id -u)" = 0 ] || { say "must run as root: use sudo"; exit 1; }
+	case $data in
+	/*[!/]*) data=${data%/} ;;
+	*) say "KELP_DATA_DIR is $data: want an absolute path other than /"; exit 1 ;;
+	esac
+	stop_kelp
+	floating_addresses
+	limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
+	stop_pods
+	unmount
+	runtime_state
+	interfaces
+	routes
+	nft_rules
+	iptables_rules
+	empty_tables
+	cgroups
+	remove_run_dir
+}
+
+main "$@"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Uninstalls kelp: deletes its pods and their volumes, the datastore, the snapshots in the data
-# directory, the settings, the service and the binary. Keeps other snapshots, and files of other
+# Uninstalls kelp: deletes its pods, their volumes and the trash, the datastore, the snapshots in the
+# data directory, the settings, the service and the binary. Keeps other snapshots, and files of other
 # software. On a terminal, it asks first.
 #
 #	--yes, -y                  do not ask
@@ -9,20 +9,9 @@ set -eu
 
 say() { printf 'kelp-uninstall: %s\n' "$*" >&2; }
 
-ask=yes
-for argument; do
-	case $argument in
-	-y | --yes) ask=no ;;
-	*) say "unknown argument $argument: the only option is --yes; nothing was changed" && exit 2 ;;
-	esac
-done
-[ "$(id -u)" = 0 ] || { say "must run as root: use sudo"; exit 1; }
 bin=/usr/local/bin
 kelp=$bin/kelp
-if [ -e /usr/bin/kelp ]; then
-	say "kelp is installed as a package: remove it with apt-get purge kelp or dnf remove kelp"
-	exit 1
-fi
+ask=yes
 nl='
 '
 
@@ -43,6 +32,15 @@ find_kept() {
 	# The kernel writes a space as \040, and printf reads \0040.
 	kept=$nl$(printf '%b' "$(cut -d' ' -f2 /proc/self/mounts | sed 's/\\/\\0/g')")$nl
 	case $snapshots in /*) kept=$kept$(readlink -f "$snapshots" || true)$nl ;; esac
+	# Without the settings, each directory with snapshots can be the one that they name.
+	[ -n "${node:-}" ] || kept=$kept$(other_snapshot_dirs)$nl
+}
+
+# other_snapshot_dirs prints the directories of the server that have snapshots, except for the default one.
+other_snapshot_dirs() {
+	server=$(readlink -f "$data/server") || return 0
+	find "$server" -type f \( -name '*.snapshot' -o -name '*.snapshot.zst' \) 2>/dev/null | sed 's#/[^/]*$##' |
+		grep -vxF -e "$server" -e "$server/snapshots" || true
 }
 
 # is_kept PATH returns true if a path is a link, or is in kept.
@@ -52,11 +50,25 @@ is_kept() {
 	return 1
 }
 
+# announce WHAT PATH... names the paths that exist and are not kept.
+announce() {
+	what=$1
+	shift
+	for path; do
+		[ ! -e "$path" ] || is_kept "$path" || say "will delete $what $path"
+	done
+}
+
 # confirm names the data that cannot be created again, and asks on a terminal.
 confirm() {
-	for volume in "$data"/storage/pvc-*_*_*; do
-		[ ! -d "$volume" ] || is_kept "$volume" || say "will delete the volume $volume"
-	done
+	announce "the volume" "$data"/storage/pvc-*_*_*
+	announce "the data of an unfinished move or restore in" "$data"/storage/.staging-*
+	is_kept "$data/storage/.trash" || announce "the volume in the trash" "$data"/storage/.trash/*
+	announce "the manifests in" "$data/server/manifests"
+	announce "the imported images in" "$data/server/images"
+	is_kept "$data/images" || announce "the image archive" "$data"/images/*.tar "$data"/images/*.tar.* "$data"/images/*.tgz
+	is_kept "$data/charts" || announce "the chart" "$data"/charts/*.tgz
+	announce "the settings in" /etc/kelp
 	for file in "$data"/server/*/*.snapshot "$data"/server/*/*.snapshot.zst; do
 		[ ! -f "$file" ] || is_kept "${file%/*}" || say "will delete the snapshot $file"
 	done
@@ -154,7 +166,8 @@ finish() {
 wipe_data() {
 	wipe "$data/server/db/etcd" "$data/server/db/sqlite" "$data/server/db" "$data/server/tls" "$data/server"
 	wipe "$data"/agent/containerd/io.containerd.* "$data/agent/containerd" "$data/agent" "$data/upgrade"
-	remove "$data"/storage/pvc-*_*_* "$data"/storage/pvc-*.volume "$data/version.json" "$data/format.json" "$data/identity.json"
+	remove "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash"
+	remove "$data"/storage/pvc-*.volume "$data"/storage/pvc-*.hold "$data/version.json" "$data/format.json" "$data/identity.json"
 	for link in "$data"/bin/*; do
 		case $(readlink "$link" || true) in */.versions/*) rm -f "$link" ;; esac
 	done
@@ -167,7 +180,12 @@ wipe_data() {
 
 # wipe_node deletes the files of the kubelet and the CNI plugins outside the data directory.
 wipe_node() {
-	wipe /var/lib/kubelet/pods /var/lib/kubelet /var/log/pods
+	# kelp has stopped, so a listener on the kubelet's port 10250 is another one, such as that of k3s.
+	if grep -qs ':280A [0:]* 0A ' /proc/net/tcp /proc/net/tcp6; then
+		say "kept /var/lib/kubelet and /var/log/pods, because another kubelet is running"
+	else
+		wipe /var/lib/kubelet/pods /var/lib/kubelet /var/log/pods
+	fi
 	# Other runtimes use the CNI plugins, too.
 	remove /var/lib/cni/results/kelp-* /var/lib/cni/networks/kelp
 	grep -lF /run/kelp/ /var/lib/cni/results/* 2>/dev/null | while IFS= read -r file; do rm -f "$file"; done
@@ -182,6 +200,16 @@ wipe_node() {
 	[ ! -d /usr/libexec/kubernetes ] || find /usr/libexec/kubernetes -xdev -depth -type d -empty -delete 2>/dev/null || true
 }
 
+# remove_kubeconfig PATH deletes the kubeconfig of the administrator, unless other clusters were added.
+remove_kubeconfig() {
+	case $1 in /*) [ -f "$1" ] || return 0 ;; *) return 0 ;; esac
+	if [ "$(grep -c '^ *server:' "$1")" = 1 ]; then
+		rm -f "$1"
+	else
+		say "kept $1, because it is not only for this cluster"
+	fi
+}
+
 remove_program() {
 	for name in kubectl ctr crictl; do
 		if [ "$(readlink $bin/$name || true)" = kelp ]; then rm -f $bin/$name; fi
@@ -190,6 +218,17 @@ remove_program() {
 }
 
 main() {
+	for argument; do
+		case $argument in
+		-y | --yes) ask=no ;;
+		*) say "unknown argument $argument: the only option is --yes; nothing was changed" && exit 2 ;;
+		esac
+	done
+	[ "$(id -u)" = 0 ] || { say "must run as root: use sudo"; exit 1; }
+	if [ -e /usr/bin/kelp ]; then
+		say "kelp is installed as a package: remove it with apt-get purge kelp or dnf remove kelp"
+		exit 1
+	fi
 	data=$(data_dir)
 	node=$(setting node.name)
 	kubeconfig=$(setting kubeconfig.path)
@@ -199,17 +238,20 @@ main() {
 	leave
 	agent=no
 	[ ! -e /etc/systemd/system/kelp-agent.service ] && [ ! -e /etc/init.d/kelp-agent ] || agent=yes
-	PATH=$bin:$PATH KELP_DATA_DIR=$data $bin/kelp-killall.sh
+	PATH=$bin:$PATH KELP_DATA_DIR=$data $bin/kelp-killall.sh || {
+		say "failed to stop kelp and its pods: no data was deleted"
+		exit 1
+	}
 	find_kept
 	remove_services
 	wipe_data
 	wipe_node
 	wipe /etc/kelp
-	case $kubeconfig in /*) rm -f "$kubeconfig" ;; esac
+	remove_kubeconfig "$kubeconfig"
 	remove_program
 	case $snapshots in /*) [ ! -d "$snapshots" ] || say "kept snapshots in $snapshots" ;; esac
 	if [ $agent = yes ]; then say "to delete its Node, run on a server: kelp kubectl delete node $node"; fi
 	say "kelp is removed"
 }
 
-main
+main "$@"

@@ -3,25 +3,95 @@
 # them, too, if they are in the default directories.
 set -e
 
-if [ -d /run/systemd/system ]; then
-	systemctl daemon-reload || true
-	# If stopping timed out, the removed units are still listed as failed.
-	systemctl reset-failed kelp.service kelp-agent.service 2>/dev/null || true
-fi
-[ "${1:-}" = purge ] || exit 0
+data=/var/lib/kelp
+run=/run/kelp
+services="/etc/systemd/system/kelp.service /etc/systemd/system/kelp-agent.service /etc/init.d/kelp /etc/init.d/kelp-agent"
 
-if command -v deb-systemd-helper >/dev/null; then
-	deb-systemd-helper purge kelp.service >/dev/null || true
-	deb-systemd-helper unmask kelp.service >/dev/null || true
-fi
-for dir in /etc/kelp /var/lib/kelp /var/lib/kubelet /var/log/pods /var/log/containers /var/lib/cni; do
-	[ -d $dir ] || continue
+say() { echo "kelp: $*" >&2; }
+
+# in_use returns true unless kelp-killall.sh has stopped kelp and its pods, and no other installation
+# exists. A purge can come long after the removal.
+in_use() {
+	[ ! -d "$run" ] || return 0
+	for service in $services; do
+		[ ! -f "$service" ] || return 0
+	done
+	return 1
+}
+
+# can_purge DIRECTORY returns true for a directory that is no link, and has no file system mounted in it.
+can_purge() {
+	[ -d "$1" ] && [ ! -L "$1" ] || return 1
 	# find would not stop at a bind mount of the same file system.
-	if awk -v dir="$dir/" 'index($2, dir) == 1 { found = 1 } END { exit !found }' /proc/self/mounts; then
-		echo "kelp: kept $dir, because a file system is mounted in it" >&2
-		continue
+	awk -v dir="$(readlink -f "$1")/" 'index($2, dir) == 1 { exit 1 }' /proc/self/mounts && return 0
+	say "kept $1, because a file system is mounted in it"
+	return 1
+}
+
+# delete PATH... deletes files and directories. It follows no links.
+delete() {
+	for path; do
+		[ -e "$path" ] || [ -L "$path" ] || continue
+		find "$path" -xdev -delete 2>/dev/null || true # a mount point stays
+	done
+}
+
+# purge_data deletes kelp's files in the data directory. It keeps snapshots outside their default directory.
+purge_data() {
+	can_purge "$data" || return 0
+	if [ -n "$(find "$data" -maxdepth 1 -type l)" ]; then
+		say "kept $data, because it has a link to another place"
+		return
 	fi
-	find $dir -xdev -mindepth 1 -delete || true
-	rmdir $dir 2>/dev/null || true
-done
-[ ! -d /usr/libexec/kubernetes ] || find /usr/libexec/kubernetes -xdev -depth -type d -empty -delete
+	for path in "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/server/db" "$data/server/snapshots"; do
+		[ -e "$path" ] || continue
+		say "deleting $path"
+		delete "$path"
+	done
+	find "$data/server" -xdev ! -name '*.snapshot' ! -name '*.snapshot.zst' -delete 2>/dev/null || true
+	delete "$data"/storage/pvc-*.volume "$data"/storage/pvc-*.hold "$data/agent" "$data/upgrade" "$data/bin/.versions" "$data/bin/cni"
+	delete "$data/version.json" "$data/format.json" "$data/identity.json"
+	find "$data/bin" -maxdepth 1 -lname '*.versions/*' -delete 2>/dev/null || true
+	delete "$data"/images/*.tar "$data"/images/*.tar.* "$data"/images/*.tgz
+	delete "$data"/charts/*.tgz
+	rmdir "$data/storage" "$data/bin" "$data/images" "$data/charts" "$data" 2>/dev/null || true
+	[ ! -d "$data" ] || [ -z "$(ls -A "$data")" ] || say "kept $data, because it contains other files"
+}
+
+# purge_node deletes the files of the kubelet and the CNI plugins.
+purge_node() {
+	# kelp has stopped, so a listener on the kubelet's port 10250 is another one, such as that of k3s.
+	if grep -qs ':280A [0:]* 0A ' /proc/net/tcp /proc/net/tcp6; then
+		say "kept /var/lib/kubelet and the logs of pods, because another kubelet is running"
+		return
+	fi
+	for dir in /var/lib/kubelet /var/log/pods /var/log/containers; do
+		if can_purge $dir; then delete $dir; fi
+	done
+	# Other runtimes use the CNI plugins, too.
+	delete /var/lib/cni/results/kelp-* /var/lib/cni/networks/kelp
+	grep -lF /run/kelp/ /var/lib/cni/results/* 2>/dev/null | while IFS= read -r file; do rm -f "$file"; done
+	find /var/lib/cni /usr/libexec/kubernetes -xdev -depth -type d -empty -delete 2>/dev/null || true
+}
+
+main() {
+	if [ -d /run/systemd/system ]; then
+		systemctl daemon-reload || true
+		# If stopping timed out, the removed units are still listed as failed.
+		systemctl reset-failed kelp.service kelp-agent.service 2>/dev/null || true
+	fi
+	[ "${1:-}" = purge ] || return 0
+	if command -v deb-systemd-helper >/dev/null; then
+		deb-systemd-helper purge kelp.service >/dev/null || true
+		deb-systemd-helper unmask kelp.service >/dev/null || true
+	fi
+	if in_use; then
+		say "kept the settings and $data, because kelp or its pods still run, or another installation has a service"
+		return
+	fi
+	purge_data
+	purge_node
+	if can_purge /etc/kelp; then delete /etc/kelp; fi
+}
+
+main "$@"
