@@ -23,6 +23,8 @@ deps: ## install what a build and a run need: missing Debian packages, and Go
 
 deps-test: ## install what the tests need, too; databases and other services are not started
 	@scripts/deps build run test lint
+	@scripts/restic 0.14 >/dev/null
+	@scripts/restic 0.18 >/dev/null
 
 build: deps ## build bin/kelp with its embedded programs and images
 	@scripts/payload
