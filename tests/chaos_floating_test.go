@@ -43,8 +43,7 @@ func (c *chaos) checkFloating(t *testing.T) {
 		_, err := c.agent.Run(ctx, "curl", "-sSfk", "--max-time", "5", "https://"+chaosAPI+":6443/ping")
 		return err
 	})
-	running := slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return s == c.down })
-	scenario.AwaitResponder(t, c.agent, chaosAPI, running...)
+	scenario.AwaitResponder(t, c.agent, chaosAPI, c.running()...)
 	hosts.Eventually(t, 2*scenario.Soon, "one machine has the address of the Service", func(context.Context) error {
 		var holders []string
 		for _, s := range slices.Concat(c.servers, c.spare, []*scenario.Server{c.agent}) {

@@ -27,11 +27,30 @@ type chaosSnapshot struct {
 	writes []string
 }
 
-// steps lists all steps. It depends only on earlier ones, so that a seed repeats its sequence.
+func except(all []*scenario.Server, one *scenario.Server) []*scenario.Server {
+	return slices.DeleteFunc(slices.Clone(all), func(s *scenario.Server) bool { return s == one })
+}
+
+func (c *chaos) running() []*scenario.Server { return except(c.servers, c.down) }
+
+func (c *chaos) machines() []*scenario.Server { return append(c.running(), c.agent) }
+
+// volumeSteps lists the steps that each sequence has. They are always possible.
+func (c *chaos) volumeSteps() []chaosStep {
+	return []chaosStep{
+		{"move the volume", true, c.running(), c.move},
+		{"restore the volume", true, c.running(), c.restoreVolume},
+		{"undelete the volume", true, c.running(), c.undelete},
+		{"drill", true, c.running(), c.drill},
+	}
+}
+
+// steps lists the other steps. It depends only on earlier ones, so that a seed repeats its sequence.
 func (c *chaos) steps() []chaosStep {
-	running := slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return s == c.down })
-	machines := append(slices.Clone(running), c.agent)
-	backedUp := slices.DeleteFunc(slices.Clone(c.servers), func(s *scenario.Server) bool { return !c.backups[s] })
+	running, machines := c.running(), c.machines()
+	// A volume is lost with its server, and goes back in time with an old copy of it.
+	withoutVolume := except(c.servers, c.volume.node)
+	backedUp := slices.DeleteFunc(slices.Clone(withoutVolume), func(s *scenario.Server) bool { return !c.backups[s] })
 	var withSnapshot []*scenario.Server
 	if c.snapshot != nil && slices.Contains(c.servers, c.snapshot.server) {
 		withSnapshot = []*scenario.Server{c.snapshot.server}
@@ -43,14 +62,14 @@ func (c *chaos) steps() []chaosStep {
 		{"kill", true, machines, killKelp},
 		{"reboot", true, machines, rebootHost},
 		{"join", len(c.spare) > 0, c.spare, c.join},
-		{"leave", redundant, c.servers, c.leave},
+		{"leave", redundant, withoutVolume, c.leave},
 		{"rotate the token", true, running, operation("token", "rotate", "--role=server")},
 		{"rotate the CAs", true, running, operation("certificate", "rotate-ca")},
 		{"rotate the key of Secrets", true, running, operation("secrets-encrypt", "rotate")},
 		{"snapshot", true, running, c.save},
 		{"restore", len(withSnapshot) > 0, withSnapshot, c.restore},
 		{"reset", true, c.servers, c.reset},
-		{"back up the machine", true, running, c.backUp},
+		{"back up the machine", true, except(withoutVolume, c.down), c.backUp},
 		{"start an old copy", redundant && len(backedUp) > 0, backedUp, c.startOldCopy},
 	}
 }

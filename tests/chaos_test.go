@@ -25,6 +25,9 @@ type chaos struct {
 	spare   []*scenario.Server // hosts that can join
 	agent   *scenario.Server
 	writer  *chaosWriter
+	volume  chaosVolume
+	drills  int      // how many have started
+	done    []string // the steps so far
 
 	down      *scenario.Server // the server that is stopped or disconnected, if any
 	bringBack func(*testing.T)
@@ -33,23 +36,44 @@ type chaos struct {
 }
 
 // A random sequence of faults and operations loses no acknowledged write, and needs no operator
-// afterwards. KELP_CHAOS_SEED selects the sequence, and KELP_CHAOS_STEPS its length.
+// afterwards. KELP_CHAOS_SEED selects the sequence, and KELP_CHAOS_STEPS the number of its random steps.
 func TestChaos(t *testing.T) {
-	seed, count := numberFrom(t, "KELP_CHAOS_SEED", 1), numberFrom(t, "KELP_CHAOS_STEPS", 5)
-	scenario.NeedHosts(t, 5)
+	seed, count := numberFrom(t, "KELP_CHAOS_SEED", 1), numberFrom(t, "KELP_CHAOS_STEPS", 2)
+	scenario.NeedHosts(t, 6)
 	c := newChaos(t, seed)
-	var done []string
-	t.Cleanup(func() { t.Logf("seed %d, steps:\n%s", seed, strings.Join(done, "\n")) })
-	for range count {
-		possible := slices.DeleteFunc(c.steps(), func(s chaosStep) bool { return !s.possible })
-		step := pick(c, possible)
+	t.Cleanup(func() { t.Logf("seed %d, steps:\n%s", seed, strings.Join(c.done, "\n")) })
+	for _, choose := range c.plan(count) {
+		step := choose()
 		target := pick(c, step.targets)
-		done = append(done, fmt.Sprintf("%s %s: %s", time.Now().Format(time.TimeOnly), target.Name, step.name))
+		c.log("%s: %s", target.Name, step.name)
 		step.run(t, target)
 	}
+	c.log("check the cluster")
 	c.heal(t)
 	c.checkOneCluster(t)
+	c.checkRecords(t, c.servers[0])
 	c.checkFloating(t)
+}
+
+// plan returns a function for each step of the sequence, which chooses it when its turn has come. Among
+// the random steps, each step for the volume occurs once, and once more for every ten of them.
+func (c *chaos) plan(count uint64) (plan []func() chaosStep) {
+	for range count {
+		plan = append(plan, func() chaosStep {
+			return pick(c, slices.DeleteFunc(c.steps(), func(s chaosStep) bool { return !s.possible }))
+		})
+	}
+	for range 1 + count/10 {
+		for i := range c.volumeSteps() {
+			plan = append(plan, func() chaosStep { return c.volumeSteps()[i] })
+		}
+	}
+	c.random.Shuffle(len(plan), func(i, j int) { plan[i], plan[j] = plan[j], plan[i] })
+	return plan
+}
+
+func (c *chaos) log(format string, args ...any) {
+	c.done = append(c.done, time.Now().Format(time.TimeOnly)+" "+fmt.Sprintf(format, args...))
 }
 
 func numberFrom(t *testing.T, variable string, otherwise uint64) uint64 {
@@ -66,7 +90,7 @@ func numberFrom(t *testing.T, variable string, otherwise uint64) uint64 {
 
 func pick[T any](c *chaos, from []T) T { return from[c.random.IntN(len(from))] }
 
-// newChaos starts three servers, and an agent with a writer and a volume.
+// newChaos starts three servers, and an agent with two volumes. One of them and the API have a writer.
 func newChaos(t *testing.T, seed uint64) *chaos {
 	one := scenario.OwnServer(t, scenario.SpecNamed("chaos-1"), "disable: [helm, metrics-server]\n"+withChaosAddresses)
 	c := &chaos{random: rand.New(rand.NewPCG(seed, 0)), servers: []*scenario.Server{one}, backups: map[*scenario.Server]bool{}}
@@ -83,8 +107,11 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	one.Apply(t, strings.Replace(fmt.Sprintf(scenario.PodWithVolume, "db"), "  containers:", "  nodeSelector: {kubernetes.io/hostname: chaos-agent}\n  containers:", 1))
 	one.Apply(t, chaosService)
 	one.AwaitPod(t, "keep", "app=db", scenario.PodUp)
+	one.Apply(t, recordsWriter)
+	c.volume = chaosVolume{node: c.agent, undone: map[string]bool{}}
 	one.MustKubectl(t, "-n", "keep", "exec", "db", "--", "sh", "-c", "echo precious >/data/file")
 	c.writer = startChaosWriter(t, one.ClientThrough(t, c.agent))
+	c.awaitRecord(t)
 	c.backUp(t, one)
 	c.join(t, c.spare[0])
 	c.join(t, c.spare[0])
