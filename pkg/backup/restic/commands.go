@@ -37,6 +37,9 @@ func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Sna
 	// confine hides other mounts. --one-file-system would also skip the subvolumes of btrfs, and all
 	// files on some overlay file systems.
 	args := []string{"backup", "--json", "--host=kelp"}
+	if r.ReadAll {
+		args = append(args, "--force")
+	}
 	for _, tag := range tags {
 		args = append(args, "--tag="+tag)
 	}
@@ -52,12 +55,24 @@ func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Sna
 	return Snapshot{ID: out.summary.SnapshotID, Bytes: out.summary.Processed}, nil
 }
 
+// RestoreOptions are the options of Restore.
+type RestoreOptions struct {
+	// Sparse makes holes of zeros, if the program RestoresHoles.
+	Sparse bool
+	// Verify reads the files again, and compares their content with the snapshot.
+	Verify bool
+}
+
 // Restore writes the directory of a snapshot into target, which must exist. Unless the program
-// RestoresChanges, target must be empty. With sparse, zeros become holes if it RestoresHoles.
-func (r Repository) Restore(ctx context.Context, id, target string, sparse bool) error {
+// RestoresChanges, target must be empty. Otherwise it may contain directories, and regular files with
+// one link.
+func (r Repository) Restore(ctx context.Context, id, target string, o RestoreOptions) error {
 	args := []string{"restore", "--json", noLock, "--target=" + target}
-	if sparse && r.Program.RestoresHoles() {
+	if o.Sparse && r.Program.RestoresHoles() {
 		args = append(args, "--sparse")
+	}
+	if o.Verify {
+		args = append(args, "--verify")
 	}
 	if r.Program.RestoresChanges() {
 		args = append(args, "--delete")

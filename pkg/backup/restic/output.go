@@ -62,6 +62,7 @@ type message struct {
 // output is what restic has printed.
 type output struct {
 	dir      string // restic's working directory
+	target   string // of a restore; its long path would hide the cause of an error
 	progress func(done, total int64)
 	summary  message
 	ids      []string // the lines that are IDs
@@ -106,6 +107,9 @@ func (o *output) complaint(line []byte) {
 		o.unreadable = cmp.Or(o.unreadable, text)
 	}
 	text = restURL.ReplaceAllString(text, "the server")
+	if o.target != "" {
+		text = strings.ReplaceAll(text, o.target+"/", "")
+	}
 	short := printable.Shorten(text, maxComplaint)
 	if isStackTrace(text) || slices.Contains(o.complaints, short) {
 		return

@@ -19,6 +19,7 @@ var ErrMissing = errors.New("restic is not installed")
 const (
 	oldest        = 14
 	withSparse    = 15
+	withRawLinks  = 16
 	withOverwrite = 17
 )
 
@@ -65,6 +66,10 @@ func (p Program) atLeast(minor int) bool { return p.major > 0 || p.minor >= mino
 
 // RestoresHoles reports whether Restore can write sparse files.
 func (p Program) RestoresHoles() bool { return p.atLeast(withSparse) }
+
+// KeepsRawLinks reports whether Backup and Restore keep targets of links that are not UTF-8. Other
+// versions replace each invalid byte with U+FFFD.
+func (p Program) KeepsRawLinks() bool { return p.atLeast(withRawLinks) }
 
 // RestoresChanges reports whether Restore can update an earlier copy.
 func (p Program) RestoresChanges() bool { return p.atLeast(withOverwrite) }

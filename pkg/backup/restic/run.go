@@ -25,6 +25,8 @@ type Repository struct {
 	CacheDir string // "" for no cache
 	// Urgent runs restic at kelp's own priority, because an application waits for it.
 	Urgent bool
+	// ReadAll makes a backup read all files, also those whose size and times have not changed.
+	ReadAll bool
 	// Progress is called about once a second, if the command reports any. It may be nil.
 	Progress func(done, total int64)
 }
@@ -46,6 +48,9 @@ const exitIncomplete = 3
 
 func (r Repository) run(ctx context.Context, c command) (*output, error) {
 	out := &output{dir: c.dir, progress: r.Progress}
+	if c.args[0] == "restore" {
+		out.target = c.confined
+	}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	complaint := func(line []byte) {

@@ -36,6 +36,17 @@ func lowerPriority() {
 	_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, whoThread, 0, bestEffortLowest)
 }
 
+// View calls read on a thread that sees dir as Backup does: read-only, and without the file systems
+// that are mounted in it.
+func View(dir string, read func() error) error {
+	return onOwnThread(func() error {
+		if err := confine(dir, true); err != nil {
+			return err
+		}
+		return read()
+	})
+}
+
 // confine gives this thread a view of dir in which the kernel follows no links, opens no devices and
 // shows no other mounts. restic follows no links itself, but a pod can replace a directory with one
 // between two of restic's system calls. Linux before 5.10 ignores the flag for links.

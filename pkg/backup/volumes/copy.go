@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/containerd/log"
+
 	"github.com/kelp-project/kelp/pkg/backup/restic"
 )
 
@@ -55,19 +57,13 @@ func (t *task) backUp(ctx context.Context) []copied {
 
 // prepare opens the repository of a source, and measures the volume.
 func (t *task) prepare(ctx context.Context, at target, s *source) (pods []podPlan, err error) {
-	v, err := t.own(at)
-	if err != nil {
-		return nil, err
-	}
-	if problem := v.Problem(); problem != "" { // an empty copy would replace the good ones in time
-		return nil, errors.New(problem)
-	}
-	if s.path, err = filepath.EvalSymlinks(v.Path); err != nil { // only root can have made it a link
+	if s.path, err = t.sourcePath(at); err != nil {
 		return nil, err
 	}
 	if s.repo, pods, err = t.open(ctx, at); err != nil {
 		return nil, err
 	}
+	s.repo.ReadAll = t.Afresh
 	if at.Create {
 		if err := s.repo.Init(ctx); err != nil {
 			return nil, err
@@ -75,8 +71,28 @@ func (t *task) prepare(ctx context.Context, at target, s *source) (pods []podPla
 		s.result.Created = true
 	}
 	u, err := measure(ctx, s.path)
-	s.result.Backup.Used, s.result.Backup.Sparse = u.bytes, u.sparse
+	if err != nil {
+		return nil, err
+	}
+	s.result.Backup.Used, s.result.Backup.Sparse, s.result.RawLink = u.bytes, u.sparse, u.rawLink
+	err = t.checkRawLink(s.repo.Program, u.rawLink)
+	if err != nil && t.Set != string(kindMove) { // a backup with a changed link is better than none
+		log.G(ctx).WithError(err).WithField("path", s.path).Warn("backup of volume changes the target of a link")
+		return pods, nil
+	}
 	return pods, err
+}
+
+// sourcePath returns the directory of a volume that is read.
+func (t *task) sourcePath(at target) (string, error) {
+	v, err := t.own(at)
+	if err != nil {
+		return "", err
+	}
+	if problem := v.Problem(); problem != "" { // an empty copy would replace the good ones in time
+		return "", errors.New(problem)
+	}
+	return filepath.EvalSymlinks(v.Path) // only root can have made it a link
 }
 
 // copyConsistently copies the sources as their pods ask for, and returns the method.

@@ -41,6 +41,12 @@ const (
 	jobPurge     jobKind = "purge"    // deletes the entries with IDs
 )
 
+// Jobs that compare the copy of a move with its source.
+const (
+	jobDigest   jobKind = "digest"   // without a request it only shows that the node can compare
+	jobComplete jobKind = "complete" // allows the swap of a staged directory
+)
+
 // Jobs on the server of a repository.
 const (
 	jobList    jobKind = "list" // returns the IDs of the restic snapshots
@@ -62,6 +68,14 @@ type job struct {
 	Backup Backup `json:"backup,omitzero"`
 	// Preliminary stages the first pass of a move, which the second one only updates.
 	Preliminary bool `json:"preliminary,omitempty"`
+	// Compare leaves the staged directory incomplete, because the leader compares it with its source.
+	Compare bool `json:"compare,omitempty"`
+	// Afresh makes a backup read all files, and a stage write all.
+	Afresh bool `json:"afresh,omitempty"`
+	// RawLink is a link in the volume of a move whose target is not UTF-8.
+	RawLink string `json:"rawLink,omitempty"`
+	// Digest is what a digest job reads.
+	Digest *digestRequest `json:"digest,omitempty"`
 	// Urgent is set while pods are stopped for the job.
 	Urgent bool `json:"urgent,omitempty"`
 	// Since is the start of the first pass, by the clock of the node, if this backup is the second.
@@ -98,6 +112,10 @@ type report struct {
 	Bytes int64 `json:"bytes,omitempty"`
 	Total int64 `json:"total,omitempty"`
 
+	Digest *digest `json:"digest,omitempty"`
+	// ChangedLink is a staged link whose target an old restic may have changed.
+	ChangedLink string `json:"changedLink,omitempty"`
+
 	Started time.Time        `json:"started,omitzero"`
 	Copies  []copied         `json:"copies,omitempty"` // of a backup, one for each target
 	Volume  volumedir.Volume `json:"volume,omitzero"`
@@ -116,5 +134,6 @@ type copied struct {
 	FirstPass string `json:"firstPass,omitempty"` // the ID of a snapshot to delete
 	Created   bool   `json:"created,omitempty"`   // the job has created the repository
 	Missing   bool   `json:"missing,omitempty"`   // the storage no longer has the repository
+	RawLink   string `json:"rawLink,omitempty"`   // a link whose target is not UTF-8
 	Error     string `json:"error,omitempty"`
 }

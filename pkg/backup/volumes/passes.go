@@ -3,12 +3,17 @@ package volumes
 import (
 	"context"
 	"errors"
+
+	"github.com/containerd/log"
 )
 
 // restore builds the new directory from the backup.
 func (m *mover) restore(ctx context.Context) error {
 	m.c.show(ctx, m.op, "restoring snapshot %s on node %s", m.Backup.Set, m.Target)
 	if _, err := m.on(ctx, m.Target, jobInspect); err != nil {
+		return err
+	}
+	if err := m.canCompare(ctx, m.Target); err != nil {
 		return err
 	}
 	select {
@@ -41,26 +46,66 @@ func (m *mover) stage(ctx context.Context, r repository, j job, activity string)
 	}
 	at.Directory = m.Directory
 	j.Kind, j.Operation, j.Targets = jobStage, m.op.ID, []target{at}
-	_, err = m.c.call(ctx, m.Target, j, func(r report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
+	answer, err := m.c.call(ctx, m.Target, j, func(r report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
+	if err == nil && answer.ChangedLink != "" {
+		m.Note = "check the target of link " + reason(answer.ChangedLink) + ": restic before 0.16 replaces bytes that are not UTF-8"
+	}
 	return m.c.revoke(ctx, r, err, nil)
 }
 
-// pass copies the directory from the source to the target, through a repository on this server. The
-// second pass copies only what has changed, unless another leader made the first.
+// round is one copy of a move.
+type round struct {
+	name   string
+	first  bool // the pods still run
+	afresh bool // it reads and writes all files
+}
+
+// pass copies the directory from the source to the target. The second pass copies only what has changed,
+// unless another leader made the first. It allows the swap only if the copy equals its source.
 func (m *mover) pass(ctx context.Context, first bool) error {
-	name := "second pass"
-	if first {
-		name = "first pass"
-	}
-	reading, writing := name+": copying from node "+m.Source, name+": copying to node "+m.Target
-	m.c.show(ctx, m.op, "%s", reading)
 	r := repository{Volume: m.Volume, Claim: m.Claim, Location: m.c.own, Move: m.op.ID}
 	release, err := m.c.locks.acquire(ctx, m.Directory, r.lockKey())
 	if err != nil {
 		return err
 	}
 	defer release()
-	if r, err = m.temporary(ctx, r); err != nil {
+	if first {
+		if err := m.canCompare(ctx, m.Source, m.Target); err != nil {
+			return err
+		}
+		return m.copyOnce(ctx, r, round{name: "first pass", first: true})
+	}
+	copies, err := m.copyAndRead(ctx, r, round{name: "second pass"})
+	if err == nil && !copies.equal() {
+		log.G(ctx).WithField("name", m.Claim).WithField("node", m.Target).Warn("copy of volume differs from its source, copying all files again")
+		copies, err = m.copyAndRead(ctx, r, round{name: "third pass", afresh: true})
+	}
+	if err != nil {
+		return err
+	}
+	if !copies.equal() {
+		return m.describeDifference(ctx, copies)
+	}
+	_, err = m.c.call(ctx, m.Target, m.comparisonJob(jobComplete, nil), nil)
+	return err
+}
+
+// copyAndRead copies the directory, and returns the digests of the source and the copy. The source is
+// read last, so a write during the copy is a difference.
+func (m *mover) copyAndRead(ctx context.Context, r repository, this round) (digests, error) {
+	if err := m.copyOnce(ctx, r, this); err != nil {
+		return digests{}, err
+	}
+	m.c.show(ctx, m.op, "%s: comparing the copy with its source", this.name)
+	return m.readBoth(ctx, nil)
+}
+
+// copyOnce copies the directory through a repository like r on this server.
+func (m *mover) copyOnce(ctx context.Context, r repository, this round) error {
+	reading, writing := this.name+": copying from node "+m.Source, this.name+": copying to node "+m.Target
+	m.c.show(ctx, m.op, "%s", reading)
+	r, err := m.temporary(ctx, r)
+	if err != nil {
 		return err
 	}
 	at, err := m.c.grant(ctx, r, grant{Machine: m.Source, Access: accessAppend})
@@ -68,17 +113,21 @@ func (m *mover) pass(ctx context.Context, first bool) error {
 		return err
 	}
 	at.Directory, at.Path = m.Directory, m.SourcePath
-	j := job{Kind: jobBackup, Set: string(kindMove), Targets: []target{at}, Urgent: !first, Since: m.Since}
+	j := job{Kind: jobBackup, Set: string(kindMove), Targets: []target{at}, Urgent: !this.first, Since: m.Since, Afresh: this.afresh}
 	answer, err := m.c.call(ctx, m.Source, j, func(r report) { m.c.show(ctx, m.op, "%s%s", reading, copiedSoFar(r)) })
 	result, err := copyAt(answer, 0, err)
 	if err := m.c.recordCopy(ctx, r, result, err); err != nil {
 		return err
 	}
 	m.c.show(ctx, m.op, "%s", writing)
-	if err := m.stage(ctx, r, job{Backup: result.Backup, Preliminary: first, Urgent: !first}, writing); err != nil {
+	j = job{
+		Backup: result.Backup, RawLink: reason(result.RawLink),
+		Preliminary: this.first, Compare: !this.first, Urgent: !this.first, Afresh: this.afresh,
+	}
+	if err := m.stage(ctx, r, j, writing); err != nil {
 		return err
 	}
-	if first {
+	if this.first {
 		m.Since = answer.Started
 	}
 	return nil

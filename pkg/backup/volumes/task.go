@@ -56,7 +56,11 @@ func (t *task) do(ctx context.Context, result *report) (err error) {
 		return nil
 	case jobInspect:
 	case jobStage:
-		err = t.stage(ctx, at)
+		err = t.stage(ctx, at, result)
+	case jobDigest:
+		result.Digest, err = t.digest(ctx, at)
+	case jobComplete:
+		err = t.storage().Staging(at.Directory, t.Operation).Complete()
 	case jobHold:
 		err = t.storage().Hold(at.Directory)
 	case jobSwap:

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"time"
+	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
 )
@@ -73,14 +74,21 @@ func walkBelow(ctx context.Context, dir *os.File, device uint64, depth int, visi
 
 func isRegular(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFREG }
 
+func isDirectory(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFDIR }
+
 // usage is the space that a directory takes on its disk.
 type usage struct {
 	bytes  int64
 	sparse bool // a file has holes
+	// rawLink is the quoted name of a link whose target is not UTF-8, or "".
+	rawLink string
 }
 
 func measure(ctx context.Context, path string) (u usage, err error) {
-	err = walk(ctx, path, func(_ int, _ string, st *unix.Stat_t) error {
+	err = walk(ctx, path, func(dir int, name string, st *unix.Stat_t) error {
+		if !utf8.ValidString(linkTarget(dir, name, st)) {
+			u.rawLink = quotePath(name)
+		}
 		size := st.Blocks * 512
 		if isRegular(st) {
 			u.sparse = u.sparse || st.Size-size >= minHole
