@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
 const (
@@ -29,6 +30,7 @@ type Disk struct {
 	ReadOnly bool
 	NoExec   bool   // programs cannot be executed
 	Free     uint64 // bytes
+	Reserve  uint64 // bytes that kelp leaves free, just above those at which the kubelet evicts pods
 	Inodes   uint64 // free inodes
 	Limited  bool   // the file system has a fixed number of inodes
 	Magic    uint32 // type of the file system, see statfs(2)
@@ -61,7 +63,11 @@ func observeDisk(dir string) (Disk, error) {
 	}
 	d.ReadOnly = st.Flags&unix.ST_RDONLY != 0 || errors.Is(unix.Access(d.Path, unix.W_OK), unix.EROFS)
 	d.NoExec = st.Flags&unix.ST_NOEXEC != 0
-	d.Free = st.Bavail * uint64(st.Bsize)
+	space, err := disk.Measure(d.Path)
+	if err != nil {
+		return Disk{}, err
+	}
+	d.Free, d.Reserve = uint64(space.Free), uint64(space.Reserve())
 	d.Inodes, d.Limited = st.Ffree, st.Files > 0
 	d.Magic = uint32(st.Type)
 	return d, nil
@@ -128,7 +134,7 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 		f.node = true
 		found = append(found, f)
 	}
-	if d.Free < lowFree {
+	if d.Free < max(lowFree, d.Reserve) {
 		found = append(found, warning(check, fmt.Sprintf("%s has only %d MB of free space", dir, d.Free>>20), "free some space, or the kubelet will evict pods"))
 	} else {
 		found = append(found, good(check, fmt.Sprintf("%s has %d GB of free space", dir, d.Free>>30)))

@@ -3,16 +3,14 @@ package volumes
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
 // store has the files of one repository, in restic's own layout. A missing file is fs.ErrNotExist.
@@ -33,9 +31,6 @@ type store interface {
 // partialPrefix starts the names of files that are being written.
 const partialPrefix = ".partial-"
 
-// maxReserve is the most space that backups leave free on a disk, in bytes.
-const maxReserve = 1 << 30
-
 // directory is a store on this server's disk.
 type directory struct {
 	path string
@@ -43,19 +38,8 @@ type directory struct {
 	mayFill bool
 }
 
-// checkSpace returns an error unless a disk has room for size bytes and a reserve. The datastore and
-// other volumes may be on the same disk.
-func checkSpace(dir string, size int64) error {
-	var disk unix.Statfs_t
-	if err := unix.Statfs(dir, &disk); err != nil {
-		return fmt.Errorf("get free space of %s: %w", dir, err)
-	}
-	free, need := int64(disk.Bavail)*disk.Bsize, size+min(int64(disk.Blocks)*disk.Bsize/20, maxReserve)
-	if free < need {
-		return fmt.Errorf("%s has %s free and needs %s: %w", dir, Size(free), Size(need), unix.ENOSPC)
-	}
-	return nil
-}
+// checkSpace returns an error unless a disk has room for size bytes and the reserve.
+func checkSpace(dir string, size int64) error { return disk.Check(dir, size) }
 
 func (d directory) put(_ context.Context, name string, content io.Reader, size int64) error {
 	path := filepath.Join(d.path, name)
@@ -63,7 +47,7 @@ func (d directory) put(_ context.Context, name string, content io.Reader, size i
 		return err
 	}
 	if !d.mayFill {
-		if err := checkSpace(d.path, size); err != nil {
+		if err := disk.Check(d.path, size); err != nil {
 			return err
 		}
 	}

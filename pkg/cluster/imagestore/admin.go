@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -19,12 +20,12 @@ const askTimeout = 8 * time.Second
 type Admin struct {
 	cfg    config.Config
 	client client
-	disk   disk
+	disk   directory
 }
 
 // NewAdmin returns an Admin.
 func NewAdmin(cfg config.Config) Admin {
-	return Admin{cfg, client{cfg.Paths(), pki.Kelp}, disk{cfg.Paths().ImageStore, statfs}}
+	return Admin{cfg, client{cfg.Paths(), pki.Kelp}, directory{cfg.Paths().ImageStore, disk.Measure}}
 }
 
 // Status describes an imported image and its copies.

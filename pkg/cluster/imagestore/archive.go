@@ -15,6 +15,8 @@ import (
 	"github.com/containerd/containerd/v2/pkg/archive/compression"
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
 // unpack writes the files of an archive to a content store, and returns the index of its images.
@@ -38,7 +40,7 @@ func unpack(ctx context.Context, store content.Store, file io.Reader) (index oci
 
 // explain returns the error for the user, after this many bytes of the archive.
 func explain(err error, read int64) error {
-	if full, ok := errors.AsType[*diskFullError](err); ok {
+	if full, ok := errors.AsType[*disk.FullError](err); ok {
 		return full
 	}
 	const headerSize = 512

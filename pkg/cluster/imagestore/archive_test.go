@@ -9,15 +9,17 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
-func largeDisk(string) (size, free int64, err error) { return 1e12, 1e12, nil }
+func largeDisk(string) (disk.Space, error) { return disk.Space{Total: 1e12, Free: 1e12}, nil }
 
 func read(t *testing.T, archive []byte, opts ImportOptions) ([]Image, error) {
 	t.Helper()
 	opts.Progress = func(string) {}
 	dir := t.TempDir()
-	return Admin{disk: disk{dir, largeDisk}}.read(t.Context(), dir, bytes.NewReader(archive), opts)
+	return Admin{disk: directory{dir, largeDisk}}.read(t.Context(), dir, bytes.NewReader(archive), opts)
 }
 
 // build returns the archive of an OCI layout with the entries that a function adds.

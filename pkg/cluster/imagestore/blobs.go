@@ -34,7 +34,7 @@ const (
 
 // blobs are the manifests, configurations and layers on this server.
 type blobs struct {
-	disk
+	directory
 	verifying singleflight.Group
 	verified  *cache.Expiring
 	damaged   func() // called after a damaged blob was deleted

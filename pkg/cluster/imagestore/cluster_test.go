@@ -25,6 +25,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/servehttp2"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -78,9 +79,9 @@ func startServers(t *testing.T, count int) []*testServer {
 		must(0, pki.New(cfg).Ensure(t.Context()))
 		documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return connect(), nil }})
 		s.Server = NewServer(cfg, documents, byCommonName{})
-		s.blobs.space = func(string) (size, free int64, err error) {
+		s.blobs.measure = func(string) (disk.Space, error) {
 			if s.full.Load() {
-				return 1e9, 6e7, nil
+				return disk.Space{Total: 1e9, Free: 6e7}, nil
 			}
 			return largeDisk("")
 		}
@@ -120,7 +121,7 @@ func (s *testServer) start(t *testing.T) {
 	t.Cleanup(s.stop)
 }
 
-func (s *testServer) admin() Admin { return Admin{s.cfg, s.client, s.blobs.disk} }
+func (s *testServer) admin() Admin { return Admin{s.cfg, s.client, s.blobs.directory} }
 
 func (s *testServer) tryImport(t *testing.T, archive []byte) (Imported, error) {
 	return s.admin().Import(t.Context(), s.documents, bytes.NewReader(archive), ImportOptions{Progress: func(string) {}})

@@ -7,54 +7,29 @@ import (
 
 	"github.com/containerd/containerd/v2/core/content"
 	"github.com/containerd/containerd/v2/plugins/content/local"
-	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
-
-// reservePercent is how much of the disk images leave free. The kubelet evicts pods below 5%, and the
-// datastore stops on a full disk.
-const reservePercent = 6
-
-// space returns the size of the file system with a directory, and its free part, in bytes.
-type space func(dir string) (size, free int64, err error)
-
-func statfs(dir string) (size, free int64, err error) {
-	var s unix.Statfs_t
-	if err := unix.Statfs(dir, &s); err != nil {
-		return 0, 0, fmt.Errorf("read free space of %s: %w", dir, err)
-	}
-	return int64(s.Blocks) * s.Frsize, int64(s.Bavail) * s.Frsize, nil
-}
-
-// diskFullError reports that a blob does not fit on the disk.
-type diskFullError struct {
-	dir                   string
-	needed, free, reserve int64
-}
-
-func (e *diskFullError) Error() string {
-	return fmt.Sprintf("not enough disk space in %s: %s are free, the image needs at least %s more, and %s (%d%%) must stay free",
-		e.dir, megabytes(e.free), megabytes(e.needed), megabytes(e.reserve), reservePercent)
-}
 
 func megabytes(bytes int64) string { return fmt.Sprintf("%.1f MB", float64(bytes)/1e6) }
 
-// disk is the directory of a server's images.
-type disk struct {
-	dir   string
-	space space
+// directory is the directory of a server's images.
+type directory struct {
+	dir     string
+	measure func(dir string) (disk.Space, error)
 }
 
-// fits returns a diskFullError if more bytes would use the reserve.
-func (d disk) fits(more int64) error {
-	size, free, err := d.space(d.dir)
-	if reserve := size / 100 * reservePercent; err == nil && size > 0 && free-more < reserve {
-		return &diskFullError{dir: d.dir, needed: more, free: free, reserve: reserve}
+// fits returns a *disk.FullError if more bytes would use the reserve.
+func (d directory) fits(more int64) error {
+	space, err := d.measure(d.dir)
+	if err != nil {
+		return err
 	}
-	return err
+	return space.Check(d.dir, more)
 }
 
 // open returns a content store in the directory or below it, which does not fill the disk.
-func (d disk) open(dir string) (content.Store, error) {
+func (d directory) open(dir string) (content.Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create image store: %w", err)
 	}
@@ -67,7 +42,7 @@ func (d disk) open(dir string) (content.Store, error) {
 
 type limitedStore struct {
 	content.Store
-	disk disk
+	disk directory
 }
 
 func (s limitedStore) Writer(ctx context.Context, opts ...content.WriterOpt) (content.Writer, error) {
@@ -81,7 +56,7 @@ func (s limitedStore) Writer(ctx context.Context, opts ...content.WriterOpt) (co
 // limitedWriter checks the space with each write, because others write to the disk, too.
 type limitedWriter struct {
 	content.Writer
-	disk disk
+	disk directory
 }
 
 func (w limitedWriter) Write(p []byte) (int, error) {

@@ -17,6 +17,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
 // ImportOptions are the settings of an import.
@@ -43,6 +44,9 @@ func (a Admin) Import(ctx context.Context, documents *state.Store, archive io.Re
 		if _, err := fullName(opts.Name); err != nil {
 			return result, err
 		}
+	}
+	if err := disk.LoadThresholds(a.cfg.Paths().RunDir); err != nil {
+		return result, err
 	}
 	servers, err := a.ask(ctx)
 	if err == nil {

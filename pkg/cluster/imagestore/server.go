@@ -18,6 +18,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -64,7 +65,7 @@ type Server struct {
 // NewServer returns a Server. It starts nothing and changes no files.
 func NewServer(cfg config.Config, documents *state.Store, clients Authenticator) *Server {
 	s := &Server{cfg: cfg, documents: documents, clients: clients, client: client{cfg.Paths(), pki.Kelp}, changed: wakeup.New(), now: time.Now}
-	s.blobs = &blobs{disk: disk{cfg.Paths().ImageStore, statfs}, verified: cache.NewExpiring(), damaged: s.changed.Send}
+	s.blobs = &blobs{directory: directory{cfg.Paths().ImageStore, disk.Measure}, verified: cache.NewExpiring(), damaged: s.changed.Send}
 	return s
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
 // sources are the other servers, from which this one gets blobs. It is not safe for concurrent use.
@@ -52,7 +54,7 @@ func (s *sources) copy(ctx context.Context, d ocispec.Descriptor, to *blobs, rep
 	}
 	defer response.Body.Close()
 	err = to.write(ctx, d, &counter{Reader: response.Body, report: report})
-	if full, ok := errors.AsType[*diskFullError](err); ok {
+	if full, ok := errors.AsType[*disk.FullError](err); ok {
 		return full
 	}
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/containerd/log"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -129,12 +129,10 @@ func (m *Manager) readUsage(ctx context.Context, client *clientv3.Client) (Usage
 	return u, nil
 }
 
+// diskUsage includes the reserve in the free space, because it is kept for the datastore.
 func diskUsage(dir string) (free, size int64, err error) {
-	var disk unix.Statfs_t
-	if err := unix.Statfs(dir, &disk); err != nil {
-		return 0, 0, fmt.Errorf("get disk usage of %s: %w", dir, err)
-	}
-	return int64(disk.Bavail) * disk.Bsize, int64(disk.Blocks) * disk.Bsize, nil
+	space, err := disk.Measure(dir)
+	return space.Free, space.Total, err
 }
 
 // raiseAlarm makes etcd reject writes before the disk is full. etcd exits when one of its own writes

@@ -69,16 +69,23 @@ func TestCheckLeavesReserveFree(t *testing.T) {
 
 func TestThresholdRaisesReserveOnlyOnItsDisk(t *testing.T) {
 	dir := t.TempDir()
-	t.Cleanup(func() { SetThresholds(nil) })
+	t.Cleanup(func() { thresholds.Store(nil) })
+	set := func(all ...Threshold) {
+		err := SetThresholds(dir, all)
+		thresholds.Store(nil) // a command is another process
+		if err := errors.Join(err, LoadThresholds(dir)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	normal := measure(t, dir)
 	for _, high := range []Threshold{{Dir: dir + "/kubelet", Fraction: 0.5}, {Dir: dir, Bytes: normal.Total / 2}} {
-		SetThresholds([]Threshold{high, {Dir: dir, Fraction: 0.1}})
+		set(high, Threshold{Dir: dir, Fraction: 0.1})
 		if got := measure(t, dir).Reserve(); got <= normal.Total/2 {
 			t.Errorf("with %+v, the reserve is %d of %d bytes", high, got, normal.Total)
 		}
 	}
 	for _, harmless := range []Threshold{{Dir: "/proc", Fraction: 0.5}, {Dir: dir, Fraction: 0.01}} {
-		SetThresholds([]Threshold{harmless})
+		set(harmless)
 		if got := measure(t, dir).Reserve(); got != normal.Reserve() {
 			t.Errorf("with %+v, the reserve is %d instead of %d bytes", harmless, got, normal.Reserve())
 		}

@@ -1,20 +1,41 @@
 package disk
 
-import "sync/atomic"
+import (
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// thresholdsFile is the file in the run directory that passes the thresholds to commands.
+const thresholdsFile = "eviction.json"
 
 // Threshold is the free space below which the kubelet evicts pods. One of its sizes is set.
 type Threshold struct {
-	Dir      string  // a directory on the file system that the kubelet watches
-	Fraction float64 // of the size of the file system
-	Bytes    int64
+	Dir      string  `json:"dir"`                // on the file system that the kubelet watches
+	Fraction float64 `json:"fraction,omitempty"` // of the size of the file system
+	Bytes    int64   `json:"bytes,omitempty"`
 }
 
 // thresholds belong to the process, as the kubelet does.
 var thresholds atomic.Pointer[[]Threshold]
 
-// SetThresholds raises the reserve of this process above the kubelet's actual thresholds, each on its
-// own file system. Thresholds below the default do not lower the reserve.
-func SetThresholds(all []Threshold) { thresholds.Store(&all) }
+// SetThresholds raises the reserve above the kubelet's actual thresholds, each on its own file system.
+// Thresholds below the default do not lower it. After an error, they apply only to this process.
+func SetThresholds(runDir string, all []Threshold) error {
+	thresholds.Store(&all)
+	return atomicfile.WriteJSON(filepath.Join(runDir, thresholdsFile), all)
+}
+
+// LoadThresholds gives a command the reserve of the daemon. It changes nothing if no kubelet has run.
+func LoadThresholds(runDir string) error {
+	var all []Threshold
+	found, err := atomicfile.ReadJSON(filepath.Join(runDir, thresholdsFile), &all)
+	if found && err == nil {
+		thresholds.Store(&all)
+	}
+	return err
+}
 
 // highestThreshold returns the highest threshold on the file system of a device, in bytes.
 func highestThreshold(device uint64, total int64) int64 {

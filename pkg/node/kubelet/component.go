@@ -101,6 +101,9 @@ func (k *Kubelet) Run(ctx context.Context) error {
 	if err := writeConfiguration(p.KubeletConfig, effective); err != nil {
 		return err
 	}
+	if err := raiseReserve(server, p); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to adapt disk reserve to eviction thresholds")
+	}
 	if err := k.writeResolvConf(); err != nil {
 		return err
 	}

@@ -126,9 +126,9 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 		// long before, at 85% disk usage.
 		EvictionHard: map[string]string{
 			"memory.available":   "100Mi",
-			"nodefs.available":   "5%",
+			"nodefs.available":   diskEviction,
 			"nodefs.inodesFree":  "5%",
-			"imagefs.available":  "5%",
+			"imagefs.available":  diskEviction,
 			"imagefs.inodesFree": "5%",
 		},
 	}
