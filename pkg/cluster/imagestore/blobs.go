@@ -11,11 +11,9 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/containerd/containerd/v2/core/content"
-	"github.com/containerd/log"
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/singleflight"
@@ -28,6 +26,8 @@ const (
 	// verifiedFor is how long an unchanged blob is served without another check. Nodes pull a new image
 	// at about the same time.
 	verifiedFor = time.Minute
+	// unreadableFor is how long a blob counts as missing after an error of the disk, unless a read succeeds.
+	unreadableFor = 24 * time.Hour
 	// ingestDir is the directory of a content store with the blobs that are being written.
 	ingestDir = "ingest"
 )
@@ -35,9 +35,10 @@ const (
 // blobs are the manifests, configurations and layers on this server.
 type blobs struct {
 	directory
-	verifying singleflight.Group
-	verified  *cache.Expiring
-	damaged   func() // called after a damaged blob was deleted
+	verifying  singleflight.Group
+	verified   *cache.Expiring
+	unreadable *cache.Expiring // versions of files that the disk has failed to read
+	damaged    func()          // called after a blob was found damaged or unreadable
 
 	mu    sync.Mutex
 	store content.Store // nil until the first write
@@ -48,10 +49,14 @@ func blobFile(store string, d digest.Digest) string {
 	return filepath.Join(store, ocispec.ImageBlobsDir, d.Algorithm().String(), d.Encoded())
 }
 
-// has reports whether a blob exists with its size. It does not read it.
+// has reports whether a blob exists with its size, and was not found unreadable. It does not read it.
 func (b *blobs) has(d ocispec.Descriptor) bool {
 	info, err := os.Stat(blobFile(b.dir, d.Digest))
-	return err == nil && info.Size() == d.Size
+	if err != nil || info.Size() != d.Size {
+		return false
+	}
+	_, unreadable := b.unreadable.Get(versionOf(d.Digest, info))
+	return !unreadable
 }
 
 // read opens a blob after it has verified all of it, so that no client receives a damaged part. It
@@ -63,7 +68,7 @@ func (b *blobs) read(ctx context.Context, d digest.Digest) (*os.File, error) {
 	}
 	info, err := file.Stat()
 	if err == nil {
-		version := fmt.Sprint(d, info.Size(), info.ModTime().UnixNano())
+		version := versionOf(d, info)
 		_, err, _ = b.verifying.Do(version, func() (any, error) {
 			if _, ok := b.verified.Get(version); ok {
 				return nil, nil
@@ -79,21 +84,6 @@ func (b *blobs) read(ctx context.Context, d digest.Digest) (*os.File, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 	return file, nil
-}
-
-func (b *blobs) verify(ctx context.Context, file *os.File, info fs.FileInfo, want digest.Digest) error {
-	got, err := want.Algorithm().FromReader(io.NewSectionReader(file, 0, info.Size()))
-	if got == want || err != nil && !errors.Is(err, syscall.EIO) {
-		return err
-	}
-	log.G(ctx).WithField("path", file.Name()).Error("deleting damaged blob of an imported image")
-	if now, err := os.Stat(file.Name()); err == nil && os.SameFile(info, now) { // an import may have replaced it
-		if err := atomicfile.Remove(file.Name()); err != nil {
-			return err
-		}
-	}
-	b.damaged()
-	return fmt.Errorf("blob %s was damaged: %w", want, fs.ErrNotExist)
 }
 
 // write stores a blob if its content has the digest. It replaces one of another size.

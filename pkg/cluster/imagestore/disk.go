@@ -6,10 +6,15 @@ import (
 	"os"
 
 	"github.com/containerd/containerd/v2/core/content"
+	"github.com/containerd/containerd/v2/core/images"
 	"github.com/containerd/containerd/v2/plugins/content/local"
 
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
+
+// maxFreeManifest is the size up to which a manifest may use the disk's reserve, in bytes. A server needs
+// all manifests before it can delete unused layers.
+const maxFreeManifest = 4 << 20
 
 func megabytes(bytes int64) string { return fmt.Sprintf("%.1f MB", float64(bytes)/1e6) }
 
@@ -46,7 +51,12 @@ type limitedStore struct {
 }
 
 func (s limitedStore) Writer(ctx context.Context, opts ...content.WriterOpt) (content.Writer, error) {
-	if err := s.disk.fits(writerOptions(opts).Desc.Size); err != nil {
+	blob := writerOptions(opts).Desc
+	isManifest := images.IsManifestType(blob.MediaType) || images.IsIndexType(blob.MediaType)
+	if isManifest && 0 < blob.Size && blob.Size <= maxFreeManifest {
+		return s.Store.Writer(ctx, opts...)
+	}
+	if err := s.disk.fits(blob.Size); err != nil {
 		return nil, err
 	}
 	w, err := s.Store.Writer(ctx, opts...)

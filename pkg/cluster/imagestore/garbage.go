@@ -59,7 +59,7 @@ func (s *Server) collectGarbage(ctx context.Context) (time.Duration, error) {
 	if err != nil || !atomicfile.Exists(s.blobs.dir) {
 		return 0, err
 	}
-	unused, err := s.blobs.unused(ctx, c)
+	unused, certain, err := s.blobs.unused(ctx, c)
 	if err != nil {
 		return 0, fmt.Errorf("find unused blobs: %w", err)
 	}
@@ -69,6 +69,9 @@ func (s *Server) collectGarbage(ctx context.Context) (time.Duration, error) {
 		last = record{Changes: c.Changes + 1} // it may have shown a restore
 	}
 	next, garbage := last.next(c.Changes, unused, s.now())
+	if !certain {
+		garbage = nil // the user may be copying the blobs back, and the layers can come first
+	}
 	if next.Until.After(last.Until) {
 		log.G(ctx).WithField("count", len(next.Kept)).WithField("duration", keepAfterRestore).Info("keeping blobs of images that the restored cluster does not have")
 	}
@@ -83,27 +86,30 @@ func (s *Server) collectGarbage(ctx context.Context) (time.Duration, error) {
 	return max(0, next.Until.Sub(s.now())), err
 }
 
-// unused returns the blobs that no image of a catalog uses.
-func (b *blobs) unused(ctx context.Context, c Catalog) ([]digest.Digest, error) {
+// unused returns the blobs that no image of a catalog is known to use. The result is not certain while a
+// manifest is missing, because any of them may be among its layers.
+func (b *blobs) unused(ctx context.Context, c Catalog) (unused []digest.Digest, certain bool, err error) {
+	certain = true
 	used := map[digest.Digest]bool{}
 	for _, image := range c.Images {
 		err := b.walk(ctx, image, func(d ocispec.Descriptor) error {
 			used[d.Digest] = true
 			return nil
 		})
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // layers are of no use without their manifest
-			return nil, err
+		if errors.Is(err, fs.ErrNotExist) {
+			certain = false
+		} else if err != nil {
+			return nil, false, err
 		}
 	}
 	files, err := os.ReadDir(filepath.Join(b.dir, ocispec.ImageBlobsDir, digest.SHA256.String()))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return nil, false, err
 	}
-	var unused []digest.Digest
 	for _, f := range files {
 		if d := digest.NewDigestFromEncoded(digest.SHA256, f.Name()); d.Validate() == nil && !used[d] {
 			unused = append(unused, d)
 		}
 	}
-	return unused, nil
+	return unused, certain, nil
 }

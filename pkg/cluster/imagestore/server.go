@@ -65,7 +65,7 @@ type Server struct {
 // NewServer returns a Server. It starts nothing and changes no files.
 func NewServer(cfg config.Config, documents *state.Store, clients Authenticator) *Server {
 	s := &Server{cfg: cfg, documents: documents, clients: clients, client: client{cfg.Paths(), pki.Kelp}, changed: wakeup.New(), now: time.Now}
-	s.blobs = &blobs{directory: directory{cfg.Paths().ImageStore, disk.Measure}, verified: cache.NewExpiring(), damaged: s.changed.Send}
+	s.blobs = &blobs{directory: directory{cfg.Paths().ImageStore, disk.Measure}, verified: cache.NewExpiring(), unreadable: cache.NewExpiring(), damaged: s.changed.Send}
 	return s
 }
 

@@ -91,6 +91,7 @@ func (s *Server) copyMissing(ctx context.Context) (first error) {
 		return err
 	}
 	for _, image := range c.Images {
+		s.copyManifests(ctx, from, image)
 		copied := false
 		err := s.blobs.walk(ctx, image, func(d ocispec.Descriptor) error {
 			if s.blobs.has(d) {
@@ -106,6 +107,16 @@ func (s *Server) copyMissing(ctx context.Context) (first error) {
 		}
 	}
 	return first
+}
+
+// copyManifests copies the manifests of an image before a layer can fail, because no blob is deleted while
+// one is missing. The copy of the whole image repeats and reports what fails here.
+func (s *Server) copyManifests(ctx context.Context, from *sources, image Image) {
+	for _, m := range image.Manifests {
+		if !s.blobs.has(m.descriptor()) {
+			_ = from.copy(ctx, m.descriptor(), s.blobs, nil)
+		}
+	}
 }
 
 // missing is the response to missingPath.
