@@ -37,28 +37,46 @@ func saveVolumes(ctx context.Context, cfg config.Config, r Request) (_ *snapshot
 	if r.local {
 		return nil, []string{"all volumes: " + errNoQuorum.Error()}
 	}
+	limited := ctx
 	if r.volumesTimeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, r.volumesTimeout)
+		limited, cancel = context.WithTimeout(ctx, r.volumesTimeout)
 		defer cancel()
 	}
 	documents := openState(cfg)
 	defer documents.Close()
 	var set volumes.Set
-	to, err := VolumeLocation(ctx, cfg, kubeOf(cfg))
+	name := objectName(r.fileName(cfg))
+	to, err := VolumeLocation(limited, cfg, kubeOf(cfg))
 	if err == nil {
-		set, err = volumes.NewClient(documents).Backup(ctx, volumes.BackupRequest{Name: objectName(r.fileName(cfg)), To: to}, r.Progress)
+		set, err = volumes.NewClient(documents).Backup(limited, volumes.BackupRequest{Name: name, To: to}, r.Progress)
 	}
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return nil, []string{fmt.Sprintf("all volumes: their backup is still running after %s", r.volumesTimeout.Round(time.Second))}
-	case err != nil:
+	if err != nil && limited.Err() != nil {
+		set, err = volumesSoFar(ctx, cfg, name, r.volumesTimeout.Round(time.Second))
+	}
+	if err != nil {
 		return nil, []string{"all volumes: " + err.Error()}
 	}
 	for _, l := range set.Lacking {
 		missing = append(missing, fmt.Sprintf("the volume of %s on node %s: %s", l.Claim, l.Node, l.Reason))
 	}
 	return &snapshotfile.Volumes{Name: set.Name, Count: set.Volumes, Lacking: len(set.Lacking), Bytes: set.Bytes}, missing
+}
+
+// volumesSoFar returns the volumes that a snapshot has although it could not wait for all.
+func volumesSoFar(ctx context.Context, cfg config.Config, name string, waited time.Duration) (volumes.Set, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return volumes.Set{}, err
+	}
+	defer cluster.Close()
+	set, err := cluster.SoFar(ctx, name, fmt.Sprintf("it had no backup after %s", waited))
+	if err != nil || set.Volumes == 0 {
+		return volumes.Set{}, fmt.Errorf("their backup is still running after %s", waited)
+	}
+	return set, nil
 }
 
 // requestVolumes makes the first start in a restore generation restore the volumes that are missing.

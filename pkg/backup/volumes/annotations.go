@@ -29,7 +29,7 @@ var hookPrefixes = map[string][]string{
 const (
 	defaultHookTimeout   = 30 * time.Second // as in Velero
 	defaultFreezeTimeout = 30 * time.Second
-	// maxTimeout keeps one pod from delaying all snapshots for ever.
+	// maxTimeout limits one hook or freeze. namespaceHookTime limits the sum of the hooks.
 	maxTimeout = time.Hour
 )
 
@@ -45,11 +45,13 @@ type podPlan struct {
 
 // hook is a command in a container.
 type hook struct {
-	Name      string        `json:"name"`      // for messages
-	Container string        `json:"container"` // its ID
-	Command   []string      `json:"command"`
-	Timeout   time.Duration `json:"timeout"`
-	MayFail   bool          `json:"mayFail,omitempty"`
+	Name      string `json:"name"`      // for messages
+	Container string `json:"container"` // its ID
+	// Pod is the UID of the pod that must have the container. Records of earlier versions lack it.
+	Pod     string        `json:"pod,omitempty"`
+	Command []string      `json:"command"`
+	Timeout time.Duration `json:"timeout"`
+	MayFail bool          `json:"mayFail,omitempty"`
 }
 
 // active reports whether the pod asks for more than a copy of its files.
@@ -61,7 +63,8 @@ func excluded(claim *corev1.PersistentVolumeClaim) bool {
 	return yes
 }
 
-// planOf reads the annotations of a running pod.
+// planOf reads the annotations of a running pod. A freeze of the pod replaces hooks that only freeze its
+// disk, unless the pod turns that off.
 func planOf(pod *corev1.Pod) (p podPlan, err error) {
 	p = podPlan{Name: pod.Name, UID: string(pod.UID)}
 	if p.Pre, err = hookOf(pod, "pre"); err == nil {
@@ -70,7 +73,11 @@ func planOf(pod *corev1.Pod) (p podPlan, err error) {
 	if err != nil {
 		return p, fmt.Errorf("pod %s: %w", pod.Name, err)
 	}
-	freeze, err := strconv.ParseBool(cmp.Or(pod.Annotations[freezeAnnotation], "false"))
+	replaced := p.dropDiskFreeze()
+	if err := p.checkDiskFreeze(); err != nil {
+		return p, err
+	}
+	freeze, err := strconv.ParseBool(cmp.Or(pod.Annotations[freezeAnnotation], strconv.FormatBool(replaced)))
 	if err != nil {
 		return p, fmt.Errorf(`pod %s: annotation %s: want "true" or "false"`, pod.Name, freezeAnnotation)
 	}

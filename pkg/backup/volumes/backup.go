@@ -11,6 +11,7 @@ import (
 
 	"github.com/containerd/log"
 	"golang.org/x/sync/errgroup"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 )
@@ -21,6 +22,7 @@ type backupRun struct {
 	op      *operation
 	request BackupRequest
 	total   int
+	hooks   *hookClock
 
 	mu    sync.Mutex
 	set   Set
@@ -31,7 +33,7 @@ type backupRun struct {
 
 // backUp creates the set of an operation. Volumes that an earlier leader has added are not copied again.
 func (c *controller) backUp(ctx, wanted context.Context, op *operation) error {
-	b := &backupRun{controller: c, op: op, request: *op.Backup, known: map[string][]repository{}}
+	b := &backupRun{controller: c, op: op, request: *op.Backup, hooks: newHookClock(time.Now), known: map[string][]repository{}}
 	b.set = Set{Name: b.request.Name, Location: b.request.To, Standalone: b.request.Standalone, Started: op.Submitted}
 	var byNode map[string][]volume
 	err := c.retry(wanted, func() (err error) {
@@ -83,8 +85,8 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volume, error) {
 	done := map[string]Backup{}
 	for _, r := range repositories {
 		b.known[r.Volume] = append(b.known[r.Volume], r)
-		if i := slices.IndexFunc(r.Backups, func(x Backup) bool { return x.Set == b.set.Name }); i >= 0 {
-			done[r.Volume] = r.Backups[i]
+		if backup, found := r.inSet(b.set.Name); found {
+			done[r.Volume] = backup
 		}
 	}
 	byNode := map[string][]volume{}
@@ -107,6 +109,10 @@ func (b *backupRun) onNode(ctx context.Context, left []volume) {
 	var down error
 	if gone, _ := b.gone(ctx, left[0].node()); gone { // after an error, the jobs find out
 		down = fmt.Errorf("node %s %w: run kelp volume restore --lost", left[0].node(), errGone)
+	}
+	pods, err := b.kube.CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=" + left[0].node()})
+	if err == nil { // otherwise each group reports it
+		left = inTurns(left, pods.Items)
 	}
 	for len(left) > 0 && ctx.Err() == nil {
 		members, results, err := left[:1], map[string]outcome{}, down

@@ -31,10 +31,10 @@ func TestAnnotationsOfPods(t *testing.T) {
 		{given: annotations{"hook.backup.velero.io/command": "/bin/my sync"}, want: podPlan{Pre: pre("main-id", 30*time.Second, false, "/bin/my sync")}},
 		{
 			given: annotations{
-				"pre.hook.backup.velero.io/command": `["/sbin/fsfreeze", "--freeze", "/data"]`, "pre.hook.backup.velero.io/container": "side",
+				"pre.hook.backup.velero.io/command": `["/bin/lock", "/data"]`, "pre.hook.backup.velero.io/container": "side",
 				"pre.hook.backup.velero.io/on-error": "Continue", "pre.hook.backup.velero.io/timeout": "3m",
 			},
-			want: podPlan{Pre: pre("side-id", 3*time.Minute, true, "/sbin/fsfreeze", "--freeze", "/data")},
+			want: podPlan{Pre: pre("side-id", 3*time.Minute, true, "/bin/lock", "/data")},
 		},
 		{given: annotations{"backup.kelp.io/freeze": "yes"}, err: `want "true" or "false"`},
 		{given: annotations{"backup.kelp.io/post-command": `["sync",]`}, err: "post-command: want a JSON array"},

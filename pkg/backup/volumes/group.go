@@ -78,11 +78,14 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volume, results map[st
 	if len(todo) == 0 {
 		return members, nil
 	}
-	release, err := b.locks.acquire(ctx, keys...)
+	release, err := b.lockGroup(ctx, first.claim.Namespace, plans, keys)
 	if err != nil {
 		return members, err
 	}
 	defer release()
+	if err := fitHooks(plans, b.hooks.left(first.claim.Namespace)); err != nil {
+		return members, err
+	}
 	j, repositories := job{Kind: jobBackup, Set: b.request.Name}, []repository{}
 	for _, v := range todo {
 		if err := b.checkAtRest(ctx, v); err != nil {
@@ -100,7 +103,9 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volume, results map[st
 		j.Targets, repositories = append(j.Targets, at), append(repositories, r)
 	}
 	started := time.Now()
+	stopClock := b.hooks.start(first.claim.Namespace, hookTime(plans))
 	answer, jobErr := b.call(ctx, first.node(), j, func(r report) { b.showProgress(ctx, first, r) })
+	stopClock()
 	for i, v := range todo {
 		repositories[i].Shape = v.shape()
 		result, copyErr := copyAt(answer, i, jobErr)
@@ -114,6 +119,20 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volume, results map[st
 		}
 	}
 	return members, err
+}
+
+// lockGroup acquires the locks of a group. If that has hooks, the wait counts as their time, because it
+// is usually for the same hooks in an earlier backup.
+func (b *backupRun) lockGroup(ctx context.Context, namespace string, plans []podPlan, keys []string) (release func(), err error) {
+	if hookTime(plans) == 0 {
+		return b.locks.acquire(ctx, keys...)
+	}
+	left := b.hooks.left(namespace)
+	stopClock := b.hooks.start(namespace, left)
+	defer stopClock()
+	ctx, cancel := context.WithTimeoutCause(ctx, left, failf("an earlier backup of the volume is still running"))
+	defer cancel()
+	return b.locks.acquire(ctx, keys...)
 }
 
 // checkAtRest returns a failure if the directory of a volume is not the current one, or not for long.

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+	kubelet "k8s.io/kubelet/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -45,6 +46,9 @@ func execThrough(socket string) func(context.Context, hook) error {
 		}); err != nil {
 			return fmt.Errorf("connect to containerd: %w", err)
 		}
+		if err := checkContainer(ctx, runtime, h); err != nil {
+			return err
+		}
 		res, err := runtime.ExecSync(ctx, &cri.ExecSyncRequest{ContainerId: h.Container, Cmd: h.Command, Timeout: int64(h.Timeout / time.Second)})
 		switch {
 		case status.Code(err) == codes.DeadlineExceeded:
@@ -57,6 +61,23 @@ func execThrough(socket string) func(context.Context, hook) error {
 		}
 		return nil
 	}
+}
+
+// checkContainer returns an error unless the container of a hook belongs to its pod. The ID comes from
+// the pod's status, which users may be allowed to write. Only the kubelet sets the labels.
+func checkContainer(ctx context.Context, runtime cri.RuntimeServiceClient, h hook) error {
+	if h.Pod == "" {
+		return nil
+	}
+	res, err := runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: h.Container})
+	if err != nil {
+		return fmt.Errorf("find its container: %s", status.Convert(err).Message())
+	}
+	found := res.GetStatus()
+	if found.GetId() != h.Container || found.GetLabels()[kubelet.KubernetesPodUIDLabel] != h.Pod {
+		return errors.New("the container in the pod's status does not belong to the pod")
+	}
+	return nil
 }
 
 // runHook returns whether a hook succeeded, and an error if the backup must fail.
@@ -79,6 +100,13 @@ func (m Machine) withHooks(ctx context.Context, pods []podPlan, do func() error)
 		return false, do()
 	}
 	pod, ok := pods[0], true
+	// The node checks these itself, because the leader may have an earlier version.
+	if err := pod.checkDiskFreeze(); err != nil {
+		return false, err
+	}
+	for _, h := range hooksOf(pods[:1]) {
+		h.Pod = pod.UID
+	}
 	if pod.Post != nil {
 		file, recordErr := m.record(unfinished{Post: pod.Post})
 		if recordErr != nil {
