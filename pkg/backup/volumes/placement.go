@@ -9,6 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
 )
 
 // place returns the node for a volume: the one that the user named, else its previous one, else the
@@ -27,7 +29,25 @@ func (c *Cluster) place(ctx context.Context, named, previous string, volumes []v
 	if gone, err := c.gone(ctx, previous); err != nil || !gone {
 		return previous, err
 	}
-	return emptiest(nodes.Items, volumes)
+	machines, err := registry.List(ctx, c.documents)
+	if err != nil {
+		return "", err
+	}
+	return emptiest(lasting(nodes.Items, machines), volumes)
+}
+
+// lasting returns the nodes that no autoscaler removes with their volumes, or all nodes if none of those
+// is ready.
+func lasting(nodes []corev1.Node, machines []registry.Machine) []corev1.Node {
+	ephemeral := map[string]bool{}
+	for _, m := range machines {
+		ephemeral[m.Name] = m.Ephemeral()
+	}
+	found := slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return ephemeral[n.Name] || !isReady(&n) })
+	if len(found) == 0 {
+		return nodes
+	}
+	return found
 }
 
 // emptiest returns the ready node with the fewest volumes. It prefers those that accept all pods.
@@ -46,6 +66,15 @@ func emptiest(nodes []corev1.Node, volumes []volume) (string, error) {
 		}
 	}
 	return slices.MinFunc(nodes, func(a, b corev1.Node) int { return cmp.Or(cost[a.Name]-cost[b.Name], cmp.Compare(a.Name, b.Name)) }).Name, nil
+}
+
+// ephemeralNote returns a warning if volumes on a node are lost at the next scale-down, or "".
+func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
+	m, err := registry.Get(ctx, c.documents, node)
+	if err != nil || !m.Ephemeral() { // the restore reports a broken datastore
+		return ""
+	}
+	return fmt.Sprintf("node %s is ephemeral, and the volume is lost with it: use kelp volume move", node)
 }
 
 // RestoreLost restores the volumes of all nodes that have left the cluster from their newest backups,
@@ -77,6 +106,7 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, progress fu
 		var op operation
 		if err == nil {
 			t.Target, t.Repository, t.Backup = targets[t.Source], b.repository.Name, b.Backup
+			t.Note = c.ephemeralNote(ctx, t.Target)
 			op, err = c.begin(ctx, kindRestore, t)
 		}
 		if err != nil {
