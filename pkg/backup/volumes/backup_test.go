@@ -216,5 +216,5 @@ func TestRecoveryRestoresOnlyWhatIsMissing(t *testing.T) {
 	if after := describe(t, original[0]); after != before {
 		t.Errorf("a repository of the earlier epoch has changed from\n%s\nto\n%s", before, after)
 	}
-	expectFiles(t, moved+"/volumes/"+strings.Split(filepath.Base(deleted), "_")[0]+"*", 0)
+	expectFiles(t, moved+"/volumes/"+strings.Split(filepath.Base(deleted), "_")[0]+"*", 1) // it is not in the leader's directory
 }

@@ -48,7 +48,7 @@ func (s *Stores) of(ctx context.Context, at Location, name string, a access) (st
 	if s.bucket.Client == nil || time.Since(s.opened) > bucketAge {
 		b, err := s.open(ctx)
 		if err != nil {
-			return nil, err
+			return nil, notMissing(err)
 		}
 		s.bucket, s.opened = b, time.Now()
 	}
@@ -61,15 +61,33 @@ type objects struct {
 	bucket, prefix string
 }
 
-// explain adds the object to an error, and turns that for a missing one into fs.ErrNotExist.
+// explain adds the object to an error. The result is never fs.ErrNotExist.
 func (o objects) explain(name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-		err = fs.ErrNotExist
+	return fmt.Errorf("s3://%s/%s%s: %w", o.bucket, o.prefix, name, notMissing(err))
+}
+
+// confirm is explain, but returns fs.ErrNotExist if a listing confirms that the object is missing. The
+// client reports any status 404 as NoSuchKey, also that of a proxy whose store restarts.
+func (o objects) confirm(ctx context.Context, name string, err error) error {
+	if err == nil || minio.ToErrorResponse(err).Code != minio.NoSuchKey {
+		return o.explain(name, err)
 	}
-	return fmt.Errorf("s3://%s/%s%s: %w", o.bucket, o.prefix, name, err)
+	key := o.prefix + name
+	for object := range o.client.ListObjectsIter(ctx, o.bucket, minio.ListObjectsOptions{Prefix: key, Recursive: true}) {
+		if object.Err != nil {
+			return o.explain(name, object.Err)
+		}
+		if object.Key == key {
+			return o.explain(name, errors.New("the store lists the object, but responds with status 404"))
+		}
+	}
+	if ctx.Err() != nil { // the iterator ends without an error then
+		return ctx.Err()
+	}
+	return fmt.Errorf("s3://%s/%s: %w", o.bucket, key, fs.ErrNotExist)
 }
 
 func (o objects) put(ctx context.Context, name string, content io.Reader, size int64) error {
@@ -88,12 +106,12 @@ func (o objects) get(ctx context.Context, name string, offset, length int64) (io
 		opts.Set("Range", fmt.Sprintf("bytes=%d-", offset))
 	}
 	body, _, _, err := minio.Core{Client: o.client}.GetObject(ctx, o.bucket, o.prefix+name, opts)
-	return body, o.explain(name, err)
+	return body, o.confirm(ctx, name, err)
 }
 
 func (o objects) size(ctx context.Context, name string) (int64, error) {
 	info, err := o.client.StatObject(ctx, o.bucket, o.prefix+name, minio.StatObjectOptions{})
-	return info.Size, o.explain(name, err)
+	return info.Size, o.confirm(ctx, name, err)
 }
 
 func (o objects) list(ctx context.Context, dir string, each func(string, int64) error) error {
@@ -115,7 +133,7 @@ func (o objects) list(ctx context.Context, dir string, each func(string, int64) 
 }
 
 func (o objects) remove(ctx context.Context, name string) error {
-	if err := o.explain(name, o.client.RemoveObject(ctx, o.bucket, o.prefix+name, minio.RemoveObjectOptions{})); !errors.Is(err, fs.ErrNotExist) {
+	if err := o.confirm(ctx, name, o.client.RemoveObject(ctx, o.bucket, o.prefix+name, minio.RemoveObjectOptions{})); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

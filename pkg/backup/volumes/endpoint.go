@@ -89,7 +89,7 @@ func (e *Endpoint) granted(ctx context.Context, name, id, machine string) (repos
 	}
 	r, err := state.Get[repository](ctx, e.Documents, repository{Name: name}.document())
 	if err != nil {
-		return repository{}, err
+		return repository{}, notMissing(err)
 	}
 	if r.Grant == nil || r.Grant.ID != id || r.Grant.Machine != machine {
 		return repository{}, errNotGranted
@@ -104,7 +104,7 @@ func (e *Endpoint) serveSecrets(w http.ResponseWriter, r *http.Request, repo rep
 	}
 	password, err := e.Documents.Open(repo.document(), passwordField, repo.Password)
 	if err != nil {
-		return err
+		return notMissing(err)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(secrets{Password: string(password), Pods: repo.Grant.Pods}) // the client may have disconnected

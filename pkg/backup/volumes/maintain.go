@@ -35,7 +35,7 @@ func (t *task) maintain(ctx context.Context, at target, result *report) error {
 	}
 	if t.Kind == jobCheck {
 		err := repo.Check(ctx, t.IDs, samplePercent)
-		result.Damaged = err != nil
+		result.Damaged = err != nil && showsDamage(err.Error())
 		return err
 	}
 	if dir, local := files.(directory); local {

@@ -18,45 +18,6 @@ import (
 // original cluster still runs, it adds a backup in that time, which shows that it uses them.
 const InheritAfter = 7 * 24 * time.Hour
 
-// needs says which backups must be kept.
-type needs struct {
-	sets       map[string]Set
-	operations map[string]operation
-	newest     map[string]string // the ID of the newest backup, by volume that still exists
-}
-
-// keeps reports whether a backup must be kept. The newest one outlives its snapshot, because the
-// snapshots that replace it lack the volume, for example because its node is lost.
-func (n needs) keeps(r repository, b Backup) bool {
-	if _, exists := n.sets[b.Set]; exists || n.newest[r.Volume] == b.ID {
-		return true
-	}
-	for _, op := range n.operations {
-		if op.active() && op.Transfer != nil && op.Transfer.Backup.ID == b.ID {
-			return true
-		}
-	}
-	return false
-}
-
-// moving reports whether a repository belongs to a move that has not finished.
-func (n needs) moving(r repository) bool {
-	op := n.operations[transferName(r.Claim)]
-	return op.active() && op.ID == r.Move
-}
-
-// tidy reports whether a repository contains only what is needed.
-func (n needs) tidy(r repository) bool {
-	return n.moving(r) || r.Move == "" && !r.Untidy && len(r.Backups) > 0 && !slices.ContainsFunc(r.Backups, func(b Backup) bool { return !n.keeps(r, b) })
-}
-
-func (c *controller) refresh(ctx context.Context, n *needs) (err error) {
-	if n.sets, err = state.List[Set](ctx, c.documents, setsDir); err == nil {
-		n.operations, err = c.operations(ctx)
-	}
-	return err
-}
-
 // prune deletes the data that no set needs. A repository that fails waits for the next prune.
 func (c *controller) prune(ctx context.Context) error {
 	release, err := c.locks.acquire(ctx, string(kindPrune))
@@ -68,71 +29,81 @@ func (c *controller) prune(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	volumes, err := c.volumes(ctx)
+	n, err := c.readNeeds(ctx)
 	if err != nil {
 		return err
 	}
-	n := needs{newest: map[string]string{}}
-	for _, v := range volumes {
-		if v.wanted() {
-			n.newest[v.pv.Name] = ""
-		}
-	}
-	for _, b := range backupsOf(all, func(repository) bool { return true }) {
-		if id, exists := n.newest[b.repository.Volume]; exists && id == "" {
-			n.newest[b.repository.Volume] = b.ID
-		}
-	}
-	if err := c.refresh(ctx, &n); err != nil {
-		return err
+	byVolume := map[string][]string{}
+	for name, r := range all {
+		byVolume[r.Volume] = append(byVolume[r.Volume], name)
 	}
 	var failed []error
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		r := all[name]
-		if _, listed := n.newest[r.Volume]; n.tidy(r) || r.Move == "" && !listed && n.transferred(r.Claim) {
+		if n.tidy(r) {
 			continue
 		}
-		if err := c.pruneOne(ctx, r, n); err != nil {
+		if err := c.pruneOne(ctx, r, byVolume[r.Volume]); err != nil {
 			failed = append(failed, fmt.Errorf("delete old backups of %s: %w", r.Claim, err))
 		}
 	}
 	return errors.Join(failed[:min(len(failed), 10)]...)
 }
 
-// transferred reports whether a claim is being restored or moved, or was a moment ago. Then its
-// PersistentVolume may have been missing only because it was re-created.
-func (n needs) transferred(claim string) bool {
-	op := n.operations[transferName(claim)]
-	return op.active() || time.Since(op.Finished) < time.Minute && op.Transfer.Source != op.Transfer.Target
-}
-
-func (c *controller) pruneOne(ctx context.Context, r repository, n needs) error {
-	release, err := c.locks.acquire(ctx, r.lockKey())
+// expire removes the backups that are not needed from the record of a repository, and reports whether its
+// files need work. It reads all anew, because a prune can wait for hours. siblings are the names of all
+// repositories of the volume. The caller must have the repository's lock.
+func (c *controller) expire(ctx context.Context, r *repository, siblings []string) (untidy bool, err error) {
+	// The volume comes first: a transfer that has re-created it meanwhile is then among the operations.
+	wanted, err := c.volumeWanted(ctx, *r)
 	if err != nil {
-		return err
+		return false, err
 	}
-	defer release()
-	if err := c.refresh(ctx, &n); err != nil || n.moving(r) {
-		return err
+	n, err := c.readNeeds(ctx)
+	if err != nil {
+		return false, err
 	}
-	if err := c.change(ctx, r, func(now *repository) {
+	mayBeBack := r.Move == "" && !wanted && n.transferred(r.Claim)
+	if mayBeBack || n.moving(*r) {
+		return false, nil
+	}
+	if wanted {
+		if n.last, err = c.lastBackups(ctx, siblings); err != nil {
+			return false, err
+		}
+	}
+	err = c.change(ctx, *r, func(now *repository) {
 		now.Backups = slices.DeleteFunc(now.Backups, func(b Backup) bool {
-			expired := now.Move != "" || !n.keeps(*now, b)
+			expired := now.Move != "" || !n.keeps(b)
 			if expired {
 				now.Forgotten, now.Untidy = append(now.Forgotten, b.ID), true
 			}
 			return expired
 		})
-		r = *now
-	}); err != nil {
-		return ignoreDeleted(err)
+		*r = *now
+	})
+	return err == nil && !n.tidy(*r), ignoreDeleted(err)
+}
+
+func (c *controller) pruneOne(ctx context.Context, r repository, siblings []string) error {
+	release, err := c.locks.acquire(ctx, r.lockKey())
+	if err != nil {
+		return err
+	}
+	defer release()
+	if untidy, err := c.expire(ctx, &r, siblings); err != nil || !untidy {
+		return err
 	}
 	switch inherited := r.Epoch != c.epoch.ID && r.Move == ""; {
 	case inherited && (len(r.Backups) > 0 || time.Since(c.epoch.At) < InheritAfter):
 		return nil
 	case len(r.Backups) == 0:
 		return c.destroy(ctx, r, inherited)
-	case r.Problem != "":
+	}
+	if err := c.findAgain(ctx, &r); err != nil {
+		return err
+	}
+	if r.Problem != "" {
 		return nil // a prune could destroy what is left of a damaged repository
 	}
 	at, err := c.grant(ctx, r, grant{Access: accessDelete})
@@ -161,11 +132,22 @@ func idsOf(backups []Backup) (ids []string) {
 	return ids
 }
 
-// destroy deletes a repository without backups, and its record. The files of an inherited one stay if
-// they include snapshots that this cluster has never known.
+// destroy deletes a repository without backups, and its record. The original cluster may still need an
+// inherited one. Its files stay unless they are in this server's own directory, and include no snapshot
+// that this cluster has never known.
 func (c *controller) destroy(ctx context.Context, r repository, inherited bool) error {
-	if err := c.change(ctx, r, func(now *repository) { now.Created, now.Grant = false, nil }); err != nil {
+	inUse := false
+	if err := c.change(ctx, r, func(now *repository) {
+		inUse = now.Move == "" && len(now.Backups) > 0 // another leader has added one
+		if !inUse {
+			now.Created, now.Grant = false, nil
+		}
+	}); err != nil || inUse {
 		return ignoreDeleted(err)
+	}
+	if inherited && !r.Location.same(c.own) {
+		logKept(ctx, r)
+		return state.Delete(ctx, c.documents, r.document())
 	}
 	at, err := c.reach(ctx, r.Location)
 	j := job{Kind: jobList, Targets: []target{{Repository: r.Name, Location: at}}}
@@ -174,7 +156,7 @@ func (c *controller) destroy(ctx context.Context, r repository, inherited bool) 
 		found, err = c.call(ctx, at.Server, j, nil)
 	}
 	if j.Kind = jobDestroy; len(restic.Except(found.IDs, r.Forgotten)) > 0 {
-		log.G(ctx).WithField("path", r.path()).Info("kept volume backups of the cluster before its restore")
+		logKept(ctx, r)
 	} else if err == nil {
 		_, err = c.call(ctx, at.Server, j, nil)
 	}
@@ -182,4 +164,8 @@ func (c *controller) destroy(ctx context.Context, r repository, inherited bool) 
 		return err
 	}
 	return state.Delete(ctx, c.documents, r.document())
+}
+
+func logKept(ctx context.Context, r repository) {
+	log.G(ctx).WithField("path", r.path()).Info("kept volume backups of the cluster before its restore")
 }

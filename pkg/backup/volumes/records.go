@@ -98,7 +98,7 @@ type repository struct {
 	Forgotten []string `json:"forgotten,omitempty"`
 	// Untidy is set while it may contain data that belongs to none of the backups.
 	Untidy bool `json:"untidy,omitempty"`
-	// Problem is why the last verification failed. Then new backups go to another repository.
+	// Problem is set if it was found damaged or missing. Then new backups go to another repository.
 	Problem string `json:"problem,omitempty"`
 	Grant   *grant `json:"grant,omitempty"`
 }

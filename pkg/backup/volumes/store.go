@@ -28,6 +28,15 @@ type store interface {
 	destroy(ctx context.Context) error
 }
 
+// notMissing keeps an error about another file, such as one with credentials, from meaning that a file of
+// the repository is missing.
+func notMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return errors.New(err.Error())
+	}
+	return err
+}
+
 // partialPrefix starts the names of files that are being written.
 const partialPrefix = ".partial-"
 

@@ -61,10 +61,12 @@ func (c *controller) check(ctx context.Context, r repository) error {
 	}
 	result, checkErr := c.call(ctx, at.Location.Server, job{Kind: jobCheck, Targets: []target{at}, IDs: idsOf(r.Backups)}, nil)
 	err = c.revoke(ctx, r, checkErr, nil)
+	// A server of an earlier version reports each failure as damage.
+	damaged := result.Damaged && checkErr != nil && showsDamage(checkErr.Error())
 	switch {
-	case result.Damaged && !errors.As(err, new(storageError)):
-		return errors.Join(err, c.change(ctx, r, func(now *repository) { now.Problem = checkErr.Error() }))
-	case err == nil && r.Problem == errNoRepository.Error(): // other damage may be outside this sample
+	case damaged && !errors.As(err, new(storageError)):
+		return errors.Join(err, c.change(ctx, r, func(now *repository) { now.Problem = problemOf(checkErr, now.Problem) }))
+	case err == nil && r.Problem != "" && disprovedByCheck(r.Problem):
 		return c.change(ctx, r, func(now *repository) { now.Problem = "" })
 	}
 	return err
