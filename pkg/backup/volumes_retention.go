@@ -2,6 +2,9 @@ package backup
 
 import (
 	"context"
+	"errors"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,7 +60,7 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 	if err != nil || len(sets) == 0 {
 		return false, err
 	}
-	at := places{server: cfg.Node.Name, seen: f.seen, names: map[string]bool{}, inDirectory: inDirectory}
+	at := places{server: cfg.Node.Name, seen: f.seen, names: map[string]bool{}, dir: cfg.SnapshotDir(), inDirectory: inDirectory}
 	if at.servers, err = serverNames(ctx, documents); err != nil {
 		return true, err
 	}
@@ -69,8 +72,16 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 			return true, err
 		}
 	}
+	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) { return VolumeBucket(ctx, cfg.S3, kubeOf(cfg)) })
 	for _, set := range sets {
 		if !at.unused(set, now) {
+			continue
+		}
+		inPlace, err := client.InPlace(ctx, stores, set)
+		if err != nil {
+			return true, err
+		}
+		if !inPlace {
 			continue
 		}
 		if err := client.Forget(ctx, set.Name); err != nil {
@@ -86,6 +97,7 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 type places struct {
 	server  string
 	servers []string        // of the cluster
+	dir     string          // the server's snapshot directory
 	bucket  string          // the URL of the configured folder, "" for none
 	names   map[string]bool // snapshots in the server's directory or in that folder
 	seen    map[string]bool // snapshots that were in one of them before
@@ -125,13 +137,31 @@ func (p places) unused(set volumes.Set, now time.Time) bool {
 	case set.Standalone || pending || p.names[set.Name]:
 		return false
 	case set.Location.InBucket(): // only the server that saved it knows its directory
-		return set.Location.Path == p.bucket && (own || !slices.Contains(p.servers, set.Location.Server))
+		goneLocally := own && !mayHaveFile(p.dir, set.Name)
+		serverLost := !own && !slices.Contains(p.servers, set.Location.Server)
+		if set.Location.Path != p.bucket {
+			return false
+		}
+		return goneLocally || serverLost
 	}
 	return own && !p.inDirectory(set.Location.Path, set.Name)
 }
 
 // inDirectory is also true for a directory without repositories, whose disk may not be mounted.
 func inDirectory(dir, name string) bool {
-	file := filepath.Join(dir, name)
-	return atomicfile.Exists(file+extension) || atomicfile.Exists(file+compressed) || !atomicfile.Exists(filepath.Join(dir, volumes.Folder))
+	return mayHaveFile(dir, name) || !atomicfile.Exists(filepath.Join(dir, volumes.Folder))
+}
+
+// mayHaveFile reports whether a directory has a snapshot now, or cannot be read, or is missing.
+func mayHaveFile(dir, name string) bool {
+	if !atomicfile.Exists(dir) {
+		return true
+	}
+	for _, suffix := range []string{extension, compressed} {
+		_, err := os.Lstat(filepath.Join(dir, name+suffix))
+		if !errors.Is(err, fs.ErrNotExist) {
+			return true
+		}
+	}
+	return false
 }

@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"errors"
+	"os"
 	"testing"
 	"time"
 
@@ -11,9 +13,13 @@ func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 	t.Parallel()
 	dir, unmounted := t.TempDir(), t.TempDir()
 	writeFiles(t, map[string]string{dir + "/" + volumes.Folder + "/repository/config": "", dir + "/elsewhere" + compressed: ""})
+	broken := t.TempDir()
+	if err := errors.Join(os.Mkdir(broken+"/"+volumes.Folder, 0o700), os.Symlink("loop"+extension, broken+"/loop"+extension)); err != nil {
+		t.Fatal(err)
+	}
 	const bucket = "s3://backups/one"
 	p := places{
-		server: "one", servers: []string{"one", "two"}, bucket: bucket, inDirectory: inDirectory,
+		server: "one", servers: []string{"one", "two"}, dir: dir, bucket: bucket, inDirectory: inDirectory,
 		names: map[string]bool{"listed": true}, seen: map[string]bool{"deleted": true},
 	}
 	set := func(name, server, path string, age time.Duration) volumes.Set {
@@ -36,6 +42,8 @@ func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 		"its server is lost":             {set("gone", "lost", bucket, day), true},
 		"a bucket that was not listed":   {set("gone", "one", "s3://backups/old", day), false},
 		"gone from its directory":        {set("gone", "one", dir, day), true},
+		"downloaded a moment ago":        {set("elsewhere", "one", bucket, day), false},
+		"the directory cannot be read":   {set("loop", "one", broken, day), false},
 		"in another directory":           {set("elsewhere", "one", dir, day), false},
 		"the directory is not mounted":   {set("deleted", "one", unmounted, day), false},
 		"the directory of a lost server": {set("gone", "lost", dir, day), false},
@@ -49,7 +57,7 @@ func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 func TestVolumesAreForgottenWhenLastCopyOfRecentSnapshotIsGone(t *testing.T) {
 	t.Parallel()
 	set := volumes.Set{Name: "recent", Location: volumes.Location{Server: "one", Path: "s3://backups"}, Finished: noon}
-	p := places{server: "one", bucket: set.Location.Path}
+	p := places{server: "one", dir: t.TempDir(), bucket: set.Location.Path}
 	// It is being written, is in the directory, is only in the bucket, and is gone.
 	for i, exists := range []bool{false, true, true, false} {
 		p.names = map[string]bool{set.Name: exists}
