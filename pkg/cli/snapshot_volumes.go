@@ -66,11 +66,7 @@ func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []backup
 	case err != nil:
 		return fmt.Errorf("verify backups of volumes: %w", explainTimeout(err))
 	}
-	for _, name := range wanted {
-		if !slices.ContainsFunc(sets, func(s volumes.Set) bool { return s.Name == name }) {
-			fmt.Fprintf(c.App.ErrWriter, "warning: the volumes of %s were not verified: they were deleted, or the cluster was restored to an earlier time\n", name)
-		}
-	}
+	missing := checkSetsExist(sets, wanted)
 	if !c.Args().Present() {
 		wanted = nil
 	}
@@ -82,5 +78,16 @@ func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []backup
 		}
 		fmt.Fprintf(c.App.Writer, "the backups of volume %s in %s are valid\n", r.Claim, r.Repository)
 	}
-	return err
+	return errors.Join(missing, err)
+}
+
+// checkSetsExist returns an error for each snapshot whose volumes the cluster does not know.
+func checkSetsExist(sets []volumes.Set, names []string) error {
+	var missing []error
+	for _, name := range names {
+		if !slices.ContainsFunc(sets, func(s volumes.Set) bool { return s.Name == name }) {
+			missing = append(missing, fmt.Errorf("the volumes of %s were not verified: they were deleted, or the cluster was restored to an earlier time", name))
+		}
+	}
+	return errors.Join(missing...)
 }

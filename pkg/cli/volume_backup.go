@@ -67,16 +67,31 @@ func forgetVolumes(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range v.cli.Args().Slice() {
-		if !slices.ContainsFunc(sets, func(s volumes.Set) bool { return s.Name == name }) {
-			return hinted{fmt.Errorf("there is no backup %q", name), "kelp volume list CLAIM shows the backups of a claim"}
-		}
+	if err := checkForget(sets, v.cli.Args().Slice(), v.cli.Bool("force")); err != nil {
+		return err
 	}
 	for _, name := range v.cli.Args().Slice() {
 		if err := v.cluster.Forget(ctx, name); err != nil {
 			return err
 		}
 		v.printf("Deleted the volume backups of %s.", name)
+	}
+	return nil
+}
+
+// checkForget returns an error unless all names are backups that the user may delete.
+func checkForget(sets []volumes.Set, names []string, force bool) error {
+	for _, name := range names {
+		i := slices.IndexFunc(sets, func(s volumes.Set) bool { return s.Name == name })
+		if i < 0 {
+			return hinted{fmt.Errorf("there is no backup %q", name), "kelp volume list CLAIM shows the backups of a claim"}
+		}
+		if !sets[i].Standalone && !force {
+			return hinted{
+				fmt.Errorf("the volume backups of %s belong to a snapshot", name),
+				"kelp snapshot delete removes them with the snapshot; use --force if that is lost, or if you no longer need its volumes",
+			}
+		}
 	}
 	return nil
 }
