@@ -55,12 +55,14 @@ Examples:
 			Flags: flags(), Action: withVolumes(0, -1, backUpVolumes),
 		}, {
 			Name: "forget", Usage: "Delete backups that kelp volume backup has made", ArgsUsage: "NAME...",
-			Description: `The newest backup of a volume that still exists is kept until there is another one.
+			Description: `The newest backup of a volume that still exists is kept until there is another one. The volumes
+of a snapshot are deleted with that snapshot, or with --force.
 
 Examples:
   # Delete a backup
   kelp volume forget volumes-20270102t030405z`,
-			Flags: withConfigFlags(yesFlag()), Action: withVolumes(1, -1, forgetVolumes),
+			Flags:  withConfigFlags(yesFlag(), &cli.BoolFlag{Name: "force", Usage: "Also delete the volumes of a snapshot", DisableDefaultText: true}),
+			Action: withVolumes(1, -1, forgetVolumes),
 		}, {
 			Name: "restore", Usage: "Replace the data of a volume with a backup", ArgsUsage: "[CLAIM]",
 			Description: `Builds the new directory, deletes the pods that use the claim, swaps the directories and moves

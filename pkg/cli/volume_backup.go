@@ -70,6 +70,9 @@ func forgetVolumes(ctx context.Context, v volumeCall) error {
 	if err := checkForget(sets, v.cli.Args().Slice(), v.cli.Bool("force")); err != nil {
 		return err
 	}
+	if err := confirm(v.cli, "This deletes the volume backups of "+strings.Join(v.cli.Args().Slice(), ", ")+" for good."); err != nil {
+		return err
+	}
 	for _, name := range v.cli.Args().Slice() {
 		if err := v.cluster.Forget(ctx, name); err != nil {
 			return err

@@ -28,16 +28,6 @@ func (m *mover) comparisonJob(kind jobKind, request *digestRequest) job {
 	return job{Kind: kind, Operation: m.op.ID, Targets: []target{{Directory: m.Directory, Path: m.SourcePath}}, Digest: request}
 }
 
-// canCompare returns an error if one of the nodes has a version of kelp that does not compare its copies.
-func (m *mover) canCompare(ctx context.Context, nodes ...string) error {
-	for _, node := range nodes {
-		if _, err := m.c.call(ctx, node, m.comparisonJob(jobDigest, nil), nil); err != nil {
-			return fmt.Errorf("check that the copy can be verified: %w", err)
-		}
-	}
-	return nil
-}
-
 // readBoth returns the digests of the files whose key has a prefix. Both nodes read at the same time.
 func (m *mover) readBoth(ctx context.Context, prefix []byte) (digests, error) {
 	var d digests

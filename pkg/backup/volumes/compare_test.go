@@ -116,7 +116,7 @@ func TestNodeThatCannotCompareStopsNoPod(t *testing.T) {
 	w.forbidStop()
 	var old atomic.Value
 	w.beforeJobs(func(node string, j *job) {
-		if j.Kind == jobDigest && node == old.Load() {
+		if j.Kind == jobUsers && node == old.Load() {
 			j.Kind = "unknown"
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -44,7 +45,7 @@ type digestRequest struct {
 // digest does a digest job.
 func (t *task) digest(ctx context.Context, at target) (*digest, error) {
 	if t.Digest == nil {
-		return nil, nil
+		return nil, errors.New("invalid job")
 	}
 	var path string
 	var err error

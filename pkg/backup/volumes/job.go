@@ -43,7 +43,7 @@ const (
 
 // Jobs that compare the copy of a move with its source.
 const (
-	jobDigest   jobKind = "digest"   // without a request it only shows that the node can compare
+	jobDigest   jobKind = "digest"   // describes the volume or its copy
 	jobComplete jobKind = "complete" // allows the swap of a staged directory
 )
 

@@ -10,12 +10,6 @@ import (
 // restore builds the new directory from the backup.
 func (m *mover) restore(ctx context.Context) error {
 	m.c.show(ctx, m.op, "restoring snapshot %s on node %s", m.Backup.Set, m.Target)
-	if _, err := m.on(ctx, m.Target, jobInspect); err != nil {
-		return err
-	}
-	if err := m.canCompare(ctx, m.Target); err != nil {
-		return err
-	}
 	select {
 	case m.c.staging <- struct{}{}:
 		defer func() { <-m.c.staging }()
@@ -70,9 +64,6 @@ func (m *mover) pass(ctx context.Context, first bool) error {
 	}
 	defer release()
 	if first {
-		if err := m.canCompare(ctx, m.Source, m.Target); err != nil {
-			return err
-		}
 		return m.copyOnce(ctx, r, round{name: "first pass", first: true})
 	}
 	copies, err := m.copyAndRead(ctx, r, round{name: "second pass"})

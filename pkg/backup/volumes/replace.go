@@ -26,7 +26,8 @@ func (m *mover) inspect(ctx context.Context) error {
 	if m.Kept {
 		return nil
 	}
-	// A node of format 3 lacks this job, and has no trash. That must be known before the pods stop.
+	// A node of format 3 lacks this job. It has no trash and compares no copies, which must be known
+	// before the pods stop.
 	if _, err := m.on(ctx, m.Target, jobUsers); err != nil {
 		return err
 	}

@@ -47,9 +47,6 @@ type directory struct {
 	mayFill bool
 }
 
-// checkSpace returns an error unless a disk has room for size bytes and the reserve.
-func checkSpace(dir string, size int64) error { return disk.Check(dir, size) }
-
 func (d directory) put(_ context.Context, name string, content io.Reader, size int64) error {
 	path := filepath.Join(d.path, name)
 	if err := makeDir(filepath.Dir(path)); err != nil {
