@@ -53,27 +53,19 @@ func WriteIfChanged(path string, data []byte, mode fs.FileMode) (bool, error) {
 	return true, Write(path, data, mode)
 }
 
-// SyncDir makes new and renamed files in a directory durable.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("sync directory %s: %w", dir, err)
-	}
-	defer d.Close()
-	if err := d.Sync(); err != nil {
-		return fmt.Errorf("sync directory %s: %w", dir, err)
-	}
-	return nil
-}
-
 // Exists reports whether there is a file or directory at path.
 func Exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
 
-// Remove deletes a file if it exists.
-func Remove(path string) error { return ignoreMissing(os.Remove(path)) }
+// Remove deletes a file if it exists. It does not come back after a power failure.
+func Remove(path string) error {
+	if err := os.Remove(path); err != nil {
+		return ignoreMissing(err)
+	}
+	return ignoreMissing(SyncDir(filepath.Dir(path))) // another process may have removed the directory
+}
 
 // WithLock calls do while no other process has locked the directory.
 func WithLock(dir string, do func() error) error {
