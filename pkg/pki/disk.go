@@ -19,7 +19,7 @@ func Read(table []Entry) (map[string]Found, error) {
 		if err != nil {
 			return nil, err
 		}
-		found[e.Name] = adopting(e, f)
+		found[e.Name] = withDraftKey(e, adopting(e, f))
 	}
 	return found, nil
 }

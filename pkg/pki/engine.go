@@ -142,6 +142,9 @@ func (e *Engine) checkNames(names []string, found map[string]Found) error {
 
 func (e *Engine) apply(ctx context.Context, plan []Action, found map[string]Found) error {
 	i := &issuer{found: found, now: e.now(), rand: e.rand}
+	if err := finishCAs(e.table, found); err != nil {
+		return err
+	}
 	cas, leaves := split(plan)
 	if err := i.applyAll(cas); err != nil {
 		return err
@@ -225,5 +228,5 @@ func backUp(dir string, e Entry) error {
 			return fmt.Errorf("back up certificate %s: %w", e.Name, err)
 		}
 	}
-	return nil
+	return atomicfile.SyncDir(dir)
 }

@@ -62,6 +62,9 @@ func (i *issuer) apply(a Action) (Found, error) {
 	if err := makePrivateDir(filepath.Dir(e.Files.Cert)); err != nil {
 		return Found{}, err
 	}
+	if e.Usage == CA {
+		return i.createCA(e)
+	}
 	key := i.found[e.Name].Key
 	if key == nil || a.NewKey {
 		var err error
@@ -218,7 +221,7 @@ func pemChain(chain []*x509.Certificate) []byte {
 }
 
 func makePrivateDir(dir string) error {
-	if err := os.MkdirAll(dir, dirMode); err != nil {
+	if err := atomicfile.MkdirAll(dir, dirMode); err != nil {
 		return fmt.Errorf("create key directory: %w", err)
 	}
 	if err := os.Chmod(dir, dirMode); err != nil {

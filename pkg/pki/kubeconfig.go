@@ -88,7 +88,7 @@ func writeKubeconfig(cfg config.Config, e Entry, url string) error {
 	dir := filepath.Dir(e.Kubeconfig)
 	if e.Embed {
 		// The directory is not only for secrets: others may read it.
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		if err := atomicfile.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("create kubeconfig directory: %w", err)
 		}
 		return writeAdminKubeconfig(cfg, text, os.FileMode(cfg.Kubeconfig.Mode))

@@ -139,8 +139,8 @@ func (e *Engine) finishAdoption() error {
 	if err := atomicfile.WriteJSON(filepath.Join(dir, generationFile), generation); err != nil {
 		return err
 	}
-	if err := os.Remove(path); err != nil {
+	if err := atomicfile.Remove(path); err != nil {
 		return fmt.Errorf("remove new shared keys: %w", err)
 	}
-	return atomicfile.SyncDir(dir)
+	return nil
 }

@@ -1,0 +1,69 @@
+package pki
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// draftKey returns where the key of a new CA is until its certificate exists. Half a CA counts as
+// damaged, so a power failure between the two files would need a person.
+func draftKey(e Entry) string { return e.Files.Key + ".new" }
+
+// createCA writes the key and the certificate of a missing CA. If it is interrupted, the CA is still
+// missing, or finishCAs completes it.
+func (i *issuer) createCA(e Entry) (Found, error) {
+	key, err := createKey(draftKey(e), i.rand)
+	if err != nil {
+		return Found{}, err
+	}
+	chain, err := i.sign(e, key)
+	if err != nil {
+		return Found{}, fmt.Errorf("issue certificate %s: %w", e.Name, err)
+	}
+	if err := atomicfile.Write(e.Files.Cert, pemChain(chain), keyMode); err != nil {
+		return Found{}, err
+	}
+	return Found{Chain: chain, Key: key, Mode: keyMode}, installDraftKey(e)
+}
+
+// withDraftKey adds the draft key to a CA without a key, if it belongs to the certificate.
+func withDraftKey(e Entry, f Found) Found {
+	keyMissing := f.Key == nil && f.KeyErr == nil
+	if e.Usage != CA || f.Chain == nil || !keyMissing {
+		return f
+	}
+	text, err := os.ReadFile(draftKey(e))
+	if err != nil {
+		return f
+	}
+	complete := f
+	complete.Key, err = ParseKey(text)
+	if err != nil || !matches(complete) {
+		return f
+	}
+	return complete
+}
+
+// finishCAs installs the keys of the CAs whose creation was interrupted.
+func finishCAs(table []Entry, found map[string]Found) error {
+	for _, e := range table {
+		hasDraftKey := e.Usage == CA && found[e.Name].Key != nil && !atomicfile.Exists(e.Files.Key)
+		if !hasDraftKey {
+			continue
+		}
+		if err := installDraftKey(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func installDraftKey(e Entry) error {
+	if err := os.Rename(draftKey(e), e.Files.Key); err != nil {
+		return fmt.Errorf("install key of CA %s: %w", e.Name, err)
+	}
+	return atomicfile.SyncDir(filepath.Dir(e.Files.Key))
+}
