@@ -88,7 +88,7 @@ func (d Dirs) prepare() (Dirs, error) {
 		return d, fmt.Errorf("resolve directory for CNI plugins: %w", err)
 	}
 	for _, dir := range []string{filepath.Join(d.Bin, versionsDir), d.CNIBin} {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		if err := atomicfile.MkdirAll(dir, 0o755); err != nil {
 			return d, fmt.Errorf("create directory for helper programs: %w", err)
 		}
 	}
@@ -131,5 +131,9 @@ func replaceLink(path, target string) error {
 	if err := os.Symlink(target, tmp); err != nil {
 		return err
 	}
-	return os.Rename(tmp, path)
+	if err := os.Rename(tmp, path); err != nil {
+		return err
+	}
+	// The version to which the link pointed is removed next.
+	return atomicfile.SyncDir(filepath.Dir(path))
 }

@@ -146,7 +146,7 @@ func (v version) extract(src fs.FS, files []bundle.File, fresh bool) (err error)
 
 func (v version) replace(from string, f bundle.File) error {
 	dir := filepath.Dir(v.path(f.Name))
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	if err := os.Rename(from, v.path(f.Name)); err != nil {

@@ -126,10 +126,10 @@ func (s Store) finish(r Record, reason string, now time.Time) (Outcome, error) {
 	o := Outcome{ID: r.ID, From: r.From, To: r.To, Succeeded: reason == "", Reason: reason, Began: r.Began, Ended: now.UTC(), Snapshot: r.Snapshot, RequestedBy: r.RequestedBy}
 	err := atomicfile.WriteJSON(s.outcome(), o)
 	if err == nil && reason != "" {
-		err = remove(r.Candidate)
+		err = atomicfile.Remove(r.Candidate)
 	}
 	if err == nil {
-		err = remove(s.record())
+		err = atomicfile.Remove(s.record())
 	}
 	return o, err
 }
@@ -161,14 +161,14 @@ func (s Store) promote(r Record, now time.Time) error {
 			return ErrNotPending
 		}
 		link := r.Program + ".keep"
-		if err := errors.Join(remove(link), os.Link(r.Program, link)); err != nil {
+		if err := errors.Join(atomicfile.Remove(link), os.Link(r.Program, link)); err != nil {
 			return fmt.Errorf("keep previous program: %w", err)
 		}
 		if err := os.Rename(link, Previous(r.Program)); err != nil {
 			return fmt.Errorf("keep previous program: %w", err)
 		}
 		// A rename between two links to the same file does nothing.
-		if err := remove(link); err != nil {
+		if err := atomicfile.Remove(link); err != nil {
 			return err
 		}
 		if err := os.Rename(r.Candidate, r.Program); err != nil {

@@ -3,7 +3,6 @@ package bootguard
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -107,16 +106,8 @@ func (s Store) Abandon(id, reason string) error {
 // withLock calls do while no other process can change the store. It waits for the lock, which is
 // held for milliseconds.
 func (s Store) withLock(do func() error) error {
-	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(s.Dir, 0o700); err != nil {
 		return fmt.Errorf("create upgrade directory: %w", err)
 	}
 	return atomicfile.WithLock(s.Dir, do)
-}
-
-// remove deletes a file, if it exists, and syncs the directory.
-func remove(path string) error {
-	if err := atomicfile.Remove(path); err != nil {
-		return err
-	}
-	return atomicfile.SyncDir(filepath.Dir(path))
 }

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/containerd/containerd/v2/pkg/archive/compression"
@@ -127,7 +128,7 @@ func copyTo(path string, body io.Reader, size int64) (sum string, err error) {
 	case size >= 0 && packed.n != size:
 		return "", fmt.Errorf("the download is incomplete: %d of %d bytes", packed.n, size)
 	}
-	if err := errors.Join(f.Chmod(0o755), f.Sync()); err != nil {
+	if err := errors.Join(f.Chmod(0o755), f.Sync(), atomicfile.SyncDir(filepath.Dir(path))); err != nil {
 		return "", fmt.Errorf("write program to %s: %w", path, err)
 	}
 	return hex.EncodeToString(hash.Sum(nil)), nil

@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -126,7 +127,7 @@ func (u *Upgrade) checkReplaceable() error {
 // lock prevents concurrent upgrades of this machine. The kernel releases it when the process exits.
 func (u *Upgrade) lock() (unlock func(), err error) {
 	dir := u.Config.Paths().Upgrade
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create upgrade directory: %w", err)
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
