@@ -25,7 +25,9 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
+	"github.com/kelp-project/kelp/pkg/node/images/layers"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -111,6 +113,9 @@ func (c *Containerd) Run(ctx context.Context) error {
 	srv.Wait()
 	c.started.Store(true)
 	defer c.close()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { layers.Repair(ctx, p.ContainerdSocket, string(c.cfg.Containerd.Snapshotter)) })
 	if err := c.hosts.watch(ctx); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to watch registries file; changes need a restart")
 	}
@@ -166,7 +171,7 @@ func (c *Containerd) close() {
 // prepare does what containerd's main function does before it creates the server.
 func prepare(ctx context.Context, p config.Paths) error {
 	for _, dir := range []string{p.ContainerdRoot, filepath.Dir(p.ContainerdSocket), p.CNIConf} {
-		if err := os.MkdirAll(dir, 0o711); err != nil {
+		if err := atomicfile.MkdirAll(dir, 0o711); err != nil {
 			return fmt.Errorf("create directories of containerd: %w", err)
 		}
 	}

@@ -24,6 +24,7 @@ const (
 	pluginTask       = "io.containerd.runtime.v2.task"
 	pluginShim       = "io.containerd.shim.v1.manager"
 	pluginNRI        = "io.containerd.nri.v1.nri"
+	pluginOverlay    = "io.containerd.snapshotter.v1.overlayfs"
 )
 
 // disabled are plugins that kelp does not need. Each of the snapshotters would probe the data
@@ -74,6 +75,8 @@ func Config(cfg config.Config, in Inputs) *srvconfig.Config {
 			// The default is /run/containerd/s, which another containerd may use.
 			pluginShim: map[string]any{"socket_dir": filepath.Join(p.ContainerdState, "s")},
 			pluginNRI:  nri(cfg),
+			// Package layers finds the directory of a layer by this label, without a write.
+			pluginOverlay: map[string]any{"upperdir_label": true},
 			// `ctr images pull` uses the same registries as pods.
 			pluginTransfer:   map[string]any{"config_path": p.ContainerdHosts},
 			pluginCRI:        criServer(),

@@ -6,6 +6,9 @@
 // are errors. Run generates hosts.toml files from registries.yaml, also when that changes, and runs
 // containerd. Containers keep running when it stops, and the next start adopts their shims.
 //
+// Each layer is on the disk before containerd records it as unpacked. Package layers repairs those
+// that are damaged.
+//
 // containerd listens on two unix sockets for root only (gRPC with the CRI, ttrpc for shims). The
 // streaming server of the CRI listens on a free port of the loopback address; its URLs contain
 // a one-time token.

@@ -241,7 +241,7 @@ func (a *archives) write(before map[string]imported) error {
 	}) {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(a.record), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(a.record), 0o700); err != nil {
 		return fmt.Errorf("record imported archives: %w", err)
 	}
 	return atomicfile.WriteJSON(a.record, a.known)

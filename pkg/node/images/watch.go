@@ -3,11 +3,11 @@ package images
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
 
@@ -23,7 +23,7 @@ const (
 // watch imports the archives in the directory, at the start and after each change. It also
 // imports images again that were removed.
 func (i *Importer) watch(ctx context.Context, s store) error {
-	if err := os.MkdirAll(i.dir, 0o755); err != nil {
+	if err := atomicfile.MkdirAll(i.dir, 0o755); err != nil {
 		return fmt.Errorf("create images directory: %w", err)
 	}
 	// While a large file is being written, the directory changes all the time.
