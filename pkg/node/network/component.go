@@ -75,6 +75,9 @@ func (n *Network) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := n.recordAddresses(ctx, cidrs); err != nil {
+		return err
+	}
 	node := Node{PodCIDRs: cidrs, MTU: ext.Iface.MTU - overhead(n.cfg)}
 	if err := n.writeConflist(node); err != nil {
 		return err
@@ -131,7 +134,7 @@ func (n *Network) writeConflist(node Node) error {
 	if old, err := os.ReadFile(target); err == nil && bytes.Equal(old, text) && modeOf(target) == conflistMode {
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("create CNI directory: %w", err)
 	}
 	above, within := filepath.Join(filepath.Dir(dir), conflistName), filepath.Join(dir, ".draft")

@@ -48,8 +48,9 @@ func Conflist(cfg config.Config, in Inputs, node Node) ([]byte, error) {
 		"name":       networkName,
 		"plugins": []any{
 			map[string]any{
-				"type": "kelp-ptp",
-				"mtu":  node.MTU,
+				"type":    "kelp-ptp",
+				"mtu":     node.MTU,
+				"history": addressHistory(cfg).File,
 				"ipam": map[string]any{
 					"type":    "host-local",
 					"ranges":  ranges,
@@ -64,7 +65,7 @@ func Conflist(cfg config.Config, in Inputs, node Node) ([]byte, error) {
 }
 
 // ipamDir returns the directory in which the CNI plugin host-local stores the addresses of pods. It
-// is on a tmpfs, because no pod has an address after a reboot.
+// is on a tmpfs, because no pod has an address after a reboot. The addressHistory is on the disk.
 func ipamDir(cfg config.Config) string { return filepath.Join(cfg.Paths().RunDir, "cni") }
 
 // keepaliveSeconds is the interval of WireGuard's keepalive. Without packets, routers and firewalls

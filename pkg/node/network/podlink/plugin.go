@@ -21,6 +21,8 @@ func Plugin() skel.CNIFuncs { return skel.CNIFuncs{Add: add, Del: del, Check: ch
 type config struct {
 	types.PluginConf
 	MTU int `json:"mtu"`
+	// History is the file of the History. Without it, the IPAM plugin chooses the addresses.
+	History string `json:"history"`
 }
 
 func parse(text []byte) (config, error) {
@@ -37,7 +39,7 @@ func add(args *skel.CmdArgs) error {
 		return err
 	}
 	ctx := context.Background()
-	reserved, err := invoke.DelegateAdd(ctx, conf.IPAM.Type, args.StdinData, nil)
+	reserved, err := reserve(ctx, conf, args.StdinData)
 	if err != nil {
 		return fmt.Errorf("reserve addresses: %w", err)
 	}

@@ -1,0 +1,111 @@
+package podlink
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/containernetworking/cni/pkg/invoke"
+	"github.com/containernetworking/cni/pkg/types"
+)
+
+// ownReservations is the directory of host-local for kelp's own network.
+const ownReservations = "/run/kelp/cni/kelp"
+
+// hostLocal is the part of the configuration that the IPAM plugin host-local reads.
+type hostLocal struct {
+	IPAM struct {
+		DataDir string `json:"dataDir"`
+		Ranges  [][1]struct {
+			Subnet netip.Prefix `json:"subnet"`
+		} `json:"ranges"`
+	} `json:"ipam"`
+}
+
+// reserve calls the IPAM plugin, with the addresses that the history allows.
+func reserve(ctx context.Context, conf config, text []byte) (result types.Result, err error) {
+	var ipam hostLocal
+	if err := json.Unmarshal(text, &ipam); err != nil && conf.History != "" {
+		return nil, fmt.Errorf("decode configuration of host-local: %w", err)
+	}
+	history := History{File: conf.History, Reserved: filepath.Join(ipam.IPAM.DataDir, conf.Name)}
+	if history.File == "" {
+		if history.Reserved == ownReservations {
+			err = checkNotRebooted(history.Reserved)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return invoke.DelegateAdd(ctx, conf.IPAM.Type, text, nil)
+	}
+	var cidrs []netip.Prefix
+	for _, set := range ipam.IPAM.Ranges {
+		cidrs = append(cidrs, set[0].Subnet)
+	}
+	err = history.assign(cidrs, time.Now(), func(addresses []netip.Addr) error {
+		request, err := requesting(text, addresses)
+		if err == nil {
+			result, err = invoke.DelegateAdd(ctx, conf.IPAM.Type, request, nil)
+		}
+		return err
+	})
+	return result, err
+}
+
+// checkNotRebooted is for the configuration of an earlier release, which kelp replaces within seconds.
+// After a reboot, host-local would begin with the addresses that pods had before.
+func checkNotRebooted(reserved string) error {
+	seen, err := readReservations(reserved)
+	if err == nil && seen.noneSinceBoot() {
+		return errors.New("kelp has not updated the CNI configuration of the previous release yet")
+	}
+	return err
+}
+
+// requesting returns a configuration that asks host-local for these addresses.
+func requesting(text []byte, addresses []netip.Addr) ([]byte, error) {
+	var conf map[string]any
+	if err := json.Unmarshal(text, &conf); err != nil {
+		return nil, err
+	}
+	conf["args"] = map[string]any{"cni": map[string]any{"ips": addresses}}
+	return json.Marshal(conf)
+}
+
+// reservations is the state of host-local.
+type reservations struct {
+	addresses []netip.Addr
+	positions []netip.Addr // the last reserved address of each range
+}
+
+func (r reservations) noneSinceBoot() bool { return len(r.positions) == 0 }
+
+// readReservations reads the directory of host-local, which has a file for each address and position.
+func readReservations(dir string) (r reservations, err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return r, fmt.Errorf("read reserved addresses: %w", err)
+	}
+	for _, e := range entries {
+		if a, err := netip.ParseAddr(e.Name()); err == nil {
+			r.addresses = append(r.addresses, a)
+		}
+		if !strings.HasPrefix(e.Name(), "last_reserved_ip.") {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(dir, e.Name()))
+		if err != nil {
+			return r, fmt.Errorf("read last reserved address: %w", err)
+		}
+		position, _ := netip.ParseAddr(string(text)) // an invalid one is in no range
+		r.positions = append(r.positions, position)
+	}
+	return r, nil
+}
