@@ -73,6 +73,7 @@ func (p *previous) adapt(cfg config.Config, opts *snapshotfile.Options) error {
 		return nil
 	}
 	opts.Metadata.Kelp, opts.Metadata.Kubernetes, opts.Number1 = p.Version, p.Kubernetes, p.format <= 2
+	opts.Number3 = p.format == 3
 	if p.format != 1 {
 		return nil
 	}

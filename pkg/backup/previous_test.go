@@ -23,7 +23,7 @@ func oldServer(t *testing.T, format int) (config.Config, *snapshotfile.Snapshot)
 	if err := formats.MigrateDirectory(t.Context(), cfg); err != nil {
 		t.Fatal(err)
 	}
-	s, err := snapshotfile.Open(filepath.Join(cfg.DataDir, formatstest.Snapshot), snapshotfile.Passphrases())
+	s, _, err := decrypt(cfg, filepath.Join(cfg.DataDir, formatstest.Snapshot))
 	if err != nil || s.Format != format {
 		t.Fatalf("snapshot of format %d: %+v, %v", format, s, err)
 	}
@@ -103,6 +103,14 @@ func TestNewerSnapshotCannotPassAsFormat1(t *testing.T) {
 		if _, err := authenticate(withToken(cfg, server), forged); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
 			t.Errorf("format %d: %v", forged.Format, err)
 		}
+	}
+}
+
+// An older release must refuse a snapshot whose cluster state it cannot start on.
+func TestSnapshotsHaveTheNumberOfTheClusterState(t *testing.T) {
+	t.Parallel()
+	if snapshotfile.Format != formats.Current {
+		t.Errorf("snapshots have format %d, and the cluster state has format %d", snapshotfile.Format, formats.Current)
 	}
 }
 

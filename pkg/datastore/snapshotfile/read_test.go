@@ -10,7 +10,7 @@ import (
 
 func TestSeedsAreValid(t *testing.T) {
 	t.Parallel()
-	for format, content := range map[int][]byte{1: seed(t, 1), 2: seed(t, 2), 3: encrypted(t, seed(t, 3))} {
+	for format, content := range map[int][]byte{1: seed(t, 1), 2: seed(t, 2), Format: encrypted(t, seed(t, Format))} {
 		if s, err := openBytes(t, filepath.Join(t.TempDir(), "s"), content); err != nil || s.Format != format {
 			t.Errorf("format %d: %+v, %v", format, s, err)
 		}
@@ -29,8 +29,9 @@ func TestChangedEncryptedSnapshotsAreRejected(t *testing.T) {
 		want    string
 	}{
 		"content without encryption":    {inner, "is not encrypted"},
-		"header with an older format":   {replace(whole, `"format":3`, `"format":2`), "summary is missing"},
-		"header with a newer format":    {replace(whole, `"format":3`, `"format":4`), "newer than this kelp supports"},
+		"header with an older format":   {replace(whole, `"format":4`, `"format":2`), "summary is missing"},
+		"header with the last format":   {replace(whole, `"format":4`, `"format":3`), "unknown format 4"},
+		"header with a newer format":    {replace(whole, `"format":4`, `"format":5`), "newer than this kelp supports"},
 		"other keys in the header":      {replace(whole, "keys\x00", "KEYS\x00"), "is corrupt"},
 		"older format inside":           {encrypted(t, seed(t, 2)), "unknown format 2"},
 		"only the header":               {whole[:bytes.Index(whole, []byte("age-encryption.org"))], "is corrupt"},

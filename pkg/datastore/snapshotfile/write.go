@@ -27,6 +27,8 @@ type Options struct {
 	// Number1 writes format 2 with the number 1, for the releases that read no other one. Without a
 	// MAC, it writes format 1. Neither is encrypted or has files.
 	Number1 bool
+	// Number3 writes the number 3, for the release that reads no newer one.
+	Number3 bool
 }
 
 // Write writes a snapshot of the current content of a datastore.
@@ -47,6 +49,9 @@ func Write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 		return s, err
 	}
 	opts.Metadata.Format = Format
+	if opts.Number3 {
+		opts.Metadata.Format = 3
+	}
 	content := func(to io.Writer) error {
 		w.tar = tar.NewWriter(to)
 		if err := errors.Join(w.writeJSON(metadataEntry, opts.Metadata), w.writeFiles(opts.Files)); err != nil {
@@ -57,7 +62,7 @@ func Write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 	}
 	// The outer layer of zstd saves nothing, but the file is what its extension says.
 	err = compress(to, opts.Compress, func(to io.Writer) error {
-		if err := w.writeHead(to, header{Format, opts.Metadata.Kelp, opts.Metadata.CAHash}, opts.Seal.Keys); err != nil {
+		if err := w.writeHead(to, header{opts.Metadata.Format, opts.Metadata.Kelp, opts.Metadata.CAHash}, opts.Seal.Keys); err != nil {
 			return err
 		}
 		if err := w.tar.Close(); err != nil {

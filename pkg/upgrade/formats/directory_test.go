@@ -135,7 +135,7 @@ func TestInterruptedRotationOfFormat1IsCompleted(t *testing.T) {
 func TestUnsupportedDirectoryIsRefused(t *testing.T) {
 	t.Parallel()
 	for content, want := range map[string]string{
-		`{"format":4,"kelp":"v9"}`: "format 4 of kelp v9, which is newer",
+		`{"format":5,"kelp":"v9"}`: "format 5 of kelp v9, which is newer",
 		`{"format":0}`:             "unknown format",
 		`{"format":"3"}`:           "unknown format",
 		``:                         "unknown format",

@@ -11,7 +11,7 @@ import (
 )
 
 // Current is the format of the data directory and the cluster state that this version writes.
-const Current = 3
+const Current = 4
 
 // empty is the format of a data directory or datastore that kelp has not used yet.
 const empty = 0
@@ -37,6 +37,8 @@ var migrations = []migration{
 	},
 	// Format 3 only adds: the format numbers, and records that their owners write if they are missing.
 	{to: 3},
+	// Format 4 only adds, too. A missing record or field means what it meant in format 3.
+	{to: 4},
 }
 
 // migrationsFrom returns the migrations that data of a format needs.
