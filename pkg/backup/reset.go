@@ -18,23 +18,12 @@ import (
 
 // Reset makes this server, which must be stopped, the only member of its etcd cluster, to recover
 // from a lost majority. The other servers discard their data and rejoin when they start. The old
-// data is kept in a backup directory and as a snapshot. Done is false if an earlier start made the
-// reset already. With SQLite, a reset makes agents accept data that is older than what they have seen.
-// Others are the servers that may have newer data.
-func Reset(ctx context.Context, cfg config.Config, others []membership.Server) (done bool, err error) {
-	if at, err := lastReset(cfg.Paths()); err != nil || !at.IsZero() {
-		if err == nil {
-			log.G(ctx).Warn("cluster was already reset by an earlier start, ignoring --cluster-reset; remove the flag, or start once without it to reset again")
-		}
-		return false, err
-	}
+// data is kept in a backup directory and as a snapshot. With SQLite, a reset makes agents accept data
+// that is older than what they have seen. Others are the servers that may have newer data.
+func Reset(ctx context.Context, cfg config.Config, others []membership.Server) error {
 	if !datastore.HasData(cfg) {
-		return false, errors.New("reset cluster: this server has no data of its own: run the reset on a server that has")
+		return errors.New("reset cluster: this server has no data of its own: run the reset on a server that has")
 	}
-	return true, reset(ctx, cfg, others)
-}
-
-func reset(ctx context.Context, cfg config.Config, others []membership.Server) error {
 	saved, err := SaveOffline(ctx, cfg, BeforeReset)
 	if err != nil {
 		return fmt.Errorf("save snapshot before the reset: %w; no data was changed", err)

@@ -3,10 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"path"
-	"strings"
-
-	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/backup"
@@ -44,6 +40,9 @@ func whileStopped(ctx context.Context, cfg config.Config, do func() error) error
 	if err := datastore.FinishSwap(cfg.Paths()); err != nil {
 		return err
 	}
+	if err := datastore.CheckReachable(cfg.Paths()); err != nil {
+		return err
+	}
 	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
 		return err
 	}
@@ -62,7 +61,25 @@ type Recovery struct {
 	Reset   bool   // make this server the only etcd member
 
 	options  *backup.RestoreOptions
-	finished bool // restoreFirst has called run
+	finished bool // restoreFirst has replaced the data
+}
+
+func (r Recovery) plan(cfg config.Config) (backup.StartPlan, error) {
+	markers, err := backup.ReadMarkers(cfg)
+	if err != nil {
+		return backup.StartPlan{}, err
+	}
+	return backup.PlanStart(markers, backup.Flags{Restore: r.Restore, Reset: r.Reset})
+}
+
+// Restores reports whether the start restores a snapshot, as opposed to having a flag that is left over.
+// It changes nothing.
+func (r Recovery) Restores(cfg config.Config) bool {
+	if r.Restore == "" {
+		return false
+	}
+	plan, err := r.plan(cfg)
+	return err != nil || plan.Action == backup.RestoreSnapshot // the restore reports the error
 }
 
 // run restores or resets. Otherwise, also if an earlier start has done that already, it compares
@@ -72,69 +89,51 @@ func (r Recovery) run(ctx context.Context, cfg config.Config) error {
 		return nil
 	}
 	peers := rejoin.NewPeers(cfg)
-	if err := peers.CheckCopy(ctx); err != nil {
+	plan, restored, err := r.begin(ctx, cfg, peers)
+	if err != nil || restored {
+		return err
+	}
+	if err := datastore.DowngradeEtcd(ctx, cfg); err != nil {
 		return err
 	}
 	record, err := identity.Read(cfg.Paths())
 	if err != nil {
 		return err
 	}
-	switch done, err := r.recover(ctx, cfg, record.Known); {
-	case err != nil:
-		return err
-	case done:
-		return forgetOldData(cfg.Paths())
+	if plan.Action == backup.ResetCluster {
+		return resetCluster(ctx, cfg, record.Known)
 	}
 	return peers.Rejoin(ctx, record.Known)
 }
 
-// recover restores or resets, and reports whether it has changed the data.
-func (r Recovery) recover(ctx context.Context, cfg config.Config, remembered fencing.Known) (done bool, err error) {
-	switch {
-	case r.Restore != "" && r.Reset:
-		return false, errors.New("--restore and --cluster-reset are mutually exclusive: a restore resets the cluster, too")
-	case r.Restore != "":
-		process.NotifyStatus("restoring snapshot")
-		return restoreOnce(ctx, cfg, *r.options)
-	case r.Reset:
-		process.NotifyStatus("resetting cluster to this server")
-		others, _, err := rejoin.Others(cfg, remembered)
-		if err != nil {
-			return false, err
-		}
-		return backup.Reset(ctx, cfg, others)
+// begin records the plan of this start, and carries it out if it is a restore.
+func (r Recovery) begin(ctx context.Context, cfg config.Config, peers rejoin.Peers) (plan backup.StartPlan, restored bool, err error) {
+	plan, err = r.plan(cfg)
+	if err != nil {
+		return plan, false, err
 	}
-	return false, backup.FinishRecovery(cfg.Paths())
+	if err := peers.CheckCopy(ctx); err != nil {
+		return plan, false, err
+	}
+	if err := plan.Record(ctx, cfg.Paths()); err != nil || plan.Action != backup.RestoreSnapshot {
+		return plan, false, err
+	}
+	process.NotifyStatus("restoring snapshot")
+	restored, err = plan.Restore(ctx, cfg, *r.options)
+	if err != nil || !restored {
+		return plan, false, err
+	}
+	return plan, true, forgetOldData(cfg.Paths())
 }
 
-// restoreOnce restores a snapshot unless an earlier start has done so: the flag may be permanent,
-// as in a systemd unit, and a second restore would discard newer data.
-func restoreOnce(ctx context.Context, cfg config.Config, opts backup.RestoreOptions) (done bool, err error) {
-	last, known, err := backup.LastRestore(cfg.Paths())
+func resetCluster(ctx context.Context, cfg config.Config, remembered fencing.Known) error {
+	process.NotifyStatus("resetting cluster to this server")
+	others, _, err := rejoin.Others(cfg, remembered)
 	if err != nil {
-		return false, err
+		return err
 	}
-	known = known && !last.Repeatable
-	file := opts.Source
-	// The newest snapshot of a folder is soon another one.
-	restored := known && strings.HasPrefix(file, "s3://") && (last.Source == file || path.Base(last.File) == path.Base(file))
-	if !restored {
-		if file, err = backup.Fetch(ctx, cfg, file); err != nil {
-			return false, err
-		}
+	if err := backup.Reset(ctx, cfg, others); err != nil {
+		return err
 	}
-	if known && !restored {
-		if restored, err = last.WasRestored(cfg, file); err != nil {
-			return false, err
-		}
-	}
-	if restored {
-		log.G(ctx).WithField("path", file).Warn("snapshot was already restored by an earlier start, ignoring --restore")
-		return false, nil
-	}
-	r, err := backup.Restore(ctx, cfg, file, opts)
-	if text := strings.TrimSpace(r.Report.String()); text != "" {
-		log.G(ctx).WithField("output", text).Info("report of the restore")
-	}
-	return err == nil, err
+	return forgetOldData(cfg.Paths())
 }

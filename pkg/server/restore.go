@@ -6,6 +6,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -19,13 +20,16 @@ import (
 func (r *Recovery) restoreFirst(ctx context.Context, cfg config.Config, source *reload.Source) (_ config.Config, err error) {
 	r.options = &backup.RestoreOptions{Source: r.Restore, ConfigFile: source.File, Origins: source.Origins}
 	hadData := datastore.HasData(cfg)
-	if r.Restore == "" || hadData && preflight.CheckNotNewer(cfg) == nil {
+	checksPass := hadData && preflight.CheckNotNewer(cfg) == nil
+	if checksPass || !r.Restores(cfg) {
 		return cfg, nil
 	}
-	if err := whileStopped(ctx, cfg, func() error { return r.run(ctx, cfg) }); err != nil {
+	if err := whileStopped(ctx, cfg, func() (err error) {
+		_, r.finished, err = r.begin(ctx, cfg, rejoin.NewPeers(cfg))
+		return err
+	}); err != nil {
 		return cfg, err
 	}
-	r.finished = true
 	if !hadData {
 		cfg, source.Origins, err = source.Load(nil)
 	}

@@ -1,0 +1,130 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/identity"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
+)
+
+// Markers are what earlier starts, restores and resets have recorded on a server. The steps that a restore
+// leaves to the running server are not among them: each names the restore generation that it is for.
+type Markers struct {
+	HasCluster bool
+	Generation int64         // the number of restores and resets so far
+	Restored   RestoreRecord // the last restore, by a flag or a command; zero if there was none
+	Reset      bool          // a start has used --cluster-reset
+	WasReady   bool          // kelp was ready since the last restore or reset
+	Remembered string        // the value of --restore at that time
+	Format3    bool          // the last version that was confirmed here recorded no requests
+
+	requests []restoreRequest
+}
+
+// restoreRequest is a value of --restore that a start has seen. It is written before the restore.
+type restoreRequest struct {
+	Source string `json:"source"`
+	// After is the revision of the last restore at that time. Each restore has a higher one.
+	After int64 `json:"after,omitempty"`
+	Used  bool  `json:"used,omitempty"`
+}
+
+func requestsFile(p config.Paths) string {
+	return filepath.Join(filepath.Dir(p.Restored), "restore-flags.json")
+}
+
+// ReadMarkers returns the markers of a server.
+func ReadMarkers(cfg config.Config) (Markers, error) { return readMarkers(cfg, cfg.Paths()) }
+
+func readMarkers(cfg config.Config, p config.Paths) (Markers, error) {
+	restored, _, restoredErr := LastRestore(p)
+	reset, resetErr := lastReset(p)
+	epoch, epochErr := fencing.Current(p)
+	record, recordErr := identity.Read(p)
+	format, formatErr := formats.OfDirectory(p)
+	m := Markers{
+		HasCluster: datastore.HasCluster(cfg), Generation: epoch.Number, Restored: restored, Reset: !reset.IsZero(),
+		WasReady: record.DataDir != "", Remembered: record.Restore, Format3: format <= 3,
+	}
+	_, err := atomicfile.ReadJSON(requestsFile(p), &m.requests)
+	return m, errors.Join(datastore.CheckReachable(p), restoredErr, resetErr, epochErr, recordErr, formatErr, err)
+}
+
+// Record changes the markers, and logs the flags that are ignored. It must be called before the action,
+// with the lock of the data directory.
+func (p StartPlan) Record(ctx context.Context, paths config.Paths) error {
+	if p.Ignored.Restore != "" {
+		logIgnoredRestore(ctx, p.Ignored.Restore)
+	}
+	if p.Ignored.Reset {
+		log.G(ctx).Warn("cluster was already reset by an earlier start, ignoring --cluster-reset; remove the flag, or start once without it to reset again")
+	}
+	if err := writeRequests(paths, p.requests); err != nil {
+		return err
+	}
+	switch {
+	case p.allowAll:
+		return FinishRecovery(paths)
+	case p.allowReset:
+		return atomicfile.Remove(paths.Reset)
+	}
+	return nil
+}
+
+func logIgnoredRestore(ctx context.Context, source string) {
+	log.G(ctx).WithField("path", source).Warn("snapshot was already restored by an earlier start, ignoring --restore; remove the flag, and use kelp snapshot restore to restore again")
+}
+
+func writeRequests(p config.Paths, requests []restoreRequest) error {
+	file := requestsFile(p)
+	if len(requests) == 0 {
+		return atomicfile.Remove(file)
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return fmt.Errorf("record --restore: %w", err)
+	}
+	return atomicfile.WriteJSON(file, requests)
+}
+
+// Restore carries out a plan with the action RestoreSnapshot, and reports whether it has replaced the data.
+func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts RestoreOptions) (done bool, err error) {
+	file, err := Fetch(ctx, cfg, opts.Source)
+	if err != nil {
+		return false, err
+	}
+	if p.UnlessSame {
+		same, err := isLastRestore(cfg, file)
+		if err != nil {
+			return false, err
+		}
+		if same {
+			logIgnoredRestore(ctx, opts.Source)
+			p.requests[len(p.requests)-1].Used = true
+			return false, writeRequests(cfg.Paths(), p.requests)
+		}
+	}
+	r, err := Restore(ctx, cfg, file, opts)
+	if text := strings.TrimSpace(r.Report.String()); text != "" {
+		log.G(ctx).WithField("output", text).Info("report of the restore")
+	}
+	return err == nil, err
+}
+
+func isLastRestore(cfg config.Config, file string) (bool, error) {
+	last, _, err := LastRestore(cfg.Paths())
+	if err != nil {
+		return false, err
+	}
+	return last.WasRestored(cfg, file)
+}
