@@ -122,6 +122,10 @@ func ArchiveSQLite(cfg config.Config, now time.Time) error {
 	if Kind(cfg) != config.DatastoreEtcd || !atomicfile.Exists(paths.SQLite) {
 		return nil
 	}
+	// Kind reports etcd also for an empty directory.
+	if atomicfile.Exists(paths.SQLiteFile) && !etcd.Exists(paths.Etcd) {
+		return fmt.Errorf("this server's data is in SQLite, and %s has no data of etcd: mount its disk, or remove that directory", paths.Etcd)
+	}
 	archive := paths.SQLite + ".before-etcd-" + now.UTC().Format("20060102T150405Z")
 	if err := os.Rename(paths.SQLite, archive); err != nil {
 		return fmt.Errorf("archive SQLite data: %w", err)

@@ -3,6 +3,7 @@ package datastore
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,6 +95,11 @@ func FinishSwap(paths config.Paths) error {
 	var s swap
 	if found, err := atomicfile.ReadJSON(paths.Swap, &s); err != nil || !found {
 		return err
+	}
+	for _, r := range s.Renames { // below, a path that cannot be read would count as renamed
+		if _, err := os.Lstat(r.From); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("replace datastore: %w", err)
+		}
 	}
 	// After the last rename only the file itself has to be removed.
 	for _, r := range s.Renames {

@@ -101,8 +101,10 @@ func reservedSince1() []string {
 // renameReserved renames the user's manifests that a packaged one would replace.
 func renameReserved(ctx context.Context, dir string) error {
 	for _, name := range reservedSince1() {
-		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
+		if _, err := os.Lstat(filepath.Join(dir, name)); errors.Is(err, fs.ErrNotExist) {
 			continue
+		} else if err != nil {
+			return fmt.Errorf("rename manifest: %w", err)
 		}
 		to := "user-" + name
 		for atomicfile.Exists(filepath.Join(dir, to)) {
