@@ -80,6 +80,11 @@ func TestRoleChange(t *testing.T) {
 
 	c.change(t, "ha.md", "to-agent", agentToken)
 	one.AwaitVoters(t, scenario.Soon, 1, 0)
+	saved := two.MustShell(t, "ls "+scenario.SnapshotsDir+"/before-agent-*.zst")
+	two.AwaitOutput(t, "journalctl -u kelp-agent | grep -c 'kept a snapshot.*"+saved+"'", "1")
+	if _, err := one.RunInput(t.Context(), two.MustShell(t, "base64 "+saved), "sh", "-c", "base64 -d >/root/two.snapshot.zst && kelp snapshot verify /root/two.snapshot.zst"); err != nil {
+		t.Errorf("the snapshot of the former server is invalid: %v", err)
+	}
 	one.AwaitOutput(t, objects, before)
 
 	c.change(t, "ha.md", "to-server", serverToken)

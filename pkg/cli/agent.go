@@ -21,7 +21,7 @@ func agentCommand() *cli.Command {
 		Usage: "Join this machine to a cluster as a worker node",
 		Description: `The agent gets the cluster's settings, such as address ranges, from the server. "kelp token create"
 on a server creates a join token. A server that has left with "kelp server leave" becomes an agent,
-and deletes its keys and its datastore.
+and deletes its keys and its datastore after it has saved a snapshot.
 
 Examples:
   # Join the cluster of the server 10.0.0.1

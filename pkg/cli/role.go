@@ -7,6 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/agent"
+	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
@@ -14,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
@@ -70,9 +72,32 @@ func dropServerRole(ctx context.Context, loaded config.Config, source reload.Sou
 	if !role.Changes(loaded, role.Agent) {
 		return role.RemoveKeys(loaded)
 	}
-	return role.BecomeAgent(ctx, loaded, func(cluster join.Cluster) (config.Config, error) {
+	return role.BecomeAgent(ctx, loaded, formerServer(loaded, source), func(cluster join.Cluster) (config.Config, error) {
 		return completeForRole(loaded, cluster.Settings, source)
 	})
+}
+
+// formerServer describes the server that a machine was, by its last valid configuration.
+func formerServer(loaded config.Config, source reload.Source) role.Former {
+	cfg := loaded
+	if source.Last != nil {
+		cfg = *source.Last
+	}
+	cfg.DataDir = loaded.DataDir
+	return role.Former{SnapshotDir: cfg.SnapshotDir(), Save: func(ctx context.Context, dir string) (string, error) {
+		complete, err := cfg, error(nil)
+		if source.Last == nil {
+			complete, err = settings.Complete(cfg, nil, source.Origins)
+		}
+		if err != nil {
+			return "", err
+		}
+		// The certificates of a server that was off for long have expired.
+		if err := pki.New(complete).Ensure(ctx); err != nil {
+			return "", err
+		}
+		return backup.SaveFormerServer(ctx, complete, dir)
+	}}
 }
 
 // checkRoleChange reports whether a service with these settings changes the role of the machine, and

@@ -90,9 +90,20 @@ func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context
 		d := New(cfg)
 		return d.WithClient(ctx, func(ctx context.Context, client *clientv3.Client) error { return do(ctx, d, client) })
 	}
+	return readCopy(ctx, cfg, kind, func(b *builder) error {
+		if isLearner(cfg.Paths(), cfg.Node.Name) { // etcd panics if ForceNew leaves no voter
+			return memberFrom(datadir.ToBackendFileName(cfg.Paths().Etcd), b.member, 0)
+		}
+		b.member.ForceNew = true
+		return copyPrivate(b.paths.Etcd, cfg.Paths().Etcd)
+	}, do)
+}
+
+// readCopy calls do with a datastore in a scratch directory, to which fill has copied the data.
+func readCopy(ctx context.Context, cfg config.Config, kind config.DatastoreKind, fill func(*builder) error, do func(context.Context, *Datastore, *clientv3.Client) error) error {
 	scratch := cfg.Paths().Etcd + ".copy"
 	if err := errors.Join(os.RemoveAll(scratch), os.MkdirAll(scratch, 0o700)); err != nil {
-		return fmt.Errorf("create directory for a copy of the etcd data: %w", err)
+		return fmt.Errorf("create directory for a copy of the %s data: %w", kind, err)
 	}
 	defer os.RemoveAll(scratch)
 	b, release, err := scratchBuilder(cfg, kind, scratch)
@@ -100,19 +111,16 @@ func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context
 		return err
 	}
 	defer release()
-	if isLearner(cfg.Paths(), cfg.Node.Name) { // etcd panics if ForceNew leaves no voter
-		err = memberFrom(datadir.ToBackendFileName(cfg.Paths().Etcd), b.member, 0)
-	} else {
-		err, b.member.ForceNew = copyPrivate(b.paths.Etcd, cfg.Paths().Etcd), true
+	if err := fill(&b); err != nil {
+		return fmt.Errorf("copy %s data: %w", kind, err)
 	}
-	if err != nil {
-		return fmt.Errorf("copy etcd data: %w", err)
+	d := newSQLite(b.paths)
+	if kind == config.DatastoreEtcd {
+		// The copy must not connect to the other members. With another CA for peers it cannot.
+		b.member.Peer.CA = pki.CAFiles(cfg.Paths(), pki.ServerCA).Cert
+		d = newEtcd(b.member, b.paths)
 	}
-	// The copy must not connect to the other members. With another CA for peers it cannot.
-	b.member.Peer.CA = pki.CAFiles(cfg.Paths(), pki.ServerCA).Cert
-	d := newEtcd(b.member, b.paths)
-	ctx = errorsOnly(ctx)
-	return d.WithClient(ctx, func(ctx context.Context, client *clientv3.Client) error { return do(ctx, d, client) })
+	return d.WithClient(errorsOnly(ctx), func(ctx context.Context, client *clientv3.Client) error { return do(ctx, d, client) })
 }
 
 // copyPrivate copies a directory and makes the copy accessible for root only.

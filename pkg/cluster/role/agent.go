@@ -11,13 +11,20 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
-// BecomeAgent registers a server that has left as an agent, and then deletes its keys and its
-// datastore. It waits for the cluster, and can be repeated after an interruption. Configure returns
-// the machine's configuration with the cluster's settings.
-func BecomeAgent(ctx context.Context, loaded config.Config, configure func(join.Cluster) (config.Config, error)) error {
+// Former is what BecomeAgent needs to know about the server that a machine was.
+type Former struct {
+	SnapshotDir string
+	Save        SaveFunc
+}
+
+// BecomeAgent saves a snapshot of a server that has left, registers it as an agent, and then deletes its
+// keys and its datastore. It waits for the cluster, and can be repeated after an interruption. Configure
+// returns the machine's configuration with the cluster's settings.
+func BecomeAgent(ctx context.Context, loaded config.Config, former Former, configure func(join.Cluster) (config.Config, error)) error {
 	asking, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	if err := checkLeft(asking, loaded); err != nil {
@@ -37,7 +44,12 @@ func BecomeAgent(ctx context.Context, loaded config.Config, configure func(join.
 	defer lock.Release()
 	paths := loaded.Paths()
 	// With this file the machine never starts as a server again. It is deleted last.
-	if err := atomicfile.Write(paths.Removed, []byte(time.Now().UTC().Format(time.RFC3339)+"\n"), 0o600); err != nil {
+	if !atomicfile.Exists(paths.Removed) {
+		if err := atomicfile.Write(paths.Removed, []byte(time.Now().UTC().Format(time.RFC3339)+"\n"), 0o600); err != nil {
+			return err
+		}
+	}
+	if _, err := saveSnapshots(ctx, paths, former.Save); err != nil {
 		return err
 	}
 	log.G(ctx).Info("joining cluster again as an agent")
@@ -47,11 +59,21 @@ func BecomeAgent(ctx context.Context, loaded config.Config, configure func(join.
 	if err := identity.UpdateKnown(paths, fencing.Known{}); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to update identity record")
 	}
-	if err := removeServerData(loaded, paths); err != nil {
+	if err := retireServer(ctx, loaded, paths, former); err != nil {
 		return err
 	}
 	log.G(ctx).WithField("path", paths.DataDir).Info("deleted the keys and the datastore of the former server")
 	return nil
+}
+
+// retireServer deletes the data of the server if its snapshots still exist, or can be saved again.
+func retireServer(ctx context.Context, cfg config.Config, p config.Paths, former Former) error {
+	saved, err := saveSnapshots(ctx, p, former.Save)
+	if err != nil {
+		return err
+	}
+	saved.log(ctx)
+	return removeServerData(cfg, p, former.SnapshotDir)
 }
 
 // RemoveKeys deletes the cluster's keys from an agent whose change to a server was interrupted.
@@ -66,6 +88,10 @@ func RemoveKeys(cfg config.Config) error {
 	defer lock.Release()
 	if Of(cfg) != Agent { // the change was still in progress
 		return nil
+	}
+	// Of takes files that it cannot read for missing. Data is unreadable without the keys.
+	if dirs, err := datastore.Dirs(cfg.Paths()); err != nil || len(dirs) > 0 {
+		return err
 	}
 	return removeKeys(cfg)
 }

@@ -67,6 +67,7 @@ func TestFormerServerKeepsOnlyWhatAnAgentMayHave(t *testing.T) {
 	t.Parallel()
 	cfg := joinedServer(t, "server/removed", "version.json", "encryption.yaml", "agent/last-config.yaml", "server/tls-backups/1/admin.key",
 		"server/db/epoch.json", "server/db/sqlite.before-etcd-1/state.db", "server/db/etcd-snapshots/own.zst",
+		"server/db/restored-files/one/host/etc/kelp/s3", "server/db/file-of-a-later-feature", "server/db/earlier/old.snapshot.zst",
 		"server/snapshots/daily.zst", "server/manifests/shop.yaml", "storage/pvc-1/rows")
 	disk := t.TempDir()
 	if err := errors.Join(os.CopyFS(disk, fstest.MapFS{"member/snap/db": {}}), os.Symlink(disk, cfg.Paths().Etcd)); err != nil {
@@ -77,14 +78,14 @@ func TestFormerServerKeepsOnlyWhatAnAgentMayHave(t *testing.T) {
 	}
 	cfg.TokenFile = cfg.Paths().AgentTokenFile
 	for range 2 {
-		if err := removeServerData(cfg, inTempDir(cfg)); err != nil {
+		if err := removeServerData(cfg, inTempDir(cfg), filepath.Join(cfg.DataDir, "server/db/etcd-snapshots")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want := []string{
 		"agent/cluster.json", "agent/kubeconfigs/kubelet.kubeconfig",
 		"agent/tls/kubelet-serving.crt", "agent/tls/kubelet-serving.key", "agent/tls/kubelet.crt", "agent/tls/kubelet.key",
-		"server/agent-token", "server/db/etcd-snapshots/own.zst", "server/manifests/shop.yaml", "server/snapshots/daily.zst",
+		"server/agent-token", "server/db/earlier/old.snapshot.zst", "server/db/etcd-snapshots/own.zst", "server/manifests/shop.yaml", "server/snapshots/daily.zst",
 		"server/tls/client-ca.crt", "server/tls/kubelet-ca.crt", "server/tls/server-ca.crt", "storage/pvc-1/rows",
 	}
 	if diff := cmp.Diff(want, append(filesIn(t, cfg.DataDir), filesIn(t, disk)...)); diff != "" {
@@ -114,7 +115,7 @@ func TestServerThatHasNotLeftStaysUnchanged(t *testing.T) {
 	t.Parallel()
 	cfg := joinedServer(t, "server/db/sqlite/state.db")
 	before := filesIn(t, cfg.DataDir)
-	for _, err := range []error{Check(t.Context(), cfg, Agent), BecomeAgent(t.Context(), cfg, nil)} {
+	for _, err := range []error{Check(t.Context(), cfg, Agent), BecomeAgent(t.Context(), cfg, Former{}, nil)} {
 		if refusal := new(Refusal); !errors.As(err, &refusal) || !strings.Contains(refusal.Hint(), "kelp server leave --keep-node") {
 			t.Errorf("got %v", err)
 		}

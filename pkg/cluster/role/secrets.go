@@ -17,7 +17,7 @@ import (
 
 // removeServerData deletes what only a server may have. Snapshots, manifests and images stay: they
 // can be the only copy.
-func removeServerData(cfg config.Config, p config.Paths) error {
+func removeServerData(cfg config.Config, p config.Paths, snapshotDir string) error {
 	files := []string{cfg.Kubeconfig.Path}
 	if last, _, err := config.Load(config.LoadOptions{File: p.LastConfig}); err == nil {
 		files = append(files, last.Kubeconfig.Path)
@@ -27,21 +27,46 @@ func removeServerData(cfg config.Config, p config.Paths) error {
 		return err != nil || !info.Mode().IsRegular()
 	})
 	files = append(files, p.Kubeconfigs, p.CertificateBackups, p.Encryption, p.Copy, p.VersionFile, p.LastConfig)
-	if err := errors.Join(removeDatastore(p), removeKeys(cfg), remove(files...)); err != nil {
+	// Until the datastore is gone, the next attempt may need the keys and the configuration for a snapshot.
+	if err := removeDatastore(p, snapshotDir); err != nil {
+		return fmt.Errorf("delete the datastore of the former server: %w", err)
+	}
+	if err := errors.Join(removeKeys(cfg), remove(files...)); err != nil {
 		return fmt.Errorf("delete the data of the former server: %w", err)
 	}
 	return remove(p.Removed)
 }
 
-// removeDatastore deletes the datastore with its backup directories, whose names have a suffix.
-func removeDatastore(p config.Paths) error {
-	own := []string{p.Etcd, p.SQLite, p.ExternalFile, p.MoveToEtcd, p.Epoch, p.Reset, p.Swap, p.Restored, p.Recovery, p.VolumeRecovery, p.Superseded}
-	if err := errors.Join(empty(p.Etcd), empty(p.SQLite)); err != nil { // they can be links to other disks
-		return err
+// removeDatastore deletes the datastore and everything next to it, such as backup directories and the
+// files of a restore. Only snapshots stay, because a user can keep them there, as k3s does.
+func removeDatastore(p config.Paths, snapshotDir string) error {
+	db := filepath.Dir(p.Etcd)
+	keep := func(path string) bool { return contains(path, snapshotDir) || hasSnapshots(path) }
+	for _, dir := range []string{p.Etcd, p.SQLite} { // they can be links to other disks
+		if err := removeIn(dir, func(path string) bool { return !keep(path) }); err != nil {
+			return err
+		}
 	}
-	return removeIn(filepath.Dir(p.Etcd), func(path string) bool {
-		return slices.ContainsFunc(own, func(o string) bool { return path == o || strings.HasPrefix(path, o+".") })
-	})
+	repositories := filepath.Join(snapshotDir, "volumes") // for a snapshot directory that is db itself
+	return removeIn(db, func(path string) bool { return !keep(path) && path != repositories })
+}
+
+// contains reports whether path is dir or below it, also by way of links.
+func contains(dir, path string) bool {
+	resolved := func(path string) string {
+		if target, err := filepath.EvalSymlinks(path); err == nil {
+			return target
+		}
+		return filepath.Clean(path)
+	}
+	return strings.HasPrefix(resolved(path)+"/", resolved(dir)+"/")
+}
+
+// hasSnapshots reports whether path is a snapshot or its description, or a directory with one.
+func hasSnapshots(path string) bool {
+	isSnapshot := func(name string) bool { return strings.Contains(name, ".snapshot") }
+	entries, _ := os.ReadDir(path) // a directory that cannot be read cannot be deleted either
+	return isSnapshot(filepath.Base(path)) || slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return isSnapshot(e.Name()) })
 }
 
 // hasKeys reports whether the machine has one of the keys that servers share.
