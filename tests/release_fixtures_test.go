@@ -7,8 +7,17 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/random"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+
+	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+	"github.com/kelp-project/kelp/tests/hosts"
 	"github.com/kelp-project/kelp/tests/scenario"
 )
 
@@ -16,7 +25,8 @@ import (
 const fixturesDir = "../pkg/upgrade/formats/formatstest/testdata"
 
 // A release writes the fixtures that are missing: the data directories of a server with SQLite, of
-// a server that joined it later and of an agent, and a snapshot.
+// a server that joined it later and of an agent, and a snapshot. Since format 3, the first server also
+// has the backup of a volume and an imported image.
 func TestReleaseHasFixtures(t *testing.T) {
 	t.Parallel()
 	for _, r := range releases {
@@ -37,16 +47,23 @@ func writeFixtures(t *testing.T, r release, dir string) {
 	if r.format > 1 {
 		config = "disable: [gateway]\n" // its definitions are larger than everything else
 	}
+	if r.format > 2 {
+		config = "disable: [gateway, gateway-api]\n"
+	}
 	s := r.boot(t, fmt.Sprint("first", r.format), "server", config)
 	s.MustStartKelp(t)
 	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
-	data := r.fill(t, s)
+	data := r.fill(t, s, s)
+	if r.format > 2 {
+		backUpVolumes(t, s)
+		s.MustShell(t, "kelp image import "+saveSmallImage(t, s))
+	}
 	s.MustWriteFile(t, scenario.DataDir+"/created-token", data.token)
 	s.MustShell(t, "cp "+data.snapshot+" "+scenario.DataDir+"/old.snapshot.zst")
 	s.MustStopKelp(t)
-	saveFixture(t, s, filepath.Join(dir, "server.tar.zst"), "--exclude=server/snapshots server created-token old.snapshot.zst")
+	saveFixture(t, s, filepath.Join(dir, "server.tar.zst"), "--exclude='server/snapshots/*.snapshot*' server created-token old.snapshot.zst")
 	s.MustStartKelp(t)
 
 	second := r.boot(t, fmt.Sprint("second", r.format), "server", scenario.ServerConfig(s, s.ServerToken(t)))
@@ -58,11 +75,35 @@ func writeFixtures(t *testing.T, r release, dir string) {
 	saveFixture(t, second, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
 }
 
+// saveSmallImage puts the archive of an image without a program on the host, and returns its path.
+func saveSmallImage(t *testing.T, s *scenario.Server) string {
+	t.Helper()
+	file, path := filepath.Join(t.TempDir(), "image.tar"), archivesDir+"/small.tar"
+	image, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{OS: "linux", Architecture: runtime.GOARCH, RootFS: v1.RootFS{Type: "layers"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	layer, err := random.Layer(1000, types.DockerLayer)
+	if err == nil {
+		image, err = mutate.AppendLayers(image, layer)
+	}
+	if err == nil {
+		err = hosts.WriteArchive(file, formatstest.Image, image)
+	}
+	if err == nil {
+		err = s.CopyIn(t.Context(), file, path)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 // saveFixture stores files of the data directory: those in the arguments of tar, and those of kelp
 // itself in agent/.
 func saveFixture(t *testing.T, s *scenario.Server, file, args string) {
 	t.Helper()
-	text := s.MustShell(t, "cd "+scenario.DataDir+" && tar -c --exclude='agent/containerd*' "+args+" agent $(ls version.json 2>/dev/null) | zstd -19 --long | base64")
+	text := s.MustShell(t, "cd "+scenario.DataDir+" && tar -c --exclude='agent/containerd*' --exclude=agent/restic-cache "+args+" agent $(ls version.json format.json 2>/dev/null) | zstd -19 --long | base64")
 	archive, err := base64.StdEncoding.DecodeString(text)
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(file), 0o755)

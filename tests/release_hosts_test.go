@@ -24,7 +24,8 @@ type release struct {
 var (
 	release1 = release{1, "8f89735"}
 	release2 = release{2, "4218dfd"}
-	releases = []release{release1, release2}
+	release3 = release{3, "65a0f96"}
+	releases = []release{release1, release2, release3}
 )
 
 // Paths of the binaries on a host.

@@ -25,6 +25,10 @@ func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 			agent.MustStartKelp(t)
 			s.AwaitNode(t, agent.Name, scenario.Joined)
 			data := r.fill(t, s, s, agent)
+			if r.format > 2 {
+				backUpVolumes(t, s)
+				importImage(t, s, oldImage, "old")
+			}
 
 			checkRollbackAfterMigration(t, s, data)
 			if out, _ := s.Upgrade(t, newKelp); out.Code != 0 {
@@ -39,6 +43,10 @@ func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 			s.AwaitOutput(t, "kelp kubectl get node "+agent.Name+" -o jsonpath={.spec.taints}", "")
 			s.AwaitOutput(t, "kelp kubectl top node --no-headers | grep -vc unknown", "2")
 
+			if r.format > 2 {
+				t.Run("an old volume backup restores", func(t *testing.T) { checkOldVolumeBackup(t, s, agent) })
+				t.Run("an imported image runs", func(t *testing.T) { checkVersion(t, s, agent, oldImage, "Always", "old") })
+			}
 			t.Run("an old token is valid", func(t *testing.T) {
 				late := scenario.OwnHost(t, scenario.SpecNamed("l-"+r.commit), "agent", scenario.AgentConfig(s, data.token))
 				late.MustStartKelp(t)
@@ -151,13 +159,22 @@ func TestRelease1WithEtcdIsUpgraded(t *testing.T) {
 	data.checkObjects(t, one)
 }
 
-// kelp upgrade --cluster of the release with format 2 upgrades three servers and an agent under
-// constant writes. A site keeps its route.
 func TestRelease2WithEtcdIsUpgraded(t *testing.T) {
 	scenario.NeedHosts(t, 6)
-	servers, agent := threeOldServers(t, release2)
+	checkClusterUpgrade(t, release2)
+}
+
+func TestRelease3WithEtcdIsUpgraded(t *testing.T) {
+	scenario.NeedHosts(t, 6)
+	checkClusterUpgrade(t, release3)
+}
+
+// checkClusterUpgrade lets kelp upgrade --cluster of a release upgrade three servers and an agent under
+// constant writes. A site keeps its route.
+func checkClusterUpgrade(t *testing.T, r release) {
+	servers, agent := threeOldServers(t, r)
 	one := servers[0]
-	data := release2.fill(t, one, servers[1], agent)
+	data := r.fill(t, one, servers[1], agent)
 	one.MustKubectl(t, "-n", "old", "create", "ingress", "site", "--rule=site.example.com/*=on-"+agent.Name+":80")
 	site := "curl -sf -H 'Host: site.example.com' http://" + agent.Address + "/ | grep -c 'hello from'"
 	one.AwaitOutput(t, site, "1")

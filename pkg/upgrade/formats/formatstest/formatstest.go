@@ -24,7 +24,7 @@ import (
 var fixtures embed.FS
 
 // Formats are the formats of all earlier releases.
-var Formats = []int{1, 2}
+var Formats = []int{1, 2, 3}
 
 // The machines of a fixture.
 const (
@@ -37,6 +37,14 @@ const (
 const (
 	Snapshot     = "old.snapshot.zst"
 	CreatedToken = "created-token" // the output of kelp token create
+)
+
+// What the Server has since format 3.
+const (
+	Image = "docker.io/library/old:1" // an imported image
+	// BackedUpFile is in the backup of the only volume, and contains BackedUp.
+	BackedUpFile = "file"
+	BackedUp     = "precious\n"
 )
 
 // Unpack returns the configuration of a machine with a copy of its data directory.

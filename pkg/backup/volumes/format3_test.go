@@ -1,0 +1,41 @@
+package volumes
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/backup/restic"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+)
+
+func TestBackupOfFormat3Restores(t *testing.T) {
+	t.Parallel()
+	program, err := restic.Find(t.Context(), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := formatstest.Unpack(t, 3, formatstest.Server)
+	formatstest.WithDocuments(t, cfg, func(documents *state.Store) {
+		all, err := NewClient(documents).repositories(t.Context())
+		backups := backupsOf(all, func(r repository) bool { return r.Claim == "old/disk-first3" })
+		if err != nil || len(backups) != 1 {
+			t.Fatalf("the claim has %d backups, want 1: %v", len(backups), err)
+		}
+		r := backups[0].repository
+		password, err := documents.Open(r.document(), passwordField, r.Password)
+		if err != nil {
+			t.Fatal(err)
+		}
+		repo := restic.Repository{Program: program, URL: filepath.Join(cfg.SnapshotDir(), Folder, r.Name), Password: string(password)}
+		target := t.TempDir()
+		if err := repo.Restore(t.Context(), backups[0].ID, target, false); err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(filepath.Join(target, r.Volume+"_old_disk-first3", formatstest.BackedUpFile))
+		if err != nil || string(got) != formatstest.BackedUp {
+			t.Errorf("the restored file contains %q, want %q: %v", got, formatstest.BackedUp, err)
+		}
+	})
+}
