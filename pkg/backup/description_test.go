@@ -63,7 +63,7 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 	for _, e := range []Entry{lost, entry("older", Scheduled, "one", -1), entry("newest", Scheduled, "one", -2)} {
 		drop(t, d, e)
 	}
-	if deleted, err := d.Prune(Retention{Keep: 1}, "one", noon); err != nil || names(deleted) != "older" {
+	if deleted, err := d.prune(Retention{Keep: 1}, serverOne, noon); err != nil || names(deleted) != "older" {
 		t.Errorf("deleted %q, %v", names(deleted), err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -177,11 +178,11 @@ type Retention struct {
 // ahead.
 const minKept = 3
 
-// Surplus returns the scheduled snapshots of a node that exceed the retention. The list must start
+// surplus returns the scheduled snapshots of a server that exceed the retention. The list must start
 // with the oldest one.
-func (r Retention) Surplus(list []Entry, node string, now time.Time) []Entry {
+func (r Retention) surplus(list []Entry, o origin, now time.Time) []Entry {
 	var surplus []Entry
-	mine := scheduledOn(list, node)
+	mine := scheduledOn(list, o)
 	for i, e := range mine {
 		newer := len(mine) - 1 - i
 		tooMany := r.Keep > 0 && newer >= r.Keep
@@ -193,24 +194,37 @@ func (r Retention) Surplus(list []Entry, node string, now time.Time) []Entry {
 	return surplus
 }
 
-// scheduledOn returns the snapshots to which the retention of a node applies: not those of another
-// cluster that used the directory before.
-func scheduledOn(list []Entry, node string) []Entry {
-	list = slices.DeleteFunc(slices.Clone(list), func(e Entry) bool { return e.Reason != Scheduled || e.Node != node || e.Pinned || e.Problem != "" })
+// scheduledOn returns the snapshots to which the retention of a server applies.
+func scheduledOn(list []Entry, o origin) []Entry {
+	all := make([]snapshotfile.Metadata, len(list))
+	for i, e := range list {
+		all[i] = e.Metadata
+	}
+	o = o.among(all)
+	list = slices.DeleteFunc(slices.Clone(list), func(e Entry) bool { return e.Problem != "" || !o.scheduledHere(e.Metadata) })
 	if len(list) == 0 {
 		return nil
 	}
+	// A server keeps its CAs if it creates a new cluster in an emptied datastore.
 	cluster := list[len(list)-1].Cluster
 	return slices.DeleteFunc(list, func(e Entry) bool { return e.Cluster != cluster })
 }
 
-// Prune deletes the snapshots that exceed the retention, and returns them.
-func (d Dir) Prune(r Retention, node string, now time.Time) ([]Entry, error) {
+// Prune deletes the snapshots of this server that exceed its retention, and returns them.
+func (d Dir) Prune(cfg config.Config, now time.Time) ([]Entry, error) {
+	o, err := originOf(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return d.prune(Retention{Keep: cfg.Snapshots.Retain, MaxAge: time.Duration(cfg.Snapshots.MaxAge)}, o, now)
+}
+
+func (d Dir) prune(r Retention, o origin, now time.Time) ([]Entry, error) {
 	list, err := d.List()
 	if err != nil {
 		return nil, err
 	}
-	surplus := r.Surplus(list, node, now)
+	surplus := r.surplus(list, o, now)
 	for _, e := range surplus {
 		if err := d.Delete(e.Name); err != nil {
 			return nil, err

@@ -73,7 +73,7 @@ func TestRetention(t *testing.T) {
 		"on-demand":                    {Retention{Keep: 1}, []Entry{entry("a", OnDemand, "one", time.Hour), list[3], list[4]}, "3"},
 		"of another server":            {Retention{Keep: 1}, []Entry{entry("b", Scheduled, "two", time.Hour), list[4]}, ""},
 	} {
-		if got := names(c.r.Surplus(c.list, "one", noon)); got != c.want {
+		if got := names(c.r.surplus(c.list, serverOne, noon)); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
@@ -104,7 +104,7 @@ func TestDir(t *testing.T) {
 	if list[0].Problem != "" || list[1].Problem != "" || !strings.Contains(list[2].Problem, "file has 7 bytes, want 100") || !strings.Contains(list[3].Problem, "description file is missing") {
 		t.Errorf("problems: %+v", list)
 	}
-	deleted, err := d.Prune(Retention{Keep: 1}, "one", noon)
+	deleted, err := d.prune(Retention{Keep: 1}, serverOne, noon)
 	if err != nil || names(deleted) != "a" {
 		t.Errorf("pruned %q, %v", names(deleted), err)
 	}

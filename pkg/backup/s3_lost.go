@@ -27,7 +27,7 @@ func serverNames(ctx context.Context, documents *state.Store) (names []string, e
 
 // pruneLost deletes the scheduled copies of former servers that those of this server have replaced.
 // Their names have the prefix. Newest is the newest scheduled snapshot of this server.
-func (b *Bucket) pruneLost(ctx context.Context, prefix string, newest snapshotfile.Metadata, servers []string) error {
+func (b *Bucket) pruneLost(ctx context.Context, prefix string, o origin, newest snapshotfile.Metadata, servers []string) error {
 	list, err := b.List(ctx)
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func (b *Bucket) pruneLost(ctx context.Context, prefix string, newest snapshotfi
 			return err
 		}
 	}
-	for _, name := range replacedCopies(all, newest, servers, b.cfg.Retain) {
+	for _, name := range replacedCopies(all, o, newest, servers, b.cfg.Retain) {
 		if err := b.delete(ctx, Copy{Name: name, URL: b.URL(name)}); err != nil {
 			return err
 		}
@@ -58,17 +58,20 @@ func (b *Bucket) pruneLost(ctx context.Context, prefix string, newest snapshotfi
 
 // replacedCopies returns the scheduled copies of former servers after which this server has uploaded at
 // least keep of its own. A copy with volumes also needs a later one that lacks none.
-func replacedCopies(all []described, newest snapshotfile.Metadata, servers []string, keep int) (names []string) {
+func replacedCopies(all []described, o origin, newest snapshotfile.Metadata, servers []string, keep int) (names []string) {
 	if keep == 0 || newest.Cluster == "" || !slices.Contains(servers, newest.Node) {
 		return nil
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(d described) bool { return d.Cluster != newest.Cluster || d.Reason != Scheduled || d.Pinned })
-	// A restore has removed the servers of the original cluster. If that still runs, the copies are its own.
+	// A restore or a reset has replaced the data on this machine only. If the other servers still run, they
+	// upload later copies.
 	inherits := newest.Created.Sub(newest.Epoch.At) >= volumes.InheritAfter && !slices.ContainsFunc(all, func(d described) bool {
 		return d.Epoch.ID != newest.Epoch.ID && !d.Created.Before(newest.Epoch.At)
 	})
 	for _, old := range all {
-		if slices.Contains(servers, old.Node) || old.Epoch.ID != newest.Epoch.ID && !(inherits && newest.Epoch.Supersedes(old.Epoch)) {
+		inherited := inherits && o.replaced(old.Metadata)
+		own := o.current(old.Metadata) || inherited
+		if !own || slices.Contains(servers, old.Node) {
 			continue
 		}
 		later, complete := 0, old.Volumes == nil

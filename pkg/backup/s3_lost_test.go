@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -15,23 +14,24 @@ func TestCopiesOfLostServerExpireWhenReplaced(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	type metadata = snapshotfile.Metadata
-	restored, complete := fencing.Epoch{ID: "restored", At: noon}, &snapshotfile.Volumes{Count: 2}
+	restored, complete := fencing.Epoch{ID: "restored", At: noon, Past: []string{"original"}}, &snapshotfile.Volumes{Count: 2}
 	for name, c := range map[string]struct {
 		// The lost server saved old before the restore. This server has saved first and newest since then.
 		change  func(old, first, newest *metadata)
 		deleted bool
 	}{
-		"it is replaced":           {func(_, _, _ *metadata) {}, true},
-		"its server is only down":  {func(old, _, _ *metadata) { old.Node = "two" }, false},
-		"it is of another cluster": {func(old, _, _ *metadata) { old.Cluster = "b" }, false},
-		"it has no description":    {func(old, _, _ *metadata) { *old = metadata{} }, false},
-		"it is pinned":             {func(old, _, _ *metadata) { old.Pinned = true }, false},
-		"a user has saved it":      {func(old, _, _ *metadata) { old.Reason = OnDemand }, false},
-		"it is of another restore": {func(old, _, _ *metadata) { old.Epoch.ID = "drill" }, false},
-		"too few have followed":    {func(_, first, _ *metadata) { first.Node = "two" }, false},
-		"the restore is recent":    {func(_, _, newest *metadata) { newest.Created = noon.Add(2 * day) }, false},
-		"the original still runs":  {func(old, _, _ *metadata) { old.Created = noon.Add(time.Hour) }, false},
-		"only it has volumes":      {func(old, _, _ *metadata) { old.Volumes = complete }, false},
+		"it is replaced":            {func(_, _, _ *metadata) {}, true},
+		"its server is only down":   {func(old, _, _ *metadata) { old.Node = "two" }, false},
+		"it is of another cluster":  {func(old, _, _ *metadata) { old.Cluster = "b" }, false},
+		"it has no description":     {func(old, _, _ *metadata) { *old = metadata{} }, false},
+		"it is pinned":              {func(old, _, _ *metadata) { old.Pinned = true }, false},
+		"a user has saved it":       {func(old, _, _ *metadata) { old.Reason = OnDemand }, false},
+		"it is of another restore":  {func(old, _, _ *metadata) { old.Epoch.ID = "drill" }, false},
+		"this machine never ran it": {func(old, _, _ *metadata) { old.Epoch.ID = "original" }, false},
+		"too few have followed":     {func(_, first, _ *metadata) { first.Node = "two" }, false},
+		"the restore is recent":     {func(_, _, newest *metadata) { newest.Created = noon.Add(2 * day) }, false},
+		"the original still runs":   {func(old, _, _ *metadata) { old.Created = noon.Add(time.Hour) }, false},
+		"only it has volumes":       {func(old, _, _ *metadata) { old.Volumes = complete }, false},
 		"later ones lack a volume": {func(old, first, _ *metadata) {
 			old.Volumes, first.Volumes = complete, &snapshotfile.Volumes{Lacking: 1}
 		}, false},
@@ -59,11 +59,12 @@ func TestCopiesOfLostServerExpireWhenReplaced(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		u := &uploader{now: time.Now, servers: func(context.Context) ([]string, error) { return []string{"one", "two"}, nil }}
-		u.prune(t.Context(), b, cfg, []Entry{{Metadata: newest}})
+		o := serverOne
+		o.epoch, o.former = restored, []string{""}
+		err = b.pruneLost(t.Context(), "kelp-", o, newest, []string{"one", "two"})
 		s.mu.Lock()
-		if u.pruning.err != nil || !slices.Equal(s.keys, want) {
-			t.Errorf("%s: the bucket has %q, want %q: %v", name, s.keys, want, u.pruning.err)
+		if err != nil || !slices.Equal(s.keys, want) {
+			t.Errorf("%s: the bucket has %q, want %q: %v", name, s.keys, want, err)
 		}
 		s.mu.Unlock()
 	}

@@ -17,9 +17,9 @@ import (
 // maxDescription limits the description of a copy, in bytes.
 const maxDescription = 1 << 20
 
-// Prune deletes the oldest scheduled copies that have the prefix and the same origin as the server's
-// newest snapshot. It keeps the given number, 0 for all.
-func (b *Bucket) Prune(ctx context.Context, prefix string, newest snapshotfile.Metadata, keep int) error {
+// prune deletes the oldest scheduled copies of a server of a cluster that have the prefix. It keeps the
+// given number, 0 for all.
+func (b *Bucket) prune(ctx context.Context, prefix string, o origin, cluster string, keep int) error {
 	if keep == 0 {
 		return nil
 	}
@@ -35,29 +35,26 @@ func (b *Bucket) Prune(ctx context.Context, prefix string, newest snapshotfile.M
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
 	defer cancel()
-	for _, c := range slices.Backward(list) {
-		m, err := b.describe(ctx, c.Name)
-		switch {
-		case err != nil:
+	all := make([]snapshotfile.Metadata, len(list))
+	for i, c := range list {
+		all[i], err = b.describe(ctx, c.Name)
+		if err != nil {
 			return err
-		case m.Reason != Scheduled, m.Pinned, !sameOrigin(m, newest):
+		}
+	}
+	o = o.among(all)
+	for i, m := range slices.Backward(all) {
+		switch {
+		case m.Cluster != cluster, !o.scheduledHere(m):
 		case keep > 0:
 			keep--
 		default:
-			if err := b.delete(ctx, c); err != nil {
+			if err := b.delete(ctx, list[i]); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-// sameOrigin reports whether a snapshot belongs to the same server and cluster as the newest one. A
-// cluster that was restored from a snapshot has the ID of the original, which may still be running: it
-// owns only what is older than the restore.
-func sameOrigin(m, newest snapshotfile.Metadata) bool {
-	beforeRestore := newest.Epoch.Supersedes(m.Epoch) && m.Created.Before(newest.Epoch.At)
-	return m.Cluster == newest.Cluster && m.Node == newest.Node && (m.Epoch.ID == newest.Epoch.ID || beforeRestore)
 }
 
 // describe returns the description of a copy. It is empty if that is missing or damaged.

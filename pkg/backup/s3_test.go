@@ -114,7 +114,7 @@ func TestPruneDeletesOnlyOwnScheduledCopies(t *testing.T) {
 	if list, err := b.List(t.Context()); err != nil || len(list) != 7600 {
 		t.Fatalf("listed %d copies, %v", len(list), err)
 	}
-	if err := b.Prune(t.Context(), "kelp-one-", newest, 4990); err != nil {
+	if err := b.prune(t.Context(), "kelp-one-", serverOne, "a", 4990); err != nil {
 		t.Fatal(err)
 	}
 	existing := map[string]bool{}
@@ -142,8 +142,8 @@ func TestPruneKeepsCopiesOfOtherClustersWithTheSameNames(t *testing.T) {
 		{nil, true},
 		{func(m *snapshotfile.Metadata) { m.Cluster = "lost" }, true},
 		{func(m *snapshotfile.Metadata) { m.Pinned = true }, true},
-		{func(m *snapshotfile.Metadata) { m.Epoch, m.Created = fencing.Epoch{}, noon.Add(-time.Hour) }, false},
-		{func(m *snapshotfile.Metadata) { m.Epoch, m.Created = fencing.Epoch{}, noon.Add(time.Hour) }, true}, // the original still runs
+		{func(m *snapshotfile.Metadata) { m.Epoch, m.Created = fencing.Epoch{}, noon.Add(-time.Hour) }, true}, // the original, on another machine
+		{func(m *snapshotfile.Metadata) { m.Epoch, m.Created = fencing.Epoch{}, noon.Add(time.Hour) }, true},  // the original still runs
 		{func(*snapshotfile.Metadata) {}, false},
 		{func(*snapshotfile.Metadata) {}, true},
 		{func(m *snapshotfile.Metadata) { m.Cluster = "b" }, true},
@@ -163,7 +163,9 @@ func TestPruneKeepsCopiesOfOtherClustersWithTheSameNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := b.Prune(t.Context(), "kelp-one-", newest, 1); err != nil || !slices.Equal(s.keys, want) {
+	o := serverOne
+	o.epoch = newest.Epoch
+	if err := b.prune(t.Context(), "kelp-one-", o, "a", 1); err != nil || !slices.Equal(s.keys, want) {
 		t.Errorf("got %v, and the copies %q, want %q", err, s.keys, want)
 	}
 }

@@ -31,7 +31,7 @@ func TestPruneWithTenThousandSnapshots(t *testing.T) {
 		want[e.Name] = e.Reason != Scheduled || e.Node != "one" || i >= many-25 // the newest 25 include 20 of this server
 	}
 	started := time.Now()
-	deleted, err := d.Prune(Retention{Keep: 20, MaxAge: 1000 * time.Hour}, "one", noon)
+	deleted, err := d.prune(Retention{Keep: 20, MaxAge: 1000 * time.Hour}, serverOne, noon)
 	if err != nil {
 		t.Fatal(err)
 	}

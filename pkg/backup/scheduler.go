@@ -104,9 +104,7 @@ func fingerprint(list []Entry) string {
 
 // prune deletes the snapshots that exceed the retention, and returns the others.
 func (s *Scheduler) prune(ctx context.Context) ([]Entry, error) {
-	cfg := s.cfg()
-	r := Retention{Keep: cfg.Snapshots.Retain, MaxAge: time.Duration(cfg.Snapshots.MaxAge)}
-	deleted, err := s.dir.Prune(r, cfg.Node.Name, s.now())
+	deleted, err := s.dir.Prune(s.cfg(), s.now())
 	if err != nil {
 		return nil, err
 	}

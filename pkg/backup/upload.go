@@ -54,6 +54,18 @@ func (e Entry) markUploaded(url string) error {
 	return atomicfile.WriteJSON(e.Location+descriptionSuffix, e)
 }
 
+// hasForeign reports whether the bucket has a copy of another cluster with the name of a snapshot. Keys that
+// may only write cannot tell, and must still upload.
+func (b *Bucket) hasForeign(ctx context.Context, e Entry) bool {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	there, err := b.describe(ctx, e.Name)
+	if err != nil || there.Cluster == "" {
+		return false
+	}
+	return there.Cluster != e.Cluster || there.Epoch.ID != e.Epoch.ID
+}
+
 // Upload uploads one snapshot of the directory, and returns the URL of the copy.
 func (d Dir) Upload(ctx context.Context, b *Bucket, name string) (url string, err error) {
 	if !isSnapshot(name) {
@@ -62,6 +74,9 @@ func (d Dir) Upload(ctx context.Context, b *Bucket, name string) (url string, er
 	e := d.entry(name)
 	if e.Problem != "" {
 		return "", fmt.Errorf("snapshot %s cannot be uploaded: %s", name, e.Problem)
+	}
+	if b.hasForeign(ctx, e) {
+		return "", fmt.Errorf("snapshot %s cannot be uploaded: another cluster has one with that name in %s: give each cluster a folder of its own", name, b.URL(""))
 	}
 	if err := b.Upload(ctx, e.Location, e.Name); err != nil {
 		return "", err

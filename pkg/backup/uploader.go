@@ -100,17 +100,31 @@ func (u *uploader) upload(ctx context.Context, b *Bucket, e Entry) bool {
 }
 
 func (u *uploader) prune(ctx context.Context, b *Bucket, cfg config.Config, list []Entry) {
-	var err error
-	if own := scheduledOn(list, cfg.Node.Name); len(own) > 0 {
-		newest := own[len(own)-1].Metadata
-		if err = b.Prune(ctx, cfg.Snapshots.Name+"-"+cfg.Node.Name+"-", newest, b.cfg.Retain); err == nil && b.cfg.Retain > 0 {
-			if servers, failed := u.servers(ctx); failed == nil { // otherwise after the next upload
-				err = b.pruneLost(ctx, cfg.Snapshots.Name+"-", newest, servers)
-			}
-		}
-		if err != nil {
-			err = fmt.Errorf("delete old snapshots in the bucket; with keys that may only write, set s3.retain to 0: %w", err)
-		}
+	err := u.deleteOld(ctx, b, cfg, list)
+	if err != nil {
+		err = fmt.Errorf("delete old snapshots in the bucket; with keys that may only write, set s3.retain to 0: %w", err)
 	}
 	u.pruning, u.unpruned = u.pruning.after(err, u.now()), err != nil
+}
+
+// deleteOld deletes the old copies of this server, and those of former servers. List has the snapshots in
+// the directory.
+func (u *uploader) deleteOld(ctx context.Context, b *Bucket, cfg config.Config, list []Entry) error {
+	o, err := originOf(cfg)
+	if err != nil {
+		return err
+	}
+	own := scheduledOn(list, o)
+	if len(own) == 0 || b.cfg.Retain == 0 {
+		return nil
+	}
+	newest := own[len(own)-1].Metadata
+	if err := b.prune(ctx, cfg.Snapshots.Name+"-"+cfg.Node.Name+"-", o, newest.Cluster, b.cfg.Retain); err != nil {
+		return err
+	}
+	servers, err := u.servers(ctx)
+	if err != nil || !o.current(newest) {
+		return nil // after the next upload
+	}
+	return b.pruneLost(ctx, cfg.Snapshots.Name+"-", o, newest, servers)
 }

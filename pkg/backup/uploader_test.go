@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // requests records the requests to an object store.
@@ -57,10 +58,16 @@ func TestRejectedSnapshotBlocksNoOther(t *testing.T) {
 	cfg.S3.Retain = 1
 	now := noon
 	u := &uploader{dir: Dir(t.TempDir()), kube: NoAPI, now: func() time.Time { return now }}
-	for i := 1; i <= 3; i++ {
-		drop(t, u.dir, entry(fmt.Sprint("kelp-one-", i), Scheduled, "one", time.Duration(-i)*time.Hour))
+	cfg.DataDir = newServer(t).DataDir
+	hash, err := pki.ClusterHash(cfg.Paths())
+	if err != nil {
+		t.Fatal(err)
 	}
-	var err error
+	for i := 1; i <= 3; i++ {
+		e := entry(fmt.Sprint("kelp-one-", i), Scheduled, "one", time.Duration(-i)*time.Hour)
+		e.CAHash = hash
+		drop(t, u.dir, e)
+	}
 	for range time.Hour / checkInterval {
 		now = now.Add(checkInterval)
 		_, err = u.step(t.Context(), cfg)

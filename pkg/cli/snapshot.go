@@ -224,8 +224,7 @@ func pruneSnapshots(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r := backup.Retention{Keep: cfg.Snapshots.Retain, MaxAge: time.Duration(cfg.Snapshots.MaxAge)}
-	deleted, err := dir.Prune(r, cfg.Node.Name, time.Now())
+	deleted, err := dir.Prune(cfg, time.Now())
 	for _, e := range deleted {
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", e.Name)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/containerd/log"
+
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
@@ -42,6 +44,11 @@ func whileStopped(ctx context.Context, cfg config.Config, do func() error) error
 	}
 	if err := datastore.CheckReachable(cfg.Paths()); err != nil {
 		return err
+	}
+	if !datastore.HasData(cfg) {
+		if err := backup.ForgetEpochs(cfg.Paths()); err != nil {
+			return err
+		}
 	}
 	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
 		return err
@@ -82,9 +89,20 @@ func (r Recovery) Restores(cfg config.Config) bool {
 	return err != nil || plan.Action == backup.RestoreSnapshot // the restore reports the error
 }
 
-// run restores or resets. Otherwise, also if an earlier start has done that already, it compares
-// this server's data with that of the other servers.
+// run chooses the data with which this server starts.
 func (r Recovery) run(ctx context.Context, cfg config.Config) error {
+	if err := r.recover(ctx, cfg); err != nil {
+		return err
+	}
+	if err := backup.RecordEpoch(cfg); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to record restore generation, its snapshots are not pruned after the next restore")
+	}
+	return nil
+}
+
+// recover restores or resets. Otherwise, also if an earlier start has done that already, it compares
+// this server's data with that of the other servers.
+func (r Recovery) recover(ctx context.Context, cfg config.Config) error {
 	if r.finished {
 		return nil
 	}
