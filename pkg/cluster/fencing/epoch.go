@@ -19,6 +19,8 @@ type Epoch struct {
 	Node   string    `json:"node"` // that started it
 	At     time.Time `json:"at"`
 	Past   []string  `json:"past,omitempty"` // IDs of the epochs before it, oldest first
+	// Drill is set if the data is a copy for a drill. Later epochs inherit it.
+	Drill *Drill `json:"drill,omitempty"`
 }
 
 // Supersedes reports whether the other epoch is an earlier one of the same history. Data of the
@@ -49,7 +51,7 @@ func (e Epoch) Write(path string) error {
 
 // Next returns a new epoch that supersedes this one.
 func (e Epoch) Next(reason, node string, now time.Time) Epoch {
-	next := Epoch{Number: e.Number + 1, ID: rand.Text(), Reason: reason, Node: node, At: now.UTC().Truncate(time.Second), Past: slices.Clone(e.Past)}
+	next := Epoch{Number: e.Number + 1, ID: rand.Text(), Reason: reason, Node: node, At: now.UTC().Truncate(time.Second), Past: slices.Clone(e.Past), Drill: e.Drill}
 	if e.ID != "" {
 		next.Past = append(next.Past, e.ID)
 	}

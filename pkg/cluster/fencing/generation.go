@@ -66,6 +66,7 @@ const Header = "Kelp-Generation"
 
 // Encode returns the value of Header. Clients without credentials read it, so it has no names.
 func (g Generation) Encode() string {
+	g = g.Advertised()
 	g.Node, g.Reason = "", ""
 	text, _ := json.Marshal(g) // cannot fail
 	return string(text)

@@ -31,7 +31,7 @@ func (s *Server) getEpoch(w http.ResponseWriter, r *http.Request) {
 	if name == s.cfg.Node.Name && m.AcceptsKey(key) {
 		s.recordOwnCopy(r)
 	}
-	write(w, http.StatusOK, Report{Generation: g, Server: s.cfg.Node.Name, Registered: m.API})
+	write(w, http.StatusOK, Report{Generation: g.Advertised(), Server: s.cfg.Node.Name, Registered: m.API})
 }
 
 // recordOwnCopy records a machine that starts with this server's certificate.
