@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/containerd/log"
@@ -29,6 +30,9 @@ const (
 
 // Egress handles the CONNECT requests of the API server on a unix socket.
 type Egress struct {
+	// Permit, if set before Run, returns an error for addresses that the API server must not connect to.
+	Permit func(netip.Addr) error
+
 	hub    *Hub
 	socket string
 	// nodeOf returns the node of an address, "" if it belongs to none.
@@ -113,5 +117,17 @@ func (e *Egress) dial(ctx context.Context, address string) (io.ReadWriteCloser, 
 			}
 		}
 	}
-	return (&net.Dialer{Timeout: directTimeout}).DialContext(ctx, "tcp", address)
+	return (&net.Dialer{Timeout: directTimeout, Control: e.control}).DialContext(ctx, "tcp", address)
+}
+
+// control applies Permit after names are resolved.
+func (e *Egress) control(_, address string, _ syscall.RawConn) error {
+	if e.Permit == nil {
+		return nil
+	}
+	to, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return err
+	}
+	return e.Permit(to.Addr())
 }

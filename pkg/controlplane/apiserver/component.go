@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime"
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/options/encryptionconfig/controller"
@@ -50,6 +51,9 @@ type Inputs struct {
 	Handlers map[string]http.Handler
 	// CheckNode returns an error if a node must not write these claims into its Node object.
 	CheckNode func(ctx context.Context, node string, claims registry.Claims) error
+	// AdaptToDrill changes each Pod and PersistentVolume before it is stored. It is nil unless the
+	// cluster is a drill.
+	AdaptToDrill func(object, old runtime.Object)
 }
 
 // APIServer is kube-apiserver in this process.
@@ -87,6 +91,7 @@ func (a *APIServer) options() (*options.ServerRunOptions, *arguments.Set, error)
 	addNodeEvents(opts)
 	addServicePorts(opts)
 	addNodeClaims(opts, a.in.CheckNode)
+	addDrill(opts, a.in.AdaptToDrill)
 	all := flags.Of("kube-apiserver", opts.Flags())
 	return opts, set, all.Parse(set, a.cfg.Args.APIServer)
 }
