@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -50,6 +52,13 @@ type RestoreOptions struct {
 	RemoveAgents bool
 	// RollBackVolumes also replaces the data of volumes that still exist.
 	RollBackVolumes bool
+	// Drill makes an isolated copy of the cluster. Its pods may reach only the networks in DrillAllow.
+	Drill      bool
+	DrillAllow []netip.Prefix
+	// TakeOver restores on a new machine even if a server of the cluster still responds.
+	TakeOver bool
+	// Attended is set by a command. Otherwise a service repeats the restore until it succeeds.
+	Attended bool
 }
 
 // FinishRecovery records that a server started without a flag for a restore or reset. A flag of a
@@ -93,6 +102,12 @@ func Restore(ctx context.Context, cfg config.Config, file string, opts RestoreOp
 	if err := settings(m.cfg, s); err != nil {
 		return RestoreRecord{}, err
 	}
+	if err := m.checkIsolation(ctx); err != nil {
+		return RestoreRecord{}, err
+	}
+	if err := m.checkOriginal(ctx, keys); err != nil {
+		return RestoreRecord{}, err
+	}
 	log.G(ctx).WithField("path", file).WithField("revision", s.Revision).WithField("count", s.Summary.Keys).Info("restoring snapshot")
 	undo, err := install(cfg.Paths(), keys)
 	if err == nil && s.Format == 1 {
@@ -128,7 +143,10 @@ func install(p config.Paths, keys bundle.Keys) (undo func() error, err error) {
 // build writes everything that the restored cluster needs, next to the old data. It returns the revision
 // of the new datastore and its restore generation.
 func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencing.Epoch, err error) {
-	cfg, s := m.cfg, m.snapshot
+	cfg, s, keys := m.cfg, m.snapshot, m.snapshot.Keys()
+	if m.drill != nil {
+		cfg, keys = drill.Restrict(cfg), drillKeys{node: cfg.Node.Name, since: m.drill.Since}.of(keys)
+	}
 	if err := pki.New(cfg).Ensure(ctx); err != nil { // for the etcd member
 		return 0, next, err
 	}
@@ -137,7 +155,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 		return 0, next, err
 	}
 	if err = m.apply(); err == nil {
-		revision, err = datastore.Build(ctx, cfg, datastore.Kind(cfg), datastore.Content{Revision: max(revision, live.Revision), Keys: s.Keys()})
+		revision, err = datastore.Build(ctx, cfg, datastore.Kind(cfg), datastore.Content{Revision: max(revision, live.Revision), Keys: keys})
 	}
 	if err != nil {
 		return 0, next, fmt.Errorf("restore snapshot %s: %w; no data was changed", s.File, err)
@@ -150,6 +168,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 		last = s.Epoch
 	}
 	next = last.Next("restore", cfg.Node.Name, time.Now())
+	next.Drill = m.drill
 	if len(m.lost) > 0 {
 		err = atomicfile.WriteJSON(cfg.Paths().Recovery, removal{Epoch: next.ID, Machines: m.lost})
 	}

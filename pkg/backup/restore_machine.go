@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -28,6 +29,9 @@ type setup struct {
 	snapshot *snapshotfile.Snapshot
 	opts     RestoreOptions
 
+	drill  *fencing.Drill // nil unless the restore is one
+	labels []string       // of all nodes of the original, in a drill
+
 	isNew   bool
 	model   string // the server whose settings a new machine gets
 	lost    []lostMachine
@@ -37,6 +41,9 @@ type setup struct {
 
 // plan decides what to change. It writes nothing.
 func (m *setup) plan(last RestoreRecord) error {
+	if err := m.planDrill(); err != nil {
+		return err
+	}
 	known, joined, err := membership.Read(m.cfg.Paths())
 	if err != nil {
 		return err
@@ -53,6 +60,9 @@ func (m *setup) plan(last RestoreRecord) error {
 		}
 	}
 	m.lost = chooseLost(machines, m.cfg.Node.Name, m.opts, func(server string) bool {
+		if m.drill != nil {
+			return true
+		}
 		// A second restore brings back the servers that the first one has removed.
 		return m.isNew || slices.Contains(last.Removed, server) && !slices.ContainsFunc(known.Servers, func(s membership.Server) bool { return s.Name == server })
 	})
@@ -84,6 +94,9 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		old = machines[i]
 	}
 	p.dropMachineArguments(slices.Concat(old.Addresses, old.External))
+	if m.drill != nil {
+		p.forDrill(m.labels)
+	}
 	p.choose()
 	if m.cfg, err = p.result(); err != nil {
 		return errors.Join(settings(m.cfg, m.snapshot), err)

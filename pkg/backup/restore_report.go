@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
@@ -19,7 +21,8 @@ type Report struct {
 	LeftOut    []string // settings and files, each with the reason
 	Missing    []string // what the snapshot lacks
 	Volumes    *snapshotfile.Volumes
-	RollBack   bool // volumes that exist are replaced
+	RollBack   bool           // volumes that exist are replaced
+	Drill      *fencing.Drill // nil unless the restore is one
 
 	Removed []string // machines that the next start removes
 	Agents  []string // agents that stay, if they cannot know the address of this server
@@ -58,6 +61,12 @@ func (r Report) String() string {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
 	}
 	b.WriteString(r.volumes())
+	if r.Drill != nil {
+		return b.String() + r.drill()
+	}
+	if r.RollBack {
+		fmt.Fprintf(&b, "A volume that is not replaced within %.0f hours keeps its data.\n", volumes.RollBackPeriod.Hours())
+	}
 	list("The next start removes these lost machines from the cluster", r.Removed)
 	list("These agents stay in the cluster", r.Agents)
 	if len(r.Agents) > 0 {
@@ -66,6 +75,17 @@ func (r Report) String() string {
 			"For an agent that is lost, run on this server:\n  kelp node evict NAME\n  kelp volume restore --lost\n", config.DropIns(config.DefaultFile), r.Server)
 	}
 	return b.String()
+}
+
+// drill returns the paragraph about a drill.
+func (r Report) drill() string {
+	reach := "nothing outside this machine"
+	if len(r.Drill.Allow) > 0 {
+		reach = "only this machine and " + strings.Join(config.Texts(r.Drill.Allow), ", ")
+	}
+	return "\nThis is a drill. All pods and volumes come to this machine, and the original is not changed.\n" +
+		"The pods reach " + reach + ".\n" +
+		"kelp status lists what is back. kelp-uninstall.sh ends the drill and deletes its data.\n"
 }
 
 // volumes returns the paragraph about volumes.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/containerd/log"
 
@@ -16,6 +17,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
+
+// RollBackPeriod is how long after the restore of a snapshot a volume may be rolled back. Pods keep
+// writing to one that waits for its node or its backup, and the user no longer expects to lose that.
+const RollBackPeriod = 12 * time.Hour
 
 // Recovery is what to do with the volumes after the restore of a snapshot.
 type Recovery struct {
@@ -29,6 +34,8 @@ type Recovery struct {
 	Lost []string `json:"lost,omitempty"`
 	// RollBack also replaces the volumes that still exist.
 	RollBack bool `json:"rollBack,omitempty"`
+	// Expires is when RollBack ends. Recover derives it from the time of the restore.
+	Expires time.Time `json:"-"`
 	// Submitted are the claims that need nothing more. One claim can hold up the recovery for longer than
 	// the results of the others are kept, and these must not be rolled back again.
 	Submitted map[string]bool `json:"submitted,omitempty"`
@@ -54,6 +61,7 @@ func Recover(ctx context.Context, cfg config.Config, documents *state.Store, sto
 	if r.own, err = DirectoryOf(cfg); err != nil {
 		return err
 	}
+	r.Expires = epoch.At.Add(RollBackPeriod)
 	if r.Submitted == nil {
 		r.Submitted = map[string]bool{}
 	}
@@ -149,6 +157,14 @@ func (r recovery) locate(ctx context.Context, repo repository) (Location, error)
 	return at, nil
 }
 
+// mayReplace reports whether a backup may replace a volume that exists. InSnapshot is whether it belongs
+// to the restored snapshot.
+func (r Recovery) mayReplace(inSnapshot bool, now time.Time) bool {
+	snapshotLacksVolume := r.Snapshot != "" && !inSnapshot // its backup is older than the snapshot
+	expired := !r.Expires.IsZero() && now.After(r.Expires)
+	return r.RollBack && !snapshotLacksVolume && !expired
+}
+
 func (r recovery) submitOne(ctx context.Context, v volume, backups []stored) error {
 	op, err := r.operation(ctx, transferName(v.name()))
 	if err != nil || op.Accepted && op.Epoch == r.Epoch {
@@ -161,8 +177,7 @@ func (r recovery) submitOne(ctx context.Context, v volume, backups []stored) err
 	i := slices.IndexFunc(backups, func(b stored) bool { return b.Set == r.Snapshot })
 	b := backups[max(i, 0)]
 	t.Step, t.Recovery, t.Repository, t.Backup, t.Target = stepInspect, true, b.repository.Name, b.Backup, t.Source
-	// A backup that is older than the snapshot replaces nothing.
-	t.IfMissing = !r.RollBack || i < 0 && r.Snapshot != ""
+	t.IfMissing, t.Expires = !r.mayReplace(i >= 0, time.Now()), r.Expires
 	if t.Lost = t.Lost || slices.Contains(r.Lost, t.Source); t.Lost {
 		if t.Target = r.own.Server; !r.hasNode {
 			return nil // kelp volume restore --lost does it when the cluster has a node
