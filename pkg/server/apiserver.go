@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -40,6 +41,9 @@ func newAPIServer(s *subsystems, api *latest.Value[listener.API], endpoints []en
 	inputs := apiServerInputs(s.config, s.datastore.Endpoint())
 	inputs.Publish = func(a apiserver.API) { api.Set(listener.API(a)) }
 	inputs.CheckNode = s.machines.Machines.Check
+	if s.drill != nil {
+		inputs.AdaptToDrill = drill.Adapt
+	}
 	inputs.Handlers = map[string]http.Handler{
 		// Upstream gathers all metrics for each request, without a limit.
 		metricsPath: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -21,7 +21,7 @@ type inspection struct {
 // kelp config use it, so that they accept the same configurations. It returns the node, which is nil
 // if the agent is disabled.
 func check(ctx context.Context, cfg config.Config, origins config.Origins, inspect inspection) (*node.Node, preflight.Report, error) {
-	if err := errors.Join(checkRemoved(cfg), datastore.Check(cfg)); err != nil {
+	if err := errors.Join(checkRemoved(cfg), checkDrill(cfg), datastore.Check(cfg)); err != nil {
 		return nil, preflight.Report{}, err
 	}
 	report, err := inspect.host(cfg)

@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -34,7 +35,7 @@ import (
 
 // components lists what a server runs.
 func components(s *subsystems) []supervisor.Component {
-	return slices.Concat(processComponents(s), datastoreComponents(s), afterMigrations(s, slices.Concat(
+	return slices.Concat(processComponents(s), drillComponents(s), datastoreComponents(s), afterMigrations(s, slices.Concat(
 		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), restoreComponents(s), volumeJobs(s), leaderComponents(s), nodeComponents(s))))
 }
 
@@ -73,6 +74,9 @@ func datastoreComponents(s *subsystems) []supervisor.Component {
 
 func controlPlaneComponents(s *subsystems) []supervisor.Component {
 	egress := tunnel.NewEgress(s.tunnels, s.config.Paths().EgressSocket, s.machines.Machines.NodeOf)
+	if s.drill != nil {
+		egress.Permit = drill.NewFirewall(*s.drill, s.config).Permit
+	}
 	user := manifests.New(s.config, s.kubeconfig)
 	list := []supervisor.Component{
 		{Name: names.APIListener, Essential: true, After: []string{names.Certificates}, Run: s.listener.Run, Ready: s.listener.Ready},

@@ -58,12 +58,12 @@ func switchApplier(name, setting string, s *toggle.Switch, enabled func(config.C
 
 func newReloader(s *subsystems) *reload.Reloader {
 	return reload.New(reload.Options{
-		Source: s.source, Running: s.config, WatchFiles: []string{s.config.Paths().ClusterFile}, Appliers: appliers(s), Restart: s.restart,
+		Source: s.source, Running: s.configured, WatchFiles: []string{s.config.Paths().ClusterFile}, Appliers: s.withEffective(appliers(s)), Restart: s.restart,
 		// A setting that needs a restart may repair a failed component.
 		RestartNow: func() bool {
 			return slices.ContainsFunc(s.snapshot().Components, func(c supervisor.Status) bool { return c.State == supervisor.Failing })
 		},
-		Check:   func(ctx context.Context, desired config.Config) error { return Check(ctx, desired, s.config, nil) },
+		Check:   func(ctx context.Context, desired config.Config) error { return Check(ctx, desired, s.configured, nil) },
 		Invalid: process.NotifyInvalid,
 	})
 }

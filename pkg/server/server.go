@@ -73,15 +73,19 @@ func (s *start) prepare(ctx context.Context) (err error) {
 	if err := datastore.FinishSwap(paths); err != nil {
 		return err
 	}
+	if err := s.isolate(ctx); err != nil {
+		return err
+	}
+	cfg := s.effective(s.config)
 	if s.recovery.Restore == "" {
-		if err := datastore.DowngradeEtcd(ctx, s.config); err != nil {
+		if err := datastore.DowngradeEtcd(ctx, cfg); err != nil {
 			return err
 		}
 	}
-	if err := s.recovery.run(ctx, s.config); err != nil || ctx.Err() != nil {
+	if err := s.recovery.run(ctx, cfg); err != nil || ctx.Err() != nil {
 		return err
 	}
-	if s.serversExpected, err = prepareDatastore(ctx, s.config); err != nil {
+	if s.serversExpected, err = prepareDatastore(ctx, cfg); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(paths.Charts, 0o755); err != nil { // for the user, who copies archives there

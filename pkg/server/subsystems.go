@@ -53,11 +53,14 @@ type options struct {
 	onTrial  bool // whether kelp upgrade has started this version, and it is not confirmed yet
 	// serversExpected is set if other servers may join or rejoin at any moment.
 	serversExpected bool
+	drill           *fencing.Drill // nil unless this machine holds one
 }
 
 // subsystems are the values from which the components are built.
 type subsystems struct {
 	options
+	// configured is the configuration as the user has set it. In a drill, config lacks parts of it.
+	configured config.Config
 	kubeconfig string // kelp's own
 	clock      *clock.Monitor
 	pki        *pki.Engine
@@ -90,9 +93,11 @@ type subsystems struct {
 
 // newSubsystems only calls constructors: it starts nothing and changes no files.
 func newSubsystems(opts options) (*subsystems, error) {
+	configured := opts.config
+	opts.config = opts.effective(configured)
 	cfg, paths := opts.config, opts.config.Paths()
 	s := &subsystems{
-		options: opts, kubeconfig: pki.KubeconfigOf(paths, pki.Kelp), clock: clock.New(), pki: pki.New(cfg),
+		options: opts, configured: configured, kubeconfig: pki.KubeconfigOf(paths, pki.Kelp), clock: clock.New(), pki: pki.New(cfg),
 		datastore:          datastore.New(cfg),
 		scheduledSnapshots: toggle.New(!cfg.Snapshots.Disable),
 		clusterDNS:         toggle.New(!cfg.Disabled(coreDNS)),
@@ -124,6 +129,9 @@ func newSubsystems(opts options) (*subsystems, error) {
 		},
 	})
 	s.volumes = newVolumeBackups(s)
+	if s.drill != nil {
+		s.volumes.stores.WriteOnlyTo(cfg.SnapshotDir())
+	}
 	s.tunnels = tunnel.NewHub(s.tunnelOwner)
 	s.images = imagestore.NewServer(cfg, s.documents, s.join)
 	s.announcer = newAnnouncer(s)

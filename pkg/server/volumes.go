@@ -27,7 +27,7 @@ type volumeBackups struct {
 
 func newVolumeBackups(s *subsystems) volumeBackups {
 	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) {
-		return backup.VolumeBucket(ctx, s.config.S3, s.connect)
+		return backup.VolumeBucket(ctx, s.configured.S3, s.connect)
 	})
 	return volumeBackups{
 		stores: stores, worker: volumes.NewWorker(volumes.MachineOf(s.config), stores), trash: volumes.NewSweeper(s.config),

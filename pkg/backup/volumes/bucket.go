@@ -28,6 +28,8 @@ const bucketAge = time.Minute
 // Stores opens the repositories that a server can reach.
 type Stores struct {
 	open func(context.Context) (Bucket, error)
+	// writable is the only directory whose repositories may change, or "" if all may.
+	writable string
 
 	mu     sync.Mutex
 	bucket Bucket
@@ -37,8 +39,8 @@ type Stores struct {
 // NewStores returns the Stores of a server. It calls open when a repository is in a bucket.
 func NewStores(open func(context.Context) (Bucket, error)) *Stores { return &Stores{open: open} }
 
-// of returns the store of a repository.
-func (s *Stores) of(ctx context.Context, at Location, name string, a access) (store, error) {
+// unrestricted returns the store of a repository, which accepts changes.
+func (s *Stores) unrestricted(ctx context.Context, at Location, name string, a access) (store, error) {
 	bucket, folder, ok := at.bucket()
 	if !ok {
 		return directory{path: filepath.Join(at.Path, Folder, name), mayFill: a == accessDelete}, nil

@@ -28,6 +28,7 @@ const (
 	SnapshotSchedule = "snapshot-schedule"
 	SnapshotUpload   = "snapshot-upload"
 	SnapshotRestore  = "snapshot-restore"
+	Drill            = "drill"             // isolates a copy of a cluster from the original
 	VolumeJobs       = "volume-jobs"       // copies the data of this machine's volumes
 	VolumeTrash      = "volume-trash"      // empties the trash of this machine's volumes
 	VolumeOperations = "volume-operations" // backs up, restores and moves volumes
