@@ -19,6 +19,7 @@ import (
 // Cluster summarizes the cluster, as this machine sees it.
 type Cluster struct {
 	Problem     string      `json:"problem,omitempty"` // why the summary is incomplete
+	Drill       *Drill      `json:"drill,omitempty"`   // nil unless this machine holds one
 	Nodes       []Node      `json:"nodes,omitempty"`
 	Datastore   Datastore   `json:"datastore"`
 	Leader      string      `json:"leader,omitempty"` // server that holds the leader lease, if there are several

@@ -53,6 +53,9 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 			}
 		})
 	}
+	if server {
+		running.Go(func() { c.Drill = getDrill(ctx, cfg, apiProblem(components)) })
+	}
 	if c.Problem = apiProblem(components); c.Problem == "" {
 		running.Go(func() { found, c.Problem = list(ctx, cfg, server) })
 		if server {

@@ -20,6 +20,7 @@ import (
 // Print writes the summary and the nodes as tables.
 func (c Cluster) Print(w io.Writer, now time.Time) error {
 	t := printable.NewTable(w)
+	c.Drill.printSummary(t, now)
 	if len(c.Nodes) > 0 {
 		t.Row("cluster", c.counts())
 	}
@@ -61,6 +62,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 		t.Row(n.Name, role, n.State, cmp.Or(n.Version, "-"), cmp.Or(n.Address, "-"), cmp.Or(n.Etcd, "-"))
 	}
 	c.printFloating(t)
+	c.Drill.printItems(t)
 	return t.Flush()
 }
 
