@@ -104,7 +104,11 @@ Examples:
 }
 
 func snapshotDir(c *cli.Context) (config.Config, backup.Dir, error) {
-	cfg, err := runningConfig(c)
+	return withSnapshotDir(runningConfig(c))
+}
+
+// withSnapshotDir adds the directory of snapshots to a loaded configuration, if this user can use it.
+func withSnapshotDir(cfg config.Config, err error) (config.Config, backup.Dir, error) {
 	if err == nil && os.Geteuid() != 0 {
 		err = errors.New("snapshots contain the cluster's secrets and require root: use sudo")
 	}

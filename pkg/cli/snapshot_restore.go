@@ -3,11 +3,15 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
 )
@@ -21,6 +25,9 @@ which rejoin.
 
 A new machine needs the cluster's server token. It also gets the settings, manifests and chart
 archives in the snapshot, and replaces all servers. The URL of a folder means its newest snapshot.
+The restore stops if a server of the cluster still responds.
+
+With --drill, a spare machine gets a copy that cannot touch the running cluster.
 
 The next start restores volumes that are missing or were on lost machines, if they have a backup.
 
@@ -31,30 +38,56 @@ Examples:
   systemctl start kelp
 
   # Restore a cluster on a new machine
-  kelp snapshot restore --token-file /root/token --s3-credentials-file /etc/kelp/s3 s3://backups/clusters/one`,
+  kelp snapshot restore --token-file /root/token --s3-credentials-file /etc/kelp/s3 s3://backups/clusters/one
+
+  # Try the recovery on a spare machine while the cluster runs
+  kelp snapshot restore --drill --token-file /root/token /root/cluster.snapshot.zst`,
 		Flags: withConfigFlags(
 			&cli.BoolFlag{Name: "keep-servers", Usage: "On a new machine, keep the other servers in the cluster, because they still exist", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost, and restore their volumes on this node", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true}),
+			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "drill", Usage: "Restore an isolated copy on a spare machine, with all pods and volumes", DisableDefaultText: true},
+			&cli.StringSliceFlag{Name: "drill-allow", Usage: "Let the pods of the drill reach this `CIDR` or address; can be repeated"},
+			&cli.BoolFlag{Name: "take-over", Usage: "On a new machine, replace the cluster even if one of its servers still responds", DisableDefaultText: true},
+			yesFlag()),
 		Action: restoreSnapshot,
 	}
 }
 
 func restoreSnapshot(c *cli.Context) error {
-	cfg, dir, err := snapshotDir(c)
+	cfg, dir, err := withSnapshotDir(validConfig(c))
 	if err != nil {
 		return err
 	}
 	if c.NArg() != 1 {
 		return hinted{errors.New("kelp snapshot restore takes one snapshot"), "kelp snapshot list shows them"}
 	}
-	opts := backup.RestoreOptions{
-		Source: c.Args().First(), ConfigFile: configFile(c), Origins: restoreOrigins(c, cfg),
-		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
+	opts, err := restoreOptions(c)
+	if err != nil {
+		return err
+	}
+	opts.Origins = restoreOrigins(c, cfg)
+	if opts.Drill {
+		if err := backup.CheckDrillMachine(cfg); err != nil { // before a question or a download
+			return err
+		}
+	}
+	if consequence := replacedBy(opts, datastore.HasData(cfg)); consequence != "" {
+		if err := confirm(c, consequence); err != nil {
+			return err
+		}
+	}
+	fetchTo := cfg
+	if opts.Drill { // it only reads the configured directory, which the original may share
+		own := backup.Dir(drill.Restrict(cfg).SnapshotDir())
+		fetchTo.Snapshots.Dir = string(own)
+		if atomicfile.Exists(own.Path(opts.Source)) {
+			dir = own
+		}
 	}
 	ctx, cancel := process.Setup(cfg.Log, cfg.Debug)
 	defer cancel()
-	file, err := backup.Fetch(ctx, cfg, opts.Source)
+	file, err := backup.Fetch(ctx, fetchTo, opts.Source)
 	if err != nil {
 		return err
 	}
@@ -73,11 +106,59 @@ func restoreSnapshot(c *cli.Context) error {
 	return err
 }
 
-// restoreOrigins returns the origins of the configuration that runningConfig has returned.
+// restoreOptions returns the choices in the flags and the argument.
+func restoreOptions(c *cli.Context) (backup.RestoreOptions, error) {
+	opts := backup.RestoreOptions{
+		Source: c.Args().First(), ConfigFile: configFile(c), Attended: true, Drill: c.Bool("drill"), TakeOver: c.Bool("take-over"),
+		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
+	}
+	for _, list := range c.StringSlice("drill-allow") {
+		for text := range strings.SplitSeq(list, ",") {
+			var network config.AddressRange
+			if err := network.UnmarshalText([]byte(text)); err != nil {
+				return opts, fmt.Errorf("--drill-allow: %w", err)
+			}
+			opts.DrillAllow = append(opts.DrillAllow, network.Prefix)
+		}
+	}
+	switch {
+	case !opts.Drill && len(opts.DrillAllow) > 0:
+		return opts, errors.New("--drill-allow requires --drill")
+	case opts.Drill && opts.KeepServers:
+		return opts, errors.New("--drill cannot be used with --keep-servers: a drill has no contact with the original's servers")
+	case opts.Drill && opts.TakeOver:
+		return opts, errors.New("--drill cannot be used with --take-over: a drill never replaces the original")
+	}
+	return opts, nil
+}
+
+// replacedBy returns what a restore replaces, or "" if there is nothing. HasData is whether this machine
+// has a datastore.
+func replacedBy(opts backup.RestoreOptions, hasData bool) string {
+	if opts.Drill {
+		if !hasData {
+			return ""
+		}
+		return "This replaces the datastore and the volumes of the drill on this machine with " + opts.Source + "."
+	}
+	var parts []string
+	if hasData {
+		parts = append(parts, "This replaces the datastore with "+opts.Source+": all later changes of objects are undone, and a backup of the old datastore stays on this server.")
+	}
+	if opts.TakeOver {
+		parts = append(parts, "This machine takes over the addresses and the agents of the cluster, even if that still runs.")
+	}
+	if opts.RollBackVolumes {
+		parts = append(parts, "The next start replaces the data of all local-path volumes with their backups, on all nodes.")
+	}
+	return strings.Join(parts, " ")
+}
+
+// restoreOrigins returns the origins of the configuration that validConfig has returned.
 func restoreOrigins(c *cli.Context, cfg config.Config) config.Origins {
 	_, origins, err := buildConfig(loadOptions(c))
 	if err != nil {
-		_, origins, _ = lastConfig(cfg) // runningConfig has read it
+		_, origins, _ = lastConfig(cfg) // validConfig has read it
 	}
 	return origins
 }

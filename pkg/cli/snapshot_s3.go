@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -9,11 +10,17 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
+// openBucket returns the configured bucket, also in a drill, which may read it.
 func openBucket(c *cli.Context, cfg config.Config) (*backup.Bucket, error) {
-	return backup.OpenBucket(c.Context, cfg.S3, func() (kubernetes.Interface, error) { return apiClient(cfg) })
+	configured, err := validConfig(c)
+	if err != nil {
+		return nil, err
+	}
+	return backup.OpenBucket(c.Context, configured.S3, func() (kubernetes.Interface, error) { return apiClient(cfg) })
 }
 
 func listCopies(c *cli.Context, cfg config.Config) error {
@@ -36,6 +43,15 @@ func listCopies(c *cli.Context, cfg config.Config) error {
 }
 
 func uploadSnapshots(c *cli.Context) error {
+	cfg, _, err := snapshotDir(c)
+	if err != nil {
+		return err
+	}
+	if d, err := drill.Current(cfg.Paths()); err != nil {
+		return err
+	} else if d != nil {
+		return errors.New("this cluster is a drill, and does not write to the bucket")
+	}
 	return eachSnapshot(c, func(_ config.Config, b *backup.Bucket, dir backup.Dir, name string) error {
 		url, err := dir.Upload(c.Context, b, name)
 		if err == nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
@@ -141,9 +142,19 @@ func logInvalid(ctx context.Context, source reload.Source) {
 	}
 }
 
-// runningConfig is LoadConfig for commands that need the settings of the running kelp. If the current
-// configuration is invalid, it returns the last valid one.
+// runningConfig is validConfig for commands that need the settings of the running kelp. In a drill,
+// those that lead to the original do not apply.
 func runningConfig(c *cli.Context) (config.Config, error) {
+	cfg, invalid := validConfig(c)
+	cfg, err := drill.Effective(cfg)
+	if invalid != nil || errors.Is(err, fs.ErrPermission) { // each command reports whether it needs root
+		return cfg, invalid
+	}
+	return cfg, err
+}
+
+// validConfig is LoadConfig, but returns the last valid configuration if the current one is invalid.
+func validConfig(c *cli.Context) (config.Config, error) {
 	cfg, _, err := LoadConfig(c)
 	if err == nil {
 		return cfg, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/agent"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
@@ -183,6 +184,9 @@ func thisMachine(ctx context.Context, progress func(string)) (*machine.Upgrade, 
 	cfg, err := configOf(ctx, running.Role, running.Args, running.Env)
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration of the running kelp: %w", err)
+	}
+	if cfg, err = drill.Effective(cfg); err != nil {
+		return nil, err
 	}
 	return &machine.Upgrade{Running: running, Config: cfg, Progress: progress, Restart: machine.RequestRestart(socket)}, nil
 }

@@ -1,0 +1,21 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+)
+
+func TestRestoreSaysWhatItReplaces(t *testing.T) {
+	t.Parallel()
+	if text := replacedBy(backup.RestoreOptions{}, false); text != "" {
+		t.Errorf("a new machine gets the question %q", text)
+	}
+	for _, rollBack := range []bool{false, true} {
+		text := replacedBy(backup.RestoreOptions{RollBackVolumes: rollBack}, true)
+		if !strings.Contains(text, "datastore") || strings.Contains(text, "volumes") != rollBack {
+			t.Errorf("with roll back %v: %q", rollBack, text)
+		}
+	}
+}
