@@ -189,6 +189,8 @@ func checkRestoreOnNewServer(t *testing.T, s *scenario.Server, file string) {
 	}
 	other.MustWriteFile(t, "/root/token", token+"\n")
 	other.CheckError(t, "network.clusterCIDRs 10.42.0.0/16", "snapshot", "restore", "--token-file=/root/token", "--cluster-cidr=10.99.0.0/16", "/root/s.snapshot.zst")
+	other.CheckError(t, "is still running", "snapshot", "restore", "--token-file=/root/token", "/root/s.snapshot.zst")
+	s.MustStopKelp(t)
 	if left := other.MustShell(t, "ls "+scenario.DataDir+"/server 2>/dev/null || true"); left != "" {
 		t.Errorf("failed restores left the files %q", left)
 	}
