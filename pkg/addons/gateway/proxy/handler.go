@@ -35,6 +35,11 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rule.Respond(recorder, http.StatusBadRequest)
 		return
 	}
+	if !validHost(r.Host) {
+		rule.Respond(recorder, http.StatusBadRequest)
+		return
+	}
+	delete(r.Header, "Host") // HTTP/3 keeps it, and steps would take it for a new host
 	if strings.HasPrefix(r.URL.Path, challengePrefix) && r.TLS == nil {
 		if response, ok := s.challenges[table.NameOf(r.Host)+r.URL.Path]; ok {
 			_, _ = io.WriteString(recorder, response) // the client may have left
