@@ -31,7 +31,7 @@ func (t trustedProxies) restore(r *http.Request) bool {
 	addresses := strings.Split(strings.Join(r.Header["X-Forwarded-For"], ","), ",")
 	first := len(addresses)
 	for i, text := range slices.Backward(addresses) {
-		a, err := netip.ParseAddr(strings.TrimSpace(text))
+		a, err := parseForwarded(strings.TrimSpace(text))
 		if err != nil {
 			break
 		}
@@ -48,6 +48,16 @@ func (t trustedProxies) restore(r *http.Request) bool {
 		r.TLS = &tls.ConnectionState{}
 	}
 	return true
+}
+
+// parseForwarded parses an address of X-Forwarded-For. Some proxies add the port. Without its address,
+// the client would count as the proxy, which a list may allow.
+func parseForwarded(text string) (netip.Addr, error) {
+	withPort, err := netip.ParseAddrPort(text)
+	if err != nil {
+		return netip.ParseAddr(text)
+	}
+	return withPort.Addr(), nil
 }
 
 // acceptProxyProtocol returns a listener whose connections from these addresses can start with the

@@ -20,6 +20,8 @@ func TestTrustedProxiesReportTheClient(t *testing.T) {
 		"client that forges an address": {"192.0.2.7:5000", "10.0.0.1, 198.51.100.1", "http", "198.51.100.1:0", false},
 		"two proxies":                   {"[2001:db8::1]:5000", "198.51.100.1,192.0.2.8", "", "198.51.100.1:0", false},
 		"request of the proxy itself":   {"192.0.2.7:5000", "", "", "192.0.2.7:5000", false},
+		"client with a port":            {"192.0.2.7:5000", "198.51.100.1:4711", "", "198.51.100.1:0", false},
+		"the same with IPv6":            {"192.0.2.7:5000", "[2001:db8:1::1]:4711", "", "[2001:db8:1::1]:0", false},
 		"invalid address":               {"192.0.2.7:5000", "unknown, 192.0.2.8", "", "192.0.2.8:0", false},
 	} {
 		r := &http.Request{RemoteAddr: test.from, Header: http.Header{"X-Forwarded-Proto": {test.proto}}}
