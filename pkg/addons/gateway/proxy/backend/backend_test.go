@@ -312,6 +312,15 @@ func TestExternalNamesDoNotLeadToTheNode(t *testing.T) {
 	}
 }
 
+func TestMetadataOfCloudsIsNotExternal(t *testing.T) {
+	t.Parallel()
+	for address, want := range map[string]bool{"fd00:ec2::254": false, "fd20:ce::254": false, "100.100.100.200": false, "fd00::1": true} {
+		if got := isExternal(netip.MustParseAddr(address), nil); got != want {
+			t.Errorf("%s is external: %t", address, got)
+		}
+	}
+}
+
 // A client of HTTP/2 can send a length without a body, and a filter can set one. The backend would take
 // the next request for the body.
 func TestRequestsWithoutBodyHaveNoLength(t *testing.T) {

@@ -74,11 +74,19 @@ func dialExternal(internal []netip.Prefix) dialFunc {
 	}
 }
 
+// metadataAddresses are those of AWS, Google Cloud and Alibaba Cloud that are not link-local.
+var metadataAddresses = []netip.Addr{
+	netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("fd20:ce::254"), netip.MustParseAddr("100.100.100.200"),
+}
+
 // isExternal reports whether an external name may have an address. The owner of a DNS name must not
 // reach services of the node with it, such as the metadata of a cloud, nor pods and Services whose
 // network policies allow only the gateway.
 func isExternal(a netip.Addr, internal []netip.Prefix) bool {
 	a = a.Unmap().WithZone("")
+	if slices.Contains(metadataAddresses, a) {
+		return false
+	}
 	return !a.IsLoopback() && !a.IsUnspecified() && !a.IsLinkLocalUnicast() && !slices.ContainsFunc(internal, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
