@@ -106,9 +106,9 @@ func (c *Controller) Run(ctx context.Context) error {
 // serve publishes documents until ctx is done, or the API server serves other kinds.
 func (c *Controller) serve(ctx context.Context, client clients, served api) error {
 	ctx, stop := context.WithCancel(ctx)
-	defer stop()
 	var discovery sync.WaitGroup
 	defer discovery.Wait()
+	defer stop()
 	if missing := served.missing(); len(missing) > 0 {
 		if !slices.Equal(missing, []string{tlsRoutes}) {
 			log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions and restart kelp")
