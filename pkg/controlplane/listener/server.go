@@ -139,8 +139,10 @@ func (s *Server) Run(ctx context.Context) error {
 	l := &trackingListener{Listener: bound, conns: map[*conn]struct{}{}}
 	defer l.closeAll()
 	var background sync.WaitGroup
-	background.Go(func() { s.closeEvicted(ctx, l) })
 	defer background.Wait()
+	evicting, stop := context.WithCancel(ctx)
+	defer stop()
+	background.Go(func() { s.closeEvicted(evicting, l) })
 
 	server := s.server(ctx)
 	if err := servehttp2.Enable(server); err != nil {
