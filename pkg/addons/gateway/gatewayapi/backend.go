@@ -47,8 +47,7 @@ func (c *compiler) servicePort(from referrer, ref gatewayv1.BackendObjectReferen
 	if !c.permitted(from, "Service", namespace, name) {
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonRefNotPermitted, "no ReferenceGrant in namespace %s permits the Service %s", namespace, name)
 	}
-	c.current.services = append(c.current.services, key(namespace, name))
-	service := c.state.Service(namespace, name)
+	service := c.readService(namespace, name)
 	if service == nil {
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonBackendNotFound, "Service %s/%s does not exist", namespace, name)
 	}
@@ -62,4 +61,10 @@ func (c *compiler) servicePort(from referrer, ref gatewayv1.BackendObjectReferen
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonBackendNotFound, "Service %s/%s has no TCP port %d", namespace, name, value(ref.Port, 0))
 	}
 	return service.Spec.Ports[i], problem{}
+}
+
+// readService returns a Service or nil, and notes that the current route depends on it.
+func (c *compiler) readService(namespace, name string) *corev1.Service {
+	c.current.services = append(c.current.services, key(namespace, name))
+	return c.state.Service(namespace, name)
 }

@@ -13,6 +13,7 @@ import (
 // httpRules compiles the rules of an HTTPRoute.
 func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 	from := referrer{"HTTPRoute", r.Namespace}
+	closed := whyClosed(r)
 	for _, rule := range r.Spec.Rules {
 		compiled := routing.Rule{Name: string(value(rule.Name, ""))}
 		var unsupported string
@@ -44,7 +45,7 @@ func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 				compiled.Retry.Statuses = append(compiled.Retry.Statuses, int(code))
 			}
 		}
-		result.add(compiled, len(rule.Matches), unsupported)
+		result.add(compiled, len(rule.Matches), cmp.Or(unsupported, closed))
 	}
 	return result
 }

@@ -22,7 +22,9 @@ func (c *compiler) middlewares(from referrer, list []gatewayv1.HTTPRouteFilter, 
 		}
 		return isMiddleware
 	})
-	steps, problems, err := traefik.Compile(c.state.Traefik, from.namespace, references)
+	objects := c.state.Traefik
+	objects.Service = c.readService
+	steps, problems, err := traefik.Compile(objects, from.namespace, references)
 	for _, p := range problems {
 		if !slices.Contains(into.notes, p) {
 			into.notes = append(into.notes, p)
@@ -32,4 +34,21 @@ func (c *compiler) middlewares(from referrer, list []gatewayv1.HTTPRouteFilter, 
 		unsupported = fmt.Sprintf("the filter ExtensionRef: %s", err)
 	}
 	return steps, others, unsupported
+}
+
+// whyClosed returns why no rule of a route may serve requests, or "". If a rule with a custom filter
+// has an invalid match, the others would serve its requests without that filter.
+func whyClosed(r *gatewayv1.HTTPRoute) string {
+	for i, rule := range r.Spec.Rules {
+		if !slices.ContainsFunc(rule.Filters, func(f gatewayv1.HTTPRouteFilter) bool { return f.ExtensionRef != nil }) {
+			continue
+		}
+		for _, m := range rule.Matches {
+			_, unsupported := httpMatch(m)
+			if unsupported != "" {
+				return fmt.Sprintf("rule %d may limit access and has an invalid match", i+1)
+			}
+		}
+	}
+	return ""
 }

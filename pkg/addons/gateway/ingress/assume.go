@@ -58,5 +58,7 @@ func (f *Files) traefikObjects() traefik.Objects {
 		Secret: func(namespace, name string) *corev1.Secret {
 			return cmp.Or(find(f.secrets, namespace, name), assumedSecret)
 		},
+		Service:        func(namespace, name string) *corev1.Service { return find(f.services, namespace, name) },
+		AssumeServices: true,
 	}
 }

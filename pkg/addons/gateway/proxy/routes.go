@@ -122,6 +122,11 @@ func addPorts(r *routing.Route, used map[backend.Port]bool) {
 	}
 	for _, from := range r.Rules {
 		filters(from.Filters)
+		for _, s := range from.Steps {
+			if s.ErrorPage != nil && s.ErrorPage.Backend != nil {
+				add(s.ErrorPage.Backend)
+			}
+		}
 		for i := range from.Backends {
 			add(&from.Backends[i])
 			filters(from.Backends[i].Filters)

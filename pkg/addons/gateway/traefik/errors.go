@@ -33,8 +33,8 @@ type errorPages struct {
 // addTo adds no step if the Middleware is invalid. Clients then get the original responses.
 func (o *errorPages) addTo(c *chain) error {
 	page := &routing.ErrorPage{URI: "/" + strings.TrimPrefix(o.Query, "/"), OnlyHeaders: o.ErrorRequestHeaders, PassHost: o.Service.PassHostHeader == nil || *o.Service.PassHostHeader}
-	var err, invalid error
-	page.Origin, err = o.origin(c)
+	var invalid error
+	err := o.setService(c, page)
 	if page.Statuses, invalid = o.statuses(); err != nil || invalid != nil {
 		c.problemf("errors has no effect: %s", strings.ReplaceAll(errors.Join(err, invalid).Error(), "\n", ", "))
 		return nil
@@ -86,29 +86,39 @@ func parseRange(text string) (routing.StatusRange, error) {
 	return routing.StatusRange{From: from, To: to}, nil
 }
 
-// origin returns the URL of the Service with the pages.
-func (o *errorPages) origin(c *chain) (string, error) {
+// setService sets the Service with the pages.
+func (o *errorPages) setService(c *chain, page *routing.ErrorPage) error {
 	s, namespace := o.Service, c.current.Namespace
 	port := intstr.Parse(s.Port.String())
 	if s.Kind != "" && s.Kind != "Service" || s.Namespace != "" && s.Namespace != namespace || len(validation.IsDNS1123Label(s.Name)) > 0 {
-		return "", fmt.Errorf("%q is not a Service in the namespace of the Middleware", s.Name)
+		return fmt.Errorf("%q is not a Service in the namespace of the Middleware", s.Name)
 	}
-	if c.Service != nil {
-		found := c.Service(namespace, s.Name)
-		if found == nil {
-			return "", fmt.Errorf("the Service %s does not exist", s.Name)
-		}
-		i := slices.IndexFunc(found.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == port.IntVal || p.Name != "" && p.Name == port.StrVal })
+	found := c.Service(namespace, s.Name)
+	switch {
+	case found == nil && !c.AssumeServices:
+		return fmt.Errorf("the Service %s does not exist", s.Name)
+	case found == nil:
+	case found.Spec.Type == corev1.ServiceTypeExternalName: // it can name a Service of another namespace
+		return fmt.Errorf("the Service %s has the type ExternalName: use one with pods", s.Name)
+	default:
+		i := slices.IndexFunc(found.Spec.Ports, func(p corev1.ServicePort) bool {
+			named := p.Name != "" && p.Name == port.StrVal
+			selected := named || p.Port == port.IntVal
+			return selected && p.Protocol != corev1.ProtocolUDP
+		})
 		if i < 0 {
-			return "", fmt.Errorf("the Service %s has no port %s", s.Name, port.String())
+			return fmt.Errorf("the Service %s has no port %s", s.Name, port.String())
 		}
 		port.IntVal = found.Spec.Ports[i].Port
+		page.Backend = &routing.Backend{Namespace: namespace, Service: s.Name, PortName: found.Spec.Ports[i].Name}
 	}
 	switch {
+	case found == nil && port.Type == intstr.String: // only the cluster knows its number
 	case port.IntVal <= 0:
-		return "", fmt.Errorf("the port %q is not a number", port.StrVal)
+		return fmt.Errorf("the port %s is not valid", port.String())
 	case s.Scheme != "http" && (s.Scheme != "" || port.IntVal == 443):
-		return "", fmt.Errorf("the Service %s needs the scheme http", s.Name)
+		return fmt.Errorf("the Service %s needs the scheme http", s.Name)
 	}
-	return fmt.Sprintf("http://%s.%s.svc:%d", s.Name, namespace, port.IntVal), nil
+	page.Origin = fmt.Sprintf("http://%s.%s.svc:%d", s.Name, namespace, port.IntVal)
+	return nil
 }

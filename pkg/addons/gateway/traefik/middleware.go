@@ -26,8 +26,10 @@ type Objects struct {
 	Middlewares func(id string) []*Middleware
 	// Secret returns nil if the Secret does not exist.
 	Secret func(namespace, name string) *corev1.Secret
-	// Service returns nil if the Service does not exist. It is nil if Services are unknown.
+	// Service returns nil if the Service does not exist.
 	Service func(namespace, name string) *corev1.Service
+	// AssumeServices is set for a check of files, which need not contain the Services.
+	AssumeServices bool
 	// Read counts the bytes of several compilations, such as those for one IngressRoute. It can be nil.
 	Read *int
 }

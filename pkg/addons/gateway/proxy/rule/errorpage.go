@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 )
 
@@ -23,11 +24,20 @@ const pageTimeout = 10 * time.Second
 var aboutOriginal = []string{"Content-Length", "Expect", "If-Match", "If-Modified-Since", "If-None-Match", "If-Range", "If-Unmodified-Since", "Range"}
 
 func (c *Compiler) errorPage(page *routing.ErrorPage) (step, error) {
-	transport, err := c.AuthTransport(nil)
+	transport, err := c.pageTransport(page)
 	return func(x *exchange) bool {
 		x.w = &replacing{ResponseWriter: x.w, page: page, transport: transport, x: x, earlier: x.w.Header().Clone()}
 		return true
 	}, err
+}
+
+// pageTransport returns the connections to the endpoints of the Service. Its name is not safe: DNS can
+// still have an answer from a time when it was an external name for a Service of another namespace.
+func (c *Compiler) pageTransport(page *routing.ErrorPage) (http.RoundTripper, error) {
+	if page.Backend == nil { // a server of format 3 has written the document
+		return c.AuthTransport(nil)
+	}
+	return backend.NewUpstream(c.Services, c.Clients, &routing.Rule{}, page.Backend, nil)
 }
 
 // replacing is a response that an error page replaces if its status is selected.
@@ -79,6 +89,7 @@ func (p *replacing) fetch(status, original int) (http.Header, []byte, error) {
 	x := p.x
 	ctx, cancel := context.WithTimeout(x.r.Context(), pageTimeout)
 	defer cancel()
+	ctx = backend.ReportEndpoint(ctx, new(string)) // the access log keeps the endpoint of the request
 	uri := strings.NewReplacer(
 		"{status}", strconv.Itoa(status), "{originalStatus}", strconv.Itoa(original), "{url}", url.QueryEscape(x.expand("${scheme}://${http_host}${request_uri}")),
 	).Replace(p.page.URI)
