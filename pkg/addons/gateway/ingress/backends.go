@@ -84,7 +84,7 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 	if s == nil {
 		return routing.Backend{}, fmt.Errorf("the Service %s does not exist", b.Service.Name)
 	}
-	if c.route.Kind == ingressKind && c.class.is(traefikClass) && c.annotationsOf(s)[traefikPrefix+"service.middlewares"] != "" {
+	if c.route.Kind == ingressKind && c.class.name != nginxClass && hasMiddlewares(s) {
 		return routing.Backend{}, fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
 	}
 	wanted := b.Service.Port
@@ -109,6 +109,16 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 		}
 	}
 	return backend, err
+}
+
+// hasMiddlewares reports whether Traefik would apply Middlewares to all requests for a Service.
+func hasMiddlewares(s *corev1.Service) bool {
+	for name, value := range s.Annotations {
+		if value != "" && strings.EqualFold(name, traefikPrefix+"service.middlewares") {
+			return true
+		}
+	}
+	return false
 }
 
 // annotationsOf returns the annotations of a Service. Traefik ignores the case of their names, as in

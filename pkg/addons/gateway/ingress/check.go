@@ -122,6 +122,9 @@ func (f *Files) compile() (all []*compiler) {
 		}
 		c := newCompiler(s.Ingress, found, f.objectsFor(s.Ingress))
 		c.found.sharing = func(setting string) []*networkingv1.Ingress { return siblings(s, shared[setting], classes) }
+		c.found.servesNginx = func() bool {
+			return slices.ContainsFunc(f.ingresses, func(in *networkingv1.Ingress) bool { return likeNginx(in, classes) })
+		}
 		if c.compileSource(s); !served {
 			c.failf("%s", cmp.Or(whyUnserved(s, classes), "it is not served, because its class belongs to another controller"))
 		}

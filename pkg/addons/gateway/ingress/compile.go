@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -23,6 +24,8 @@ type objects struct {
 	traefik    traefik.Objects
 	// sharing returns the other Ingresses of the class that have one of sharedKeys. It can be nil.
 	sharing func(key string) []*networkingv1.Ingress
+	// servesNginx reports whether an Ingress has a class like nginx. Only IngressRoutes need it.
+	servesNginx func() bool
 }
 
 func newObjects(domain string) objects {
@@ -108,7 +111,7 @@ func (c *compiler) compile() (routing.Route, []string) {
 func (c *compiler) closeIfRejected() {
 	for i := 0; c.rejected && i < len(c.route.Rules); i++ {
 		r := &c.route.Rules[i]
-		*r = routing.Rule{Hostnames: r.Hostnames, Matches: r.Matches, Priority: r.Priority, Status: http.StatusServiceUnavailable}
+		*r = routing.Rule{Hostnames: r.Hostnames, Matches: r.Matches, Priority: r.Priority, TraefikPriority: r.TraefikPriority, Status: http.StatusServiceUnavailable}
 	}
 }
 
@@ -182,6 +185,8 @@ func (c *compiler) redirectAll(rule *routing.Rule) bool {
 
 func (c *compiler) addPath(host string, p networkingv1.HTTPIngressPath) {
 	rule, rewrite := c.ruleFor(host), routing.Rewrite{Hostname: c.paths.vhost}
+	// An exact path counts like a prefix. Its rule in Traefik can be shorter than that for /.
+	c.competeWithTraefik(&rule, cmp.Or(c.paths.priority, ruleLength(host, "PathPrefix", p.Path)))
 	match, err := c.match(p)
 	if err == nil {
 		rewrite.Path, err = c.rewrite(&rule, p, match)

@@ -50,6 +50,7 @@ func (c *compiler) addDefault(host string, b networkingv1.IngressBackend) {
 	if c.class.name == traefikClass || c.ranked() {
 		rule.Priority = math.MinInt32
 	}
+	c.competeWithTraefik(&rule, math.MinInt32)
 	if c.class.name == nginxClass && c.redirectAll(&rule) {
 		c.add(rule, host)
 		return

@@ -22,7 +22,9 @@ func (a *annotations) dropForeign(c class) {
 	var dropped, kept []string
 	prefix := c.foreignPrefix()
 	for _, name := range slices.Sorted(maps.Keys(a.all)) {
-		if lower := strings.ToLower(name); c.name == traefikClass && strings.HasPrefix(name, traefikPrefix) && lower != name {
+		lower := strings.ToLower(name)
+		anyCase := c.name == traefikClass || aboutAccess.MatchString(lower)
+		if anyCase && strings.HasPrefix(name, traefikPrefix) && lower != name {
 			a.all[lower] = a.all[name] // Traefik ignores the case, as in router.entryPoints
 			delete(a.all, name)
 		}

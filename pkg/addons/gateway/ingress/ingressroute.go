@@ -95,6 +95,7 @@ func (c *compiler) addRoute(number int, route traefik.Route) {
 		rule.Steps = steps
 		c.addServices(&rule, route.Services)
 	}
+	c.reportSkippedSites(number, &rule, alternatives)
 	for _, a := range alternatives {
 		rule.Hostnames, rule.Matches, c.hosts[a.Host] = nil, []routing.Match{a.Match}, true
 		if a.Host != "" {

@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -58,17 +59,10 @@ func pattern(path string) string { return "(?i)^(?:" + strings.TrimPrefix(path, 
 // paths, also among regular expressions, and Traefik long rules.
 func (c *compiler) priority(host string, p networkingv1.HTTPIngressPath, m *routing.ValueMatch) int64 {
 	switch {
-	case c.paths.priority != 0:
-		return c.paths.priority
+	case c.class.name == traefikClass && m.Type == routing.Exact:
+		return cmp.Or(c.paths.priority, ruleLength(host, "Path", p.Path))
 	case c.class.name == traefikClass:
-		rule := fmt.Sprintf("PathPrefix(%q)", p.Path)
-		if m.Type == routing.Exact {
-			rule = fmt.Sprintf("Path(%q)", p.Path)
-		}
-		if host != "" {
-			rule = fmt.Sprintf("Host(%q) && %s", host, rule)
-		}
-		return int64(len(rule))
+		return cmp.Or(c.paths.priority, ruleLength(host, "PathPrefix", p.Path))
 	case !c.ranked():
 		return 0
 	case m.Type == routing.Exact:

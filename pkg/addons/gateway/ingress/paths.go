@@ -49,16 +49,24 @@ func (c *compiler) readPathOptions() {
 	if !slices.Contains([]string{"", "Path", "PathPrefix", "PathRegexp"}, c.paths.matcher) {
 		c.problemf("router.pathmatcher: %q is not Path, PathPrefix or PathRegexp", c.paths.matcher)
 	}
-	if text := c.traefik("router.priority"); text != "" && c.class.name != traefikClass {
-		c.problemf("router.priority has an effect only in the class traefik")
-	} else if text != "" {
-		var err error
-		if c.paths.priority, err = strconv.ParseInt(text, 10, 64); err != nil {
-			c.problemf("router.priority: %q is not a number", text)
-		}
-	}
+	c.readPriority()
 	c.readRedirect("permanent-redirect", http.StatusMovedPermanently)
 	c.readRedirect("temporal-redirect", http.StatusFound)
+}
+
+func (c *compiler) readPriority() {
+	text := c.traefik("router.priority")
+	if text == "" {
+		return
+	}
+	if c.class.name != traefikClass {
+		c.problemf("router.priority orders the paths of Ingresses only in the class traefik")
+	}
+	priority, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		c.problemf("router.priority: %q is not a number", text)
+	}
+	c.paths.priority = priority
 }
 
 // readRedirect reads an annotation that redirects all requests.

@@ -117,6 +117,7 @@ func (r *reconciler) compile(ctx context.Context, s source, class class) (*docum
 		return nil, nil, err
 	}
 	found.traefik, found.sharing = r.traefikObjects(ctx, s.key(), &err), r.sharingWith(s)
+	found.servesNginx = r.servesNginx(s)
 	c := newCompiler(s.Ingress, class, found)
 	c.compileSource(s)
 	if tooLarge := c.set.AddRoute(c.route); tooLarge != nil {

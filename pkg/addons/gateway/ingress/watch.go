@@ -96,6 +96,9 @@ func (r *reconciler) sourceChanged(before, after any) {
 		r.queue.Add(s.key())
 		if !sameSpec {
 			r.addCertificates(s.Ingress)
+			if s.route == nil {
+				r.uses.each(anyIngress, r.queue.Add)
+			}
 			for _, setting := range sharedKeys(s.Ingress) {
 				r.uses.each(setting, r.queue.Add)
 			}

@@ -1,6 +1,9 @@
 package routing
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Namespace is the namespace of the gateway pods and their documents.
 const Namespace = "kelp-gateway"
@@ -102,7 +105,8 @@ type Route struct {
 	// access.
 	Steps []Step `json:"steps,omitempty"`
 	// AcrossHosts makes the rules compete with those for wildcards and for any name, as in Traefik. It
-	// applies to a hostname if all its routes have it.
+	// applies to a hostname if all its routes have it, and else only to the requests that no rule
+	// without this field or TraefikPriority gets.
 	AcrossHosts bool `json:"acrossHosts,omitempty"`
 }
 
@@ -155,6 +159,9 @@ type Rule struct {
 
 	// Priority orders the rules of a host that have one, the highest first.
 	Priority int64 `json:"priority,omitempty"`
+	// TraefikPriority makes the rule compete with those of routes with AcrossHosts, also for wider
+	// hostnames. Unlike Priority, it does not order it among other rules. Pods of format 3 ignore it.
+	TraefikPriority int64 `json:"traefikPriority,omitempty"`
 	// Steps run after the checks above, and before the filters.
 	Steps []Step `json:"steps,omitempty"`
 	// Passthrough passes the TLS connections for the hostnames to the backends, if no older route has
@@ -162,6 +169,13 @@ type Rule struct {
 	Passthrough bool `json:"passthrough,omitempty"`
 	// Format3 replaces this rule. See Route.Guarded.
 	Format3 *Rule `json:"format3,omitempty"`
+}
+
+// LimitsClients reports whether the rule requires an address, a password, a login or a certificate.
+func (r *Rule) LimitsClients() bool {
+	return len(r.AllowedSources) > 0 || r.BasicAuth != nil || slices.ContainsFunc(r.Steps, func(s Step) bool {
+		return len(s.AllowedSources) > 0 || s.BasicAuth != nil || s.ForwardAuth != nil || s.ClientCertificate != nil
+	})
 }
 
 // BasicAuth lists the users of a Rule.

@@ -9,6 +9,8 @@
 //     request for a path that they do not have gets the status 404.
 //  3. Of their matches, the one with priority by the rules of the Gateway API applies, see compare.
 //     Rules of ingress-nginx and Traefik have priorities of their own, see order.
+//  4. A rule of Traefik with a higher priority replaces that match, also one for a wider hostname, see
+//     Host.compete. Rules of ingress-nginx and of the Gateway API are never replaced.
 //
 // Hosts are computed in advance for each hostname in the documents, so the time for a request depends
 // on the number of matches of its host, and hardly on the number of hosts.

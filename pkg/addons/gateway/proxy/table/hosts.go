@@ -24,6 +24,19 @@ type candidate struct {
 	rule     int
 }
 
+// appendTo appends the matches of the rule to a list.
+func (c candidate) appendTo(matches []Match) []Match {
+	for _, condition := range c.route.conditions[c.rule] {
+		matches = append(matches, Match{condition: condition, Listener: c.listener, Route: c.route, rule: c.rule})
+	}
+	return matches
+}
+
+// checksClients reports whether the rule verifies the certificates of clients.
+func (c candidate) checksClients() bool {
+	return slices.ContainsFunc(c.route.Rules[c.rule].Steps, func(s routing.Step) bool { return s.ClientCertificate != nil })
+}
+
 func newPortBuilder(protocol routing.Protocol) *portBuilder {
 	return &portBuilder{port: Port{Protocol: protocol}, listeners: map[string][]*routing.Listener{}, attached: map[string][]candidate{}, changed: map[string]bool{}}
 }
@@ -108,10 +121,8 @@ func (b *portBuilder) host(name string) *Host {
 			if !slices.Contains(h.Listeners, c.listener) || specific && !c.route.AcrossHosts {
 				continue // another listener of the parent, or another route, has a more specific hostname
 			}
-			for _, condition := range c.route.conditions[c.rule] {
-				h.matches = append(h.matches, Match{condition: condition, Listener: c.listener, Route: c.route, rule: c.rule})
-			}
-			h.ChecksClients = h.ChecksClients || slices.ContainsFunc(c.route.Rules[c.rule].Steps, func(s routing.Step) bool { return s.ClientCertificate != nil })
+			h.matches = c.appendTo(h.matches)
+			h.ChecksClients = h.ChecksClients || c.checksClients()
 		}
 		if slices.ContainsFunc(h.matches, func(m Match) bool { return !m.Route.AcrossHosts }) {
 			break
@@ -119,5 +130,6 @@ func (b *portBuilder) host(name string) *Host {
 	}
 	order(h.matches)
 	h.findStream()
+	b.addAcross(h, name)
 	return h
 }

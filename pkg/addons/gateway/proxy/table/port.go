@@ -29,6 +29,7 @@ type Host struct {
 	// Stream gets the TLS connections, unless it is nil.
 	Stream  *Stream
 	matches []Match
+	across  []Match // rules of Traefik that compete with the matches, by priority
 }
 
 // set sets the host of a hostname. If h is nil, it removes it.
@@ -116,9 +117,18 @@ func (p *Port) Find(r *http.Request) (*Match, int) {
 }
 
 func (h *Host) find(r *request) *Match {
-	for i := range h.matches {
-		if h.matches[i].accepts(r) {
-			return &h.matches[i]
+	found := firstOf(h.matches, r)
+	if len(h.across) == 0 {
+		return found
+	}
+	return h.compete(r, found)
+}
+
+// firstOf returns the first match that accepts a request, or nil.
+func firstOf(matches []Match, r *request) *Match {
+	for i := range matches {
+		if matches[i].accepts(r) {
+			return &matches[i]
 		}
 	}
 	return nil
