@@ -76,6 +76,11 @@ func (s *Server) validate(r request, want registry.Request) error {
 				return invalid("address %s is in the cluster's range %s: set another one with --node-ip", ip, p)
 			}
 		}
+		for _, services := range s.cfg.Network.LoadBalancerAddresses {
+			if services.Contains(ip.Unmap()) {
+				return invalid("address %s is in network.loadBalancerAddresses: set another one with --node-ip or --node-external-ip, or remove it from that setting", ip)
+			}
+		}
 	}
 	return nil
 }
