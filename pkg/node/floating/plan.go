@@ -16,6 +16,8 @@ type Address struct {
 	IP netip.Addr `json:"ip"`
 	// Services are the Services that have the address, as namespace/name. The API's has none.
 	Services []string `json:"services,omitempty"`
+	// Owner is the Service that had the address first. Servers of format 3 do not write it.
+	Owner string `json:"owner,omitempty"`
 	// Ports are the only ports that are reachable at the address.
 	Ports []Port `json:"ports"`
 	// Candidates are sorted by rank, the highest first.
