@@ -42,9 +42,13 @@ func eligible(n *corev1.Node) bool {
 // A kubelet cannot set labels with this prefix.
 const ExternalIPLabel = "node-restriction.kubernetes.io/external-ip"
 
-func mayPublishExternalIPs(n *corev1.Node) bool {
+func isServer(n *corev1.Node) bool {
 	_, server := n.Labels[labels.ControlPlane]
-	return server || n.Labels[ExternalIPLabel] == "allowed"
+	return server
+}
+
+func mayPublishExternalIPs(n *corev1.Node) bool {
+	return isServer(n) || n.Labels[ExternalIPLabel] == "allowed"
 }
 
 // addressesOf returns the external addresses of a node, then the internal ones. kube-proxy needs

@@ -37,12 +37,14 @@ func (c *Controller) Withdraw(ctx context.Context) error {
 	return floating.Withdraw(ctx, client)
 }
 
-// announce writes the candidates of the floating addresses.
+// announce writes the candidates of the floating addresses, and adds their conflicts to the decisions.
 func (c *Controller) announce(ctx context.Context, v view, decisions map[*corev1.Service]decision) error {
 	if c.plan == nil {
 		return nil
 	}
-	return c.plan.WriteServices(ctx, v.floatingAddresses(decisions, c.plan.Read().Services))
+	addresses := v.floatingAddresses(decisions, c.plan.Read().Services)
+	v.reportUnserved(addresses, decisions)
+	return c.plan.WriteServices(ctx, addresses)
 }
 
 // floatingAddresses returns the addresses of the pool that Services have and nodes can announce,
@@ -62,6 +64,11 @@ func (v view) floatingAddresses(decisions map[*corev1.Service]decision, previous
 	reports := map[string]floating.Report{}
 	for _, n := range v.nodes {
 		reports[n.Name] = floating.ReportOf(n)
+		// What an agent states about itself must not turn off a Service. If it really has the address,
+		// the candidates find that out with their probes.
+		if !isServer(n) {
+			continue
+		}
 		for _, own := range n.Status.Addresses {
 			if ip, err := netip.ParseAddr(own.Address); err == nil && own.Type == corev1.NodeInternalIP {
 				delete(services, ip)
@@ -77,19 +84,21 @@ func (v view) floatingAddresses(decisions map[*corev1.Service]decision, previous
 		if !slices.ContainsFunc(v.nodes, func(n *corev1.Node) bool { return reports[n.Name].Reaches(ip) }) {
 			continue
 		}
-		a, before := floatingAddress(ip, services[ip]), byIP[ip]
+		before := byIP[ip]
 		before.IP = ip
-		a.Candidates = floating.Choose(before, v.eligibleFor(ip, services[ip], reports))
+		sorted := bySeniority(services[ip], before)
+		a := floatingAddress(ip, sorted)
+		a.Candidates = floating.Choose(before, v.eligibleFor(ip, sorted, reports))
 		list = append(list, a)
 	}
 	return list
 }
 
-// floatingAddress returns an address with the names and ports of its Services.
+// floatingAddress returns an address with the names and ports of its Services. The first is its owner.
 func floatingAddress(ip netip.Addr, services []*corev1.Service) floating.Address {
-	a := floating.Address{IP: ip}
+	a := floating.Address{IP: ip, Owner: nameOf(services[0])}
 	for _, s := range services {
-		a.Services = append(a.Services, s.Namespace+"/"+s.Name)
+		a.Services = append(a.Services, nameOf(s))
 		for _, p := range portsOf(s) {
 			a.Ports = append(a.Ports, floating.Port{Protocol: p.Protocol, Number: uint16(p.Number)})
 		}
@@ -99,25 +108,4 @@ func floatingAddress(ip netip.Addr, services []*corev1.Service) floating.Address
 		return cmp.Or(cmp.Compare(p.Number, q.Number), cmp.Compare(p.Protocol, q.Protocol))
 	})
 	return a
-}
-
-// eligibleFor returns the nodes in the subnet of an address that serve most of its Services. With
-// externalTrafficPolicy Local, there may be none that serves all.
-func (v view) eligibleFor(ip netip.Addr, services []*corev1.Service, reports map[string]floating.Report) []floating.Candidate {
-	served, most := map[string]int{}, 0
-	for _, s := range services {
-		for _, n := range v.nodesFor(s) {
-			if reports[n.Name].Reaches(ip) {
-				served[n.Name]++
-				most = max(most, served[n.Name])
-			}
-		}
-	}
-	var list []floating.Candidate
-	for node, count := range served {
-		if count == most {
-			list = append(list, floating.Candidate{Node: node, MACs: reports[node].MACs})
-		}
-	}
-	return list
 }

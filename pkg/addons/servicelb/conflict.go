@@ -15,6 +15,8 @@ const (
 	reasonTaken = "PortTaken"
 	// ReasonNoAddress is the reason if a Service requests an address of its own, and there is none.
 	ReasonNoAddress = "NoFreeAddress"
+	// reasonShared is the reason if the floating address of a Service can be on a node without its pods.
+	reasonShared = "AddressShared"
 	// mostNodes is the maximum number of node names in a message.
 	mostNodes = 3
 )
@@ -81,7 +83,10 @@ func statusOf(s *corev1.Service, d decision) (status corev1.ServiceStatus, newCo
 		}
 	}
 	text, reason := message(d.conflicts), reasonTaken
-	if text != "" && d.conflicts[0].port.Number == 0 {
+	switch {
+	case d.unserved:
+		reason = reasonShared
+	case text != "" && d.conflicts[0].port.Number == 0:
 		reason = ReasonNoAddress
 	}
 	old := meta.FindStatusCondition(status.Conditions, corev1.LoadBalancerPortsError)
@@ -93,7 +98,7 @@ func statusOf(s *corev1.Service, d decision) (status corev1.ServiceStatus, newCo
 		if old == nil || old.Message != text {
 			newConflict = text
 		}
-	case old != nil && (old.Reason == reasonTaken || old.Reason == ReasonNoAddress):
+	case old != nil && slices.Contains([]string{reasonTaken, ReasonNoAddress, reasonShared}, old.Reason):
 		meta.RemoveStatusCondition(&status.Conditions, corev1.LoadBalancerPortsError)
 	}
 	return status, newConflict

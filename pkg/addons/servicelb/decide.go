@@ -42,6 +42,7 @@ type decision struct {
 	addresses []string
 	conflicts []conflict
 	unknown   []string // nodes without a report
+	unserved  bool     // the conflict is that its address can be on a node without its pods
 }
 
 // ours reports whether this controller is responsible for a Service.
@@ -59,11 +60,14 @@ func decide(v view) map[*corev1.Service]decision {
 		ranks[s] = rank(s)
 	}
 	services := slices.SortedFunc(slices.Values(v.services), func(a, b *corev1.Service) int {
-		return cmp.Or(ranks[a]-ranks[b], a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(ranks[a]-ranks[b], byAge(a, b))
 	})
 	owners := inUse{}
 	maps.Copy(owners, v.reserved)
 	more := newPool(v)
+	for _, s := range services {
+		more.hold(s)
+	}
 	decisions := map[*corev1.Service]decision{}
 	for _, s := range services {
 		if s.DeletionTimestamp != nil {
@@ -91,6 +95,11 @@ func decide(v view) map[*corev1.Service]decision {
 		decisions[s] = d
 	}
 	return decisions
+}
+
+// byAge orders Services, the oldest first.
+func byAge(a, b *corev1.Service) int {
+	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 }
 
 // rank returns 0 for a Service that already has an address, and 1 for others.
@@ -135,6 +144,7 @@ func (v view) place(s *corev1.Service) decision {
 		conflicts, known := v.conflictsOn(n.Name, s)
 		for _, address := range addressesOf(n, s.Spec.IPFamilies) {
 			switch {
+			case v.inPool(address): // the Service would count as one with an address of its own
 			case current[address]:
 				kept = append(kept, address)
 			case !known:

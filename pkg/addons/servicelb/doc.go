@@ -15,7 +15,7 @@
 //
 // If a port is in use on all nodes, the Service gets an address of network.loadBalancerAddresses. A
 // Service can also request one of them, see pool. For those in a subnet of the nodes, the controller
-// selects the candidates of package floating.
+// selects the candidates of package floating, by the Service that had the address first.
 //
 // A conflict sets the condition LoadBalancerPortsError and creates the event PortTaken. Services
 // with a loadBalancerClass other than kelp.io/servicelb are ignored.

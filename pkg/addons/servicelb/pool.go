@@ -2,6 +2,7 @@ package servicelb
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"net/netip"
 
@@ -20,17 +21,20 @@ type pool struct {
 	ports  map[netip.Addr]inUse  // ports of Services that have an address
 	groups map[string]netip.Addr // address by family, namespace and value of OwnAddress
 	taken  map[netip.Addr]bool   // addresses that are never assigned to a Service by itself
+	held   map[netip.Addr]inUse  // ports that the status of Services has, and that they keep
+	nodes  map[netip.Addr]string // node with each address that no Service has yet
 }
 
 func newPool(v view) *pool {
 	p := &pool{view: v, ports: map[netip.Addr]inUse{}, groups: map[string]netip.Addr{}, taken: map[netip.Addr]bool{}}
+	p.held, p.nodes = map[netip.Addr]inUse{}, map[netip.Addr]string{}
 	if len(v.addresses) == 0 {
 		return p
 	}
 	for _, n := range v.nodes {
 		for _, address := range n.Status.Addresses {
 			if a, err := netip.ParseAddr(address.Address); err == nil {
-				p.taken[a] = true
+				p.taken[a], p.nodes[a] = true, n.Name
 			}
 		}
 	}
@@ -38,12 +42,17 @@ func newPool(v view) *pool {
 		for _, a := range p.requested(s) {
 			p.taken[a] = true
 		}
+		for _, a := range p.assigned(s) {
+			delete(p.nodes, a)
+		}
 	}
 	return p
 }
 
-func (p *pool) contains(a netip.Addr) bool {
-	for _, r := range p.view.addresses {
+func (p *pool) contains(a netip.Addr) bool { return p.view.inPool(a) }
+
+func (v view) inPool(a netip.Addr) bool {
+	for _, r := range v.addresses {
 		if r.Contains(a) {
 			return true
 		}
@@ -121,10 +130,16 @@ func groupKey(s *corev1.Service, family corev1.IPFamily) string {
 	return s.Namespace + "/" + cmp.Or(s.Annotations[OwnAddress], "/"+s.Name) + "/" + string(family)
 }
 
-// claim gives a Service the addresses, unless a port is in use there.
+// claim gives a Service the addresses, unless a port is in use there, or a node had one of them first.
 func (p *pool) claim(s *corev1.Service, addresses []netip.Addr) (d decision) {
 	for _, a := range addresses {
+		node := p.nodes[a]
+		if node != "" {
+			return decision{conflicts: []conflict{{why: fmt.Sprintf("node %s has the address %s. Request another one", node, a)}}}
+		}
 		owners := inUse{}
+		maps.Copy(owners, p.held[a])
+		maps.DeleteFunc(owners, func(_ Port, by string) bool { return by == userOf(s) })
 		maps.Copy(owners, p.view.reserved)
 		maps.Copy(owners, p.ports[a])
 		d.conflicts = append(d.conflicts, p.view.conflictsEverywhere(s, owners)...)

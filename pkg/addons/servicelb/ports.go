@@ -36,9 +36,12 @@ func (u inUse) add(p Port, by string) {
 // claim adds the ports of a Service.
 func (u inUse) claim(s *corev1.Service) {
 	for _, p := range portsOf(s) {
-		u[p] = fmt.Sprintf("service %s/%s", s.Namespace, s.Name)
+		u[p] = userOf(s)
 	}
 }
+
+// userOf returns how inUse names a Service.
+func userOf(s *corev1.Service) string { return "service " + nameOf(s) }
 
 // ownPorts returns the ports that kelp uses in this cluster. They are reserved on all nodes, because
 // any machine can become a server, and SQLite becomes etcd then. Without a backend, the CNI plugin of
