@@ -59,7 +59,7 @@ func (d Dir) Path(name string) string {
 
 // Make creates the directory, accessible for root only.
 func (d Dir) Make() error {
-	if err := os.MkdirAll(string(d), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(string(d), 0o700); err != nil {
 		return fmt.Errorf("create snapshot directory: %w", err)
 	}
 	return nil

@@ -111,7 +111,7 @@ func RecordEpoch(cfg config.Config) error {
 	}
 	h.Epochs = append(h.Epochs, epoch.ID)
 	file := historyFile(cfg.Paths())
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
 	return atomicfile.WriteJSON(file, h)

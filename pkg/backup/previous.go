@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -60,7 +59,7 @@ func SaveForPrevious(ctx context.Context, cfg config.Config, format int) error {
 		return err
 	}
 	log.G(ctx).WithField("path", e.Location).WithField("version", wrote.Version).Info("saved snapshot of the data of the previous version")
-	if err := os.MkdirAll(cfg.Paths().Upgrade, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(cfg.Paths().Upgrade, 0o700); err != nil {
 		return fmt.Errorf("create upgrade directory: %w", err)
 	}
 	last.Name, last.To = e.Name, version.Version

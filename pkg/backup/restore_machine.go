@@ -168,7 +168,7 @@ func (m *setup) place(from, to string) (bool, error) {
 }
 
 func (m *setup) create(file string, content []byte, dirMode fs.FileMode) error {
-	if err := os.MkdirAll(filepath.Dir(file), dirMode); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(file), dirMode); err != nil {
 		return fmt.Errorf("restore %s: %w", file, err)
 	}
 	m.created = append(m.created, file)

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/containerd/log"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -57,7 +59,7 @@ func (b *Bucket) Download(ctx context.Context, cfg config.Config, name, file str
 	if err := os.Rename(partial, file); err != nil {
 		return Entry{}, fmt.Errorf("rename snapshot: %w", err)
 	}
-	return e, nil
+	return e, atomicfile.SyncDir(filepath.Dir(file))
 }
 
 // copyTo writes a copy to an empty file. After a broken connection, it continues where it was.

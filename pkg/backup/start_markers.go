@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -91,7 +90,7 @@ func writeRequests(p config.Paths, requests []restoreRequest) error {
 	if len(requests) == 0 {
 		return atomicfile.Remove(file)
 	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("record --restore: %w", err)
 	}
 	return atomicfile.WriteJSON(file, requests)

@@ -74,6 +74,9 @@ func move(ctx context.Context, paths config.Paths, in etcd.Inputs) (keys int, er
 	if err := records.Compare(original, copied); err != nil {
 		return 0, err
 	}
+	if err := atomicfile.SyncFileSystem(in.Dir); err != nil { // etcd syncs its files, but not all directories
+		return 0, err
+	}
 	if err := os.Rename(in.Dir, final); err != nil {
 		return 0, fmt.Errorf("rename etcd data directory: %w", err)
 	}

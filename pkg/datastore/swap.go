@@ -36,7 +36,7 @@ func SwapTo(cfg config.Config, kind config.DatastoreKind, next fencing.Epoch) (b
 // data is moved to a backup directory, whose paths Join returns.
 func Join(cfg config.Config, e fencing.Epoch, reason string, now time.Time) (backups []string, err error) {
 	paths := cfg.Paths()
-	if err := errors.Join(os.RemoveAll(stagingPath(paths.Etcd)), os.MkdirAll(stagingPath(paths.Etcd), 0o700)); err != nil {
+	if err := errors.Join(os.RemoveAll(stagingPath(paths.Etcd)), atomicfile.MkdirAll(stagingPath(paths.Etcd), 0o700)); err != nil {
 		return nil, fmt.Errorf("create etcd directory: %w", err)
 	}
 	if err := markJoined(stagingPath(paths.Etcd)); err != nil {
@@ -49,13 +49,16 @@ func Join(cfg config.Config, e fencing.Epoch, reason string, now time.Time) (bac
 func MarkJoined(paths config.Paths) error { return markJoined(paths.Etcd) }
 
 func markJoined(dir string) error {
-	return errors.Join(os.MkdirAll(dir, 0o700), atomicfile.Write(joinedMarker(dir), []byte("This etcd member joined those of other servers.\n"), 0o600))
+	return errors.Join(atomicfile.MkdirAll(dir, 0o700), atomicfile.Write(joinedMarker(dir), []byte("This etcd member joined those of other servers.\n"), 0o600))
 }
 
 // replaceData moves the current data to backup directories and the one staged for path next in its
 // place. If it is interrupted, FinishSwap completes it.
 func replaceData(paths config.Paths, e fencing.Epoch, reason string, now time.Time, next string) (backups []string, err error) {
 	if err := e.Write(stagingPath(paths.Epoch)); err != nil {
+		return nil, err
+	}
+	if err := atomicfile.SyncFileSystem(filepath.Dir(paths.Swap)); err != nil { // etcd syncs its files, but not all directories
 		return nil, err
 	}
 	s, backups := planRenames(paths, ".before-"+reason+"-"+now.UTC().Format("20060102T150405Z"), next)

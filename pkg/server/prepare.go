@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -104,7 +103,7 @@ func prepareExternal(ctx context.Context, cfg config.Config) error {
 		return err
 	}
 	file := cfg.Paths().ExternalFile
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
 	_, err := atomicfile.WriteIfChanged(file, []byte("This server's data is in an external datastore: datastore.endpoint in its configuration.\n"), 0o600)

@@ -77,11 +77,6 @@ func (s *start) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	cfg := s.effective(s.config)
-	if s.recovery.Restore == "" {
-		if err := datastore.DowngradeEtcd(ctx, cfg); err != nil {
-			return err
-		}
-	}
 	if err := s.recovery.run(ctx, cfg); err != nil || ctx.Err() != nil {
 		return err
 	}

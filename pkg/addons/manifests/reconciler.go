@@ -17,6 +17,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
@@ -205,7 +206,7 @@ func (r *Reconciler) failure() error {
 
 // watch creates the directory if needed, and watches it with its subdirectories.
 func (r *Reconciler) watch(ctx context.Context, w *watch.Watcher) {
-	err := os.MkdirAll(r.dir, 0o700)
+	err := atomicfile.MkdirAll(r.dir, 0o700)
 	if err == nil {
 		err = filepath.WalkDir(r.dir+"/.", func(path string, e fs.DirEntry, err error) error {
 			if err != nil || !e.IsDir() {

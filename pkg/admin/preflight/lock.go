@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // Lock reserves the data directory for one process. The kernel releases it when the process exits
@@ -23,7 +24,7 @@ type Lock struct{ dir *os.File }
 func Acquire(cfg config.Config) (*Lock, error) {
 	// Containers with user namespaces have their root file systems below this directory. Secrets
 	// are in private subdirectories.
-	if err := os.MkdirAll(cfg.DataDir, 0o711); err != nil {
+	if err := atomicfile.MkdirAll(cfg.DataDir, 0o711); err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
 	}
 	dir, err := os.Open(cfg.DataDir)

@@ -49,7 +49,7 @@ type directory struct {
 
 func (d directory) put(_ context.Context, name string, content io.Reader, size int64) error {
 	path := filepath.Join(d.path, name)
-	if err := makeDir(filepath.Dir(path)); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
 	if !d.mayFill {
@@ -73,20 +73,6 @@ func (d directory) put(_ context.Context, name string, content io.Reader, size i
 		return err
 	}
 	return atomicfile.SyncDir(filepath.Dir(path))
-}
-
-// makeDir creates a directory and its parents, so that they survive a power failure.
-func makeDir(dir string) error {
-	if atomicfile.Exists(dir) {
-		return nil
-	}
-	if err := makeDir(filepath.Dir(dir)); err != nil {
-		return err
-	}
-	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return atomicfile.SyncDir(filepath.Dir(dir))
 }
 
 func (d directory) get(_ context.Context, name string, offset, _ int64) (io.ReadCloser, error) {

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -67,7 +66,7 @@ func Remember(paths config.Paths, restore string, known fencing.Known) error {
 		m = marker{ID: rand.Text(), Previous: before.Marker}
 	}
 	r.Marker = m.ID
-	if err := errors.Join(atomicfile.WriteJSON(paths.IdentityMarker, m), os.MkdirAll(filepath.Dir(paths.Identity), 0o755)); err != nil {
+	if err := errors.Join(atomicfile.WriteJSON(paths.IdentityMarker, m), atomicfile.MkdirAll(filepath.Dir(paths.Identity), 0o755)); err != nil {
 		return err
 	}
 	return atomicfile.WriteJSON(paths.Identity, r)

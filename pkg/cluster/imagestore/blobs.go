@@ -113,7 +113,7 @@ func (b *blobs) writable() (store content.Store, err error) {
 // move moves a blob from another content store on the disk. It replaces a damaged one.
 func (b *blobs) move(store string, d digest.Digest) error {
 	target := blobFile(b.dir, d)
-	if err := os.MkdirAll(filepath.Dir(target), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(target), 0o700); err != nil {
 		return err
 	}
 	if err := os.Rename(blobFile(store, d), target); err != nil {

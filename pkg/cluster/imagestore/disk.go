@@ -3,12 +3,12 @@ package imagestore
 import (
 	"context"
 	"fmt"
-	"os"
 
 	"github.com/containerd/containerd/v2/core/content"
 	"github.com/containerd/containerd/v2/core/images"
 	"github.com/containerd/containerd/v2/plugins/content/local"
 
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
@@ -35,7 +35,7 @@ func (d directory) fits(more int64) error {
 
 // open returns a content store in the directory or below it, which does not fill the disk.
 func (d directory) open(dir string) (content.Store, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create image store: %w", err)
 	}
 	store, err := local.NewStore(dir)

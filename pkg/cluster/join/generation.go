@@ -101,7 +101,7 @@ func (m *Member) see(generation string, known bool) error {
 	case known && seen.ID == g.ID:
 		g.Stage = max(g.Stage, seen.Stage) // a server that is joining has none
 	}
-	if err := os.MkdirAll(filepath.Dir(m.paths.Generation), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(m.paths.Generation), 0o700); err != nil {
 		return fmt.Errorf("write generation of the cluster: %w", err)
 	}
 	return atomicfile.WriteJSON(m.paths.Generation, g)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -172,7 +171,7 @@ func (m *Member) store(cluster Cluster, setServers func(*membership.Cluster)) er
 		}
 	}
 	for _, dir := range []string{m.paths.TLS, m.paths.AgentTLS} {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("write the cluster's CAs: %w", err)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -94,7 +93,7 @@ func Update(paths config.Paths, change func(*Cluster) error) error {
 	if err != nil || bytes.Equal(before, after) {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(paths.ClusterFile), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(paths.ClusterFile), 0o700); err != nil {
 		return fmt.Errorf("write cluster settings and servers: %w", err)
 	}
 	return atomicfile.Write(file(paths), after, 0o600)

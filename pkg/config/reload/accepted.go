@@ -60,7 +60,7 @@ func (a *accepted) write() error {
 		return err
 	}
 	file := a.config.Paths().LastConfig
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("store valid configuration: %w", err)
 	}
 	text = append([]byte("# The last valid configuration. kelp uses it if it cannot start with the current one.\n"), text...)

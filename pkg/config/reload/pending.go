@@ -61,7 +61,7 @@ func (f configFile) replace(data []byte, until time.Time) error {
 		return fmt.Errorf("read previous configuration: %w", err)
 	}
 	mode := f.mode()
-	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
 		return fmt.Errorf("create configuration directory: %w", err)
 	}
 	if !missing {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // stopGrace is how long pending requests may take after a stop. Writes take milliseconds, and
@@ -50,7 +50,7 @@ func (m *Member) serve(ctx context.Context, in Inputs) error {
 		return err
 	}
 	for _, dir := range []string{in.Dir, filepath.Dir(in.HTTPSocket)} {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create etcd directory: %w", err)
 		}
 	}

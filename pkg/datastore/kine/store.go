@@ -124,7 +124,7 @@ func (l *instance) stop() {
 // prepare creates the directories of the database and the socket, accessible for root only.
 func prepare(o Options) error {
 	for _, dir := range []string{filepath.Dir(o.File), filepath.Dir(o.Socket)} {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create directory %s: %w", dir, err)
 		}
 	}

@@ -70,7 +70,7 @@ func (g Staging) returnToTrash() error {
 		e = newEntry(g.name, Origin{})
 	}
 	trash := g.storage.Trash()
-	if err := os.MkdirAll(trash.dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(trash.dir, 0o700); err != nil {
 		return err
 	}
 	// Without data it is no entry, and Tidy removes it unless this function does.

@@ -53,7 +53,7 @@ func (g Staging) Begin(ctx context.Context, resume bool) (dir string, resumed bo
 	if err := g.storage.Clean(ctx, g.name, Origin{}); err != nil {
 		return "", false, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return "", false, fmt.Errorf("create staging directory: %w", err)
 	}
 	return dir, false, nil
@@ -131,7 +131,7 @@ func (g Staging) Swap() error {
 	if err := g.storage.CheckUnused(g.name); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(g.path("old"), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(g.path("old"), 0o700); err != nil {
 		return fmt.Errorf("create directory for the old data: %w", err)
 	}
 	if err := atomicfile.SyncDir(g.path(".")); err != nil {

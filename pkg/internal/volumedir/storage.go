@@ -55,7 +55,7 @@ func (s Storage) Mark(name string) error {
 		if atomicfile.Exists(file) {
 			continue
 		}
-		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			return fmt.Errorf("mark volume: %w", err)
 		}
 		if err := touch(file); err != nil {
@@ -65,8 +65,8 @@ func (s Storage) Mark(name string) error {
 	return nil
 }
 
-// touch creates an empty file that outlasts a power cut, also in a new directory. It needs no block, so
-// it usually works on a full disk.
+// touch creates an empty file that outlasts a power cut. It needs no block, so it usually works on a full
+// disk.
 func touch(path string) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -75,13 +75,12 @@ func touch(path string) error {
 	if err := errors.Join(file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	dir := filepath.Dir(path)
-	return errors.Join(atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir)))
+	return atomicfile.SyncDir(filepath.Dir(path))
 }
 
 // Make creates the storage directory if needed.
 func (s Storage) Make() error {
-	if err := os.MkdirAll(s.dir, storageMode); err != nil {
+	if err := atomicfile.MkdirAll(s.dir, storageMode); err != nil {
 		return fmt.Errorf("create storage directory: %w", err)
 	}
 	if err := os.Chmod(s.dir, storageMode); err != nil {
@@ -103,10 +102,6 @@ func (s Storage) CheckDisk() error {
 // Forget removes the record and the marker of a deleted volume.
 func (s Storage) Forget(name string) error {
 	if err := atomicfile.Remove(filepath.Join(s.records, name)); err != nil {
-		return err
-	}
-	// The record must not outlast the marker, and can be on another disk.
-	if err := atomicfile.SyncDir(s.records); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return atomicfile.Remove(Marker(filepath.Join(s.dir, name)))

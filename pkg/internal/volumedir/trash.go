@@ -54,13 +54,10 @@ func (t Trash) put(dir string, e Entry) error {
 
 // describe creates an entry without its data.
 func (t Trash) describe(e Entry) error {
-	if err := os.MkdirAll(filepath.Join(t.dir, e.ID), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Join(t.dir, e.ID), 0o700); err != nil {
 		return err
 	}
-	if err := atomicfile.WriteJSON(filepath.Join(t.dir, e.ID, entryFile), e); err != nil {
-		return err
-	}
-	return errors.Join(atomicfile.SyncDir(t.dir), atomicfile.SyncDir(filepath.Dir(t.dir)))
+	return atomicfile.WriteJSON(filepath.Join(t.dir, e.ID, entryFile), e)
 }
 
 // names returns what is in the directory of the trash.

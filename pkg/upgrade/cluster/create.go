@@ -78,7 +78,7 @@ func create(ctx context.Context, c clients, prefix string, spec apis.UpgradeSpec
 // nodes install the same program.
 func newSpec(ctx context.Context, u *machine.Upgrade, r Request) (apis.UpgradeSpec, error) {
 	dir := u.Config.Paths().Programs
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return apis.UpgradeSpec{}, fmt.Errorf("create program directory: %w", err)
 	}
 	staged := filepath.Join(dir, "new")

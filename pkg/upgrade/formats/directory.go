@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -105,7 +104,7 @@ func Confirm(p config.Paths) error {
 }
 
 func writeNumber(p config.Paths) error {
-	if err := os.MkdirAll(p.DataDir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(p.DataDir, 0o700); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
 	}
 	return atomicfile.WriteJSON(p.FormatFile, number{Format: Current, Kelp: version.Version})

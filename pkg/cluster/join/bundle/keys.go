@@ -3,8 +3,10 @@ package bundle
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -61,8 +63,12 @@ func (k Keys) Install(p config.Paths) error {
 			return fmt.Errorf("install the cluster's keys: %s is missing", name)
 		}
 	}
-	for name, path := range paths {
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	// Installed looks for the key of the server CA, so that comes last.
+	last := pki.ServerCA + ".key"
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(paths)), func(name string) bool { return name == last })
+	for _, name := range append(others, last) {
+		path := paths[name]
+		if err := atomicfile.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return fmt.Errorf("install the cluster's keys: %w", err)
 		}
 		if err := atomicfile.Write(path, k[name], 0o600); err != nil {
@@ -74,6 +80,9 @@ func (k Keys) Install(p config.Paths) error {
 
 // Remove deletes the keys from this machine, to undo Install.
 func Remove(p config.Paths) error {
+	if err := atomicfile.Remove(pki.CAFiles(p, pki.ServerCA).Key); err != nil { // first, because Installed looks for it
+		return err
+	}
 	for _, path := range files(p) {
 		if err := atomicfile.Remove(path); err != nil {
 			return err
