@@ -33,9 +33,11 @@ func TestDrillsAndRealClustersDoNotReplaceEachOther(t *testing.T) {
 		drill, ofDrill bool
 		want           string
 	}{
-		"drill on a server":        {file: func(p config.Paths) string { return p.SQLiteFile }, drill: true, want: "machine of its own"},
-		"drill on an agent":        {file: func(p config.Paths) string { return p.ClusterFile }, content: "{}", drill: true, want: "machine of its own"},
-		"drill next to volumes":    {file: func(p config.Paths) string { return p.LocalStorage + "/pvc-1_shop_data/rows" }, drill: true, want: "machine of its own"},
+		"drill on a server": {file: func(p config.Paths) string { return p.SQLiteFile }, drill: true, want: "machine of its own"},
+		"drill on an agent": {file: func(p config.Paths) string { return p.ClusterFile }, content: "{}", drill: true, want: "machine of its own"},
+		"drill next to volumes": {file: func(p config.Paths) string {
+			return p.LocalStorage + "/pvc-0b5c2f1e-7a3d-4c8e-9f60-1d2e3f4a5b6c_shop_data/rows"
+		}, drill: true, want: "machine of its own"},
 		"real restore on a drill":  {file: func(p config.Paths) string { return p.Epoch }, content: drillEpoch, want: "holds a drill"},
 		"real restore of a drill":  {file: func(p config.Paths) string { return p.SQLiteFile }, ofDrill: true, want: "a drill has saved"},
 		"second drill":             {file: func(p config.Paths) string { return p.Epoch }, content: drillEpoch, drill: true, ofDrill: true, want: "<nil>"},
@@ -63,7 +65,7 @@ func TestDrillLeavesAllMachinesAndAddressesToTheOriginal(t *testing.T) {
 	if err := m.plan(RestoreRecord{}); err != nil {
 		t.Fatal(err)
 	}
-	if got := fmt.Sprint(m.drill.Original, m.drill.APIPorts); got != "[192.0.2.128/28 192.0.2.1/32 192.0.2.2/32 192.0.2.3/32 192.0.2.100/32 198.51.100.7/32] [6443]" {
+	if got := fmt.Sprint(m.drill.Original, m.drill.APIPorts); got != "[192.0.2.1/32 192.0.2.2/32 192.0.2.3/32 192.0.2.100/32 192.0.2.128/28 198.51.100.7/32] [6443]" {
 		t.Errorf("the original has %s", got)
 	}
 	if m.cfg.API.VirtualAddress.IsValid() || len(m.cfg.Network.LoadBalancerAddresses) > 0 || !m.opts.RollBackVolumes {

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"fmt"
 	"net"
 	"net/netip"
@@ -65,6 +66,9 @@ func survey(s *snapshotfile.Snapshot) (o original, err error) {
 }
 
 func decodeObject(kv *mvccpb.KeyValue, into runtime.Object) error {
+	if bytes.HasPrefix(kv.Value, []byte("k8s:enc:")) { // the decoder could take it for YAML
+		return fmt.Errorf("decode %s: it is encrypted", kv.Key)
+	}
 	decoded, kind, err := scheme.Codecs.UniversalDeserializer().Decode(kv.Value, nil, into)
 	if err != nil {
 		return fmt.Errorf("decode %s: %w", kv.Key, err)
