@@ -105,8 +105,12 @@ func (h *Host) startNspawn(log *os.File) error {
 	if unified() {
 		version = "1"
 	}
+	mountDisk := ""
+	if h.LoopDisk {
+		mountDisk = mountLoopDisk
+	}
 	script := joinCgroups + `exec nsenter --net=/run/netns/"$LAB" unshare -m sh -euc '
-mount -t overlay overlay -o "lowerdir=$ROOT,upperdir=$DISK/upper,workdir=$DISK/work" "$DISK/root"
+` + mountDisk + `mount -t overlay overlay -o "lowerdir=$ROOT,upperdir=$DISK/upper,workdir=$DISK/work" "$DISK/root"
 exec systemd-nspawn "$@"' sh "$@"`
 	args := []string{
 		"-euc", script, "sh", "--boot", "--quiet", "--directory=" + filepath.Join(h.dir, "root"), "--machine=" + h.Name,

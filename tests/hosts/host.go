@@ -26,6 +26,8 @@ type Spec struct {
 	NoRoute bool
 	// IPv4Only leaves the host without an IPv6 address.
 	IPv4Only bool
+	// LoopDisk puts all files of the host on a loop device, so that PowerCycle loses what was not synced.
+	LoopDisk bool
 }
 
 // Host is one booted host. Its methods are safe for concurrent use.
@@ -85,6 +87,11 @@ func (h *Host) boot(ctx context.Context) error {
 	if err := h.prepareDisk(); err != nil {
 		return err
 	}
+	if h.LoopDisk {
+		if err := h.createLoopDisk(ctx); err != nil {
+			return err
+		}
+	}
 	var err error
 	if h.cgroups, err = makeCgroups(h.lab.Name, h.Name); err != nil {
 		return err
@@ -133,6 +140,9 @@ func (h *Host) restartNspawn(log *os.File) error {
 		return err
 	}
 	if err := h.removePort(ctx); err != nil {
+		return err
+	}
+	if err := h.awaitLoopRelease(ctx); err != nil {
 		return err
 	}
 	if _, err := makeCgroups(h.lab.Name, h.Name); err != nil {
@@ -226,8 +236,14 @@ func (h *Host) Reboot(ctx context.Context) error {
 	return h.AwaitBoot(ctx, boots)
 }
 
-// PowerCycle kills all processes of the host and boots it again.
+// PowerCycle kills all processes of the host and boots it again. Only a host with LoopDisk loses
+// the writes that were still in memory.
 func (h *Host) PowerCycle(ctx context.Context) error {
+	if h.LoopDisk {
+		if err := h.cutLoopDisk(ctx); err != nil {
+			return fmt.Errorf("cut the power of the disk of host %s: %w", h.Name, err)
+		}
+	}
 	h.mu.Lock()
 	boots := h.boots
 	h.cut = true
@@ -260,6 +276,9 @@ func (h *Host) Stop(ctx context.Context) error {
 		return err
 	}
 	if err := h.removePort(ctx); err != nil {
+		return err
+	}
+	if err := h.awaitLoopRelease(ctx); err != nil {
 		return err
 	}
 	return run(ctx, "rm", "-rf", "--one-file-system", h.dir, h.script())

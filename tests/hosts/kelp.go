@@ -87,6 +87,9 @@ func (h *Host) CopyIn(ctx context.Context, machine, path string) error {
 	for dir, mounted := range onDisk {
 		if rest, ok := strings.CutPrefix(path, mounted+"/"); ok {
 			to := filepath.Join(h.dir, dir, rest)
+			if h.LoopDisk {
+				to = h.inside(path)
+			}
 			if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 				return fmt.Errorf("copy %s into host %s: %w", machine, h.Name, err)
 			}
