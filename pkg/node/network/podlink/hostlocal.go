@@ -22,8 +22,8 @@ const ownReservations = "/run/kelp/cni/kelp"
 // hostLocal is the part of the configuration that the IPAM plugin host-local reads.
 type hostLocal struct {
 	IPAM struct {
-		DataDir string `json:"dataDir"`
-		Ranges  [][1]struct {
+		Dir    string `json:"dataDir"`
+		Ranges [][1]struct {
 			Subnet netip.Prefix `json:"subnet"`
 		} `json:"ranges"`
 	} `json:"ipam"`
@@ -35,7 +35,7 @@ func reserve(ctx context.Context, conf config, text []byte) (result types.Result
 	if err := json.Unmarshal(text, &ipam); err != nil && conf.History != "" {
 		return nil, fmt.Errorf("decode configuration of host-local: %w", err)
 	}
-	history := History{File: conf.History, Reserved: filepath.Join(ipam.IPAM.DataDir, conf.Name)}
+	history := History{File: conf.History, Reserved: filepath.Join(ipam.IPAM.Dir, conf.Name)}
 	if history.File == "" {
 		if history.Reserved == ownReservations {
 			err = checkNotRebooted(history.Reserved)
