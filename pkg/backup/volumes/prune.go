@@ -51,7 +51,7 @@ func (c *controller) prune(ctx context.Context) error {
 }
 
 // expire removes the backups that are not needed from the record of a repository, and reports whether its
-// files need work. It reads all anew, because a prune can wait for hours. siblings are the names of all
+// files need work. It reads all again, because a prune can wait for hours. siblings are the names of all
 // repositories of the volume. The caller must have the repository's lock.
 func (c *controller) expire(ctx context.Context, r *repository, siblings []string) (untidy bool, err error) {
 	// The volume comes first: a transfer that has re-created it meanwhile is then among the operations.

@@ -21,7 +21,7 @@ func versionOf(d digest.Digest, info fs.FileInfo) string {
 }
 
 // verify returns fs.ErrNotExist unless a file has the content of a blob. It deletes the file only if it
-// has read all of it, and nobody is writing it.
+// has read all of it, and no process is writing it.
 func (b *blobs) verify(ctx context.Context, file *os.File, info fs.FileInfo, want digest.Digest) error {
 	got, err := want.Algorithm().FromReader(io.NewSectionReader(file, 0, info.Size()))
 	switch {
