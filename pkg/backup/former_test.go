@@ -25,7 +25,11 @@ func TestSnapshotsOfAFormerServerOpenWithTheToken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, _, err := check(withToken(machine(t), server), file)
+		fresh := withToken(machine(t), server)
+		s, clusterKeys, err := decrypt(fresh, file)
+		if err == nil {
+			_, err = authenticateDecrypted(fresh, s, clusterKeys)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
