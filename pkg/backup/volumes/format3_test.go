@@ -30,7 +30,7 @@ func TestBackupOfFormat3Restores(t *testing.T) {
 		}
 		repo := restic.Repository{Program: program, URL: filepath.Join(cfg.SnapshotDir(), Folder, r.Name), Password: string(password)}
 		target := t.TempDir()
-		if err := repo.Restore(t.Context(), backups[0].ID, target, false); err != nil {
+		if err := repo.Restore(t.Context(), backups[0].ID, target, restic.RestoreOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		got, err := os.ReadFile(filepath.Join(target, r.Volume+"_old_disk-first3", formatstest.BackedUpFile))

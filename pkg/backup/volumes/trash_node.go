@@ -35,7 +35,7 @@ func (t *task) purge(ctx context.Context) error {
 			failed = append(failed, err)
 			continue
 		}
-		log.G(ctx).WithField("id", id).Info("purged volume from the trash")
+		log.G(ctx).WithField("path", t.storage().Trash().Path(id)).Info("purged volume from the trash")
 	}
 	return errors.Join(failed...)
 }

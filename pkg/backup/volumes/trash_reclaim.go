@@ -47,7 +47,7 @@ func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need 
 			failed = append(failed, err)
 			continue
 		}
-		log.G(ctx).WithField("claim", e.Claim).WithField("id", e.ID).Warn("deleted volume from the trash early, because disk space is short")
+		log.G(ctx).WithField("name", e.Claim).WithField("path", r.trash.Path(e.ID)).Warn("deleted volume from the trash early, because disk space is short")
 		r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s) from the trash", e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339)))
 		commit(r.trash.Dir())
 	}

@@ -76,7 +76,7 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 			failed = append(failed, err)
 			continue
 		}
-		log.G(ctx).WithField("claim", e.Claim).WithField("id", e.ID).Info("deleted expired volume from the trash")
+		log.G(ctx).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Info("deleted expired volume from the trash")
 	}
 	s.entries = kept
 	return errors.Join(append(failed, s.reclaim(ctx, kept, 0))...)

@@ -46,6 +46,6 @@ func (t Trash) accept(ctx context.Context, dir string, e Entry) error {
 	if listErr != nil || len(older) > 0 {
 		return errors.Join(err, listErr)
 	}
-	log.G(ctx).WithField("claim", e.Claim).Warn("disk is full, deleting volume without the trash")
+	log.G(ctx).WithField("name", e.Claim).Warn("disk is full, deleting volume without the trash")
 	return deleteTree(ctx, dir)
 }
