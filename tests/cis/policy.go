@@ -46,7 +46,7 @@ func rbac() []Control {
 	const packaged, roles = "packaged components do not have this permission", "the roles of kelp do not allow it"
 	return []Control{
 		{"5.1.1", "cluster-admin is bound only where it is needed", Manual, "kelp adds no binding to that of Kubernetes for `system:masters`", onlyDefaultAdmins},
-		{"5.1.2", "Access to Secrets is minimal", Manual, packaged, packagedCannot("get secrets")},
+		{"5.1.2", "Access to Secrets is minimal", Manual, "only the gateway can read Secrets: those of its namespace, with the keys of all websites", packagedCannot("get secrets")},
 		{"5.1.3", "Roles do not use wildcards", Manual, "the roles of kelp do not", rolesLack("*")},
 		{"5.1.4", "Permission to create pods is minimal", Manual, packaged, packagedCannot("create pods")},
 		{"5.1.5", "Default service accounts are not used", Manual, "kelp uses none; [disable their tokens](security.md#isolate-a-namespace) in your namespaces", nil},
