@@ -68,26 +68,26 @@ test-fuzz: ## run each fuzz test for FUZZTIME
 
 # go test shows the output of the tests, such as their durations, only for the current directory.
 test-main: deps-test build ## run the main scenarios on test hosts, as root
-	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=45m -short
+	go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=45m -short
 
 test-e2e: deps-test build ## run all scenarios on test hosts, as root; for one of them: E2E=name
-	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=90m -run='$(E2E)'
+	go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=90m -run='$(E2E)'
 
 test-chaos: deps-test build ## run a random sequence of faults on a cluster; set SEED and STEPS
-	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
+	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
 
 test-hosts: deps-test build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
-	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/hosts ./pkg/node ./pkg/node/floating
+	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/internal/hosts ./pkg/node ./pkg/node/floating
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=20m -run='SIGKILL|FullDisk' ./pkg/backup/volumes
 
 test-vm: deps-test build ## run the smoke test in an emulated virtual machine with cgroup v2
-	go test $(TESTFLAGS) -tags=$(TAGS),vm -count=1 -timeout=35m -run=VirtualMachine ./tests
+	go test $(TESTFLAGS) -tags=$(TAGS),vm -count=1 -timeout=35m -run=VirtualMachine ./tests/e2e
 
 # Regular expression for the names of the tests that test-upgrades runs.
 UPGRADES ?= TestRelease
 
 test-upgrades: deps-test build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
-	go test -C tests $(TESTFLAGS) -tags=$(TAGS),e2e,release -count=1 -timeout=2h -run='$(UPGRADES)'
+	go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e,release -count=1 -timeout=2h -run='$(UPGRADES)'
 
 test-debian13: deps-test build ## build kelp on Debian 13, and run a site on a host with Debian 13
 	@scripts/deps conformance
@@ -99,14 +99,14 @@ AGENTS ?= 1
 BARE ?= 0
 
 lab: deps-test build ## run a cluster on test hosts until Ctrl-C; .build/lab/HOST runs commands there; set SERVERS, AGENTS, BARE, CONFIG
-	@go build -o .build/run-lab ./tests/lab
+	@go build -o .build/run-lab ./tests/cmd/lab
 	@exec .build/run-lab -servers=$(SERVERS) -agents=$(AGENTS) -bare=$(BARE) -config="$$CONFIG"
 
 picture: build ## draw docs/status.svg from the output of a cluster
-	go run ./tests/picture
+	go run ./tests/cmd/picture
 
 gateway-conformance: deps-test build ## run the official tests of the Gateway API, and write docs/gateway-api-conformance.yaml; for one of them: TEST=name
-	go test -C tests/gatewayconformance -tags=$(TAGS),conformance -vet=off -ldflags='-s -w' -count=1 -timeout=3h $(if $(TEST),-run='Conformance/$(TEST)$$')
+	go test -C tests/e2e/gatewayconformance -tags=$(TAGS),conformance -vet=off -ldflags='-s -w' -count=1 -timeout=3h $(if $(TEST),-run='Conformance/$(TEST)$$')
 
 # Datastore of "make conformance": sqlite or etcd.
 DATASTORE ?= sqlite
@@ -114,7 +114,7 @@ DATASTORE ?= sqlite
 conformance: deps-test build ## run the official conformance tests of Kubernetes, and write docs/conformance.md; set DATASTORE=etcd; for a part: FOCUS=regexp
 	@scripts/deps conformance
 	@scripts/conformance
-	@go build -o .build/run-conformance ./tests/conformance
+	@go build -o .build/run-conformance ./tests/cmd/conformance
 	@exec .build/run-conformance -datastore=$(DATASTORE) -focus='$(FOCUS)'
 
 conformance-etcd:
@@ -123,7 +123,7 @@ conformance-etcd:
 critest: deps-test build ## run the official tests of container runtimes, and write docs/conformance.md; for a part: FOCUS=regexp
 	@scripts/deps conformance
 	@scripts/conformance
-	@go build -o .build/run-conformance ./tests/conformance
+	@go build -o .build/run-conformance ./tests/cmd/conformance
 	@exec .build/run-conformance -runtime -focus='$(FOCUS)'
 
 dist: build ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
@@ -135,7 +135,7 @@ advisories: build ## list known vulnerabilities in kelp that have no VEX stateme
 
 bench: deps-test build ## compare kelp with the same components as separate processes, and write the results to the docs
 	@scripts/deps bench
-	@go build -o .build/run-bench ./tests/bench
+	@go build -o .build/run-bench ./tests/cmd/bench
 	@exec .build/run-bench
 
 # Numbers of nodes of "make bench-scale".
@@ -144,7 +144,7 @@ NODES ?= 100,500,1000
 CHANGES ?= $(if $(filter file,$(origin NODES)),200,0)
 
 bench-scale: deps-test build ## measure one server with 100, 500 and 1,000 fake nodes, and single changes among many objects, and write the results to the docs; for a short run: NODES=20
-	@go build -o .build/run-bench ./tests/bench
+	@go build -o .build/run-bench ./tests/cmd/bench
 	@exec .build/run-bench -nodes=$(NODES) -changes=$(CHANGES) -o=.build/bench-scale.json
 
 lint: ## run gofmt, vet, staticcheck and shellcheck

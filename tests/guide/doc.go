@@ -2,5 +2,5 @@
 // either works in kelp, or is rejected with the name of its replacement.
 //
 // The blocks are the files in testdata, which docs/component-settings.md lists. Packages test the settings that
-// they read, and tests/guide_test.go applies all of them on one host.
+// they read, and tests/e2e/guide_test.go applies all of them on one host.
 package guide

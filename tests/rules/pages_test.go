@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/tests/pages"
+	"github.com/kelp-project/kelp/tests/internal/pages"
 )
 
 // pagesOf returns the paths of all pages, relative to docs.
@@ -77,7 +77,7 @@ func readersOfPages(t *testing.T) map[string]map[blockOf]bool {
 	for _, s := range sources(t) {
 		for _, d := range s.ast.Decls {
 			if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
-				key := strings.TrimSuffix(s.dir, "/scenario") + " " + f.Name.Name // the scenarios call that package
+				key := strings.Replace(s.dir, "tests/internal/scenario", "tests/e2e", 1) + " " + f.Name.Name // the scenarios call that package
 				functions[key] = append(functions[key], f)
 			}
 		}

@@ -1,5 +1,5 @@
 // Package formatstest has data that earlier releases of kelp wrote, for tests. TestReleaseHasFixtures
-// in tests/ describes it, and writes what is missing. Its keys belong to clusters that existed for
+// in tests/e2e describes it, and writes what is missing. Its keys belong to clusters that existed for
 // a minute.
 package formatstest
 

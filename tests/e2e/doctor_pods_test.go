@@ -1,0 +1,197 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+// failingPods cannot run, each for another reason.
+const failingPods = `
+apiVersion: v1
+kind: Pod
+metadata: {name: large, namespace: doctor}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, resources: {requests: {cpu: "1000"}}}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: picky, namespace: doctor}
+spec: {nodeSelector: {disk: ssd}, containers: [{name: c, image: ` + scenario.WebImage + `}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: absent, namespace: doctor}
+spec: {containers: [{name: c, image: "example.test/absent:1", imagePullPolicy: Never}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: elsewhere, namespace: doctor}
+spec: {containers: [{name: c, image: "127.0.0.1:1/elsewhere:1"}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: unset, namespace: doctor}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never, env: [{name: A, valueFrom: {configMapKeyRef: {name: nothing, key: a}}}]}]}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, namespace: doctor}
+spec: {storageClassName: fast, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: unbound, namespace: doctor}
+spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}], containers: [{name: c, image: ` + scenario.WebImage + `}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: ending, namespace: doctor}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never, command: [sh, -c, "exit 7"]}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: greedy, namespace: doctor}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never, command: [sh, -c, "a=aaaa; while :; do a=$a$a; done"], resources: {limits: {memory: 24Mi}}}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: misnamed, namespace: doctor}
+spec: {containers: [{name: c, image: "example.test/No:1"}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: unmounted, namespace: doctor}
+spec: {volumes: [{name: v, secret: {secretName: nothing}}], containers: [{name: c, image: ` + scenario.WebImage + `, volumeMounts: [{name: v, mountPath: /v}]}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: unseen, namespace: doctor}
+spec: {schedulerName: another, containers: [{name: c, image: ` + scenario.WebImage + `}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: kept, namespace: doctor, finalizers: [example.test/keep]}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: gated, namespace: doctor}
+spec: {schedulingGates: [{name: example.test/wait}], containers: [{name: c, image: ` + scenario.WebImage + `}]}
+---
+apiVersion: v1
+kind: ResourceQuota
+metadata: {name: small, namespace: doctor-quota}
+spec: {hard: {pods: "1"}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: two, namespace: doctor-quota}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: two}}
+  template:
+    metadata: {labels: {app: two}}
+    spec: {terminationGracePeriodSeconds: 1, containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never}]}
+`
+
+// unschedulablePods cannot be scheduled because of other pods.
+const unschedulablePods = `
+apiVersion: v1
+kind: Pod
+metadata: {name: lonely, namespace: doctor}
+spec:
+  affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: missing}}}]}}
+  containers: [{name: c, image: ` + scenario.WebImage + `}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: host, namespace: doctor, labels: {app: host}}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never, ports: [{containerPort: 80, hostPort: 8099}]}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: guest, namespace: doctor}
+spec: {containers: [{name: c, image: ` + scenario.WebImage + `, ports: [{containerPort: 80, hostPort: 8099}]}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: shy, namespace: doctor}
+spec:
+  affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: host}}}]}}
+  containers: [{name: c, image: ` + scenario.WebImage + `}]
+`
+
+func TestDoctorReportsWhyPodsDoNotRun(t *testing.T) {
+	s := scenario.SharedServer(t)
+	s.Namespace(t, "doctor")
+	s.Namespace(t, "doctor-quota")
+	s.Apply(t, failingPods)
+	s.MustKubectl(t, "-n", "doctor", "delete", "pod", "kept", "--grace-period=1", "--wait=false")
+	defer s.MustKubectl(t, "-n", "doctor", "patch", "pod", "kept", "-p", `{"metadata":{"finalizers":null}}`)
+	s.AwaitDiagnoses(t, scenario.PodUp, "problem", [][]string{
+		{"pods: pod doctor/large is Pending", "insufficient cpu on 1 node (requested 1k, largest node has"},
+		{"pods: pod doctor/picky is Pending", "1 node excluded by node selector or affinity: disk=ssd", "kelp kubectl get nodes --show-labels"},
+		{"pods: pod doctor/absent: container c cannot start (ErrImageNeverPull)", "is not on the node, and imagePullPolicy is Never", scenario.ImagesDir},
+		{"pods: pod doctor/elsewhere: container c cannot pull its image", "the registry is unreachable", "registries.yaml"},
+		{"pods: pod doctor/unset: container c cannot start", `configmap "nothing" not found`, "kelp kubectl -n doctor describe pod unset"},
+		{"pods: pod doctor/unbound is Pending", `PersistentVolumeClaim data is not bound: StorageClass "fast" does not exist (available: local-path)`, "describe pvc data"},
+		{"pods: replicaset doctor-quota/two-", "cannot create pods", "exceeded quota: small", "describe resourcequota"},
+		{"pods: pod doctor/ending: container c is in a crash loop", "it exited with status 7", "kelp kubectl -n doctor logs ending -c c --previous"},
+		{"pods: pod doctor/greedy: container c is in a crash loop", "it used more memory than its limit", "--previous"},
+		{"pods: pod doctor/misnamed: container c cannot start", `"example.test/No:1" is not a valid image name`, "describe pod misnamed"},
+		{"pods: pod doctor/unmounted is Pending on node ", `secret "nothing" not found`, "describe pod unmounted"},
+		{"pods: pod doctor/unseen is Pending", `it requests the scheduler "another", which did not process it`, "describe pod unseen"},
+	}...)
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "pods: pod doctor/gated is Pending", "it has scheduling gates", "describe pod gated")
+	// The doctor limits the number of findings, so the next ones need another run.
+	s.MustKubectl(t, "-n", "doctor", "delete", "pods", "--all", "--grace-period=1", "--wait=false")
+	s.Apply(t, unschedulablePods)
+	s.AwaitDiagnoses(t, scenario.PodUp, "problem",
+		[]string{"pods: pod doctor/lonely is Pending", "1 node excluded by pod affinity", "--show-labels"},
+		[]string{"pods: pod doctor/guest is Pending", "1 node where the host port is in use", "another hostPort"},
+		[]string{"pods: pod doctor/shy is Pending", "1 node excluded by pod anti-affinity", "relax the anti-affinity"})
+	node := s.Node(t).Name
+	s.MustKubectl(t, "cordon", node)
+	defer s.MustKubectl(t, "uncordon", node)
+	s.MustKubectl(t, "taint", "node", node, "example.test/taint=kept:NoSchedule")
+	defer s.MustKubectl(t, "taint", "node", node, "example.test/taint-")
+	pod := strings.Split(failingPods, "---")[0]
+	s.Apply(t, strings.NewReplacer("large", "late", `"1000"`, "1m").Replace(pod))
+	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/late is Pending", "1 node cordoned: "+node, "kelp kubectl uncordon")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "nodes: node "+node+" is cordoned", "kelp kubectl uncordon "+node)
+	s.MustKubectl(t, "uncordon", node)
+	s.Apply(t, strings.NewReplacer("large", "tainted", `"1000"`, "1m").Replace(pod))
+	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/tainted is Pending", "1 node with untolerated taints: example.test/taint=kept:NoSchedule on "+node, "kelp kubectl taint node")
+	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "pods: pod doctor/kept is stuck in Terminating", "its finalizers were not removed: example.test/keep", "describe pod kept")
+}
+
+// unserved are objects that no controller serves.
+const unserved = `
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: web, namespace: unserved}
+spec: {ingressClassName: unserved, defaultBackend: {service: {name: web, port: {number: 80}}}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web, namespace: unserved}
+spec: {type: LoadBalancer, loadBalancerClass: example.test/unserved, ports: [{port: 80}]}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, namespace: unserved}
+spec: {storageClassName: unserved, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+`
+
+func TestDoctorReportsUnservedObjects(t *testing.T) {
+	s := scenario.SharedServer(t)
+	s.Namespace(t, "unserved")
+	s.Apply(t, unserved)
+	s.AwaitDiagnoses(t, scenario.PodUp, "problem",
+		[]string{"services: Ingress unserved/web is not served", `IngressClass "unserved" does not exist`},
+		[]string{"services: Service unserved/web of type LoadBalancer has no address", "its loadBalancerClass example.test/unserved belongs to another controller", "describe service web"},
+		[]string{"volumes: PersistentVolumeClaim unserved/data is not bound", `StorageClass "unserved" does not exist`, "describe pvc data"})
+}

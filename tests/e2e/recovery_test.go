@@ -1,0 +1,60 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+// The only server is destroyed. A host with another name and address serves the site again, with the
+// data of its volume.
+func TestRecoveryFromBucket(t *testing.T) {
+	scenario.NeedHosts(t, 2) // besides the S3 server, one host runs at a time
+	store := scenario.BootBucket(t)
+	old := store.OwnServer(t, "lost", store.Config()+scenario.SiteLabel)
+	old.MustWriteFile(t, scenario.ManifestsDir+"/site.yaml", scenario.SiteWithVolume)
+	old.MustStartKelp(t)
+	store.CreateSecret(t, old)
+	old.WriteSite(t, "precious")
+	name := store.SaveWithVolumes(t, old, 1)
+	token := old.ServerToken(t)
+	scenario.Destroy(t, old)
+
+	s, _ := store.Recover(t, "found", token)
+	s.AwaitSite(t, "precious")
+	s.AwaitOutput(t, "kelp kubectl get nodes -o name", "node/found")
+	if out := s.MustShell(t, "kelp snapshot verify "+name); !strings.Contains(out, "the backups of volume default/pages") {
+		t.Errorf("kelp snapshot verify printed %q", out)
+	}
+	t.Run("a volume is rolled back only on request", func(t *testing.T) {
+		scenario.FullOnly(t)
+		s.WriteSite(t, "saved")
+		name := store.SaveWithVolumes(t, s, 1)
+		s.WriteSite(t, "newer")
+		s.RunCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": name})
+		s.AwaitOutput(t, "ls "+scenario.DataDir+"/server/db | grep -c recovery || true", "0")
+		s.MustShell(t, "kelp volume backup pages") // waits for a restore of the volume, if there is one
+		s.AwaitSite(t, "newer")
+		s.MustShell(t, "kelp token rotate --role=server; kelp certificate rotate-ca") // the keys of the backups outlast both
+		s.RunCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": "--roll-back-volumes " + name})
+		s.AwaitSite(t, "saved")
+	})
+	t.Run("scheduled snapshots have volumes and delete old ones", func(t *testing.T) {
+		scenario.FullOnly(t)
+		s.MustWriteFile(t, scenario.ConfigFile+".d/schedule.yaml", "snapshots: {volumes: true, schedule: '@every 15s', jitter: 1s, retain: 1}\n")
+		const scheduled = "kelp volume list pages | grep -o 'kelp-found-[0-9tz]*'"
+		var first string
+		hosts.Eventually(t, 2*scenario.Soon, "a scheduled snapshot has the volume", func(ctx context.Context) (err error) {
+			first, err = s.Shell(ctx, scheduled)
+			return err
+		})
+		first, _, _ = strings.Cut(first, "\n")
+		s.AwaitOutputWithin(t, scenario.VolumesBack, scheduled+" | grep -c "+first+" || true", "0")
+		s.MustShell(t, scheduled)
+	})
+}

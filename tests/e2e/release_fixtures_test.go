@@ -1,0 +1,117 @@
+//go:build e2e && release
+
+package e2e
+
+import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/random"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+
+	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+// fixturesDir has data of each earlier release, for the unit tests of the migrations.
+const fixturesDir = "../../pkg/upgrade/formats/formatstest/testdata"
+
+// A release writes the fixtures that are missing: the data directories of a server with SQLite, of
+// a server that joined it later and of an agent, and a snapshot. Since format 3, the first server also
+// has the backup of a volume and an imported image.
+func TestReleaseHasFixtures(t *testing.T) {
+	t.Parallel()
+	for _, r := range releases {
+		dir := filepath.Join(fixturesDir, fmt.Sprintf("format%d", r.format))
+		if _, err := os.Stat(filepath.Join(dir, "joined.tar.zst")); err == nil {
+			continue
+		}
+		t.Run(r.commit, func(t *testing.T) {
+			scenario.NeedHosts(t, 3)
+			writeFixtures(t, r, dir)
+			t.Logf("wrote %s: commit it", dir)
+		})
+	}
+}
+
+func writeFixtures(t *testing.T, r release, dir string) {
+	config := ""
+	if r.format > 1 {
+		config = "disable: [gateway]\n" // its definitions are larger than everything else
+	}
+	if r.format > 2 {
+		config = "disable: [gateway, gateway-api]\n"
+	}
+	s := r.boot(t, fmt.Sprint("first", r.format), "server", config)
+	s.MustStartKelp(t)
+	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
+	agent.MustStartKelp(t)
+	s.AwaitNode(t, agent.Name, scenario.Joined)
+	data := r.fill(t, s, s)
+	if r.format > 2 {
+		backUpVolumes(t, s)
+		s.MustShell(t, "kelp image import "+saveSmallImage(t, s))
+	}
+	s.MustWriteFile(t, scenario.DataDir+"/created-token", data.token)
+	s.MustShell(t, "cp "+data.snapshot+" "+scenario.DataDir+"/old.snapshot.zst")
+	s.MustStopKelp(t)
+	saveFixture(t, s, filepath.Join(dir, "server.tar.zst"), "--exclude='server/snapshots/*.snapshot*' server created-token old.snapshot.zst")
+	s.MustStartKelp(t)
+
+	second := r.boot(t, fmt.Sprint("second", r.format), "server", scenario.ServerConfig(s, s.ServerToken(t)))
+	second.MustStartKelp(t)
+	s.AwaitVoters(t, scenario.Soon, 1, 1)
+	second.MustStopKelp(t)
+	agent.MustStopKelp(t)
+	saveFixture(t, agent, filepath.Join(dir, "agent.tar.zst"), "server")
+	saveFixture(t, second, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
+}
+
+// saveSmallImage puts the archive of an image without a program on the host, and returns its path.
+func saveSmallImage(t *testing.T, s *scenario.Server) string {
+	t.Helper()
+	file, path := filepath.Join(t.TempDir(), "image.tar"), archivesDir+"/small.tar"
+	image, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{OS: "linux", Architecture: runtime.GOARCH, RootFS: v1.RootFS{Type: "layers"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	layer, err := random.Layer(1000, types.DockerLayer)
+	if err == nil {
+		image, err = mutate.AppendLayers(image, layer)
+	}
+	if err == nil {
+		err = hosts.WriteArchive(file, formatstest.Image, image)
+	}
+	if err == nil {
+		err = s.CopyIn(t.Context(), file, path)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// saveFixture stores files of the data directory: those in the arguments of tar, and those of kelp
+// itself in agent/.
+func saveFixture(t *testing.T, s *scenario.Server, file, args string) {
+	t.Helper()
+	text := s.MustShell(t, "cd "+scenario.DataDir+" && tar -c --exclude='agent/containerd*' --exclude=agent/restic-cache "+args+" agent $(ls version.json format.json 2>/dev/null) | zstd -19 --long | base64")
+	archive, err := base64.StdEncoding.DecodeString(text)
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(file), 0o755)
+	}
+	if err == nil {
+		err = os.WriteFile(file, archive, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}

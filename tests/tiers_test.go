@@ -1,7 +1,0 @@
-//go:build e2e
-
-package tests
-
-// mainScenarios are the scenarios with hosts of their own that make test runs, next to those on the
-// shared server. They show the main job of kelp. make test-full runs all others, too.
-var mainScenarios = []string{"TestReadme", "TestInstall", "TestAgent", "TestThreeServers", "TestFloatingAddresses", "TestSnapshots", "TestRecoveryFromBucket", "TestUpgrade"}
