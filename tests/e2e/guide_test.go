@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +34,7 @@ rules:
 // guideFiles returns the unchanged configuration of the guide, by the paths where kelp reads it.
 func guideFiles() map[string]string {
 	return map[string]string{
-		scenario.ConfigFile:                      guideConfig(guide.Command("kube-apiserver.yaml"), guide.Command("kube-controller-manager.yaml"), guide.Command("etcd.yaml")),
+		scenario.ConfigFile:                      guideConfig(guide.Command("kube-apiserver"), guide.Command("kube-controller-manager"), guide.Command("etcd")),
 		"/etc/kubernetes/audit-policy.yaml":      guidePolicy,
 		"/etc/kubernetes/scheduler.yaml":         guide.Block("kube-scheduler.yaml"),
 		"/etc/kelp/kubelet.conf.d/guide.conf":    guide.Block("kubelet.yaml"),
@@ -45,13 +46,13 @@ func guideFiles() map[string]string {
 func supportedGuideFiles() map[string]string {
 	files := guideFiles()
 	files[scenario.ConfigFile] = guideConfig(
-		guide.Keep(guide.Command("kube-apiserver.yaml"), "bind-address", "client-ca-file", "etcd-cafile", "etcd-certfile", "etcd-keyfile", "etcd-servers", "insecure-port",
+		guide.Keep(guide.Command("kube-apiserver"), "bind-address", "client-ca-file", "etcd-cafile", "etcd-certfile", "etcd-keyfile", "etcd-servers", "insecure-port",
 			"kubelet-certificate-authority", "kubelet-client-certificate", "kubelet-client-key", "proxy-client-cert-file", "proxy-client-key-file",
 			"requestheader-allowed-names", "requestheader-client-ca-file", "service-account-key-file", "service-account-signing-key-file", "tls-cert-file", "tls-private-key-file"),
-		guide.Keep(guide.Command("kube-controller-manager.yaml"), "authentication-kubeconfig", "authorization-kubeconfig", "client-ca-file", "kubeconfig",
+		guide.Keep(guide.Command("kube-controller-manager"), "authentication-kubeconfig", "authorization-kubeconfig", "client-ca-file", "kubeconfig",
 			"leader-elect-lease-duration", "leader-elect-renew-deadline", "leader-elect-retry-period", "leader-elect", "pod-eviction-timeout", "port",
 			"requestheader-client-ca-file", "root-ca-file", "service-account-private-key-file"),
-		guide.Keep(guide.Command("etcd.yaml"), "advertise-client-urls", "cert-file", "data-dir", "initial-advertise-peer-urls", "initial-cluster", "key-file",
+		guide.Keep(guide.Command("etcd"), "advertise-client-urls", "cert-file", "data-dir", "initial-advertise-peer-urls", "initial-cluster", "key-file",
 			"listen-client-urls", "listen-peer-urls", "name", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "trusted-ca-file"))
 	const scheduler, kubelet, containerd = "/etc/kubernetes/scheduler.yaml", "/etc/kelp/kubelet.conf.d/guide.conf", "/etc/kelp/containerd.conf.d/guide.toml"
 	files[scheduler] = strings.NewReplacer("/v1beta3", "/v1", "      defaultConstraints:", "      defaultingType: List\n      defaultConstraints:").
@@ -90,7 +91,7 @@ func writeAll(t *testing.T, s *scenario.Server, files map[string]string) {
 	}
 }
 
-// All settings of a popular Kubernetes guide either work in kelp, or are rejected with their file
+// The settings that guides to Kubernetes commonly use either work in kelp, or are rejected with their file
 // and line.
 func TestGuide(t *testing.T) {
 	scenario.NeedHosts(t, 1)
@@ -132,9 +133,9 @@ func guideIsRejected(t *testing.T, s *scenario.Server) {
 		scenario.ConfigFile + ":" + line(config, "pod-eviction") + `: kube-controller-manager argument "--pod-eviction-timeout=5m0s": pod-eviction-timeout was removed in v1.27`,
 		scenario.ConfigFile + ":" + line(config, "--data-dir") + `: etcd argument "--data-dir=/var/lib/etcd": data-dir is set by kelp; set dataDir instead`,
 		"/etc/kubernetes/scheduler.yaml:1: kubescheduler.config.k8s.io/v1beta3 was removed in v1.29",
-		"/etc/kubernetes/scheduler.yaml:18: plugin NodeResourcesLeastAllocated was removed in v1.23",
-		"guide.conf:83: metricsBindAddress is a field of kube-proxy",
-		"guide.toml:18: ",
+		"/etc/kubernetes/scheduler.yaml:17: plugin NodeResourcesLeastAllocated was removed in v1.23",
+		"guide.conf:21: metricsBindAddress is a field of kube-proxy",
+		"guide.toml:16: ",
 	} {
 		if !strings.Contains(r.Stderr, want) {
 			t.Errorf("the errors do not contain %q:\n%s", want, r.Stderr)
@@ -256,25 +257,26 @@ func guideAudit(t *testing.T, s *scenario.Server) {
 	}
 }
 
-// guideObjects checks that the API server accepts all manifests of the guide, and that pods for
-// control plane nodes run on this server.
+// guideObjects checks that the API server accepts the workloads and the autoscaler, and that
+// pods for control plane nodes run on this server.
 func guideObjects(t *testing.T, s *scenario.Server) {
-	for _, name := range guide.Names() {
-		// The excluded files are no API objects, lack an image, or have an invalid name.
-		if strings.HasSuffix(name, ".yaml") && !slices.Contains([]string{"kubelet.yaml", "kube-scheduler.yaml", "kube-apiserver-ha.yaml", "node.yaml"}, name) {
-			if _, err := s.RunInput(t.Context(), guide.Block(name), hosts.KelpPath, "kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-"); err != nil {
-				t.Errorf("%s: %v", name, err)
-			}
+	autoscaler, err := os.ReadFile("../../examples/autoscaling/cluster-autoscaler.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, manifest := range []string{guide.Block("placement.yaml"), string(autoscaler)} {
+		if _, err := s.RunInput(t.Context(), manifest, hosts.KelpPath, "kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-"); err != nil {
+			t.Errorf("%v:\n%s", err, manifest)
 		}
 	}
-	s.Apply(t, guide.Block("etcd-backup.yaml"))
-	s.MustKubectl(t, "create", "job", "-n", "kube-system", "--from=cronjob/etcd-backup", "backup-now")
+	s.Apply(t, guide.Block("control-plane-job.yaml"))
+	s.MustKubectl(t, "create", "job", "-n", "kube-system", "--from=cronjob/nightly", "now")
 	hosts.Eventually(t, scenario.Soon, "the pod of the job is scheduled", func(ctx context.Context) error {
-		pods, err := s.Client(t).CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "job-name=backup-now"})
+		pods, err := s.Client(t).CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "job-name=now"})
 		if err == nil && (len(pods.Items) != 1 || pods.Items[0].Spec.NodeName != s.Name) {
 			err = fmt.Errorf("%d pods: %+v", len(pods.Items), pods.Items)
 		}
 		return err
 	})
-	s.MustKubectl(t, "delete", "-n", "kube-system", "job/backup-now", "cronjob/etcd-backup", "--wait=false")
+	s.MustKubectl(t, "delete", "-n", "kube-system", "job/now", "cronjob/nightly", "--wait=false")
 }

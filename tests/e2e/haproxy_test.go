@@ -26,11 +26,11 @@ defaults
   timeout connect 5000ms
   timeout client 50000ms
   timeout server 50000ms
-frontend kubernetes-frontend
+frontend api
   bind *:6443
   mode tcp
-  default_backend kubernetes-backend
-backend kubernetes-backend
+  default_backend servers
+backend servers
   mode tcp
   balance roundrobin
 `

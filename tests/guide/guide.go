@@ -5,27 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
 )
 
 //go:embed testdata
 var blocks embed.FS
 
-// Names returns the names of all blocks, sorted.
-func Names() []string {
-	entries, err := blocks.ReadDir("testdata")
-	if err != nil {
-		panic(err) // impossible: the directory is embedded
-	}
-	var names []string
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	return names
-}
-
-// Block returns the text of a block.
+// Block returns the text of a file in testdata.
 func Block(name string) string {
 	text, err := blocks.ReadFile("testdata/" + name)
 	if err != nil {
@@ -52,20 +37,8 @@ func Without(text string, words ...string) string {
 	return text
 }
 
-// Command returns the command of the container in a block that is a Pod: a component and its flags.
-func Command(name string) []string {
-	var pod struct {
-		Spec struct {
-			Containers []struct {
-				Command []string `yaml:"command"`
-			} `yaml:"containers"`
-		} `yaml:"spec"`
-	}
-	if err := yaml.Unmarshal([]byte(Block(name)), &pod); err != nil || len(pod.Spec.Containers) != 1 {
-		panic(fmt.Sprintf("%s is not a Pod with one container: %v", name, err))
-	}
-	return pod.Spec.Containers[0].Command
-}
+// Command returns the lines of the table NAME.args: a component and its flags.
+func Command(name string) []string { return strings.Fields(Block(name + ".args")) }
 
 // Keep returns a command without some flags. It panics if the command lacks one of them.
 func Keep(command []string, without ...string) []string {

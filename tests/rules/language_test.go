@@ -45,7 +45,7 @@ func TestTextsUseTheWordsOfTheField(t *testing.T) {
 	}
 	for name := range strings.Lines(string(out)) {
 		name = strings.TrimSpace(name)
-		if slices.Contains(wordless, name) || strings.HasPrefix(name, "tests/guide/testdata/") || strings.HasSuffix(name, "go.sum") {
+		if slices.Contains(wordless, name) || strings.HasSuffix(name, "go.sum") {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, name))

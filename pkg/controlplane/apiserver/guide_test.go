@@ -18,7 +18,7 @@ func guideServer(command []string) *APIServer {
 
 func TestGuideArgumentsRejected(t *testing.T) {
 	t.Parallel()
-	_, err := guideServer(guide.Command("kube-apiserver.yaml")).Merged()
+	_, err := guideServer(guide.Command("kube-apiserver")).Merged()
 	if err == nil {
 		t.Fatal("it was accepted")
 	}
@@ -50,7 +50,7 @@ func TestGuideArgumentsRejected(t *testing.T) {
 
 func TestGuideHAArgumentsRejected(t *testing.T) {
 	t.Parallel()
-	_, err := guideServer(guide.Command("kube-apiserver-ha.yaml")).Merged()
+	_, err := guideServer(guide.Command("kube-apiserver-ha")).Merged()
 	want := `kube-apiserver argument "--advertise-address=10.0.1.10": advertise-address is set by kelp; set api.advertiseAddress instead
 kube-apiserver argument "--etcd-servers=https://10.0.1.10:2379,https://10.0.1.11:2379,https://10.0.1.12:2379": etcd-servers is set by kelp; set datastore.kind or datastore.endpoint`
 	if err == nil || err.Error() != want {
@@ -76,7 +76,7 @@ func guideRest(t *testing.T, policy string) ([]string, string) {
 	if err := os.WriteFile(path, []byte(policy), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command := guide.Keep(guide.Command("kube-apiserver.yaml"), guideRejected...)
+	command := guide.Keep(guide.Command("kube-apiserver"), guideRejected...)
 	for i := range command {
 		command[i] = strings.Replace(command[i], "/etc/kubernetes/audit-policy.yaml", path, 1)
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestGuideArgumentsRejected(t *testing.T) {
 	t.Parallel()
-	cfg := sample(guide.Command("kube-controller-manager.yaml")...)
+	cfg := sample(guide.Command("kube-controller-manager")...)
 	_, err := New(cfg, Inputs{Paths: cfg.Paths()}).Merged()
 	if err == nil {
 		t.Fatal("it was accepted")
@@ -43,7 +43,7 @@ var guideRejected = []string{
 
 func TestGuideArgumentsApply(t *testing.T) {
 	t.Parallel()
-	cfg := sample(guide.Keep(guide.Command("kube-controller-manager.yaml"), guideRejected...)...)
+	cfg := sample(guide.Keep(guide.Command("kube-controller-manager"), guideRejected...)...)
 	opts, set, err := New(cfg, Inputs{Paths: cfg.Paths()}).options()
 	if err != nil {
 		t.Fatal(err)

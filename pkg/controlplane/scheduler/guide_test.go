@@ -29,8 +29,8 @@ func TestGuideConfigurationErrors(t *testing.T) {
 	s, dir := file(t, guide.Block("kube-scheduler.yaml"))
 	_, err := s.Merged()
 	want := `x.yaml:1: kubescheduler.config.k8s.io/v1beta3 was removed in v1.29; write kubescheduler.config.k8s.io/v1
-x.yaml:18: plugin NodeResourcesLeastAllocated was removed in v1.23; set scoringStrategy.type of NodeResourcesFit to LeastAllocated, which is its default
-x.yaml:46: defaultConstraints require defaultingType: List`
+x.yaml:17: plugin NodeResourcesLeastAllocated was removed in v1.23; set scoringStrategy.type of NodeResourcesFit to LeastAllocated, which is its default
+x.yaml:23: defaultConstraints require defaultingType: List`
 	if err == nil || strings.ReplaceAll(err.Error(), dir, "") != want {
 		t.Errorf("got\n%v\nwant\n%s", err, want)
 	}

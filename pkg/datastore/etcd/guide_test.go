@@ -11,7 +11,7 @@ import (
 // The command line of the guide is rejected because of the arguments that kelp manages.
 func TestGuideCommandIsRejected(t *testing.T) {
 	t.Parallel()
-	_, err := Merged(sample(guide.Command("etcd.yaml")...))
+	_, err := Merged(sample(guide.Command("etcd")...))
 	if err == nil {
 		t.Fatal("it was accepted")
 	}
@@ -39,7 +39,7 @@ func TestGuideCommandIsRejected(t *testing.T) {
 // All other arguments of the guide take effect.
 func TestGuideArgumentsTakeEffect(t *testing.T) {
 	t.Parallel()
-	rest := guide.Keep(guide.Command("etcd.yaml"), "advertise-client-urls", "cert-file", "data-dir", "initial-advertise-peer-urls", "initial-cluster", "key-file",
+	rest := guide.Keep(guide.Command("etcd"), "advertise-client-urls", "cert-file", "data-dir", "initial-advertise-peer-urls", "initial-cluster", "key-file",
 		"listen-client-urls", "listen-peer-urls", "name", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "trusted-ca-file")
 	cfg, err := embedConfig(sample(rest...), &logCore{ctx: context.Background()})
 	if err != nil {

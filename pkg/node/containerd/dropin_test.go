@@ -55,9 +55,9 @@ func setting(t *testing.T, c *Containerd, path ...string) any {
 func TestGuideConfiguration(t *testing.T) {
 	t.Parallel()
 	block := guide.Block("containerd.toml")
-	want := `x.toml:4: grpc.address is set by kelp; ` + socketAdvice + `
-x.toml:18: plugins."io.containerd.grpc.v1.cri".registry.mirrors is set by kelp; ` + registryAdvice + `
-x.toml:16: plugins."io.containerd.grpc.v1.cri".cni.conf_dir is set by kelp; to use another CNI plugin, set network.backend to none and install its configuration in /etc/cni/net.d`
+	want := `x.toml:20: grpc.address is set by kelp; ` + socketAdvice + `
+x.toml:16: plugins."io.containerd.grpc.v1.cri".registry.mirrors is set by kelp; ` + registryAdvice + `
+x.toml:9: plugins."io.containerd.grpc.v1.cri".cni.conf_dir is set by kelp; to use another CNI plugin, set network.backend to none and install its configuration in /etc/cni/net.d`
 	if got := problems(t, nil, block); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

@@ -27,15 +27,15 @@ func TestGuideConfiguration(t *testing.T) {
 	in.CgroupDriver = "systemd" // as the guide's containerd has it
 	block := guide.Block("kubelet.yaml")
 	_, err := Merge(Configuration(single(), in), []DropIn{{Path: "guide.conf", Data: []byte(block)}})
-	want := `guide.conf:83: metricsBindAddress is a field of kube-proxy; the kubelet serves metrics on its own port
-guide.conf:16: authentication.x509.clientCAFile is set by kelp; kelp issues the certificates: see kelp certificate
-guide.conf:75: tlsCertFile is set by kelp; kelp issues the certificates: see kelp certificate
-guide.conf:76: tlsPrivateKeyFile is set by kelp; kelp issues the certificates: see kelp certificate
-guide.conf:27: containerRuntimeEndpoint is set by kelp; kelp uses the embedded containerd: configure it in containerd.configDir
-guide.conf:67: logging is set by kelp; set log.level and log.format
-guide.conf:73: feature gate PodSecurity was removed in v1.28: pod security admission is always on
-guide.conf:36: enforceNodeAllocatable: kube-reserved requires kubeReservedCgroup, the cgroup to limit; pods cannot use the reserved resources without it, too
-guide.conf:36: enforceNodeAllocatable: system-reserved requires systemReservedCgroup, the cgroup to limit; pods cannot use the reserved resources without it, too`
+	want := `guide.conf:21: metricsBindAddress is a field of kube-proxy; the kubelet serves metrics on its own port
+guide.conf:7: authentication.x509.clientCAFile is set by kelp; kelp issues the certificates: see kelp certificate
+guide.conf:22: tlsCertFile is set by kelp; kelp issues the certificates: see kelp certificate
+guide.conf:23: tlsPrivateKeyFile is set by kelp; kelp issues the certificates: see kelp certificate
+guide.conf:10: containerRuntimeEndpoint is set by kelp; kelp uses the embedded containerd: configure it in containerd.configDir
+guide.conf:18: logging is set by kelp; set log.level and log.format
+guide.conf:16: feature gate PodSecurity was removed in v1.28: pod security admission is always on
+guide.conf:11: enforceNodeAllocatable: kube-reserved requires kubeReservedCgroup, the cgroup to limit; pods cannot use the reserved resources without it, too
+guide.conf:11: enforceNodeAllocatable: system-reserved requires systemReservedCgroup, the cgroup to limit; pods cannot use the reserved resources without it, too`
 	if err == nil || err.Error() != want {
 		t.Fatalf("got\n%v\nwant\n%s", err, want)
 	}
@@ -70,14 +70,8 @@ guide.conf:36: enforceNodeAllocatable: system-reserved requires systemReservedCg
 // The guide's command line is for a kubelet that requests its certificate.
 func TestGuideBootstrap(t *testing.T) {
 	t.Parallel()
-	var flags []string
-	for word := range strings.FieldsSeq(guide.Block("kubelet-bootstrap.sh")) {
-		if strings.HasPrefix(word, "--") {
-			flags = append(flags, word)
-		}
-	}
 	cfg := single()
-	cfg.Args.Kubelet = flags
+	cfg.Args.Kubelet = guide.Command("kubelet")[1:]
 	_, err := Args(cfg, inputs())
 	want := `kubelet argument "--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf": bootstrap-kubeconfig is not supported by kelp: kelp issues the certificate before the kubelet starts
 kubelet argument "--config=/var/lib/kubelet/config.yaml": config is set by kelp; add a drop-in to kubelet.configDir instead
