@@ -72,7 +72,7 @@ func TestSecretsAreEncrypted(t *testing.T) {
 	first := awaitKeys(t, s, "", 1)
 	file := s.SaveSnapshot(t, "before")
 	s.MustShell(t, "zstd -dq "+file+" -o /root/plain")
-	s.MustShell(t, "! grep -raF "+scenario.SecretText+" "+scenario.DataDir+" /run/kelp /root/plain")
+	s.CheckNoFileContains(t, scenario.SecretText, scenario.DataDir, "/run/kelp", "/root/plain")
 	if out := s.MustShell(t, "stat -c %a /run/kelp/encryption.yaml"); out != "600" {
 		t.Errorf("the encryption configuration has mode %s, want 600", out)
 	}
@@ -148,7 +148,7 @@ func checkStolenKeys(t *testing.T, s *scenario.Server) {
 	if out := s.MustShell(t, stolen+" 2>&1 && echo accepted || true"); strings.Contains(out, "accepted") || !strings.Contains(out, "Unauthorized") && !strings.Contains(out, "logged in") && !strings.Contains(out, "certificate") {
 		t.Errorf("the stolen certificate is not rejected: %s", out)
 	}
-	s.MustShell(t, "! grep -qFf /root/stolen/tls/sealing.keys "+scenario.DataDir+"/server/tls/sealing.keys")
+	s.MustShell(t, "status=0; grep -qFf /root/stolen/tls/sealing.keys "+scenario.DataDir+"/server/tls/sealing.keys || status=$?; test $status = 1")
 
 	// An attacker with the old keys could have forged a snapshot from before the rotation.
 	s.MustStopKelp(t)
@@ -157,7 +157,7 @@ func checkStolenKeys(t *testing.T, s *scenario.Server) {
 	s.MustStartKelp(t)
 	s.CheckSecretText(t)
 	hosts.Eventually(t, scenario.Soon, "the restored data is encrypted with the new keys", func(ctx context.Context) error {
-		_, err := s.Run(ctx, "sh", "-c", "! ls "+scenario.DataDir+"/server/tls/sealing-restored.keys")
+		_, err := s.Shell(ctx, "cd "+scenario.DataDir+"/server/tls; test ! -e sealing-restored.keys")
 		return err
 	})
 	s.MustShell(t, "! "+stolen)
@@ -178,7 +178,7 @@ func (c *haCluster) keysAreRotated(t *testing.T) {
 	awaitKeys(t, down, before.Write, 3)
 	for _, s := range c.servers {
 		s.CheckSecretText(t)
-		s.MustShell(t, "! grep -raF "+scenario.SecretText+" "+scenario.DataDir+"/server")
+		s.CheckNoFileContains(t, scenario.SecretText, scenario.DataDir+"/server")
 	}
 	c.ledger.CheckWrites(t, leader.Client(t))
 }

@@ -252,7 +252,7 @@ func guideAudit(t *testing.T, s *scenario.Server) {
 		}
 		return err
 	})
-	if s.MustShell(t, `grep -F '"objectRef":{"resource":"events"' /var/log/audit.log | grep -cF '"requestURI":"/api/v1/' || true`) != "0" {
+	if s.MustShell(t, `test -s /var/log/audit.log; grep -F '"objectRef":{"resource":"events"' /var/log/audit.log | grep -cF '"requestURI":"/api/v1/' || true`) != "0" {
 		t.Error("the audit log contains events")
 	}
 }

@@ -265,7 +265,7 @@ func installAgent(t *testing.T, s, agent *scenario.Server, web *scenario.FileSer
 	if out := agent.MustShell(t, "grep -qF "+token+" /etc/kelp/token; grep -rlF -f /etc/kelp/token /etc; stat -c %a /etc/kelp/token; systemctl is-enabled kelp-agent"); out != "/etc/kelp/token\n600\nenabled" {
 		t.Errorf("want the token only in /etc/kelp/token with mode 600 and the service enabled, got %s", out)
 	}
-	if out := agent.MustShell(t, "grep -lF -f /etc/kelp/token /proc/[0-9]*/cmdline 2>/dev/null || true"); out != "" {
+	if out := agent.MustShell(t, "test -s /etc/kelp/token; grep -lF -f /etc/kelp/token /proc/[0-9]*/cmdline 2>/dev/null || true"); out != "" {
 		t.Errorf("a process has the token on its command line: %s", out)
 	}
 	if out := agent.MustShell(t, "curl -sfL "+web.URL+"/install.sh | sh - 2>&1"); !strings.Contains(out, "nothing was changed") {

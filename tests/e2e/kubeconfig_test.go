@@ -44,7 +44,7 @@ func TestKubeconfigForOtherMachines(t *testing.T) {
 	if err != nil || r.Code != 1 || r.Stdout != "" || !strings.Contains(r.Stderr, "api.tlsSANs") {
 		t.Errorf("an address that is not in the certificate: %+v, %v", r, err)
 	}
-	if log := s.MustShell(t, "journalctl --no-pager | grep -c 'PRIVATE KEY' || true"); log != "0" {
+	if log := s.MustShell(t, `log=$(journalctl --quiet --no-pager); test -n "$log"; printf %s "$log" | grep -c 'PRIVATE KEY' || test $? = 1`); log != "0" {
 		t.Errorf("%s lines of the log have private keys", log)
 	}
 }

@@ -43,7 +43,7 @@ func TestPodsKeepRunningWhileKelpIsStopped(t *testing.T) {
 		}
 		scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, page)
 	}
-	if out := s.MustShell(t, "journalctl --unit=kelp --no-pager --output=cat | grep 'plugin: not found' || true"); out != "" {
+	if out := s.MustShell(t, `log=$(journalctl --quiet --unit=kelp --no-pager --output=cat); test -n "$log"; printf %s "$log" | grep 'plugin: not found' || test $? = 1`); out != "" {
 		t.Errorf("containerd was stopped during requests: %s", out)
 	}
 	// The pod can be managed: exec works, and a deleted pod is replaced.

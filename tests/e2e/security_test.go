@@ -52,7 +52,7 @@ func TestNoUnexpectedPorts(t *testing.T) {
 			t.Errorf("an unexpected port is open to other machines: %s", line)
 		}
 	}
-	if udp := s.MustShell(t, "ss -lunpH | grep kelp || true"); udp != "" {
+	if udp := s.MustShell(t, `sockets=$(ss -lunpH); printf %s "$sockets" | grep kelp || test $? = 1`); udp != "" {
 		t.Errorf("kelp opened UDP ports: %s", udp)
 	}
 }

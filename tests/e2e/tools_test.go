@@ -64,7 +64,7 @@ func TestStatus(t *testing.T) {
 	if out := s.MustShell(t, "kelp status --watch | head -n 20"); !strings.Contains(out, s.Name) || strings.Contains(out, "\x1b") {
 		t.Errorf("kelp status --watch prints into a pipe: %q", out)
 	}
-	if out := s.MustShell(t, `journalctl --unit=kelp --output=cat --no-pager | grep '^{' || true`); out != "" {
+	if out := s.MustShell(t, `log=$(journalctl --quiet --unit=kelp --output=cat --no-pager); test -n "$log"; printf %s "$log" | grep '^{' || test $? = 1`); out != "" {
 		t.Errorf("lines of the log are not formatted:\n%s", out)
 	}
 }

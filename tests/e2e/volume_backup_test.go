@@ -160,7 +160,7 @@ func (c *volumeCluster) refuseAgent(t *testing.T) {
 			t.Errorf("the agent gets the status %s for %s", got, path)
 		}
 	}
-	c.agent.MustShell(t, "! grep -rsF "+scenario.S3Secret+" /etc/kelp "+scenario.DataDir+"/agent/*.*")
+	c.agent.CheckNoFileContains(t, scenario.S3Secret, "/etc/kelp", scenario.DataDir+"/agent/*.*")
 }
 
 // inBackground starts kelp volume. The first function waits until it has printed a text or has ended, and
@@ -191,6 +191,27 @@ func crashAndStart(t *testing.T, s *scenario.Server) {
 		t.Fatal(err)
 	}
 	s.MustStartKelp(t)
+}
+
+// interrupt is like crashAndStart, and reports whether the command of inBackground had not ended
+// when kelp was killed.
+func (c *volumeCluster) interrupt(t *testing.T, s *scenario.Server) bool {
+	t.Helper()
+	if err := s.Kill9(t.Context(), "kelp"); err != nil {
+		t.Fatal(err)
+	}
+	out := c.server.MustShell(t, "cat /root/out")
+	s.MustStartKelp(t)
+	return !strings.Contains("\n"+out, "\nstatus ")
+}
+
+// mustInterrupt is for steps before the pod has stopped. The pod uses all of its grace period, which
+// leaves time for the signal.
+func (c *volumeCluster) mustInterrupt(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	if !c.interrupt(t, s) {
+		t.Errorf("kelp volume ended before kelp was killed on %s", s.Name)
+	}
 }
 
 func (c *volumeCluster) killDuringBackup(t *testing.T) {
@@ -247,11 +268,14 @@ func (c *volumeCluster) killDuringMove(t *testing.T) {
 	c.agent.MustShell(t, "cd "+shopData+" && touch after-backup")
 	await, succeed := c.inBackground(t, "move shop/data "+c.server.Name)
 	await("first pass")
-	crashAndStart(t, c.agent)
+	c.mustInterrupt(t, c.agent)
 	await("waiting for pod")
-	crashAndStart(t, c.server)
+	c.mustInterrupt(t, c.server)
 	await("second pass: copying to")
-	crashAndStart(t, c.server)
+	// The second pass copies little, so it can end before the signal arrives.
+	if !c.interrupt(t, c.server) {
+		t.Log("the move ended before kelp was killed in its second pass")
+	}
 	succeed()
 	c.expectOn(t, c.server)
 	c.server.MustShell(t, "cd "+shopData+" && test -e after-backup && test -z \"$(ls "+scenario.DataDir+"/server/snapshots/volumes)\"")
@@ -259,7 +283,7 @@ func (c *volumeCluster) killDuringMove(t *testing.T) {
 
 	await, succeed = c.inBackground(t, "restore shop/data")
 	await("waiting for pod")
-	crashAndStart(t, c.server)
+	c.mustInterrupt(t, c.server)
 	succeed()
 	c.expectOn(t, c.server)
 	c.server.MustShell(t, "cd "+shopData+" && test ! -e after-backup")
@@ -276,7 +300,7 @@ func (c *volumeCluster) loseNode(t *testing.T) {
 }
 
 func (c *volumeCluster) readWithoutKelp(t *testing.T) {
-	c.store.MustShell(t, "! ls /var/tmp/store/backups/one/volumes/*/locks/*")
+	c.store.MustShell(t, "cd /var/tmp/store/backups/one/volumes; ls */snapshots/*; ! ls */locks/*")
 	c.server.MustShell(t, fmt.Sprintf("cd /root; export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s SSL_CERT_FILE=/etc/kelp/s3-ca.crt\n", scenario.S3Access, scenario.S3Secret)+scenario.Block(t, "volume-backups.md", "restic"))
 	if got := c.server.MustShell(t, "cd /root/restored/pvc-*_shop_data && sha256sum large"); got != c.checksum {
 		t.Errorf("restic has restored %q, want %q", got, c.checksum)

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"go/ast"
+	"go/types"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,17 +80,27 @@ func TestLogFieldsAreFromOneSet(t *testing.T) {
 	})
 }
 
+// passedOn are the calls that log a message of their caller, with the names of their files.
+var passedOn = []string{
+	"handler.go Info(done)",       // callers pass constants
+	"admission.go Debugf(format)", // the logger of a library
+}
+
 // Constant texts can be counted and searched for; data belongs into fields.
 func TestLogMessagesAreConstant(t *testing.T) {
 	t.Parallel()
 	levels := []string{"Info", "Warn", "Error", "Debug"}
 	inspectCalls(t, func(s source, c *ast.CallExpr, name string) {
 		sel, ok := c.Fun.(*ast.SelectorExpr)
-		if !ok || !slices.Contains(levels, name) || len(c.Args) != 1 || !logs(sel.X) {
+		if !ok || !slices.Contains(levels, strings.TrimSuffix(name, "f")) || len(c.Args) == 0 || !logs(sel.X) {
 			return
 		}
 		text := literal(c.Args[0])
-		if text == "" {
+		if text == "" || len(c.Args) > 1 {
+			call := filepath.Base(s.path) + " " + name + "(" + types.ExprString(c.Args[0]) + ")"
+			if !slices.Contains(passedOn, call) {
+				t.Errorf("%s logs a message that is not a string literal: put its data into fields", s.at(c.Pos()))
+			}
 			return
 		}
 		first := []rune(text)[0]

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"go/ast"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,18 +15,7 @@ var namedTest = regexp.MustCompile("`(Test[A-Za-z0-9]+)(?:/([^`]+))?`")
 // cannot do, exist. Each row of reliability.md names one.
 func TestEveryFailureHasItsTest(t *testing.T) {
 	t.Parallel()
-	tests, parts := map[string]bool{}, map[string]bool{}
-	for _, s := range sources(t) {
-		ast.Inspect(s.ast, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.FuncDecl:
-				tests[n.Name.Name] = tests[n.Name.Name] || s.test()
-			case *ast.BasicLit:
-				parts[literal(n)] = true
-			}
-			return true
-		})
-	}
+	tests := subtests(sources(t))
 	rows := 0
 	for _, page := range []string{"reliability.md", "security.md"} {
 		text, err := os.ReadFile(filepath.Join(root, "docs", page))
@@ -43,10 +31,10 @@ func TestEveryFailureHasItsTest(t *testing.T) {
 				}
 			}
 			for _, m := range found {
-				if !tests[m[1]] {
+				if tests[m[1]] == nil {
 					t.Errorf("%s names the test %s, which does not exist", page, m[1])
 				}
-				if m[2] != "" && !parts[m[2]] {
+				if m[2] != "" && !tests[m[1]][m[2]] {
 					t.Errorf("%s names the subtest %q of %s, which does not exist", page, m[2], m[1])
 				}
 			}

@@ -91,7 +91,9 @@ func TestHostsReachEachOtherAndLeaveNothing(t *testing.T) {
 		}
 		mustRun(t, h, "for c in /sys/fs/cgroup/*/cgroup.procs; do mkdir ${c%/*}/probe; rmdir ${c%/*}/probe; done")
 		mustRun(t, h, "nft add table inet probe; nft list tables | grep probe; nft delete table inet probe")
-		mustRun(t, h, "! ls /work/nonexistent 2>/dev/null; test -z \"$(ls -A /var/lib/kelp)\"")
+		if files := mustRun(t, h, "find /var/lib/kelp /etc/kelp -mindepth 1"); files != "" {
+			t.Errorf("host %s has files of the machine's kelp:\n%s", h.Name, files)
+		}
 	}
 	mustRun(t, a, "busybox ping -c1 -W2 "+b.Address+"; busybox ping -6 -c1 -W2 "+b.Address6)
 	if err := l.Disconnect(t.Context(), b); err != nil {

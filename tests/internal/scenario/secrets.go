@@ -17,6 +17,22 @@ func (s *Server) CheckSecretText(t *testing.T) {
 	}
 }
 
+// CheckNoFileContains fails the test if a file in the paths contains the text, or if a path does not
+// exist. Paths can be patterns of the shell. Files below them may vanish during the search.
+func (s *Server) CheckNoFileContains(t *testing.T, text string, paths ...string) {
+	t.Helper()
+	list := strings.Join(paths, " ")
+	// grep prints matches also if it ends with status 2, for a file that it could not read.
+	script := "ls -d " + list + ` >/dev/null; grep -rlsaF -e "$1" ` + list + " || test $? -le 2"
+	found, err := s.Run(t.Context(), "sh", "-euc", script, "sh", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.TrimSpace(found) != "" {
+		t.Errorf("these files on %s contain %q:\n%s", s.Name, text, found)
+	}
+}
+
 // KeyPair reads a certificate of the server and its key.
 func (s *Server) KeyPair(t *testing.T, name string) tls.Certificate {
 	t.Helper()
