@@ -35,7 +35,8 @@ func TestFilesAreReadInOneSitting(t *testing.T) {
 
 // exits lists the files that may end the process, with the reason.
 var exits = map[string]string{
-	"pkg/process/process.go": "owns the end of the process: klog's exit and the second signal",
+	"pkg/process/process.go":           "owns the end of the process: klog's exit and the second signal",
+	"tests/internal/hosts/watchdog.go": "is the main function of the watchdog's process",
 }
 
 func TestOnlyMainEndsTheProcess(t *testing.T) {

@@ -30,8 +30,9 @@ type Lab struct {
 	// Dir contains the disks of the hosts.
 	Dir string
 
-	root   string
-	parent *parent // the thread that starts hosts
+	root     string
+	parent   *parent // the thread that starts hosts
+	watchdog *watchdog
 
 	mu     sync.Mutex
 	hosts  []*Host
@@ -102,6 +103,11 @@ func createDir(base string) (string, error) {
 const inotifyInstances = "2048\n"
 
 func (l *Lab) setUp(ctx context.Context) error {
+	var err error
+	l.watchdog, err = startWatchdog(l.Dir)
+	if err != nil {
+		return fmt.Errorf("start watchdog of the lab: %w", err)
+	}
 	if err := os.WriteFile("/proc/sys/fs/inotify/max_user_instances", []byte(inotifyInstances), 0o644); err != nil {
 		return fmt.Errorf("raise limit of inotify instances: %w", err)
 	}
@@ -146,7 +152,8 @@ func (l *Lab) Close(ctx context.Context) error {
 		errs = append(errs, h.Stop(ctx))
 	}
 	l.parent.end()
-	errs = append(errs, removeLab(ctx, l.Dir))
+	errs = append(errs, removeLab(ctx, l.Dir), l.watchdog.end())
+	l.watchdog = nil
 	return errors.Join(errs...)
 }
 

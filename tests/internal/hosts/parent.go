@@ -7,7 +7,7 @@ import (
 )
 
 // parent starts processes on one operating-system thread. The kernel kills them when this thread
-// exits, so they cannot outlive the tests.
+// exits. The watchdog kills their children.
 type parent struct {
 	start chan *exec.Cmd
 	done  chan error
