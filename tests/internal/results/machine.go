@@ -1,8 +1,10 @@
 package results
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 )
@@ -23,7 +25,12 @@ func Machine() string {
 	if err != nil {
 		release = []byte("unknown")
 	}
-	return fmt.Sprintf("%d x %s, %s, Linux %s", runtime.NumCPU(), model, memory, strings.TrimSpace(string(release)))
+	return fmt.Sprintf("%d x %s, %s, Linux %s", runtime.NumCPU(), model, memory, kernelVersion(string(release)))
+}
+
+// kernelVersion returns the release of a kernel without its local suffix: 6.1.0 for 6.1.0-18-amd64.
+func kernelVersion(release string) string {
+	return cmp.Or(regexp.MustCompile(`^\d+(\.\d+){1,2}`).FindString(release), "unknown")
 }
 
 func field(text, name string) string {
