@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-.PHONY: deps deps-test build dist advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -129,6 +129,10 @@ critest: deps-test build ## run the official tests of container runtimes, and wr
 dist: build ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
 	@scripts/deps dist
 	@scripts/dist
+
+publish: build ## sign the release files of a tag, and attach them to a draft on GitHub; see scripts/publish
+	@scripts/deps dist publish
+	@scripts/publish
 
 advisories: build ## list known vulnerabilities in kelp that have no VEX statement
 	@scripts/advisories
