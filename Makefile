@@ -105,13 +105,13 @@ lab: deps-test build ## run a cluster on test hosts until Ctrl-C; .build/lab/HOS
 picture: build ## draw docs/status.svg from the output of a cluster
 	go run ./tests/cmd/picture
 
-gateway-conformance: deps-test build ## run the official tests of the Gateway API, and write docs/gateway-api-conformance.yaml; for one of them: TEST=name
+gateway-conformance: deps-test build ## run the official tests of the Gateway API, and write docs/reference/gateway-api-conformance.yaml; for one of them: TEST=name
 	go test -C tests/e2e/gatewayconformance -tags=$(TAGS),conformance -vet=off -ldflags='-s -w' -count=1 -timeout=3h $(if $(TEST),-run='Conformance/$(TEST)$$')
 
 # Datastore of "make conformance": sqlite or etcd.
 DATASTORE ?= sqlite
 
-conformance: deps-test build ## run the official conformance tests of Kubernetes, and write docs/conformance.md; set DATASTORE=etcd; for a part: FOCUS=regexp
+conformance: deps-test build ## run the official conformance tests of Kubernetes, and write docs/internals/conformance.md; set DATASTORE=etcd; for a part: FOCUS=regexp
 	@scripts/deps conformance
 	@scripts/conformance
 	@go build -o .build/run-conformance ./tests/cmd/conformance
@@ -120,7 +120,7 @@ conformance: deps-test build ## run the official conformance tests of Kubernetes
 conformance-etcd:
 	@$(MAKE) --no-print-directory conformance DATASTORE=etcd
 
-critest: deps-test build ## run the official tests of container runtimes, and write docs/conformance.md; for a part: FOCUS=regexp
+critest: deps-test build ## run the official tests of container runtimes, and write docs/internals/conformance.md; for a part: FOCUS=regexp
 	@scripts/deps conformance
 	@scripts/conformance
 	@go build -o .build/run-conformance ./tests/cmd/conformance

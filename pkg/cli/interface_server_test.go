@@ -136,7 +136,8 @@ func (p promises) objects(t *testing.T, code codebase) {
 			}
 		}
 	}
-	pages := strings.Join(readAll(t, os.DirFS(filepath.Join(checkout, "docs")), "*.md"), "")
+	docs := os.DirFS(filepath.Join(checkout, "docs"))
+	pages := strings.Join(readAll(t, docs, "*.md"), "") + strings.Join(readAll(t, docs, "*/*.md"), "")
 	for _, pkg := range code {
 		for _, constant := range pkg.constants {
 			if key := pkg.value(constant); kelpKey.MatchString(key) && strings.Contains(pages, key) {

@@ -13,7 +13,7 @@ import (
 
 const interfaceFile = "interface.golden"
 
-const interfaceHeader = `# What programs can rely on: docs/compatibility.md. TestInterfaceOnlyGrows derives these lines from
+const interfaceHeader = `# What programs can rely on: docs/reference/compatibility.md. TestInterfaceOnlyGrows derives these lines from
 # the code. "make golden" adds lines and never removes one. Do not remove a line of a release.
 `
 

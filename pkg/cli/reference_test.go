@@ -16,7 +16,7 @@ const referencePreface = `<!-- Generated from the help of the commands by make g
 
 This page has the texts of ` + "`kelp COMMAND --help`" + `. Options can stand before or after arguments.
 A command exits with status 0 if it succeeds and 1 if it fails, unless its description says more.
-Commands that have the option ` + "`--config`" + ` also accept all [settings](configuration.md) as options.
+Commands that have the option ` + "`--config`" + ` also accept all [settings](settings.md) as options.
 
 | command | summary |
 |---|---|
@@ -39,7 +39,7 @@ func TestCommandReferenceIsCurrent(t *testing.T) {
 		writeOptions(&sections, c)
 	})
 	page := referencePreface + index.String() + sections.String()
-	golden.Check(t, "../"+checkout+"/docs/commands.md", []byte(page))
+	golden.Check(t, "../"+checkout+"/docs/reference/commands.md", []byte(page))
 }
 
 func writeUsage(b *strings.Builder, line string, c *cli.Command) {

@@ -8,7 +8,7 @@ import "net/netip"
 // Validate checks it. It is read-only after that and passed by value.
 //
 // The comment of a field is its help text in kelp server --help, in the JSON schema and in
-// docs/configuration.md. The tags are:
+// docs/reference/settings.md. The tags are:
 //
 //	flag    name of the flag; KELP_ and the name in capitals is the environment variable
 //	alias   other names of the flag, such as those of k3s

@@ -19,7 +19,7 @@ func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string][]byte{"zz_help.go": source, "../../docs/configuration.md": docgen.Reference(help)} {
+	for path, want := range map[string][]byte{"zz_help.go": source, "../../docs/reference/settings.md": docgen.Reference(help)} {
 		got, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -243,7 +243,7 @@ func TestTokensAndNames(t *testing.T) {
 		if got := joinError(t, second, server, "--token-file=/etc/kelp/token"); !strings.Contains(got, "the token is invalid") {
 			t.Errorf("the error for the old token is %q", got)
 		}
-		s.RunBlock(t, "joining.md", "no-default", nil)
+		s.RunBlock(t, "grow.md", "no-default", nil)
 		second.MustWriteFile(t, "/etc/kelp/token", s.AgentToken(t)+"\n")
 		if got := joinError(t, second, server, "--token-file=/etc/kelp/token"); !strings.Contains(got, "run kelp token create on a server") {
 			t.Errorf("the error for the deleted default token is %q", got)

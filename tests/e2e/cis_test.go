@@ -12,7 +12,7 @@ import (
 )
 
 // With default settings, a server and an agent pass exactly the controls of the CIS benchmark that
-// docs/cis.md lists as passed.
+// docs/reference/cis.md lists as passed.
 func TestCISBenchmark(t *testing.T) {
 	scenario.NeedHosts(t, 2)
 	const secret = "a-secret-that-both-were-given"
@@ -49,29 +49,29 @@ func TestHardened(t *testing.T) {
 	if out := s.MustShell(t, "curl -sk https://127.0.0.1:6443/ping"); out != "pong" {
 		t.Errorf("GET /ping returned %q", out)
 	}
-	if out := s.RunBlock(t, "security.md", "profile", nil); !strings.Contains(out, "audit-log-path") {
+	if out := s.RunBlock(t, "secure.md", "profile", nil); !strings.Contains(out, "audit-log-path") {
 		t.Errorf("kelp args does not list the arguments of the profile: %q", out)
 	}
-	s.RunBlock(t, "security.md", "namespace", nil)
-	if out := s.RunBlock(t, "security.md", "exception", nil); out == "" {
+	s.RunBlock(t, "secure.md", "namespace", nil)
+	if out := s.RunBlock(t, "secure.md", "exception", nil); out == "" {
 		t.Error("kubectl does not list the namespace with an exception")
 	}
 	awaitHealthy(t, s)
 }
 
-// harden gives a host the umask, the kernel settings and the firewall of hardened-hosts.md. CoreDNS,
+// harden gives a host the umask, the kernel settings and the firewall of secure.md. CoreDNS,
 // which does not run as root, must work with them, and so must connections between nodes.
 func harden(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	s.MustWriteFile(t, "/etc/systemd/system/kelp.service.d/umask.conf", "[Service]\nUMask=0077\n")
-	s.MustWriteFile(t, "/etc/sysctl.d/60-hardening.conf", scenario.Block(t, "hardened-hosts.md", "sysctl"))
+	s.MustWriteFile(t, "/etc/sysctl.d/60-hardening.conf", scenario.Block(t, "reference/hosts.md", "sysctl"))
 	network := scenario.Placeholders{"10.0.0.0/24", hosts.Gateway + "/24"}
-	s.MustWriteFile(t, "/etc/nftables.conf", network.ReplaceIn(t, scenario.Block(t, "hardened-hosts.md", "nftables")))
+	s.MustWriteFile(t, "/etc/nftables.conf", network.ReplaceIn(t, scenario.Block(t, "start.md", "nftables")))
 	s.MustShell(t, "systemctl daemon-reload; sysctl -p /etc/sysctl.d/60-hardening.conf; nft -f /etc/nftables.conf")
 }
 
 // checkNoExec mounts the data directory with noexec. kelp check reports that, until the command of
-// hardened-hosts.md has removed the option.
+// secure.md has removed the option.
 func checkNoExec(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	s.MustShell(t, "mount -t tmpfs -o noexec tmpfs "+scenario.DataDir)
@@ -80,7 +80,7 @@ func checkNoExec(t *testing.T, s *scenario.Server) {
 	if out := s.MustShell(t, check); !strings.Contains(out, problem) {
 		t.Errorf("kelp check does not report noexec:\n%s", out)
 	}
-	s.RunBlock(t, "hardened-hosts.md", "remount", scenario.Placeholders{"/var", scenario.DataDir})
+	s.RunBlock(t, "secure.md", "remount", scenario.Placeholders{"/var", scenario.DataDir})
 	if out := s.MustShell(t, check); strings.Contains(out, problem) {
 		t.Errorf("kelp check still reports noexec:\n%s", out)
 	}
@@ -111,7 +111,7 @@ func checkControls(t *testing.T, e cis.Evidence, hardened bool) {
 			case err != nil && !without:
 				t.Errorf("%s %s (%s): %v", c.ID, c.Requirement, c.Verdict, err)
 			case err == nil && without:
-				t.Errorf("%s %s: it passes with default settings, but docs/cis.md says that it needs the hardened profile", c.ID, c.Requirement)
+				t.Errorf("%s %s: it passes with default settings, but docs/reference/cis.md says that it needs the hardened profile", c.ID, c.Requirement)
 			}
 		}
 	}

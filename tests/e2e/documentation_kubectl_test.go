@@ -16,17 +16,17 @@ import (
 func (p *pagesTest) kubectl(t *testing.T) {
 	one, laptop := p.one, p.two
 	laptop.MustWriteFile(t, "/root/printed", one.MustShell(t, "kelp kubeconfig")+"\n")
-	out := laptop.RunBlock(t, "kubectl.md", "kubectl-laptop", scenario.Placeholders{"ssh root@10.0.0.1 kelp kubeconfig", "cat /root/printed"})
+	out := laptop.RunBlock(t, "start.md", "kubectl-laptop", scenario.Placeholders{"ssh root@10.0.0.1 kelp kubeconfig", "cat /root/printed"})
 	if !strings.Contains(out, one.Name) {
 		t.Errorf("kubectl get nodes on another machine prints %s", out)
 	}
 	if out := laptop.MustShell(t, "stat -c %a /root/.kube/kelp.yaml; grep 'server: ' /root/.kube/kelp.yaml"); !strings.HasPrefix(out, "600\n") || !strings.Contains(out, "https://"+one.Address+":6443") {
 		t.Errorf("the mode of the kubeconfig and the server: %s", out)
 	}
-	if out := laptop.RunBlock(t, "kubectl.md", "kubectl-contexts", nil); !strings.Contains(out, "home") || !strings.Contains(out, "coredns") {
+	if out := laptop.RunBlock(t, "start.md", "kubectl-contexts", nil); !strings.Contains(out, "home") || !strings.Contains(out, "coredns") {
 		t.Errorf("with the context home: %s", out)
 	}
-	if out := one.RunBlock(t, "kubectl.md", "kubectl-user", nil); !strings.Contains(out, "alice") || !strings.Contains(out, "developers") {
+	if out := one.RunBlock(t, "secure.md", "kubectl-user", nil); !strings.Contains(out, "alice") || !strings.Contains(out, "developers") {
 		t.Errorf("kubectl auth whoami prints %s", out)
 	}
 	for permission, want := range map[string]string{"create deployments -n default": "yes", "get secrets -n kube-system": "no"} {
@@ -34,12 +34,12 @@ func (p *pagesTest) kubectl(t *testing.T) {
 			t.Errorf("may alice %s: %s, want %s", permission, out, want)
 		}
 	}
-	one.RunBlock(t, "kubectl.md", "kubectl-address", nil)
+	one.RunBlock(t, "start.md", "kubectl-address", nil)
 	if out := one.MustShell(t, "grep 'server: ' /root/kelp.yaml"); !strings.Contains(out, "https://kelp.example.com:6443") {
 		t.Errorf("the kubeconfig has %s", out)
 	}
 	one.MustShell(t, "useradd alice")
-	one.RunBlock(t, "kubectl.md", "kubectl-group", nil)
+	one.RunBlock(t, "secure.md", "kubectl-group", nil)
 	if out := one.MustShell(t, "cd /; HOME=/tmp setpriv --reuid=alice --regid=alice --init-groups kelp kubectl get nodes -o name; stat -c '%a %U %G' "+scenario.Kubeconfig); !strings.Contains(out, "node/"+one.Name) || !strings.HasSuffix(out, "640 root kube-admins") {
 		t.Errorf("a member of the group gets %s", out)
 	}
@@ -51,19 +51,19 @@ func (p *pagesTest) kubectl(t *testing.T) {
 
 func (p *pagesTest) volumes(t *testing.T) {
 	one := p.one
-	one.RunBlock(t, "volumes.md", "volumes-create", nil)
-	if out := one.RunBlock(t, "volumes.md", "volumes-find", nil); !strings.Contains(out, scenario.DataDir+"/storage/pvc-") || !strings.Contains(out, "pages-") {
+	one.RunBlock(t, "applications.md", "volumes-create", nil)
+	if out := one.RunBlock(t, "applications.md", "volumes-find", nil); !strings.Contains(out, scenario.DataDir+"/storage/pvc-") || !strings.Contains(out, "pages-") {
 		t.Errorf("the node and the directory of the volume: %s", out)
 	}
 	one.MustKubectl(t, "delete", "deployment/notes", "pvc/notes")
 	one.AwaitOutput(t, "kelp volume list --deleted notes -o name | wc -l", "1")
-	one.RunBlock(t, "volumes.md", "volumes-undelete", nil)
-	one.RunBlock(t, "volumes.md", "volumes-purge", nil)
+	one.RunBlock(t, "applications.md", "volumes-undelete", nil)
+	one.RunBlock(t, "applications.md", "volumes-purge", nil)
 	one.MustShell(t, "kelp kubectl apply -f notes.yaml && kelp kubectl rollout status deployment/notes")
-	one.RunBlock(t, "volumes.md", "volumes-backup", nil)
-	one.RunBlock(t, "volumes.md", "volumes-retain", nil)
+	one.RunBlock(t, "applications.md", "volumes-backup", nil)
+	one.RunBlock(t, "applications.md", "volumes-retain", nil)
 	kept := one.MustKubectl(t, "get", "pvc", "notes", "-o", "jsonpath={.spec.volumeName}")
-	one.RunBlock(t, "volumes.md", "volumes-restore", nil)
+	one.RunBlock(t, "applications.md", "volumes-restore", nil)
 	if out := one.MustShell(t, "kelp kubectl exec deployment/notes -- cat /data/index.html"); out != "hello" {
 		t.Errorf("the restored volume contains %q", out)
 	}
@@ -75,7 +75,7 @@ func (p *pagesTest) volumes(t *testing.T) {
 		return err
 	})
 	one.Apply(t, "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: replicated}, provisioner: example.test/disks}")
-	one.RunBlock(t, "volumes.md", "volumes-default", nil)
+	one.RunBlock(t, "applications.md", "volumes-default", nil)
 	const claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: other, namespace: default}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}"
 	hosts.Eventually(t, scenario.Soon, "a claim without a class gets the new default", func(ctx context.Context) error {
 		class, err := one.RunInput(ctx, claim, hosts.KelpPath, "kubectl", "create", "--dry-run=server", "-f", "-", "-o", "jsonpath={.spec.storageClassName}")

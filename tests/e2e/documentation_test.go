@@ -59,17 +59,17 @@ func (p *pagesTest) withURL(more ...string) scenario.Placeholders {
 
 func (p *pagesTest) quickStart(t *testing.T) {
 	one, two := p.one, p.two
-	if out := one.RunBlock(t, "quick-start.md", "quick-server", p.withURL()); !strings.Contains(out, "1 server, 0 agents") {
+	if out := one.RunBlock(t, "start.md", "quick-server", p.withURL()); !strings.Contains(out, "1 server, 0 agents") {
 		t.Errorf("kelp status shows %s", out)
 	}
-	one.RunBlock(t, "quick-start.md", "quick-app", nil)
-	checkSite(t, one.RunBlock(t, "quick-start.md", "quick-ask", scenario.Placeholders{"10.0.0.1", one.Address}))
-	one.RunBlock(t, "quick-start.md", "quick-file", nil)
-	token := one.RunBlock(t, "quick-start.md", "quick-token", nil)
-	two.RunBlock(t, "quick-start.md", "quick-agent", p.withURL("10.0.0.1", one.Address, "KELP_TOKEN=…", "KELP_TOKEN="+token))
+	one.RunBlock(t, "start.md", "quick-app", nil)
+	checkSite(t, one.RunBlock(t, "start.md", "quick-ask", scenario.Placeholders{"10.0.0.1", one.Address}))
+	one.RunBlock(t, "start.md", "quick-file", nil)
+	token := one.RunBlock(t, "start.md", "quick-token", nil)
+	two.RunBlock(t, "start.md", "quick-agent", p.withURL("10.0.0.1", one.Address, "KELP_TOKEN=…", "KELP_TOKEN="+token))
 	one.AwaitNode(t, two.Name, scenario.Soon)
-	one.RunBlock(t, "quick-start.md", "quick-settings", nil)
-	one.RunBlock(t, "quick-start.md", "quick-doctor", nil)
+	one.RunBlock(t, "start.md", "quick-settings", nil)
+	one.RunBlock(t, "start.md", "quick-doctor", nil)
 	one.MustShell(t, deleteSite)
 }
 
@@ -84,14 +84,14 @@ func checkSite(t *testing.T, out string) {
 // ingress runs the commands that create an HTTPS site.
 func (p *pagesTest) ingress(t *testing.T) {
 	one := p.one
-	if commands := strings.Count(strings.ReplaceAll(scenario.Block(t, "ingress.md", "site"), "\\\n", ""), "\n"); commands != 5 {
+	if commands := strings.Count(strings.ReplaceAll(scenario.Block(t, "applications.md", "site"), "\\\n", ""), "\n"); commands != 5 {
 		t.Errorf("an HTTPS site needs %d commands, want 5", commands)
 	}
-	if !strings.HasPrefix(scenario.Block(t, "helm.md", "helm-install"), scenario.BlockLines(t, "ingress.md", "site")[0]+"\n") {
-		t.Error("helm.md and ingress.md have different commands to install kelp")
+	if !strings.HasPrefix(scenario.Block(t, "applications.md", "helm-install"), scenario.BlockLines(t, "applications.md", "site")[0]+"\n") {
+		t.Error("the examples for Helm and Ingresses have different commands to install kelp")
 	}
-	checkSite(t, one.RunBlock(t, "ingress.md", "site", p.withURL("10.0.0.1", one.Address)))
-	if out := p.runLines(t, "ingress.md", "ingress-debug", nil); !strings.Contains(out, "www.example.com") || !strings.Contains(out, one.Address) {
+	checkSite(t, one.RunBlock(t, "applications.md", "site", p.withURL("10.0.0.1", one.Address)))
+	if out := p.runLines(t, "applications.md", "ingress-debug", nil); !strings.Contains(out, "www.example.com") || !strings.Contains(out, one.Address) {
 		t.Errorf("the commands for troubleshooting show neither the host nor the address of the Ingress: %s", out)
 	}
 	one.MustShell(t, deleteSite)
@@ -100,8 +100,8 @@ func (p *pagesTest) ingress(t *testing.T) {
 // gatewayAPI is like ingress, for a Gateway.
 func (p *pagesTest) gatewayAPI(t *testing.T) {
 	one := p.one
-	checkSite(t, one.RunBlock(t, "gateway-api.md", "gateway-site", p.withURL("10.0.0.1", one.Address)))
-	if out := p.runLines(t, "gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
+	checkSite(t, one.RunBlock(t, "applications.md", "gateway-site", p.withURL("10.0.0.1", one.Address)))
+	if out := p.runLines(t, "reference/gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
 		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
 	}
 	one.MustShell(t, hosts.KelpPath+" kubectl delete gateway/web httproute/web")
@@ -133,10 +133,10 @@ func hasImage(ctx context.Context, s *scenario.Server) error {
 func (p *pagesTest) otherPages(t *testing.T) {
 	p.one.MustWriteFile(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
 	for _, b := range []struct{ page, name string }{
-		{"manifests.md", "manifests"}, {"manifests.md", "packaged"}, {"metrics.md", "metrics"}, {"metrics.md", "top"}, {"backup.md", "look"}, {"encryption.md", "keys"}, {"encryption.md", "disable-encryption"},
-		{"troubleshooting.md", "first"}, {"troubleshooting.md", "start"}, {"troubleshooting.md", "api"}, {"troubleshooting.md", "nodes"},
-		{"troubleshooting.md", "pods"}, {"troubleshooting.md", "etcd"}, {"troubleshooting.md", "controllers"}, {"troubleshooting.md", "dns"},
-		{"troubleshooting.md", "bundle"}, {"hardened-hosts.md", "hardened-hosts"}, {"https.md", "https-debug"},
+		{"applications.md", "manifests"}, {"applications.md", "packaged"}, {"reference/metrics.md", "metrics"}, {"reference/metrics.md", "top"}, {"operate.md", "look"}, {"secure.md", "keys"}, {"secure.md", "disable-encryption"},
+		{"troubleshoot.md", "first"}, {"troubleshoot.md", "start"}, {"troubleshoot.md", "api"}, {"troubleshoot.md", "nodes"},
+		{"troubleshoot.md", "pods"}, {"troubleshoot.md", "etcd"}, {"troubleshoot.md", "controllers"}, {"troubleshoot.md", "dns"},
+		{"troubleshoot.md", "bundle"}, {"secure.md", "hardened-hosts"}, {"applications.md", "https-debug"},
 	} {
 		for _, command := range scenario.BlockLines(t, b.page, b.name) {
 			if !p.done[command] {
@@ -176,7 +176,7 @@ func (p *pagesTest) runLines(t *testing.T, page, name string, values scenario.Pl
 
 // configuration runs the commands with a different file each time.
 func (p *pagesTest) configuration(t *testing.T) {
-	for i, command := range scenario.BlockLines(t, "configuration.md", "configuration") {
+	for i, command := range scenario.BlockLines(t, "operate.md", "configuration") {
 		p.one.MustWriteFile(t, "/root/new.yaml", fmt.Sprintf("node: {labels: [disk=ssd, step=s%d]}\n", i))
 		r, err := p.one.Exec(t.Context(), "", "sh", "-c", "cd /root; export EDITOR=true; "+command)
 		differs := strings.HasSuffix(command, "diff new.yaml") // then the exit status is 3
@@ -189,16 +189,16 @@ func (p *pagesTest) configuration(t *testing.T) {
 // fromK3s runs the commands of the page about k3s on a machine with files of k3s.
 func (p *pagesTest) fromK3s(t *testing.T) {
 	one := p.one
-	one.MustWriteFile(t, "/etc/rancher/k3s/config.yaml", scenario.Block(t, "coming-from-k3s.md", "k3s-config"))
+	one.MustWriteFile(t, "/etc/rancher/k3s/config.yaml", scenario.Block(t, "start.md", "k3s-config"))
 	one.MustWriteFile(t, "/etc/rancher/k3s/registries.yaml", "mirrors:\n  docker.io:\n    endpoint: [https://registry.example:5000]\n")
 	one.MustWriteFile(t, "/var/lib/rancher/k3s/server/manifests/shop.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop, namespace: default}\n")
-	one.RunBlock(t, "coming-from-k3s.md", "k3s-files", nil)
+	one.RunBlock(t, "start.md", "k3s-files", nil)
 	one.MustShell(t, "rm -r /etc/rancher /var/lib/rancher")
 
 	help := one.MustShell(t, hosts.KelpPath+" server --help")
 	for _, flag := range kelpFlags(t) {
 		if !strings.Contains(help, flag+" ") && !strings.Contains(help, flag+",") && !strings.Contains(help, flag+"\n") {
-			t.Errorf("coming-from-k3s.md mentions the flag %s, which kelp server does not have", flag)
+			t.Errorf("reference/k3s.md mentions the flag %s, which kelp server does not have", flag)
 		}
 	}
 }
@@ -206,7 +206,7 @@ func (p *pagesTest) fromK3s(t *testing.T) {
 // kelpFlags returns the flags in the second column of the page's table.
 func kelpFlags(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/coming-from-k3s.md")
+	text, err := os.ReadFile("../../docs/reference/k3s.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,7 +232,7 @@ func kelpFlags(t *testing.T) []string {
 
 // settings changes settings with a second run of install.sh.
 func (p *pagesTest) settings(t *testing.T) {
-	p.one.RunBlock(t, "install.md", "settings", p.withURL())
+	p.one.RunBlock(t, "start.md", "settings", p.withURL())
 	p.one.AwaitMetricsAPI(t, false)
 }
 
@@ -240,12 +240,12 @@ func (p *pagesTest) settings(t *testing.T) {
 func (p *pagesTest) caRotation(t *testing.T) {
 	p.one.MustShell(t, `mkdir /root/pki; cd /root/pki
 openssl req -x509 -newkey rsa:2048 -nodes -days 900 -keyout client-ca.key -out client-ca.crt -subj "/CN=a reader" -addext keyUsage=critical,keyCertSign,cRLSign 2>/dev/null`)
-	p.one.RunCommands(t, "certificates.md", "certificates", nil)
-	p.one.RunCommands(t, "certificates.md", "ca-rotation", nil)
+	p.one.RunCommands(t, "secure.md", "certificates", nil)
+	p.one.RunCommands(t, "secure.md", "ca-rotation", nil)
 }
 
 func (p *pagesTest) removed(t *testing.T) {
-	p.one.RunBlock(t, "quick-start.md", "quick-uninstall", nil)
+	p.one.RunBlock(t, "start.md", "quick-uninstall", nil)
 	p.two.MustShell(t, "kelp-uninstall.sh")
 	for _, s := range []*scenario.Server{p.one, p.two} {
 		s.MustShell(t, "test ! -e "+hosts.KelpPath+"; test ! -e /var/lib/kelp/server")
@@ -255,11 +255,11 @@ func (p *pagesTest) removed(t *testing.T) {
 // airGap installs kelp without a network, with the files that the page lists.
 func (p *pagesTest) airGap(t *testing.T) {
 	two, program := p.two, "kelp-"+runtime.GOARCH
-	two.RunBlock(t, "airgap.md", "airgap-fetch", p.withURL("kelp-amd64", program))
+	two.RunBlock(t, "start.md", "airgap-fetch", p.withURL("kelp-amd64", program))
 	before := p.web.Downloads(two)
-	two.MustShell(t, "ip route del default; cd /root/kelp\n"+scenario.Placeholders{"kelp-amd64", program}.ReplaceIn(t, scenario.Block(t, "airgap.md", "airgap-install")))
+	two.MustShell(t, "ip route del default; cd /root/kelp\n"+scenario.Placeholders{"kelp-amd64", program}.ReplaceIn(t, scenario.Block(t, "start.md", "airgap-install")))
 	p.copyImage(t, two, "/root/shop.tar.zst")
-	two.RunBlock(t, "airgap.md", "airgap-image", nil)
+	two.RunBlock(t, "start.md", "airgap-image", nil)
 	hosts.Eventually(t, scenario.Soon, "the archive has been imported", func(ctx context.Context) error { return hasImage(ctx, two) })
 	two.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	if more := p.web.Downloads(two) - before; more > 0 {

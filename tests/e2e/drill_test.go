@@ -83,7 +83,7 @@ func TestDrill(t *testing.T) {
 	spare.MustShell(t, "test ! -e "+scenario.DataDir+"/server")
 	original.CheckError(t, "a drill needs a machine of its own", "snapshot", "restore", "--drill", file)
 
-	spare.RunCommands(t, "backup.md", "drill", map[string]string{"SNAPSHOT": file})
+	spare.RunCommands(t, "recover.md", "drill", map[string]string{"SNAPSHOT": file})
 	awaitDrill(t, spare)
 	t.Log(spare.MustShell(t, "kelp status; kelp doctor || true"))
 	spare.AwaitOutput(t, "kelp status | grep -cE '^(drill +this is|Volume +default/pages +back|Deployment +default/site +back|Pod +default/single +back)'", "4")

@@ -35,7 +35,7 @@ func TestServerOnEtcd(t *testing.T) {
 			t.Errorf("port %s of etcd accepts requests without TLS: %+v, %v", port, r, err)
 		}
 	}
-	t.Run("etcdctl", func(t *testing.T) { checkEtcdctl(t, s, scenario.Block(t, "datastore.md", "etcdctl")) })
+	t.Run("etcdctl", func(t *testing.T) { checkEtcdctl(t, s, scenario.Block(t, "reference/cluster.md", "etcdctl")) })
 	t.Run("on a stalled disk", func(t *testing.T) { checkStalledDisk(t, s, disk) })
 	s.MustStopKelp(t)
 	s.MustStartKelp(t)
@@ -45,7 +45,7 @@ func TestServerOnEtcd(t *testing.T) {
 }
 
 func TestEtcdctlReadsSQLite(t *testing.T) {
-	checkEtcdctl(t, scenario.SharedServer(t), scenario.Block(t, "datastore.md", "etcdctl-kine"))
+	checkEtcdctl(t, scenario.SharedServer(t), scenario.Block(t, "reference/cluster.md", "etcdctl-kine"))
 }
 
 // checkEtcdctl runs commands that list the keys of all pods.

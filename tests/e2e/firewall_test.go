@@ -11,14 +11,14 @@ import (
 )
 
 // checkFirewalls starts firewalld on a server and ufw on its agent, with the rules of
-// hardened-hosts.md. Pods on both nodes can then connect to each other.
+// secure.md. Pods on both nodes can then connect to each other.
 func checkFirewalls(t *testing.T, s, agent *scenario.Server) {
 	network := scenario.Placeholders{"10.0.0.0/24", strings.TrimSuffix(hosts.Gateway, "1") + "0/24"}
 	s.InstallPackage(t, "firewalld")
 	s.MustShell(t, "systemctl daemon-reload; systemctl reload dbus; systemctl start firewalld")
-	s.RunBlock(t, "hardened-hosts.md", "firewalld", network)
+	s.RunBlock(t, "start.md", "firewalld", network)
 	agent.InstallPackage(t, "ufw")
-	agent.RunBlock(t, "hardened-hosts.md", "ufw", network)
+	agent.RunBlock(t, "start.md", "ufw", network)
 	agent.MustShell(t, "ufw --force enable")
 
 	// Firewalls accept established connections, so the agent must open new ones.

@@ -108,7 +108,7 @@ func (c *floatingCluster) partition(t *testing.T) {
 func (c *floatingCluster) addressChangesToIPv6(t *testing.T) {
 	scenario.FullOnly(t)
 	one := c.servers[0]
-	one.RunBlock(t, "ha.md", "virtual-address", scenario.Placeholders{"10.0.0.100", floatingAPI6})
+	one.RunBlock(t, "grow.md", "virtual-address", scenario.Placeholders{"10.0.0.100", floatingAPI6})
 	holder := c.awaitHolder(t, floatingAPI6)
 	for _, s := range c.servers {
 		awaitStatusLine(t, s, floatingAPI6+" API float-")

@@ -73,13 +73,13 @@ func TestFloatingAddresses(t *testing.T) {
 	}
 }
 
-// newFloatingCluster follows docs/ha.md. The first server gets its virtual address while it runs, and
+// newFloatingCluster follows docs/grow.md. The first server gets its virtual address while it runs, and
 // the others join there.
 func newFloatingCluster(t *testing.T) *floatingCluster {
 	one := scenario.OwnServer(t, scenario.SpecNamed("float-1"), scenario.WithGateway+"disable: [helm, metrics-server, coredns]\nnetwork: {loadBalancerAddresses: [10.88.0.4/31]}\n")
 	c := &floatingCluster{servers: []*scenario.Server{one}, client: scenario.OwnHost(t, scenario.SpecNamed("float-user"), "agent", "")}
 	one.MustStartKelp(t)
-	one.RunBlock(t, "ha.md", "virtual-address", scenario.Placeholders{"10.0.0.100", floatingAPI})
+	one.RunBlock(t, "grow.md", "virtual-address", scenario.Placeholders{"10.0.0.100", floatingAPI})
 	c.awaitHolder(t, floatingAPI)
 	c.client.MustWriteFile(t, "/root/kelp.yaml", one.MustShell(t, "kelp kubeconfig"))
 	c.client.MustShell(t, "grep -qF 'server: https://"+floatingAPI+":6443' /root/kelp.yaml")
@@ -94,7 +94,7 @@ func newFloatingCluster(t *testing.T) *floatingCluster {
 	c.client.MustWriteFile(t, "/root/shop.crt", one.MustShell(t, "cat /root/shop.crt"))
 	one.Apply(t, siteOnEveryNode)
 	one.AwaitGateway(t)
-	one.RunBlock(t, "ha.md", "gateway-address", scenario.Placeholders{"10.0.0.101", floatingSite})
+	one.RunBlock(t, "grow.md", "gateway-address", scenario.Placeholders{"10.0.0.101", floatingSite})
 	c.awaitHealthy(t)
 	return c
 }

@@ -87,7 +87,7 @@ func TestGateway(t *testing.T) {
 	s.AwaitGateway(t)
 	s.Namespace(t, "gateway")
 	// The pods accept connections from the gateway, and no others.
-	s.MustKubectlInput(t, scenario.Block(t, "ingress.md", "policy"), "-n", "gateway", "apply", "-f", "-")
+	s.MustKubectlInput(t, scenario.Block(t, "applications.md", "policy"), "-n", "gateway", "apply", "-f", "-")
 	s.MustShell(t, scenario.SecretsOfGatewayApp)
 	s.Apply(t, gatewayApp)
 	site := scenario.NewVisitor(t, s)
@@ -126,7 +126,7 @@ func TestGateway(t *testing.T) {
 	t.Run("disabled", func(t *testing.T) { disableGateway(t, s, site) })
 }
 
-// changedMiddleware replaces that of docs/traefik.md. Its Secret does not exist at first.
+// changedMiddleware replaces that of docs/reference/traefik.md. Its Secret does not exist at first.
 const changedMiddleware = `
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
@@ -145,7 +145,7 @@ spec: {controller: traefik.io/ingress-controller}
 // serveIngressRoute checks that an IngressRoute follows its Middleware, the Secret of that, and its class.
 func serveIngressRoute(t *testing.T, s *scenario.Server, site *scenario.Visitor) {
 	const url = "https://route.example.com/shop/cart"
-	s.MustKubectlInput(t, scenario.Block(t, "traefik.md", "ingressroute"), "-n", "gateway", "apply", "-f", "-")
+	s.MustKubectlInput(t, scenario.Block(t, "applications.md", "ingressroute"), "-n", "gateway", "apply", "-f", "-")
 	defer s.MustKubectl(t, "-n", "gateway", "delete", "ingressroute", "web")
 	if r := awaitHTTPStatus(t, site, url, http.StatusOK); r.Header.Get("Path") != "/cart" {
 		t.Errorf("the application got the path %q, want /cart", r.Header.Get("Path"))
@@ -161,7 +161,7 @@ func serveIngressRoute(t *testing.T, s *scenario.Server, site *scenario.Visitor)
 	s.Apply(t, classOfTraefik)
 	awaitHTTPStatus(t, site, url, http.StatusNotFound)
 	s.MustKubectl(t, "delete", "ingressclass", "traefik")
-	s.RunBlock(t, "ingress.md", "class", nil)
+	s.RunBlock(t, "reference/gateway.md", "class", nil)
 	defer s.MustKubectl(t, "delete", "ingressclass", "traefik")
 	awaitHTTPStatus(t, site, "https://alice:secret@route.example.com/shop/cart", http.StatusOK)
 }

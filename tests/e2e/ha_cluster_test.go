@@ -256,7 +256,7 @@ func (c *haCluster) dataIsDamaged(t *testing.T) {
 	one.MustShell(t, "systemctl start --no-block kelp")
 	one.AwaitLog(t, scenario.Soon, "move this directory away")
 	one.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: kelp is not running", "systemctl stop kelp; mv "+scenario.DataDir+"/server/db/etcd")
-	one.RunCommands(t, "ha.md", "damaged", nil)
+	one.RunCommands(t, "recover.md", "damaged", nil)
 	two.AwaitVoters(t, 3*scenario.Soon, 3, 0)
 	one.AwaitNode(t, "one", scenario.Ready)
 	c.ledger.CheckWrites(t, one.Client(t))

@@ -64,18 +64,18 @@ func TestHelmChartIsInstalled(t *testing.T) {
 	repository := serveCharts(t, "podinfo", "1.0.0", "1.1.0")
 	defer s.MustShell(t, hosts.KelpPath+" kubectl delete namespace podinfo --ignore-not-found --wait=false")
 	values := scenario.Placeholders{"https://stefanprodan.github.io/podinfo", repository, "10.0.0.1", s.Address}
-	_, commands, _ := strings.Cut(values.ReplaceIn(t, scenario.Block(t, "helm.md", "helm-install")), "\n") // kelp is installed
+	_, commands, _ := strings.Cut(values.ReplaceIn(t, scenario.Block(t, "applications.md", "helm-install")), "\n") // kelp is installed
 	if out := s.MustShell(t, "cd /root\n"+commands); !strings.Contains(out, "hello from podinfo-") {
 		t.Errorf("the commands printed %s", out)
 	}
 	s.AwaitChart(t, "podinfo", "1.1.0")
-	if out := s.RunBlock(t, "helm.md", "helm-state", nil); !strings.Contains(out, "installed version 1.1.0 as revision 1") {
+	if out := s.RunBlock(t, "applications.md", "helm-state", nil); !strings.Contains(out, "installed version 1.1.0 as revision 1") {
 		t.Errorf("the state of the chart is\n%s", out)
 	}
 	if out := s.MustKubectl(t, "-n", "podinfo", "get", "secrets", "-l", "owner=helm,name=podinfo,status=deployed", "-o", "name"); out != "secret/sh.helm.release.v1.podinfo.v1" {
 		t.Errorf("helm list would find %q", out)
 	}
-	s.RunBlock(t, "helm.md", "helm-config", nil)
+	s.RunBlock(t, "applications.md", "helm-config", nil)
 	awaitReplicas(t, s, "podinfo", "podinfo", "2")
 	s.MustKubectl(t, "-n", "kube-system", "patch", "helmchart", "podinfo", "--type=merge", "-p", `{"spec": {"version": "1.0.0"}}`)
 	s.AwaitChart(t, "podinfo", "1.0.0")
@@ -149,7 +149,7 @@ func TestHelmChartsOfK3s(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.MustShell(t, "mv "+copied+" /root/")
-	s.RunBlock(t, "helm.md", "helm-archive", nil)
+	s.RunBlock(t, "applications.md", "helm-archive", nil)
 	defer s.MustShell(t, "rm -f "+file)
 	s.MustWriteFile(t, file, fmt.Sprintf(k3sCharts, address, scenario.RegistryPassword, 1))
 	s.AwaitChart(t, "pulled", "1.0.0")
@@ -185,7 +185,7 @@ func TestPackagedComponentsCanBePatched(t *testing.T) {
 		await("system-cluster-critical")
 		s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	}()
-	s.RunBlock(t, "manifests.md", "patch", nil)
+	s.RunBlock(t, "applications.md", "patch", nil)
 	await("system-node-critical")
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	patch := func(text string) {

@@ -98,7 +98,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 	one.Apply(t, fmt.Sprintf(scenario.AppManifest, "websites", "ClusterIP", 80)+"---"+fmt.Sprintf(website, app))
 	one.AwaitPod(t, "websites", "app=web", scenario.Ready)
 	hosts.Eventually(t, scenario.PodUp, "the internal CA can be exported", func(ctx context.Context) error {
-		_, err := one.Shell(ctx, "cd /root\n"+scenario.Block(t, "https.md", "ca"))
+		_, err := one.Shell(ctx, "cd /root\n"+scenario.Block(t, "applications.md", "ca"))
 		return err
 	})
 	acme.MustWriteFile(t, "/root/kelp.crt", one.MustShell(t, "cat /root/kelp-ca.crt")+"\n")
@@ -106,7 +106,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 
 	ca := acme.MustShell(t, "cat /etc/db/ca.crt") + "\n"
 	one.MustWriteFile(t, "/etc/kelp/acme.crt", ca)
-	one.RunBlock(t, "https.md", "acme", scenario.Placeholders{
+	one.RunBlock(t, "applications.md", "acme", scenario.Placeholders{
 		"email: admin@example.com", fmt.Sprintf("email: admin@example.com, server: 'https://%s:14000/dir', caFile: /etc/kelp/acme.crt", acme.Address),
 	})
 	acme.awaitWebsite(t, app, one.Address, "/root/acme.crt")
@@ -115,7 +115,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 	// After a restart, only a deleted certificate is ordered again.
 	one.MustStopKelp(t)
 	one.MustStartKelp(t)
-	list := one.RunBlock(t, "https.md", "list", nil)
+	list := one.RunBlock(t, "applications.md", "list", nil)
 	for line := range strings.Lines(list) {
 		if fields := strings.Fields(line); len(fields) > 1 && fields[1] == app {
 			one.MustKubectl(t, "-n", "kelp-gateway", "delete", "secret", fields[0])

@@ -184,15 +184,15 @@ func (c *importTest) badInput(t *testing.T) {
 func (c *importTest) oneServer(t *testing.T) {
 	one := c.one
 	archive := saveImage(t, one, "shop:1.4", "first", "amd64")
-	t.Log(one.RunBlock(t, "images.md", "images-import", scenario.Placeholders{"docker save shop:1.4", "cat " + archive, "ssh server ", ""}))
-	one.RunBlock(t, "images.md", "images-run", nil)
+	t.Log(one.RunBlock(t, "applications.md", "images-import", scenario.Placeholders{"docker save shop:1.4", "cat " + archive, "ssh server ", ""}))
+	one.RunBlock(t, "applications.md", "images-run", nil)
 	pod := one.AwaitPod(t, "default", "app=shop", scenario.PodUp)
 	if want := "docker.io/library/shop@" + awaitCopies(t, one, "shop:1.4", 1); pod.Status.ContainerStatuses[0].ImageID != want {
 		t.Errorf("the pod has the image %s, want %s", pod.Status.ContainerStatuses[0].ImageID, want)
 	}
 	// containerd writes the layout of Docker 25 and later.
 	one.MustShell(t, "kelp ctr images export - "+images.BusyBox+" | zstd >/root/tools.tar.zst")
-	one.RunBlock(t, "images.md", "images-file", nil)
+	one.RunBlock(t, "applications.md", "images-file", nil)
 	one.MustKubectl(t, "create", "secret", "docker-registry", "pull", "--docker-server=example.com", "--docker-username=ali", "--docker-password=unused")
 	one.MustKubectl(t, "run", "tools", "--image=example.com/tools:2", "--image-pull-policy=Always", `--overrides={"spec":{"imagePullSecrets":[{"name":"pull"}]}}`, "--", "sleep", "9999")
 	one.AwaitPodNamed(t, "default", "tools", scenario.PodUp)
@@ -202,13 +202,13 @@ func (c *importTest) oneServer(t *testing.T) {
 func (c *importTest) restore(t *testing.T) {
 	one := c.one
 	snapshot := one.SaveSnapshot(t, "images")
-	t.Log(one.RunBlock(t, "images.md", "images-manage", nil))
+	t.Log(one.RunBlock(t, "applications.md", "images-manage", nil))
 	awaitBlobs(t, one, 3)
 	one.MustStopKelp(t)
 	one.MustShell(t, hosts.KelpPath+" snapshot restore "+snapshot)
 	one.MustStartKelp(t)
 	one.AwaitDiagnosis(t, scenario.Ready, "problem", "imported image example.com/tools:2 is missing on all servers")
-	one.RunBlock(t, "images.md", "images-file", nil)
+	one.RunBlock(t, "applications.md", "images-file", nil)
 	one.AwaitDiagnosis(t, scenario.Ready, "good", "have the imported images")
 	one.MustShell(t, hosts.KelpPath+" image delete example.com/tools:2")
 }

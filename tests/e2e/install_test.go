@@ -190,7 +190,7 @@ func checkChangedSettings(t *testing.T, s *scenario.Server, web *scenario.FileSe
 	if mode := s.MustShell(t, "stat -c %a /etc/kelp/config.yaml.d/00-install.yaml"); mode != "600" {
 		t.Errorf("the settings have mode %s, want 600", mode)
 	}
-	s.RunBlock(t, "proxies.md", "proxy", scenario.Placeholders{"https://kelp.example", web.URL})
+	s.RunBlock(t, "start.md", "proxy", scenario.Placeholders{"https://kelp.example", web.URL})
 	const proxy = "HTTPS_PROXY=http://proxy.example:3128"
 	if out := s.MustShell(t, "stat -c %a /etc/kelp/kelp.env; tr '\\0' '\\n' </proc/$(systemctl show -P MainPID kelp)/environ | grep PROXY"); out != "600\n"+proxy {
 		t.Errorf("the mode of the environment file, and the proxy of kelp: %s", out)

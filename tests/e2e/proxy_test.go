@@ -124,7 +124,7 @@ func TestProxyIsOnlyForTheOutside(t *testing.T) {
 	} else if inside := slices.DeleteFunc(asked, func(h string) bool { return !strings.HasPrefix(h, "10.") }); len(inside) > 0 {
 		t.Errorf("the proxy was asked for addresses inside the cluster: %v", inside)
 	}
-	if out := one.RunBlock(t, "proxies.md", "check", nil); !strings.Contains(out, "use the proxy "+proxy.address) {
+	if out := one.RunBlock(t, "start.md", "check", nil); !strings.Contains(out, "use the proxy "+proxy.address) {
 		t.Errorf("kelp check does not name the proxy:\n%s", out)
 	}
 }

@@ -135,7 +135,7 @@ func rebootIfRequired(t *testing.T, servers []*scenario.Server, agent *scenario.
 		boots[s] = s.Boots() + 1
 		s.MustShell(t, "touch /run/reboot-required")
 	}
-	out := stays.RunBlock(t, "reboot.md", "reboot", nil)
+	out := stays.RunBlock(t, "operate.md", "reboot", nil)
 	t.Log(out)
 	if !strings.Contains(out, stays.Name+": skipped") || !strings.HasSuffix(out, "rebooted 3 of 4 nodes") {
 		t.Error("want one server skipped, and the other nodes rebooted")
@@ -167,7 +167,7 @@ func restartIfRequired(t *testing.T, s, unchanged, agent *scenario.Server) {
 		changed.MustShell(t, "echo 'debug: true' >>"+scenario.ConfigFile)
 	}
 	awaitInStatus(t, unchanged, "restart required "+s.Name+", "+agent.Name+":", "reboot required "+agent.Name+":")
-	if out := s.RunBlock(t, "reboot.md", "restart", nil); !strings.HasSuffix(out, "restarted 2 of 4 nodes") {
+	if out := s.RunBlock(t, "operate.md", "restart", nil); !strings.HasSuffix(out, "restarted 2 of 4 nodes") {
 		t.Errorf("want two nodes restarted:\n%s", out)
 	}
 	for h, pid := range before {

@@ -36,12 +36,12 @@ func TestRecoveryFromBucket(t *testing.T) {
 		s.WriteSite(t, "saved")
 		name := store.SaveWithVolumes(t, s, 1)
 		s.WriteSite(t, "newer")
-		s.RunCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": name})
+		s.RunCommands(t, "recover.md", "same", map[string]string{"SNAPSHOT": name})
 		s.AwaitOutput(t, "ls "+scenario.DataDir+"/server/db | grep -c recovery || true", "0")
 		s.MustShell(t, "kelp volume backup pages") // waits for a restore of the volume, if there is one
 		s.AwaitSite(t, "newer")
 		s.MustShell(t, "kelp token rotate --role=server; kelp certificate rotate-ca") // the keys of the backups outlast both
-		s.RunCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": "--roll-back-volumes " + name})
+		s.RunCommands(t, "recover.md", "same", map[string]string{"SNAPSHOT": "--roll-back-volumes " + name})
 		s.AwaitSite(t, "saved")
 	})
 	t.Run("scheduled snapshots have volumes and delete old ones", func(t *testing.T) {

@@ -46,7 +46,7 @@ func TestLostMajority(t *testing.T) {
 		_, err := three.Run(ctx, "sh", "-c", "ss -Hltn sport = :2380 | grep -q .")
 		return err
 	})
-	two.RunCommands(t, "backup.md", "reset", nil)
+	two.RunCommands(t, "recover.md", "reset", nil)
 	hosts.Eventually(t, 2*scenario.Soon, "the reset server accepts writes", func(ctx context.Context) error {
 		_, err := two.Kubectl(ctx, "annotate", "--overwrite", "configmap/latest", "example.test/written=alone")
 		return err
@@ -73,7 +73,7 @@ func TestLostMajority(t *testing.T) {
 		}
 	}
 
-	steps := scenario.RecoveryCommands(t, "backup.md", "three")
+	steps := scenario.RecoveryCommands(t, "recover.md", "three")
 	for _, s := range all {
 		s.MustShell(t, steps[0])
 	}

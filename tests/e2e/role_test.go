@@ -73,12 +73,12 @@ func TestRoleChange(t *testing.T) {
 		two.AwaitOutputWithin(t, scenario.Ready, "systemctl is-enabled kelp-agent; systemctl is-active kelp-agent", "enabled\nactive")
 	})
 
-	c.change(t, "ha.md", "to-server", serverToken)
+	c.change(t, "grow.md", "to-server", serverToken)
 	one.AwaitVoters(t, 3*scenario.Soon, 1, 1)
 	one.AwaitOutput(t, objects, before)
 	two.CheckInstallFails(t, c.install("agent", agentToken), "has not left its cluster")
 
-	c.change(t, "ha.md", "to-agent", agentToken)
+	c.change(t, "grow.md", "to-agent", agentToken)
 	one.AwaitVoters(t, scenario.Soon, 1, 0)
 	saved := two.MustShell(t, "ls "+scenario.SnapshotsDir+"/before-agent-*.zst")
 	two.AwaitOutput(t, "journalctl -u kelp-agent | grep -c 'kept a snapshot.*"+saved+"'", "1")
@@ -87,7 +87,7 @@ func TestRoleChange(t *testing.T) {
 	}
 	one.AwaitOutput(t, objects, before)
 
-	c.change(t, "ha.md", "to-server", serverToken)
+	c.change(t, "grow.md", "to-server", serverToken)
 	one.AwaitVoters(t, 3*scenario.Soon, 1, 1)
 	two.MustShell(t, "kelp server leave")
 	two.CheckInstallFails(t, c.install("agent", serverToken), "must not stay on an agent")

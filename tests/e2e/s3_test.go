@@ -83,7 +83,7 @@ func TestSnapshotsInS3(t *testing.T) {
 	other.MustWriteFile(t, "/root/token", s.ServerToken(t)+"\n")
 	store.MustShell(t, "rm /var/tmp/store/backups/clusters/one/"+filepath.Base(second)+"*")
 	s.MustStopKelp(t)
-	other.RunCommands(t, "backup.md", "s3", nil)
+	other.RunCommands(t, "recover.md", "s3", nil)
 	if !other.HasConfigMap(t, "kept") || other.HasConfigMap(t, "meanwhile") {
 		t.Error("the datastore does not have the data of the snapshot")
 	}

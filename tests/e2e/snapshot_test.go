@@ -50,9 +50,9 @@ func TestSnapshots(t *testing.T) {
 	t.Run("restore on the same server", func(t *testing.T) {
 		s.AwaitPodNamed(t, "default", "on-snap", scenario.PodUp)
 		s.DeleteOwnedManifest(t)
-		s.RunCommands(t, "backup.md", "same", map[string]string{"SNAPSHOT": filepath.Base(file)})
+		s.RunCommands(t, "recover.md", "same", map[string]string{"SNAPSHOT": filepath.Base(file)})
 		s.CheckOwnedObjects(t, s.AwaitOwnedObjects(t))
-		s.RunCommands(t, "manifests.md", "orphans", map[string]string{"ADDON": "owned.snap"})
+		s.RunCommands(t, "applications.md", "orphans", map[string]string{"ADDON": "owned.snap"})
 		if out := s.MustKubectl(t, "-n", "owned", "get", "configmap", "data", "--ignore-not-found"); out != "" {
 			t.Errorf("kelp addon delete did not delete %s", out)
 		}
@@ -195,7 +195,7 @@ func checkRestoreOnNewServer(t *testing.T, s *scenario.Server, file string) {
 		t.Errorf("failed restores left the files %q", left)
 	}
 	other.MustShell(t, "mv /root/s.snapshot.zst /root/cluster.snapshot.zst")
-	other.RunCommands(t, "backup.md", "new", nil)
+	other.RunCommands(t, "recover.md", "new", nil)
 	if !other.HasConfigMap(t, "kept") || other.HasConfigMap(t, "later") {
 		t.Error("the datastore does not have the data of the snapshot")
 	}

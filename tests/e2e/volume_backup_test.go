@@ -126,7 +126,7 @@ func (c *volumeCluster) backUp(t *testing.T) {
 	expectIn(t, out, "1 without a recent backup")
 	c.agent.MustShell(t, "mv /root/restic "+scenario.DataDir+"/bin/restic")
 
-	expectIn(t, s.RunBlock(t, "volume-backups.md", "backup", nil), "Backed up 1 of 1 volumes", "s3://backups/one", "hooks+freeze", "larger than requested")
+	expectIn(t, s.RunBlock(t, "operate.md", "backup", nil), "Backed up 1 of 1 volumes", "s3://backups/one", "hooks+freeze", "larger than requested")
 	c.agent.MustShell(t, "cd "+shopData+" && test ! -e locked")
 	s.AwaitEvent(t, "shop", "data", "VolumeLargerThanRequested")
 	hosts.Eventually(t, scenario.Ready, "the metrics show the volume", func(ctx context.Context) error {
@@ -137,7 +137,7 @@ func (c *volumeCluster) backUp(t *testing.T) {
 
 func (c *volumeCluster) restore(t *testing.T) {
 	c.agent.MustShell(t, "cd "+shopData+" && echo damaged >large")
-	c.server.RunBlock(t, "volume-backups.md", "restore", nil)
+	c.server.RunBlock(t, "recover.md", "restore", nil)
 	c.expectOn(t, c.agent)
 	c.server.MustShell(t, "kelp volume undelete shop/data")
 	c.agent.AwaitOutput(t, "cat "+shopData+"/large", "damaged")
@@ -292,16 +292,16 @@ func (c *volumeCluster) killDuringMove(t *testing.T) {
 // loseNode moves the volume back to the agent, and evicts that.
 func (c *volumeCluster) loseNode(t *testing.T) {
 	agent := scenario.Placeholders{"worker-2", c.agent.Name}
-	c.server.RunBlock(t, "volume-backups.md", "move", agent)
+	c.server.RunBlock(t, "operate.md", "move", agent)
 	c.expectOn(t, c.agent)
 	c.agent.MustStopKelp(t)
-	c.server.RunBlock(t, "volume-backups.md", "lost", agent)
+	c.server.RunBlock(t, "recover.md", "lost", agent)
 	c.expectOn(t, c.server)
 }
 
 func (c *volumeCluster) readWithoutKelp(t *testing.T) {
 	c.store.MustShell(t, "cd /var/tmp/store/backups/one/volumes; ls */snapshots/*; ! ls */locks/*")
-	c.server.MustShell(t, fmt.Sprintf("cd /root; export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s SSL_CERT_FILE=/etc/kelp/s3-ca.crt\n", scenario.S3Access, scenario.S3Secret)+scenario.Block(t, "volume-backups.md", "restic"))
+	c.server.MustShell(t, fmt.Sprintf("cd /root; export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s SSL_CERT_FILE=/etc/kelp/s3-ca.crt\n", scenario.S3Access, scenario.S3Secret)+scenario.Block(t, "recover.md", "restic"))
 	if got := c.server.MustShell(t, "cd /root/restored/pvc-*_shop_data && sha256sum large"); got != c.checksum {
 		t.Errorf("restic has restored %q, want %q", got, c.checksum)
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// layer is a row of the package table in docs/design.md: a package with the packages below it
+// layer is a row of the package table in docs/internals/design.md: a package with the packages below it
 // that have no row of their own.
 type layer struct {
 	name    string
@@ -22,7 +22,7 @@ var quoted = regexp.MustCompile("`([^`]+)`")
 // layers reads the package table, lowest layer first.
 func layers(t *testing.T) []layer {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs", "design.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "internals", "design.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func layers(t *testing.T) []layer {
 		list = append(list, l)
 	}
 	if len(list) < 20 {
-		t.Fatalf("found %d rows in the package table of docs/design.md: this test reads the wrong section", len(list))
+		t.Fatalf("found %d rows in the package table of docs/internals/design.md: this test reads the wrong section", len(list))
 	}
 	return list
 }
@@ -68,7 +68,7 @@ func TestPackagesImportWhatTheDesignLists(t *testing.T) {
 		}
 		from := layerOf(list, dir)
 		if from < 0 {
-			t.Errorf("%s: the package table in docs/design.md has no row for %s", s.path, dir)
+			t.Errorf("%s: the package table in docs/internals/design.md has no row for %s", s.path, dir)
 			continue
 		}
 		for _, i := range s.imports() {
@@ -81,7 +81,7 @@ func TestPackagesImportWhatTheDesignLists(t *testing.T) {
 				continue
 			}
 			if to < 0 || !slices.Contains(list[from].imports, list[to].name) {
-				t.Errorf("%s imports %s, which the package table in docs/design.md does not list for %s: pass a value or a small interface instead", s.path, i, list[from].name)
+				t.Errorf("%s imports %s, which the package table in docs/internals/design.md does not list for %s: pass a value or a small interface instead", s.path, i, list[from].name)
 				continue
 			}
 			used[list[from].name+" "+list[to].name] = true
@@ -90,10 +90,10 @@ func TestPackagesImportWhatTheDesignLists(t *testing.T) {
 	for n, l := range list {
 		for _, i := range l.imports {
 			if !used[l.name+" "+i] {
-				t.Errorf("docs/design.md: %s no longer imports %s: remove it from the package table", l.name, i)
+				t.Errorf("docs/internals/design.md: %s no longer imports %s: remove it from the package table", l.name, i)
 			}
 			if !slices.ContainsFunc(list[:n], func(lower layer) bool { return lower.name == i }) {
-				t.Errorf("docs/design.md: %s imports %s, which is not above it in the package table: imports go to lower layers only", l.name, i)
+				t.Errorf("docs/internals/design.md: %s imports %s, which is not above it in the package table: imports go to lower layers only", l.name, i)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // words that operators do not use for these things, with those that they search for. The
-// glossary in docs/glossary.md has more.
+// glossary in docs/reference/glossary.md has more.
 var words = []struct {
 	avoid *regexp.Regexp
 	use   string
@@ -36,7 +36,7 @@ var words = []struct {
 var upstreams = regexp.MustCompile(`(?i)(unknown|certificate)[- ]?authority|:authority|AuthorityKeyId|authority (key|section)|["\x60]authorit(y|ies)["\x60,]|\{authority=|:nobody:`)
 
 // wordless are files with texts of others, or with the words themselves.
-var wordless = []string{"docs/glossary.md", "tests/rules/language_test.go", "pkg/cli/testdata/interface.golden", "pkg/supervisor/names/deprecated.go", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
+var wordless = []string{"docs/reference/glossary.md", "tests/rules/language_test.go", "pkg/cli/testdata/interface.golden", "pkg/supervisor/names/deprecated.go", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
 
 func TestTextsUseTheWordsOfTheField(t *testing.T) {
 	t.Parallel()

@@ -3,6 +3,7 @@ package rules
 import (
 	"go/ast"
 	"go/token"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,13 +18,13 @@ import (
 // pagesOf returns the paths of all pages, relative to docs.
 func pagesOf(t *testing.T) []string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil || len(files) < 10 {
-		t.Fatalf("found the pages %v, %v: this test reads the wrong directory", files, err)
-	}
 	names := []string{"../README.md", "../CONTRIBUTING.md", "../SECURITY.md"}
-	for _, f := range files {
-		names = append(names, filepath.Base(f))
+	for _, pattern := range []string{"*.md", "reference/*.md", "internals/*.md"} {
+		files, err := fs.Glob(os.DirFS(filepath.Join(root, "docs")), pattern)
+		if err != nil || len(files) == 0 {
+			t.Fatalf("found no page %s, %v: this test reads the wrong directory", pattern, err)
+		}
+		names = append(names, files...)
 	}
 	return names
 }
@@ -134,16 +135,15 @@ func literal(e ast.Expr) string {
 	return ""
 }
 
-// The README links to every page.
-func TestReadmeNamesEveryPage(t *testing.T) {
+func TestIndexNamesEveryPage(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(filepath.Join(root, "README.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, page := range pagesOf(t) {
-		if !strings.HasPrefix(page, "..") && !strings.Contains(string(text), "](docs/"+page) {
-			t.Errorf("README.md has no link to docs/%s", page)
+		if !strings.HasPrefix(page, "..") && page != "README.md" && !strings.Contains(string(text), "]("+page) {
+			t.Errorf("docs/README.md has no link to %s", page)
 		}
 	}
 }
@@ -158,7 +158,7 @@ var (
 // Links point to existing files and headings.
 func TestLinksResolve(t *testing.T) {
 	t.Parallel()
-	decisions, err := filepath.Glob(filepath.Join(root, "docs", "adr", "*.md"))
+	decisions, err := filepath.Glob(filepath.Join(root, "docs", "internals", "adr", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,14 +17,14 @@ func TestEveryFailureHasItsTest(t *testing.T) {
 	t.Parallel()
 	tests := subtests(sources(t))
 	rows := 0
-	for _, page := range []string{"reliability.md", "security.md"} {
+	for _, page := range []string{"internals/reliability.md", "internals/security.md"} {
 		text, err := os.ReadFile(filepath.Join(root, "docs", page))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(string(text)) {
 			found := namedTest.FindAllStringSubmatch(line, -1)
-			if page == "reliability.md" && strings.HasPrefix(line, "| ") && !strings.HasPrefix(line, "| what happens") {
+			if page == "internals/reliability.md" && strings.HasPrefix(line, "| ") && !strings.HasPrefix(line, "| what happens") {
 				rows++
 				if len(found) == 0 {
 					t.Errorf("%s has a row without a test: %s", page, line)

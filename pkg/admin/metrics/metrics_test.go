@@ -159,7 +159,7 @@ func TestDashboardUsesExistingMetricsAndLabels(t *testing.T) {
 
 func TestMetricsPageIsCurrent(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/metrics.md")
+	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,24 +172,24 @@ func TestMetricsPageIsCurrent(t *testing.T) {
 		fmt.Fprintf(&want, "| `%s` | %s | %s | %s |\n", m.Name, m.Kind, labels, m.Help)
 	}
 	if !strings.Contains(string(text), want.String()) {
-		t.Errorf("docs/metrics.md is stale: its table should be\n%s", want.String())
+		t.Errorf("docs/reference/metrics.md is stale: its table should be\n%s", want.String())
 	}
 }
 
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/monitoring.md")
+	text, err := os.ReadFile("../../../docs/operate.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	used := regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(string(text), -1)
 	for _, name := range used {
 		if !slices.ContainsFunc(Table, func(m *Metric) bool { return m.Name == name }) && !strings.HasPrefix(name, "kelp_gateway_") { // see package telemetry
-			t.Errorf("docs/monitoring.md uses %s, which does not exist", name)
+			t.Errorf("docs/operate.md uses %s, which does not exist", name)
 		}
 	}
 	if len(used) < 8 {
-		t.Errorf("docs/monitoring.md has %d uses of metrics: this test cannot read it", len(used))
+		t.Errorf("docs/operate.md has %d uses of metrics: this test cannot read it", len(used))
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // BenchmarkCreate measures a transaction of the API server through kine, with synchronous=FULL and
-// NORMAL. docs/datastore.md has the results.
+// NORMAL. docs/internals/benchmarks.md has the results.
 func BenchmarkCreate(b *testing.B) {
 	value := make([]byte, 1500) // a small Pod
 	for _, mode := range []string{"FULL", "NORMAL"} {

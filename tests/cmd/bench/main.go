@@ -26,7 +26,7 @@ const (
 // The pages that contain results.
 const (
 	readme         = "README.md"
-	benchmarksPage = "docs/benchmarks.md"
+	benchmarksPage = "docs/internals/benchmarks.md"
 )
 
 // options are the flags.

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	page = "docs/conformance.md"
+	page = "docs/internals/conformance.md"
 	// built is the directory that scripts/conformance fills.
 	built = ".build/conformance"
 )

@@ -31,7 +31,7 @@ const (
 
 // Paths from the directory of this package.
 const (
-	publishedReport = "../../../docs/gateway-api-conformance.yaml"
+	publishedReport = "../../../docs/reference/gateway-api-conformance.yaml"
 	logFile         = "../../../.build/gateway-conformance.log"
 )
 

@@ -46,7 +46,7 @@ func apiServer() []Control {
 		{"1.2.24", "The API server uses TLS", Passes, "", given(name, "tls-cert-file", "tls-private-key-file")},
 		{"1.2.25", "Client certificates are verified with a CA", Passes, "", given(name, "client-ca-file")},
 		{"1.2.26", "The API server verifies the certificate of etcd", Passes, "for SQLite, it uses a socket with mode 0600", etcdOrSocket("etcd-cafile")},
-		{"1.2.27", "Secrets are encrypted at rest", Passes, "see [encryption](encryption.md)", given(name, "encryption-provider-config")},
+		{"1.2.27", "Secrets are encrypted at rest", Passes, "see [encryption](../secure.md#manage-the-encryption-of-secrets)", given(name, "encryption-provider-config")},
 		{"1.2.28", "The encryption provider is a recommended one", Passes, "`secretbox`", recommendedProvider},
 		{"1.2.29", "TLS uses only strong ciphers", Passes, "", strongCiphers(func(e Evidence) []string { return strings.Split(e.Args[name]["tls-cipher-suites"], ",") })},
 		{"1.2.30", "The validity of service-account tokens is not extended", Passes, "", argument(name, "service-account-extend-token-expiration", "false")},

@@ -49,7 +49,7 @@ func rbac() []Control {
 		{"5.1.2", "Access to Secrets is minimal", Manual, "only the gateway can read Secrets: those of its namespace, with the keys of all websites", packagedCannot("get secrets")},
 		{"5.1.3", "Roles do not use wildcards", Manual, "the roles of kelp do not", rolesLack("*")},
 		{"5.1.4", "Permission to create pods is minimal", Manual, packaged, packagedCannot("create pods")},
-		{"5.1.5", "Default service accounts are not used", Manual, "kelp uses none; [disable their tokens](security.md#isolate-a-namespace) in your namespaces", nil},
+		{"5.1.5", "Default service accounts are not used", Manual, "kelp uses none; [disable their tokens](../secure.md#isolate-a-namespace) in your namespaces", nil},
 		{"5.1.6", "Service-account tokens are mounted only where they are needed", Manual, "the packaged pods need theirs", nil},
 		{"5.1.7", "The group system:masters is not used", Manual, "the certificates `admin` and `kelp` of servers belong to it, in files with mode 0600; create your own users instead of copying them", nil},
 		{"5.1.8", "Permissions to bind, impersonate and escalate are minimal", Manual, roles, rolesLack("bind", "impersonate", "escalate")},
@@ -134,9 +134,9 @@ func rejectsPod(name string) Check {
 func general() []Control {
 	return []Control{
 		{"5.3.1", "The CNI plugin supports NetworkPolicies", Passes, "see [network policies](networking.md#network-policies)", enforcesNetworkPolicies},
-		{"5.3.2", "All namespaces have NetworkPolicies", Manual, "see [an example](security.md#isolate-a-namespace)", nil},
+		{"5.3.2", "All namespaces have NetworkPolicies", Manual, "see [an example](../secure.md#isolate-a-namespace)", nil},
 		{"5.4.1", "Secrets are mounted as files, not as variables", Manual, "", nil},
-		{"5.4.2", "Secrets are stored externally", Manual, "for a KMS, see [encryption](encryption.md#use-a-kms-or-your-own-configuration)", nil},
+		{"5.4.2", "Secrets are stored externally", Manual, "for a KMS, see [encryption](../secure.md#use-a-kms-or-your-own-configuration)", nil},
 		{"5.5.1", "Image provenance is verified", Manual, "`ImagePolicyWebhook` with `admission-control-config-file` in `args.apiserver`", nil},
 		{"5.6.1", "Namespaces separate resources", Manual, "", nil},
 		{"5.6.2", "The seccomp profile of pods is RuntimeDefault", Passes, "", defaultSeccomp},

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Render returns the tables of docs/cis.md.
+// Render returns the tables of docs/reference/cis.md.
 func Render() string {
 	var b strings.Builder
 	counts := map[Verdict]int{}

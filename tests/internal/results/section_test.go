@@ -22,11 +22,11 @@ func TestResultsReplaceTheirSection(t *testing.T) {
 func TestPagesHaveSectionsForResults(t *testing.T) {
 	t.Parallel()
 	for command, path := range map[string]string{
-		"make bench":                        "docs/benchmarks.md",
-		"make bench-scale":                  "docs/benchmarks.md",
-		"make conformance DATASTORE=sqlite": "docs/conformance.md",
-		"make conformance DATASTORE=etcd":   "docs/conformance.md",
-		"make critest":                      "docs/conformance.md",
+		"make bench":                        "docs/internals/benchmarks.md",
+		"make bench-scale":                  "docs/internals/benchmarks.md",
+		"make conformance DATASTORE=sqlite": "docs/internals/conformance.md",
+		"make conformance DATASTORE=etcd":   "docs/internals/conformance.md",
+		"make critest":                      "docs/internals/conformance.md",
 	} {
 		page, err := os.ReadFile("../../../" + path)
 		if err != nil {

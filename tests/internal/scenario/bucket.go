@@ -60,7 +60,7 @@ func (b Bucket) Recover(t *testing.T, name, token string) (s *Server, output str
 	s.MustWriteFile(t, "/root/token", token+"\n")
 	s.MustWriteFile(t, "/etc/kelp/s3", "[default]\naws_access_key_id = "+S3Access+"\naws_secret_access_key = "+S3Secret+"\n")
 	values := map[string]string{"ENDPOINT": b.Address + ":7070", "REGION": "us-east-1"}
-	for _, command := range RecoveryCommands(t, "backup.md", "disaster") {
+	for _, command := range RecoveryCommands(t, "recover.md", "disaster") {
 		output += s.MustShell(t, os.Expand(command, func(key string) string { return values[key] })) + "\n"
 	}
 	t.Log(output)

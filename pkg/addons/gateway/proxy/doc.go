@@ -8,5 +8,5 @@
 // A change replaces the snapshot with one that shares all unchanged hosts with it. Requests use the one
 // that was current when they began, and connections stay open. Only a new port needs a new server.
 //
-// All requests pass httputil.ReverseProxy and http.Transport. See docs/adr/0007-gateway-data-plane.md.
+// All requests pass httputil.ReverseProxy and http.Transport. See docs/internals/adr/0007-gateway-data-plane.md.
 package proxy

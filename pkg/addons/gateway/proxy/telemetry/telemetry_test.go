@@ -85,7 +85,7 @@ func TestDashboardAndPageNameMetricsThatExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../../../../docs/metrics.md")
+	page, err := os.ReadFile("../../../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func TestDashboardAndPageNameMetricsThatExist(t *testing.T) {
 	text := scrape(t, m)
 	for _, help := range regexp.MustCompile(`# HELP (kelp_gateway_\w+) (.*)`).FindAllStringSubmatch(text, -1) {
 		if !regexp.MustCompile("`" + help[1] + "` .*" + regexp.QuoteMeta(help[2])).Match(page) {
-			t.Errorf("docs/metrics.md does not describe %s as %q", help[1], help[2])
+			t.Errorf("docs/reference/metrics.md does not describe %s as %q", help[1], help[2])
 		}
 	}
 	used := regexp.MustCompile(`\bkelp_gateway_[a-z_]+\b`).FindAllString(string(dashboard), -1)

@@ -1,4 +1,4 @@
-// Command generate writes pkg/config/zz_help.go and docs/configuration.md. Run it with go generate
+// Command generate writes pkg/config/zz_help.go and docs/reference/settings.md. Run it with go generate
 // ./pkg/config.
 package main
 
@@ -28,7 +28,7 @@ func run() error {
 	if err := os.WriteFile("zz_help.go", source, 0o644); err != nil {
 		return fmt.Errorf("write help texts: %w", err)
 	}
-	if err := os.WriteFile("../../docs/configuration.md", docgen.Reference(help), 0o644); err != nil {
+	if err := os.WriteFile("../../docs/reference/settings.md", docgen.Reference(help), 0o644); err != nil {
 		return fmt.Errorf("write reference: %w", err)
 	}
 	return nil
