@@ -13,7 +13,7 @@ import "embed"
 var FS embed.FS
 
 // GatewayAPI contains the CustomResourceDefinitions of the Gateway API, one in each line. Package
-// addons/gateway/gatewayapi installs them. They are generated.
+// gateway/gatewayapi installs them. They are generated.
 //
 //go:embed gateway-api.jsonl
 var GatewayAPI []byte

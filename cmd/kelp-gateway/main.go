@@ -13,7 +13,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/proxy"
+	"github.com/kelp-project/kelp/pkg/gateway/proxy"
 )
 
 // heapGrowth is the size in percent to which the heap grows before a garbage collection. The heap of

@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/ingress"
+	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 )
 
 func ingressServeCommand() *cli.Command {

@@ -15,9 +15,9 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/gateway-api/pkg/client/clientset/versioned"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/gatewayapi"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/gateway/gatewayapi"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // gatewaysArePublished installs the Gateway API, and checks the statuses of its objects and what kelp

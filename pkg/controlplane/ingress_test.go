@@ -15,11 +15,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/documents"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/ingress"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/gateway/documents"
+	"github.com/kelp-project/kelp/pkg/gateway/ingress"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 

@@ -1,9 +1,9 @@
 package server
 
 import (
-	"github.com/kelp-project/kelp/pkg/addons/gateway/gatewayapi"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/gateway/gatewayapi"
+	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )

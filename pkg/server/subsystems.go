@@ -9,7 +9,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/backup"
@@ -29,6 +28,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
+	"github.com/kelp-project/kelp/pkg/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // checkRoutes reports Ingresses and routes whose requests the gateway rejects.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/gateway/certificates"
 )
 
 func TestCertificatesOfWebsites(t *testing.T) {

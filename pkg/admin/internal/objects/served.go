@@ -6,8 +6,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
-	"github.com/kelp-project/kelp/pkg/addons/gateway/certificates"
-	"github.com/kelp-project/kelp/pkg/addons/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/gateway/certificates"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // listServed reads the objects that need a controller, such as Ingresses, and what serves them.

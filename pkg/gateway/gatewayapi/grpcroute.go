@@ -1,0 +1,84 @@
+package gatewayapi
+
+import (
+	"fmt"
+	"regexp"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+)
+
+// grpcRules compiles the rules of a GRPCRoute. A method of gRPC is a path: /SERVICE/METHOD.
+func (c *compiler) grpcRules(r *gatewayv1.GRPCRoute) (result compiled) {
+	from := referrer{"GRPCRoute", r.Namespace}
+	for _, rule := range r.Spec.Rules {
+		compiled := routing.Rule{Name: string(value(rule.Name, ""))}
+		var unsupported string
+		for _, m := range rule.Matches {
+			match := routing.Match{Path: methodPath(m.Method)}
+			for _, h := range m.Headers {
+				match.Headers = append(match.Headers, routing.ValueMatch{Type: routing.MatchType(value(h.Type, gatewayv1.GRPCHeaderMatchExact)), Name: string(h.Name), Value: h.Value})
+			}
+			if why := invalidExpression(match); why != "" {
+				unsupported = why
+				continue
+			}
+			compiled.Matches = append(compiled.Matches, match)
+		}
+		filters, why := c.filters(from, httpFilters(rule.Filters), &result)
+		if why != "" {
+			unsupported = why
+		}
+		compiled.Filters = filters
+		for _, ref := range rule.BackendRefs {
+			b, _ := c.backend(from, ref.BackendObjectReference, &result)
+			b.Weight = value(ref.Weight, 1)
+			if b.Filters, why = c.filters(from, httpFilters(ref.Filters), &result); why != "" {
+				unsupported = why
+			}
+			compiled.Backends = append(compiled.Backends, b)
+		}
+		result.add(compiled, len(rule.Matches), unsupported)
+	}
+	return result
+}
+
+// methodPath returns the match for a gRPC method, or nil for all methods.
+func methodPath(m *gatewayv1.GRPCMethodMatch) *routing.ValueMatch {
+	if m == nil {
+		return nil
+	}
+	service, method := value(m.Service, ""), value(m.Method, "")
+	if value(m.Type, gatewayv1.GRPCMethodMatchExact) == gatewayv1.GRPCMethodMatchExact {
+		switch {
+		case service != "" && method != "":
+			return &routing.ValueMatch{Type: routing.Exact, Value: "/" + service + "/" + method}
+		case service != "":
+			return &routing.ValueMatch{Type: routing.Prefix, Value: "/" + service}
+		case method == "":
+			return nil
+		}
+		method = regexp.QuoteMeta(method)
+	}
+	const anything = "[^/]+"
+	if service == "" {
+		service = anything
+	}
+	if method == "" {
+		method = anything
+	}
+	return &routing.ValueMatch{Type: routing.RegularExpression, Value: fmt.Sprintf("^/(?:%s)/(?:%s)$", service, method)}
+}
+
+// httpFilters returns the filters of a GRPCRoute as those of an HTTPRoute, which has more types.
+func httpFilters(list []gatewayv1.GRPCRouteFilter) []gatewayv1.HTTPRouteFilter {
+	var filters []gatewayv1.HTTPRouteFilter
+	for _, f := range list {
+		filters = append(filters, gatewayv1.HTTPRouteFilter{
+			Type: gatewayv1.HTTPRouteFilterType(f.Type), RequestHeaderModifier: f.RequestHeaderModifier,
+			ResponseHeaderModifier: f.ResponseHeaderModifier, RequestMirror: f.RequestMirror, ExtensionRef: f.ExtensionRef,
+		})
+	}
+	return filters
+}

@@ -1,0 +1,77 @@
+package ingress
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/kelp-project/kelp/pkg/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+)
+
+// workers is the number of objects that are processed at the same time.
+const workers = 4
+
+// Options are the options of New.
+type Options struct {
+	// Kubeconfig is the kubeconfig of kelp, which has administrator rights.
+	Kubeconfig string
+	// ClusterDomain is the DNS domain of Services.
+	ClusterDomain string
+}
+
+// Controller publishes routing documents for Ingresses, and writes their status.
+type Controller struct {
+	opts  Options
+	ready atomic.Bool
+}
+
+// New returns a Controller that is not running.
+func New(opts Options) *Controller { return &Controller{opts: opts} }
+
+// Ready returns nil when Ingresses and what they refer to have been listed.
+func (c *Controller) Ready(context.Context) error {
+	if c.ready.Load() {
+		return nil
+	}
+	return errors.New("ingresses have not been listed yet")
+}
+
+func (c *Controller) connect() (kubeclient.Set, error) {
+	return kubeclient.Connect(c.opts.Kubeconfig, "kelp-ingress")
+}
+
+// Run publishes documents until ctx is done. It can be called again.
+func (c *Controller) Run(ctx context.Context) error {
+	all, err := c.connect()
+	if err != nil {
+		return err
+	}
+	if err := traefik.Install(ctx, all.Dynamic); err != nil {
+		return err
+	}
+	r, stop, err := watch(ctx, all)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	r.domain = c.opts.ClusterDomain
+	if ctx.Err() != nil { // the caches are incomplete
+		r.queue.ShutDown()
+		return nil
+	}
+	c.ready.Store(true)
+	defer c.ready.Store(false)
+	var running sync.WaitGroup
+	for range workers {
+		running.Go(func() {
+			for r.next(ctx) {
+			}
+		})
+	}
+	<-ctx.Done()
+	r.queue.ShutDown()
+	running.Wait()
+	return nil
+}

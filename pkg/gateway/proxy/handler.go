@@ -1,0 +1,72 @@
+package proxy
+
+import (
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/rule"
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
+)
+
+const challengePrefix = "/.well-known/acme-challenge/"
+
+// ServeHTTP serves a request that a client sent to the port.
+func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	s := p.current.Load()
+	if p.trusted.restore(r) {
+		r = rule.FromTrustedProxy(r)
+	}
+	recorder := p.metrics.Record(w, r, p.accessLog)
+	p.active.Add(1)
+	defer func() {
+		recorder.Done()
+		p.active.Add(-1)
+	}()
+	if p.draining.Load() && r.ProtoMajor < 3 {
+		recorder.Header()["Connection"] = closeConnection // the next request goes to another pod
+	}
+	if r.Method == http.MethodConnect || r.Method == http.MethodTrace { // for forward proxies, and insecure
+		rule.Respond(recorder, http.StatusMethodNotAllowed)
+		return
+	}
+	if r.URL.Opaque != "" { // such as GET x:admin, whose path no rule could check
+		rule.Respond(recorder, http.StatusBadRequest)
+		return
+	}
+	if !validHost(r.Host) {
+		rule.Respond(recorder, http.StatusBadRequest)
+		return
+	}
+	delete(r.Header, "Host") // HTTP/3 keeps it, and steps would take it for a new host
+	if strings.HasPrefix(r.URL.Path, challengePrefix) && r.TLS == nil {
+		if response, ok := s.challenges[table.NameOf(r.Host)+r.URL.Path]; ok {
+			_, _ = io.WriteString(recorder, response) // the client may have left
+			return
+		}
+	}
+	t := s.table.Port(p.number)
+	if t == nil {
+		rule.Respond(recorder, http.StatusNotFound)
+		return
+	}
+	if r.TLS != nil && r.ProtoMajor < 3 {
+		recorder.Header()["Alt-Svc"] = s.altSvc[p.number]
+	}
+	m, status := t.Find(r)
+	if m == nil {
+		if status == http.StatusMisdirectedRequest && r.ProtoMajor == 1 {
+			recorder.Header()["Connection"] = closeConnection
+		}
+		rule.Respond(recorder, status)
+		return
+	}
+	recorder.SetRoute(m.Route.Metrics)
+	if p.accessLog != nil {
+		r = r.WithContext(backend.ReportEndpoint(r.Context(), &recorder.Endpoint))
+	}
+	m.Serve(recorder, r)
+}
+
+var closeConnection = []string{"close"}
