@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // Report is what a restore has done besides replacing the datastore, and what it leaves to the user.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // serverNames returns the servers of the cluster, including those that are down.

@@ -6,8 +6,8 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // VolumeLocation returns where this server stores backups of volumes: in its bucket if it has one,

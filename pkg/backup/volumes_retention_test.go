@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {

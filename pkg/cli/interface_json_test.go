@@ -15,7 +15,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -24,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // jsonOutputs has a value of the type that each command prints with -o json. kelp upgrade --cluster

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 func backUpVolumes(ctx context.Context, v volumeCall) error {

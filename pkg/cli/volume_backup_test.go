@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 var twoSets = []volumes.Set{{Name: "volumes-1", Standalone: true}, {Name: "scheduled-1"}}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 func restoreVolume(ctx context.Context, v volumeCall) (err error) {

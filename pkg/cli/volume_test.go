@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 func init() {

@@ -11,7 +11,7 @@ import (
 
 	human "k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 var deletedListing = listing[volumes.Deleted]{

@@ -1,10 +1,10 @@
 package server
 
 import (
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 func newEphemeral(s *subsystems) *machines.Ephemeral {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
@@ -12,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // snapshotSettings are the settings of snapshots that change without a restart.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // volumeBackups are the parts of a server that back up, restore and move volumes.

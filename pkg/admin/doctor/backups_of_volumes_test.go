@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 func TestVolumeBackupsAreDiagnosed(t *testing.T) {

@@ -3,8 +3,8 @@ package preflight
 import (
 	"context"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // checkRestic reports a machine that cannot do its part in the backups of volumes.

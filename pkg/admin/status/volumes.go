@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup/volumes"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // volumesTimeout limits the requests for volumes, which are a small part of the status.

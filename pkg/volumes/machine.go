@@ -15,11 +15,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
 	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // secretsTimeout limits the request for the secrets of a job, for which a server checks its bucket.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // Upstream (restic 0.14 to 0.18): the exit status of a check is 1 for damage and for all other errors,

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 func TestBackupOfFormat3Restores(t *testing.T) {

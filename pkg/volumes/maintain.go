@@ -5,7 +5,7 @@ import (
 	"errors"
 	"path"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // samplePercent is how much of a repository's data a check reads.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // linkTarget returns the target of a symbolic link, or "" for other files and for a link that is gone.

@@ -23,7 +23,7 @@ import (
 
 // installRestic gives a node a version of restic.
 func (w *world) installRestic(node, version string) {
-	script := exec.CommandContext(w.t.Context(), "../../../scripts/restic", version)
+	script := exec.CommandContext(w.t.Context(), "../../scripts/restic", version)
 	script.Stderr = os.Stderr
 	program, err := script.Output()
 	bin := w.machines[node].paths.Bin

@@ -10,8 +10,8 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // InheritAfter is how long after a restore the repositories of earlier epochs are left alone. If the

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/backup/restic"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // maxLinked is about how many files with several links a digest keeps in memory.
