@@ -98,8 +98,9 @@ func TestLogMessagesAreConstant(t *testing.T) {
 		text := literal(c.Args[0])
 		if text == "" || len(c.Args) > 1 {
 			call := filepath.Base(s.path) + " " + name + "(" + types.ExprString(c.Args[0]) + ")"
-			if !slices.Contains(passedOn, call) {
-				t.Errorf("%s logs a message that is not a string literal: put its data into fields", s.at(c.Pos()))
+			constant := len(c.Args) == 1 && isConstant(s, c.Args[0])
+			if !constant && !slices.Contains(passedOn, call) {
+				t.Errorf("%s logs a message that is not constant: put its data into fields", s.at(c.Pos()))
 			}
 			return
 		}
@@ -111,6 +112,17 @@ func TestLogMessagesAreConstant(t *testing.T) {
 			t.Errorf("%s logs %q: messages have no full stop", s.at(c.Pos()), text)
 		}
 	})
+}
+
+// isConstant reports whether an expression consists of literals and of constants of its file.
+func isConstant(s source, e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.BinaryExpr:
+		return isConstant(s, e.X) && isConstant(s, e.Y)
+	case *ast.Ident:
+		return strings.Contains(s.text, "const "+e.Name+" = ")
+	}
+	return literal(e) != ""
 }
 
 // logs reports whether an expression is a chain that begins with log.G.
