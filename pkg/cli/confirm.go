@@ -23,16 +23,18 @@ func yesFlag() cli.Flag {
 }
 
 // confirm prints what a command is about to replace or delete, and asks whether to continue. It asks
-// only a user on a terminal, so that scripts keep working.
+// only if the input is a terminal, so that scripts keep working.
 func confirm(c *cli.Context, consequence string) error {
 	input, isFile := c.App.Reader.(*os.File)
 	if c.Bool("yes") || !isFile || !isForeground(input) {
 		return nil
 	}
-	if !isTerminal(c.App.Writer) || !isTerminal(c.App.ErrWriter) {
-		return nil
+	terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0) // the output may go to a pipe or a file
+	if err != nil {
+		return fmt.Errorf("ask for confirmation: %w; pass --yes to continue without it", err)
 	}
-	return ask(c.Context, input, c.App.ErrWriter, consequence)
+	defer terminal.Close()
+	return ask(c.Context, input, terminal, consequence)
 }
 
 // isForeground reports whether this process can read from a terminal. The kernel stops a background
