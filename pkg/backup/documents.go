@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
@@ -21,6 +22,7 @@ import (
 const (
 	settingsKey = "/kelp/settings"
 	machinesKey = "/kelp/machines/"
+	imagesKey   = "/kelp/images"
 )
 
 func decodeDocument[T any](kv *mvccpb.KeyValue) (T, error) {
@@ -79,4 +81,21 @@ func machinesIn(s *snapshotfile.Snapshot) (list []registry.Machine, err error) {
 		list = addMachine(list, kv)
 	}
 	return list, nil
+}
+
+// imagesIn returns the names of the imported images in a snapshot.
+func imagesIn(s *snapshotfile.Snapshot) (names []string, err error) {
+	for kv, err := range s.Keys() {
+		if err != nil {
+			return nil, err
+		}
+		if string(kv.Key) != imagesKey {
+			continue
+		}
+		catalog, _ := decodeDocument[imagestore.Catalog](kv) // a damaged one must not prevent a restore
+		for _, image := range catalog.Images {
+			names = append(names, image.Name)
+		}
+	}
+	return names, nil
 }

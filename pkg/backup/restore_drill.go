@@ -39,7 +39,7 @@ func CheckDrillMachine(cfg config.Config) error {
 	if err != nil || path == "" {
 		return err
 	}
-	return refusal{"a drill needs a machine of its own, and this one has data of a cluster in " + path, "run the drill on a spare machine"}
+	return refusal{"a drill needs a machine of its own, and this one has data of a cluster in " + path, "run the drill on a spare machine; if this is one, kelp-uninstall.sh deletes that data, and you can install kelp again without starting it"}
 }
 
 // clusterData returns the path of some data that this machine has as a server or an agent, or "".

@@ -58,6 +58,10 @@ func (m *setup) plan(last RestoreRecord) error {
 		if err := m.planSettings(machines); err != nil {
 			return err
 		}
+		m.report.Images, err = imagesIn(m.snapshot)
+		if err != nil {
+			return err
+		}
 	}
 	m.lost = chooseLost(machines, m.cfg.Node.Name, m.opts, func(server string) bool {
 		if m.drill != nil {

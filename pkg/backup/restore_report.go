@@ -21,6 +21,7 @@ type Report struct {
 	LeftOut    []string // settings and files, each with the reason
 	Missing    []string // what the snapshot lacks
 	Volumes    *snapshotfile.Volumes
+	Images     []string       // imported ones, if this machine is new and so lacks them
 	RollBack   bool           // volumes that exist are replaced
 	Drill      *fencing.Drill // nil unless the restore is one
 
@@ -57,6 +58,7 @@ func (r Report) String() string {
 	}
 	list("Left out", r.LeftOut)
 	list("The snapshot lacks", r.Missing)
+	list("Snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", r.Images)
 	if r.FilesDir != "" {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
 	}
