@@ -19,7 +19,7 @@ func (c *chaos) drill(t *testing.T, s *scenario.Server) {
 	c.awaitVolume(t, s)
 	want := c.acknowledged(t)
 	c.drills++
-	spare := scenario.OwnServer(t, scenario.SpecNamed(fmt.Sprint("chaos-drill-", c.drills)), "")
+	spare := scenario.OwnServer(t, scenario.SpecNamed(fmt.Sprint("drill-", c.drills)), "")
 	file := copySnapshotWithVolumes(t, s, spare)
 	spare.MustWriteFile(t, "/root/token", s.ServerToken(t)+"\n")
 	spare.MustShell(t, hosts.KelpPath+" snapshot restore --drill --token-file=/root/token "+file)
