@@ -11,7 +11,7 @@ import (
 )
 
 func restoreVolume(ctx context.Context, v volumeCall) (err error) {
-	r := volumes.RestoreRequest{Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Confirm: v.confirmReplacement("its backup of")}
+	r := volumes.RestoreRequest{Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Confirm: v.confirmReplacement("its backup of", needsRoom)}
 	var results []volumes.Result
 	switch lost := v.cli.Bool("lost"); {
 	case lost == (v.cli.NArg() > 0), lost && (r.To != "" || v.cli.IsSet("namespace")):
@@ -48,16 +48,18 @@ func (v volumeCall) claimAndCopy() (claim, to string, err error) {
 	return claim, to, err
 }
 
+const needsRoom = "If the node lacks space for the backup, kelp deletes the oldest data in its trash, also of other claims."
+
 // confirmReplacement returns the question of a command that replaces a volume. The time of the new data
 // follows with.
-func (v volumeCall) confirmReplacement(with string) func(volumes.Replacement) error {
+func (v volumeCall) confirmReplacement(with string, warnings ...string) func(volumes.Replacement) error {
 	return func(r volumes.Replacement) error {
 		fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", v.config.Volumes.KeepDeleted)
 		if v.config.Volumes.KeepDeleted == 0 {
 			fate = "The current data is deleted, because volumes.keepDeleted is 0."
 		}
 		return confirm(v.cli, fmt.Sprintf("This restarts the pods of %s, and replaces its data on node %s with %s %s.\n%s",
-			r.Claim, r.Node, with, r.With.UTC().Format(time.RFC3339), fate))
+			r.Claim, r.Node, with, r.With.UTC().Format(time.RFC3339), strings.Join(append([]string{fate}, warnings...), "\n")))
 	}
 }
 
@@ -93,6 +95,6 @@ func cancelVolume(ctx context.Context, v volumeCall) error {
 	if err := v.cluster.Cancel(ctx, claim, v.progress); err != nil {
 		return fmt.Errorf("cancel operation of %s: %w", claim, err)
 	}
-	v.printf("The volume of %s is not being restored or moved.", claim)
+	v.printf("Any restore, move or undelete of %s is canceled. The claim keeps its data.", claim)
 	return nil
 }

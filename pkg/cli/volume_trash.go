@@ -70,7 +70,7 @@ func undeleteVolume(ctx context.Context, v volumeCall) error {
 	if result.Err != nil {
 		return fmt.Errorf("undelete %s: %w", claim, result.Err)
 	}
-	v.printf("Brought the data of %s back from the trash, on node %s.", cmp.Or(to, claim), result.Node)
+	v.printf("Claim %s has the data from the trash, on node %s.", cmp.Or(to, claim), result.Node)
 	v.note(result)
 	return nil
 }
@@ -84,11 +84,17 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 		return err
 	}
 	unknown := errors.Join(trash.Unknown...)
-	if len(trash.Entries) == 0 {
-		if unknown == nil {
-			v.printf("The trash has nothing to delete.")
-		}
+	selective := v.cli.NArg() > 0 || v.cli.IsSet("id") || v.cli.IsSet("namespace")
+	switch {
+	case len(trash.Entries) > 0:
+	case unknown != nil:
 		return unknown
+	case selective:
+		v.printf("Nothing in the trash matches. kelp volume list --deleted shows its claims and IDs.")
+		return nil
+	default:
+		v.printf("The trash is empty.")
+		return nil
 	}
 	var table strings.Builder
 	if err := deletedListing.print(&table, "table", trash.Entries); err != nil {

@@ -115,6 +115,8 @@ type report struct {
 	Digest *digest `json:"digest,omitempty"`
 	// ChangedLink is a staged link whose target an old restic may have changed.
 	ChangedLink string `json:"changedLink,omitempty"`
+	// Purged are the claims whose data in the trash was deleted to make room.
+	Purged []string `json:"purged,omitempty"`
 
 	Started time.Time        `json:"started,omitzero"`
 	Copies  []copied         `json:"copies,omitempty"` // of a backup, one for each target

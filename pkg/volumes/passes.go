@@ -3,6 +3,7 @@ package volumes
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/containerd/log"
 )
@@ -41,8 +42,11 @@ func (m *mover) stage(ctx context.Context, r repository, j job, activity string)
 	at.Directory = m.Directory
 	j.Kind, j.Operation, j.Targets = jobStage, m.op.ID, []target{at}
 	answer, err := m.c.call(ctx, m.Target, j, func(r report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
+	if len(answer.Purged) > 0 {
+		m.addNote("to make room, node " + m.Target + " deleted data of these claims from its trash: " + reason(strings.Join(answer.Purged, ", ")))
+	}
 	if err == nil && answer.ChangedLink != "" {
-		m.Note = "check the target of link " + reason(answer.ChangedLink) + ": restic before 0.16 replaces bytes that are not UTF-8"
+		m.addNote("check the target of link " + reason(answer.ChangedLink) + ": restic before 0.16 replaces bytes that are not UTF-8")
 	}
 	return m.c.revoke(ctx, r, err, nil)
 }

@@ -106,7 +106,7 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, progress fu
 		var op operation
 		if err == nil {
 			t.Target, t.Repository, t.Backup = targets[t.Source], b.repository.Name, b.Backup
-			t.Note = c.ephemeralNote(ctx, t.Target)
+			t.addNote(c.ephemeralNote(ctx, t.Target))
 			op, err = c.begin(ctx, kindRestore, t)
 		}
 		if err != nil {

@@ -91,7 +91,7 @@ func (m *mover) createPods(ctx context.Context, node string) error {
 			}
 		case apierrors.IsNotFound(err), apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause): // its namespace was deleted
 		case apierrors.IsForbidden(err) && m.canceled(ctx), apierrors.IsInvalid(err):
-			m.Note = fmt.Sprintf("pod %s was not created again: %v", pod.Name, err)
+			m.addNote(fmt.Sprintf("pod %s was not created again: %v", pod.Name, err))
 		case err != nil:
 			return fmt.Errorf("create pod %s again: %w", pod.Name, err)
 		}

@@ -104,10 +104,13 @@ func inSnapshot(backups []stored, snapshot string) ([]stored, error) {
 	}
 	short := func(name string) string { name, _, _ = strings.Cut(name, ".snapshot"); return name }
 	found := slices.DeleteFunc(slices.Clone(backups), func(b stored) bool { return snapshot != "" && short(b.Set) != short(snapshot) })
-	if len(found) == 0 {
-		return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].repository.Claim)
+	if len(found) > 0 {
+		return found, nil
 	}
-	return found, nil
+	if i := slices.IndexFunc(backups, func(b stored) bool { return strings.HasPrefix(b.Set, snapshot+"-") }); i >= 0 {
+		return nil, fmt.Errorf("%s is only the beginning of a name: use a full one, such as %s", snapshot, backups[i].Set)
+	}
+	return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].repository.Claim)
 }
 
 // transferInto returns a transfer for a claim, or for the new claim to if that is set. A claim without a

@@ -125,7 +125,7 @@ func (m *mover) clean(ctx context.Context) error {
 		return errors.Join(err, m.dropRepositories(ctx))
 	})
 	if err != nil {
-		m.Note = "the old data was not moved to the trash: " + err.Error()
+		m.addNote("the old data was not moved to the trash: " + err.Error())
 	}
 	return m.replaceStrays(ctx) // the scheduler may not have seen the new PersistentVolume at once
 }

@@ -15,6 +15,7 @@ type task struct {
 	job
 	stores   *Stores // nil on an agent
 	progress func(done, total int64)
+	purged   []string // claims whose data in the trash has made room
 }
 
 func (t *task) storage() volumedir.Storage { return volumedir.At(t.paths.LocalStorage) }
@@ -57,6 +58,7 @@ func (t *task) do(ctx context.Context, result *report) (err error) {
 	case jobInspect:
 	case jobStage:
 		err = t.stage(ctx, at, result)
+		result.Purged = t.purged
 	case jobDigest:
 		result.Digest, err = t.digest(ctx, at)
 	case jobComplete:

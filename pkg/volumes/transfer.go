@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -177,4 +178,11 @@ func (c *controller) announce(ctx context.Context, op operation) error {
 		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s", t.Backup.Set, t.Target))
 	}
 	return nil
+}
+
+// addNote adds to the note, unless a step that is repeated has done so.
+func (t *transfer) addNote(note string) {
+	if !strings.Contains(t.Note, note) {
+		t.Note = strings.TrimPrefix(t.Note+"; "+note, "; ")
+	}
 }

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
@@ -55,13 +56,13 @@ func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need 
 }
 
 // makeRoom returns an error unless need bytes fit on the disk of the volumes. It deletes from the trash
-// only if that is enough.
-func (m Machine) makeRoom(ctx context.Context, need int64) error {
+// only if that is enough, and records the claims of that data.
+func (t *task) makeRoom(ctx context.Context, need int64) error {
 	var full *disk.FullError
-	if err := disk.Check(m.paths.LocalStorage, need); !errors.As(err, &full) {
+	if err := disk.Check(t.paths.LocalStorage, need); !errors.As(err, &full) {
 		return err
 	}
-	r := m.reclaimer()
+	r := t.reclaimer()
 	entries, err := r.trash.List()
 	if err != nil {
 		return errors.Join(full, err)
@@ -71,7 +72,12 @@ func (m Machine) makeRoom(ctx context.Context, need int64) error {
 		return full
 	}
 	err = r.reclaim(ctx, entries, need)
-	if stillFull := disk.Check(m.paths.LocalStorage, need); stillFull != nil {
+	for _, e := range entries {
+		if !atomicfile.Exists(r.trash.Path(e.ID)) {
+			t.purged = append(t.purged, e.Claim)
+		}
+	}
+	if stillFull := disk.Check(t.paths.LocalStorage, need); stillFull != nil {
 		return errors.Join(stillFull, err)
 	}
 	return nil

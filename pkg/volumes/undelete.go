@@ -76,7 +76,7 @@ func chooseEntry(trash Trash, r UndeleteRequest, current whereabouts) (Deleted, 
 		entries = slices.DeleteFunc(append(entries, trash.Of("")...), func(d Deleted) bool { return d.ID != r.ID })
 	}
 	if len(entries) == 0 {
-		none := errors.New("the trash has no data of it: kelp volume list --deleted shows the trash, and kelp volume restore uses a backup")
+		none := errors.New("the trash has no data of it: kelp volume list --deleted shows the trash, which data leaves when it expires or the disk fills up; kelp volume restore uses a backup")
 		if r.ID != "" {
 			none = fmt.Errorf("the trash has no data of it with the ID %q: kelp volume list --deleted shows the IDs", r.ID)
 		}

@@ -260,6 +260,13 @@ func (c *volumeCluster) trashMakesRoom(t *testing.T) {
 	s.MustShell(t, "head -c 22M /dev/zero >"+storage+"/filler")
 	s.AwaitEvent(t, "default", s.Name, "shop/older")
 	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/\\(older\\|newer\\)'", "shop/newer")
+	// On a terminal, the question does not depend on where the output goes.
+	expectIn(t, s.MustShell(t, `echo n | script -qec 'kelp volume purge >/root/out 2>&1' /dev/null || true`), "shop/newer", "Continue?")
+	expectIn(t, s.MustShell(t, "kelp volume restore shop/data --node "+s.Name+" --to third 2>&1"), "from its trash: shop/newer")
+	s.MustShell(t, "rm "+storage+"/filler")
+	s.AwaitOutput(t, "kelp kubectl -n shop get pvc third -o jsonpath={.status.phase}", "Bound")
+	s.MustKubectl(t, "-n", "shop", "delete", "pvc", "third")
+	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/[a-z]*'", "shop/third")
 	s.MustShell(t, "kelp volume purge")
 	s.AwaitOutput(t, "kelp volume list --deleted -o name; ls -A "+storage+"/.trash", "")
 }
