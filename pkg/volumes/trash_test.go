@@ -111,6 +111,25 @@ func TestNodeCannotPassItsDataOffAsNewest(t *testing.T) {
 	}
 }
 
+func TestUndeleteAfterMoveNeedsNoChoice(t *testing.T) {
+	t.Parallel()
+	var trash Trash
+	add := func(node string, reason volumedir.Reason) (Deleted, error) {
+		e := volumedir.Entry{ID: node + string(reason), Origin: volumedir.Origin{Claim: "shop/data", Reason: reason}}
+		trash.Entries = append(trash.Entries, Deleted{Node: node, Entry: e})
+		return chooseEntry(trash, UndeleteRequest{Claim: "shop/data"}, whereabouts{})
+	}
+	for _, reason := range []volumedir.Reason{volumedir.DataReplaced, volumedir.VolumeMoved} {
+		_, err := add("source", reason)
+		must(t, err)
+	}
+	if got, err := add("target", volumedir.ClaimDeleted); err != nil || got.Node != "target" {
+		t.Errorf("chose the data on %q, want that on the target of the move: %v", got.Node, err)
+	}
+	_, err := add("stranger", volumedir.ClaimDeleted)
+	expectError(t, err, "choose one")
+}
+
 // mountInContainer starts a process that has a directory mounted in its own namespaces, as a container has.
 func mountInContainer(t *testing.T, dir string) (stop func()) {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `mount --bind "$1" "$2" && echo && exec cat`, "sh", dir, t.TempDir())

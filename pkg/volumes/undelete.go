@@ -10,6 +10,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // UndeleteRequest describes an undelete. Claims are namespace/name.
@@ -68,7 +70,8 @@ func (c *Cluster) planUndelete(ctx context.Context, r UndeleteRequest) (transfer
 type whereabouts struct{ node, directory string }
 
 // chooseEntry returns the entry that a request means. Any node can list an entry for any claim. So
-// among those of several nodes, the newest counts only if it is from the claim's node or volume.
+// among those of several nodes, the newest counts only if it is from the claim's node or volume, or if
+// the other nodes report that the volume has left them.
 func chooseEntry(trash Trash, r UndeleteRequest, current whereabouts) (Deleted, error) {
 	entries := trash.Of(r.Claim)
 	if r.ID != "" {
@@ -83,9 +86,8 @@ func chooseEntry(trash Trash, r UndeleteRequest, current whereabouts) (Deleted, 
 		return Deleted{}, errors.Join(append([]error{none}, trash.Unknown...)...)
 	}
 	newest := entries[len(entries)-1]
-	onOneNode := !slices.ContainsFunc(entries, func(d Deleted) bool { return d.Node != newest.Node })
 	sameVolume := current.directory != "" && newest.Directory == current.directory
-	if onOneNode || sameVolume || newest.Node == current.node {
+	if isUndisputed(newest.Node, entries) || sameVolume || newest.Node == current.node {
 		return newest, nil
 	}
 	var choices []string
@@ -93,6 +95,20 @@ func chooseEntry(trash Trash, r UndeleteRequest, current whereabouts) (Deleted, 
 		choices = append(choices, reason(fmt.Sprintf("--id %s: %s at %s on node %s", d.ID, d.Reason, d.Deleted.UTC().Format(time.RFC3339), d.Node)))
 	}
 	return Deleted{}, fmt.Errorf("several nodes have data of it in their trash; choose one:\n%s", strings.Join(choices, "\n"))
+}
+
+// isUndisputed reports whether the newest entry of each other node is the source of a move.
+func isUndisputed(node string, oldestFirst []Deleted) bool {
+	last := map[string]volumedir.Reason{} // by node
+	for _, d := range oldestFirst {
+		last[d.Node] = d.Reason
+	}
+	for other, reason := range last {
+		if other != node && reason != volumedir.VolumeMoved {
+			return false
+		}
+	}
+	return true
 }
 
 // shapeOf returns the shape of a new claim for an entry. That of a leader of format 3 has none.
