@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/containerd/log"
+	"github.com/moby/sys/mountinfo"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/kubernetes/pkg/volume"
 
@@ -124,14 +125,21 @@ type guardedLocalVolumes struct {
 	guard volumeGuard
 }
 
-// NewMounter returns an error if the volume is missing.
+// NewMounter returns an error if the volume is missing or held, unless the pod has it mounted already.
+// After a restart, the kubelet unmounts a local volume only once it has mounted it again.
 func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	if err := p.guard.check(directoryOf(spec)); err != nil {
-		return nil, err
-	}
+	refusal := p.guard.check(directoryOf(spec))
 	mounter, err := p.localPlugin.NewMounter(spec, pod)
+	if refusal != nil && (err != nil || !isMounted(mounter)) {
+		return nil, refusal
+	}
 	if _, ours := p.guard.storage.NameOf(directoryOf(spec)); err != nil || !ours {
 		return mounter, err
 	}
 	return sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}, nil
+}
+
+func isMounted(m volume.Mounter) bool {
+	mounted, err := mountinfo.Mounted(m.GetPath())
+	return err == nil && mounted
 }
