@@ -7,12 +7,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
-// Agents have no other appliers than these. They have no snapshots, and the servers configure the
-// gateway and have the virtual address.
+// Besides these appliers, agents have only that of the trash. They have no snapshots, and the servers
+// configure the gateway and have the virtual address.
 func TestAgentsApplyLiveSettings(t *testing.T) {
 	t.Parallel()
 	onlyServers := regexp.MustCompile(`^(snapshots\.|gateway\.|api\.virtualAddress$)`)
-	applied := map[string]bool{}
+	applied := map[string]bool{"volumes.keepDeleted": true}
 	for _, a := range Appliers(&Node{}) {
 		for _, s := range a.Settings {
 			applied[s] = true

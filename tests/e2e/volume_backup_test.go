@@ -266,7 +266,7 @@ func (c *volumeCluster) trashMakesRoom(t *testing.T) {
 	s.MustShell(t, "rm "+storage+"/filler")
 	s.AwaitOutput(t, "kelp kubectl -n shop get pvc third -o jsonpath={.status.phase}", "Bound")
 	s.MustKubectl(t, "-n", "shop", "delete", "pvc", "third")
-	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/[a-z]*'", "shop/third")
+	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/\\(newer\\|third\\)'", "shop/third")
 	s.MustShell(t, "kelp volume purge")
 	s.AwaitOutput(t, "kelp volume list --deleted -o name; ls -A "+storage+"/.trash", "")
 }
