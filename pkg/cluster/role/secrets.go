@@ -88,8 +88,6 @@ func removeKeys(cfg config.Config) error {
 	})
 }
 
-func empty(dir string) error { return removeIn(dir, func(string) bool { return true }) }
-
 // removeIn deletes the selected entries of a directory, if it exists.
 func removeIn(dir string, selected func(path string) bool) error {
 	entries, err := os.ReadDir(dir)
