@@ -59,7 +59,7 @@ func (p *pagesTest) volumes(t *testing.T) {
 	one.AwaitOutput(t, "kelp volume list --deleted notes -o name | wc -l", "1")
 	one.RunBlock(t, "applications.md", "volumes-undelete", nil)
 	one.RunBlock(t, "applications.md", "volumes-purge", nil)
-	one.MustShell(t, "kelp kubectl apply -f notes.yaml && kelp kubectl rollout status deployment/notes")
+	one.MustShell(t, "kelp kubectl apply -f /root/notes.yaml && kelp kubectl rollout status deployment/notes")
 	one.RunBlock(t, "applications.md", "volumes-backup", nil)
 	one.RunBlock(t, "applications.md", "volumes-retain", nil)
 	kept := one.MustKubectl(t, "get", "pvc", "notes", "-o", "jsonpath={.spec.volumeName}")
