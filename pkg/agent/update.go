@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/informers"
 
 	"github.com/kelp-project/kelp/pkg/cluster/join"
-	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"

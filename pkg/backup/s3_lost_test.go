@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 )
 
 func TestCopiesOfLostServerExpireWhenReplaced(t *testing.T) {

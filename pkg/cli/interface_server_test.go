@@ -18,16 +18,16 @@ import (
 
 	"github.com/kelp-project/kelp/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // components adds the names of components, and the routes and arguments that accept them.
 func (p promises) components(code codebase) {
 	var snap supervisor.Snapshot
 	given := slices.Clone(metrics.Components())
-	declared := code["pkg/supervisor/names"]
+	declared := code["pkg/apis/names"]
 	for _, constant := range declared.constants {
 		name := declared.value(constant)
 		snap.Components = append(snap.Components, supervisor.Status{Name: name, State: supervisor.Ready})

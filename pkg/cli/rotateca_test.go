@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/cluster/rotation"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/pki/rotation"
 )
 
 func TestReadPairs(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
 // Values of Field.Change: when a new value of a setting takes effect.

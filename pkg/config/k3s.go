@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
 // k3sSetting is a setting of k3s that is not a setting of kelp.

@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // requiredComponents are the components without which no pod can be created and run. An agent has

@@ -3,8 +3,8 @@ package daemon
 import (
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 func TestStartIsCompleteWhenPodsCanRun(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"golang.org/x/mod/semver"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 )
 
 // EtcdVersion returns the version of the embedded etcd, such as 3.7.5.

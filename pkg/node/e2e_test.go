@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
@@ -30,7 +31,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/network"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy"
 	"github.com/kelp-project/kelp/pkg/node/payload"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // Environment variables of the test's processes.

@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/process"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // Appliers returns the functions that apply changed settings on every machine. The node is

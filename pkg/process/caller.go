@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
 // componentKey is the log field with the name of the component.

@@ -1,9 +1,9 @@
 package server
 
 import (
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 

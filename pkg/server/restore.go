@@ -5,13 +5,13 @@ import (
 	"net/http"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
+	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // restoreFirst restores the snapshot of --restore before the checks of a start, where these cannot come

@@ -7,19 +7,19 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
-	"github.com/kelp-project/kelp/pkg/cluster/fencing/rejoin"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
-	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/daemon"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
-	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/process/bootguard"
 )
 
 // startMemory is the memory use, in bytes, at which a server collects garbage for the first time.

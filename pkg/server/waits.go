@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // waitForServing waits until the API server responds, which is a second before it is ready.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 )
 
 func TestEndpointAllowsOnlyWhatIsGranted(t *testing.T) {

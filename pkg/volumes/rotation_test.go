@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/cluster/rotation"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/pki/rotation"
 )
 
 func TestVolumeIsRestoredAfterRotationOfCAs(t *testing.T) {

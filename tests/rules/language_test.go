@@ -36,7 +36,7 @@ var words = []struct {
 var upstreams = regexp.MustCompile(`(?i)(unknown|certificate)[- ]?authority|:authority|AuthorityKeyId|authority (key|section)|["\x60]authorit(y|ies)["\x60,]|\{authority=|:nobody:`)
 
 // wordless are files with texts of others, or with the words themselves.
-var wordless = []string{"docs/reference/glossary.md", "tests/rules/language_test.go", "pkg/cli/testdata/interface.golden", "pkg/supervisor/names/deprecated.go", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
+var wordless = []string{"docs/reference/glossary.md", "tests/rules/language_test.go", "pkg/cli/testdata/interface.golden", "pkg/apis/names/deprecated.go", "LICENSE", "go.sum", "manifests/gateway-api.jsonl"}
 
 func TestTextsUseTheWordsOfTheField(t *testing.T) {
 	t.Parallel()
@@ -161,7 +161,7 @@ func inspectCalls(t *testing.T, f func(s source, c *ast.CallExpr, name string)) 
 	}
 }
 
-// Component names come from pkg/supervisor/names, so that one place can rename a component.
+// Component names come from pkg/apis/names, so that one place can rename a component.
 func TestComponentNamesAreConstants(t *testing.T) {
 	t.Parallel()
 	for _, s := range sources(t) {
@@ -174,7 +174,7 @@ func TestComponentNamesAreConstants(t *testing.T) {
 				return true
 			}
 			if k, ok := kv.Key.(*ast.Ident); ok && k.Name == "Name" && componentLiteral(s, kv) {
-				t.Errorf("%s names a component by a string: add a constant to pkg/supervisor/names", s.at(kv.Pos()))
+				t.Errorf("%s names a component by a string: add a constant to pkg/apis/names", s.at(kv.Pos()))
 			}
 			return true
 		})

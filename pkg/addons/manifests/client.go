@@ -23,9 +23,9 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 const (

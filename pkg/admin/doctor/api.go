@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
 // slowAPI is a response time that users notice.

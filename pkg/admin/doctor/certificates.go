@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // minCADays is the remaining validity at which a CA should be rotated. kelp does not do this by

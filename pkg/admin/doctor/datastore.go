@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 const (

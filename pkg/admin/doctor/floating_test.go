@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/node/floating"
+	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
 
 func TestFloatingAddressesWithoutAHolderAreReported(t *testing.T) {

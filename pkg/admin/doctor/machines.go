@@ -1,7 +1,7 @@
 package doctor
 
 import (
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
 // checkMachines reports copies of machines, and servers with an old copy of the data. The components

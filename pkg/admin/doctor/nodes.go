@@ -11,8 +11,8 @@ import (
 	versions "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // checkNodes reports nodes that are not ready or do not accept pods.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // HealthPaths are the checks that Health serves, for all components and, followed by a slash and a

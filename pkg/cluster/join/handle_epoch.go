@@ -8,8 +8,8 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 )
 
 // getEpoch returns the generation of this server's data to nodes of the cluster. It needs neither the

@@ -8,10 +8,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	kelp "github.com/kelp-project/kelp/pkg/version"
 )
 

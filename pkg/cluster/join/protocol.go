@@ -3,8 +3,8 @@ package join
 import (
 	"net/netip"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
-	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/host/membership"
 )
 
 // The paths of the protocol.

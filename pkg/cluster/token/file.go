@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/cluster/membership"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
 	"github.com/kelp-project/kelp/pkg/pki"

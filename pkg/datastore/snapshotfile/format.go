@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/cluster/fencing"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 )
 
 // Format is the format that is written. Newer ones cannot be read.

@@ -9,8 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // catalog contains the host names and their certificates according to the watch of the Secrets. It is

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // EventReason is the reason of the events about problems.

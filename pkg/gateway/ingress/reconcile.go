@@ -19,10 +19,10 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // reconciler publishes the documents of the objects in its queue: of Ingresses and IngressRoutes, of

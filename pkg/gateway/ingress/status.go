@@ -12,8 +12,8 @@ import (
 	applyv1 "k8s.io/client-go/applyconfigurations/networking/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
-	"github.com/kelp-project/kelp/pkg/supervisor/names"
 )
 
 // fieldManager owns the status of Ingresses that kelp serves.

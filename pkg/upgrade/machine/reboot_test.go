@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/process/bootguard"
 )
 
 // No unit test calls Local.Reboot or Local.Restart: they act on the machine that runs the tests.

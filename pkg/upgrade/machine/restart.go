@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/kelp-project/kelp/pkg/admin/localapi"
+	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
 
 // RestartPath is the pattern of the restart request on the status socket, for a kelp that is not a

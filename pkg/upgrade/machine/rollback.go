@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/upgrade/bootguard"
+	"github.com/kelp-project/kelp/pkg/process/bootguard"
 )
 
 // Rollback returns to the previous version. It cancels an upgrade that is not confirmed yet, or

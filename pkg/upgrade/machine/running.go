@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/localapi"
 	"github.com/kelp-project/kelp/pkg/internal/program"
+	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
 
 // Running is the kelp process of this machine.

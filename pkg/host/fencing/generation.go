@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/cluster/membership"
+	"github.com/kelp-project/kelp/pkg/host/membership"
 )
 
 // Stage is how far the datastore has grown within an epoch. It never goes back: a server with an
