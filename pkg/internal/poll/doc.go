@@ -1,2 +1,3 @@
-// Package poll waits for a condition. Its errors contain the last one of the condition.
+// Package poll waits and repeats: Until waits for a condition, Retry repeats a step until it succeeds,
+// and Loop keeps something up to date. Work on many keys belongs into a workqueue of client-go.
 package poll
