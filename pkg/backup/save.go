@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -49,7 +50,7 @@ type Request struct {
 	ConfigFile string
 	// Volumes adds the data of all volumes. Progress reports their steps, and may be nil.
 	Volumes  bool
-	Progress func(string)
+	Progress progress.Func
 
 	started        time.Time     // is in the name
 	volumesTimeout time.Duration // 0 for none

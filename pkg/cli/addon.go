@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -35,7 +36,7 @@ Examples:
 func deleteAddons(c *cli.Context) error {
 	names := c.Args().Slice()
 	if len(names) == 0 {
-		return hinted{errors.New("kelp addon delete takes one or more names"), "kelp doctor lists the add-ons whose manifest no longer exists"}
+		return hint.New("kelp addon delete takes one or more names", "kelp doctor lists the add-ons whose manifest no longer exists")
 	}
 	cfg, err := runningConfig(c)
 	if err != nil {
@@ -50,7 +51,7 @@ func deleteAddons(c *cli.Context) error {
 	}
 	for _, name := range names {
 		if !slices.Contains(orphans, name) {
-			return hinted{fmt.Errorf("addon %q does not exist, or its manifest still does", name), "to delete the objects of a manifest, delete its file on the server that has it"}
+			return hint.Wrap(fmt.Errorf("addon %q does not exist, or its manifest still does", name), "to delete the objects of a manifest, delete its file on the server that has it")
 		}
 	}
 	deleted, err := manifests.Delete(c.Context, pki.KubeconfigOf(cfg.Paths(), pki.Kelp), names)

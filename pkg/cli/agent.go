@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/role"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
@@ -80,7 +81,7 @@ func startAgent(c *cli.Context, usage error) (err error) {
 		return runValid(ctx, cfg, source, entered.Guard != nil, func(cfg config.Config, source reload.Source) error {
 			err := agent.Run(ctx, cfg, source, entered.Guard)
 			if join.IsCopy(err) {
-				return hinted{err, join.CopyHint(cfg.Paths())}
+				return hint.Wrap(err, join.CopyHint(cfg.Paths()))
 			}
 			return err
 		})

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"google.golang.org/grpc/grpclog"
 
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -99,7 +100,7 @@ func withoutArguments(action cli.ActionFunc) cli.ActionFunc {
 		case len(c.Command.VisibleCommands()) > 0:
 			return unknownCommand(first, c.Command.Subcommands, commandLine(c))
 		}
-		return hinted{fmt.Errorf("%s takes no arguments, but got %q", commandLine(c), first), commandLine(c) + " --help"}
+		return hint.Wrap(fmt.Errorf("%s takes no arguments, but got %q", commandLine(c), first), commandLine(c)+" --help")
 	}
 }
 
@@ -147,8 +148,8 @@ func Report(w io.Writer, err error) int {
 	if text := err.Error(); text != "" { // empty if the command has printed the problem
 		fmt.Fprintln(w, "error: "+indent(text))
 	}
-	if hint := hintOf(err); hint != "" {
-		fmt.Fprintln(w, "hint: "+hint)
+	if advice := hint.Of(err); advice != "" {
+		fmt.Fprintln(w, "hint: "+advice)
 	}
 	return exitStatus(err)
 }

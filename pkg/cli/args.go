@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/server"
 )
@@ -35,7 +35,7 @@ var componentsWithArguments = []string{"kube-apiserver", "kube-controller-manage
 
 func showArgs(c *cli.Context) error {
 	if c.NArg() != 1 {
-		return hinted{errors.New("kelp args takes one component"), "kelp args kube-apiserver"}
+		return hint.New("kelp args takes one component", "kelp args kube-apiserver")
 	}
 	cfg, err := runningConfig(c)
 	if err != nil {

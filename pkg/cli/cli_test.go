@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // TestMain makes the test binary act as kelp if asKelp is set, for tests that need a program.
@@ -156,7 +158,7 @@ func TestReport(t *testing.T) {
 		{nil, "", 0},
 		{errors.New("a"), "error: a\n", 1},
 		{errors.Join(errors.New("a"), errors.New("b")), "error: a\n       b\n", 1},
-		{fmt.Errorf("outer: %w", hinted{errors.New("inner"), "do this"}), "error: outer: inner\nhint: do this\n", 1},
+		{fmt.Errorf("outer: %w", hint.New("inner", "do this")), "error: outer: inner\nhint: do this\n", 1},
 		{cli.Exit("", 7), "", 7},
 		{cli.Exit("a", 0), "error: a\n", 1},
 	} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 //go:embed completion
@@ -35,7 +36,7 @@ func completionCommand() *cli.Command {
 		Action: func(c *cli.Context) error {
 			shell := c.Args().First()
 			if c.Args().Len() != 1 || !slices.Contains(shells, shell) {
-				return hinted{fmt.Errorf("shell %q is not supported", shell), "kelp completion bash|zsh|fish"}
+				return hint.Wrap(fmt.Errorf("shell %q is not supported", shell), "kelp completion bash|zsh|fish")
 			}
 			script, err := scripts.ReadFile("completion/" + shell)
 			if err != nil {

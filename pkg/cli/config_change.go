@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
 
@@ -141,7 +142,7 @@ func printChanges(w io.Writer, format string, changes []config.Change) error {
 
 func applyConfig(c *cli.Context) error {
 	if c.NArg() != 1 {
-		return hinted{errors.New("kelp config apply takes one file"), "kelp config apply new.yaml"}
+		return hint.New("kelp config apply takes one file", "kelp config apply new.yaml")
 	}
 	text, err := readConfigFile(c.Args().First())
 	if err != nil {
@@ -152,7 +153,7 @@ func applyConfig(c *cli.Context) error {
 	case errors.Is(err, localapi.ErrNotRunning) && c.Duration("try") == 0:
 		return replaceConfig(c, text)
 	case errors.Is(err, localapi.ErrNotRunning):
-		return hinted{err, "--try needs a running kelp: start it, or omit --try"}
+		return hint.Wrap(err, "--try needs a running kelp: start it, or omit --try")
 	case err != nil:
 		return err
 	case answer.Problem != "":

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/nearest"
 )
 
@@ -29,7 +29,7 @@ Examples:
 
 func changeClusterSettings(c *cli.Context) error {
 	if !c.Args().Present() {
-		return hinted{errors.New("kelp config cluster takes one or more settings"), "kelp config cluster snapshots.retain=10"}
+		return hint.New("kelp config cluster takes one or more settings", "kelp config cluster snapshots.retain=10")
 	}
 	changes := map[string][]string{}
 	for _, arg := range c.Args().Slice() {
@@ -70,7 +70,7 @@ func clusterSetting(arg string) (path string, value []string, err error) {
 	}
 	err = fmt.Errorf("%q is not a setting of the cluster", path)
 	if near := nearest.Name(path, known); near != "" {
-		err = hinted{err, "did you mean " + near + "?"}
+		err = hint.Wrap(err, "did you mean "+near+"?")
 	}
 	return "", nil, err
 }

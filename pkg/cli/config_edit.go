@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // errorPrefix starts each line that kelp config edit inserts above an invalid file.
@@ -50,7 +51,7 @@ func editConfig(c *cli.Context) error {
 		}
 		switch {
 		case bytes.Equal(edited, opened) && problem != "":
-			return hinted{errors.New(problem), "your changes are in " + tmp.Name()}
+			return hint.Wrap(errors.New(problem), "your changes are in "+tmp.Name())
 		case bytes.Equal(text, before):
 			_, err := fmt.Fprintln(c.App.Writer, "edit cancelled, no changes made")
 			return errors.Join(err, os.Remove(tmp.Name()))
@@ -81,7 +82,7 @@ func edit(c *cli.Context, path string, text []byte) ([]byte, error) {
 	cmd := exec.CommandContext(c.Context, "sh", "-c", editor+` "$1"`, "sh", path)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
-		return nil, hinted{fmt.Errorf("run editor %s: %w", editor, err), "your changes are in " + path}
+		return nil, hint.Wrap(fmt.Errorf("run editor %s: %w", editor, err), "your changes are in "+path)
 	}
 	edited, err := os.ReadFile(path)
 	if err != nil {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // configWriteCommand is for install.sh, which stores the flags and variables that it gets in a
@@ -30,7 +30,7 @@ Examples:
 
 func writeConfig(c *cli.Context) error {
 	if c.Args().Len() != 1 {
-		return hinted{errors.New("kelp config write takes one file, after the flags"), "kelp config write --node-label=disk=ssd " + filepath.Join(config.DefaultFile+".d", "50-labels.yaml")}
+		return hint.New("kelp config write takes one file, after the flags", "kelp config write --node-label=disk=ssd "+filepath.Join(config.DefaultFile+".d", "50-labels.yaml"))
 	}
 	if file := configFile(c); file != "" {
 		return fmt.Errorf("kelp config write does not read %s: omit --config", file)

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/rotation"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -44,7 +45,7 @@ func distrustOld(c *cli.Context, cfg config.Config, documents *state.Store, clie
 	}
 	if err := unready(behind, tokens, time.Now()); err != nil {
 		if !c.Bool("force") {
-			return hinted{err, "wait, or use --force"}
+			return hint.Wrap(err, "wait, or use --force")
 		}
 		fmt.Fprintln(c.App.Writer, "warning:", err)
 	}

@@ -8,28 +8,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/nearest"
 )
-
-// hinted is an error with a hint on how to fix it.
-type hinted struct {
-	error
-	hint string
-}
-
-// Hint returns the hint.
-func (h hinted) Hint() string { return h.hint }
-
-// Unwrap returns the error without the hint.
-func (h hinted) Unwrap() error { return h.error }
-
-func hintOf(err error) string {
-	var h interface{ Hint() string }
-	if errors.As(err, &h) {
-		return h.Hint()
-	}
-	return ""
-}
 
 func exitStatus(err error) int {
 	var coded cli.ExitCoder
@@ -61,12 +42,12 @@ func usageError(c *cli.Context, err error, _ bool) error {
 	}
 	unknownFlag := fmt.Errorf("%s: unknown flag %s", commandLine(c), dashed(name))
 	if advice := config.Advice(name); advice != "" {
-		return hinted{unknownFlag, advice}
+		return hint.Wrap(unknownFlag, advice)
 	}
 	if near := nearest.Name(name, known); near != "" {
-		return hinted{unknownFlag, "did you mean " + dashed(near) + "?"}
+		return hint.Wrap(unknownFlag, "did you mean "+dashed(near)+"?")
 	}
-	return hinted{unknownFlag, commandLine(c) + " --help lists the flags"}
+	return hint.Wrap(unknownFlag, commandLine(c)+" --help lists the flags")
 }
 
 func dashed(name string) string {
@@ -93,7 +74,7 @@ func unknownCommand(name string, commands []*cli.Command, parent string) error {
 	}
 	err := fmt.Errorf("%s: unknown command %q", parent, name)
 	if near := nearest.Name(name, known); near != "" {
-		return hinted{err, "did you mean " + parent + " " + near + "?"}
+		return hint.Wrap(err, "did you mean "+parent+" "+near+"?")
 	}
-	return hinted{err, parent + " --help lists the commands"}
+	return hint.Wrap(err, parent+" --help lists the commands")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 func etcdCommand() *cli.Command {
@@ -67,7 +68,7 @@ var memberListing = listing[voters.Member]{
 			role = "leader"
 		}
 		return []string{
-			cmp.Or(m.Name, "(joining)"), role, strconv.FormatUint(m.Behind, 10), megabytes(m.DBSize), strconv.FormatInt(m.Revision, 10),
+			cmp.Or(m.Name, "(joining)"), role, strconv.FormatUint(m.Behind, 10), printable.Size(m.DBSize), strconv.FormatInt(m.Revision, 10),
 			strings.Join(m.URLs, ","), m.Problem, strconv.FormatUint(m.ID, 16),
 		}
 	},

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -13,6 +12,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 func imageCommand() *cli.Command {
@@ -60,7 +61,7 @@ func listImages(c *cli.Context) error {
 	}
 	list, err := imagestore.NewAdmin(cfg).List(c.Context)
 	if err != nil {
-		return hinted{err, "kelp status shows whether kelp server runs"}
+		return hint.Wrap(err, "kelp status shows whether kelp server runs")
 	}
 	format := given(c, "output")
 	return listing[imagestore.Status]{
@@ -78,7 +79,7 @@ func listImages(c *cli.Context) error {
 				missing = append(missing, m.Server)
 			}
 			return []string{
-				s.Name, s.Digest, megabytes(s.Size), strings.Join(s.Platforms, ","), fmt.Sprintf("%d/%d", len(s.Servers), len(s.Servers)+len(s.Missing)),
+				s.Name, s.Digest, printable.Size(s.Size), strings.Join(s.Platforms, ","), fmt.Sprintf("%d/%d", len(s.Servers), len(s.Servers)+len(s.Missing)),
 				ages.HumanDuration(max(0, time.Since(s.Imported))), orDash(strings.Join(missing, ", ")),
 			}
 		},
@@ -87,7 +88,7 @@ func listImages(c *cli.Context) error {
 
 func deleteImages(c *cli.Context) error {
 	if c.NArg() == 0 {
-		return hinted{errors.New("kelp image delete takes one or more names"), "kelp image list shows them"}
+		return hint.New("kelp image delete takes one or more names", "kelp image list shows them")
 	}
 	return withState(c, func(ctx context.Context, _ config.Config, documents *state.Store) error {
 		deleted, err := imagestore.Delete(ctx, documents, c.Args().Slice())

@@ -16,12 +16,13 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 func importImages(c *cli.Context) error {
 	if c.NArg() != 1 {
-		return hinted{errors.New("kelp image import takes one file"), "use - for the standard input"}
+		return hint.New("kelp image import takes one file", "use - for the standard input")
 	}
 	cfg, err := loadOnServer(c)
 	if err != nil {
@@ -34,7 +35,7 @@ func importImages(c *cli.Context) error {
 	defer archive.Close()
 	architectures, err := nodeArchitectures(c.Context, cfg)
 	if err != nil {
-		return hinted{err, "kelp status shows whether kelp server runs"}
+		return hint.Wrap(err, "kelp status shows whether kelp server runs")
 	}
 	log.L.Logger.SetLevel(log.ErrorLevel) // containerd's content store warns of features that a disk lacks
 	progress := &progressLine{w: c.App.ErrWriter, terminal: isTerminal(c.App.ErrWriter), quiet: c.Bool("quiet")}
@@ -50,7 +51,7 @@ func importImages(c *cli.Context) error {
 		return fmt.Errorf("import image: %s", printable.Line(err.Error()))
 	}
 	for _, image := range result.Images {
-		fmt.Fprintf(c.App.Writer, "Image %s imported: %s, %s, %s\n", image.Name, image.Target().Digest, strings.Join(image.Platforms(), " "), megabytes(image.Size))
+		fmt.Fprintf(c.App.Writer, "Image %s imported: %s, %s, %s\n", image.Name, image.Target().Digest, strings.Join(image.Platforms(), " "), printable.Size(image.Size))
 		for _, architecture := range image.Lacks(architectures) {
 			fmt.Fprintf(c.App.ErrWriter, "warning: nodes with the architecture %s cannot run %s\n", printable.Line(architecture), image.Name)
 		}
@@ -64,16 +65,16 @@ func importImages(c *cli.Context) error {
 func openArchive(name string, stdin io.Reader) (io.ReadCloser, error) {
 	if name == "-" {
 		if file, ok := stdin.(*os.File); ok && isTerminal(file) {
-			return nil, hinted{errors.New("the standard input is a terminal"), "pipe an archive to the command, and use ssh without -t"}
+			return nil, hint.New("the standard input is a terminal", "pipe an archive to the command, and use ssh without -t")
 		}
 		return io.NopCloser(stdin), nil
 	}
 	info, err := os.Stat(name)
 	switch {
 	case err != nil:
-		return nil, hinted{fmt.Errorf("read %s: %w", name, errors.Unwrap(err)), "pass an archive, such as the output of docker save"}
+		return nil, hint.Wrap(fmt.Errorf("read %s: %w", name, errors.Unwrap(err)), "pass an archive, such as the output of docker save")
 	case info.IsDir():
-		return nil, hinted{fmt.Errorf("%s is a directory", name), "for an OCI layout, run tar -cC DIRECTORY . | kelp image import -"}
+		return nil, hint.Wrap(fmt.Errorf("%s is a directory", name), "for an OCI layout, run tar -cC DIRECTORY . | kelp image import -")
 	}
 	return os.Open(name)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -41,7 +42,7 @@ type ingressOutput struct {
 
 func checkIngresses(c *cli.Context) error {
 	if c.NArg() == 0 {
-		return hinted{errors.New("kelp ingress check takes one or more files"), "use - for the standard input"}
+		return hint.New("kelp ingress check takes one or more files", "use - for the standard input")
 	}
 	var files ingress.Files
 	for _, name := range c.Args().Slice() {

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func ingressServeCommand() *cli.Command {
@@ -33,7 +34,7 @@ Examples:
 func serveClass(c *cli.Context) error {
 	m := ingress.Migration{Class: c.Args().First(), Like: c.String("like"), From: c.String("from"), TakeOver: c.Bool("take-over")}
 	if c.NArg() != 1 || m.Like == "" || m.From == "" {
-		return hinted{errors.New("kelp ingress serve takes one class, --like and --from"), "for example: kelp ingress serve internal --like nginx --from 192.168.0.0/16"}
+		return hint.New("kelp ingress serve takes one class, --like and --from", "for example: kelp ingress serve internal --like nginx --from 192.168.0.0/16")
 	}
 	if err := m.Validate(); err != nil {
 		return err
@@ -48,7 +49,7 @@ func serveClass(c *cli.Context) error {
 	}
 	if err := m.Apply(c.Context, client); err != nil {
 		if err = fmt.Errorf("serve IngressClass %s: %w", m.Class, err); errors.Is(err, ingress.ErrOtherController) {
-			return hinted{err, "if that controller does not run, add --take-over"}
+			return hint.Wrap(err, "if that controller does not run, add --take-over")
 		}
 		return err
 	}

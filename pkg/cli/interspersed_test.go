@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func TestFlagsCanFollowArguments(t *testing.T) {
@@ -39,8 +41,8 @@ func TestMistypedCommandsFail(t *testing.T) {
 		"version json":         "kelp version --help",
 	} {
 		_, err := run(t, strings.Fields(line)...)
-		if err == nil || exitStatus(err) != 1 || hintOf(err) != want {
-			t.Errorf("kelp %s: %v, hint %q, want %q", line, err, hintOf(err), want)
+		if err == nil || exitStatus(err) != 1 || hint.Of(err) != want {
+			t.Errorf("kelp %s: %v, hint %q, want %q", line, err, hint.Of(err), want)
 		}
 	}
 }

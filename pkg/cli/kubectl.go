@@ -18,6 +18,8 @@ import (
 
 	// Authentication plugins for clusters of cloud providers.
 	_ "k8s.io/client-go/plugin/pkg/client/auth"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func kubectlCommand() *cli.Command {
@@ -68,10 +70,10 @@ func defaultKubeconfig(path string) error {
 		f.Close()
 		return os.Setenv("KUBECONFIG", path)
 	case errors.Is(err, fs.ErrPermission) && !hasOwnKubeconfig():
-		return hinted{
+		return hint.Wrap(
 			fmt.Errorf("read the administrator's kubeconfig: %w", err),
 			"use sudo, or set KUBECONFIG to a copy that you own, or set kubeconfig.group to a group of yours and restart kelp",
-		}
+		)
 	}
 	return nil // this machine is not a server, or the user has another kubeconfig
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
@@ -11,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func nodeCommand() *cli.Command {
@@ -81,14 +81,14 @@ func clusterNodes(c *cli.Context) (status.Cluster, error) {
 	}
 	cluster := status.Get(c.Context, cfg, nil)
 	if len(cluster.Nodes) == 0 {
-		return cluster, hinted{fmt.Errorf("list nodes: %s", cmp.Or(cluster.Problem, "there are none")), "kelp status shows whether kelp runs"}
+		return cluster, hint.Wrap(fmt.Errorf("list nodes: %s", cmp.Or(cluster.Problem, "there are none")), "kelp status shows whether kelp runs")
 	}
 	return cluster, nil
 }
 
 func evict(c *cli.Context) error {
 	if c.NArg() != 1 {
-		return hinted{errors.New("kelp node evict takes one name"), "kelp node list shows them"}
+		return hint.New("kelp node evict takes one name", "kelp node list shows them")
 	}
 	cfg, err := loadAsRoot(c)
 	if err != nil {

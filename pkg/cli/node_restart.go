@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
@@ -65,7 +66,7 @@ func restartFlags(ifRequired string) []cli.Flag {
 func restartSpec(c *cli.Context, action apis.Action) (apis.UpgradeSpec, error) {
 	switch {
 	case c.Bool("all") == (c.NArg() > 0):
-		return apis.UpgradeSpec{}, hinted{fmt.Errorf("kelp node %s takes either names of nodes or --all", c.Command.Name), "kelp node list shows the names"}
+		return apis.UpgradeSpec{}, hint.Wrap(fmt.Errorf("kelp node %s takes either names of nodes or --all", c.Command.Name), "kelp node list shows the names")
 	case c.Duration("timeout") <= 0 || c.Duration("drain-timeout") <= 0:
 		return apis.UpgradeSpec{}, errors.New("--timeout and --drain-timeout must be greater than 0")
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,8 +15,10 @@ import (
 	"golang.org/x/sys/unix"
 	"sigs.k8s.io/yaml"
 
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 )
 
 // formatFlag is the flag for the output format. Completion uses the formats.
@@ -98,22 +99,22 @@ func printYAML(w io.Writer, v any) error {
 	return err
 }
 
+// progressTo returns a function that prints the steps of a long operation.
+func progressTo(w io.Writer) progress.Func { return (&progress.Printer{To: w}).Print }
+
 // follow prints the progress of a change that the servers make, until it is done.
-func follow(ctx context.Context, w io.Writer, command string, status func() (progress string, done bool, err error)) error {
-	for printed := ""; ctx.Err() == nil; poll.Pause(ctx, time.Second) {
+func follow(ctx context.Context, w io.Writer, command string, status func() (step string, done bool, err error)) error {
+	for show := progressTo(w); ctx.Err() == nil; poll.Pause(ctx, time.Second) {
 		text, done, err := status()
 		if err != nil {
 			return err
 		}
-		if text != "" && text != printed {
-			printed = text
-			fmt.Fprintln(w, text)
-		}
+		show.Step(text)
 		if done {
 			return nil
 		}
 	}
-	return hinted{errors.New("interrupted; the servers continue"), command + " shows the progress"}
+	return hint.New("interrupted; the servers continue", command+" shows the progress")
 }
 
 // isTerminal reports whether escape sequences have an effect in w.
@@ -135,5 +136,3 @@ func orDash(text string) string {
 	}
 	return text
 }
-
-func megabytes(bytes int64) string { return fmt.Sprintf("%.1f MB", float64(bytes)/1e6) }

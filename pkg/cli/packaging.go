@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/packaging"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -25,7 +25,7 @@ Examples:
   kelp packaging .`,
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() != 1 {
-				return hinted{errors.New("kelp packaging takes one directory"), "kelp packaging ."}
+				return hint.New("kelp packaging takes one directory", "kelp packaging .")
 			}
 			return unpack(packaging.FS, c.Args().First())
 		},

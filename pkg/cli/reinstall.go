@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -41,7 +42,7 @@ func reinstall(c *cli.Context) error {
 		return errors.New("kelp node reinstall takes the old file, the new file and optionally a file with a token")
 	}
 	if names := config.UnknownVariables(os.Environ()); len(names) > 0 {
-		return hinted{fmt.Errorf("not a setting, and without effect on the service: %s", strings.Join(names, ", ")), "unset it; kelp server --help lists the settings"}
+		return hint.Wrap(fmt.Errorf("not a setting, and without effect on the service: %s", strings.Join(names, ", ")), "unset it; kelp server --help lists the settings")
 	}
 	oldFile, newFile, tokenFile := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2)
 	old, oldOrigins, _ := config.Load(config.LoadOptions{File: oldFile}) // what is missing or invalid is not in effect
@@ -129,10 +130,10 @@ func checkSameCluster(ctx context.Context, last, next config.Config, tokenFile s
 	if !other && !isOtherCluster(ctx, last.Paths(), next.Server) {
 		return nil
 	}
-	return hinted{
+	return hint.Wrap(
 		fmt.Errorf("cannot join %s: this machine already belongs to a cluster of its own, with its data in %s", next.Server, last.DataDir),
 		uninstallHint,
-	}
+	)
 }
 
 // sameContent reports whether two files exist and are equal.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -39,7 +40,7 @@ func checkInEffect(opts config.LoadOptions) error {
 		return err
 	}
 	if err := given.CheckOverridden(origins, merged, mergedOrigins); err != nil {
-		return hinted{err, "remove the setting there, or omit it here"}
+		return hint.Wrap(err, "remove the setting there, or omit it here")
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
@@ -137,5 +138,5 @@ func withRoleChange(ctx context.Context, cfg config.Config, isAgent bool, findin
 	case err == nil:
 		return append(findings, preflight.Finding{Level: preflight.Good, Check: "role", Text: "this machine is an agent, and can become a server"})
 	}
-	return append(findings, preflight.Finding{Level: preflight.Error, Check: "role", Text: err.Error(), Fix: hintOf(err)})
+	return append(findings, preflight.Finding{Level: preflight.Error, Check: "role", Text: err.Error(), Fix: hint.Of(err)})
 }

@@ -145,11 +145,11 @@ func changeKeys(c *cli.Context, change secretsencryption.Change) error {
 func followKeys(ctx context.Context, w io.Writer, status func(context.Context) (secretsencryption.Status, error)) error {
 	return follow(ctx, w, "kelp secrets-encrypt status", func() (string, bool, error) {
 		s, err := status(ctx)
-		return progress(s), s.Stage == secretsencryption.Idle, err
+		return rotationStep(s), s.Stage == secretsencryption.Idle, err
 	})
 }
 
-func progress(s secretsencryption.Status) string {
+func rotationStep(s secretsencryption.Status) string {
 	left, all := s.Plain+s.Foreign, s.Plain+s.Foreign
 	for _, k := range s.Keys {
 		all += k.Secrets

@@ -16,6 +16,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
@@ -132,7 +134,7 @@ func saveSnapshot(c *cli.Context) error {
 		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
 	}
 	e, err := backup.Save(c.Context, cfg, backup.Request{
-		Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn, ConfigFile: configFile(c), Volumes: c.Bool("volumes"), Progress: progressTo(c),
+		Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn, ConfigFile: configFile(c), Volumes: c.Bool("volumes"), Progress: progressTo(c.App.ErrWriter),
 	})
 	if err != nil {
 		return err
@@ -151,7 +153,7 @@ func printEntry(w io.Writer, e backup.Entry) error {
 		_, err := fmt.Fprintf(w, "%s: %s\n", e.Location, e.Problem)
 		return err
 	}
-	text := fmt.Sprintf("%s: revision %d, %d keys, %s", e.Location, e.Revision, e.Summary.Keys, megabytes(e.Size))
+	text := fmt.Sprintf("%s: revision %d, %d keys, %s", e.Location, e.Revision, e.Summary.Keys, printable.Size(e.Size))
 	if e.Volumes != nil {
 		text += ", volumes: " + volumesOf(e)
 	}
@@ -195,7 +197,7 @@ func snapshotListing(now time.Time) listing[backup.Entry] {
 				verified = e.Verified.Local().Format(time.DateTime)
 			}
 			return []string{
-				e.Name, now.Sub(e.Created).Round(time.Second).String(), megabytes(e.Size), strconv.FormatInt(e.Revision, 10),
+				e.Name, now.Sub(e.Created).Round(time.Second).String(), printable.Size(e.Size), strconv.FormatInt(e.Revision, 10),
 				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, volumesOf(e), orDash(e.Uploaded), orDash(strings.Join(e.Missing, "; ")),
 			}
 		},
@@ -204,7 +206,7 @@ func snapshotListing(now time.Time) listing[backup.Entry] {
 }
 
 // errNoSnapshot is returned if a command needs the names of snapshots and got none.
-var errNoSnapshot = hinted{errors.New("name one or more snapshots"), "kelp snapshot list shows them"}
+var errNoSnapshot = hint.New("name one or more snapshots", "kelp snapshot list shows them")
 
 func deleteSnapshots(c *cli.Context) error {
 	_, dir, err := snapshotDir(c)

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
 )
@@ -60,7 +61,7 @@ func restoreSnapshot(c *cli.Context) error {
 		return err
 	}
 	if c.NArg() != 1 {
-		return hinted{errors.New("kelp snapshot restore takes one snapshot"), "kelp snapshot list shows them"}
+		return hint.New("kelp snapshot restore takes one snapshot", "kelp snapshot list shows them")
 	}
 	opts, err := restoreOptions(c)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // openBucket returns the configured bucket, also in a drill, which may read it.
@@ -35,7 +36,7 @@ func listCopies(c *cli.Context, cfg config.Config) error {
 	copies := listing[backup.Copy]{
 		columns: []string{"NAME", "SIZE", "UPLOADED", "URL"},
 		row: func(e backup.Copy) []string {
-			return []string{e.Name, megabytes(e.Size), e.Copied.Local().Format(time.DateTime), e.URL}
+			return []string{e.Name, printable.Size(e.Size), e.Copied.Local().Format(time.DateTime), e.URL}
 		},
 		name: func(e backup.Copy) string { return e.Name },
 	}

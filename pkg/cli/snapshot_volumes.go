@@ -11,6 +11,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -23,23 +25,18 @@ func volumesOf(e backup.Entry) string {
 	case v == nil:
 		return "-"
 	case v.Lacking > 0:
-		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, megabytes(v.Bytes))
+		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, printable.Size(v.Bytes))
 	default:
-		return fmt.Sprintf("%d (%s)", v.Count, megabytes(v.Bytes))
+		return fmt.Sprintf("%d (%s)", v.Count, printable.Size(v.Bytes))
 	}
 }
 
 // checkVolumesSaved returns an error if a snapshot that was to have all volumes lacks some.
 func checkVolumesSaved(c *cli.Context, e backup.Entry) error {
 	if c.Bool("volumes") && (e.Volumes == nil || e.Volumes.Lacking > 0) {
-		return hinted{fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume"}
+		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume")
 	}
 	return nil
-}
-
-// progressTo returns a function that prints the progress of a long operation.
-func progressTo(c *cli.Context) func(string) {
-	return func(text string) { fmt.Fprintln(c.App.ErrWriter, text) }
 }
 
 // verifySnapshotVolumes checks the backups of volumes in some snapshots, or all backups if the command
@@ -70,7 +67,7 @@ func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []backup
 	if !c.Args().Present() {
 		wanted = nil
 	}
-	results, err := client.Verify(c.Context, wanted, progressTo(c))
+	results, err := client.Verify(c.Context, wanted, progressTo(c.App.ErrWriter))
 	for _, r := range results {
 		if r.Problem != "" {
 			err = errors.Join(err, fmt.Errorf("the backups of volume %s in %s are invalid: %s", r.Claim, r.Repository, r.Problem))

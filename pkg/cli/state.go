@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -47,12 +48,12 @@ func loadOnServer(c *cli.Context) (config.Config, error) {
 	return cfg, nil
 }
 
-var errNotServer = hinted{errors.New("this machine is not a server of a cluster"), "run this on a server, as root"}
+var errNotServer = hint.New("this machine is not a server of a cluster", "run this on a server, as root")
 
 // explainTimeout replaces the error of an expired context.
 func explainTimeout(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return hinted{errors.New("the datastore does not respond"), "kelp status shows whether kelp server runs"}
+		return hint.New("the datastore does not respond", "kelp status shows whether kelp server runs")
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/status"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -81,7 +82,7 @@ func showStatus(c *cli.Context) error {
 	}
 	st, err := askStatus(c.Context, config.Default().Paths().StatusSocket, c.Bool("wait"), c.Duration("timeout"))
 	if errors.Is(err, localapi.ErrNotRunning) {
-		return hinted{err, "to find out why, run: kelp doctor"}
+		return hint.Wrap(err, "to find out why, run: kelp doctor")
 	}
 	if err != nil {
 		return err

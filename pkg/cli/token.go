@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func tokenCommand() *cli.Command {
@@ -196,7 +197,7 @@ func uses(r token.Record) string {
 
 func deleteTokens(c *cli.Context) error {
 	if !c.Args().Present() {
-		return hinted{errors.New("kelp token delete takes one or more IDs"), "kelp token list shows them"}
+		return hint.New("kelp token delete takes one or more IDs", "kelp token list shows them")
 	}
 	return withTokens(c, func(ctx context.Context, s tokenStore) error {
 		for _, id := range c.Args().Slice() {
@@ -219,13 +220,13 @@ func (s tokenStore) delete(ctx context.Context, id string) error {
 	}
 	err := s.Delete(ctx, id)
 	if errors.Is(err, token.ErrNotFound) {
-		return hinted{fmt.Errorf("token %.20q not found", id), "kelp token list shows the IDs"}
+		return hint.Wrap(fmt.Errorf("token %.20q not found", id), "kelp token list shows the IDs")
 	}
 	return err
 }
 
 // errNeeded is returned if the server token can neither be deleted nor expire.
-var errNeeded = hinted{errors.New("with an external datastore, new servers need the server token to decrypt the cluster's keys: it cannot be deleted or expire"), "kelp token rotate --role=server replaces it"}
+var errNeeded = hint.New("with an external datastore, new servers need the server token to decrypt the cluster's keys: it cannot be deleted or expire", "kelp token rotate --role=server replaces it")
 
 // opensKeys reports whether servers decrypt the cluster's keys with the server token.
 func (s tokenStore) opensKeys() bool { return datastore.Kind(s.cfg) == config.DatastoreExternal }

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join/userdata"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -25,7 +26,7 @@ func userDataOf(c *cli.Context) (*userdata.Options, error) {
 	case given(c, "output") == cloudInit:
 		return o, o.Validate()
 	case c.Args().Present():
-		return nil, hinted{fmt.Errorf("%s takes no arguments without -o cloud-init, but got %q", commandLine(c), c.Args().First()), commandLine(c) + " --help"}
+		return nil, hint.Wrap(fmt.Errorf("%s takes no arguments without -o cloud-init, but got %q", commandLine(c), c.Args().First()), commandLine(c)+" --help")
 	case o.InstallURL != "":
 		return nil, errors.New("--install-url requires -o cloud-init")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/agent"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -97,7 +98,7 @@ func checkUpgradeFlags(c *cli.Context) error {
 	case rollback && c.NArg() > 0:
 		return errors.New("kelp upgrade --rollback takes no file: it returns to the previous version")
 	case !rollback && c.NArg() != 1:
-		return hinted{errors.New("kelp upgrade takes one file or URL"), "kelp upgrade ./kelp-amd64.zst, or kelp upgrade https://kelp.example/"}
+		return hint.New("kelp upgrade takes one file or URL", "kelp upgrade ./kelp-amd64.zst, or kelp upgrade https://kelp.example/")
 	case rollback && c.Bool("cluster"):
 		return errors.New("--rollback cannot be used with --cluster: run it on each machine, or run kelp upgrade --cluster with the previous version")
 	case !c.Bool("cluster") && (c.Bool("cordon") || c.Bool("drain")):
@@ -161,7 +162,7 @@ func reportUpgrade(c *cli.Context, format string, u *machine.Upgrade, err error)
 		}
 		return err
 	case err != nil:
-		return hinted{err, "the previous version runs again: kelp status shows its state"}
+		return hint.Wrap(err, "the previous version runs again: kelp status shows its state")
 	}
 	running := last.To
 	if !last.Succeeded { // --rollback cancelled a pending upgrade
@@ -176,7 +177,7 @@ func thisMachine(ctx context.Context, progress func(string)) (*machine.Upgrade, 
 	socket := config.Default().Paths().StatusSocket
 	running, err := machine.FindRunning(ctx, socket)
 	if errors.Is(err, localapi.ErrNotRunning) {
-		return nil, hinted{err, "start kelp before you upgrade it; if it cannot start, replace the program file"}
+		return nil, hint.Wrap(err, "start kelp before you upgrade it; if it cannot start, replace the program file")
 	}
 	if err != nil {
 		return nil, err

@@ -20,8 +20,8 @@ func TestUpgradeUsageErrors(t *testing.T) {
 	} {
 		want, hint, _ := strings.Cut(strings.TrimSpace(want), "; ")
 		_, err := run(t, append([]string{"upgrade"}, args...)...)
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(hintOf(err), hint) {
-			t.Errorf("kelp upgrade %v: %v (%s), want %q (%q)", args, err, hintOf(err), want, hint)
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(hint.Of(err), hint) {
+			t.Errorf("kelp upgrade %v: %v (%s), want %q (%q)", args, err, hint.Of(err), want, hint)
 		}
 	}
 }

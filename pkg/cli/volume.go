@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -149,7 +150,7 @@ type volumeCall struct {
 func withVolumes(least, most int, do func(context.Context, volumeCall) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		if c.NArg() < least || most >= 0 && c.NArg() > most {
-			return hinted{fmt.Errorf("%s takes %s", commandLine(c), c.Command.ArgsUsage), "kelp volume list shows the claims"}
+			return hint.Wrap(fmt.Errorf("%s takes %s", commandLine(c), c.Command.ArgsUsage), "kelp volume list shows the claims")
 		}
 		cfg, err := loadOnServer(c)
 		if err != nil {
@@ -173,7 +174,7 @@ func withVolumes(least, most int, do func(context.Context, volumeCall) error) cl
 			return errDeclined
 		}
 		if err != nil && ctx.Err() != nil {
-			return hinted{errors.New("interrupted; the servers continue"), "kelp volume list shows the progress"}
+			return hint.New("interrupted; the servers continue", "kelp volume list shows the progress")
 		}
 		return err
 	}
@@ -198,7 +199,7 @@ func claimName(text, otherwise string) (string, error) {
 	return namespace + "/" + name, nil
 }
 
-func (v volumeCall) progress(text string) { fmt.Fprintln(v.cli.App.ErrWriter, printable.Line(text)) }
+func (v volumeCall) warn(text string) { fmt.Fprintln(v.cli.App.ErrWriter, printable.Line(text)) }
 
 func (v volumeCall) printf(format string, args ...any) {
 	fmt.Fprintln(v.cli.App.Writer, printable.Line(fmt.Sprintf(format, args...)))

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -25,7 +27,7 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 			return err
 		}
 		if !slices.ContainsFunc(all, func(s volumes.Status) bool { return s.Claim == claim }) {
-			return hinted{fmt.Errorf("claim %s has no local volume", claim), "kelp volume list shows the claims"}
+			return hint.Wrap(fmt.Errorf("claim %s has no local volume", claim), "kelp volume list shows the claims")
 		}
 		r.Claims = append(r.Claims, claim)
 	}
@@ -48,13 +50,13 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 			poll.Pause(ctx, time.Second)
 		}
 		r.Name = "volumes-" + strings.ToLower(time.Now().UTC().Format("20060102T150405Z"))
-		set, err = v.cluster.Backup(ctx, r, v.progress)
+		set, err = v.cluster.Backup(ctx, r, progressTo(v.cli.App.ErrWriter))
 	}
 	if err != nil {
 		return err
 	}
 	total := set.Volumes + len(set.Lacking)
-	v.printf("Backed up %d of %d volumes (%s) to %s as %s.", set.Volumes, total, volumes.Size(set.Bytes), set.Location.Path, set.Name)
+	v.printf("Backed up %d of %d volumes (%s) to %s as %s.", set.Volumes, total, printable.Quantity(set.Bytes), set.Location.Path, set.Name)
 	var failed []error
 	for _, l := range set.Lacking {
 		failed = append(failed, fmt.Errorf("back up %s on node %s: %s", l.Claim, l.Node, l.Reason))
@@ -87,13 +89,13 @@ func checkForget(sets []volumes.Set, names []string, force bool) error {
 	for _, name := range names {
 		i := slices.IndexFunc(sets, func(s volumes.Set) bool { return s.Name == name })
 		if i < 0 {
-			return hinted{fmt.Errorf("there is no backup %q", name), "kelp volume list CLAIM shows the backups of a claim"}
+			return hint.Wrap(fmt.Errorf("there is no backup %q", name), "kelp volume list CLAIM shows the backups of a claim")
 		}
 		if !sets[i].Standalone && !force {
-			return hinted{
+			return hint.Wrap(
 				fmt.Errorf("the volume backups of %s belong to a snapshot", name),
 				"kelp snapshot delete removes them with the snapshot; use --force if that is lost, or if you no longer need its volumes",
-			}
+			)
 		}
 	}
 	return nil

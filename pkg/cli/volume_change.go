@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -15,15 +16,15 @@ func restoreVolume(ctx context.Context, v volumeCall) (err error) {
 	var results []volumes.Result
 	switch lost := v.cli.Bool("lost"); {
 	case lost == (v.cli.NArg() > 0), lost && (r.To != "" || v.cli.IsSet("namespace")):
-		return hinted{errors.New("kelp volume restore takes either a claim, or --lost without --to and --namespace"), "kelp volume list shows the claims"}
+		return hint.New("kelp volume restore takes either a claim, or --lost without --to and --namespace", "kelp volume list shows the claims")
 	case lost:
-		if results, err = v.cluster.RestoreLost(ctx, r, v.progress); err == nil && len(results) == 0 {
+		if results, err = v.cluster.RestoreLost(ctx, r, progressTo(v.cli.App.ErrWriter)); err == nil && len(results) == 0 {
 			v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node evict first.")
 		}
 	default:
 		r.Claim, r.To, err = v.claimAndCopy()
 		if err == nil {
-			results = append(results, v.cluster.Restore(ctx, r, v.progress))
+			results = append(results, v.cluster.Restore(ctx, r, progressTo(v.cli.App.ErrWriter)))
 		}
 	}
 	for _, result := range results {
@@ -65,7 +66,7 @@ func (v volumeCall) confirmReplacement(with string, warnings ...string) func(vol
 
 func (v volumeCall) note(r volumes.Result) {
 	if r.Note != "" {
-		v.progress("note: " + r.Note)
+		v.warn("note: " + r.Note)
 	}
 }
 
@@ -78,7 +79,7 @@ func moveVolume(ctx context.Context, v volumeCall) error {
 	if node == "" {
 		return errors.New("the name of the node is empty")
 	}
-	result := v.cluster.Move(ctx, claim, node, v.progress)
+	result := v.cluster.Move(ctx, claim, node, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("move %s: %w", claim, result.Err)
 	}
@@ -92,7 +93,7 @@ func cancelVolume(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return err
 	}
-	if err := v.cluster.Cancel(ctx, claim, v.progress); err != nil {
+	if err := v.cluster.Cancel(ctx, claim, progressTo(v.cli.App.ErrWriter)); err != nil {
 		return fmt.Errorf("cancel operation of %s: %w", claim, err)
 	}
 	v.printf("Any restore, move or undelete of %s is canceled. The claim keeps its data.", claim)

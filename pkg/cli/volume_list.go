@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -24,12 +25,12 @@ var volumeListing = listing[volumes.Status]{
 	row: func(s volumes.Status) []string {
 		used, age, last := "-", "never", volumes.Backup{}
 		if s.Used >= 0 {
-			used = volumes.Size(s.Used)
+			used = printable.Quantity(s.Used)
 		}
 		if s.Last != nil {
 			age, last = human.HumanDuration(time.Since(s.Last.Time))+" ago", *s.Last
 		}
-		return []string{s.Claim, s.Node, used, volumes.Size(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set)}
+		return []string{s.Claim, s.Node, used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set)}
 	},
 	name: func(s volumes.Status) string { return s.Claim },
 }
@@ -54,7 +55,7 @@ var copyListing = listing[volumes.Copy]{
 	columns: []string{"SNAPSHOT", "CREATED", "SIZE", "METHOD"},
 	wide:    []string{"RESTIC ID", "REPOSITORY"},
 	row: func(c volumes.Copy) []string {
-		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), volumes.Size(c.Bytes), c.Method, c.ID[:min(len(c.ID), 8)], c.Repository.Path}
+		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), printable.Quantity(c.Bytes), c.Method, c.ID[:min(len(c.ID), 8)], c.Repository.Path}
 	},
 	name: func(c volumes.Copy) string { return c.Set },
 }

@@ -11,6 +11,7 @@ import (
 
 	human "k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -20,7 +21,7 @@ var deletedListing = listing[volumes.Deleted]{
 	row: func(d volumes.Deleted) []string {
 		size := "-"
 		if d.Bytes >= 0 {
-			size = volumes.Size(d.Bytes)
+			size = printable.Quantity(d.Bytes)
 		}
 		age, left := human.HumanDuration(time.Since(d.Deleted)), human.HumanDuration(max(time.Until(d.Expires), 0))
 		return []string{orDash(d.Claim), d.ID, d.Node, size, orDash(string(d.Reason)), age, "in " + left, orDash(d.Directory)}
@@ -55,7 +56,7 @@ func listDeleted(ctx context.Context, v volumeCall) error {
 		return err
 	}
 	for _, unknown := range trash.Unknown {
-		v.progress("warning: " + unknown.Error())
+		v.warn("warning: " + unknown.Error())
 	}
 	return deletedListing.print(v.cli.App.Writer, given(v.cli, "output"), trash.Entries)
 }
@@ -66,7 +67,7 @@ func undeleteVolume(ctx context.Context, v volumeCall) error {
 		return err
 	}
 	r := volumes.UndeleteRequest{Claim: claim, To: to, ID: v.cli.String("id"), Confirm: v.confirmReplacement("the data that went to the trash at")}
-	result := v.cluster.Undelete(ctx, r, v.progress)
+	result := v.cluster.Undelete(ctx, r, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("undelete %s: %w", claim, result.Err)
 	}

@@ -175,6 +175,16 @@ func checkSigned(e Entry, text string) error {
 	return nil
 }
 
+// ClientTLS returns the configuration for a connection to an API server that has a certificate of
+// this CA, PEM.
+func ClientTLS(ca []byte, own ...tls.Certificate) (*tls.Config, error) {
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(ca) {
+		return nil, errors.New("read the cluster's CA: no certificate found")
+	}
+	return &tls.Config{RootCAs: roots, Certificates: own, MinVersion: tls.VersionTLS12, VerifyConnection: VerifyAPIServer}, nil
+}
+
 // VerifyAPIServer is for tls.Config.VerifyConnection. It returns an error if the server's
 // certificate is not an API server's: a user's own CA may have signed certificates for other uses,
 // too.

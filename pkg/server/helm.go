@@ -7,6 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/helm"
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/internal/program"
 	"github.com/kelp-project/kelp/pkg/process"
 )
@@ -24,7 +25,7 @@ func helmCommand(ctx context.Context) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := exec.CommandContext(ctx, path, release.Command)
+	command := child.Command(ctx, path, release.Command)
 	command.Env = process.OutsideEnvironment()
 	return command, nil
 }

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // backupRun is the backup of all volumes of a set.
@@ -151,7 +152,7 @@ func (b *backupRun) add(ctx context.Context, v volume, result outcome) {
 		log.G(ctx).WithError(result.err).WithField("name", v.name()).WithField("node", v.node()).Warn("failed to back up volume")
 		b.event(ctx, v.name(), true, "VolumeBackupFailed", fmt.Sprintf("snapshot %s lacks this volume: %v", b.request.Name, result.err))
 	} else if requested := v.shape().Bytes; result.backup.Used > requested {
-		b.event(ctx, v.name(), true, "VolumeLargerThanRequested", fmt.Sprintf("the volume uses %s, and its claim requests %s", Size(result.backup.Used), Size(requested)))
+		b.event(ctx, v.name(), true, "VolumeLargerThanRequested", fmt.Sprintf("the volume uses %s, and its claim requests %s", printable.Quantity(result.backup.Used), printable.Quantity(requested)))
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -81,5 +81,5 @@ func copiedSoFar(r report) string {
 	if r.Total <= 0 {
 		return ""
 	}
-	return fmt.Sprintf(": %s of %s", Size(r.Bytes), Size(r.Total))
+	return fmt.Sprintf(": %s of %s", printable.Quantity(r.Bytes), printable.Quantity(r.Total))
 }

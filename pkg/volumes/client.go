@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 )
 
 const (
@@ -32,13 +33,13 @@ type Client struct{ documents *state.Store }
 func NewClient(documents *state.Store) *Client { return &Client{documents} }
 
 // Backup backs up volumes and returns the set, which lists those that failed. Progress may be nil.
-func (c *Client) Backup(ctx context.Context, r BackupRequest, progress func(string)) (Set, error) {
+func (c *Client) Backup(ctx context.Context, r BackupRequest, show progress.Func) (Set, error) {
 	if r.Name == "" || strings.Contains(r.Name, "/") || r.To.Server == "" || r.To.Path == "" {
 		return Set{}, fmt.Errorf("back up volumes: invalid name %q or location %q", r.Name, r.To.Path)
 	}
 	op := newOperation(kindBackup)
 	op.Name, op.Backup = string(kindBackup)+"."+r.Name, &r
-	if _, err := c.perform(ctx, op, progress); err != nil {
+	if _, err := c.perform(ctx, op, show); err != nil {
 		return Set{}, fmt.Errorf("back up volumes: %w", err)
 	}
 	return state.Get[Set](ctx, c.documents, setsDir+"/"+r.Name)
@@ -68,14 +69,14 @@ func (c *Client) Forget(ctx context.Context, name string) error {
 
 // Verify checks the repositories with backups of the sets, or all of them, and reads a sample of their
 // data. Progress may be nil.
-func (c *Client) Verify(ctx context.Context, sets []string, progress func(string)) ([]Verified, error) {
+func (c *Client) Verify(ctx context.Context, sets []string, show progress.Func) ([]Verified, error) {
 	all, err := c.repositories(ctx)
 	if err != nil || len(toVerify(all, sets)) == 0 {
 		return nil, err
 	}
 	op := newOperation(kindVerify)
 	op.Sets = sets
-	if op, err = c.perform(ctx, op, progress); err != nil {
+	if op, err = c.perform(ctx, op, show); err != nil {
 		return nil, fmt.Errorf("verify volume backups: %w", err)
 	}
 	return op.Verified, nil
@@ -143,17 +144,17 @@ func (c *Client) update(ctx context.Context, op *operation, change func(*operati
 	return nil
 }
 
-func (c *Client) perform(ctx context.Context, op operation, progress func(string)) (operation, error) {
+func (c *Client) perform(ctx context.Context, op operation, show progress.Func) (operation, error) {
 	limited, cancel := context.WithTimeout(ctx, acceptTimeout)
 	defer cancel()
 	if err := c.submit(limited, op); err != nil {
 		return op, err
 	}
-	return c.wait(ctx, op, progress)
+	return c.wait(ctx, op, show)
 }
 
 // wait returns an operation when it has finished, with its error.
-func (c *Client) wait(ctx context.Context, op operation, progress func(string)) (operation, error) {
+func (c *Client) wait(ctx context.Context, op operation, show progress.Func) (operation, error) {
 	shown, started := "", time.Now()
 	var failed error
 	if err := poll.Forever(ctx, func(ctx context.Context) error {
@@ -175,9 +176,9 @@ func (c *Client) wait(ctx context.Context, op operation, progress func(string)) 
 			}
 			return nil
 		}
-		if progress != nil && now.Progress != "" && now.Progress != shown && !errors.Is(err, context.Canceled) {
+		if now.Progress != "" && now.Progress != shown && !errors.Is(err, context.Canceled) {
 			shown = now.Progress
-			progress(shown)
+			show.Step(shown)
 		}
 		return state.ErrPending
 	}); err != nil {

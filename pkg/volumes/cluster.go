@@ -22,7 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -48,7 +48,7 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := nodeclient.New(rest, func(ctx context.Context) ([]string, error) { return registry.RunningAPIServers(ctx, clients.Kube) })
+	nodes, err := peer.NewNodes(rest, func(ctx context.Context) ([]string, error) { return registry.RunningAPIServers(ctx, clients.Kube) })
 	if err != nil {
 		return nil, err
 	}
@@ -150,13 +150,4 @@ func (c *Cluster) event(ctx context.Context, claim string, warning bool, reason,
 		object.UID = found.UID // kubectl describe needs it
 	}
 	kubeclient.Record(ctx, c.kube, kubeclient.Event{Object: object, Warning: warning, Reason: reason, Message: message, Component: "volumes"})
-}
-
-// Size formats a number of bytes with the binary units of claims.
-func Size(bytes int64) string {
-	value, units := float64(bytes), []string{"", "Ki", "Mi", "Gi", "Ti", "Pi"}
-	for ; value >= 1024 && len(units) > 1; units = units[1:] {
-		value /= 1024
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", value), ".0") + units[0]
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 )
 
 // place returns the node for a volume: the one that the user named, else its previous one, else the
@@ -79,7 +80,7 @@ func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
 
 // RestoreLost restores the volumes of all nodes that have left the cluster from their newest backups,
 // or from those of r.Snapshot. The volumes of one node stay together, because a pod may use several.
-func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, progress func(string)) ([]Result, error) {
+func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progress.Func) ([]Result, error) {
 	all, err := c.repositories(ctx)
 	if err != nil {
 		return nil, err
@@ -116,7 +117,7 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, progress fu
 		}
 	}
 	for _, op := range begun {
-		results = append(results, c.result(ctx, op, nil, func(text string) { progress(op.Transfer.Claim + ": " + text) }))
+		results = append(results, c.result(ctx, op, nil, func(u progress.Update) { show.Stepf("%s: %s", op.Transfer.Claim, u) }))
 	}
 	return results, ctx.Err()
 }
@@ -124,7 +125,7 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, progress fu
 // Cancel ends the restore or move of a claim, unless that has replaced the data, and waits for its end.
 // Without one, it releases the volume, which stays held if a snapshot from before the operation is
 // restored. Progress may be nil.
-func (c *Cluster) Cancel(ctx context.Context, claim string, progress func(string)) error {
+func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) error {
 	op, err := c.operation(ctx, transferName(claim))
 	if err != nil {
 		return err
@@ -133,7 +134,7 @@ func (c *Cluster) Cancel(ctx context.Context, claim string, progress func(string
 		if err := c.update(ctx, &op, func(o *operation) { o.Cancel = true }); err != nil {
 			return err
 		}
-		switch op, err = c.wait(ctx, op, progress); {
+		switch op, err = c.wait(ctx, op, show); {
 		case op.active():
 			return err
 		case op.Error == "":

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -49,7 +50,7 @@ type Result struct {
 }
 
 // Restore replaces the data of a claim with a backup. It creates the claim if that does not exist.
-func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, progress func(string)) Result {
+func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, show progress.Func) Result {
 	t, err := c.planRestore(ctx, r)
 	if err == nil {
 		err = t.confirm(r.Confirm, t.Backup.Time)
@@ -58,7 +59,7 @@ func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, progress func(s
 		return Result{Claim: r.Claim, Err: err}
 	}
 	op, err := c.begin(ctx, kindRestore, t)
-	return c.result(ctx, op, err, progress)
+	return c.result(ctx, op, err, show)
 }
 
 func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t transfer, err error) {
@@ -159,16 +160,16 @@ func (c *Cluster) transferToNew(ctx context.Context, claim string, s shape) (tra
 }
 
 // Move moves the volume of a claim to a node.
-func (c *Cluster) Move(ctx context.Context, claim, node string, progress func(string)) Result {
+func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Func) Result {
 	if op, err := c.operation(ctx, transferName(claim)); err == nil && op.active() && op.Kind == kindMove && op.Transfer.Target == node {
-		return c.result(ctx, op, nil, progress)
+		return c.result(ctx, op, nil, show)
 	}
 	t, err := c.planMove(ctx, claim, node)
 	if err != nil || t.Source == t.Target {
 		return Result{Claim: claim, Node: node, Err: err}
 	}
 	op, err := c.begin(ctx, kindMove, t)
-	return c.result(ctx, op, err, progress)
+	return c.result(ctx, op, err, show)
 }
 
 func (c *Cluster) planMove(ctx context.Context, claim, node string) (t transfer, err error) {
@@ -212,9 +213,9 @@ func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (op
 	return op, busy
 }
 
-func (c *Cluster) result(ctx context.Context, op operation, err error, progress func(string)) Result {
+func (c *Cluster) result(ctx context.Context, op operation, err error, show progress.Func) Result {
 	if err == nil {
-		op, err = c.wait(ctx, op, progress)
+		op, err = c.wait(ctx, op, show)
 	}
 	return Result{Claim: op.Transfer.Claim, Node: op.Transfer.Target, Backup: op.Transfer.Backup, Note: op.Transfer.Note, Err: err}
 }

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -25,10 +26,10 @@ type UndeleteRequest struct {
 
 // Undelete makes an entry of the trash the volume of its claim, on the node that has it. The current
 // data of the claim goes to the trash. Undelete creates the claim if that does not exist.
-func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, progress func(string)) Result {
+func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, show progress.Func) Result {
 	op, err := c.operation(ctx, transferName(cmp.Or(r.To, r.Claim)))
 	if err == nil && op.active() && op.Kind == kindUndelete && slices.Contains([]string{"", op.Transfer.Entry}, r.ID) {
-		return c.result(ctx, op, nil, progress) // its entry has left the trash
+		return c.result(ctx, op, nil, show) // its entry has left the trash
 	}
 	t, entry, err := c.planUndelete(ctx, r)
 	if err == nil {
@@ -38,7 +39,7 @@ func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, progress func
 		return Result{Claim: r.Claim, Err: err}
 	}
 	op, err = c.begin(ctx, kindUndelete, t)
-	return c.result(ctx, op, err, progress)
+	return c.result(ctx, op, err, show)
 }
 
 func (c *Cluster) planUndelete(ctx context.Context, r UndeleteRequest) (transfer, Deleted, error) {

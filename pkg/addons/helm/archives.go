@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 // ArchivesPath is the path on API servers for the archives of charts. Only servers may read it.
@@ -110,7 +110,7 @@ func (c *Controller) operateWithArchive(ctx context.Context, r release.Request) 
 	}
 	name, version, only := archive(r.Chart)
 	text, err := c.servers.Open(ctx, http.MethodGet, ArchivesPath+"?"+url.Values{nameQuery: {name}, versionQuery: {version}}.Encode())
-	missing := errors.Is(err, nodeclient.ErrUnreachable)
+	missing := errors.Is(err, peer.ErrUnreachable)
 	switch {
 	case err == nil:
 		defer text.Close()

@@ -20,7 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 func TestArchivesAreFoundByNameAndVersion(t *testing.T) {
@@ -76,7 +76,7 @@ func TestArchivesUpToTheLimitNeedNoMemory(t *testing.T) {
 	}
 	server := httptest.NewServer(Archives(dir))
 	defer server.Close()
-	servers, err := nodeclient.New(&rest.Config{Host: server.URL}, func(context.Context) ([]string, error) { return nil, nil })
+	servers, err := peer.NewNodes(&rest.Config{Host: server.URL}, func(context.Context) ([]string, error) { return nil, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

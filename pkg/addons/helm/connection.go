@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 // fieldManager owns the status and finalizer of HelmCharts.
@@ -21,7 +21,7 @@ type connection struct {
 	kube     kubernetes.Interface
 	dynamic  dynamic.Interface
 	metadata metadata.Interface
-	servers  *nodeclient.Client
+	servers  *peer.Nodes
 }
 
 func connect(kubeconfig string, servers func(context.Context, kubernetes.Interface) ([]string, error)) (*connection, error) {
@@ -30,7 +30,7 @@ func connect(kubeconfig string, servers func(context.Context, kubernetes.Interfa
 		return nil, err
 	}
 	c := &connection{kube: all.Kube, dynamic: all.Dynamic, metadata: all.Metadata}
-	c.servers, err = nodeclient.New(all.Config, func(ctx context.Context) ([]string, error) { return servers(ctx, c.kube) })
+	c.servers, err = peer.NewNodes(all.Config, func(ctx context.Context) ([]string, error) { return servers(ctx, c.kube) })
 	return c, err
 }
 

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 // Time between attempts. It grows from minRetry to maxRetry.
@@ -56,7 +56,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	client := clients.Kube
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(kubeclient.WithoutManagedFields))
 	claims, volumes, classes := factory.Core().V1().PersistentVolumeClaims(), factory.Core().V1().PersistentVolumes(), factory.Storage().V1().StorageClasses()
-	nodeAPI, err := nodeclient.New(clients.Config, func(ctx context.Context) ([]string, error) { return p.opts.Servers(ctx, client) })
+	nodeAPI, err := peer.NewNodes(clients.Config, func(ctx context.Context) ([]string, error) { return p.opts.Servers(ctx, client) })
 	if err != nil {
 		return err
 	}

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // nodes creates and removes volumes on nodes.
-type nodes struct{ client *nodeclient.Client }
+type nodes struct{ client *peer.Nodes }
 
 // create creates a volume on a node and returns its path. With others, the node first checks that the
 // disk of its other volumes is there.

@@ -13,7 +13,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -35,9 +35,9 @@ func asking(t *testing.T, handlers ...http.Handler) *nodes {
 	return &nodes{client: clientOf(t, config, others...)}
 }
 
-func clientOf(t *testing.T, config *rest.Config, others ...string) *nodeclient.Client {
+func clientOf(t *testing.T, config *rest.Config, others ...string) *peer.Nodes {
 	t.Helper()
-	client, err := nodeclient.New(config, func(context.Context) ([]string, error) { return others, nil })
+	client, err := peer.NewNodes(config, func(context.Context) ([]string, error) { return others, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 	if trash, err := volumedir.At(filepath.Dir(path)).Trash().List(); len(trash) != 1 || trash[0].Claim != origin.Claim || trash[0].Shape.Class != "fast" {
 		t.Errorf("the trash has %+v, %v", trash, err)
 	}
-	if err := n.remove(t.Context(), "node-2", volumeName, path, origin); !errors.Is(err, nodeclient.ErrUnreachable) {
+	if err := n.remove(t.Context(), "node-2", volumeName, path, origin); !errors.Is(err, peer.ErrUnreachable) {
 		t.Errorf("a node that no server reaches: %v", err)
 	}
 }
@@ -81,7 +81,7 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 func TestStoppedServerMakesNodeUnreachable(t *testing.T) {
 	t.Parallel()
 	n := &nodes{client: clientOf(t, &rest.Config{Host: "https://127.0.0.1:1"})}
-	if _, err := n.create(t.Context(), "node-1", volumeName, false); !errors.Is(err, nodeclient.ErrUnreachable) || !strings.Contains(err.Error(), "127.0.0.1:1") {
+	if _, err := n.create(t.Context(), "node-1", volumeName, false); !errors.Is(err, peer.ErrUnreachable) || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -72,7 +72,7 @@ func (p *provisioner) Delete(ctx context.Context, cached *corev1.PersistentVolum
 	}
 	node, path := volumedir.NodeOf(pv), volumedir.PathOf(pv)
 	err = p.nodes.remove(ctx, node, filepath.Base(path), path, originOf(pv))
-	if errors.Is(err, nodeclient.ErrUnreachable) {
+	if errors.Is(err, peer.ErrUnreachable) {
 		if _, gone := p.client.CoreV1().Nodes().Get(ctx, node, metav1.GetOptions{}); apierrors.IsNotFound(gone) {
 			log.G(ctx).WithField("name", pv.Name).WithField("node", node).Info("deleted volume of removed node without its data")
 			return nil

@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -62,8 +62,8 @@ func TestProvisionCreatesVolumeOnSelectedNode(t *testing.T) {
 
 func TestSchedulerSelectsAgainWhenNodeFails(t *testing.T) {
 	t.Parallel()
-	_, state, err := provisionerOf(t, &recorder{err: nodeclient.ErrUnreachable}).Provision(t.Context(), claimed())
-	if !errors.Is(err, nodeclient.ErrUnreachable) || state != controller.ProvisioningReschedule {
+	_, state, err := provisionerOf(t, &recorder{err: peer.ErrUnreachable}).Provision(t.Context(), claimed())
+	if !errors.Is(err, peer.ErrUnreachable) || state != controller.ProvisioningReschedule {
 		t.Errorf("%s, %v", state, err)
 	}
 }
@@ -119,8 +119,8 @@ func TestDeleteKeepsDataOfOtherPersistentVolumes(t *testing.T) {
 
 func TestVolumeOfDeletedNodeIsDeleted(t *testing.T) {
 	t.Parallel()
-	unreachable := fmt.Errorf("remove volume: %w", nodeclient.ErrUnreachable)
-	if err := provisionerOf(t, &recorder{err: unreachable}, releasedVolume(t), host()).Delete(t.Context(), releasedVolume(t)); !errors.Is(err, nodeclient.ErrUnreachable) {
+	unreachable := fmt.Errorf("remove volume: %w", peer.ErrUnreachable)
+	if err := provisionerOf(t, &recorder{err: unreachable}, releasedVolume(t), host()).Delete(t.Context(), releasedVolume(t)); !errors.Is(err, peer.ErrUnreachable) {
 		t.Errorf("with an unreachable node: %v", err)
 	}
 	if err := provisionerOf(t, &recorder{err: unreachable}, releasedVolume(t)).Delete(t.Context(), releasedVolume(t)); err != nil {

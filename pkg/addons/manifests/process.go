@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
@@ -43,7 +42,7 @@ func (p part) readInChild(ctx context.Context, room int, memory uint64) (content
 	if err != nil {
 		return content{}, err
 	}
-	out, err := child.Run(exec.CommandContext(ctx, path, ParseCommand), limits, io.MultiReader(bytes.NewReader(request), bytes.NewReader(p.text)))
+	out, err := child.Run(child.Command(ctx, path, ParseCommand), limits, io.MultiReader(bytes.NewReader(request), bytes.NewReader(p.text)))
 	switch {
 	case ctx.Err() != nil:
 		return content{}, ctx.Err()

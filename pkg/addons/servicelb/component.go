@@ -21,7 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 )
@@ -81,7 +81,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	c.client = clients.Kube
-	nodeAPI, err := nodeclient.New(clients.Config, func(ctx context.Context) ([]string, error) { return c.opts.Servers(ctx, c.client) })
+	nodeAPI, err := peer.NewNodes(clients.Config, func(ctx context.Context) ([]string, error) { return c.opts.Servers(ctx, c.client) })
 	if err != nil {
 		return err
 	}

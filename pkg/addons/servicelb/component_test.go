@@ -21,7 +21,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
@@ -71,7 +71,7 @@ func newFixture(t *testing.T, services ...*corev1.Service) *fixture {
 		_, _ = fmt.Fprintf(rw, `[{"port": %d, "protocol": "TCP"}]`, w.taken)
 	})
 	api := &rest.Config{Host: "http://server.test", WrapTransport: func(http.RoundTripper) http.RoundTripper { return server }}
-	client, err := nodeclient.New(api, func(context.Context) ([]string, error) { return nil, nil })
+	client, err := peer.NewNodes(api, func(context.Context) ([]string, error) { return nil, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

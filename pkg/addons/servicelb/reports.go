@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 // reports requests the ports in use on nodes: those of processes from the node itself, and host
 // ports of pods from the API server.
 type reports struct {
-	client *nodeclient.Client
+	client *peer.Nodes
 	pods   kubernetes.Interface
 	maxAge time.Duration
 	late   func() // is called when a report has changed after the patience

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -74,7 +75,7 @@ func checkVolume(s volumes.Status) (list []Finding) {
 	}
 	if s.Oversized() {
 		list = append(list, warning(subjectVolumes, name+" is larger than requested",
-			fmt.Sprintf("it uses %s on node %s, and the claim requests %s", volumes.Size(s.Used), s.Node, volumes.Size(s.Requested)),
+			fmt.Sprintf("it uses %s on node %s, and the claim requests %s", printable.Quantity(s.Used), s.Node, printable.Quantity(s.Requested)),
 			"the size is not enforced: delete data, or check that the node's disk has room"))
 	}
 	return list

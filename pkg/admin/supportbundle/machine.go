@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/program"
+	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
 const (
@@ -74,8 +73,7 @@ func commands(e doctor.Evidence, kelp string) map[string][]string {
 func output(ctx context.Context, command []string) string {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.WaitDelay = program.WaitDelay
+	cmd := child.Command(ctx, command[0], command[1:]...)
 	text, err := cmd.CombinedOutput()
 	text = text[max(0, len(text)-maxOutput):]
 	if err != nil {

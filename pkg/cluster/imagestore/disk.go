@@ -16,8 +16,6 @@ import (
 // all manifests before it can delete unused layers.
 const maxFreeManifest = 4 << 20
 
-func megabytes(bytes int64) string { return fmt.Sprintf("%.1f MB", float64(bytes)/1e6) }
-
 // directory is the directory of a server's images.
 type directory struct {
 	dir     string

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // ImportOptions are the settings of an import.
@@ -88,7 +89,7 @@ func (a Admin) read(ctx context.Context, dir string, archive io.Reader, opts Imp
 	if err != nil {
 		return nil, err
 	}
-	index, err := unpack(ctx, store, &counter{Reader: archive, report: func(read int64) { opts.Progress("Reading archive: " + megabytes(read)) }})
+	index, err := unpack(ctx, store, &counter{Reader: archive, report: func(read int64) { opts.Progress("Reading archive: " + printable.Size(read)) }})
 	if err != nil {
 		return nil, err
 	}

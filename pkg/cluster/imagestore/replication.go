@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // replication copies the blobs of an import to the servers.
@@ -81,7 +83,7 @@ func (r replication) report(states []copyEvent) (done int) {
 		if s.Done {
 			done++
 		} else if s.Error == "" {
-			parts = append(parts, r.servers[i].name+" "+megabytes(s.Copied))
+			parts = append(parts, r.servers[i].name+" "+printable.Size(s.Copied))
 		}
 	}
 	if done < majority(r.servers) {

@@ -9,6 +9,8 @@ import (
 	"github.com/containerd/log"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // defragTimeout is the limit for a compaction or defragmentation of 8 GB.
@@ -112,7 +114,7 @@ func (m *Manager) defragment(ctx context.Context, member Member) error {
 }
 
 func logDefragmented(ctx context.Context, member Member, took time.Duration) {
-	log.G(ctx).WithField("name", member.Name).WithField("size", formatSize(member.Size)).
+	log.G(ctx).WithField("name", member.Name).WithField("size", printable.Size(member.Size)).
 		WithField("duration", took.Round(time.Millisecond).String()).Info("defragmented etcd database")
 }
 

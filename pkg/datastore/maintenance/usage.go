@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Usage is the size of a database and of its disk.
@@ -50,13 +52,13 @@ func (u Usage) mustStopWrites() bool {
 func (u Usage) problem() error {
 	switch {
 	case u.Alarm && u.Size*100 < u.Quota*disarmPercent:
-		return fmt.Errorf("datastore is read-only: only %s left on its disk; free up space", formatSize(u.DiskFree))
+		return fmt.Errorf("datastore is read-only: only %s left on its disk; free up space", printable.Size(u.DiskFree))
 	case u.Alarm:
-		return fmt.Errorf("datastore is read-only: the database has reached its quota (%s of %s); delete objects", formatSize(u.Size), formatSize(u.Quota))
+		return fmt.Errorf("datastore is read-only: the database has reached its quota (%s of %s); delete objects", printable.Size(u.Size), printable.Size(u.Quota))
 	case u.Quota > 0 && u.Size*100 >= u.Quota*warnPercent:
-		return fmt.Errorf("database uses %d %% of its quota (%s of %s); delete objects before the datastore becomes read-only", u.Size*100/u.Quota, formatSize(u.Size), formatSize(u.Quota))
+		return fmt.Errorf("database uses %d %% of its quota (%s of %s); delete objects before the datastore becomes read-only", u.Size*100/u.Quota, printable.Size(u.Size), printable.Size(u.Quota))
 	case u.DiskSize > 0 && u.DiskFree < lowDiskBytes && u.DiskFree*100 < u.DiskSize*lowDiskPercent:
-		return fmt.Errorf("only %s left on the disk of the datastore; free up space before writes fail", formatSize(u.DiskFree))
+		return fmt.Errorf("only %s left on the disk of the datastore; free up space before writes fail", printable.Size(u.DiskFree))
 	}
 	return nil
 }
@@ -64,22 +66,15 @@ func (u Usage) problem() error {
 // Summary returns the size of the database, its quota and the free space of the disk.
 func (m *Manager) Summary() string {
 	u := m.Usage()
-	text := formatSize(u.Size)
+	text := printable.Size(u.Size)
 	if u.InUse > 0 && u.InUse < u.Size {
 		text += fmt.Sprintf(", %d %% of it in use", u.InUse*100/u.Size)
 	}
 	if u.Quota > 0 {
-		text += fmt.Sprintf(", %d %% of its quota of %s", u.Size*100/u.Quota, formatSize(u.Quota))
+		text += fmt.Sprintf(", %d %% of its quota of %s", u.Size*100/u.Quota, printable.Size(u.Quota))
 	}
 	if u.DiskSize > 0 {
-		text += fmt.Sprintf("; %s free on the disk", formatSize(u.DiskFree))
+		text += fmt.Sprintf("; %s free on the disk", printable.Size(u.DiskFree))
 	}
 	return text
-}
-
-func formatSize(bytes int64) string {
-	if bytes >= 1e9 {
-		return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
-	}
-	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
 }

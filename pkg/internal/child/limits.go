@@ -19,7 +19,7 @@ type Limits struct {
 }
 
 // Enforce makes the kernel enforce the limits for this process: it kills it after the CPU time, and
-// rejects more memory. If the machine runs out of memory, it kills this process first.
+// rejects more memory.
 func (l Limits) Enforce() error {
 	// The kernel also counts what is reserved and not used, such as the stacks of threads.
 	reserved := memory.Reserved(os.DirFS("/"))
@@ -29,9 +29,6 @@ func (l Limits) Enforce() error {
 		if err := unix.Setrlimit(resource, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
 			errs = append(errs, fmt.Errorf("limit resource %d to %d: %w", resource, limit, err))
 		}
-	}
-	if err := os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0); err != nil {
-		errs = append(errs, fmt.Errorf("raise OOM score: %w", err))
 	}
 	return errors.Join(errs...)
 }

@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
-
-	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
 // The errors of Run for a child that has exceeded one of its Limits.
@@ -27,12 +24,8 @@ var memoryMessages = []string{"out of memory", "cannot allocate memory", "pthrea
 // that was killed because of its context looks like one that lacked memory: check the context first.
 func Run(cmd *exec.Cmd, limits Limits, input io.Reader) ([]byte, error) {
 	var out, problems bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = input, &out, &problems, program.WaitDelay
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	// The kernel sends the signal when the thread ends that has started the process.
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	if err := cmd.Run(); err != nil {
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, &out, &problems
+	if err := RunExpendable(cmd); err != nil {
 		return nil, explain(err, limits, problems.String())
 	}
 	return out.Bytes(), nil

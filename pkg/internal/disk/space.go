@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -97,15 +99,8 @@ type FullError struct {
 // Error implements error.
 func (e *FullError) Error() string {
 	return fmt.Sprintf("not enough disk space in %s: %s free, %s needed, and %s must stay free (%v)",
-		e.Dir, formatSize(e.Space.Free), formatSize(e.Need), formatSize(e.Space.Reserve()), unix.ENOSPC)
+		e.Dir, printable.Size(e.Space.Free), printable.Size(e.Need), printable.Size(e.Space.Reserve()), unix.ENOSPC)
 }
 
 // Unwrap returns ENOSPC.
 func (e *FullError) Unwrap() error { return unix.ENOSPC }
-
-func formatSize(bytes int64) string {
-	if bytes >= 1e9 {
-		return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
-	}
-	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
-}

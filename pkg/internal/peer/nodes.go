@@ -1,132 +1,96 @@
-// Package nodeclient sends requests to the kelp process on any node. Servers forward them through
-// the tunnels of agents.
-package nodeclient
+package peer
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
 	"k8s.io/client-go/rest"
 )
 
-const (
-	// dialTimeout bounds the connection to a server that may be down.
-	dialTimeout = 5 * time.Second
-	// serversAge is how long the list of servers is used. Many requests can follow each other.
-	serversAge = 5 * time.Second
-)
+// serversAge is how long the list of servers is used. Many requests can follow each other.
+const serversAge = 5 * time.Second
 
-// ErrUnreachable is returned when no server has a connection to the node.
-var ErrUnreachable = errors.New("node is unreachable")
-
-// Client sends requests to nodes.
-type Client struct {
-	http    *http.Client
-	own     string // the base URL of this server, which is tried first
+// Nodes sends requests to any node. They have no body, because tunnels forward only the URL.
+type Nodes struct {
+	own     Client // for this server, which is tried first
 	servers func(context.Context) ([]string, error)
 
-	mu     sync.Mutex
-	others []string // base URLs of the servers
-	listed time.Time
+	mu        sync.Mutex
+	addresses []string
+	listed    time.Time
 }
 
-// New returns a client that authenticates with config. The function servers returns the API servers
-// as host:port.
-func New(config *rest.Config, servers func(context.Context) ([]string, error)) (*Client, error) {
-	config = rest.CopyConfig(config)
-	config.Dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
-	client, err := rest.HTTPClientFor(config)
-	if err != nil {
-		return nil, fmt.Errorf("create client for nodes: %w", err)
-	}
-	return &Client{http: client, own: config.Host, servers: servers}, nil
+// NewNodes returns a client that authenticates with config. The function servers returns the API
+// servers as host:port.
+func NewNodes(config *rest.Config, servers func(context.Context) ([]string, error)) (*Nodes, error) {
+	own, err := ForConfig(config)
+	return &Nodes{own: own, servers: servers}, err
 }
 
 // Do is like Open, and returns the whole body of the response.
-func (c *Client) Do(ctx context.Context, method, path string) (answer string, err error) {
-	err = c.try(ctx, method, path, func(b body) (err error) {
-		answer, err = b.text()
+func (n *Nodes) Do(ctx context.Context, method, path string) (answer string, err error) {
+	err = n.try(ctx, func(server Client) error {
+		text, err := server.Read(ctx, method, path, nil)
+		if err == nil {
+			answer = strings.TrimSpace(string(text))
+		}
 		return err
 	})
 	return answer, err
 }
 
-// Open sends a request without a body and returns the body of the response, which the caller closes.
-// The path contains the name of the node. Open tries the servers one after the other until one
-// reaches the node.
-func (c *Client) Open(ctx context.Context, method, path string) (answer io.ReadCloser, err error) {
-	err = c.try(ctx, method, path, func(b body) error {
-		answer = b
-		return nil
+// Open sends a request and returns the body of the response, which the caller closes. The path
+// contains the name of the node. If no server reaches the node, the error is ErrUnreachable.
+func (n *Nodes) Open(ctx context.Context, method, path string) (answer io.ReadCloser, err error) {
+	err = n.try(ctx, func(server Client) error {
+		res, err := server.Open(ctx, method, path, nil)
+		if err == nil {
+			answer = res.Body
+		}
+		return err
 	})
 	return answer, err
 }
 
-// try sends a request to the servers until accept takes the body of a successful response.
-func (c *Client) try(ctx context.Context, method, path string, accept func(body) error) error {
+// try calls send for one server after the other, until one reaches the node.
+func (n *Nodes) try(ctx context.Context, send func(Client) error) error {
 	unreachable := ErrUnreachable
-	for i, server := 0, c.own; ; i++ {
-		status, problem, err := c.send(ctx, method, server+path, accept)
+	for i, server := 0, n.own; ; i++ {
+		err := send(server)
+		status, responded := errors.AsType[*StatusError](err)
+		cannotForward := responded && status.Status == http.StatusNotFound // no tunnel, or an old server
 		switch {
-		case errors.Is(err, errTooLong):
-			return err
-		case err != nil:
+		case errors.Is(err, ErrUnreachable):
 			unreachable = fmt.Errorf("%w; %w", unreachable, err)
-		case status == http.StatusOK:
-			return nil
-		case status == http.StatusMethodNotAllowed:
-			return errors.New("not supported by the version of kelp on the node: upgrade it")
-		case status != http.StatusNotFound:
-			return errors.New(problem)
+		case !cannotForward:
+			return err
 		}
-		others, err := c.listServers(ctx)
+		addresses, err := n.listServers(ctx)
 		if err != nil {
 			return err
 		}
-		if i >= len(others) {
+		if i >= len(addresses) {
 			return unreachable
 		}
-		server = others[i]
+		server = n.own.At(addresses[i])
 	}
 }
 
-// listServers returns the base URLs of all servers.
-func (c *Client) listServers(ctx context.Context) ([]string, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if time.Since(c.listed) < serversAge {
-		return c.others, nil
+func (n *Nodes) listServers(ctx context.Context) ([]string, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if time.Since(n.listed) < serversAge {
+		return n.addresses, nil
 	}
-	addresses, err := c.servers(ctx)
-	if err != nil {
-		return nil, err
+	addresses, err := n.servers(ctx)
+	if err == nil {
+		n.addresses, n.listed = addresses, time.Now()
 	}
-	c.others, c.listed = nil, time.Now()
-	for _, address := range addresses {
-		c.others = append(c.others, "https://"+address)
-	}
-	return c.others, nil
-}
-
-func (c *Client) send(ctx context.Context, method, target string, accept func(body) error) (status int, problem string, err error) {
-	req, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
-	if err != nil {
-		return 0, "", fmt.Errorf("send request to %s: %w", target, err)
-	}
-	res, err := c.http.Do(req)
-	if err != nil {
-		return 0, "", err
-	}
-	b := body{ReadCloser: res.Body, host: req.URL.Host}
-	if res.StatusCode == http.StatusOK {
-		return res.StatusCode, "", accept(b)
-	}
-	problem, err = b.text()
-	return res.StatusCode, problem, err
+	return addresses, err
 }

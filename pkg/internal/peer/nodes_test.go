@@ -1,4 +1,4 @@
-package nodeclient
+package peer
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 )
 
 // clientOf returns a client whose own server is the first handler.
-func clientOf(t *testing.T, handlers ...http.HandlerFunc) *Client {
+func clientOf(t *testing.T, handlers ...http.HandlerFunc) *Nodes {
 	t.Helper()
 	var addresses []string
 	for _, h := range handlers {
@@ -22,7 +22,7 @@ func clientOf(t *testing.T, handlers ...http.HandlerFunc) *Client {
 		addresses = append(addresses, server.Listener.Addr().String())
 	}
 	config := &rest.Config{Host: "https://" + addresses[0], TLSClientConfig: rest.TLSClientConfig{Insecure: true}}
-	client, err := New(config, func(context.Context) ([]string, error) { return addresses[1:], nil })
+	client, err := NewNodes(config, func(context.Context) ([]string, error) { return addresses[1:], nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func broken(w http.ResponseWriter, _ *http.Request) {
 func TestLongResponsesAreNeverCut(t *testing.T) {
 	t.Parallel()
 	client := clientOf(t, http.NotFound, func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write(make([]byte, maxAnswer+1))
+		_, _ = w.Write(make([]byte, maxResponse+1))
 	})
 	if text, err := client.Do(t.Context(), http.MethodGet, "/"); !errors.Is(err, errTooLong) || errors.Is(err, ErrUnreachable) {
 		t.Errorf("Do returned %d bytes and %v", len(text), err)
@@ -47,7 +47,7 @@ func TestLongResponsesAreNeverCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer answer.Close()
-	if n, err := io.Copy(io.Discard, answer); n != maxAnswer+1 || err != nil {
+	if n, err := io.Copy(io.Discard, answer); n != maxResponse+1 || err != nil {
 		t.Errorf("Open returned %d bytes and %v", n, err)
 	}
 }

@@ -1,2 +1,2 @@
-// Package program finds the executable of a process, and has settings for running other programs.
+// Package program finds the executable of a process.
 package program

@@ -6,14 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
 	"runtime"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
 // machines are the ELF machine types by GOARCH.
@@ -50,8 +49,7 @@ func versionOf(ctx context.Context, path, what string) (Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
 	run := func() ([]byte, error) {
-		command := exec.CommandContext(ctx, path, "--version")
-		command.WaitDelay = program.WaitDelay
+		command := child.Command(ctx, path, "--version")
 		return command.Output()
 	}
 	out, err := run()

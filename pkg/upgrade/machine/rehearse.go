@@ -5,12 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/internal/program"
+	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
 // rehearsalTimeout is the limit for the rehearsal, which reads and writes the whole datastore.
@@ -34,10 +33,9 @@ func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (s
 		saved, file = e.Name, e.Location
 		u.Progress("saved snapshot " + saved)
 	}
-	command := exec.CommandContext(ctx, candidate, "upgrade", Rehearse)
+	command := child.Command(ctx, candidate, "upgrade", Rehearse)
 	command.Env = u.Running.Env
 	command.Stdin = strings.NewReader(strings.Join(append([]string{file, u.Running.Role}, u.Running.Args...), "\x00"))
-	command.WaitDelay = program.WaitDelay
 	out, err := command.CombinedOutput()
 	if err != nil {
 		return saved, fmt.Errorf("kelp %s cannot start on this machine: %w", to.Kelp, programError(out, err))

@@ -11,7 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/internal/nodeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -24,7 +24,7 @@ func (c Client) VolumeLister(nodes []corev1.Node, port int) (func(ctx context.Co
 			servers = append(servers, net.JoinHostPort(InternalIP(n), strconv.Itoa(port)))
 		}
 	}
-	client, err := nodeclient.New(c.config, func(context.Context) ([]string, error) { return servers, nil })
+	client, err := peer.NewNodes(c.config, func(context.Context) ([]string, error) { return servers, nil })
 	return func(ctx context.Context, node string) (found volumedir.Inventory, err error) {
 		text, err := client.Do(ctx, http.MethodGet, volumedir.ServerPath+url.PathEscape(node)+"/")
 		if err != nil {
