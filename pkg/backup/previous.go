@@ -8,14 +8,14 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -27,7 +27,7 @@ const sameAttempt = 24 * time.Hour
 
 // previous is the version that wrote the data, and the format of its cluster state.
 type previous struct {
-	preflight.Stamp
+	datadir.Stamp
 	format int
 }
 
@@ -35,7 +35,7 @@ type previous struct {
 // has not been ready on this server yet. That is for upgrades that do not go through kelp upgrade,
 // such as those of a package. The format is that of the cluster state.
 func SaveForPrevious(ctx context.Context, cfg config.Config, format int) error {
-	wrote, found, err := preflight.ReadVersion(cfg)
+	wrote, found, err := datadir.ReadVersion(cfg.Paths())
 	if err != nil || !found || wrote.Version == version.Version {
 		return err
 	}
@@ -84,7 +84,7 @@ func (p *previous) adapt(cfg config.Config, opts *snapshotfile.Options) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range formats.KeysAfterFormat1 {
+	for _, name := range format1.LaterKeys {
 		delete(keys, name)
 	}
 	opts.Seal.MAC = nil
@@ -107,7 +107,7 @@ func authenticateFormat1(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Ke
 	if err := checkOwnCluster(cfg, s, serverCA); err != nil {
 		return nil, err
 	}
-	derived, err := formats.DeriveKeys(keys[serviceAccountKey], serverCA)
+	derived, err := format1.DeriveKeys(keys[serviceAccountKey], serverCA)
 	for name, content := range derived {
 		keys[name] = content
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
@@ -109,8 +109,8 @@ func TestNewerSnapshotCannotPassAsFormat1(t *testing.T) {
 // An older release must refuse a snapshot whose cluster state it cannot start on.
 func TestSnapshotsHaveTheNumberOfTheClusterState(t *testing.T) {
 	t.Parallel()
-	if snapshotfile.Format != formats.Current {
-		t.Errorf("snapshots have format %d, and the cluster state has format %d", snapshotfile.Format, formats.Current)
+	if snapshotfile.Format != datadir.Current {
+		t.Errorf("snapshots have format %d, and the cluster state has format %d", snapshotfile.Format, datadir.Current)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestSnapshotForThePreviousVersionHasItsFormat(t *testing.T) {
 	t.Parallel()
 	for _, format := range formatstest.Formats {
 		server, _ := oldServer(t, format)
-		wrote, _, _ := preflight.ReadVersion(server)
+		wrote, _, _ := datadir.ReadVersion(server.Paths())
 		seal, caHash, err := newSeal(server)
 		opts := snapshotfile.Options{Metadata: snapshotfile.Metadata{CAHash: caHash}, Seal: seal}
 		if err == nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/containerd/log"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
 )
 
 // RestoreRecord describes the last restore.
@@ -112,7 +112,7 @@ func Restore(ctx context.Context, cfg config.Config, file string, opts RestoreOp
 	undo, err := install(cfg.Paths(), keys)
 	if err == nil && s.Format == 1 {
 		log.G(ctx).WithField("path", file).Warn("snapshot has format 1, which has no authentication code: kelp cannot detect whether its objects were modified")
-		err = formats.KeepRestoredKey(cfg.Paths(), keys[serviceAccountKey])
+		err = format1.KeepRestoredKey(cfg.Paths(), keys[serviceAccountKey])
 	}
 	r := RestoreRecord{File: file, SHA256: s.SHA256, Source: opts.Source}
 	r.Removed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(last.Removed, lostNames(m.lost)))))
@@ -179,7 +179,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 // if ctx ends.
 func saveCurrent(ctx context.Context, cfg config.Config) (Entry, error) {
 	var live Entry
-	err := preflight.CheckNotNewer(cfg) // this version cannot read the data of a newer one
+	err := datadir.CheckNotNewer(cfg.Paths()) // this version cannot read the data of a newer one
 	if newer := datastore.NewerEtcdData(cfg.Paths(), datastore.EtcdVersion()); newer.Version != "" {
 		err = fmt.Errorf("the data requires etcd %s", newer.Version)
 	}
@@ -204,8 +204,8 @@ func swap(ctx context.Context, cfg config.Config, next fencing.Epoch, r RestoreR
 		return r, err
 	}
 	// The version file is about the data that was replaced, which can be that of a newer release.
-	if preflight.Established(cfg) {
-		if err := preflight.WriteVersion(cfg); err != nil {
+	if datadir.Established(cfg.Paths()) {
+		if err := datadir.WriteVersion(cfg.Paths()); err != nil {
 			return r, err
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 // Markers are what earlier starts, restores and resets have recorded on a server. The steps that a restore
@@ -51,7 +51,7 @@ func readMarkers(cfg config.Config, p config.Paths) (Markers, error) {
 	reset, resetErr := lastReset(p)
 	epoch, epochErr := fencing.Current(p)
 	record, recordErr := identity.Read(p)
-	format, formatErr := formats.OfDirectory(p)
+	format, formatErr := datadir.Format(p)
 	m := Markers{
 		HasCluster: datastore.HasCluster(cfg), Generation: epoch.Number, Restored: restored, Reset: !reset.IsZero(),
 		WasReady: record.DataDir != "", Remembered: record.Restore, Format3: format <= 3,

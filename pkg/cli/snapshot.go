@@ -16,10 +16,10 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func snapshotCommand() *cli.Command {
@@ -114,7 +114,7 @@ func withSnapshotDir(cfg config.Config, err error) (config.Config, backup.Dir, e
 	if err == nil && os.Geteuid() != 0 {
 		err = errors.New("snapshots contain the cluster's secrets and require root: use sudo")
 	}
-	return cfg, backup.Dir(cfg.SnapshotDir()), cmp.Or(formats.Check(cfg.Paths()), err)
+	return cfg, backup.Dir(cfg.SnapshotDir()), cmp.Or(datadir.CheckFormat(cfg.Paths()), err)
 }
 
 func saveSnapshot(c *cli.Context) error {

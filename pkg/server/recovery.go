@@ -6,12 +6,12 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -31,10 +31,10 @@ func Restore(ctx context.Context, cfg config.Config, file string, opts backup.Re
 
 // whileStopped locks the data directory, makes it usable for this version and calls do.
 func whileStopped(ctx context.Context, cfg config.Config, do func() error) error {
-	if err := formats.Check(cfg.Paths()); err != nil {
+	if err := datadir.CheckFormat(cfg.Paths()); err != nil {
 		return err
 	}
-	lock, err := preflight.Acquire(cfg)
+	lock, err := datadir.Acquire(cfg.DataDir)
 	if err != nil {
 		return err
 	}

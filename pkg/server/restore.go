@@ -4,13 +4,13 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -20,7 +20,7 @@ import (
 func (r *Recovery) restoreFirst(ctx context.Context, cfg config.Config, source *reload.Source) (_ config.Config, err error) {
 	r.options = &backup.RestoreOptions{Source: r.Restore, ConfigFile: source.File, Origins: source.Origins}
 	hadData := datastore.HasData(cfg)
-	checksPass := hadData && preflight.CheckNotNewer(cfg) == nil
+	checksPass := hadData && datadir.CheckNotNewer(cfg.Paths()) == nil
 	if checksPass || !r.Restores(cfg) {
 		return cfg, nil
 	}

@@ -4,74 +4,27 @@ import (
 	"errors"
 	"fmt"
 
-	semver "k8s.io/apimachinery/pkg/util/version"
-
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
-	"github.com/kelp-project/kelp/pkg/version"
 )
-
-// Stamp is the content of the version file in the data directory: the versions that last started
-// successfully.
-type Stamp struct {
-	Version    string `json:"version"` // of kelp
-	Kubernetes string `json:"kubernetes"`
-}
-
-// release returns the version of Kubernetes, which determines the format of the data, or that of
-// kelp, which starts with it. It returns nil if neither is valid.
-func (s Stamp) release() *semver.Version {
-	for _, text := range []string{s.Kubernetes, s.Version} {
-		if v, err := semver.ParseSemantic(text); err == nil {
-			return v
-		}
-	}
-	return nil
-}
-
-// WriteVersion records that this version started successfully on the data directory.
-func WriteVersion(cfg config.Config) error {
-	return atomicfile.WriteJSON(cfg.Paths().VersionFile, own())
-}
-
-// ReadVersion returns the version that last started successfully on the data directory, if any.
-func ReadVersion(cfg config.Config) (s Stamp, found bool, err error) {
-	found, err = atomicfile.ReadJSON(cfg.Paths().VersionFile, &s)
-	return s, found, err
-}
 
 // CheckData returns an error if this version must not start on the data directory, because of its
 // format or the version that wrote it.
 func CheckData(cfg config.Config) error { return Report{Findings: checkData(cfg)}.Err() }
 
-// CheckNotNewer returns an error if a newer minor release wrote the data.
-func CheckNotNewer(cfg config.Config) error {
-	wrote, _, _ := ReadVersion(cfg) // CheckData reports an invalid file
-	if theirs, ours := wrote.release(), own().release(); theirs != nil && ours != nil && newerMinor(theirs, ours) {
-		return fmt.Errorf("the data was written by the newer kelp %s", wrote.Version)
-	}
-	return nil
-}
-
-func own() Stamp { return Stamp{Version: version.Version, Kubernetes: version.KubernetesVersion} }
-
-func newerMinor(a, b *semver.Version) bool {
-	return a.Major() > b.Major() || a.Major() == b.Major() && a.Minor() > b.Minor()
-}
-
 func checkData(cfg config.Config) []Finding {
-	var unsupported *formats.UnsupportedError
-	if errors.As(formats.Check(cfg.Paths()), &unsupported) {
+	var unsupported *datadir.UnsupportedError
+	if errors.As(datadir.CheckFormat(cfg.Paths()), &unsupported) {
 		return []Finding{failure("version", unsupported.Error(), unsupported.Hint())}
 	}
-	return checkVersion(cfg.Paths().VersionFile, own())
+	return checkVersion(cfg.Paths().VersionFile, datadir.Own())
 }
 
 // checkVersion compares this version with the one that wrote the data.
-func checkVersion(path string, now Stamp) []Finding {
+func checkVersion(path string, now datadir.Stamp) []Finding {
 	const check = "version"
-	var wrote Stamp
+	var wrote datadir.Stamp
 	found, err := atomicfile.ReadJSON(path, &wrote)
 	switch {
 	case err != nil:
@@ -84,15 +37,15 @@ func checkVersion(path string, now Stamp) []Finding {
 
 // compare rejects data of a newer minor version, which may contain objects that this version cannot
 // read. It also rejects to skip a minor version, as the version skew policy of Kubernetes does.
-func compare(path string, wrote, now Stamp) []Finding {
+func compare(path string, wrote, now datadir.Stamp) []Finding {
 	const check = "version"
-	theirs, ours := wrote.release(), now.release()
+	theirs, ours := wrote.Release(), now.Release()
 	text := fmt.Sprintf("the data was written by the newer kelp %s (%s); this is %s", wrote.Version, path, now.Version)
 	fix := "run that version or a newer one, or restore a snapshot from before the upgrade with this version: kelp snapshot restore"
 	switch {
 	case theirs == nil || ours == nil:
 		return []Finding{warning(check, fmt.Sprintf("cannot compare kelp %s, which wrote the data, with %s", wrote.Version, now.Version), "use the newer one")}
-	case newerMinor(theirs, ours):
+	case wrote.NewerMinor(now):
 		return []Finding{failure(check, text, fix)}
 	case theirs.Major() == ours.Major() && ours.Minor() > theirs.Minor()+1:
 		return []Finding{failure(check, fmt.Sprintf("the data was written by kelp %s, and this is %s: Kubernetes is upgraded one minor release at a time", wrote.Version, now.Version),

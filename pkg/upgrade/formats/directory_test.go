@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -61,8 +62,8 @@ func TestEveryFormatHasAMigrationAndAFixture(t *testing.T) {
 			t.Errorf("migration %d leads to format %d, and there are fixtures of %v", i, m.to, formatstest.Formats)
 		}
 	}
-	if last := migrations[len(migrations)-1].to; last != Current {
-		t.Errorf("the last migration leads to format %d, want %d", last, Current)
+	if last := migrations[len(migrations)-1].to; last != datadir.Current {
+		t.Errorf("the last migration leads to format %d, want %d", last, datadir.Current)
 	}
 }
 
@@ -78,11 +79,11 @@ func TestPreviousVersionFindsItsFilesUntilTheConfirmation(t *testing.T) {
 				t.Errorf("%s was changed or deleted", path)
 			}
 		}
-		if got, err := OfDirectory(cfg.Paths()); got != format || err != nil {
+		if got, err := datadir.Format(cfg.Paths()); got != format || err != nil {
 			t.Errorf("before the confirmation, the format is %d, %v", got, err)
 		}
 		must(t, Confirm(cfg.Paths()))
-		if got, err := OfDirectory(cfg.Paths()); got != Current || err != nil {
+		if got, err := datadir.Format(cfg.Paths()); got != datadir.Current || err != nil {
 			t.Errorf("after the confirmation, the format is %d, %v", got, err)
 		}
 		known, _, err := membership.Read(cfg.Paths())
@@ -144,7 +145,7 @@ func TestUnsupportedDirectoryIsRefused(t *testing.T) {
 		p := cfg.Paths()
 		must(t, os.WriteFile(p.FormatFile, []byte(content), 0o600))
 		before := files(t, cfg.DataDir)
-		for _, err := range []error{Check(p), MigrateDirectory(t.Context(), cfg), Confirm(p)} {
+		for _, err := range []error{datadir.CheckFormat(p), MigrateDirectory(t.Context(), cfg), Confirm(p)} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %s", content, err, want)
 			}

@@ -13,23 +13,19 @@ import (
 
 	"github.com/kelp-project/kelp/manifests"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
 )
-
-// sign1 returns a file that every machine with format 1 has, and no other one: the certificate of
-// flannel, which now uses the kubelet's.
-func sign1(p config.Paths) string { return filepath.Join(p.AgentTLS, "network.crt") }
-
-func isDirectory1(p config.Paths) bool { return atomicfile.Exists(sign1(p)) }
 
 func isServer(p config.Paths) bool { return atomicfile.Exists(pki.CAFiles(p, pki.ServerCA).Key) }
 
 // lacksKeysOfFormat2 reports whether this is a server with format 1 whose migration has not begun,
 // or was interrupted.
 func lacksKeysOfFormat2(p config.Paths) bool {
-	return isDirectory1(p) && isServer(p) && !atomicfile.Exists(pki.SealingFile(p))
+	return datadir.IsFormat1(p) && isServer(p) && !atomicfile.Exists(pki.SealingFile(p))
 }
 
 func migrateDirectory1(ctx context.Context, cfg config.Config) error {
@@ -77,11 +73,11 @@ func writeDerivedKeys(p config.Paths) error {
 	if err := errors.Join(err, caErr); err != nil {
 		return fmt.Errorf("read the cluster's keys: %w", err)
 	}
-	keys, err := DeriveKeys(serviceAccount, serverCA)
+	keys, err := format1.DeriveKeys(serviceAccount, serverCA)
 	if err != nil {
 		return err
 	}
-	for _, name := range KeysAfterFormat1 {
+	for _, name := range format1.LaterKeys {
 		if err := atomicfile.Write(filepath.Join(p.TLS, name), keys[name], 0o600); err != nil {
 			return err
 		}
@@ -132,7 +128,7 @@ func cleanDirectory1(p config.Paths) error {
 	for _, name := range []string{"proxy", "network"} {
 		obsolete = append(obsolete, filepath.Join(p.AgentKubeconfigs, name+".kubeconfig"), filepath.Join(p.AgentTLS, name+".key"), filepath.Join(p.AgentTLS, name+".crt"))
 	}
-	for _, path := range obsolete { // sign1 is the last one
+	for _, path := range obsolete { // the file of datadir.IsFormat1 is the last one
 		if err := atomicfile.Remove(path); err != nil {
 			return err
 		}

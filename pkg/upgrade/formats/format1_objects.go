@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
 )
 
 // Format 1 has the cluster state in objects of kube-system.
@@ -77,7 +78,7 @@ func token1(m *Migrator, s corev1.Secret) (token.Hashed, error) {
 		}
 	}
 	if sealed := s.Data["sealed"]; len(sealed) > 0 {
-		text, err := open1(m.Config.Paths(), "the cluster's own tokens", sealed, t.ID)
+		text, err := format1.Open(m.Config.Paths(), "the cluster's own tokens", sealed, t.ID)
 		t.Text = string(text)
 		return t, err
 	}
@@ -93,7 +94,7 @@ func cleanState1(ctx context.Context, m *Migrator, client kubernetes.Interface) 
 	}); err != nil {
 		return err
 	}
-	if err := errors.Join(restrictNetworkRole1(ctx, client), migrateSettings1(ctx, m, client), atomicfile.Remove(restoredKeyFile(m.Config.Paths()))); err != nil {
+	if err := errors.Join(restrictNetworkRole1(ctx, client), migrateSettings1(ctx, m, client), atomicfile.Remove(format1.RestoredKeyFile(m.Config.Paths()))); err != nil {
 		return err
 	}
 	loaded, err := m.read(ctx, "/kelp/encryption/loaded/", clientv3.WithPrefix())

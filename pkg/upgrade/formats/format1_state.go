@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
 )
 
 // Keys of the datastore in format 1. Every cluster has at least one of them.
@@ -86,7 +87,7 @@ func migrateEncryption1(ctx context.Context, m *Migrator, migrated string) (stri
 	}
 	s.Stage = stage
 	return digest(found[0].Value), secretsencryption.Import(ctx, m.Documents, s, func(k secretsencryption.Key) ([]byte, error) {
-		return open1(m.Config.Paths(), "the keys of Secrets", k.Sealed, k.Name)
+		return format1.Open(m.Config.Paths(), "the keys of Secrets", k.Sealed, k.Name)
 	})
 }
 

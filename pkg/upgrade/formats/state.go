@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -55,9 +56,9 @@ func (m *Migrator) Format(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	if text != nil {
-		var n number
+		var n datadir.Number
 		err := json.Unmarshal(text, &n)
-		return n.Format, n.check("the cluster state", err, "run the kelp that wrote it, or a newer one; to go back to this version, restore a snapshot from before the upgrade")
+		return n.Format, n.Check("the cluster state", err, "run the kelp that wrote it, or a newer one; to go back to this version, restore a snapshot from before the upgrade")
 	}
 	for _, sign := range []struct {
 		key    string
@@ -67,14 +68,14 @@ func (m *Migrator) Format(ctx context.Context) (int, error) {
 			return sign.format, err
 		}
 	}
-	return empty, nil
+	return datadir.Empty, nil
 }
 
 // Prepare saves a snapshot, and adds to the cluster state what this version needs. It must be
 // called before anything else uses the datastore.
 func (m *Migrator) Prepare(ctx context.Context) error {
 	var format int
-	var unsupported *UnsupportedError
+	var unsupported *datadir.UnsupportedError
 	if err := poll.Forever(ctx, func(ctx context.Context) (err error) { // a read fails while etcd elects a leader
 		if format, err = m.Format(ctx); errors.As(err, &unsupported) {
 			return nil
@@ -86,10 +87,10 @@ func (m *Migrator) Prepare(ctx context.Context) error {
 	if unsupported != nil {
 		return unsupported
 	}
-	if format == empty {
+	if format == datadir.Empty {
 		return m.writeNumber(ctx)
 	}
-	if err := m.Snapshot(ctx, format); err != nil && format < Current {
+	if err := m.Snapshot(ctx, format); err != nil && format < datadir.Current {
 		return fmt.Errorf("save snapshot before the migration of format %d: %w", format, err)
 	} else if err != nil {
 		log.G(ctx).WithError(err).Warn("failed to save a snapshot of the data of the previous version")
@@ -120,7 +121,7 @@ func (m *Migrator) Run(ctx context.Context) error {
 // step does what is possible now, and reports whether the migration is complete.
 func (m *Migrator) step(ctx context.Context) (done bool, err error) {
 	format, err := m.Format(ctx)
-	if err != nil || format == Current {
+	if err != nil || format == datadir.Current {
 		m.waiting.Store(nil)
 		return err == nil, err
 	}
@@ -157,14 +158,14 @@ func (m *Migrator) step(ctx context.Context) (done bool, err error) {
 	if err := m.writeNumber(ctx); err != nil {
 		return false, err
 	}
-	log.G(ctx).WithField("version", Current).Info("migrated cluster state to the current format")
+	log.G(ctx).WithField("version", datadir.Current).Info("migrated cluster state to the current format")
 	return true, nil
 }
 
 // unconfirmed records whether this server has confirmed this version, and returns the servers that
 // have not.
 func (m *Migrator) unconfirmed(ctx context.Context, client kubernetes.Interface) ([]string, error) {
-	own, err := OfDirectory(m.Config.Paths())
+	own, err := datadir.Format(m.Config.Paths())
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +193,7 @@ func (m *Migrator) unconfirmed(ctx context.Context, client kubernetes.Interface)
 		}
 	}
 	slices.Sort(servers)
-	return slices.DeleteFunc(slices.Compact(servers), func(name string) bool { return confirmed[name] >= Current }), nil
+	return slices.DeleteFunc(slices.Compact(servers), func(name string) bool { return confirmed[name] >= datadir.Current }), nil
 }
 
 // StatusMessage returns the format, or the servers that the migration waits for.
@@ -200,7 +201,7 @@ func (m *Migrator) StatusMessage() string {
 	if waiting := m.waiting.Load(); waiting != nil && len(*waiting) > 0 {
 		return fmt.Sprintf("keeping data of the previous format until these servers are upgraded or removed: %s", strings.Join(*waiting, ", "))
 	}
-	return fmt.Sprintf("format %d", Current)
+	return fmt.Sprintf("format %d", datadir.Current)
 }
 
 func (m *Migrator) each(format int, do func(migration) error) error {
@@ -213,9 +214,9 @@ func (m *Migrator) each(format int, do func(migration) error) error {
 }
 
 func (m *Migrator) writeNumber(ctx context.Context) error {
-	return state.Update(ctx, m.Documents, document, func(n *number) error {
-		if n.Format < Current {
-			*n = number{Format: Current, Kelp: version.Version}
+	return state.Update(ctx, m.Documents, document, func(n *datadir.Number) error {
+		if n.Format < datadir.Current {
+			*n = datadir.Number{Format: datadir.Current, Kelp: version.Version}
 		}
 		return nil
 	})

@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
 )
@@ -72,7 +73,7 @@ func TestClusterStateOfEveryReleaseOpens(t *testing.T) {
 			t.Fatalf("format %d: %v, %s", format, err, c.StatusMessage())
 		}
 		c.checkWhole(t)
-		if got, err := c.Format(t.Context()); got != Current || err != nil {
+		if got, err := c.Format(t.Context()); got != datadir.Current || err != nil {
 			t.Errorf("format %d was migrated to %d, %v", format, got, err)
 		}
 	}
@@ -164,8 +165,8 @@ func TestNothingIsMigratedWithoutASnapshot(t *testing.T) {
 func TestNewerClusterStateIsRefused(t *testing.T) {
 	t.Parallel()
 	c := openCluster(t, 2)
-	must(t, state.Update(t.Context(), c.Documents, document, func(n *number) error {
-		*n = number{Format: Current + 1, Kelp: "v9"}
+	must(t, state.Update(t.Context(), c.Documents, document, func(n *datadir.Number) error {
+		*n = datadir.Number{Format: datadir.Current + 1, Kelp: "v9"}
 		return nil
 	}))
 	c.writesLeft.Store(0)

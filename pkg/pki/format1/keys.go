@@ -1,4 +1,4 @@
-package formats
+package format1
 
 import (
 	"crypto/aes"
@@ -23,18 +23,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// Format 1 has neither a kubelet CA nor sealing keys. All servers need the same ones before they
-// can read the cluster state, and so does a new machine that restores a snapshot. So each of them
-// derives these keys from the service-account key, with which format 1 encrypted what only servers
-// may read. A rotation of the CAs replaces them.
+// LaterKeys are the files that servers share since format 2, in the order of writing them.
+var LaterKeys = []string{pki.KubeletCA + ".key", pki.KubeletCA + ".crt", "sealing.keys"}
 
-// KeysAfterFormat1 are the files that servers share since format 2, in the order of writing them.
-var KeysAfterFormat1 = []string{pki.KubeletCA + ".key", pki.KubeletCA + ".crt", "sealing.keys"}
-
-// DeriveKeys returns the files of KeysAfterFormat1 by name, from the content of the service-account
+// DeriveKeys returns the files of LaterKeys by name, from the content of the service-account
 // key and the server CA of a cluster with format 1.
 func DeriveKeys(serviceAccount, serverCA []byte) (map[string][]byte, error) {
-	sealing, err := derive1(serviceAccount, "sealing key of format 2")
+	sealing, err := derive(serviceAccount, "sealing key of format 2")
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +38,7 @@ func DeriveKeys(serviceAccount, serverCA []byte) (map[string][]byte, error) {
 		return nil, fmt.Errorf("derive kubelet CA: %w", err)
 	}
 	text := base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sealing) + "\n"
-	return map[string][]byte{KeysAfterFormat1[0]: ca.Key, KeysAfterFormat1[1]: ca.Cert, KeysAfterFormat1[2]: []byte(text)}, nil
+	return map[string][]byte{LaterKeys[0]: ca.Key, LaterKeys[1]: ca.Cert, LaterKeys[2]: []byte(text)}, nil
 }
 
 func deriveKubeletCA(serviceAccount, serverCA []byte) (pki.Pair, error) {
@@ -51,7 +46,7 @@ func deriveKubeletCA(serviceAccount, serverCA []byte) (pki.Pair, error) {
 	if err != nil {
 		return pki.Pair{}, err
 	}
-	raw, err := derive1(serviceAccount, "kubelet CA of format 2")
+	raw, err := derive(serviceAccount, "kubelet CA of format 2")
 	if err != nil {
 		return pki.Pair{}, err
 	}
@@ -77,34 +72,34 @@ func deriveKubeletCA(serviceAccount, serverCA []byte) (pki.Pair, error) {
 	}, err
 }
 
-func derive1(serviceAccount []byte, purpose string) ([]byte, error) {
+func derive(serviceAccount []byte, purpose string) ([]byte, error) {
 	if len(serviceAccount) == 0 {
 		return nil, errors.New("the service-account key is empty")
 	}
 	return hkdf.Key(sha256.New, serviceAccount, nil, "kelp: "+purpose, 32)
 }
 
-// restoredKeyFile has the service-account key of a restored snapshot of format 1, until the cluster
+// RestoredKeyFile has the service-account key of a restored snapshot of format 1, until the cluster
 // state is migrated. The server may have replaced its own since the snapshot.
-func restoredKeyFile(p config.Paths) string { return filepath.Join(p.TLS, "format-1-restored.key") }
+func RestoredKeyFile(p config.Paths) string { return filepath.Join(p.TLS, "format-1-restored.key") }
 
 // KeepRestoredKey stores the service-account key of a snapshot of format 1 for the migration of its
 // cluster state.
 func KeepRestoredKey(p config.Paths, serviceAccount []byte) error {
-	return atomicfile.Write(restoredKeyFile(p), serviceAccount, 0o600)
+	return atomicfile.Write(RestoredKeyFile(p), serviceAccount, 0o600)
 }
 
-// open1 decrypts a value that a server with format 1 has encrypted for a purpose.
-func open1(p config.Paths, purpose string, sealed []byte, name string) ([]byte, error) {
+// Open decrypts a value that a server with format 1 has encrypted for a purpose.
+func Open(p config.Paths, purpose string, sealed []byte, name string) ([]byte, error) {
 	own, _ := pki.ServiceAccountFiles(p)
-	for _, path := range []string{own, restoredKeyFile(p)} {
+	for _, path := range []string{own, RestoredKeyFile(p)} {
 		serviceAccount, err := os.ReadFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return nil, fmt.Errorf("read service-account key: %w", err)
 		}
-		aead, err := cipher1(serviceAccount, purpose)
+		aead, err := newCipher(serviceAccount, purpose)
 		if err != nil {
 			return nil, err
 		}
@@ -115,8 +110,8 @@ func open1(p config.Paths, purpose string, sealed []byte, name string) ([]byte, 
 	return nil, fmt.Errorf("decrypt %s: it was encrypted with another key than %s", name, own)
 }
 
-func cipher1(serviceAccount []byte, purpose string) (cipher.AEAD, error) {
-	key, err := derive1(serviceAccount, purpose)
+func newCipher(serviceAccount []byte, purpose string) (cipher.AEAD, error) {
+	key, err := derive(serviceAccount, purpose)
 	if err != nil {
 		return nil, err
 	}

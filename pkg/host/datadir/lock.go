@@ -1,4 +1,4 @@
-package preflight
+package datadir
 
 import (
 	"bufio"
@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -21,22 +20,22 @@ type Lock struct{ dir *os.File }
 
 // Acquire creates the data directory if necessary and locks it until Release. It locks the
 // directory itself, so that no lock file is left behind.
-func Acquire(cfg config.Config) (*Lock, error) {
+func Acquire(path string) (*Lock, error) {
 	// Containers with user namespaces have their root file systems below this directory. Secrets
 	// are in private subdirectories.
-	if err := atomicfile.MkdirAll(cfg.DataDir, 0o711); err != nil {
+	if err := atomicfile.MkdirAll(path, 0o711); err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
 	}
-	dir, err := os.Open(cfg.DataDir)
+	dir, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("open data directory: %w", err)
 	}
 	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		defer dir.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
-			return nil, errRunning(cfg, lockedBy("/proc/locks", dir))
+			return nil, InUse(path, lockedBy("/proc/locks", dir))
 		}
-		return nil, fmt.Errorf("lock data directory %s: %w", cfg.DataDir, err)
+		return nil, fmt.Errorf("lock data directory %s: %w", path, err)
 	}
 	return &Lock{dir}, nil
 }
@@ -44,9 +43,9 @@ func Acquire(cfg config.Config) (*Lock, error) {
 // Release unlocks the data directory.
 func (l *Lock) Release() { _ = l.dir.Close() }
 
-// holderOf returns the process that locked the directory: 0 if it is not locked, -1 if the process
+// Holder returns the process that locked the directory: 0 if it is not locked, -1 if the process
 // is unknown.
-func holderOf(path string) (int, error) {
+func Holder(path string) (int, error) {
 	dir, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR) {
 		return 0, nil
@@ -87,4 +86,13 @@ func lockedBy(locks string, file *os.File) int {
 		}
 	}
 	return -1
+}
+
+// InUse returns the error for a data directory that a process has locked.
+func InUse(path string, pid int) error {
+	process := "another process"
+	if pid > 0 {
+		process = fmt.Sprintf("process %d", pid)
+	}
+	return fmt.Errorf("kelp is running on data directory %s (%s): stop it first", path, process)
 }
