@@ -8,11 +8,13 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/manifests"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // The names of a server's files in a snapshot, below the name of the server.
@@ -54,12 +56,7 @@ func ownFiles(cfg config.Config, configFile string, add func(snapshotfile.File) 
 
 func hasExtension(extensions ...string) func(string) bool {
 	return func(name string) bool {
-		for _, e := range extensions {
-			if strings.EqualFold(path.Ext(name), e) {
-				return true
-			}
-		}
-		return false
+		return slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 	}
 }
 
@@ -111,7 +108,7 @@ func readRegular(file string, limit int64) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular() || info.Size() > limit:
-		return nil, fmt.Errorf("not a regular file of at most %d MiB", limit>>20)
+		return nil, fmt.Errorf("not a regular file of at most %s", printable.Size(limit))
 	}
 	return os.ReadFile(file)
 }

@@ -7,17 +7,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"path/filepath"
 	"time"
 
-	"k8s.io/client-go/rest"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -26,12 +26,8 @@ import (
 // read it.
 const FilesPath = "/v1-kelp/snapshot-files"
 
-// The limits for the connection to a server that may be down, and for all of its files. The API server
-// ends a request after a minute.
-const (
-	dialTimeout  = 5 * time.Second
-	filesTimeout = time.Minute
-)
+// filesTimeout is the limit for all files of a server. The API server ends a request after a minute.
+const filesTimeout = time.Minute
 
 // part is a line of JSON in the response for FilesPath: a file, whose content follows, or the end. With
 // the content in the JSON, a large file would need five times its size in memory.
@@ -88,46 +84,30 @@ func allFiles(ctx context.Context, cfg config.Config, from records.Source, r Req
 			if r.stopped || r.local {
 				return nil, errors.New("the snapshot was saved without the other servers")
 			}
-			client, err := serverClient(cfg)
+			rest, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 			if err != nil {
 				return nil, err
 			}
-			return remoteFiles(ctx, client, "https://"+m.API, add)
+			client, err := peer.ForConfig(rest)
+			if err != nil {
+				return nil, err
+			}
+			defer utilnet.CloseIdleConnectionsFor(client.HTTP.Transport) // the next snapshot is hours away
+			return remoteFiles(ctx, client.At(m.API), add)
 		})
 	}
 	return missing, writeErr
 }
 
-func serverClient(cfg config.Config) (*http.Client, error) {
-	c, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
-	if err != nil {
-		return nil, err
-	}
-	c.Dial, c.Proxy = (&net.Dialer{Timeout: dialTimeout}).DialContext, http.ProxyURL(nil)
-	return rest.HTTPClientFor(c)
-}
-
-// remoteFiles is like ownFiles, for the server with a base URL.
-func remoteFiles(ctx context.Context, client *http.Client, server string, add func(snapshotfile.File) error) (missing []string, err error) {
+// remoteFiles is like ownFiles, for another server.
+func remoteFiles(ctx context.Context, server peer.Client, add func(snapshotfile.File) error) (missing []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, filesTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, server+FilesPath, http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	req.Close = true // the next snapshot is hours away
-	res, err := client.Do(req)
+	res, err := server.Open(ctx, http.MethodGet, FilesPath, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer res.Body.Close()
-	switch res.StatusCode {
-	case http.StatusOK:
-	case http.StatusNotFound:
-		return nil, errors.New("its version of kelp does not send them: upgrade it")
-	default:
-		return nil, fmt.Errorf("it responds with %s", res.Status)
-	}
 	for in := bufio.NewReader(res.Body); ; {
 		var p part
 		line, err := in.ReadBytes('\n')

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
@@ -23,9 +24,9 @@ import (
 func checkNoDrill(onMachine, inSnapshot *fencing.Drill) error {
 	switch {
 	case onMachine != nil:
-		return refusal{"this machine holds a drill, which cannot become a real cluster", "pass --drill for another drill; for a real restore, end the drill with kelp-uninstall.sh and install kelp again"}
+		return hint.New("this machine holds a drill, which cannot become a real cluster", "pass --drill for another drill; for a real restore, end the drill with kelp-uninstall.sh and install kelp again")
 	case inSnapshot != nil:
-		return refusal{"a drill has saved this snapshot, so it does not have the data of the real cluster", "restore a snapshot of the original, or pass --drill on a spare machine"}
+		return hint.New("a drill has saved this snapshot, so it does not have the data of the real cluster", "restore a snapshot of the original, or pass --drill on a spare machine")
 	}
 	return nil
 }
@@ -39,7 +40,7 @@ func CheckDrillMachine(cfg config.Config) error {
 	if err != nil || path == "" {
 		return err
 	}
-	return refusal{"a drill needs a machine of its own, and this one has data of a cluster in " + path, "run the drill on a spare machine; if this is one, kelp-uninstall.sh deletes that data, and you can install kelp again without starting it"}
+	return hint.New("a drill needs a machine of its own, and this one has data of a cluster in "+path, "run the drill on a spare machine; if this is one, kelp-uninstall.sh deletes that data, and you can install kelp again without starting it")
 }
 
 // clusterData returns the path of some data that this machine has as a server or an agent, or "".

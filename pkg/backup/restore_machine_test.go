@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 )
 
@@ -183,7 +184,7 @@ func TestFilesOfAnotherServerAreCompleteOrReported(t *testing.T) {
 		"invalid name":           func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `{"name":"../a"}`) },
 	} {
 		server, files := httptest.NewServer(serve), map[string]string{}
-		missing, err := remoteFiles(t.Context(), server.Client(), server.URL, func(f snapshotfile.File) error {
+		missing, err := remoteFiles(t.Context(), peer.Client{URL: server.URL, HTTP: server.Client()}, func(f snapshotfile.File) error {
 			files[f.Name] = string(f.Content)
 			return nil
 		})

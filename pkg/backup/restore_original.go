@@ -15,21 +15,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // originalTimeout is how long a restore waits for the servers of the original. A busy one needs a
 // moment, and lost ones delay each recovery by as much.
 const originalTimeout = 5 * time.Second
-
-// refusal is why a restore does not begin, with the ways out.
-type refusal struct{ text, hint string }
-
-// Error returns the reason.
-func (r refusal) Error() string { return r.text }
-
-// Hint returns the ways out.
-func (r refusal) Hint() string { return r.hint }
 
 // sighting records at which addresses the original has responded.
 type sighting struct {
@@ -71,10 +63,10 @@ func (m *setup) checkOriginal(ctx context.Context, keys bundle.Keys) error {
 	if len(seen.Servers) == 0 {
 		return nil
 	}
-	return refusal{
+	return hint.New(
 		fmt.Sprintf("the cluster of this snapshot is still running: it responded at %s; nothing was restored", strings.Join(seen.Servers, ", ")),
 		"to try the recovery in an isolated copy, run kelp snapshot restore --drill; to replace the cluster, stop kelp on its servers, or run kelp snapshot restore --take-over",
-	}
+	)
 }
 
 // orRecent stores a sighting with servers in a file, and otherwise returns a recent one from there. A

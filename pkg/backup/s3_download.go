@@ -22,13 +22,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// A request of a download is repeated for maxOutage, or for s3.timeout if that is shorter. The pauses
-// double from minRetryPause to maxRetryPause.
-const (
-	maxOutage     = 3 * time.Minute
-	minRetryPause = 250 * time.Millisecond
-	maxRetryPause = 15 * time.Second
-)
+// maxOutage is how long a request of a download is repeated, unless s3.timeout is shorter.
+const maxOutage = 3 * time.Minute
 
 // Download downloads a snapshot to a file, and verifies it before it gets that name. A server also
 // authenticates it. A machine without the cluster's keys and the token cannot verify an encrypted one.
@@ -91,20 +86,21 @@ func (b *Bucket) copyTo(ctx context.Context, name string, f *os.File) error {
 // retry calls try until it succeeds, fails for good, or has made no progress for a while.
 func (b *Bucket) retry(ctx context.Context, try func(context.Context) (progress bool, err error)) error {
 	timeout := time.Duration(b.cfg.Timeout)
-	since, pause := time.Now(), minRetryPause
+	backoff := poll.Backoff{Min: 250 * time.Millisecond, Max: 15 * time.Second}
+	since, pauses := time.Now(), backoff.Pauses()
 	for {
 		limited, cancel := context.WithTimeout(ctx, timeout)
 		progress, err := try(limited)
 		cancel()
 		if progress {
-			since, pause = time.Now(), minRetryPause
+			since, pauses = time.Now(), backoff.Pauses()
 		}
 		if err == nil || ctx.Err() != nil || !temporary(err) || time.Since(since) >= min(timeout, maxOutage) {
 			return err
 		}
+		pause := pauses()
 		log.G(ctx).WithError(err).WithField("retry", pause).Warn("failed to read from the object store")
 		poll.Pause(ctx, pause)
-		pause = min(2*pause, maxRetryPause)
 	}
 }
 

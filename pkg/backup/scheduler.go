@@ -14,6 +14,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 const (
@@ -33,6 +35,8 @@ type Scheduler struct {
 	dir        Dir
 	now        func() time.Time
 	save       func(context.Context, config.Config, Request) (Entry, error)
+	// These announce new settings.
+	wakeSync, wakeRun wakeup.Signal
 
 	mu      sync.Mutex
 	saveErr error // of the last scheduled snapshot
@@ -45,12 +49,14 @@ type Scheduler struct {
 
 // NewScheduler returns a Scheduler. The kubeconfig is that of kelp itself.
 func NewScheduler(cfg config.Config, kubeconfig, configFile string) *Scheduler {
-	return &Scheduler{current: latest.Of(cfg), kubeconfig: kubeconfig, configFile: configFile, dir: Dir(cfg.SnapshotDir()), now: time.Now, save: Save}
+	return &Scheduler{current: latest.Of(cfg), kubeconfig: kubeconfig, configFile: configFile, dir: Dir(cfg.SnapshotDir()), now: time.Now, save: Save, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
 }
 
 // Apply changes the configuration, except for the directory.
 func (s *Scheduler) Apply(_ context.Context, cfg config.Config) error {
 	s.current.Set(cfg)
+	s.wakeSync.Send()
+	s.wakeRun.Send()
 	return nil
 }
 
@@ -67,33 +73,25 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
 	var backups forgetter
-	for last, compared := "", ""; ; {
-		_, _, changed := s.current.Peek()
+	var synced, compared string
+	return poll.Loop{Every: checkInterval, Changed: s.wakeSync}.Run(ctx, func(ctx context.Context) error {
 		list, err := s.prune(ctx)
+		if err != nil {
+			return err
+		}
+		s.setNewest(list)
+		now := fingerprint(list)
+		if now != synced {
+			err = c.sync(ctx, list)
+		}
 		if err == nil {
-			s.setNewest(list)
-			now := fingerprint(list)
-			if now != last {
-				if err = c.sync(ctx, list); err == nil {
-					last = now
-				}
-			}
-			backups.run(ctx, s.cfg(), list, now != compared, s.now())
-			compared = now
+			synced = now
 		}
-		if err != nil && ctx.Err() == nil {
-			log.G(ctx).WithError(err).Debug("failed to update snapshot objects")
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		case <-changed:
-		}
-	}
+		backups.run(ctx, s.cfg(), list, now != compared, s.now())
+		compared = now
+		return err
+	})
 }
 
 // fingerprint returns a text that changes with the list. It is never empty.
@@ -169,45 +167,36 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	spec := s.cfg().Snapshots.Schedule
-	schedule, err := cron.ParseStandard(spec)
-	if err != nil {
-		return fmt.Errorf("parse snapshots.schedule: %w", err)
-	}
-	due := s.firstDue(schedule)
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
-	for {
-		cfg, _, changed := s.current.Peek()
-		if now := cfg.Snapshots.Schedule; now != spec {
-			if schedule, err = cron.ParseStandard(now); err != nil {
-				return fmt.Errorf("parse snapshots.schedule: %w", err)
-			}
-			spec, due = now, s.withJitter(schedule.Next(s.now()))
-		}
-		select {
-		case <-ctx.Done():
+	var spec string
+	var due time.Time
+	return poll.Loop{Every: checkInterval, Changed: s.wakeRun}.Run(ctx, func(ctx context.Context) error {
+		settings := s.Settings()
+		schedule, err := cron.ParseStandard(settings.Schedule)
+		switch {
+		case err != nil:
+			return poll.Permanent(fmt.Errorf("parse snapshots.schedule: %w", err))
+		case spec == "": // a snapshot must not slow down the start
+			spec, due = settings.Schedule, s.firstDue(schedule)
 			return nil
-		case <-changed:
-			continue
-		case <-tick.C:
+		case spec != settings.Schedule:
+			spec, due = settings.Schedule, s.withJitter(schedule.Next(s.now()))
 		}
 		// If the clock was set back, the next snapshot must not wait for the old time.
-		if latest := s.withJitter(schedule.Next(s.now())); due.After(latest.Add(time.Duration(cfg.Snapshots.Jitter))) {
-			due = latest
+		next := s.withJitter(schedule.Next(s.now()))
+		if due.After(next.Add(time.Duration(settings.Jitter))) {
+			due = next
 		}
 		if s.now().Before(due) {
-			continue
-		}
-		err := s.saveScheduled(ctx, c)
-		if ctx.Err() != nil {
 			return nil
 		}
+		err = s.saveScheduled(ctx, c)
 		due = s.withJitter(schedule.Next(s.now()))
-		if again := s.now().Add(retryInterval); err != nil && again.Before(due) {
+		again := s.now().Add(retryInterval)
+		if err != nil && again.Before(due) {
 			due = again
 		}
-	}
+		return nil
+	})
 }
 
 // firstDue returns when the first snapshot after a start is due: soon if one was missed.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,13 +50,13 @@ func responding(ctx context.Context, ds *datastore.Datastore, urls []string, lim
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for {
-		// etcd fails a read that waits for a leader after some seconds.
-		if _, err = client.Get(ctx, clusterKey, opts...); err == nil {
-			return client, nil
-		}
-		if poll.Pause(ctx, time.Second); ctx.Err() != nil {
-			return nil, errors.Join(err, client.Close())
-		}
+	// etcd fails a read that waits for a leader after some seconds.
+	ended := poll.Retry(ctx, "", poll.Backoff{Min: time.Second}, func(ctx context.Context) error {
+		_, err = client.Get(ctx, clusterKey, opts...)
+		return err
+	})
+	if ended != nil {
+		return nil, errors.Join(cmp.Or(err, ended), client.Close())
 	}
+	return client, nil
 }

@@ -23,22 +23,26 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 		defer documents.Close()
 		return serverNames(ctx, documents)
 	}
-	for more := false; ; {
-		if !more {
-			poll.Pause(ctx, checkInterval)
+	poll.Pause(ctx, checkInterval)
+	return poll.Loop{Every: checkInterval}.Run(ctx, func(ctx context.Context) error {
+		for {
+			more, err := u.step(ctx, s.cfg())
+			if ctx.Err() != nil {
+				return nil
+			}
+			s.mu.Lock()
+			first := err != nil && s.uploadErr == nil
+			s.uploadErr = err
+			s.mu.Unlock()
+			if first {
+				log.G(ctx).WithError(err).Error("failed to upload snapshots")
+				c.recordEvent(ctx, true, "SnapshotUploadFailed", err.Error())
+			}
+			if !more {
+				return nil
+			}
 		}
-		if more, err = u.step(ctx, s.cfg()); ctx.Err() != nil {
-			return nil
-		}
-		first := err != nil && s.UploadError(ctx) == nil
-		s.mu.Lock()
-		s.uploadErr = err
-		s.mu.Unlock()
-		if first {
-			log.G(ctx).WithError(err).Error("failed to upload snapshots")
-			c.recordEvent(ctx, true, "SnapshotUploadFailed", err.Error())
-		}
-	}
+	})
 }
 
 // UploadError returns the error of the last upload, nil if all snapshots are uploaded.

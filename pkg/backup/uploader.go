@@ -12,19 +12,15 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
-)
-
-// The time between a failure and the next attempt doubles from minUploadRetry to maxUploadRetry.
-const (
-	minUploadRetry = 10 * time.Second
-	maxUploadRetry = 10 * time.Minute
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // attempt is the result of the last upload of a snapshot, or of the last deletion of old copies.
 type attempt struct {
-	err   error
-	pause time.Duration
-	next  time.Time
+	err    error
+	pause  time.Duration
+	next   time.Time
+	pauses func() time.Duration
 }
 
 // after returns the attempt that follows with a result.
@@ -32,8 +28,11 @@ func (a attempt) after(err error, now time.Time) attempt {
 	if err == nil {
 		return attempt{}
 	}
-	pause := min(max(2*a.pause, minUploadRetry), maxUploadRetry)
-	return attempt{err, pause, now.Add(pause)}
+	if a.err == nil {
+		a.pauses = poll.Backoff{Min: 10 * time.Second, Max: 10 * time.Minute}.Pauses()
+	}
+	pause := a.pauses()
+	return attempt{err, pause, now.Add(pause), a.pauses}
 }
 
 // due reports whether it is time for another attempt, also if the clock was set back.

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -27,12 +28,16 @@ const (
 
 // Firewall keeps the traffic of a drill on its machine. Its rules stay while kelp is stopped.
 type Firewall struct {
-	drill fencing.Drill
-	cfg   config.Config
+	drill   fencing.Drill
+	own     []netip.Addr // of this machine
+	apiPort uint16
+	cluster []netip.Prefix // of pods and Services
 }
 
 // NewFirewall returns the firewall of a drill. Ensure sets its rules.
-func NewFirewall(d fencing.Drill, cfg config.Config) Firewall { return Firewall{d, cfg} }
+func NewFirewall(d fencing.Drill, cfg config.Config) Firewall {
+	return Firewall{d, cfg.Node.IPs, cfg.API.HTTPSPort, slices.Concat(cfg.Network.ClusterCIDRs, cfg.Network.ServiceCIDRs)}
+}
 
 func connect() (knftables.Interface, error) {
 	nft, err := knftables.New(knftables.InetFamily, table)
@@ -82,20 +87,14 @@ var forwardChain = netevents.Table{Family: unix.NFPROTO_INET, Name: table, Chain
 func (f Firewall) Run(ctx context.Context) error {
 	missing := wakeup.New()
 	group, running := errgroup.WithContext(ctx)
-	group.Go(func() error { return netevents.Missing(running, []netevents.Table{forwardChain}, missing.Send) })
 	group.Go(func() error {
-		for {
-			select {
-			case <-running.Done():
-				return nil
-			case <-time.After(resync):
-			case <-missing:
-				log.G(ctx).Warn("restoring packet rules of the drill that another program has removed")
-			}
-			if err := f.Ensure(running); err != nil && running.Err() == nil {
-				return err
-			}
-		}
+		return netevents.Missing(running, []netevents.Table{forwardChain}, func() {
+			log.G(ctx).Warn("restoring packet rules of the drill that another program has removed")
+			missing.Send()
+		})
+	})
+	group.Go(func() error {
+		return poll.Loop{Every: resync, Changed: missing}.Run(running, func(ctx context.Context) error { return poll.Permanent(f.Ensure(ctx)) })
 	})
 	return group.Wait()
 }
@@ -116,7 +115,7 @@ func (f Firewall) Permit(address netip.Addr) error {
 		return slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(address) })
 	}
 	switch {
-	case address.IsLoopback(), slices.Contains(f.cfg.Node.IPs, address), within(f.clusterNetworks()):
+	case address.IsLoopback(), slices.Contains(f.own, address), within(f.cluster):
 		return nil
 	case within(f.drill.Original):
 		return fmt.Errorf("this cluster is a drill, and %s belongs to the original", address)

@@ -36,7 +36,7 @@ type chain struct {
 // chains returns the rules. The machine itself stays connected: it reads the bucket and pulls images,
 // and the user needs SSH.
 func (f Firewall) chains() []chain {
-	own := f.cfg.API.HTTPSPort
+	own := f.apiPort
 	return []chain{
 		{knftables.ForwardHook, slices.Concat(
 			[]string{replies},
@@ -58,14 +58,10 @@ func (f Firewall) chains() []chain {
 		// Only this hook knows the interface of a local packet after its translation.
 		{knftables.PostroutingHook, slices.Concat(
 			[]string{`oifname "lo" accept`, toPod + " accept", replies},
-			matching("", "daddr", f.clusterNetworks(), "drop"), // a router may lead to the original's pods
+			matching("", "daddr", f.cluster, "drop"), // a router may lead to the original's pods
 			f.confine(viaService, "drop"),
 		)},
 	}
-}
-
-func (f Firewall) clusterNetworks() []netip.Prefix {
-	return slices.Concat(f.cfg.Network.ClusterCIDRs, f.cfg.Network.ServiceCIDRs)
 }
 
 // confine returns rules that let matching packets reach only the allowed networks.

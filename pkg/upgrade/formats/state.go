@@ -106,15 +106,17 @@ func (m *Migrator) Prepare(ctx context.Context) error {
 // Run migrates objects of the API. When all servers have confirmed this version, it deletes the old
 // form of the cluster state and writes its number. It returns when ctx ends.
 func (m *Migrator) Run(ctx context.Context) error {
-	for pause := time.Second; ctx.Err() == nil; pause = min(2*pause, longestPause) {
+	err := poll.Retry(ctx, "", poll.Backoff{Min: time.Second, Max: longestPause}, func(ctx context.Context) error {
 		done, err := m.step(ctx)
-		if done {
-			<-ctx.Done()
-		} else if err != nil && ctx.Err() == nil {
-			return err
+		if err == nil && !done {
+			return errors.New("migration waits for other servers")
 		}
-		poll.Pause(ctx, pause)
+		return poll.Permanent(err)
+	})
+	if err != nil && ctx.Err() == nil {
+		return err
 	}
+	<-ctx.Done()
 	return nil
 }
 
