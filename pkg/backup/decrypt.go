@@ -60,12 +60,3 @@ func authenticateDecrypted(cfg config.Config, s *snapshotfile.Snapshot, keys bun
 	}
 	return keys, checkMAC(s, keys.SealingKeys())
 }
-
-// WasRestored reports whether a file has the content of the snapshot of a restore.
-func (r RestoreRecord) WasRestored(cfg config.Config, file string) (bool, error) {
-	s, _, err := decrypt(cfg, file)
-	if err != nil {
-		return false, err
-	}
-	return s.SHA256 == r.SHA256, nil
-}

@@ -32,7 +32,8 @@ func TestSnapshotOfFormat3OpensWithItsToken(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	machines, err := machinesIn(s)
+	o, err := survey(s)
+	machines := o.members
 	if err != nil || s.Format != 3 || len(machines) != 3 || len(s.Missing) != 1 || files["one/manifests/apps/web.yaml"] != "kind: Web" || s.Settings["snapshots.retain"][0] != "7" {
 		t.Errorf("format %d with the machines %v and the files %v, without %q: %v", s.Format, machines, files, s.Missing, err)
 	}

@@ -46,7 +46,7 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := Dir(t.TempDir())
-	if _, err := b.Download(t.Context(), cfg, old.Name, d.Path(old.Name)); err != nil {
+	if _, err := b.Download(t.Context(), cfg, old.Name, d); err != nil {
 		t.Fatal(err)
 	}
 	if e, err := verify(d.Path(old.Name)); err != nil || e.Uploaded != b.URL(old.Name) {

@@ -5,15 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 )
 
@@ -50,16 +47,6 @@ func clusterSettings(ctx context.Context, from records.Source, cfg config.Config
 	return settings, nil
 }
 
-// addMachine adds the machine of a key to a list, if the key has one that belongs to the cluster.
-func addMachine(list []registry.Machine, kv *mvccpb.KeyValue) []registry.Machine {
-	if strings.HasPrefix(string(kv.Key), machinesKey) {
-		if m, err := decodeDocument[registry.Machine](kv); err == nil && m.State == registry.Joined {
-			return append(list, m)
-		}
-	}
-	return list
-}
-
 // machinesOf returns the machines of the cluster in a datastore.
 func machinesOf(ctx context.Context, from records.Source) (list []registry.Machine, err error) {
 	res, err := from.Get(ctx, machinesKey, clientv3.WithPrefix())
@@ -67,35 +54,10 @@ func machinesOf(ctx context.Context, from records.Source) (list []registry.Machi
 		return nil, fmt.Errorf("list machines: %w", err)
 	}
 	for _, kv := range res.Kvs {
-		list = addMachine(list, kv)
+		m, err := decodeDocument[registry.Machine](kv)
+		if err == nil && m.State == registry.Joined {
+			list = append(list, m)
+		}
 	}
 	return list, nil
-}
-
-// machinesIn returns the machines of the cluster in a snapshot. Format 1 has none.
-func machinesIn(s *snapshotfile.Snapshot) (list []registry.Machine, err error) {
-	for kv, err := range s.Keys() {
-		if err != nil {
-			return nil, err
-		}
-		list = addMachine(list, kv)
-	}
-	return list, nil
-}
-
-// imagesIn returns the names of the imported images in a snapshot.
-func imagesIn(s *snapshotfile.Snapshot) (names []string, err error) {
-	for kv, err := range s.Keys() {
-		if err != nil {
-			return nil, err
-		}
-		if string(kv.Key) != imagesKey {
-			continue
-		}
-		catalog, _ := decodeDocument[imagestore.Catalog](kv) // a damaged one must not prevent a restore
-		for _, image := range catalog.Images {
-			names = append(names, image.Name)
-		}
-	}
-	return names, nil
 }

@@ -51,12 +51,6 @@ func Reset(ctx context.Context, cfg config.Config, others []membership.Server) e
 	return atomicfile.WriteJSON(cfg.Paths().Reset, now.UTC().Truncate(time.Second))
 }
 
-// lastReset returns when the cluster was reset, zero if it was not.
-func lastReset(paths config.Paths) (at time.Time, err error) {
-	_, err = atomicfile.ReadJSON(paths.Reset, &at)
-	return at, err
-}
-
 // checkOtherServers logs the revisions of all reachable servers. It returns an error if one of them
 // has a leader or newer data than this server.
 func checkOtherServers(ctx context.Context, cfg config.Config, others []membership.Server, own int64) error {

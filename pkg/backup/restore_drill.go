@@ -75,12 +75,8 @@ func (m *setup) planDrill() error {
 	if err := CheckDrillMachine(m.cfg); err != nil {
 		return err
 	}
-	o, err := survey(m.snapshot)
-	if err != nil {
-		return err
-	}
 	m.drill = &fencing.Drill{Snapshot: filepath.Base(m.snapshot.File), Since: time.Now().UTC().Truncate(time.Second), Allow: m.opts.DrillAllow}
-	o.describeTo(m.drill)
+	m.original.describeTo(m.drill)
 	for _, earlier := range []*fencing.Drill{current, inSnapshot} {
 		if earlier != nil {
 			m.drill.Original = append(m.drill.Original, earlier.Original...)
@@ -89,7 +85,7 @@ func (m *setup) planDrill() error {
 	}
 	m.drill.Original = slices.Compact(slices.SortedFunc(slices.Values(m.drill.Original), netip.Prefix.Compare))
 	m.drill.APIPorts = slices.Compact(slices.Sorted(slices.Values(m.drill.APIPorts)))
-	m.labels, m.report.Drill = o.labels, m.drill
+	m.report.Drill = m.drill
 	m.opts.RemoveAgents = true
 	// The volumes of an earlier drill prove nothing about this snapshot.
 	m.opts.RollBackVolumes = current != nil

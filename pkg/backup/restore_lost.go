@@ -45,7 +45,9 @@ type removal struct {
 func chooseLost(all []registry.Machine, own string, opts RestoreOptions, serverIsLost func(name string) bool) (lost []lostMachine) {
 	for _, m := range all {
 		server := m.Role == registry.Server && !opts.KeepServers && serverIsLost(m.Name)
-		if m.Name != own && (server || m.Role == registry.Agent && opts.RemoveAgents) {
+		agent := m.Role == registry.Agent && opts.RemoveAgents
+		isLost := server || agent
+		if isLost && m.Name != own {
 			lost = append(lost, lostMachine{Name: m.Name, Joined: m.Joined})
 		}
 	}

@@ -29,8 +29,8 @@ type setup struct {
 	snapshot *snapshotfile.Snapshot
 	opts     RestoreOptions
 
-	drill  *fencing.Drill // nil unless the restore is one
-	labels []string       // of all nodes of the original, in a drill
+	drill    *fencing.Drill // nil unless the restore is one
+	original original
 
 	isNew   bool
 	model   string // the server whose settings a new machine gets
@@ -40,7 +40,11 @@ type setup struct {
 }
 
 // plan decides what to change. It writes nothing.
-func (m *setup) plan(last RestoreRecord) error {
+func (m *setup) plan(last RestoreRecord) (err error) {
+	m.original, err = survey(m.snapshot)
+	if err != nil {
+		return err
+	}
 	if err := m.planDrill(); err != nil {
 		return err
 	}
@@ -48,27 +52,20 @@ func (m *setup) plan(last RestoreRecord) error {
 	if err != nil {
 		return err
 	}
-	machines, err := machinesIn(m.snapshot)
-	if err != nil {
-		return err
-	}
+	machines := m.original.members
 	m.isNew = !datastore.HasData(m.cfg) && !joined
 	m.report.Missing, m.report.Volumes, m.report.RollBack = m.snapshot.Missing, m.snapshot.Volumes, m.opts.RollBackVolumes
 	if m.isNew {
 		if err := m.planSettings(machines); err != nil {
 			return err
 		}
-		m.report.Images, err = imagesIn(m.snapshot)
-		if err != nil {
-			return err
-		}
+		m.report.Images = m.original.images
 	}
 	m.lost = chooseLost(machines, m.cfg.Node.Name, m.opts, func(server string) bool {
-		if m.drill != nil {
-			return true
-		}
 		// A second restore brings back the servers that the first one has removed.
-		return m.isNew || slices.Contains(last.Removed, server) && !slices.ContainsFunc(known.Servers, func(s membership.Server) bool { return s.Name == server })
+		rejoined := slices.ContainsFunc(known.Servers, func(s membership.Server) bool { return s.Name == server })
+		removed := slices.Contains(last.Removed, server) && !rejoined
+		return m.drill != nil || m.isNew || removed
 	})
 	m.report.addMachines(machines, m.lost, m.cfg)
 	return nil
@@ -82,7 +79,9 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 	var file []byte
 	m.model = m.snapshot.Node
 	if err := m.snapshot.EachFile(func(f snapshotfile.File) error {
-		if server, name, _ := strings.Cut(f.Name, "/"); name == settingsFile && (server == m.model || server == m.cfg.Node.Name) {
+		server, name, _ := strings.Cut(f.Name, "/")
+		candidate := server == m.model || server == m.cfg.Node.Name
+		if candidate && name == settingsFile {
 			m.model, file = server, f.Content
 		}
 		return nil
@@ -99,7 +98,7 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 	}
 	p.dropMachineArguments(slices.Concat(old.Addresses, old.External))
 	if m.drill != nil {
-		p.forDrill(m.labels)
+		p.forDrill(m.original.labels)
 	}
 	p.choose()
 	if m.cfg, err = p.result(); err != nil {
@@ -140,7 +139,8 @@ func (m *setup) apply() error {
 		kind, relative, _ := strings.Cut(rest, "/")
 		lost := slices.IndexFunc(m.lost, func(l lostMachine) bool { return l.Name == server })
 		to := map[string]string{manifestsDir: paths.Manifests, chartsDir: paths.Charts}[kind]
-		if to == "" || m.opts.KeepServers && server != m.cfg.Node.Name {
+		staysThere := m.opts.KeepServers && server != m.cfg.Node.Name
+		if to == "" || staysThere {
 			continue
 		}
 		placed, err := m.place(filepath.Join(dir, name), filepath.Join(to, relative))

@@ -47,11 +47,7 @@ func (m *setup) checkOriginal(ctx context.Context, keys bundle.Keys) error {
 			return fmt.Errorf("read the cluster's CA: %w", err)
 		}
 	}
-	o, err := survey(m.snapshot)
-	if err != nil {
-		return err
-	}
-	seen := sighting{Servers: serving(ctx, o.apiAddresses(), ca), At: time.Now()}
+	seen := sighting{Servers: serving(ctx, m.original.apiAddresses(), ca), At: time.Now()}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -33,12 +33,14 @@ type Report struct {
 func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, cfg config.Config) {
 	own := registry.APIAddress(cfg)
 	r.Removed, r.Server = lostNames(lost), "https://"+own
+	stays := func(m registry.Machine) bool { return m.Name != cfg.Node.Name && !slices.Contains(r.Removed, m.Name) }
 	// Agents know the address of each server in the snapshot.
 	reachable := slices.ContainsFunc(all, func(m registry.Machine) bool {
-		return m.Role == registry.Server && (m.API == own || m.Name != cfg.Node.Name && !slices.Contains(r.Removed, m.Name))
+		responds := m.API == own || stays(m)
+		return m.Role == registry.Server && responds
 	})
 	for _, m := range all {
-		if m.Role == registry.Agent && !reachable && m.Name != cfg.Node.Name && !slices.Contains(r.Removed, m.Name) {
+		if m.Role == registry.Agent && !reachable && stays(m) {
 			r.Agents = append(r.Agents, m.Name)
 		}
 	}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -93,7 +94,8 @@ func (p *settingsPlan) choose() {
 	differs := config.Settings(config.Diff(p.own, nil, p.old, nil))
 	ownCredentials := slices.ContainsFunc(s3Credentials, p.setHere)
 	for _, c := range config.Diff(config.Default(), nil, p.old, nil) {
-		fits := c.Scope == "cluster" && c.Setting != "datastore.kind" || within(portable, c.Setting)
+		shared := c.Scope == "cluster" && c.Setting != "datastore.kind"
+		fits := shared || within(portable, c.Setting)
 		switch {
 		case !slices.Contains(differs, c.Setting), slices.Contains(tokenSettings, c.Setting):
 		case p.setHere(c.Setting):
@@ -170,8 +172,10 @@ func (p *settingsPlan) dropOne(problems []string) bool {
 func (p *settingsPlan) toWrite() (paths []string) {
 	for _, f := range config.Fields() {
 		origin := p.origins[f.Path]
-		lasting := f.Scope == "cluster" && !f.Secret || within([]string{"s3"}, f.Path)
-		if slices.Contains(p.taken, f.Path) || lasting && (origin.Flag != "" || origin.Env != "") {
+		shared := f.Scope == "cluster" && !f.Secret
+		lasting := shared || within([]string{"s3"}, f.Path)
+		onlyInCommand := lasting && cmp.Or(origin.Flag, origin.Env) != ""
+		if slices.Contains(p.taken, f.Path) || onlyInCommand {
 			paths = append(paths, f.Path)
 		}
 	}

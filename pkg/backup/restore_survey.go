@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
@@ -29,9 +30,11 @@ const (
 // serverLabel is the label of a server's Node.
 const serverLabel = "node-role.kubernetes.io/control-plane"
 
-// original is what a snapshot says about the machines of its cluster.
+// original is what a snapshot says about its cluster.
 type original struct {
 	machines []registry.Machine // in any state
+	members  []registry.Machine // those with a record that belong to the cluster
+	images   []string           // the names of imported ones
 	labels   []string           // that users have given its Nodes, as KEY=VALUE; each key once
 	settings config.Config      // of the cluster
 }
@@ -51,10 +54,16 @@ func survey(s *snapshotfile.Snapshot) (o original, err error) {
 			if m, err := decodeDocument[registry.Machine](kv); err == nil {
 				o.machines = append(o.machines, m)
 			}
+		case key == imagesKey:
+			catalog, _ := decodeDocument[imagestore.Catalog](kv) // a damaged one must not prevent a restore
+			for _, image := range catalog.Images {
+				o.images = append(o.images, image.Name)
+			}
 		case strings.HasPrefix(key, nodesKey) && decodeObject(kv, &node) == nil:
 			nodes = append(nodes, node)
 		}
 	}
+	o.members = slices.DeleteFunc(slices.Clone(o.machines), func(m registry.Machine) bool { return m.State != registry.Joined })
 	for _, node := range nodes {
 		o.addLabels(node.Labels)
 		if !slices.ContainsFunc(o.machines, func(m registry.Machine) bool { return m.Name == node.Name }) {

@@ -50,14 +50,11 @@ type Bucket struct {
 	cfg    config.S3
 }
 
-// ErrNoBucket is returned if the configuration has no object store.
-var ErrNoBucket = errors.New("no object store is configured: set s3.bucket")
-
 // OpenBucket returns the configured bucket. It does not connect yet. The credentials are in a file,
 // or in a Secret that is read with kube.
 func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (*Bucket, error) {
 	if !cfg.Enabled() {
-		return nil, ErrNoBucket
+		return nil, errors.New("no object store is configured: set s3.bucket")
 	}
 	keys, cfg, ca, err := readCredentials(ctx, cfg, kube)
 	if err != nil {

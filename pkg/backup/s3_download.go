@@ -10,7 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
+	"path"
 	"time"
 
 	"github.com/containerd/log"
@@ -18,16 +18,19 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // maxOutage is how long a request of a download is repeated, unless s3.timeout is shorter.
 const maxOutage = 3 * time.Minute
 
-// Download downloads a snapshot to a file, and verifies it before it gets that name. A server also
+// Download downloads a snapshot to a directory, and verifies it before it gets its name. A server also
 // authenticates it. A machine without the cluster's keys and the token cannot verify an encrypted one.
-func (b *Bucket) Download(ctx context.Context, cfg config.Config, name, file string) (Entry, error) {
+func (b *Bucket) Download(ctx context.Context, cfg config.Config, name string, to Dir) (Entry, error) {
+	if err := to.Make(); err != nil {
+		return Entry{}, err
+	}
+	file := to.Path(path.Base(name))
 	partial := file + partialSuffix
 	defer os.Remove(partial)
 	if err := write(partial, func(f *os.File) error { return b.copyTo(ctx, name, f) }); err != nil {
@@ -51,10 +54,7 @@ func (b *Bucket) Download(ctx context.Context, cfg config.Config, name, file str
 	if err != nil {
 		return Entry{}, err
 	}
-	if err := os.Rename(partial, file); err != nil {
-		return Entry{}, fmt.Errorf("rename snapshot: %w", err)
-	}
-	return e, atomicfile.SyncDir(filepath.Dir(file))
+	return e, complete(file)
 }
 
 // copyTo writes a copy to an empty file. After a broken connection, it continues where it was.

@@ -65,17 +65,11 @@ func Fetch(ctx context.Context, cfg config.Config, source string) (string, error
 		}
 		b.cfg.Folder, name = path.Split(u.folder)
 	}
-	dir := Dir(cfg.SnapshotDir())
-	if err := dir.Make(); err != nil {
-		return "", err
+	e, err := b.Download(ctx, cfg, name, Dir(cfg.SnapshotDir()))
+	if err != nil && u.name == "" {
+		err = fmt.Errorf("%w; to restore an older snapshot, add its name from kelp snapshot list --s3 to the URL", err)
 	}
-	if _, err := b.Download(ctx, cfg, name, dir.Path(name)); err != nil {
-		if u.name == "" {
-			err = fmt.Errorf("%w; to restore an older snapshot, add its name from kelp snapshot list --s3 to the URL", err)
-		}
-		return "", err
-	}
-	return dir.Path(name), nil
+	return e.Location, err
 }
 
 // clusterHash returns the CA hash of the configured token or else of this server's, "" if there is none.

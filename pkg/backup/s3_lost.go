@@ -49,7 +49,7 @@ func (b *Bucket) pruneLost(ctx context.Context, prefix string, o origin, newest 
 		}
 	}
 	for _, name := range replacedCopies(all, o, newest, servers, b.cfg.Retain) {
-		if err := b.delete(ctx, Copy{Name: name, URL: b.URL(name)}); err != nil {
+		if err := b.delete(ctx, name); err != nil {
 			return err
 		}
 	}
@@ -77,7 +77,8 @@ func replacedCopies(all []described, o origin, newest snapshotfile.Metadata, ser
 		later, complete := 0, old.Volumes == nil
 		for _, d := range all {
 			if d.Node == newest.Node && d.Epoch.ID == newest.Epoch.ID && d.Created.After(old.Created) {
-				later, complete = later+1, complete || d.Volumes != nil && d.Volumes.Lacking == 0
+				hasAll := d.Volumes != nil && d.Volumes.Lacking == 0
+				later, complete = later+1, complete || hasAll
 			}
 		}
 		if later >= keep && complete {

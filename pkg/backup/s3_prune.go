@@ -49,7 +49,7 @@ func (b *Bucket) prune(ctx context.Context, prefix string, o origin, cluster str
 		case keep > 0:
 			keep--
 		default:
-			if err := b.delete(ctx, list[i]); err != nil {
+			if err := b.delete(ctx, list[i].Name); err != nil {
 				return err
 			}
 		}
@@ -77,10 +77,10 @@ func (b *Bucket) describe(ctx context.Context, name string) (m snapshotfile.Meta
 	return m, nil
 }
 
-func (b *Bucket) delete(ctx context.Context, c Copy) error {
+func (b *Bucket) delete(ctx context.Context, name string) error {
 	for _, suffix := range []string{"", descriptionSuffix} {
-		if err := b.client.RemoveObject(ctx, b.cfg.Bucket, b.key(c.Name+suffix), minio.RemoveObjectOptions{}); err != nil {
-			return fmt.Errorf("delete %s: %w", c.URL, err)
+		if err := b.client.RemoveObject(ctx, b.cfg.Bucket, b.key(name+suffix), minio.RemoveObjectOptions{}); err != nil {
+			return fmt.Errorf("delete %s: %w", b.URL(name), err)
 		}
 	}
 	return nil

@@ -5,20 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -97,10 +94,6 @@ func (r Request) fileName(cfg config.Config) string {
 }
 
 func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, client *clientv3.Client, r Request) (Entry, error) {
-	now := time.Now()
-	if err := errors.Join(r.Dir.Make(), removeAbandoned(r.Dir.Path("*"+partialSuffix), now)); err != nil {
-		return Entry{}, err
-	}
 	seal, caHash, err := newSeal(cfg)
 	if err != nil {
 		return Entry{}, err
@@ -111,7 +104,7 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	}
 	m := snapshotfile.Metadata{
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: cfg.Node.Name,
-		Reason: r.Reason, Pinned: r.Pinned, Created: now.UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
+		Reason: r.Reason, Pinned: r.Pinned, Created: time.Now().UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
 	}
 	source := ds.Source(client)
 	source.Local = r.local
@@ -129,30 +122,10 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	if err := r.previous.adapt(cfg, &opts); err != nil {
 		return Entry{}, err
 	}
-	name := r.fileName(cfg)
-	path := r.Dir.Path(name)
-	if _, err := os.Stat(path); err == nil {
-		return Entry{}, fmt.Errorf("snapshot %s already exists: try again", name)
-	}
-	defer os.Remove(path + partialSuffix)
-	if err := write(path+partialSuffix, func(f *os.File) error {
+	return r.Dir.Add(ctx, r.fileName(cfg), seal.Passphrase, func(f *os.File) error {
 		_, err := snapshotfile.Write(ctx, &flushingFile{file: f}, source, opts)
 		return err
-	}); err != nil {
-		return Entry{}, fmt.Errorf("write snapshot: %w", err)
-	}
-	read, err := snapshotfile.OpenContext(ctx, path+partialSuffix, snapshotfile.Passphrases(seal.Passphrase))
-	if err != nil {
-		return Entry{}, fmt.Errorf("verify snapshot: %w", err)
-	}
-	e, err := writeDescription(read, path+partialSuffix, time.Now(), Entry{})
-	if err != nil {
-		return Entry{}, err
-	}
-	if err := os.Rename(path+partialSuffix, path); err != nil {
-		return Entry{}, fmt.Errorf("rename snapshot: %w", err)
-	}
-	return e, atomicfile.SyncDir(filepath.Dir(path))
+	})
 }
 
 // flushBytes is how much data is written between two flushes.
@@ -181,19 +154,6 @@ func (s *flushingFile) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// write creates a file and syncs it to the disk.
-func write(path string, fill func(*os.File) error) error {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return fmt.Errorf("create file: %w", err)
-	}
-	err = fill(f)
-	if err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
-}
-
 // clusterKey is the key of the namespace kube-system.
 const clusterKey = "/registry/namespaces/kube-system"
 
@@ -207,13 +167,9 @@ func clusterID(ctx context.Context, from records.Source) (string, error) {
 	if len(res.Kvs) == 0 {
 		return "", errors.New("the datastore does not contain a cluster: namespace kube-system is missing")
 	}
-	o, _, err := scheme.Codecs.UniversalDeserializer().Decode(res.Kvs[0].Value, nil, nil)
-	if err != nil {
+	var namespace corev1.Namespace
+	if err := decodeObject(res.Kvs[0], &namespace); err != nil {
 		return "", fmt.Errorf("read cluster ID: %w", err)
-	}
-	namespace, ok := o.(*corev1.Namespace)
-	if !ok {
-		return "", fmt.Errorf("read cluster ID: unexpected type %T of namespace kube-system", o)
 	}
 	return string(namespace.UID), nil
 }

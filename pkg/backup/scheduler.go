@@ -202,10 +202,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 // firstDue returns when the first snapshot after a start is due: soon if one was missed.
 func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 	now, last := s.now(), time.Time{}
-	list, err := s.dir.List()
-	if err != nil {
-		list = nil // saving a snapshot reports the error
-	}
+	list, _ := s.dir.List() // saving a snapshot reports the error
 	for _, e := range list {
 		if e.Reason == Scheduled && e.Created.Before(now) {
 			last = e.Created
@@ -231,13 +228,11 @@ func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
 		r.volumesTimeout = max(saveTimeout, schedule.Next(started).Sub(started))
 	}
 	e, err := s.save(ctx, cfg, r)
-	if ctx.Err() == nil {
-		s.count(s.now().Sub(started), err)
-	}
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return nil
-	case err != nil:
+	}
+	s.count(s.now().Sub(started), err)
+	if err != nil {
 		log.G(ctx).WithError(err).WithField("retry", retryInterval).Error("scheduled snapshot failed")
 		c.recordEvent(ctx, true, "SnapshotFailed", "scheduled snapshot failed: "+err.Error())
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/containerd/log"
 
@@ -48,7 +49,8 @@ func ReadMarkers(cfg config.Config) (Markers, error) { return readMarkers(cfg, c
 
 func readMarkers(cfg config.Config, p config.Paths) (Markers, error) {
 	restored, _, restoredErr := LastRestore(p)
-	reset, resetErr := lastReset(p)
+	var reset time.Time
+	_, resetErr := atomicfile.ReadJSON(p.Reset, &reset)
 	epoch, epochErr := fencing.Current(p)
 	record, recordErr := identity.Read(p)
 	format, formatErr := datadir.Format(p)
@@ -102,12 +104,12 @@ func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts RestoreO
 	if err != nil {
 		return false, err
 	}
-	if p.UnlessSame {
-		same, err := isLastRestore(cfg, file)
+	if p.unlessSame {
+		s, _, err := decrypt(cfg, file)
 		if err != nil {
 			return false, err
 		}
-		if same {
+		if s.SHA256 == p.lastSHA256 {
 			logIgnoredRestore(ctx, opts.Source)
 			p.requests[len(p.requests)-1].Used = true
 			return false, writeRequests(cfg.Paths(), p.requests)
@@ -118,12 +120,4 @@ func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts RestoreO
 		log.G(ctx).WithField("output", text).Info("report of the restore")
 	}
 	return err == nil, err
-}
-
-func isLastRestore(cfg config.Config, file string) (bool, error) {
-	last, _, err := LastRestore(cfg.Paths())
-	if err != nil {
-		return false, err
-	}
-	return last.WasRestored(cfg, file)
 }

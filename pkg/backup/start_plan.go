@@ -29,9 +29,10 @@ const (
 type StartPlan struct {
 	Action  Action
 	Ignored Flags // those that were used before
-	// UnlessSame skips the restore if the snapshot turns out to be that of the last restore.
-	UnlessSame bool
 
+	// unlessSame skips the restore if the snapshot turns out to be that of the last restore.
+	unlessSame bool
+	lastSHA256 string
 	requests   []restoreRequest // replace those in the markers
 	allowReset bool             // the next --cluster-reset is a new request
 	allowAll   bool             // each flag of a later start is a new request
@@ -39,7 +40,7 @@ type StartPlan struct {
 
 // PlanStart decides what a start does with its flags.
 func PlanStart(m Markers, f Flags) (StartPlan, error) {
-	p := StartPlan{Action: KeepData, requests: m.usedRequests()}
+	p := StartPlan{Action: KeepData, requests: m.usedRequests(), lastSHA256: m.Restored.SHA256}
 	if f.Restore != "" && m.hasUsed(f.Restore) {
 		p.Ignored.Restore = f.Restore
 	}
@@ -57,7 +58,7 @@ func PlanStart(m Markers, f Flags) (StartPlan, error) {
 	case restore && reset:
 		return StartPlan{}, errors.New("--restore and --cluster-reset are mutually exclusive: a restore resets the cluster, too")
 	case restore:
-		p.Action, p.UnlessSame = RestoreSnapshot, m.HasCluster && m.restoredRecently()
+		p.Action, p.unlessSame = RestoreSnapshot, m.HasCluster && m.restoredRecently()
 	case reset:
 		p.Action = ResetCluster
 	default:

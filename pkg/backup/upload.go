@@ -52,12 +52,6 @@ func (s *Scheduler) UploadError(context.Context) error {
 	return s.uploadErr
 }
 
-// markUploaded stores the URL of the copy in the description.
-func (e Entry) markUploaded(url string) error {
-	e.Uploaded = url
-	return atomicfile.WriteJSON(e.Location+descriptionSuffix, e)
-}
-
 // hasForeign reports whether the bucket has a copy of another cluster with the name of a snapshot. Keys that
 // may only write cannot tell, and must still upload.
 func (b *Bucket) hasForeign(ctx context.Context, e Entry) bool {
@@ -85,5 +79,6 @@ func (d Dir) Upload(ctx context.Context, b *Bucket, name string) (url string, er
 	if err := b.Upload(ctx, e.Location, e.Name); err != nil {
 		return "", err
 	}
-	return b.URL(name), e.markUploaded(b.URL(name))
+	e.Uploaded = b.URL(name)
+	return e.Uploaded, atomicfile.WriteJSON(e.Location+descriptionSuffix, e)
 }

@@ -69,7 +69,8 @@ func (u *uploader) step(ctx context.Context, cfg config.Config) (more bool, err 
 		return !slices.ContainsFunc(waiting, func(e Entry) bool { return e.Name == name })
 	})
 	next := slices.IndexFunc(waiting, func(e Entry) bool { return u.failed[e.Name].due(u.now()) })
-	if next >= 0 || u.unpruned && u.pruning.due(u.now()) {
+	pruneDue := u.unpruned && u.pruning.due(u.now())
+	if next >= 0 || pruneDue {
 		b, err := OpenBucket(ctx, cfg.S3, u.kube)
 		switch {
 		case err != nil:

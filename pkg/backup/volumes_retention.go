@@ -33,7 +33,8 @@ type forgetter struct {
 
 // run forgets the unused backups if the directory has changed, or if it is time.
 func (f *forgetter) run(ctx context.Context, cfg config.Config, local []Entry, changed bool, now time.Time) {
-	if !changed && (f.next.IsZero() || now.Before(f.next)) {
+	due := !f.next.IsZero() && !now.Before(f.next)
+	if !changed && !due {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, forgetTimeout)
@@ -60,7 +61,7 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 	if err != nil || len(sets) == 0 {
 		return false, err
 	}
-	at := places{server: cfg.Node.Name, seen: f.seen, names: map[string]bool{}, dir: cfg.SnapshotDir(), inDirectory: inDirectory}
+	at := places{server: cfg.Node.Name, seen: f.seen, names: map[string]bool{}, dir: cfg.SnapshotDir()}
 	if at.servers, err = serverNames(ctx, documents); err != nil {
 		return true, err
 	}
@@ -101,8 +102,6 @@ type places struct {
 	bucket  string          // the URL of the configured folder, "" for none
 	names   map[string]bool // snapshots in the server's directory or in that folder
 	seen    map[string]bool // snapshots that were in one of them before
-	// inDirectory reports whether a directory with repositories may have a snapshot.
-	inDirectory func(dir, name string) bool
 }
 
 func (p *places) addBucket(ctx context.Context, cfg config.Config) error {
@@ -132,7 +131,8 @@ func (p places) written(sets []volumes.Set) map[string]bool {
 func (p places) unused(set volumes.Set, now time.Time) bool {
 	own := set.Location.Server == p.server
 	// The file is written after its volumes.
-	pending := set.Finished.IsZero() || !p.seen[set.Name] && now.Sub(set.Finished) <= saveTimeout
+	awaitsFile := !p.seen[set.Name] && now.Sub(set.Finished) <= saveTimeout
+	pending := set.Finished.IsZero() || awaitsFile
 	switch {
 	case set.Standalone || pending || p.names[set.Name]:
 		return false
@@ -144,10 +144,11 @@ func (p places) unused(set volumes.Set, now time.Time) bool {
 		}
 		return goneLocally || serverLost
 	}
-	return own && !p.inDirectory(set.Location.Path, set.Name)
+	return own && !inDirectory(set.Location.Path, set.Name)
 }
 
-// inDirectory is also true for a directory without repositories, whose disk may not be mounted.
+// inDirectory reports whether a directory may have a snapshot. That includes one without repositories,
+// whose disk may not be mounted.
 func inDirectory(dir, name string) bool {
 	return mayHaveFile(dir, name) || !atomicfile.Exists(filepath.Join(dir, volumes.Folder))
 }

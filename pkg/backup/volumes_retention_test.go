@@ -19,7 +19,7 @@ func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 	}
 	const bucket = "s3://backups/one"
 	p := places{
-		server: "one", servers: []string{"one", "two"}, dir: dir, bucket: bucket, inDirectory: inDirectory,
+		server: "one", servers: []string{"one", "two"}, dir: dir, bucket: bucket,
 		names: map[string]bool{"listed": true}, seen: map[string]bool{"deleted": true},
 	}
 	set := func(name, server, path string, age time.Duration) volumes.Set {

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -64,10 +63,7 @@ func uploadSnapshots(c *cli.Context) error {
 
 func downloadSnapshots(c *cli.Context) error {
 	return eachSnapshot(c, func(cfg config.Config, b *backup.Bucket, dir backup.Dir, name string) error {
-		if err := dir.Make(); err != nil {
-			return err
-		}
-		e, err := b.Download(c.Context, cfg, name, dir.Path(filepath.Base(name)))
+		e, err := b.Download(c.Context, cfg, name, dir)
 		if err != nil {
 			return err
 		}
