@@ -3,6 +3,7 @@ package backup
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
@@ -11,17 +12,18 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
 )
 
 // macPurpose is the purpose of the sealing keys when they authenticate snapshots.
 const macPurpose = "snapshots"
 
 // newSeal returns the seal for a new snapshot and the hash of the cluster's CA.
-func newSeal(cfg config.Config) (seal snapshotfile.Seal, caHash string, err error) {
-	if seal.Keys, caHash, err = bundle.SealWithServerToken(cfg); err != nil {
+func newSeal(p config.Paths) (seal snapshotfile.Seal, caHash string, err error) {
+	if seal.Keys, caHash, err = bundle.SealWithServerToken(p); err != nil {
 		return seal, "", err
 	}
-	keys, err := os.ReadFile(pki.SealingFile(cfg.Paths()))
+	keys, err := os.ReadFile(pki.SealingFile(p))
 	if err != nil {
 		return seal, "", fmt.Errorf("read sealing keys: %w", err)
 	}
@@ -34,15 +36,18 @@ func newSeal(cfg config.Config) (seal snapshotfile.Seal, caHash string, err erro
 	return seal, caHash, nil
 }
 
-// authenticate returns an error if the snapshot was not written by a server of this cluster. A
+// Authenticate returns an error if the snapshot was not written by a server of this cluster. A
 // server verifies it with its own keys. A new machine, or a snapshot that is older than the keys,
-// requires the server token, which decrypts the keys in the snapshot; authenticate then returns
-// them.
-func authenticate(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, error) {
-	if s.Format == 1 {
-		return authenticateFormat1(cfg, s)
+// requires the server token, which decrypts the keys in the snapshot; Authenticate then returns
+// them. Keys are those that Decrypt has returned.
+func (k Keyring) authenticateDecrypted(s *snapshotfile.Snapshot, keys bundle.Keys) (bundle.Keys, error) {
+	if keys != nil {
+		return keys, checkMAC(s, keys.SealingKeys())
 	}
-	own, err := ownKeys(cfg.Paths())
+	if s.Format == 1 {
+		return k.authenticateFormat1(s)
+	}
+	own, err := ownKeys(k.Paths)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +55,7 @@ func authenticate(cfg config.Config, s *snapshotfile.Snapshot) (bundle.Keys, err
 	if invalid == nil {
 		return nil, nil
 	}
-	keys, err := keysFromToken(cfg, s, invalid)
+	keys, err = k.keysFromToken(s, invalid)
 	if err != nil {
 		return nil, err
 	}
@@ -73,8 +78,8 @@ func ownKeys(p config.Paths) ([]byte, error) {
 var errNoToken = errors.New("pass the server token from the time of the snapshot with --token-file")
 
 // openKeys decrypts the keys in a snapshot with the configured token. Why is the reason to need it.
-func openKeys(cfg config.Config, s *snapshotfile.Snapshot, why string) (bundle.Keys, error) {
-	t, given, err := token.ServerFromConfig(cfg)
+func (k Keyring) openKeys(s *snapshotfile.Snapshot, why string) (bundle.Keys, error) {
+	t, given, err := token.ServerFromConfig(config.Config{Token: k.Token, TokenFile: k.TokenFile})
 	switch {
 	case err != nil:
 		return nil, err
@@ -93,30 +98,30 @@ func openKeys(cfg config.Config, s *snapshotfile.Snapshot, why string) (bundle.K
 // keysFromToken returns the keys in a snapshot that the keys of this machine do not match. On a server,
 // that is only valid for a snapshot from before kelp certificate rotate-ca --distrust-old. For a newer
 // one of its cluster, the error is invalid.
-func keysFromToken(cfg config.Config, s *snapshotfile.Snapshot, invalid error) (bundle.Keys, error) {
-	if has, err := bundle.Installed(cfg.Paths()); err != nil {
+func (k Keyring) keysFromToken(s *snapshotfile.Snapshot, invalid error) (bundle.Keys, error) {
+	if has, err := bundle.Installed(k.Paths); err != nil {
 		return nil, err
 	} else if !has {
-		return openKeys(cfg, s, "this machine does not have the cluster's keys")
+		return k.openKeys(s, "this machine does not have the cluster's keys")
 	}
-	ca, err := pki.ClusterHash(cfg.Paths())
+	ca, err := pki.ClusterHash(k.Paths)
 	if err != nil {
 		return nil, err
 	}
-	have, err := pki.ReadGeneration(cfg.Paths())
+	have, err := pki.ReadGeneration(k.Paths)
 	switch {
 	case err != nil:
 		return nil, err
 	case ca == s.CAHash:
 		return nil, invalid
 	case slices.Contains(have.FormerHashes, s.CAHash):
-		return openKeys(cfg, s, "it was made before the old CAs were distrusted, so a holder of the old keys could have modified it; to restore it anyway")
+		return k.openKeys(s, "it was made before the old CAs were distrusted, so a holder of the old keys could have modified it; to restore it anyway")
 	}
-	return nil, errOtherCluster(cfg, s, ca)
+	return nil, k.errOtherCluster(s, ca)
 }
 
-func errOtherCluster(cfg config.Config, s *snapshotfile.Snapshot, ca string) error {
-	return fmt.Errorf("snapshot %s belongs to another cluster (CA hash %.12s…, this server has %.12s…): to restore it on this machine, first run kelp-killall.sh and move %s to another directory", s.File, s.CAHash, ca, cfg.Paths().Membership())
+func (k Keyring) errOtherCluster(s *snapshotfile.Snapshot, ca string) error {
+	return fmt.Errorf("snapshot %s belongs to another cluster (CA hash %.12s…, this server has %.12s…): to restore it on this machine, first run kelp-killall.sh and move %s to another directory", s.File, s.CAHash, ca, k.Paths.Membership())
 }
 
 func checkMAC(s *snapshotfile.Snapshot, keys []byte) error {
@@ -124,4 +129,46 @@ func checkMAC(s *snapshotfile.Snapshot, keys []byte) error {
 		return s.Invalid("is not authentic: it was modified after a server saved it")
 	}
 	return nil
+}
+
+// serviceAccountKey is the name of that key in a bundle.
+const serviceAccountKey = "service-account.key"
+
+// authenticateFormat1 returns the keys of a snapshot of format 1, with those that were added since.
+// Only the keys are authenticated, by the token. They show whether a server with format 1 has
+// encrypted them, so the MAC of a newer snapshot cannot simply be removed.
+func (k Keyring) authenticateFormat1(s *snapshotfile.Snapshot) (bundle.Keys, error) {
+	keys, err := k.openKeys(s, "it has format 1, which has no authentication code, so kelp cannot detect whether its objects were modified; to restore it anyway")
+	if err != nil {
+		return nil, err
+	}
+	if len(keys.SealingKeys()) > 0 {
+		return nil, s.Invalid("is not authentic: it claims to have format 1, but a newer kelp saved its keys")
+	}
+	serverCA := keys[pki.ServerCA+".crt"]
+	if err := k.checkOwnCluster(s, serverCA); err != nil {
+		return nil, err
+	}
+	derived, err := format1.DeriveKeys(keys[serviceAccountKey], serverCA)
+	maps.Copy(keys, derived)
+	return keys, err
+}
+
+// checkOwnCluster returns an error if this machine is a server of a cluster with another CA.
+func (k Keyring) checkOwnCluster(s *snapshotfile.Snapshot, serverCA []byte) error {
+	if has, err := bundle.Installed(k.Paths); err != nil || !has {
+		return err
+	}
+	chain, err := pki.ParseChain(serverCA)
+	if err != nil {
+		return s.Invalid("has an invalid CA: %v", err)
+	}
+	if same, err := pki.IsClusterHash(k.Paths, pki.CAHash(pki.FirstCA(chain))); err != nil || same {
+		return err
+	}
+	own, err := pki.ClusterHash(k.Paths)
+	if err != nil {
+		return err
+	}
+	return k.errOtherCluster(s, own)
 }

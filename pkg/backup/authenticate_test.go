@@ -42,11 +42,11 @@ func newServer(t *testing.T) config.Config {
 
 // open decrypts and authenticates a snapshot.
 func open(cfg config.Config, file string) (bundle.Keys, error) {
-	s, keys, err := decrypt(cfg, file)
+	s, keys, err := KeyringOf(cfg).decrypt(file)
 	if err != nil {
 		return nil, err
 	}
-	return authenticateDecrypted(cfg, s, keys)
+	return KeyringOf(cfg).authenticateDecrypted(s, keys)
 }
 
 func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
@@ -71,7 +71,7 @@ func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 		}
 		return s
 	}
-	seal, caHash, err := newSeal(server)
+	seal, caHash, err := newSeal(server.Paths())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestOnlyServersOfTheClusterCanWriteSnapshots(t *testing.T) {
 		t.Errorf("another cluster's server: %v", err)
 	}
 	// An attacker with access to the bucket has the sealed keys and the MAC of a valid snapshot.
-	theirs, _, err := newSeal(stranger)
+	theirs, _, err := newSeal(stranger.Paths())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestSnapshotFromBeforeDistrustNeedsOldToken(t *testing.T) {
 	if err := os.WriteFile(then, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	seal, caHash, err := newSeal(server)
+	seal, caHash, err := newSeal(server.Paths())
 	if err != nil {
 		t.Fatal(err)
 	}

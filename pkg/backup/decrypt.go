@@ -6,10 +6,20 @@ import (
 	"errors"
 
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
+
+// Keyring opens snapshots: with the keys of a server, or else with the server token that a user gave.
+type Keyring struct {
+	Paths            config.Paths
+	Token, TokenFile string
+}
+
+// KeyringOf returns the keyring of a machine.
+func KeyringOf(cfg config.Config) Keyring { return Keyring{cfg.Paths(), cfg.Token, cfg.TokenFile} }
 
 // encryptionPurpose is the purpose of the sealing keys when they encrypt snapshots.
 const encryptionPurpose = "snapshot encryption"
@@ -32,11 +42,11 @@ func passphrases(sealingKeys []byte) (list []string, err error) {
 
 // decrypt reads a snapshot of any format, and does not authenticate it. If the keys of this machine do
 // not decrypt it, it needs the server token, and returns the cluster's keys from the snapshot.
-func decrypt(cfg config.Config, file string) (*snapshotfile.Snapshot, bundle.Keys, error) {
+func (k Keyring) decrypt(file string) (*snapshotfile.Snapshot, bundle.Keys, error) {
 	var header *snapshotfile.Snapshot
 	s, err := snapshotfile.Open(file, func(h *snapshotfile.Snapshot) ([]string, error) {
 		header = h
-		own, err := ownKeys(cfg.Paths())
+		own, err := ownKeys(k.Paths)
 		if err != nil || own == nil {
 			return nil, err
 		}
@@ -45,7 +55,7 @@ func decrypt(cfg config.Config, file string) (*snapshotfile.Snapshot, bundle.Key
 	if !errors.Is(err, snapshotfile.ErrWrongKey) {
 		return s, nil, err
 	}
-	keys, err := keysFromToken(cfg, header, err)
+	keys, err := k.keysFromToken(header, err)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,10 +63,11 @@ func decrypt(cfg config.Config, file string) (*snapshotfile.Snapshot, bundle.Key
 	return s, keys, err
 }
 
-// authenticateDecrypted is like authenticate, for the results of decrypt.
-func authenticateDecrypted(cfg config.Config, s *snapshotfile.Snapshot, keys bundle.Keys) (bundle.Keys, error) {
-	if keys == nil {
-		return authenticate(cfg, s)
+// clusterHash returns the CA hash of the configured token or else of this server's, "" if there is none.
+func (k Keyring) clusterHash() string {
+	t, given, _ := token.FromConfig(config.Config{Token: k.Token, TokenFile: k.TokenFile}) // reported when the snapshot is opened
+	if !given {
+		t, _, _ = token.FromConfig(config.Config{TokenFile: k.Paths.TokenFile})
 	}
-	return keys, checkMAC(s, keys.SealingKeys())
+	return t.Hash
 }

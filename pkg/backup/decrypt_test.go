@@ -15,9 +15,9 @@ func TestSnapshotOfFormat3OpensWithItsToken(t *testing.T) {
 	t.Parallel()
 	fresh := machine(t)
 	fresh.TokenFile = "testdata/format3.token"
-	s, keys, err := decrypt(fresh, "testdata/format3.snapshot.zst")
+	s, keys, err := KeyringOf(fresh).decrypt("testdata/format3.snapshot.zst")
 	if err == nil {
-		keys, err = authenticateDecrypted(fresh, s, keys)
+		keys, err = KeyringOf(fresh).authenticateDecrypted(s, keys)
 	}
 	if err != nil {
 		t.Fatal(err)

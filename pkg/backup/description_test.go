@@ -17,12 +17,12 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 	t.Parallel()
 	old := entry("downloaded", Scheduled, "one", 0)
 	server := newServer(t)
-	seal, _, err := newSeal(server)
+	seal, _, err := newSeal(server.Paths())
 	if err != nil {
 		t.Fatal(err)
 	}
 	verify := func(path string) (Entry, error) {
-		s, _, err := decrypt(server, path)
+		s, _, err := KeyringOf(server).decrypt(path)
 		if err != nil {
 			return Entry{}, err
 		}
@@ -46,7 +46,7 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := Dir(t.TempDir())
-	if _, err := b.Download(t.Context(), cfg, old.Name, d); err != nil {
+	if _, err := b.Download(t.Context(), KeyringOf(cfg), old.Name, d); err != nil {
 		t.Fatal(err)
 	}
 	if e, err := verify(d.Path(old.Name)); err != nil || e.Uploaded != b.URL(old.Name) {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -211,12 +210,12 @@ func scheduledOn(list []Entry, o origin) []Entry {
 }
 
 // Prune deletes the snapshots of this server that exceed its retention, and returns them.
-func (d Dir) Prune(cfg config.Config, now time.Time) ([]Entry, error) {
-	o, err := originOf(cfg)
+func (d Dir) Prune(owner Owner, now time.Time) ([]Entry, error) {
+	o, err := originOf(owner)
 	if err != nil {
 		return nil, err
 	}
-	return d.prune(Retention{Keep: cfg.Snapshots.Retain, MaxAge: time.Duration(cfg.Snapshots.MaxAge)}, o, now)
+	return d.prune(Retention{Keep: owner.Snapshots.Retain, MaxAge: time.Duration(owner.Snapshots.MaxAge)}, o, now)
 }
 
 func (d Dir) prune(r Retention, o origin, now time.Time) ([]Entry, error) {

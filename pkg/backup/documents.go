@@ -10,7 +10,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 )
 
@@ -32,8 +31,8 @@ func decodeDocument[T any](kv *mvccpb.KeyValue) (T, error) {
 
 // clusterSettings returns the settings with which the cluster runs. The configuration of a command
 // can differ: it has the command's flags, and not those of the service.
-func clusterSettings(ctx context.Context, from records.Source, cfg config.Config) (map[string][]string, error) {
-	settings := cfg.ClusterSettings()
+func clusterSettings(ctx context.Context, from records.Source, configured map[string][]string) (map[string][]string, error) {
+	settings := maps.Clone(configured)
 	res, err := from.Get(ctx, settingsKey)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster's settings: %w", err)

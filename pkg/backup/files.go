@@ -34,19 +34,16 @@ type collector struct {
 }
 
 // ownFiles calls add for each file of this server, and returns those that could not be read.
-func ownFiles(cfg config.Config, configFile string, add func(snapshotfile.File) error) (missing []string, err error) {
-	c, paths := &collector{add: add}, cfg.Paths()
+func ownFiles(from Source, add func(snapshotfile.File) error) (missing []string, err error) {
+	c, paths := &collector{add: add}, from.Paths
 	c.file(settingsFile, paths.LastConfig)
-	if last, _, err := config.Load(config.LoadOptions{File: paths.LastConfig}); err == nil {
-		cfg = last // a command does not have the flags of the service
-	}
-	configFile, err = filepath.Abs(cmp.Or(configFile, os.Getenv(config.FileEnv), config.DefaultFile))
+	configFile, err := filepath.Abs(cmp.Or(from.ConfigFile, os.Getenv(config.FileEnv), config.DefaultFile))
 	if err != nil {
 		return nil, fmt.Errorf("find configuration file: %w", err)
 	}
 	c.file(path.Join(hostDir, configFile), configFile)
 	c.directory(path.Join(hostDir, config.DropIns(configFile)), config.DropIns(configFile), hasExtension(".yaml", ".yml"))
-	for _, file := range referencedFiles(cfg, "/") {
+	for _, file := range from.referenced() {
 		c.file(path.Join(hostDir, file), file)
 	}
 	c.directory(manifestsDir, paths.Manifests, isUserManifest)

@@ -14,12 +14,10 @@ import (
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/records"
-	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // FilesPath is the path on API servers for the files that a server adds to snapshots. Only servers may
@@ -43,7 +41,7 @@ type part struct {
 func (s *Scheduler) ServeFiles(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	out := json.NewEncoder(w)
-	missing, err := ownFiles(s.cfg(), s.configFile, func(f snapshotfile.File) error {
+	missing, err := ownFiles(s.source(), func(f snapshotfile.File) error {
 		err := out.Encode(part{Name: f.Name, Size: len(f.Content)})
 		if err == nil {
 			_, err = w.Write(f.Content)
@@ -57,8 +55,8 @@ func (s *Scheduler) ServeFiles(w http.ResponseWriter, _ *http.Request) {
 
 // allFiles calls add for the files of all servers, and returns what is missing. A server that does not
 // respond does not prevent the snapshot.
-func allFiles(ctx context.Context, cfg config.Config, from records.Source, r Request, add func(snapshotfile.File) error) (missing []string, err error) {
-	machines, err := machinesOf(ctx, from)
+func allFiles(ctx context.Context, from Source, data records.Source, r Request, add func(snapshotfile.File) error) (missing []string, err error) {
+	machines, err := machinesOf(ctx, data)
 	if err != nil {
 		return nil, err
 	}
@@ -75,16 +73,16 @@ func allFiles(ctx context.Context, cfg config.Config, from records.Source, r Req
 			missing = append(missing, fmt.Sprintf("a file of server %s: %s", server, file))
 		}
 	}
-	collect(cfg.Node.Name, func(add func(snapshotfile.File) error) ([]string, error) { return ownFiles(cfg, r.ConfigFile, add) })
+	collect(from.Node, func(add func(snapshotfile.File) error) ([]string, error) { return ownFiles(from, add) })
 	for _, m := range machines {
-		if m.Role != registry.Server || m.Name == cfg.Node.Name || writeErr != nil {
+		if m.Role != registry.Server || m.Name == from.Node || writeErr != nil {
 			continue
 		}
 		collect(m.Name, func(add func(snapshotfile.File) error) ([]string, error) {
 			if r.stopped || r.local {
 				return nil, errors.New("the snapshot was saved without the other servers")
 			}
-			rest, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+			rest, err := kubeclient.Config(from.kubeconfig())
 			if err != nil {
 				return nil, err
 			}

@@ -21,14 +21,14 @@ func TestSnapshotsOfAFormerServerOpenWithTheToken(t *testing.T) {
 		t.Fatalf("the data is in %q: %v", dirs, err)
 	}
 	for _, dir := range dirs {
-		file, err := SaveFormerServer(t.Context(), server, dir)
+		file, err := SaveFormerServer(t.Context(), SourceOf(server), dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		fresh := withToken(machine(t), server)
-		s, clusterKeys, err := decrypt(fresh, file)
+		s, clusterKeys, err := KeyringOf(fresh).decrypt(file)
 		if err == nil {
-			_, err = authenticateDecrypted(fresh, s, clusterKeys)
+			_, err = KeyringOf(fresh).authenticateDecrypted(s, clusterKeys)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,21 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
+
+// Owner is a server with the stores for its snapshots. Others may use the same stores.
+type Owner struct {
+	Paths     config.Paths
+	Node      string
+	IPs       []netip.Addr
+	Dir       Dir
+	Snapshots config.Snapshots
+	S3        config.S3
+}
+
+// OwnerOf returns the server of a configuration.
+func OwnerOf(cfg config.Config) Owner {
+	return Owner{cfg.Paths(), cfg.Node.Name, cfg.Node.IPs, Dir(cfg.SnapshotDir()), cfg.Snapshots, cfg.S3}
+}
 
 // origin tells the snapshots of this cluster from those of others in the same folder. A restored copy has
 // the CAs and the ID of the original, and maybe its node name. Only the restore generation differs.
@@ -27,18 +43,18 @@ type origin struct {
 }
 
 // originOf returns the origin of this server's snapshots.
-func originOf(cfg config.Config) (origin, error) {
-	paths := cfg.Paths()
+func originOf(owner Owner) (origin, error) {
+	paths := owner.Paths
 	epoch, err := fencing.Current(paths)
 	if err != nil {
 		return origin{}, err
 	}
-	h, err := readHistory(cfg)
+	h, err := readHistory(owner)
 	if err != nil {
 		return origin{}, err
 	}
 	known := map[string]bool{}
-	return origin{node: cfg.Node.Name, epoch: epoch, former: h.Epochs, hasCA: func(hash string) bool {
+	return origin{node: owner.Node, epoch: epoch, former: h.Epochs, hasCA: func(hash string) bool {
 		if _, asked := known[hash]; !asked {
 			same, err := pki.IsClusterHash(paths, hash)
 			known[hash] = same && err == nil
@@ -85,11 +101,11 @@ func historyFile(p config.Paths) string {
 }
 
 // readHistory returns an empty history if the data directory was copied from another machine.
-func readHistory(cfg config.Config) (history, error) {
+func readHistory(owner Owner) (history, error) {
 	id, _ := os.ReadFile("/etc/machine-id") // only systemd requires one
-	machine := fmt.Sprint(strings.TrimSpace(string(id)), " ", cfg.Node.IPs, " ", cfg.DataDir)
+	machine := fmt.Sprint(strings.TrimSpace(string(id)), " ", owner.IPs, " ", owner.Paths.DataDir)
 	var h history
-	if _, err := atomicfile.ReadJSON(historyFile(cfg.Paths()), &h); err != nil {
+	if _, err := atomicfile.ReadJSON(historyFile(owner.Paths), &h); err != nil {
 		return history{}, err
 	}
 	if h.Machine != machine {
@@ -100,17 +116,17 @@ func readHistory(cfg config.Config) (history, error) {
 
 // RecordEpoch records that this machine runs the restore generation of its data. Retention then applies
 // to the snapshots of that generation also after the next restore or reset.
-func RecordEpoch(cfg config.Config) error {
-	epoch, err := fencing.Current(cfg.Paths())
+func RecordEpoch(owner Owner) error {
+	epoch, err := fencing.Current(owner.Paths)
 	if err != nil {
 		return err
 	}
-	h, err := readHistory(cfg)
+	h, err := readHistory(owner)
 	if err != nil || slices.Contains(h.Epochs, epoch.ID) {
 		return err
 	}
 	h.Epochs = append(h.Epochs, epoch.ID)
-	file := historyFile(cfg.Paths())
+	file := historyFile(owner.Paths)
 	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("write %s: %w", file, err)
 	}

@@ -50,7 +50,7 @@ func (f *sharedFolder) save(cfg config.Config, name string) {
 	e := entry("kelp-one-"+name, Scheduled, "one", noon.Sub(f.now))
 	hash, hashErr := pki.ClusterHash(cfg.Paths())
 	epoch, err := fencing.Current(cfg.Paths())
-	f.must(errors.Join(hashErr, err, RecordEpoch(cfg)))
+	f.must(errors.Join(hashErr, err, RecordEpoch(OwnerOf(cfg))))
 	e.Cluster, e.CAHash, e.Epoch = hash, hash, epoch
 	drop(f.T, f.dir, e)
 	f.store.mu.Lock()
@@ -79,10 +79,10 @@ func (f *sharedFolder) prune(cfg config.Config, want string) {
 	cfg.S3, cfg.Snapshots.Retain = f.s3, 1
 	b, err := OpenBucket(f.Context(), cfg.S3, NoAPI)
 	f.must(err)
-	_, pruneErr := f.dir.Prune(cfg, f.now)
+	_, pruneErr := f.dir.Prune(OwnerOf(cfg), f.now)
 	list, err := f.dir.List()
 	u := &uploader{now: time.Now, servers: func(context.Context) ([]string, error) { return []string{"one"}, nil }}
-	u.prune(f.Context(), b, cfg, list)
+	u.prune(f.Context(), b, OwnerOf(cfg), list)
 	f.must(errors.Join(pruneErr, err, u.pruning.err))
 	f.store.mu.Lock()
 	defer f.store.mu.Unlock()

@@ -23,7 +23,7 @@ func oldServer(t *testing.T, format int) (config.Config, *snapshotfile.Snapshot)
 	if err := formats.MigrateDirectory(t.Context(), cfg); err != nil {
 		t.Fatal(err)
 	}
-	s, _, err := decrypt(cfg, filepath.Join(cfg.DataDir, formatstest.Snapshot))
+	s, _, err := KeyringOf(cfg).decrypt(filepath.Join(cfg.DataDir, formatstest.Snapshot))
 	if err != nil || s.Format != format {
 		t.Fatalf("snapshot of format %d: %+v, %v", format, s, err)
 	}
@@ -61,7 +61,7 @@ func TestSnapshotsOfEveryReleaseGiveANewMachineTheKeysOfTheServer(t *testing.T) 
 	for _, format := range formatstest.Formats {
 		server, s := oldServer(t, format)
 		fresh := withToken(machine(t), server)
-		keys, err := authenticate(fresh, s)
+		keys, err := KeyringOf(fresh).authenticateDecrypted(s, nil)
 		if err == nil {
 			err = keys.Install(fresh.Paths())
 		}
@@ -86,11 +86,11 @@ func TestSnapshotOfFormat1NeedsTheTokenOfItsCluster(t *testing.T) {
 		"different clusters":         withToken(server, stranger),
 		"belongs to another cluster": withToken(stranger, server),
 	} {
-		if _, err := authenticate(cfg, s); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := KeyringOf(cfg).authenticateDecrypted(s, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
-	if _, err := authenticate(withToken(server, server), s); err != nil {
+	if _, err := KeyringOf(withToken(server, server)).authenticateDecrypted(s, nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -100,7 +100,7 @@ func TestNewerSnapshotCannotPassAsFormat1(t *testing.T) {
 	server, genuine := oldServer(t, 2)
 	forged := writeAndOpen(t, snapshotfile.Options{Metadata: genuine.Metadata, Seal: snapshotfile.Seal{Keys: genuine.Sealed}, Number1: true})
 	for _, cfg := range []config.Config{server, machine(t)} {
-		if _, err := authenticate(withToken(cfg, server), forged); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
+		if _, err := KeyringOf(withToken(cfg, server)).authenticateDecrypted(forged, nil); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
 			t.Errorf("format %d: %v", forged.Format, err)
 		}
 	}
@@ -119,16 +119,16 @@ func TestSnapshotForThePreviousVersionHasItsFormat(t *testing.T) {
 	for _, format := range formatstest.Formats {
 		server, _ := oldServer(t, format)
 		wrote, _, _ := datadir.ReadVersion(server.Paths())
-		seal, caHash, err := newSeal(server)
+		seal, caHash, err := newSeal(server.Paths())
 		opts := snapshotfile.Options{Metadata: snapshotfile.Metadata{CAHash: caHash}, Seal: seal}
 		if err == nil {
-			err = (&previous{wrote, format}).adapt(server, &opts)
+			err = (&previous{wrote, format}).adapt(server.Paths(), &opts)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		s := writeAndOpen(t, opts)
-		if _, err := authenticate(withToken(machine(t), server), s); err != nil || s.Format != format || s.Kelp != wrote.Version {
+		if _, err := KeyringOf(withToken(machine(t), server)).authenticateDecrypted(s, nil); err != nil || s.Format != format || s.Kelp != wrote.Version {
 			t.Errorf("format %d of kelp %s, want %d of %s: %v", s.Format, s.Kelp, format, wrote.Version, err)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
@@ -20,43 +19,42 @@ import (
 // from a lost majority. The other servers discard their data and rejoin when they start. The old
 // data is kept in a backup directory and as a snapshot. With SQLite, a reset makes agents accept data
 // that is older than what they have seen. Others are the servers that may have newer data.
-func Reset(ctx context.Context, cfg config.Config, others []membership.Server) error {
-	if !datastore.HasData(cfg) {
+func Reset(ctx context.Context, to Target, others []membership.Server) error {
+	if !to.Datastore.HasData() {
 		return errors.New("reset cluster: this server has no data of its own: run the reset on a server that has")
 	}
-	saved, err := SaveOffline(ctx, cfg, BeforeReset)
+	saved, err := SaveOffline(ctx, to.current, BeforeReset)
 	if err != nil {
 		return fmt.Errorf("save snapshot before the reset: %w; no data was changed", err)
 	}
-	if err := checkOtherServers(ctx, cfg, others, saved.Revision); err != nil {
+	if err := checkOtherServers(ctx, to, others, saved.Revision); err != nil {
 		return fmt.Errorf("reset cluster: %w; no data was changed", err)
 	}
-	s, _, err := decrypt(cfg, saved.Location)
+	s, _, err := to.Keys.decrypt(saved.Location)
 	if err != nil {
 		return err
 	}
-	if _, err := datastore.Build(ctx, cfg, datastore.Kind(cfg), datastore.Content{Revision: s.Revision, Keys: s.Keys()}); err != nil {
+	if _, err := to.Datastore.Build(ctx, datastore.Content{Revision: s.Revision, Keys: s.Keys()}); err != nil {
 		return fmt.Errorf("reset cluster: %w; no data was changed", err)
 	}
-	last, err := fencing.Current(cfg.Paths())
+	last, err := fencing.Current(to.Paths)
 	if err != nil {
 		return err
 	}
 	now := time.Now()
-	backups, err := datastore.Swap(cfg, datastore.Kind(cfg), last, "reset", now)
+	backups, err := to.Datastore.SwapTo(last.Next("reset", to.Node, now))
 	if err != nil {
 		return err
 	}
 	log.G(ctx).WithField("revision", s.Revision).WithField("path", strings.Join(backups, " ")).Info("reset cluster to this server, the other servers rejoin when they start")
-	return atomicfile.WriteJSON(cfg.Paths().Reset, now.UTC().Truncate(time.Second))
+	return atomicfile.WriteJSON(to.Paths.Reset, now.UTC().Truncate(time.Second))
 }
 
 // checkOtherServers logs the revisions of all reachable servers. It returns an error if one of them
 // has a leader or newer data than this server.
-func checkOtherServers(ctx context.Context, cfg config.Config, others []membership.Server, own int64) error {
-	log.G(ctx).WithField("node", cfg.Node.Name).WithField("revision", own).Info("local datastore revision")
-	cfg.Datastore.Kind = config.DatastoreEtcd // for its client certificate
-	ds := datastore.New(cfg)
+func checkOtherServers(ctx context.Context, to Target, others []membership.Server, own int64) error {
+	log.G(ctx).WithField("node", to.Node).WithField("revision", own).Info("local datastore revision")
+	ds := to.Datastore.Etcd()
 	for _, s := range others {
 		name, url := s.Name, "https://"+datastore.MemberAt(s.Address.String())
 		status, err := ds.LeaderlessStatus(ctx, url)

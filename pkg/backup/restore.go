@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
@@ -22,6 +21,20 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/pki/format1"
 )
+
+// Target is the machine whose data a restore or a reset replaces.
+type Target struct {
+	Paths     config.Paths
+	Node      string
+	Keys      Keyring
+	Datastore Datastore
+	current   Source // for a snapshot of the data that is replaced
+}
+
+// TargetOf returns the machine of a configuration.
+func TargetOf(cfg config.Config) Target {
+	return Target{cfg.Paths(), cfg.Node.Name, KeyringOf(cfg), DatastoreOf(cfg), SourceOf(cfg)}
+}
 
 // RestoreRecord describes the last restore.
 type RestoreRecord struct {
@@ -87,7 +100,7 @@ func LastRestore(paths config.Paths) (r RestoreRecord, ok bool, err error) {
 // keys needs the server token in the configuration. A new machine also gets the settings and files of
 // the snapshot, so the caller must load its configuration again.
 func Restore(ctx context.Context, cfg config.Config, file string, opts RestoreOptions) (RestoreRecord, error) {
-	s, keys, err := check(cfg, file)
+	s, keys, err := check(TargetOf(cfg), file)
 	if err != nil {
 		return RestoreRecord{}, err
 	}
@@ -124,7 +137,7 @@ func Restore(ctx context.Context, cfg config.Config, file string, opts RestoreOp
 		return RestoreRecord{}, errors.Join(err, m.undo(), undo())
 	}
 	r.At, r.Report = next.At, m.report
-	return swap(ctx, m.cfg, next, r) // the next start completes it, and needs the keys and files
+	return swap(ctx, TargetOf(m.cfg), next, r) // the next start completes it, and needs the keys and files
 }
 
 // install writes the keys that authenticate returned. A server keeps its own keys, and adds those
@@ -150,12 +163,13 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 	if err := pki.New(cfg).Ensure(ctx); err != nil { // for the etcd member
 		return 0, next, err
 	}
-	live, err := saveCurrent(ctx, cfg)
+	to := TargetOf(cfg)
+	live, err := saveCurrent(ctx, to)
 	if err != nil {
 		return 0, next, err
 	}
 	if err = m.apply(); err == nil {
-		revision, err = datastore.Build(ctx, cfg, datastore.Kind(cfg), datastore.Content{Revision: max(revision, live.Revision), Keys: keys})
+		revision, err = to.Datastore.Build(ctx, datastore.Content{Revision: max(revision, live.Revision), Keys: keys})
 	}
 	if err != nil {
 		return 0, next, fmt.Errorf("restore snapshot %s: %w; no data was changed", s.File, err)
@@ -177,14 +191,14 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 
 // saveCurrent saves a snapshot of the data that a restore replaces, if that is possible. It fails only
 // if ctx ends.
-func saveCurrent(ctx context.Context, cfg config.Config) (Entry, error) {
+func saveCurrent(ctx context.Context, to Target) (Entry, error) {
 	var live Entry
-	err := datadir.CheckNotNewer(cfg.Paths()) // this version cannot read the data of a newer one
-	if newer := datastore.NewerEtcdData(cfg.Paths(), datastore.EtcdVersion()); newer.Version != "" {
+	err := datadir.CheckNotNewer(to.Paths) // this version cannot read the data of a newer one
+	if newer := datastore.NewerEtcdData(to.Paths, datastore.EtcdVersion()); newer.Version != "" {
 		err = fmt.Errorf("the data requires etcd %s", newer.Version)
 	}
 	if err == nil {
-		live, err = SaveOffline(ctx, cfg, BeforeRestore)
+		live, err = SaveOffline(ctx, to.current, BeforeRestore)
 	}
 	if err != nil && ctx.Err() == nil {
 		log.G(ctx).WithError(err).Warn("failed to save a snapshot of the current data, keeping its files only")
@@ -193,34 +207,21 @@ func saveCurrent(ctx context.Context, cfg config.Config) (Entry, error) {
 }
 
 // swap replaces the datastore by the one that was built, and writes the record.
-func swap(ctx context.Context, cfg config.Config, next fencing.Epoch, r RestoreRecord) (_ RestoreRecord, err error) {
-	kind := datastore.Kind(cfg)
-	if r.Kept, err = datastore.SwapTo(cfg, kind, next); err != nil {
+func swap(ctx context.Context, to Target, next fencing.Epoch, r RestoreRecord) (_ RestoreRecord, err error) {
+	kind := to.Datastore.Kind()
+	if r.Kept, err = to.Datastore.SwapTo(next); err != nil {
 		return RestoreRecord{}, err
 	}
 	log.G(ctx).WithField("path", strings.Join(r.Kept, " ")).WithField("name", kind).Info("restored snapshot, old data is in the backup directories")
 	// The snapshot can be that of a cluster with other settings.
-	if err := atomicfile.Remove(cfg.Paths().LastConfig); err != nil {
+	if err := atomicfile.Remove(to.Paths.LastConfig); err != nil {
 		return r, err
 	}
 	// The version file is about the data that was replaced, which can be that of a newer release.
-	if datadir.Established(cfg.Paths()) {
-		if err := datadir.WriteVersion(cfg.Paths()); err != nil {
+	if datadir.Established(to.Paths) {
+		if err := datadir.WriteVersion(to.Paths); err != nil {
 			return r, err
 		}
 	}
-	return r, atomicfile.WriteJSON(cfg.Paths().Restored, r)
-}
-
-// SaveOffline saves a pinned snapshot of the data on the disk of a stopped server. It returns an
-// empty Entry if there is no data.
-func SaveOffline(ctx context.Context, cfg config.Config, reason string) (e Entry, err error) {
-	if !datastore.HasData(cfg) {
-		return Entry{}, nil
-	}
-	err = datastore.ReadOffline(ctx, cfg, func(ctx context.Context, ds *datastore.Datastore, client *clientv3.Client) error {
-		e, err = save(ctx, cfg, ds, client, Request{Name: reason, Reason: reason, Pinned: true, Dir: Dir(cfg.SnapshotDir()), stopped: true, started: time.Now()})
-		return err
-	})
-	return e, err
+	return r, atomicfile.WriteJSON(to.Paths.Restored, r)
 }

@@ -3,30 +3,27 @@ package backup
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
 // check reads and authenticates a snapshot that this version can restore on this machine. It returns
 // the cluster's keys if the machine lacks them.
-func check(cfg config.Config, file string) (*snapshotfile.Snapshot, bundle.Keys, error) {
-	if datastore.Kind(cfg) == config.DatastoreExternal {
+func check(to Target, file string) (*snapshotfile.Snapshot, bundle.Keys, error) {
+	if to.Datastore.Kind() == config.DatastoreExternal {
 		return nil, nil, errors.New("snapshots cannot be restored into an external datastore: use its own tools, or remove datastore.endpoint to restore into a local datastore")
 	}
-	s, keys, err := decrypt(cfg, file)
+	s, keys, err := to.Keys.decrypt(file)
 	if err == nil {
 		err = versions(s)
 	}
 	if err == nil {
-		keys, err = authenticateDecrypted(cfg, s, keys)
+		keys, err = to.Keys.authenticateDecrypted(s, keys)
 	}
 	return s, keys, err
 }
@@ -46,19 +43,4 @@ func versions(s *snapshotfile.Snapshot) error {
 		return fmt.Errorf("snapshot %s was made with Kubernetes %s, but this kelp has %s: restore it with kelp %s", s.File, s.Kubernetes, version.KubernetesVersion, s.Kelp)
 	}
 	return nil
-}
-
-// settings returns an error if the configuration contradicts the cluster's settings, such as
-// address ranges, which are part of the restored objects.
-func settings(cfg config.Config, s *snapshotfile.Snapshot) error {
-	var problems []error
-	mine := cfg.ClusterSettings()
-	for _, f := range config.Fields() {
-		its, found := s.Settings[f.Path]
-		if !found || f.Scope != "cluster" || f.Change != "never" || strings.HasPrefix(f.Path, "datastore.") || slices.Equal(its, mine[f.Path]) {
-			continue
-		}
-		problems = append(problems, fmt.Errorf("snapshot %s: the cluster has %s %s, but this machine is configured with %s: use the cluster's value", s.File, f.Path, strings.Join(its, ","), strings.Join(mine[f.Path], ",")))
-	}
-	return errors.Join(problems...)
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -32,11 +31,11 @@ func checkNoDrill(onMachine, inSnapshot *fencing.Drill) error {
 }
 
 // CheckDrillMachine returns an error if this machine has data of a cluster that is no drill.
-func CheckDrillMachine(cfg config.Config) error {
-	if current, err := drill.Current(cfg.Paths()); err != nil || current != nil {
+func CheckDrillMachine(to Target) error {
+	if current, err := drill.Current(to.Paths); err != nil || current != nil {
 		return err
 	}
-	path, err := clusterData(cfg)
+	path, err := clusterData(to)
 	if err != nil || path == "" {
 		return err
 	}
@@ -44,14 +43,14 @@ func CheckDrillMachine(cfg config.Config) error {
 }
 
 // clusterData returns the path of some data that this machine has as a server or an agent, or "".
-func clusterData(cfg config.Config) (string, error) {
-	paths := cfg.Paths()
+func clusterData(to Target) (string, error) {
+	paths := to.Paths
 	_, joined, joinErr := membership.Read(paths)
 	volumes, err := volumedir.At(paths.LocalStorage).List()
 	switch {
 	case joinErr != nil || err != nil:
 		return "", errors.Join(joinErr, err)
-	case datastore.HasData(cfg) || joined || atomicfile.Exists(paths.ExternalFile):
+	case to.Datastore.HasData() || joined || atomicfile.Exists(paths.ExternalFile):
 		return paths.DataDir, nil
 	case len(volumes) > 0:
 		return paths.LocalStorage, nil
@@ -72,7 +71,7 @@ func (m *setup) planDrill() error {
 	if !m.opts.Drill {
 		return checkNoDrill(current, inSnapshot)
 	}
-	if err := CheckDrillMachine(m.cfg); err != nil {
+	if err := CheckDrillMachine(TargetOf(m.cfg)); err != nil {
 		return err
 	}
 	m.drill = &fencing.Drill{Snapshot: filepath.Base(m.snapshot.File), Since: time.Now().UTC().Truncate(time.Second), Allow: m.opts.DrillAllow}

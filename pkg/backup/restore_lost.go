@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -12,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/apis"
-	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -20,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // removalTimeout limits one attempt to remove a machine.
@@ -66,12 +68,12 @@ func HasLostMachines(paths config.Paths) bool { return atomicfile.Exists(paths.R
 
 // RemoveLostMachines evicts the machines that the last restore has found to be lost. It needs the API
 // server, and can be repeated.
-func RemoveLostMachines(ctx context.Context, cfg config.Config, documents *state.Store) error {
+func RemoveLostMachines(ctx context.Context, paths config.Paths, documents *state.Store, evict func(context.Context, string) error) error {
 	var r removal
-	if _, err := atomicfile.ReadJSON(cfg.Paths().Recovery, &r); err != nil {
+	if _, err := atomicfile.ReadJSON(paths.Recovery, &r); err != nil {
 		return err
 	}
-	current, err := fencing.Current(cfg.Paths())
+	current, err := fencing.Current(paths)
 	if err != nil {
 		return err
 	}
@@ -79,14 +81,14 @@ func RemoveLostMachines(ctx context.Context, cfg config.Config, documents *state
 		r.Machines = nil
 	}
 	for _, m := range r.Machines {
-		if err := m.remove(ctx, cfg, documents); err != nil {
+		if err := m.remove(ctx, paths, documents, evict); err != nil {
 			return fmt.Errorf("remove lost machine %s: %w", m.Name, err)
 		}
 	}
-	return atomicfile.Remove(cfg.Paths().Recovery)
+	return atomicfile.Remove(paths.Recovery)
 }
 
-func (m lostMachine) remove(ctx context.Context, cfg config.Config, documents *state.Store) error {
+func (m lostMachine) remove(ctx context.Context, paths config.Paths, documents *state.Store, evict func(context.Context, string) error) error {
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
 	switch now, err := registry.Get(ctx, documents, m.Name); {
@@ -95,20 +97,20 @@ func (m lostMachine) remove(ctx context.Context, cfg config.Config, documents *s
 	case err != nil:
 		return err
 	}
-	if _, err := machines.Evict(ctx, cfg, m.Name); err != nil {
+	if err := evict(ctx, m.Name); err != nil {
 		return err
 	}
 	log.G(ctx).WithField("node", m.Name).Info("removed lost machine")
-	return m.deleteAddons(ctx, cfg)
+	return m.deleteAddons(ctx, paths)
 }
 
 // deleteAddons deletes the Addons of the manifests that have moved to this server, without their
 // objects. Otherwise no change of the files could prune these.
-func (m lostMachine) deleteAddons(ctx context.Context, cfg config.Config) error {
+func (m lostMachine) deleteAddons(ctx context.Context, paths config.Paths) error {
 	if len(m.Manifests) == 0 {
 		return nil
 	}
-	rest, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	rest, err := kubeclient.Config(pki.KubeconfigOf(paths, pki.Kelp))
 	if err != nil {
 		return err
 	}
@@ -134,4 +136,20 @@ func (m lostMachine) deleteAddons(ctx context.Context, cfg config.Config) error 
 		}
 	}
 	return nil
+}
+
+// requestVolumes makes the first start in a restore generation restore the volumes that are missing.
+func (m *setup) requestVolumes(next fencing.Epoch) error {
+	dir, err := filepath.Abs(filepath.Dir(m.snapshot.File))
+	if err != nil {
+		return fmt.Errorf("find directory of the snapshot: %w", err)
+	}
+	r := volumes.Recovery{Epoch: next.ID, From: volumes.Location{Server: m.cfg.Node.Name, Path: dir}, Lost: lostNames(m.lost), RollBack: m.opts.RollBackVolumes}
+	if u, remote, _ := parseURL(m.opts.Source); remote {
+		r.From.Path = strings.TrimSuffix(s3Scheme+u.bucket+"/"+u.folder, "/")
+	}
+	if v := m.snapshot.Volumes; v != nil {
+		r.Snapshot = v.Name
+	}
+	return volumes.RequestRecovery(m.cfg.Paths(), r)
 }

@@ -67,7 +67,7 @@ func (m *setup) plan(last RestoreRecord) (err error) {
 		removed := slices.Contains(last.Removed, server) && !rejoined
 		return m.drill != nil || m.isNew || removed
 	})
-	m.report.addMachines(machines, m.lost, m.cfg)
+	m.report.addMachines(machines, m.lost, m.cfg.Node.Name, registry.APIAddress(m.cfg))
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -23,7 +26,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
-	"github.com/kelp-project/kelp/pkg/internal/records"
 )
 
 func writeFiles(t *testing.T, files map[string]string) {
@@ -63,18 +65,38 @@ func savedCluster(t *testing.T, etc string) (config.Config, *snapshotfile.Snapsh
 	}); err != nil {
 		t.Fatal(err)
 	}
-	source := records.Source{Client: connect()}
-	seal, caHash, sealErr := newSeal(cfg)
-	running, err := clusterSettings(t.Context(), source, cfg)
-	if err := errors.Join(sealErr, err); err != nil {
+	namespace, err := encodeObject(&corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{UID: "the-id"}})
+	if err != nil {
 		t.Fatal(err)
 	}
-	return cfg, writeFrom(t, source, snapshotfile.Options{
-		Metadata: snapshotfile.Metadata{Cluster: "the-id", Node: "one", CAHash: caHash, Kubernetes: "v1.37.2", Settings: running}, Seal: seal,
-		Files: func(add func(snapshotfile.File) error) ([]string, error) {
-			return allFiles(t.Context(), cfg, source, Request{ConfigFile: etc + "/config.yaml", stopped: true}, add)
-		},
-	})
+	const key = "/registry/namespaces/kube-system"
+	client := connect()
+	if _, err := client.Txn(t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", 0)).Then(clientv3.OpPut(key, string(namespace))).Commit(); err != nil {
+		t.Fatal(err)
+	}
+	from := SourceOf(cfg)
+	from.Datastore, from.ConfigFile, from.Snapshots.Compress = testDatastore{DatastoreOf(cfg), client}, etc+"/config.yaml", false
+	e, err := SaveOffline(t.Context(), from, OnDemand)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, _, err := KeyringOf(cfg).decrypt(e.Location)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cfg, s
+}
+
+// testDatastore is the datastore of a stopped server with the data behind a client.
+type testDatastore struct {
+	Datastore
+	client *clientv3.Client
+}
+
+func (testDatastore) HasData() bool { return true }
+
+func (d testDatastore) ReadStopped(ctx context.Context, _ string, read Reader) error {
+	return read(ctx, d.Live(), d.client)
 }
 
 func filesBelow(t *testing.T, dir string) string {

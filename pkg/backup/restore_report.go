@@ -30,13 +30,12 @@ type Report struct {
 	Server  string   // its URL
 }
 
-func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, cfg config.Config) {
-	own := registry.APIAddress(cfg)
-	r.Removed, r.Server = lostNames(lost), "https://"+own
-	stays := func(m registry.Machine) bool { return m.Name != cfg.Node.Name && !slices.Contains(r.Removed, m.Name) }
+func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, node, api string) {
+	r.Removed, r.Server = lostNames(lost), "https://"+api
+	stays := func(m registry.Machine) bool { return m.Name != node && !slices.Contains(r.Removed, m.Name) }
 	// Agents know the address of each server in the snapshot.
 	reachable := slices.ContainsFunc(all, func(m registry.Machine) bool {
-		responds := m.API == own || stays(m)
+		responds := m.API == api || stays(m)
 		return m.Role == registry.Server && responds
 	})
 	for _, m := range all {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
 // portable are the settings of one node, or their sections, that also fit another machine. A setting
@@ -180,4 +181,19 @@ func (p *settingsPlan) toWrite() (paths []string) {
 		}
 	}
 	return paths
+}
+
+// settings returns an error if the configuration contradicts the cluster's settings, such as
+// address ranges, which are part of the restored objects.
+func settings(cfg config.Config, s *snapshotfile.Snapshot) error {
+	var problems []error
+	mine := cfg.ClusterSettings()
+	for _, f := range config.Fields() {
+		its, found := s.Settings[f.Path]
+		if !found || f.Scope != "cluster" || f.Change != "never" || strings.HasPrefix(f.Path, "datastore.") || slices.Equal(its, mine[f.Path]) {
+			continue
+		}
+		problems = append(problems, fmt.Errorf("snapshot %s: the cluster has %s %s, but this machine is configured with %s: use the cluster's value", s.File, f.Path, strings.Join(its, ","), strings.Join(mine[f.Path], ",")))
+	}
+	return errors.Join(problems...)
 }

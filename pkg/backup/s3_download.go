@@ -17,7 +17,6 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -26,7 +25,7 @@ const maxOutage = 3 * time.Minute
 
 // Download downloads a snapshot to a directory, and verifies it before it gets its name. A server also
 // authenticates it. A machine without the cluster's keys and the token cannot verify an encrypted one.
-func (b *Bucket) Download(ctx context.Context, cfg config.Config, name string, to Dir) (Entry, error) {
+func (b *Bucket) Download(ctx context.Context, ring Keyring, name string, to Dir) (Entry, error) {
 	if err := to.Make(); err != nil {
 		return Entry{}, err
 	}
@@ -36,13 +35,13 @@ func (b *Bucket) Download(ctx context.Context, cfg config.Config, name string, t
 	if err := write(partial, func(f *os.File) error { return b.copyTo(ctx, name, f) }); err != nil {
 		return Entry{}, fmt.Errorf("download snapshot from %s: %w", b.URL(name), err)
 	}
-	isServer, err := bundle.Installed(cfg.Paths())
+	isServer, err := bundle.Installed(ring.Paths)
 	if err != nil {
 		return Entry{}, err
 	}
-	s, keys, err := decrypt(cfg, partial)
+	s, keys, err := ring.decrypt(partial)
 	if err == nil && isServer {
-		_, err = authenticateDecrypted(cfg, s, keys)
+		_, err = ring.authenticateDecrypted(s, keys)
 	}
 	var e Entry
 	switch {

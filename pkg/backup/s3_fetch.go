@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/cluster/token"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
@@ -39,12 +37,12 @@ func parseURL(text string) (u s3URL, remote bool, err error) {
 // Fetch downloads a snapshot if source is s3://bucket/folder/name, or the newest one if it is
 // s3://bucket/folder. It uses the configured object store without the API server, and returns the path
 // of the local file. Other paths are returned unchanged.
-func Fetch(ctx context.Context, cfg config.Config, source string) (string, error) {
+func Fetch(ctx context.Context, owner Owner, ring Keyring, source string) (string, error) {
 	u, remote, err := parseURL(source)
 	if err != nil || !remote {
 		return source, err
 	}
-	store := cfg.S3
+	store := owner.S3
 	store.Bucket, store.Folder = u.bucket, u.folder
 	if store.InstanceRole {
 		store.AuthFrom = "" // the Secret cannot be read
@@ -55,7 +53,7 @@ func Fetch(ctx context.Context, cfg config.Config, source string) (string, error
 	}
 	name := u.name
 	if name == "" {
-		if name, err = b.newest(ctx, clusterHash(cfg)); err != nil {
+		if name, err = b.newest(ctx, ring.clusterHash()); err != nil {
 			return "", err
 		}
 	}
@@ -65,20 +63,11 @@ func Fetch(ctx context.Context, cfg config.Config, source string) (string, error
 		}
 		b.cfg.Folder, name = path.Split(u.folder)
 	}
-	e, err := b.Download(ctx, cfg, name, Dir(cfg.SnapshotDir()))
+	e, err := b.Download(ctx, ring, name, owner.Dir)
 	if err != nil && u.name == "" {
 		err = fmt.Errorf("%w; to restore an older snapshot, add its name from kelp snapshot list --s3 to the URL", err)
 	}
 	return e.Location, err
-}
-
-// clusterHash returns the CA hash of the configured token or else of this server's, "" if there is none.
-func clusterHash(cfg config.Config) string {
-	t, given, _ := token.FromConfig(cfg) // reported when the snapshot is opened
-	if !given {
-		t, _, _ = token.FromConfig(config.Config{TokenFile: cfg.Paths().TokenFile})
-	}
-	return t.Hash
 }
 
 // newest returns the name of the newest copy of the cluster with a CA hash, "" if there are no copies.

@@ -70,12 +70,12 @@ func TestRestoreFromFolderSurvivesOutages(t *testing.T) {
 		}
 	})
 	cfg.DataDir, cfg.TokenFile = t.TempDir(), server.Paths().TokenFile
-	file, err := Fetch(t.Context(), cfg, "s3://backups/one/")
+	file, err := Fetch(t.Context(), OwnerOf(cfg), KeyringOf(cfg), "s3://backups/one/")
 	if got, _ := os.ReadFile(file); err != nil || !bytes.Equal(got, content) || downloads.Load() != 3 {
 		t.Errorf("got %d of %d bytes with %d requests: %v", len(got), len(content), downloads.Load(), err)
 	}
 	for source, want := range map[string]string{"s3://backups/two": "has no snapshots", "s3://backups/one/b" + compressed: "does not exist", "s3:///one": "invalid URL"} {
-		if _, err := Fetch(t.Context(), cfg, source); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Fetch(t.Context(), OwnerOf(cfg), KeyringOf(cfg), source); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", source, err, want)
 		}
 	}

@@ -175,7 +175,7 @@ func TestNameOfScheduledSnapshotsIsReserved(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
-	if _, err := Save(t.Context(), cfg, Request{Name: cfg.Snapshots.Name, Reason: OnDemand, Dir: Dir(cfg.SnapshotDir())}); err == nil || !strings.Contains(err.Error(), "choose another name") {
+	if _, err := Save(t.Context(), SourceOf(cfg), Request{Name: cfg.Snapshots.Name, Reason: OnDemand}); err == nil || !strings.Contains(err.Error(), "choose another name") {
 		t.Errorf("got %v", err)
 	}
 }

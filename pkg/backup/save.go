@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -29,6 +28,7 @@ const (
 	BeforeReset   = "before-reset"
 	BeforeMove    = "before-move"
 	BeforeUpgrade = "before-upgrade"
+	BeforeAgent   = "before-agent" // a server becomes an agent
 )
 
 // timeInName is the layout of the time in the name of a snapshot, which has it in lower case.
@@ -39,12 +39,9 @@ type Request struct {
 	Name   string // the prefix of the name
 	Reason string
 	Pinned bool // never deleted by retention
-	Dir    Dir
 	// WithoutQuorum allows a snapshot of this server's own etcd member if there is no quorum. It is
 	// called with the reason before that.
 	WithoutQuorum func(error)
-	// ConfigFile is the path of this server's configuration file, "" for the default.
-	ConfigFile string
 	// Volumes adds the data of all volumes. Progress reports their steps, and may be nil.
 	Volumes  bool
 	Progress progress.Func
@@ -59,14 +56,17 @@ type Request struct {
 	previous *previous // the version that must be able to restore it, if that is not this one
 }
 
+// Pinned returns the request for a snapshot before a risky step. Its name starts with the reason.
+func Pinned(reason string) Request { return Request{Name: reason, Reason: reason, Pinned: true} }
+
 // Save saves a snapshot of the running datastore. It gets its final name after it was written to
 // the disk and verified.
-func Save(ctx context.Context, cfg config.Config, r Request) (Entry, error) {
-	if r.Reason != Scheduled && r.Name == cfg.Snapshots.Name {
+func Save(ctx context.Context, from Source, r Request) (Entry, error) {
+	if r.Reason != Scheduled && r.Name == from.Snapshots.Name {
 		// Earlier versions apply the retention in the object store by names only.
 		return Entry{}, fmt.Errorf("name %q is reserved for scheduled snapshots: choose another name", r.Name)
 	}
-	ds := datastore.New(cfg)
+	ds := from.Datastore.Live()
 	client, local, err := connectSource(ctx, ds, r)
 	if err != nil {
 		return Entry{}, fmt.Errorf("save snapshot: %w", err)
@@ -74,36 +74,36 @@ func Save(ctx context.Context, cfg config.Config, r Request) (Entry, error) {
 	defer client.Close()
 	r.local, r.started = local, time.Now()
 	if r.Volumes {
-		r.volumes, r.lacking = saveVolumes(ctx, cfg, r)
+		r.volumes, r.lacking = saveVolumes(ctx, from, r)
 	}
 	if r.Reason == Scheduled {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, saveTimeout)
 		defer cancel()
 	}
-	return save(ctx, cfg, ds, client, r)
+	return save(ctx, from, ds, client, r)
 }
 
 // fileName returns the name of the snapshot's file.
-func (r Request) fileName(cfg config.Config) string {
-	name := fmt.Sprintf("%s-%s-%s", r.Name, cfg.Node.Name, strings.ToLower(r.started.UTC().Format(timeInName)))
-	if cfg.Snapshots.Compress {
+func (r Request) fileName(from Source) string {
+	name := fmt.Sprintf("%s-%s-%s", r.Name, from.Node, strings.ToLower(r.started.UTC().Format(timeInName)))
+	if from.Snapshots.Compress {
 		return name + compressed
 	}
 	return name + extension
 }
 
-func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, client *clientv3.Client, r Request) (Entry, error) {
-	seal, caHash, err := newSeal(cfg)
+func save(ctx context.Context, from Source, ds *datastore.Datastore, client *clientv3.Client, r Request) (Entry, error) {
+	seal, caHash, err := newSeal(from.Paths)
 	if err != nil {
 		return Entry{}, err
 	}
-	current, err := fencing.Current(cfg.Paths())
+	current, err := fencing.Current(from.Paths)
 	if err != nil {
 		return Entry{}, err
 	}
 	m := snapshotfile.Metadata{
-		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: cfg.Node.Name,
+		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: from.Node,
 		Reason: r.Reason, Pinned: r.Pinned, Created: time.Now().UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
 	}
 	source := ds.Source(client)
@@ -111,18 +111,18 @@ func save(ctx context.Context, cfg config.Config, ds *datastore.Datastore, clien
 	if m.Cluster, err = clusterID(ctx, source); err != nil {
 		return Entry{}, err
 	}
-	if m.Settings, err = clusterSettings(ctx, source, cfg); err != nil {
+	if m.Settings, err = clusterSettings(ctx, source, from.settings); err != nil {
 		return Entry{}, err
 	}
-	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: cfg.Snapshots.Compress}
+	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: from.Snapshots.Compress}
 	opts.Files = func(add func(snapshotfile.File) error) ([]string, error) {
-		missing, err := allFiles(ctx, cfg, source, r, add)
+		missing, err := allFiles(ctx, from, source, r, add)
 		return append(missing, r.lacking...), err
 	}
-	if err := r.previous.adapt(cfg, &opts); err != nil {
+	if err := r.previous.adapt(from.Paths, &opts); err != nil {
 		return Entry{}, err
 	}
-	return r.Dir.Add(ctx, r.fileName(cfg), seal.Passphrase, func(f *os.File) error {
+	return from.Dir.Add(ctx, r.fileName(from), seal.Passphrase, func(f *os.File) error {
 		_, err := snapshotfile.Write(ctx, &flushingFile{file: f}, source, opts)
 		return err
 	})

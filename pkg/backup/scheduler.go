@@ -29,12 +29,11 @@ const (
 
 // Scheduler saves scheduled snapshots, deletes old ones and uploads them.
 type Scheduler struct {
-	current    *latest.Value[config.Config]
+	current    *latest.Value[Source]
 	kubeconfig string
-	configFile string
 	dir        Dir
 	now        func() time.Time
-	save       func(context.Context, config.Config, Request) (Entry, error)
+	save       func(context.Context, Source, Request) (Entry, error)
 	// These announce new settings.
 	wakeSync, wakeRun wakeup.Signal
 
@@ -49,21 +48,25 @@ type Scheduler struct {
 
 // NewScheduler returns a Scheduler. The kubeconfig is that of kelp itself.
 func NewScheduler(cfg config.Config, kubeconfig, configFile string) *Scheduler {
-	return &Scheduler{current: latest.Of(cfg), kubeconfig: kubeconfig, configFile: configFile, dir: Dir(cfg.SnapshotDir()), now: time.Now, save: Save, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
+	from := SourceOf(cfg)
+	from.ConfigFile = configFile
+	return &Scheduler{current: latest.Of(from), kubeconfig: kubeconfig, dir: from.Dir, now: time.Now, save: Save, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
 }
 
 // Apply changes the configuration, except for the directory.
 func (s *Scheduler) Apply(_ context.Context, cfg config.Config) error {
-	s.current.Set(cfg)
+	from := SourceOf(cfg)
+	from.Dir, from.ConfigFile = s.dir, s.source().ConfigFile
+	s.current.Set(from)
 	s.wakeSync.Send()
 	s.wakeRun.Send()
 	return nil
 }
 
-// cfg returns the current configuration.
-func (s *Scheduler) cfg() config.Config {
-	cfg, _, _ := s.current.Peek()
-	return cfg
+// source returns this server with its current settings.
+func (s *Scheduler) source() Source {
+	from, _, _ := s.current.Peek()
+	return from
 }
 
 // Sync deletes old snapshots, and updates the Snapshot objects in the API and the metrics, until
@@ -88,7 +91,7 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		if err == nil {
 			synced = now
 		}
-		backups.run(ctx, s.cfg(), list, now != compared, s.now())
+		backups.run(ctx, s.source(), list, now != compared, s.now())
 		compared = now
 		return err
 	})
@@ -102,7 +105,7 @@ func fingerprint(list []Entry) string {
 
 // prune deletes the snapshots that exceed the retention, and returns the others.
 func (s *Scheduler) prune(ctx context.Context) ([]Entry, error) {
-	deleted, err := s.dir.Prune(s.cfg(), s.now())
+	deleted, err := s.dir.Prune(s.source().Owner, s.now())
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +125,7 @@ func (s *Scheduler) connect() (*apiClient, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.api = &apiClient{dynamic: all.Dynamic, kube: all.Kube, node: s.cfg().Node.Name}
+	s.api = &apiClient{dynamic: all.Dynamic, kube: all.Kube, node: s.source().Node}
 	return s.api, nil
 }
 
@@ -216,18 +219,18 @@ func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 
 // withJitter adds a random delay of up to the configured jitter.
 func (s *Scheduler) withJitter(at time.Time) time.Time {
-	return at.Add(rand.N(max(time.Duration(s.cfg().Snapshots.Jitter), 1)))
+	return at.Add(rand.N(max(time.Duration(s.source().Snapshots.Jitter), 1)))
 }
 
 // saveScheduled saves a snapshot, and reports the result in the log and as an event.
 func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
-	started, cfg := s.now(), s.cfg()
-	r := Request{Name: cfg.Snapshots.Name, Reason: Scheduled, Dir: s.dir, ConfigFile: s.configFile, Volumes: cfg.Snapshots.Volumes, volumesTimeout: saveTimeout}
+	started, from := s.now(), s.source()
+	r := Request{Name: from.Snapshots.Name, Reason: Scheduled, Volumes: from.Snapshots.Volumes, volumesTimeout: saveTimeout}
 	// A volume that takes days must not stop the snapshots of the datastore.
-	if schedule, err := cron.ParseStandard(cfg.Snapshots.Schedule); err == nil {
+	if schedule, err := cron.ParseStandard(from.Snapshots.Schedule); err == nil {
 		r.volumesTimeout = max(saveTimeout, schedule.Next(started).Sub(started))
 	}
-	e, err := s.save(ctx, cfg, r)
+	e, err := s.save(ctx, from, r)
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -246,3 +249,6 @@ func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
 	}
 	return nil
 }
+
+// Settings returns the current settings of snapshots.
+func (s *Scheduler) Settings() config.Snapshots { return s.source().Snapshots }

@@ -30,8 +30,8 @@ func TestFailedSnapshotIsReportedUntilNextSuccess(t *testing.T) {
 	})
 	c.kube = kube
 	for _, failure := range []error{errors.New("no space left on device"), nil} {
-		s.save = func(_ context.Context, _ config.Config, r Request) (Entry, error) {
-			if r.Reason != Scheduled || r.Name != cfg.Snapshots.Name || r.Dir != s.dir || r.Pinned {
+		s.save = func(_ context.Context, from Source, r Request) (Entry, error) {
+			if r.Reason != Scheduled || r.Name != cfg.Snapshots.Name || from.Dir != s.dir || r.Pinned {
 				t.Errorf("request: %+v", r)
 			}
 			return entry("kelp-one-1", Scheduled, "one", 0), failure

@@ -8,10 +8,46 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/pki"
 )
+
+// Source is the server of which a snapshot is saved.
+type Source struct {
+	Owner
+	Datastore interface {
+		HasData() bool
+		Live() *datastore.Datastore
+		State() *state.Store
+		ReadStopped(ctx context.Context, dir string, read Reader) error
+	}
+	ConfigFile string // "" for the default
+
+	settings   map[string][]string // of the cluster, as they are configured here
+	referenced func() []string     // lists the files that the server's settings refer to
+}
+
+// SourceOf returns the server of a configuration.
+func SourceOf(cfg config.Config) Source {
+	referenced := func() []string {
+		last, _, err := config.Load(config.LoadOptions{File: cfg.Paths().LastConfig})
+		if err != nil {
+			return referencedFiles(cfg, "/")
+		}
+		return referencedFiles(last, "/") // a command does not have the flags of the service
+	}
+	return Source{Owner: OwnerOf(cfg), Datastore: DatastoreOf(cfg), settings: cfg.ClusterSettings(), referenced: referenced}
+}
+
+func (s Source) kubeconfig() string { return pki.KubeconfigOf(s.Paths, pki.Kelp) }
+
+func (s Source) kube() (kubernetes.Interface, error) { return kubeclient.New(s.kubeconfig()) }
 
 // Time limits for the first read of a snapshot: long enough for an election, and for a busy machine.
 const (

@@ -45,9 +45,7 @@ func requestsFile(p config.Paths) string {
 }
 
 // ReadMarkers returns the markers of a server.
-func ReadMarkers(cfg config.Config) (Markers, error) { return readMarkers(cfg, cfg.Paths()) }
-
-func readMarkers(cfg config.Config, p config.Paths) (Markers, error) {
+func ReadMarkers(p config.Paths, hasCluster bool) (Markers, error) {
 	restored, _, restoredErr := LastRestore(p)
 	var reset time.Time
 	_, resetErr := atomicfile.ReadJSON(p.Reset, &reset)
@@ -55,7 +53,7 @@ func readMarkers(cfg config.Config, p config.Paths) (Markers, error) {
 	record, recordErr := identity.Read(p)
 	format, formatErr := datadir.Format(p)
 	m := Markers{
-		HasCluster: datastore.HasCluster(cfg), Generation: epoch.Number, Restored: restored, Reset: !reset.IsZero(),
+		HasCluster: hasCluster, Generation: epoch.Number, Restored: restored, Reset: !reset.IsZero(),
 		WasReady: record.DataDir != "", Remembered: record.Restore, Format3: format <= 3,
 	}
 	_, err := atomicfile.ReadJSON(requestsFile(p), &m.requests)
@@ -100,12 +98,12 @@ func writeRequests(p config.Paths, requests []restoreRequest) error {
 
 // Restore carries out a plan with the action RestoreSnapshot, and reports whether it has replaced the data.
 func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts RestoreOptions) (done bool, err error) {
-	file, err := Fetch(ctx, cfg, opts.Source)
+	file, err := Fetch(ctx, OwnerOf(cfg), KeyringOf(cfg), opts.Source)
 	if err != nil {
 		return false, err
 	}
 	if p.unlessSame {
-		s, _, err := decrypt(cfg, file)
+		s, _, err := KeyringOf(cfg).decrypt(file)
 		if err != nil {
 			return false, err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
@@ -112,7 +113,7 @@ func (s recovering) start(step string) {
 	given, want, _ := strings.Cut(step, " > ")
 	source, reset := strings.CutSuffix(given, "reset")
 	flags := Flags{Restore: strings.Trim(source, " -"), Reset: reset}
-	markers, err := readMarkers(s.cfg, s.paths)
+	markers, err := ReadMarkers(s.paths, datastore.HasCluster(s.cfg))
 	s.must(err)
 	plan, err := PlanStart(markers, flags)
 	if want == "error" && err != nil {

@@ -19,14 +19,14 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 	}
 	u := &uploader{dir: s.dir, now: s.now, kube: func() (kubernetes.Interface, error) { return c.kube, nil }}
 	u.servers = func(ctx context.Context) ([]string, error) {
-		documents := openState(s.cfg())
+		documents := s.source().Datastore.State()
 		defer documents.Close()
 		return serverNames(ctx, documents)
 	}
 	poll.Pause(ctx, checkInterval)
 	return poll.Loop{Every: checkInterval}.Run(ctx, func(ctx context.Context) error {
 		for {
-			more, err := u.step(ctx, s.cfg())
+			more, err := u.step(ctx, s.source().Owner)
 			if ctx.Err() != nil {
 				return nil
 			}

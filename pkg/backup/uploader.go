@@ -55,9 +55,9 @@ type uploader struct {
 
 // step uploads one snapshot, or else deletes old copies. It returns whether there may be more to do at
 // once, and an error while anything is left undone.
-func (u *uploader) step(ctx context.Context, cfg config.Config) (more bool, err error) {
-	if u.failed == nil || u.store != cfg.S3 {
-		u.store, u.failed, u.pruning = cfg.S3, map[string]attempt{}, attempt{}
+func (u *uploader) step(ctx context.Context, owner Owner) (more bool, err error) {
+	if u.failed == nil || u.store != owner.S3 {
+		u.store, u.failed, u.pruning = owner.S3, map[string]attempt{}, attempt{}
 	}
 	list, err := u.dir.List()
 	if err != nil {
@@ -71,14 +71,14 @@ func (u *uploader) step(ctx context.Context, cfg config.Config) (more bool, err 
 	next := slices.IndexFunc(waiting, func(e Entry) bool { return u.failed[e.Name].due(u.now()) })
 	pruneDue := u.unpruned && u.pruning.due(u.now())
 	if next >= 0 || pruneDue {
-		b, err := OpenBucket(ctx, cfg.S3, u.kube)
+		b, err := OpenBucket(ctx, owner.S3, u.kube)
 		switch {
 		case err != nil:
 			return false, err
 		case next >= 0:
 			more = u.upload(ctx, b, waiting[next])
 		default:
-			u.prune(ctx, b, cfg, list)
+			u.prune(ctx, b, owner, list)
 		}
 	}
 	for _, e := range waiting {
@@ -99,8 +99,8 @@ func (u *uploader) upload(ctx context.Context, b *Bucket, e Entry) bool {
 	return true
 }
 
-func (u *uploader) prune(ctx context.Context, b *Bucket, cfg config.Config, list []Entry) {
-	err := u.deleteOld(ctx, b, cfg, list)
+func (u *uploader) prune(ctx context.Context, b *Bucket, owner Owner, list []Entry) {
+	err := u.deleteOld(ctx, b, owner, list)
 	if err != nil {
 		err = fmt.Errorf("delete old snapshots in the bucket; with keys that may only write, set s3.retain to 0: %w", err)
 	}
@@ -109,8 +109,8 @@ func (u *uploader) prune(ctx context.Context, b *Bucket, cfg config.Config, list
 
 // deleteOld deletes the old copies of this server, and those of former servers. List has the snapshots in
 // the directory.
-func (u *uploader) deleteOld(ctx context.Context, b *Bucket, cfg config.Config, list []Entry) error {
-	o, err := originOf(cfg)
+func (u *uploader) deleteOld(ctx context.Context, b *Bucket, owner Owner, list []Entry) error {
+	o, err := originOf(owner)
 	if err != nil {
 		return err
 	}
@@ -119,12 +119,12 @@ func (u *uploader) deleteOld(ctx context.Context, b *Bucket, cfg config.Config, 
 		return nil
 	}
 	newest := own[len(own)-1].Metadata
-	if err := b.prune(ctx, cfg.Snapshots.Name+"-"+cfg.Node.Name+"-", o, newest.Cluster, b.cfg.Retain); err != nil {
+	if err := b.prune(ctx, owner.Snapshots.Name+"-"+owner.Node+"-", o, newest.Cluster, b.cfg.Retain); err != nil {
 		return err
 	}
 	servers, err := u.servers(ctx)
 	if err != nil || !o.current(newest) {
 		return nil // after the next upload
 	}
-	return b.pruneLost(ctx, cfg.Snapshots.Name+"-", o, newest, servers)
+	return b.pruneLost(ctx, owner.Snapshots.Name+"-", o, newest, servers)
 }

@@ -70,7 +70,7 @@ func TestRejectedSnapshotBlocksNoOther(t *testing.T) {
 	}
 	for range time.Hour / checkInterval {
 		now = now.Add(checkInterval)
-		_, err = u.step(t.Context(), cfg)
+		_, err = u.step(t.Context(), OwnerOf(cfg))
 	}
 	if err == nil || !strings.Contains(err.Error(), "kelp-one-2") {
 		t.Errorf("the error is %v", err)
@@ -82,12 +82,12 @@ func TestRejectedSnapshotBlocksNoOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if _, err := u.step(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "set s3.retain to 0") {
+		if _, err := u.step(t.Context(), OwnerOf(cfg)); err == nil || !strings.Contains(err.Error(), "set s3.retain to 0") {
 			t.Errorf("after old copies could not be deleted, the error is %v", err)
 		}
 	}
 	cfg.S3.Retain = 0
-	if _, err := u.step(t.Context(), cfg); err != nil {
+	if _, err := u.step(t.Context(), OwnerOf(cfg)); err != nil {
 		t.Errorf("without retention: %v", err)
 	}
 }

@@ -16,22 +16,23 @@ import (
 
 // VerifyRestore reads and authenticates a snapshot, restores it into a scratch directory, and
 // compares the content of a datastore that is started there. The live datastore may be running.
-func VerifyRestore(ctx context.Context, cfg config.Config, file string) (Entry, error) {
-	s, keys, err := decrypt(cfg, file)
+func VerifyRestore(ctx context.Context, to Target, file string) (Entry, error) {
+	s, keys, err := to.Keys.decrypt(file)
 	if err != nil {
 		return Entry{}, err
 	}
 	if err := versions(s); err != nil {
 		return Entry{}, err
 	}
-	if _, given, _ := token.FromConfig(cfg); s.Format == 1 && !given && atomicfile.Exists(cfg.Paths().TokenFile) {
-		cfg.TokenFile = cfg.Paths().TokenFile // nothing is restored, so the user need not consent
+	_, given, _ := token.FromConfig(config.Config{Token: to.Keys.Token, TokenFile: to.Keys.TokenFile})
+	if s.Format == 1 && !given && atomicfile.Exists(to.Paths.TokenFile) {
+		to.Keys.TokenFile = to.Paths.TokenFile // nothing is restored, so the user need not consent
 	}
-	if _, err := authenticateDecrypted(cfg, s, keys); err != nil {
+	if _, err := to.Keys.authenticateDecrypted(s, keys); err != nil {
 		return Entry{}, err
 	}
 	const scratchPrefix = "drill-"
-	dir := filepath.Dir(cfg.Paths().Etcd)
+	dir := filepath.Dir(to.Paths.Etcd)
 	if err := removeAbandoned(filepath.Join(dir, scratchPrefix+"*"), time.Now()); err != nil {
 		return Entry{}, err
 	}
@@ -39,11 +40,7 @@ func VerifyRestore(ctx context.Context, cfg config.Config, file string) (Entry, 
 	if err != nil {
 		return Entry{}, fmt.Errorf("create scratch directory: %w", err)
 	}
-	kind := datastore.Kind(cfg)
-	if kind == config.DatastoreExternal {
-		kind = config.DatastoreSQLite
-	}
-	err = datastore.BuildScratch(ctx, cfg, kind, datastore.Content{Revision: s.Revision, Keys: s.Keys()}, scratch)
+	err = to.Datastore.BuildScratch(ctx, datastore.Content{Revision: s.Revision, Keys: s.Keys()}, scratch)
 	if err := errors.Join(err, os.RemoveAll(scratch)); err != nil {
 		return Entry{}, fmt.Errorf("test restore of snapshot %s: %w", file, err)
 	}

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 
 	"k8s.io/client-go/kubernetes"
@@ -12,15 +13,16 @@ import (
 
 // VolumeLocation returns where this server stores backups of volumes: in its bucket if it has one,
 // otherwise in its snapshot directory.
-func VolumeLocation(ctx context.Context, cfg config.Config, kube func() (kubernetes.Interface, error)) (volumes.Location, error) {
-	if !cfg.S3.Enabled() {
-		return volumes.DirectoryOf(cfg)
+func (owner Owner) VolumeLocation(ctx context.Context, kube func() (kubernetes.Interface, error)) (volumes.Location, error) {
+	if !owner.S3.Enabled() {
+		dir, err := filepath.Abs(string(owner.Dir))
+		return volumes.Location{Server: owner.Node, Path: dir}, err
 	}
-	b, err := OpenBucket(ctx, cfg.S3, kube)
+	b, err := OpenBucket(ctx, owner.S3, kube)
 	if err != nil {
 		return volumes.Location{}, err
 	}
-	return volumes.Location{Server: cfg.Node.Name, Path: strings.TrimSuffix(b.URL(""), "/")}, nil
+	return volumes.Location{Server: owner.Node, Path: strings.TrimSuffix(b.URL(""), "/")}, nil
 }
 
 // VolumeBucket returns the configured object store, for backups of volumes.
@@ -31,6 +33,3 @@ func VolumeBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.In
 	}
 	return volumes.Bucket{Client: b.client, Endpoint: b.cfg.Endpoint, Region: b.cfg.Region}, nil
 }
-
-// Settings returns the current settings of snapshots.
-func (s *Scheduler) Settings() config.Snapshots { return s.cfg().Snapshots }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -32,14 +31,14 @@ type forgetter struct {
 }
 
 // run forgets the unused backups if the directory has changed, or if it is time.
-func (f *forgetter) run(ctx context.Context, cfg config.Config, local []Entry, changed bool, now time.Time) {
+func (f *forgetter) run(ctx context.Context, from Source, local []Entry, changed bool, now time.Time) {
 	due := !f.next.IsZero() && !now.Before(f.next)
 	if !changed && !due {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, forgetTimeout)
 	defer cancel()
-	switch exist, err := f.forget(limited, cfg, local, now); {
+	switch exist, err := f.forget(limited, from, local, now); {
 	case err != nil:
 		f.next = now.Add(retryInterval)
 		if exist && ctx.Err() == nil {
@@ -53,27 +52,27 @@ func (f *forgetter) run(ctx context.Context, cfg config.Config, local []Entry, c
 }
 
 // forget reports whether the cluster has backups of volumes.
-func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry, now time.Time) (exist bool, err error) {
-	documents := openState(cfg)
+func (f *forgetter) forget(ctx context.Context, from Source, local []Entry, now time.Time) (exist bool, err error) {
+	documents := from.Datastore.State()
 	defer documents.Close()
 	client := volumes.NewClient(documents)
 	sets, err := client.Sets(ctx)
 	if err != nil || len(sets) == 0 {
 		return false, err
 	}
-	at := places{server: cfg.Node.Name, seen: f.seen, names: map[string]bool{}, dir: cfg.SnapshotDir()}
+	at := places{server: from.Node, seen: f.seen, names: map[string]bool{}, dir: string(from.Dir)}
 	if at.servers, err = serverNames(ctx, documents); err != nil {
 		return true, err
 	}
 	for _, e := range local {
 		at.names[objectName(e.Name)] = true
 	}
-	if cfg.S3.Enabled() {
-		if err := at.addBucket(ctx, cfg); err != nil {
+	if from.S3.Enabled() {
+		if err := at.addBucket(ctx, from); err != nil {
 			return true, err
 		}
 	}
-	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) { return VolumeBucket(ctx, cfg.S3, kubeOf(cfg)) })
+	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) { return VolumeBucket(ctx, from.S3, from.kube) })
 	for _, set := range sets {
 		if !at.unused(set, now) {
 			continue
@@ -104,8 +103,8 @@ type places struct {
 	seen    map[string]bool // snapshots that were in one of them before
 }
 
-func (p *places) addBucket(ctx context.Context, cfg config.Config) error {
-	b, err := OpenBucket(ctx, cfg.S3, kubeOf(cfg))
+func (p *places) addBucket(ctx context.Context, from Source) error {
+	b, err := OpenBucket(ctx, from.S3, from.kube)
 	if err != nil {
 		return err
 	}

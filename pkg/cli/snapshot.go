@@ -118,7 +118,7 @@ func withSnapshotDir(cfg config.Config, err error) (config.Config, backup.Dir, e
 }
 
 func saveSnapshot(c *cli.Context) error {
-	cfg, dir, err := snapshotDir(c)
+	cfg, _, err := snapshotDir(c)
 	if err != nil {
 		return err
 	}
@@ -133,8 +133,10 @@ func saveSnapshot(c *cli.Context) error {
 	warn := func(reason error) {
 		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
 	}
-	e, err := backup.Save(c.Context, cfg, backup.Request{
-		Name: name, Reason: backup.OnDemand, Dir: dir, WithoutQuorum: warn, ConfigFile: configFile(c), Volumes: c.Bool("volumes"), Progress: progressTo(c.App.ErrWriter),
+	from := backup.SourceOf(cfg)
+	from.ConfigFile = configFile(c)
+	e, err := backup.Save(c.Context, from, backup.Request{
+		Name: name, Reason: backup.OnDemand, WithoutQuorum: warn, Volumes: c.Bool("volumes"), Progress: progressTo(c.App.ErrWriter),
 	})
 	if err != nil {
 		return err
@@ -230,7 +232,7 @@ func pruneSnapshots(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	deleted, err := dir.Prune(cfg, time.Now())
+	deleted, err := dir.Prune(backup.OwnerOf(cfg), time.Now())
 	for _, e := range deleted {
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", e.Name)
 	}
@@ -260,7 +262,7 @@ func verifySnapshots(c *cli.Context) error {
 	var problems []error
 	var valid []backup.Entry
 	for _, name := range names {
-		e, err := backup.VerifyRestore(c.Context, cfg, dir.Path(name))
+		e, err := backup.VerifyRestore(c.Context, backup.TargetOf(cfg), dir.Path(name))
 		if err != nil {
 			problems = append(problems, err)
 			continue

@@ -69,7 +69,7 @@ func restoreSnapshot(c *cli.Context) error {
 	}
 	opts.Origins = restoreOrigins(c, cfg)
 	if opts.Drill {
-		if err := backup.CheckDrillMachine(cfg); err != nil { // before a question or a download
+		if err := backup.CheckDrillMachine(backup.TargetOf(cfg)); err != nil { // before a question or a download
 			return err
 		}
 	}
@@ -78,17 +78,16 @@ func restoreSnapshot(c *cli.Context) error {
 			return err
 		}
 	}
-	fetchTo := cfg
+	fetchTo := backup.OwnerOf(cfg)
 	if opts.Drill { // it only reads the configured directory, which the original may share
-		own := backup.Dir(drill.Restrict(cfg).SnapshotDir())
-		fetchTo.Snapshots.Dir = string(own)
-		if atomicfile.Exists(own.Path(opts.Source)) {
-			dir = own
+		fetchTo.Dir = backup.Dir(drill.Restrict(cfg).SnapshotDir())
+		if atomicfile.Exists(fetchTo.Dir.Path(opts.Source)) {
+			dir = fetchTo.Dir
 		}
 	}
 	ctx, cancel := process.Setup(cfg.Log, cfg.Debug)
 	defer cancel()
-	file, err := backup.Fetch(ctx, fetchTo, opts.Source)
+	file, err := backup.Fetch(ctx, fetchTo, backup.KeyringOf(cfg), opts.Source)
 	if err != nil {
 		return err
 	}

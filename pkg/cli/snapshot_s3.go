@@ -63,7 +63,7 @@ func uploadSnapshots(c *cli.Context) error {
 
 func downloadSnapshots(c *cli.Context) error {
 	return eachSnapshot(c, func(cfg config.Config, b *backup.Bucket, dir backup.Dir, name string) error {
-		e, err := b.Download(c.Context, cfg, name, dir)
+		e, err := b.Download(c.Context, backup.KeyringOf(cfg), name, dir)
 		if err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func afterMigrations(s *subsystems, list []supervisor.Component) []supervisor.Co
 			if s.onTrial {
 				return nil // kelp upgrade has saved one
 			}
-			return backup.SaveForPrevious(ctx, s.config, format)
+			return backup.SaveForPrevious(ctx, backup.SourceOf(s.config), format)
 		},
 	}
 	return append(list,

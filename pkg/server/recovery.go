@@ -72,7 +72,7 @@ type Recovery struct {
 }
 
 func (r Recovery) plan(cfg config.Config) (backup.StartPlan, error) {
-	markers, err := backup.ReadMarkers(cfg)
+	markers, err := backup.ReadMarkers(cfg.Paths(), datastore.HasCluster(cfg))
 	if err != nil {
 		return backup.StartPlan{}, err
 	}
@@ -94,7 +94,7 @@ func (r Recovery) run(ctx context.Context, cfg config.Config) error {
 	if err := r.recover(ctx, cfg); err != nil {
 		return err
 	}
-	if err := backup.RecordEpoch(cfg); err != nil {
+	if err := backup.RecordEpoch(backup.OwnerOf(cfg)); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to record restore generation, its snapshots are not pruned after the next restore")
 	}
 	return nil
@@ -150,7 +150,7 @@ func resetCluster(ctx context.Context, cfg config.Config, remembered fencing.Kno
 	if err != nil {
 		return err
 	}
-	if err := backup.Reset(ctx, cfg, others); err != nil {
+	if err := backup.Reset(ctx, backup.TargetOf(cfg), others); err != nil {
 		return err
 	}
 	return forgetOldData(cfg.Paths())

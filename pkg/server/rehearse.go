@@ -21,6 +21,6 @@ func Rehearse(ctx context.Context, cfg config.Config, snapshot string) error {
 	}); err != nil {
 		return err
 	}
-	_, err := backup.VerifyRestore(ctx, cfg, snapshot)
+	_, err := backup.VerifyRestore(ctx, backup.TargetOf(cfg), snapshot)
 	return err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
@@ -41,9 +42,15 @@ func restoreComponents(s *subsystems) []supervisor.Component {
 	if !backup.HasLostMachines(s.config.Paths()) {
 		return nil
 	}
+	evict := func(ctx context.Context, name string) error {
+		_, err := machines.Evict(ctx, s.config, name)
+		return err
+	}
 	return []supervisor.Component{{
 		Name: names.SnapshotRestore, After: []string{names.APIServer, names.MachineRegistry}, Once: true,
-		Run: func(ctx context.Context) error { return backup.RemoveLostMachines(ctx, s.config, s.documents) },
+		Run: func(ctx context.Context) error {
+			return backup.RemoveLostMachines(ctx, s.config.Paths(), s.documents, evict)
+		},
 	}}
 }
 

@@ -1,0 +1,72 @@
+package backup
+
+import (
+	"context"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+)
+
+// Datastore is the datastore of a server. It hides the configuration that package datastore needs.
+type Datastore struct{ cfg config.Config }
+
+// DatastoreOf returns the datastore of a server.
+func DatastoreOf(cfg config.Config) Datastore { return Datastore{cfg} }
+
+// Reader reads a datastore that was started for it.
+type Reader = func(context.Context, *datastore.Datastore, *clientv3.Client) error
+
+// Kind is datastore.Kind.
+func (d Datastore) Kind() config.DatastoreKind { return datastore.Kind(d.cfg) }
+
+// HasData is datastore.HasData.
+func (d Datastore) HasData() bool { return datastore.HasData(d.cfg) }
+
+// Live returns the running datastore.
+func (d Datastore) Live() *datastore.Datastore { return datastore.New(d.cfg) }
+
+// Etcd is like Live, with the client certificate for etcd even if this server uses SQLite.
+func (d Datastore) Etcd() *datastore.Datastore {
+	d.cfg.Datastore.Kind = config.DatastoreEtcd
+	return d.Live()
+}
+
+// State returns the cluster state of a running server. The caller must close it.
+func (d Datastore) State() *state.Store { return openState(d.cfg) }
+
+// ReadStopped reads one of the datastore.Dirs of a stopped server, or its current data if dir is "".
+func (d Datastore) ReadStopped(ctx context.Context, dir string, read Reader) error {
+	if dir == "" {
+		return datastore.ReadOffline(ctx, d.cfg, read)
+	}
+	return datastore.ReadDir(ctx, d.cfg, dir, read)
+}
+
+// Build is datastore.Build.
+func (d Datastore) Build(ctx context.Context, c datastore.Content) (revision int64, err error) {
+	return datastore.Build(ctx, d.cfg, d.Kind(), c)
+}
+
+// BuildScratch is datastore.BuildScratch. SQLite stands in for an external datastore.
+func (d Datastore) BuildScratch(ctx context.Context, c datastore.Content, dir string) error {
+	kind := d.Kind()
+	if kind == config.DatastoreExternal {
+		kind = config.DatastoreSQLite
+	}
+	return datastore.BuildScratch(ctx, d.cfg, kind, c, dir)
+}
+
+// SwapTo is datastore.SwapTo.
+func (d Datastore) SwapTo(next fencing.Epoch) (backups []string, err error) {
+	return datastore.SwapTo(d.cfg, d.Kind(), next)
+}
+
+// openState returns the cluster state of a running server. The caller must close it.
+func openState(cfg config.Config) *state.Store {
+	ds := datastore.New(cfg)
+	return state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
+}
