@@ -1,9 +1,15 @@
 package backup
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"fmt"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -69,4 +75,37 @@ func (d Datastore) SwapTo(next fencing.Epoch) (backups []string, err error) {
 func openState(cfg config.Config) *state.Store {
 	ds := datastore.New(cfg)
 	return state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
+}
+
+// The keys of documents of the cluster state. A state.Store cannot read them from a snapshot, or
+// without a quorum.
+const (
+	SettingsKey = "/kelp/settings"
+	MachinesKey = "/kelp/machines/"
+	ImagesKey   = "/kelp/images"
+)
+
+// DecodeDocument decodes a document of the cluster state.
+func DecodeDocument[T any](kv *mvccpb.KeyValue) (T, error) {
+	var doc struct{ Content T }
+	if err := json.Unmarshal(kv.Value, &doc); err != nil {
+		return doc.Content, fmt.Errorf("decode cluster state %s: %w", kv.Key, err)
+	}
+	return doc.Content, nil
+}
+
+// DecodeObject decodes an object of the Kubernetes API.
+func DecodeObject(kv *mvccpb.KeyValue, into runtime.Object) error {
+	if bytes.HasPrefix(kv.Value, []byte("k8s:enc:")) { // the decoder could take it for YAML
+		return fmt.Errorf("decode %s: it is encrypted", kv.Key)
+	}
+	decoded, kind, err := scheme.Codecs.UniversalDeserializer().Decode(kv.Value, nil, into)
+	if err != nil {
+		return fmt.Errorf("decode %s: %w", kv.Key, err)
+	}
+	if decoded != into {
+		return fmt.Errorf("decode %s: unexpected kind %s", kv.Key, kind.Kind)
+	}
+	into.GetObjectKind().SetGroupVersionKind(*kind)
+	return nil
 }

@@ -1,6 +1,3 @@
-// Package backup saves, verifies, uploads and restores snapshots of the datastore and of the servers'
-// files, in the format of package snapshotfile. Package volumes adds the data of volumes.
-//
-// Each snapshot has a description file next to it. The snapshot directory is the only source of truth;
-// the Snapshot objects in the Kubernetes API are copied from it.
+// Package backup has what its packages save, store and restore share: the keys that protect a snapshot,
+// the names of its contents, and the datastore. Package snapshotfile has the format of the file.
 package backup

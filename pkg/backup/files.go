@@ -1,106 +1,114 @@
 package backup
 
 import (
-	"cmp"
-	"errors"
+	"bytes"
 	"fmt"
-	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/manifests"
+	"go.yaml.in/yaml/v3"
+
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // The names of a server's files in a snapshot, below the name of the server.
 const (
-	settingsFile = "settings.yaml" // its last valid configuration, with flags and variables
-	manifestsDir = "manifests"
-	chartsDir    = "charts"
-	hostDir      = "host" // the configuration files and those that they refer to, by absolute path
+	SettingsFile = "settings.yaml" // its last valid configuration, with flags and variables
+	ManifestsDir = "manifests"
+	ChartsDir    = "charts"
+	HostDir      = "host" // the configuration files and those that they refer to, by absolute path
 )
 
-// collector reads the files of this server for a snapshot. One that cannot be read does not prevent
-// the snapshot.
-type collector struct {
-	add     func(snapshotfile.File) error
-	missing []string
-	err     error // of add
+// Arguments and keys of YAML files refer to an input if their name matches inputName and not outputName:
+// audit-policy-file, ca_file, kubeConfigFile, the path of an admission plugin, but not audit-log-path.
+var (
+	inputName  = regexp.MustCompile(`(?i)(file|config|path|certificate|certificate-authority|key)$`)
+	outputName = regexp.MustCompile(`(?i)log-?(file|path)$`)
+)
+
+// volatile are the directories whose files belong to a running machine.
+var volatile = []string{"/proc/", "/sys/", "/dev/", "/run/", "/var/run/"}
+
+// references finds files. It reads them below root.
+type references struct {
+	root  string
+	found []string
 }
 
-// ownFiles calls add for each file of this server, and returns those that could not be read.
-func ownFiles(from Source, add func(snapshotfile.File) error) (missing []string, err error) {
-	c, paths := &collector{add: add}, from.Paths
-	c.file(settingsFile, paths.LastConfig)
-	configFile, err := filepath.Abs(cmp.Or(from.ConfigFile, os.Getenv(config.FileEnv), config.DefaultFile))
-	if err != nil {
-		return nil, fmt.Errorf("find configuration file: %w", err)
+// ReferencedFiles returns the absolute paths of the files that a configuration refers to, also through
+// other files, and that exist below root. Tokens and the certificates of an external datastore are not
+// among them: no restore uses these.
+func ReferencedFiles(cfg config.Config, root string) []string {
+	r := &references{root: root}
+	for _, file := range []string{cfg.Containerd.Registries, cfg.S3.CredentialsFile, cfg.S3.CAFile, cfg.Gateway.ACME.CAFile} {
+		r.add(file)
 	}
-	c.file(path.Join(hostDir, configFile), configFile)
-	c.directory(path.Join(hostDir, config.DropIns(configFile)), config.DropIns(configFile), hasExtension(".yaml", ".yml"))
-	for _, file := range from.referenced() {
-		c.file(path.Join(hostDir, file), file)
-	}
-	c.directory(manifestsDir, paths.Manifests, isUserManifest)
-	c.directory(chartsDir, paths.Charts, hasExtension(".tgz"))
-	return c.missing, c.err
-}
-
-func hasExtension(extensions ...string) func(string) bool {
-	return func(name string) bool {
-		return slices.Contains(extensions, strings.ToLower(path.Ext(name)))
-	}
-}
-
-// isUserManifest reports whether a file of the manifests directory is a manifest of the user, or
-// disables one.
-func isUserManifest(name string) bool {
-	_, notPackaged := fs.Stat(manifests.FS, name)
-	return notPackaged != nil && hasExtension(".yaml", ".yml", ".json", ".skip")(name)
-}
-
-// directory adds the wanted files below a directory, but no hidden ones. It follows links to files.
-func (c *collector) directory(name, dir string, wanted func(relative string) bool) {
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(relative string, d fs.DirEntry, err error) error { // returns no error
-		hidden := relative != "." && strings.HasPrefix(path.Base(relative), ".")
-		switch {
-		case err != nil:
-			c.lack(filepath.Join(dir, relative), err)
-		case hidden && d.IsDir():
-			return fs.SkipDir
-		case !hidden && !d.IsDir() && wanted(relative):
-			c.file(path.Join(name, relative), filepath.Join(dir, relative))
+	for _, dropIns := range [][2]string{{cfg.Kubelet.ConfigDir, ".conf"}, {cfg.Containerd.ConfigDir, ".toml"}} {
+		entries, _ := os.ReadDir(filepath.Join(root, dropIns[0])) // the directory is optional
+		for _, e := range entries {
+			if filepath.Ext(e.Name()) == dropIns[1] {
+				r.add(filepath.Join(dropIns[0], e.Name()))
+			}
 		}
-		return nil
-	})
+	}
+	for _, list := range ArgumentLists(&cfg) {
+		for _, argument := range *list {
+			name, value, _ := strings.Cut(argument, "=")
+			r.addIfInput(name, value)
+		}
+	}
+	return r.found
 }
 
-// file adds a file if it exists.
-func (c *collector) file(name, file string) {
-	if c.err != nil {
+// ArgumentLists returns the arguments of all components, by the path of their setting.
+func ArgumentLists(cfg *config.Config) map[string]*[]string {
+	a := &cfg.Args
+	return map[string]*[]string{
+		"args.apiserver": &a.APIServer, "args.controllerManager": &a.ControllerManager, "args.scheduler": &a.Scheduler,
+		"args.kubelet": &a.Kubelet, "args.proxy": &a.Proxy, "args.etcd": &a.Etcd,
+	}
+}
+
+func (r *references) addIfInput(name, value string) {
+	if inputName.MatchString(name) && !outputName.MatchString(name) {
+		r.add(value)
+	}
+}
+
+func (r *references) add(file string) {
+	file = filepath.Clean(file)
+	if !filepath.IsAbs(file) || slices.Contains(r.found, file) || slices.ContainsFunc(volatile, func(dir string) bool { return strings.HasPrefix(file, dir) }) {
 		return
 	}
-	content, err := readRegular(file, snapshotfile.MaxFile)
-	if err != nil {
-		c.lack(file, err)
+	if info, err := os.Stat(filepath.Join(r.root, file)); err != nil || !info.Mode().IsRegular() {
 		return
 	}
-	c.err = c.add(snapshotfile.File{Name: name, Content: content})
-}
-
-func (c *collector) lack(file string, err error) {
-	if !errors.Is(err, fs.ErrNotExist) {
-		c.missing = append(c.missing, fmt.Sprintf("%s: %v", file, err))
+	r.found = append(r.found, file)
+	content, _ := ReadRegular(filepath.Join(r.root, file), config.MaxFileSize) // a larger one is no configuration
+	for decoder := yaml.NewDecoder(bytes.NewReader(content)); ; {
+		var document yaml.Node
+		if decoder.Decode(&document) != nil {
+			return
+		}
+		r.search(&document)
 	}
 }
 
-// readRegular reads a regular file of a limited size. A pipe or a device would never end.
-func readRegular(file string, limit int64) ([]byte, error) {
+func (r *references) search(n *yaml.Node) {
+	for i, child := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 1 && child.Kind == yaml.ScalarNode {
+			r.addIfInput(n.Content[i-1].Value, child.Value)
+		}
+		r.search(child)
+	}
+}
+
+// ReadRegular reads a regular file of a limited size. A pipe or a device would never end.
+func ReadRegular(file string, limit int64) ([]byte, error) {
 	switch info, err := os.Stat(file); {
 	case err != nil:
 		return nil, err

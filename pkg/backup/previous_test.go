@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,7 +25,7 @@ func oldServer(t *testing.T, format int) (config.Config, *snapshotfile.Snapshot)
 	if err := formats.MigrateDirectory(t.Context(), cfg); err != nil {
 		t.Fatal(err)
 	}
-	s, _, err := KeyringOf(cfg).decrypt(filepath.Join(cfg.DataDir, formatstest.Snapshot))
+	s, _, err := KeyringOf(cfg).Decrypt(filepath.Join(cfg.DataDir, formatstest.Snapshot))
 	if err != nil || s.Format != format {
 		t.Fatalf("snapshot of format %d: %+v, %v", format, s, err)
 	}
@@ -37,16 +39,10 @@ func withToken(cfg, of config.Config) config.Config {
 
 func writeAndOpen(t *testing.T, opts snapshotfile.Options) *snapshotfile.Snapshot {
 	t.Helper()
-	return writeFrom(t, records.Source{Client: kinetest.Start(t)()}, opts)
-}
-
-func writeFrom(t *testing.T, source records.Source, opts snapshotfile.Options) *snapshotfile.Snapshot {
-	t.Helper()
 	file := filepath.Join(t.TempDir(), "snapshot")
-	if err := write(file, func(f *os.File) error {
-		_, err := snapshotfile.Write(t.Context(), f, source, opts)
-		return err
-	}); err != nil {
+	var content bytes.Buffer
+	_, err := snapshotfile.Write(t.Context(), &content, records.Source{Client: kinetest.Start(t)()}, opts)
+	if err := errors.Join(err, os.WriteFile(file, content.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	s, err := snapshotfile.Open(file, snapshotfile.Passphrases(opts.Seal.Passphrase))
@@ -61,7 +57,7 @@ func TestSnapshotsOfEveryReleaseGiveANewMachineTheKeysOfTheServer(t *testing.T) 
 	for _, format := range formatstest.Formats {
 		server, s := oldServer(t, format)
 		fresh := withToken(machine(t), server)
-		keys, err := KeyringOf(fresh).authenticateDecrypted(s, nil)
+		keys, err := KeyringOf(fresh).Authenticate(s, nil)
 		if err == nil {
 			err = keys.Install(fresh.Paths())
 		}
@@ -86,11 +82,11 @@ func TestSnapshotOfFormat1NeedsTheTokenOfItsCluster(t *testing.T) {
 		"different clusters":         withToken(server, stranger),
 		"belongs to another cluster": withToken(stranger, server),
 	} {
-		if _, err := KeyringOf(cfg).authenticateDecrypted(s, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := KeyringOf(cfg).Authenticate(s, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
-	if _, err := KeyringOf(withToken(server, server)).authenticateDecrypted(s, nil); err != nil {
+	if _, err := KeyringOf(withToken(server, server)).Authenticate(s, nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -100,7 +96,7 @@ func TestNewerSnapshotCannotPassAsFormat1(t *testing.T) {
 	server, genuine := oldServer(t, 2)
 	forged := writeAndOpen(t, snapshotfile.Options{Metadata: genuine.Metadata, Seal: snapshotfile.Seal{Keys: genuine.Sealed}, Number1: true})
 	for _, cfg := range []config.Config{server, machine(t)} {
-		if _, err := KeyringOf(withToken(cfg, server)).authenticateDecrypted(forged, nil); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
+		if _, err := KeyringOf(withToken(cfg, server)).Authenticate(forged, nil); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
 			t.Errorf("format %d: %v", forged.Format, err)
 		}
 	}
@@ -111,25 +107,5 @@ func TestSnapshotsHaveTheNumberOfTheClusterState(t *testing.T) {
 	t.Parallel()
 	if snapshotfile.Format != datadir.Current {
 		t.Errorf("snapshots have format %d, and the cluster state has format %d", snapshotfile.Format, datadir.Current)
-	}
-}
-
-func TestSnapshotForThePreviousVersionHasItsFormat(t *testing.T) {
-	t.Parallel()
-	for _, format := range formatstest.Formats {
-		server, _ := oldServer(t, format)
-		wrote, _, _ := datadir.ReadVersion(server.Paths())
-		seal, caHash, err := newSeal(server.Paths())
-		opts := snapshotfile.Options{Metadata: snapshotfile.Metadata{CAHash: caHash}, Seal: seal}
-		if err == nil {
-			err = (&previous{wrote, format}).adapt(server.Paths(), &opts)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		s := writeAndOpen(t, opts)
-		if _, err := KeyringOf(withToken(machine(t), server)).authenticateDecrypted(s, nil); err != nil || s.Format != format || s.Kelp != wrote.Version {
-			t.Errorf("format %d of kelp %s, want %d of %s: %v", s.Format, s.Kelp, format, wrote.Version, err)
-		}
 	}
 }

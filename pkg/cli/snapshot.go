@@ -14,7 +14,9 @@ import (
 	"github.com/containerd/log"
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/restore"
+	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
@@ -105,16 +107,16 @@ Examples:
 	}
 }
 
-func snapshotDir(c *cli.Context) (config.Config, backup.Dir, error) {
+func snapshotDir(c *cli.Context) (config.Config, store.Dir, error) {
 	return withSnapshotDir(runningConfig(c))
 }
 
 // withSnapshotDir adds the directory of snapshots to a loaded configuration, if this user can use it.
-func withSnapshotDir(cfg config.Config, err error) (config.Config, backup.Dir, error) {
+func withSnapshotDir(cfg config.Config, err error) (config.Config, store.Dir, error) {
 	if err == nil && os.Geteuid() != 0 {
 		err = errors.New("snapshots contain the cluster's secrets and require root: use sudo")
 	}
-	return cfg, backup.Dir(cfg.SnapshotDir()), cmp.Or(datadir.CheckFormat(cfg.Paths()), err)
+	return cfg, store.Dir(cfg.SnapshotDir()), cmp.Or(datadir.CheckFormat(cfg.Paths()), err)
 }
 
 func saveSnapshot(c *cli.Context) error {
@@ -122,7 +124,7 @@ func saveSnapshot(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	name := backup.OnDemand
+	name := store.OnDemand
 	if c.IsSet("name") {
 		name = c.String("name")
 	}
@@ -133,10 +135,10 @@ func saveSnapshot(c *cli.Context) error {
 	warn := func(reason error) {
 		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
 	}
-	from := backup.SourceOf(cfg)
+	from := save.SourceOf(cfg)
 	from.ConfigFile = configFile(c)
-	e, err := backup.Save(c.Context, from, backup.Request{
-		Name: name, Reason: backup.OnDemand, WithoutQuorum: warn, Volumes: c.Bool("volumes"), Progress: progressTo(c.App.ErrWriter),
+	e, err := save.Live(c.Context, from, save.Request{
+		Name: name, Reason: store.OnDemand, WithoutQuorum: warn, Volumes: c.Bool("volumes"), Progress: progressTo(c.App.ErrWriter),
 	})
 	if err != nil {
 		return err
@@ -150,7 +152,7 @@ func saveSnapshot(c *cli.Context) error {
 	return cmp.Or(printEntry(c.App.Writer, e), checkVolumesSaved(c, e))
 }
 
-func printEntry(w io.Writer, e backup.Entry) error {
+func printEntry(w io.Writer, e store.Entry) error {
 	if e.Problem != "" {
 		_, err := fmt.Fprintf(w, "%s: %s\n", e.Location, e.Problem)
 		return err
@@ -186,11 +188,11 @@ func listSnapshots(c *cli.Context) error {
 	return snapshotListing(time.Now()).print(c.App.Writer, given(c, "output"), list)
 }
 
-func snapshotListing(now time.Time) listing[backup.Entry] {
-	return listing[backup.Entry]{
+func snapshotListing(now time.Time) listing[store.Entry] {
+	return listing[store.Entry]{
 		columns: []string{"NAME", "AGE", "SIZE", "REVISION", "KEYS", "REASON", "VERIFIED", "LOCATION", "VOLUMES"},
 		wide:    []string{"UPLOADED", "MISSING"},
-		row: func(e backup.Entry) []string {
+		row: func(e store.Entry) []string {
 			verified := "never"
 			switch {
 			case e.Problem != "":
@@ -203,7 +205,7 @@ func snapshotListing(now time.Time) listing[backup.Entry] {
 				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, volumesOf(e), orDash(e.Uploaded), orDash(strings.Join(e.Missing, "; ")),
 			}
 		},
-		name: func(e backup.Entry) string { return e.Name },
+		name: func(e store.Entry) string { return e.Name },
 	}
 }
 
@@ -232,7 +234,7 @@ func pruneSnapshots(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	deleted, err := dir.Prune(backup.OwnerOf(cfg), time.Now())
+	deleted, err := dir.Prune(store.OwnerOf(cfg), time.Now())
 	for _, e := range deleted {
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", e.Name)
 	}
@@ -260,9 +262,9 @@ func verifySnapshots(c *cli.Context) error {
 	c.Context = ctx
 	lowerPriority(c.Context)
 	var problems []error
-	var valid []backup.Entry
+	var valid []store.Entry
 	for _, name := range names {
-		e, err := backup.VerifyRestore(c.Context, backup.TargetOf(cfg), dir.Path(name))
+		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), dir.Path(name))
 		if err != nil {
 			problems = append(problems, err)
 			continue

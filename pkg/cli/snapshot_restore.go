@@ -9,6 +9,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
+	"github.com/kelp-project/kelp/pkg/backup/restore"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -69,7 +71,7 @@ func restoreSnapshot(c *cli.Context) error {
 	}
 	opts.Origins = restoreOrigins(c, cfg)
 	if opts.Drill {
-		if err := backup.CheckDrillMachine(backup.TargetOf(cfg)); err != nil { // before a question or a download
+		if err := restore.CheckDrillMachine(restore.TargetOf(cfg)); err != nil { // before a question or a download
 			return err
 		}
 	}
@@ -78,16 +80,16 @@ func restoreSnapshot(c *cli.Context) error {
 			return err
 		}
 	}
-	fetchTo := backup.OwnerOf(cfg)
+	fetchTo := store.OwnerOf(cfg)
 	if opts.Drill { // it only reads the configured directory, which the original may share
-		fetchTo.Dir = backup.Dir(drill.Restrict(cfg).SnapshotDir())
+		fetchTo.Dir = store.Dir(drill.Restrict(cfg).SnapshotDir())
 		if atomicfile.Exists(fetchTo.Dir.Path(opts.Source)) {
 			dir = fetchTo.Dir
 		}
 	}
 	ctx, cancel := process.Setup(cfg.Log, cfg.Debug)
 	defer cancel()
-	file, err := backup.Fetch(ctx, fetchTo, backup.KeyringOf(cfg), opts.Source)
+	file, err := store.Fetch(ctx, fetchTo, backup.KeyringOf(cfg), opts.Source)
 	if err != nil {
 		return err
 	}
@@ -107,8 +109,8 @@ func restoreSnapshot(c *cli.Context) error {
 }
 
 // restoreOptions returns the choices in the flags and the argument.
-func restoreOptions(c *cli.Context) (backup.RestoreOptions, error) {
-	opts := backup.RestoreOptions{
+func restoreOptions(c *cli.Context) (restore.Options, error) {
+	opts := restore.Options{
 		Source: c.Args().First(), ConfigFile: configFile(c), Attended: true, Drill: c.Bool("drill"), TakeOver: c.Bool("take-over"),
 		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
 	}
@@ -134,7 +136,7 @@ func restoreOptions(c *cli.Context) (backup.RestoreOptions, error) {
 
 // replacedBy returns what a restore replaces, or "" if there is nothing. HasData is whether this machine
 // has a datastore.
-func replacedBy(opts backup.RestoreOptions, hasData bool) string {
+func replacedBy(opts restore.Options, hasData bool) string {
 	if opts.Drill {
 		if !hasData {
 			return ""

@@ -10,17 +10,18 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // openBucket returns the configured bucket, also in a drill, which may read it.
-func openBucket(c *cli.Context, cfg config.Config) (*backup.Bucket, error) {
+func openBucket(c *cli.Context, cfg config.Config) (*store.Bucket, error) {
 	configured, err := validConfig(c)
 	if err != nil {
 		return nil, err
 	}
-	return backup.OpenBucket(c.Context, configured.S3, func() (kubernetes.Interface, error) { return apiClient(cfg) })
+	return store.OpenBucket(c.Context, configured.S3, func() (kubernetes.Interface, error) { return apiClient(cfg) })
 }
 
 func listCopies(c *cli.Context, cfg config.Config) error {
@@ -32,12 +33,12 @@ func listCopies(c *cli.Context, cfg config.Config) error {
 	if err != nil {
 		return err
 	}
-	copies := listing[backup.Copy]{
+	copies := listing[store.Copy]{
 		columns: []string{"NAME", "SIZE", "UPLOADED", "URL"},
-		row: func(e backup.Copy) []string {
+		row: func(e store.Copy) []string {
 			return []string{e.Name, printable.Size(e.Size), e.Copied.Local().Format(time.DateTime), e.URL}
 		},
-		name: func(e backup.Copy) string { return e.Name },
+		name: func(e store.Copy) string { return e.Name },
 	}
 	return copies.print(c.App.Writer, given(c, "output"), list)
 }
@@ -52,7 +53,7 @@ func uploadSnapshots(c *cli.Context) error {
 	} else if d != nil {
 		return errors.New("this cluster is a drill, and does not write to the bucket")
 	}
-	return eachSnapshot(c, func(_ config.Config, b *backup.Bucket, dir backup.Dir, name string) error {
+	return eachSnapshot(c, func(_ config.Config, b *store.Bucket, dir store.Dir, name string) error {
 		url, err := dir.Upload(c.Context, b, name)
 		if err == nil {
 			fmt.Fprintf(c.App.Writer, "uploaded %s to %s\n", name, url)
@@ -62,7 +63,7 @@ func uploadSnapshots(c *cli.Context) error {
 }
 
 func downloadSnapshots(c *cli.Context) error {
-	return eachSnapshot(c, func(cfg config.Config, b *backup.Bucket, dir backup.Dir, name string) error {
+	return eachSnapshot(c, func(cfg config.Config, b *store.Bucket, dir store.Dir, name string) error {
 		e, err := b.Download(c.Context, backup.KeyringOf(cfg), name, dir)
 		if err != nil {
 			return err
@@ -72,7 +73,7 @@ func downloadSnapshots(c *cli.Context) error {
 }
 
 // eachSnapshot calls do for each snapshot that the arguments name.
-func eachSnapshot(c *cli.Context, do func(config.Config, *backup.Bucket, backup.Dir, string) error) error {
+func eachSnapshot(c *cli.Context, do func(config.Config, *store.Bucket, store.Dir, string) error) error {
 	cfg, dir, err := snapshotDir(c)
 	if err != nil {
 		return err

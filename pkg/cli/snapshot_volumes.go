@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -20,7 +20,7 @@ import (
 const setsTimeout = 5 * time.Second
 
 // volumesOf returns the number and size of the volumes in a snapshot.
-func volumesOf(e backup.Entry) string {
+func volumesOf(e store.Entry) string {
 	switch v := e.Volumes; {
 	case v == nil:
 		return "-"
@@ -32,7 +32,7 @@ func volumesOf(e backup.Entry) string {
 }
 
 // checkVolumesSaved returns an error if a snapshot that was to have all volumes lacks some.
-func checkVolumesSaved(c *cli.Context, e backup.Entry) error {
+func checkVolumesSaved(c *cli.Context, e store.Entry) error {
 	if c.Bool("volumes") && (e.Volumes == nil || e.Volumes.Lacking > 0) {
 		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume")
 	}
@@ -41,7 +41,7 @@ func checkVolumesSaved(c *cli.Context, e backup.Entry) error {
 
 // verifySnapshotVolumes checks the backups of volumes in some snapshots, or all backups if the command
 // names no snapshot.
-func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []backup.Entry) error {
+func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []store.Entry) error {
 	var wanted []string
 	for _, e := range snapshots {
 		if e.Volumes != nil && e.Volumes.Count > 0 {

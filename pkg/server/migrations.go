@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
@@ -26,7 +26,7 @@ func afterMigrations(s *subsystems, list []supervisor.Component) []supervisor.Co
 			if s.onTrial {
 				return nil // kelp upgrade has saved one
 			}
-			return backup.SaveForPrevious(ctx, backup.SourceOf(s.config), format)
+			return save.ForPrevious(ctx, save.SourceOf(s.config), format)
 		},
 	}
 	return append(list,

@@ -6,7 +6,8 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/restore"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -19,9 +20,9 @@ import (
 )
 
 // Restore replaces the datastore of this server with a snapshot. kelp must not be running.
-func Restore(ctx context.Context, cfg config.Config, file string, opts backup.RestoreOptions) (r backup.RestoreRecord, err error) {
+func Restore(ctx context.Context, cfg config.Config, file string, opts restore.Options) (r restore.Record, err error) {
 	err = whileStopped(ctx, cfg, func() (err error) {
-		if r, err = backup.Restore(ctx, cfg, file, opts); err != nil {
+		if r, err = restore.Run(ctx, cfg, file, opts); err != nil {
 			return err
 		}
 		return forgetOldData(cfg.Paths())
@@ -46,7 +47,7 @@ func whileStopped(ctx context.Context, cfg config.Config, do func() error) error
 		return err
 	}
 	if !datastore.HasData(cfg) {
-		if err := backup.ForgetEpochs(cfg.Paths()); err != nil {
+		if err := store.ForgetEpochs(cfg.Paths()); err != nil {
 			return err
 		}
 	}
@@ -67,16 +68,16 @@ type Recovery struct {
 	Restore string // the snapshot to restore, "" for none
 	Reset   bool   // make this server the only etcd member
 
-	options  *backup.RestoreOptions
+	options  *restore.Options
 	finished bool // restoreFirst has replaced the data
 }
 
-func (r Recovery) plan(cfg config.Config) (backup.StartPlan, error) {
-	markers, err := backup.ReadMarkers(cfg.Paths(), datastore.HasCluster(cfg))
+func (r Recovery) plan(cfg config.Config) (restore.StartPlan, error) {
+	markers, err := restore.ReadMarkers(cfg.Paths(), datastore.HasCluster(cfg))
 	if err != nil {
-		return backup.StartPlan{}, err
+		return restore.StartPlan{}, err
 	}
-	return backup.PlanStart(markers, backup.Flags{Restore: r.Restore, Reset: r.Reset})
+	return restore.PlanStart(markers, restore.Flags{Restore: r.Restore, Reset: r.Reset})
 }
 
 // Restores reports whether the start restores a snapshot, as opposed to having a flag that is left over.
@@ -86,7 +87,7 @@ func (r Recovery) Restores(cfg config.Config) bool {
 		return false
 	}
 	plan, err := r.plan(cfg)
-	return err != nil || plan.Action == backup.RestoreSnapshot // the restore reports the error
+	return err != nil || plan.Action == restore.UseSnapshot // the restore reports the error
 }
 
 // run chooses the data with which this server starts.
@@ -94,7 +95,7 @@ func (r Recovery) run(ctx context.Context, cfg config.Config) error {
 	if err := r.recover(ctx, cfg); err != nil {
 		return err
 	}
-	if err := backup.RecordEpoch(backup.OwnerOf(cfg)); err != nil {
+	if err := store.RecordEpoch(store.OwnerOf(cfg)); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to record restore generation, its snapshots are not pruned after the next restore")
 	}
 	return nil
@@ -118,14 +119,14 @@ func (r Recovery) recover(ctx context.Context, cfg config.Config) error {
 	if err != nil {
 		return err
 	}
-	if plan.Action == backup.ResetCluster {
+	if plan.Action == restore.ResetCluster {
 		return resetCluster(ctx, cfg, record.Known)
 	}
 	return peers.Rejoin(ctx, record.Known)
 }
 
 // begin records the plan of this start, and carries it out if it is a restore.
-func (r Recovery) begin(ctx context.Context, cfg config.Config, peers rejoin.Peers) (plan backup.StartPlan, restored bool, err error) {
+func (r Recovery) begin(ctx context.Context, cfg config.Config, peers rejoin.Peers) (plan restore.StartPlan, restored bool, err error) {
 	plan, err = r.plan(cfg)
 	if err != nil {
 		return plan, false, err
@@ -133,7 +134,7 @@ func (r Recovery) begin(ctx context.Context, cfg config.Config, peers rejoin.Pee
 	if err := peers.CheckCopy(ctx); err != nil {
 		return plan, false, err
 	}
-	if err := plan.Record(ctx, cfg.Paths()); err != nil || plan.Action != backup.RestoreSnapshot {
+	if err := plan.Record(ctx, cfg.Paths()); err != nil || plan.Action != restore.UseSnapshot {
 		return plan, false, err
 	}
 	process.NotifyStatus("restoring snapshot")
@@ -150,7 +151,7 @@ func resetCluster(ctx context.Context, cfg config.Config, remembered fencing.Kno
 	if err != nil {
 		return err
 	}
-	if err := backup.Reset(ctx, backup.TargetOf(cfg), others); err != nil {
+	if err := restore.Reset(ctx, restore.TargetOf(cfg), others); err != nil {
 		return err
 	}
 	return forgetOldData(cfg.Paths())

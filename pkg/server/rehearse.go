@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node"
 )
@@ -21,6 +21,6 @@ func Rehearse(ctx context.Context, cfg config.Config, snapshot string) error {
 	}); err != nil {
 		return err
 	}
-	_, err := backup.VerifyRestore(ctx, backup.TargetOf(cfg), snapshot)
+	_, err := restore.Verify(ctx, restore.TargetOf(cfg), snapshot)
 	return err
 }

@@ -5,7 +5,8 @@ import (
 	"net/http"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/restore"
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -19,7 +20,7 @@ import (
 // first. They reject the data of a newer release, from which a restore is the way back. On a machine
 // without data, they need the settings in the snapshot. It returns the configuration to start with.
 func (r *Recovery) restoreFirst(ctx context.Context, cfg config.Config, source *reload.Source) (_ config.Config, err error) {
-	r.options = &backup.RestoreOptions{Source: r.Restore, ConfigFile: source.File, Origins: source.Origins}
+	r.options = &restore.Options{Source: r.Restore, ConfigFile: source.File, Origins: source.Origins}
 	hadData := datastore.HasData(cfg)
 	checksPass := hadData && datadir.CheckNotNewer(cfg.Paths()) == nil
 	if checksPass || !r.Restores(cfg) {
@@ -39,7 +40,7 @@ func (r *Recovery) restoreFirst(ctx context.Context, cfg config.Config, source *
 
 // restoreComponents lists the steps that a restore has left to this start, if any.
 func restoreComponents(s *subsystems) []supervisor.Component {
-	if !backup.HasLostMachines(s.config.Paths()) {
+	if !restore.HasLostMachines(s.config.Paths()) {
 		return nil
 	}
 	evict := func(ctx context.Context, name string) error {
@@ -49,12 +50,12 @@ func restoreComponents(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.SnapshotRestore, After: []string{names.APIServer, names.MachineRegistry}, Once: true,
 		Run: func(ctx context.Context) error {
-			return backup.RemoveLostMachines(ctx, s.config.Paths(), s.documents, evict)
+			return restore.RemoveLostMachines(ctx, s.config.Paths(), s.documents, evict)
 		},
 	}}
 }
 
 // filesEndpoint serves this server's files to the one that saves a snapshot.
 func filesEndpoint(s *subsystems) endpoint {
-	return endpoint{backup.FilesPath, onlyServers(http.HandlerFunc(s.snapshots.ServeFiles)), []string{http.MethodGet}}
+	return endpoint{save.FilesPath, onlyServers(http.HandlerFunc(s.snapshots.ServeFiles)), []string{http.MethodGet}}
 }

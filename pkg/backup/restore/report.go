@@ -1,0 +1,108 @@
+package restore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// Report is what a restore has done besides replacing the datastore, and what it leaves to the user.
+type Report struct {
+	Settings   []string // paths of the settings in ConfigFile
+	ConfigFile string
+	Files      int      // installed manifests, chart archives and files that settings refer to
+	FilesDir   string   // has the files of all servers, "" if the snapshot has none
+	LeftOut    []string // settings and files, each with the reason
+	Missing    []string // what the snapshot lacks
+	Volumes    *snapshotfile.Volumes
+	Images     []string       // imported ones, if this machine is new and so lacks them
+	RollBack   bool           // volumes that exist are replaced
+	Drill      *fencing.Drill // nil unless the restore is one
+
+	Removed []string // machines that the next start removes
+	Agents  []string // agents that stay, if they cannot know the address of this server
+	Server  string   // its URL
+}
+
+func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, node, api string) {
+	r.Removed, r.Server = lostNames(lost), "https://"+api
+	stays := func(m registry.Machine) bool { return m.Name != node && !slices.Contains(r.Removed, m.Name) }
+	// Agents know the address of each server in the snapshot.
+	reachable := slices.ContainsFunc(all, func(m registry.Machine) bool {
+		responds := m.API == api || stays(m)
+		return m.Role == registry.Server && responds
+	})
+	for _, m := range all {
+		if m.Role == registry.Agent && !reachable && stays(m) {
+			r.Agents = append(r.Agents, m.Name)
+		}
+	}
+}
+
+// String returns the report as paragraphs for the user. It is empty if there is nothing to report.
+func (r Report) String() string {
+	var b strings.Builder
+	list := func(heading string, items []string) {
+		if len(items) > 0 {
+			fmt.Fprintf(&b, "\n%s:\n  %s\n", heading, strings.Join(items, "\n  "))
+		}
+	}
+	list("Wrote these settings to "+r.ConfigFile, r.Settings)
+	if r.Files > 0 {
+		fmt.Fprintf(&b, "\nInstalled manifests, chart archives and files that the settings refer to: %d\n", r.Files)
+	}
+	list("Left out", r.LeftOut)
+	list("The snapshot lacks", r.Missing)
+	list("Snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", r.Images)
+	if r.FilesDir != "" {
+		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
+	}
+	b.WriteString(r.volumes())
+	if r.Drill != nil {
+		return b.String() + r.drill()
+	}
+	if r.RollBack {
+		fmt.Fprintf(&b, "A volume that is not replaced within %.0f hours keeps its data.\n", volumes.RollBackPeriod.Hours())
+	}
+	list("The next start removes these lost machines from the cluster", r.Removed)
+	list("These agents stay in the cluster", r.Agents)
+	if len(r.Agents) > 0 {
+		fmt.Fprintf(&b, "Unless they connect through a name or a load balancer that now leads here, run on each of them:\n"+
+			"  mkdir -p %[1]s\n  echo 'server: \"%[2]s\"' >%[1]s/99-server.yaml\n  systemctl restart kelp-agent\n"+
+			"For an agent that is lost, run on this server:\n  kelp node evict NAME\n  kelp volume restore --lost\n", config.DropIns(config.DefaultFile), r.Server)
+	}
+	return b.String()
+}
+
+// drill returns the paragraph about a drill.
+func (r Report) drill() string {
+	reach := "nothing outside this machine"
+	if len(r.Drill.Allow) > 0 {
+		reach = "only this machine and " + strings.Join(config.Texts(r.Drill.Allow), ", ")
+	}
+	return "\nThis is a drill. All pods and volumes come to this machine, and the original is not changed.\n" +
+		"The pods reach " + reach + ".\n" +
+		"kelp status lists what is back. kelp-uninstall.sh ends the drill and deletes its data.\n"
+}
+
+// volumes returns the paragraph about volumes.
+func (r Report) volumes() string {
+	const progress = " That needs the package restic; kelp volume list shows the progress.\n"
+	switch {
+	case r.Volumes != nil && r.RollBack:
+		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start replaces their data."+progress, r.Volumes.Count)
+	case r.Volumes != nil:
+		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start restores those that are lost, and the others keep their data."+progress, r.Volumes.Count)
+	case r.RollBack:
+		return "\nThe snapshot has no volumes. The next start replaces the data of each volume by its last backup before the snapshot, if it has one." + progress
+	case len(r.Removed) > 0:
+		return "\nThe snapshot has no volumes. The next start restores each lost volume from its last backup before the snapshot, if it has one.\n"
+	}
+	return ""
+}

@@ -1,0 +1,230 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/drill"
+	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/pki/format1"
+)
+
+// Target is the machine whose data a restore or a reset replaces.
+type Target struct {
+	Paths     config.Paths
+	Node      string
+	Keys      backup.Keyring
+	Datastore backup.Datastore
+	current   save.Source // for a snapshot of the data that is replaced
+}
+
+// TargetOf returns the machine of a configuration.
+func TargetOf(cfg config.Config) Target {
+	return Target{cfg.Paths(), cfg.Node.Name, backup.KeyringOf(cfg), backup.DatastoreOf(cfg), save.SourceOf(cfg)}
+}
+
+// Record describes the last restore.
+type Record struct {
+	File     string    `json:"file"`
+	SHA256   string    `json:"sha256"`   // of the content of the snapshot
+	Revision int64     `json:"revision"` // of the new datastore
+	At       time.Time `json:"at"`
+	Kept     []string  `json:"kept"` // the backup directories
+	// Repeatable is set by the first start without a restore flag. From then on the flag may
+	// restore the same snapshot again.
+	Repeatable bool `json:"settled,omitempty"`
+	// Source is the name, path or URL that the user gave.
+	Source string `json:"source,omitempty"`
+	// Removed are the machines that this and earlier restores have found to be lost.
+	Removed []string `json:"removed,omitempty"`
+
+	Report Report `json:"-"`
+}
+
+// Options are the choices of the user.
+type Options struct {
+	Source     string         // the argument of store.Fetch
+	ConfigFile string         // the path of the configuration file, "" for the default
+	Origins    config.Origins // of the configuration
+	// KeepServers keeps the other servers in the cluster after a restore on a new machine.
+	KeepServers bool
+	// RemoveAgents treats all agents as lost.
+	RemoveAgents bool
+	// RollBackVolumes also replaces the data of volumes that still exist.
+	RollBackVolumes bool
+	// Drill makes an isolated copy of the cluster. Its pods may reach only the networks in DrillAllow.
+	Drill      bool
+	DrillAllow []netip.Prefix
+	// TakeOver restores on a new machine even if a server of the cluster still responds.
+	TakeOver bool
+	// Attended is set by a command. Otherwise a service repeats the restore until it succeeds.
+	Attended bool
+}
+
+// finishRecovery records that a server started without a flag for a restore or reset. A flag of a
+// later start is a new request.
+func finishRecovery(paths config.Paths) error {
+	if err := atomicfile.Remove(paths.Reset); err != nil {
+		return err
+	}
+	r, ok, err := lastRecord(paths)
+	if err != nil || !ok || r.Repeatable {
+		return err
+	}
+	r.Repeatable = true
+	return atomicfile.WriteJSON(paths.Restored, r)
+}
+
+// lastRecord returns the record of the last restore. Ok is false if there was none.
+func lastRecord(paths config.Paths) (r Record, ok bool, err error) {
+	ok, err = atomicfile.ReadJSON(paths.Restored, &r)
+	return r, ok, err
+}
+
+// Run replaces the datastore by the content of a snapshot. kelp must be stopped. It first
+// checks everything that can be checked, then builds and verifies the new datastore next to the old
+// one, and swaps them. The old data is kept in a backup directory. A machine without the cluster's
+// keys needs the server token in the configuration. A new machine also gets the settings and files of
+// the snapshot, so the caller must load its configuration again.
+func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Record, error) {
+	s, keys, err := check(TargetOf(cfg), file)
+	if err != nil {
+		return Record{}, err
+	}
+	last, _, err := lastRecord(cfg.Paths())
+	if err != nil {
+		return Record{}, err
+	}
+	m := &setup{cfg: cfg, snapshot: s, opts: opts}
+	if err := m.plan(last); err != nil {
+		return Record{}, err
+	}
+	if err := settings(m.cfg, s); err != nil {
+		return Record{}, err
+	}
+	if err := m.checkIsolation(ctx); err != nil {
+		return Record{}, err
+	}
+	if err := m.checkOriginal(ctx, keys); err != nil {
+		return Record{}, err
+	}
+	log.G(ctx).WithField("path", file).WithField("revision", s.Revision).WithField("count", s.Summary.Keys).Info("restoring snapshot")
+	undo, err := install(cfg.Paths(), keys)
+	if err == nil && s.Format == 1 {
+		log.G(ctx).WithField("path", file).Warn("snapshot has format 1, which has no authentication code: kelp cannot detect whether its objects were modified")
+		err = format1.KeepRestoredKey(cfg.Paths(), keys[backup.ServiceAccountKey])
+	}
+	r := Record{File: file, SHA256: s.SHA256, Source: opts.Source}
+	r.Removed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(last.Removed, lostNames(m.lost)))))
+	var next fencing.Epoch
+	if err == nil {
+		r.Revision, next, err = m.build(ctx, max(s.Revision, last.Revision))
+	}
+	if err != nil {
+		return Record{}, errors.Join(err, m.undo(), undo())
+	}
+	r.At, r.Report = next.At, m.report
+	return swap(ctx, TargetOf(m.cfg), next, r) // the next start completes it, and needs the keys and files
+}
+
+// install writes the keys that check has returned. A server keeps its own keys, and adds those
+// that decrypt the content of the snapshot.
+func install(p config.Paths, keys bundle.Keys) (undo func() error, err error) {
+	has, err := bundle.Installed(p)
+	switch {
+	case err != nil || keys == nil:
+		return func() error { return nil }, err
+	case has:
+		return func() error { return pki.RemoveRestoredSealingKeys(p) }, pki.AddRestoredSealingKeys(p, keys.SealingKeys())
+	}
+	return func() error { return bundle.Remove(p) }, keys.Install(p)
+}
+
+// build writes everything that the restored cluster needs, next to the old data. It returns the revision
+// of the new datastore and its restore generation.
+func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencing.Epoch, err error) {
+	cfg, s, keys := m.cfg, m.snapshot, m.snapshot.Keys()
+	if m.drill != nil {
+		cfg, keys = drill.Restrict(cfg), drillKeys{node: cfg.Node.Name, since: m.drill.Since}.of(keys)
+	}
+	if err := pki.New(cfg).Ensure(ctx); err != nil { // for the etcd member
+		return 0, next, err
+	}
+	to := TargetOf(cfg)
+	live, err := saveCurrent(ctx, to)
+	if err != nil {
+		return 0, next, err
+	}
+	if err = m.apply(); err == nil {
+		revision, err = to.Datastore.Build(ctx, datastore.Content{Revision: max(revision, live.Revision), Keys: keys})
+	}
+	if err != nil {
+		return 0, next, fmt.Errorf("restore snapshot %s: %w; no data was changed", s.File, err)
+	}
+	last, err := fencing.Current(cfg.Paths())
+	if err != nil {
+		return 0, next, err
+	}
+	if s.Epoch.Supersedes(last) { // a new machine has none
+		last = s.Epoch
+	}
+	next = last.Next("restore", cfg.Node.Name, time.Now())
+	next.Drill = m.drill
+	if len(m.lost) > 0 {
+		err = atomicfile.WriteJSON(cfg.Paths().Recovery, removal{Epoch: next.ID, Machines: m.lost})
+	}
+	return revision, next, errors.Join(err, m.requestVolumes(next))
+}
+
+// saveCurrent saves a snapshot of the data that a restore replaces, if that is possible. It fails only
+// if ctx ends.
+func saveCurrent(ctx context.Context, to Target) (store.Entry, error) {
+	var live store.Entry
+	err := datadir.CheckNotNewer(to.Paths) // this version cannot read the data of a newer one
+	if newer := datastore.NewerEtcdData(to.Paths, datastore.EtcdVersion()); newer.Version != "" {
+		err = fmt.Errorf("the data requires etcd %s", newer.Version)
+	}
+	if err == nil {
+		live, err = save.Offline(ctx, to.current, store.BeforeRestore)
+	}
+	if err != nil && ctx.Err() == nil {
+		log.G(ctx).WithError(err).Warn("failed to save a snapshot of the current data, keeping its files only")
+	}
+	return live, ctx.Err()
+}
+
+// swap replaces the datastore by the one that was built, and writes the record.
+func swap(ctx context.Context, to Target, next fencing.Epoch, r Record) (_ Record, err error) {
+	kind := to.Datastore.Kind()
+	if r.Kept, err = to.Datastore.SwapTo(next); err != nil {
+		return Record{}, err
+	}
+	log.G(ctx).WithField("path", strings.Join(r.Kept, " ")).WithField("name", kind).Info("restored snapshot, old data is in the backup directories")
+	// The snapshot can be that of a cluster with other settings.
+	if err := atomicfile.Remove(to.Paths.LastConfig); err != nil {
+		return r, err
+	}
+	// The version file is about the data that was replaced, which can be that of a newer release.
+	if datadir.Established(to.Paths) {
+		if err := datadir.WriteVersion(to.Paths); err != nil {
+			return r, err
+		}
+	}
+	return r, atomicfile.WriteJSON(to.Paths.Restored, r)
+}

@@ -1,0 +1,218 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/containerd/log"
+	"github.com/minio/minio-go/v7"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+const (
+	// responseTimeout is how long an object store may take to start its response.
+	responseTimeout = 30 * time.Second
+	// abortTimeout limits the removal of an incomplete upload, which delays a shutdown.
+	abortTimeout = 5 * time.Second
+	// maxAttempts is how often a request is sent after errors such as 503, within a few seconds.
+	maxAttempts = 5
+	// partSize is the size of the parts of a large upload, in bytes.
+	partSize = 16 << 20
+)
+
+// Copy is a snapshot in the object store.
+type Copy struct {
+	Name   string    `json:"name"`
+	URL    string    `json:"url"`
+	Size   int64     `json:"size"`
+	Copied time.Time `json:"made"` // time of the upload
+}
+
+// Bucket is a bucket of an object store with snapshots.
+type Bucket struct {
+	client *minio.Client
+	cfg    config.S3
+}
+
+// OpenBucket returns the configured bucket. It does not connect yet. The credentials are in a file,
+// or in a Secret that is read with kube.
+func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (*Bucket, error) {
+	if !cfg.Enabled() {
+		return nil, errors.New("no object store is configured: set s3.bucket")
+	}
+	keys, cfg, ca, err := readCredentials(ctx, cfg, kube)
+	if err != nil {
+		return nil, err
+	}
+	if cfg.Bucket == "" {
+		return nil, fmt.Errorf("no bucket: set s3.bucket, or etcd-s3-bucket in the Secret kube-system/%s", cfg.AuthFrom)
+	}
+	transport, err := newTransport(cfg, ca)
+	if err != nil {
+		return nil, err
+	}
+	host, plain := strings.CutPrefix(cfg.Endpoint, "http://")
+	client, err := minio.New(strings.TrimPrefix(host, "https://"), &minio.Options{
+		Creds: keys, Secure: !plain, Region: cfg.Region, Transport: transport, MaxRetries: maxAttempts,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("object store %s: %w", cfg.Endpoint, err)
+	}
+	return &Bucket{client, cfg}, nil
+}
+
+// newTransport returns the transport for an object store. It trusts the CA certificates in ca, or those
+// of the system.
+func newTransport(cfg config.S3, ca []byte) (*http.Transport, error) {
+	transport, err := minio.DefaultTransport(true)
+	if err != nil {
+		return nil, fmt.Errorf("create transport for the object store: %w", err)
+	}
+	transport.ResponseHeaderTimeout = responseTimeout
+	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: cfg.SkipTLSVerify} //nolint:gosec // the user's choice
+	if cfg.CAFile != "" {
+		if ca, err = os.ReadFile(cfg.CAFile); err != nil {
+			return nil, fmt.Errorf("s3.caFile: %w", err)
+		}
+	}
+	if len(ca) > 0 {
+		roots := x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(ca) {
+			return nil, errors.New("the CA of the object store contains no certificate: check s3.caFile, or the Secret in s3.authFrom")
+		}
+		transport.TLSClientConfig.RootCAs = roots
+	}
+	if cfg.Proxy != "" {
+		proxy, err := url.Parse(cfg.Proxy)
+		if err != nil {
+			return nil, errors.New("s3.proxy is not a valid URL") // without the value, which may contain a password
+		}
+		transport.Proxy = http.ProxyURL(proxy)
+	}
+	return transport, nil
+}
+
+func (b *Bucket) key(name string) string { return path.Join(b.cfg.Folder, name) }
+
+// URL returns the URL of a copy.
+func (b *Bucket) URL(name string) string { return "s3://" + b.cfg.Bucket + "/" + b.key(name) }
+
+// Upload uploads a snapshot. Its description comes first, because a copy needs one.
+func (b *Bucket) Upload(ctx context.Context, file, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
+	defer cancel()
+	info, err := os.Stat(file)
+	if err != nil {
+		return fmt.Errorf("get size of snapshot: %w", err)
+	}
+	description, err := publicDescription(file)
+	if err != nil {
+		return err
+	}
+	// The store verifies the checksum, so the keys need no permission to read the copy.
+	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
+	if _, err := b.client.PutObject(ctx, b.cfg.Bucket, b.key(name+descriptionSuffix), bytes.NewReader(description), int64(len(description)), opts); err != nil {
+		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name+descriptionSuffix), err)
+	}
+	if _, err := b.client.FPutObject(ctx, b.cfg.Bucket, b.key(name), file, opts); err != nil {
+		if info.Size() > partSize {
+			b.removeParts(ctx, name)
+		}
+		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name), err)
+	}
+	return nil
+}
+
+// publicDescription returns the description of a snapshot for the bucket, where it is not encrypted:
+// without settings and names of objects.
+func publicDescription(file string) ([]byte, error) {
+	var e Entry
+	if _, err := atomicfile.ReadJSON(file+descriptionSuffix, &e); err != nil {
+		return nil, err
+	}
+	e.Settings, e.Missing = nil, nil
+	return json.MarshalIndent(e, "", "  ")
+}
+
+// removeParts removes the parts of failed uploads. minio-go tries that with the context of the upload,
+// which may have ended.
+func (b *Bucket) removeParts(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+	defer cancel()
+	if err := b.client.RemoveIncompleteUpload(ctx, b.cfg.Bucket, b.key(name)); err != nil {
+		log.G(ctx).WithError(err).WithField("address", b.URL(name)).Warn("failed to remove parts of incomplete upload")
+	}
+}
+
+// List returns the copies, the oldest first according to their names.
+func (b *Bucket) List(ctx context.Context) ([]Copy, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
+	defer cancel()
+	prefix := b.key("")
+	if prefix != "" {
+		prefix += "/"
+	}
+	var list []Copy
+	for o := range b.client.ListObjects(ctx, b.cfg.Bucket, minio.ListObjectsOptions{Prefix: prefix}) {
+		if o.Err != nil {
+			return nil, fmt.Errorf("list s3://%s/%s: %w", b.cfg.Bucket, prefix, o.Err)
+		}
+		if name := strings.TrimPrefix(o.Key, prefix); isSnapshot(name) {
+			list = append(list, Copy{Name: name, URL: b.URL(name), Size: o.Size, Copied: o.LastModified.UTC()})
+		}
+	}
+	slices.SortFunc(list, func(a, b Copy) int { return cmp.Compare(nameTime(a.Name), nameTime(b.Name)) })
+	return list, nil
+}
+
+// nameTime returns the last part of a snapshot's name, which is its time.
+func nameTime(name string) string {
+	name = ObjectName(name)
+	return name[strings.LastIndex(name, "-")+1:]
+}
+
+// noAPI is the kube argument of OpenBucket while kelp is stopped. It returns an error.
+func noAPI() (kubernetes.Interface, error) {
+	return nil, errors.New("the credentials of the object store are in a Secret, which cannot be read while kelp is stopped: pass a file with --s3-credentials-file")
+}
+
+// VolumeLocation returns where this server stores backups of volumes: in its bucket if it has one,
+// otherwise in its snapshot directory.
+func (owner Owner) VolumeLocation(ctx context.Context, kube func() (kubernetes.Interface, error)) (volumes.Location, error) {
+	if !owner.S3.Enabled() {
+		dir, err := filepath.Abs(string(owner.Dir))
+		return volumes.Location{Server: owner.Node, Path: dir}, err
+	}
+	b, err := OpenBucket(ctx, owner.S3, kube)
+	if err != nil {
+		return volumes.Location{}, err
+	}
+	return volumes.Location{Server: owner.Node, Path: strings.TrimSuffix(b.URL(""), "/")}, nil
+}
+
+// VolumeBucket returns the configured object store, for backups of volumes.
+func VolumeBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (volumes.Bucket, error) {
+	b, err := OpenBucket(ctx, cfg, kube)
+	if err != nil {
+		return volumes.Bucket{}, err
+	}
+	return volumes.Bucket{Client: b.client, Endpoint: b.cfg.Endpoint, Region: b.cfg.Region}, nil
+}
