@@ -126,7 +126,8 @@ func (k Keyring) Authenticate(s *snapshotfile.Snapshot, keys bundle.Keys) (bundl
 
 // ownKeys returns the sealing keys of this machine, none if it is no server.
 func ownKeys(p config.Paths) ([]byte, error) {
-	if has, err := bundle.Installed(p); err != nil || !has {
+	has, err := bundle.Installed(p)
+	if err != nil || !has {
 		return nil, err
 	}
 	keys, err := os.ReadFile(pki.SealingFile(p))
@@ -218,14 +219,16 @@ func (k Keyring) authenticateFormat1(s *snapshotfile.Snapshot) (bundle.Keys, err
 
 // checkOwnCluster returns an error if this machine is a server of a cluster with another CA.
 func (k Keyring) checkOwnCluster(s *snapshotfile.Snapshot, serverCA []byte) error {
-	if has, err := bundle.Installed(k.Paths); err != nil || !has {
+	has, err := bundle.Installed(k.Paths)
+	if err != nil || !has {
 		return err
 	}
 	chain, err := pki.ParseChain(serverCA)
 	if err != nil {
 		return s.Invalid("has an invalid CA: %v", err)
 	}
-	if same, err := pki.IsClusterHash(k.Paths, pki.CAHash(pki.FirstCA(chain))); err != nil || same {
+	same, err := pki.IsClusterHash(k.Paths, pki.CAHash(pki.FirstCA(chain)))
+	if err != nil || same {
 		return err
 	}
 	own, err := pki.ClusterHash(k.Paths)

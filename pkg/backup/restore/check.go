@@ -28,7 +28,7 @@ func check(to Target, file string) (*snapshotfile.Snapshot, bundle.Keys, error) 
 	}
 	s, keys, err := to.Keys.Decrypt(file)
 	if err == nil {
-		err = versions(s)
+		err = checkVersion(s)
 	}
 	if err == nil {
 		keys, err = to.Keys.Authenticate(s, keys)
@@ -36,9 +36,9 @@ func check(to Target, file string) (*snapshotfile.Snapshot, bundle.Keys, error) 
 	return s, keys, err
 }
 
-// versions returns an error if the snapshot was made with a newer minor release of Kubernetes,
+// checkVersion returns an error if the snapshot was made with a newer minor release of Kubernetes,
 // whose objects this one may not support.
-func versions(s *snapshotfile.Snapshot) error {
+func checkVersion(s *snapshotfile.Snapshot) error {
 	mine, err := utilversion.ParseGeneric(version.KubernetesVersion)
 	if err != nil {
 		return fmt.Errorf("parse version %s: %w", version.KubernetesVersion, err)
@@ -60,7 +60,7 @@ func Verify(ctx context.Context, to Target, file string) (store.Entry, error) {
 	if err != nil {
 		return store.Entry{}, err
 	}
-	if err := versions(s); err != nil {
+	if err := checkVersion(s); err != nil {
 		return store.Entry{}, err
 	}
 	_, given, _ := token.FromConfig(config.Config{Token: to.Keys.Token, TokenFile: to.Keys.TokenFile})

@@ -19,17 +19,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
-// checkNoDrill returns an error if a real restore meets a drill on the machine or in the snapshot.
-func checkNoDrill(onMachine, inSnapshot *fencing.Drill) error {
-	switch {
-	case onMachine != nil:
-		return hint.New("this machine holds a drill, which cannot become a real cluster", "pass --drill for another drill; for a real restore, end the drill with kelp-uninstall.sh and install kelp again")
-	case inSnapshot != nil:
-		return hint.New("a drill has saved this snapshot, so it does not have the data of the real cluster", "restore a snapshot of the original, or pass --drill on a spare machine")
-	}
-	return nil
-}
-
 // CheckDrillMachine returns an error if this machine has data of a cluster that is no drill.
 func CheckDrillMachine(to Target) error {
 	if current, err := drill.Current(to.Paths); err != nil || current != nil {
@@ -68,8 +57,14 @@ func (m *setup) planDrill() error {
 		return err
 	}
 	inSnapshot := m.snapshot.Epoch.Drill
-	if !m.opts.Drill {
-		return checkNoDrill(current, inSnapshot)
+	switch {
+	case m.opts.Drill:
+	case current != nil:
+		return hint.New("this machine holds a drill, which cannot become a real cluster", "pass --drill for another drill; for a real restore, end the drill with kelp-uninstall.sh and install kelp again")
+	case inSnapshot != nil:
+		return hint.New("a drill has saved this snapshot, so it does not have the data of the real cluster", "restore a snapshot of the original, or pass --drill on a spare machine")
+	default:
+		return nil
 	}
 	if err := CheckDrillMachine(TargetOf(m.cfg)); err != nil {
 		return err

@@ -91,7 +91,8 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		return err
 	}
 	p.readOld(m.snapshot.Settings, file)
-	if u, remote, _ := store.ParseURL(m.opts.Source); remote && u.Name == "" { // the bucket may be a copy of the old one
+	u, remote, _ := store.ParseURL(m.opts.Source)
+	if remote && u.Name == "" { // the bucket may be a copy of the old one
 		p.old.S3.Bucket, p.old.S3.Folder = u.Bucket, u.Folder
 	}
 	var old registry.Machine
@@ -104,7 +105,7 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 	}
 	p.choose()
 	if m.cfg, err = p.result(); err != nil {
-		return errors.Join(settings(m.cfg, m.snapshot), err)
+		return errors.Join(checkSettings(m.cfg, m.snapshot), err)
 	}
 	m.report.Settings, m.report.LeftOut = p.toWrite(), p.leftOut
 	return nil

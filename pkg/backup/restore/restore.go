@@ -77,20 +77,6 @@ type Options struct {
 	Attended bool
 }
 
-// finishRecovery records that a server started without a flag for a restore or reset. A flag of a
-// later start is a new request.
-func finishRecovery(paths config.Paths) error {
-	if err := atomicfile.Remove(paths.Reset); err != nil {
-		return err
-	}
-	r, ok, err := lastRecord(paths)
-	if err != nil || !ok || r.Repeatable {
-		return err
-	}
-	r.Repeatable = true
-	return atomicfile.WriteJSON(paths.Restored, r)
-}
-
 // lastRecord returns the record of the last restore. Ok is false if there was none.
 func lastRecord(paths config.Paths) (r Record, ok bool, err error) {
 	ok, err = atomicfile.ReadJSON(paths.Restored, &r)
@@ -115,7 +101,7 @@ func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Rec
 	if err := m.plan(last); err != nil {
 		return Record{}, err
 	}
-	if err := settings(m.cfg, s); err != nil {
+	if err := checkSettings(m.cfg, s); err != nil {
 		return Record{}, err
 	}
 	if err := m.checkIsolation(ctx); err != nil {

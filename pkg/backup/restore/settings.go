@@ -184,9 +184,9 @@ func (p *settingsPlan) toWrite() (paths []string) {
 	return paths
 }
 
-// settings returns an error if the configuration contradicts the cluster's settings, such as
+// checkSettings returns an error if the configuration contradicts the cluster's settings, such as
 // address ranges, which are part of the restored objects.
-func settings(cfg config.Config, s *snapshotfile.Snapshot) error {
+func checkSettings(cfg config.Config, s *snapshotfile.Snapshot) error {
 	var problems []error
 	mine := cfg.ClusterSettings()
 	for _, f := range config.Fields() {

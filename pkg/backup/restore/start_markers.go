@@ -74,13 +74,19 @@ func (p StartPlan) Record(ctx context.Context, paths config.Paths) error {
 	if err := writeRequests(paths, p.requests); err != nil {
 		return err
 	}
-	switch {
-	case p.allowAll:
-		return finishRecovery(paths)
-	case p.allowReset:
-		return atomicfile.Remove(paths.Reset)
+	if !p.allowReset {
+		return nil
 	}
-	return nil
+	err := atomicfile.Remove(paths.Reset)
+	if err != nil || !p.allowAll {
+		return err
+	}
+	last, found, err := lastRecord(paths)
+	if err != nil || !found || last.Repeatable {
+		return err
+	}
+	last.Repeatable = true
+	return atomicfile.WriteJSON(paths.Restored, last)
 }
 
 func logIgnoredRestore(ctx context.Context, source string) {

@@ -37,7 +37,7 @@ type StartPlan struct {
 	lastSHA256 string
 	requests   []restoreRequest // replace those in the markers
 	allowReset bool             // the next --cluster-reset is a new request
-	allowAll   bool             // each flag of a later start is a new request
+	allowAll   bool             // each flag of a later start is a new request; implies allowReset
 }
 
 // PlanStart decides what a start does with its flags.

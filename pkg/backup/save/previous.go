@@ -43,7 +43,8 @@ func ForPrevious(ctx context.Context, from Source, format int) error {
 	// A version that is never ready must not fill the disk with snapshots.
 	marker := filepath.Join(from.Paths.Upgrade, "snapshot.json")
 	var last struct{ Name, To string }
-	if _, err := atomicfile.ReadJSON(marker, &last); err == nil && last.To == version.Version {
+	_, err = atomicfile.ReadJSON(marker, &last)
+	if err == nil && last.To == version.Version {
 		for _, e := range list {
 			if e.Name == last.Name && e.Kelp == wrote.Version && time.Since(e.Created) < sameAttempt {
 				return nil

@@ -132,7 +132,8 @@ type flushingFile struct {
 func (s *flushingFile) Write(p []byte) (int, error) {
 	n, err := s.file.Write(p)
 	s.written += int64(n)
-	if pending := s.written - s.flushed; err == nil && pending >= flushBytes {
+	pending := s.written - s.flushed
+	if err == nil && pending >= flushBytes {
 		// Not supported by all file systems. The sync at the end writes everything in any case, but does
 		// not report an error of the disk that this call has reported.
 		err = unix.SyncFileRange(int(s.file.Fd()), s.flushed, pending, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)

@@ -80,12 +80,20 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 	var backups forgetter
 	var synced, compared string
 	return poll.Loop{Every: checkInterval, Changed: s.wakeSync}.Run(ctx, func(ctx context.Context) error {
-		list, err := s.prune(ctx)
+		deleted, err := s.dir.Prune(s.source().Owner, s.now())
+		if err != nil {
+			return err
+		}
+		for _, e := range deleted {
+			log.G(ctx).WithField("path", e.Location).Debug("deleted old snapshot")
+		}
+		list, err := s.dir.List()
 		if err != nil {
 			return err
 		}
 		s.setNewest(list)
-		now := fingerprint(list)
+		text, _ := json.Marshal(list) // the entries were decoded from JSON
+		now := string(text)
 		if now != synced {
 			err = c.sync(ctx, list)
 		}
@@ -96,24 +104,6 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		compared = now
 		return err
 	})
-}
-
-// fingerprint returns a text that changes with the list. It is never empty.
-func fingerprint(list []store.Entry) string {
-	text, _ := json.Marshal(list) // the entries were decoded from JSON
-	return "=" + string(text)
-}
-
-// prune deletes the snapshots that exceed the retention, and returns the others.
-func (s *Scheduler) prune(ctx context.Context) ([]store.Entry, error) {
-	deleted, err := s.dir.Prune(s.source().Owner, s.now())
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range deleted {
-		log.G(ctx).WithField("path", e.Location).Debug("deleted old snapshot")
-	}
-	return s.dir.List()
 }
 
 func (s *Scheduler) connect() (*apiClient, error) {
