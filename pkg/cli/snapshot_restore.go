@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func restoreCommand() *cli.Command {
@@ -75,10 +76,15 @@ func restoreSnapshot(c *cli.Context) error {
 			return err
 		}
 	}
-	if consequence := replacedBy(opts, datastore.HasData(cfg)); consequence != "" {
+	consequence := replacedBy(opts, datastore.HasData(cfg))
+	switch {
+	case consequence == "":
+	case formats.CheckMigrated(cfg.Paths()) != nil: // the checks of the snapshot come after a migration
 		if err := confirm(c, consequence); err != nil {
 			return err
 		}
+	default:
+		opts.Confirm = func() error { return confirm(c, consequence) }
 	}
 	fetchTo := store.OwnerOf(cfg)
 	if opts.Drill { // it only reads the configured directory, which the original may share
@@ -89,6 +95,7 @@ func restoreSnapshot(c *cli.Context) error {
 	}
 	ctx, cancel := process.Setup(cfg.Log, cfg.Debug)
 	defer cancel()
+	c.Context = ctx // a signal ends the question
 	file, err := store.Fetch(ctx, fetchTo, backup.KeyringOf(cfg), opts.Source)
 	if err != nil {
 		return err

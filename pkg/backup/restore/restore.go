@@ -75,6 +75,8 @@ type Options struct {
 	TakeOver bool
 	// Attended is set by a command. Otherwise a service repeats the restore until it succeeds.
 	Attended bool
+	// Confirm asks the user once the snapshot is known to fit. Its error ends the restore. It may be nil.
+	Confirm func() error
 }
 
 // lastRecord returns the record of the last restore. Ok is false if there was none.
@@ -103,6 +105,11 @@ func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Rec
 	}
 	if err := checkSettings(m.cfg, s); err != nil {
 		return Record{}, err
+	}
+	if opts.Confirm != nil {
+		if err := opts.Confirm(); err != nil {
+			return Record{}, err
+		}
 	}
 	if err := m.checkIsolation(ctx); err != nil {
 		return Record{}, err
