@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -54,8 +55,23 @@ Examples:
 			&cli.StringSliceFlag{Name: "drill-allow", Usage: "Let the pods of the drill reach this `CIDR` or address; can be repeated"},
 			&cli.BoolFlag{Name: "take-over", Usage: "On a new machine, replace the cluster even if one of its servers still responds", DisableDefaultText: true},
 			yesFlag()),
+		Before: resolveTokenFile,
 		Action: restoreSnapshot,
 	}
+}
+
+// resolveTokenFile makes the path in --token-file absolute. The setting must be, because a service has
+// another working directory, but a restore does not store it.
+func resolveTokenFile(c *cli.Context) error {
+	file := given(c, "token-file")
+	if file == "" {
+		return nil
+	}
+	file, err := filepath.Abs(file)
+	if err != nil {
+		return fmt.Errorf("--token-file: %w", err)
+	}
+	return c.Set("token-file", file)
 }
 
 func restoreSnapshot(c *cli.Context) error {
