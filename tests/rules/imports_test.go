@@ -3,98 +3,62 @@ package rules
 import (
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
 
-// layer is a row of the package table in docs/internals/design.md: a package with the packages below it
-// that have no row of their own.
-type layer struct {
-	name    string
-	imports []string
-	any     bool // imports all packages above it
-}
-
-var quoted = regexp.MustCompile("`([^`]+)`")
-
-// layers reads the package table, lowest layer first.
-func layers(t *testing.T) []layer {
+// rowsOfAreas reads the picture of the areas in the design page. The highest row is 1.
+func rowsOfAreas(t *testing.T) map[string]int {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "internals", "design.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, _ := strings.Cut(string(text), "\n## Packages\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	var list []layer
-	for line := range strings.Lines(section) {
-		cells := strings.Split(line, "|")
-		if len(cells) != 5 || !strings.Contains(cells[1], "`") {
-			continue
+	_, picture, _ := strings.Cut(section, "```text\n")
+	picture, _, _ = strings.Cut(picture, "```")
+	rows := map[string]int{}
+	for i, line := range strings.Split(picture, "\n") {
+		areas, _, _ := strings.Cut(line, "│")
+		for area := range strings.FieldsSeq(areas) {
+			rows[area] = i + 1
 		}
-		l := layer{name: quoted.FindStringSubmatch(cells[1])[1], any: strings.TrimSpace(cells[3]) == "any"}
-		for _, m := range quoted.FindAllStringSubmatch(cells[3], -1) {
-			l.imports = append(l.imports, m[1])
-		}
-		list = append(list, l)
 	}
-	if len(list) < 20 {
-		t.Fatalf("found %d rows in the package table of docs/internals/design.md: this test reads the wrong section", len(list))
-	}
-	return list
+	return rows
 }
 
-// layerOf returns the index of the row that a package belongs to, or -1.
-func layerOf(list []layer, dir string) int {
-	found := -1
-	for i, l := range list {
-		if (dir == l.name || strings.HasPrefix(dir, l.name+"/")) && (found < 0 || len(l.name) > len(list[found].name)) {
-			found = i
-		}
+// areaOf returns the area of a directory, or "" if it is not below pkg.
+func areaOf(dir string) string {
+	below, found := strings.CutPrefix(dir, "pkg/")
+	if !found {
+		return ""
 	}
-	return found
+	area, _, _ := strings.Cut(below, "/")
+	return area
 }
 
-func TestPackagesImportWhatTheDesignLists(t *testing.T) {
+func TestAreasImportOnlyLowerOnes(t *testing.T) {
 	t.Parallel()
-	list := layers(t)
-	used := map[string]bool{}
+	rows, exists := rowsOfAreas(t), map[string]bool{}
 	for _, s := range sources(t) {
-		dir, ours := strings.CutPrefix(s.dir, "pkg/")
-		if !ours || s.test() || strings.Contains(dir+"/", "internal/") {
+		from := areaOf(s.dir)
+		if from == "" || s.test() {
 			continue
 		}
-		from := layerOf(list, dir)
-		if from < 0 {
-			t.Errorf("%s: the package table in docs/internals/design.md has no row for %s", s.path, dir)
-			continue
+		exists[from] = true
+		if rows[from] == 0 {
+			t.Fatalf("the picture in docs/internals/design.md lacks the area %s", from)
 		}
-		for _, i := range s.imports() {
-			i, ours := strings.CutPrefix(i, "pkg/")
-			to := layerOf(list, i)
-			if !ours || i == "apis" || strings.Contains(i, "internal/") || to == from {
-				continue
+		for _, imported := range s.imports() {
+			to := areaOf(imported)
+			if to != "" && to != from && rows[to] <= rows[from] {
+				t.Errorf("%s imports %s, which is not in a lower row of docs/internals/design.md: pass in a value or a function", s.path, imported)
 			}
-			if to >= 0 && list[from].any && to < from {
-				continue
-			}
-			if to < 0 || !slices.Contains(list[from].imports, list[to].name) {
-				t.Errorf("%s imports %s, which the package table in docs/internals/design.md does not list for %s: pass a value or a small interface instead", s.path, i, list[from].name)
-				continue
-			}
-			used[list[from].name+" "+list[to].name] = true
 		}
 	}
-	for n, l := range list {
-		for _, i := range l.imports {
-			if !used[l.name+" "+i] {
-				t.Errorf("docs/internals/design.md: %s no longer imports %s: remove it from the package table", l.name, i)
-			}
-			if !slices.ContainsFunc(list[:n], func(lower layer) bool { return lower.name == i }) {
-				t.Errorf("docs/internals/design.md: %s imports %s, which is not above it in the package table: imports go to lower layers only", l.name, i)
-			}
+	for area := range rows {
+		if !exists[area] {
+			t.Errorf("the picture in docs/internals/design.md has the area %s, which does not exist", area)
 		}
 	}
 }
