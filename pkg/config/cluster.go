@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -32,10 +33,7 @@ func ServerAddress(text string) (string, error) {
 	case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.User != nil:
 		return "", fmt.Errorf("server address %s contains more than a host and a port; use https://%s", u.Redacted(), u.Host)
 	}
-	port := u.Port()
-	if port == "" {
-		port = defaultServerPort
-	}
+	port := cmp.Or(u.Port(), defaultServerPort)
 	return net.JoinHostPort(u.Hostname(), port), nil
 }
 

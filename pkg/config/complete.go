@@ -6,30 +6,16 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
-
-// RenamedError is returned if the configured name is not that of the node that the machine has
-// registered.
-type RenamedError struct{ Configured, Registered string }
-
-// Error returns the message.
-func (e *RenamedError) Error() string {
-	return "node.name: cannot rename node " + e.Registered + " to " + e.Configured
-}
-
-// Hint returns the fix.
-func (e *RenamedError) Hint() string {
-	return "remove the setting, or set it to " + e.Registered + "; to get another name, the machine has to leave the cluster and join again"
-}
 
 // Complete sets the defaults that depend on the machine: the name and addresses of the node, the
 // bind and advertise addresses, and the DNS addresses. With an error, it returns what it could
 // complete. A registered node keeps its name when the host is renamed: its pods and volumes belong
 // to that name.
 func (c Config) Complete(h Host) (Config, error) {
-	if c.Node.Name == "" {
-		c.Node.Name = cmp.Or(h.Node, h.Name)
-	}
+	c.Node.Name = cmp.Or(c.Node.Name, h.Node, h.Name)
 	c.Node.Name = strings.ToLower(strings.TrimSpace(c.Node.Name))
 	if c.Node.Name == "" {
 		return c, errors.New("node.name: this machine has no host name; set one with hostnamectl, or set --node-name")
@@ -57,7 +43,8 @@ func (c Config) Complete(h Host) (Config, error) {
 		}
 	}
 	if h.Node != "" && c.Node.Name != h.Node {
-		err = &RenamedError{Configured: c.Node.Name, Registered: h.Node}
+		err = hint.New("node.name: cannot rename node "+h.Node+" to "+c.Node.Name,
+			"remove the setting, or set it to "+h.Node+"; to get another name, the machine has to leave the cluster and join again")
 	}
 	return c, err
 }

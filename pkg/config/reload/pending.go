@@ -34,13 +34,12 @@ func (f configFile) pending() (p pending, found bool, err error) {
 
 // timer returns a channel that receives at the end of the confirmation period, but not before
 // notBefore. It is nil if there is none.
-func (f configFile) timer(now, notBefore time.Time) (expired <-chan time.Time, cancel func()) {
+func (f configFile) timer(now, notBefore time.Time) <-chan time.Time {
 	p, found, err := f.pending()
 	if err != nil || !found {
-		return nil, func() {}
+		return nil
 	}
-	timer := time.NewTimer(max(p.Until.Sub(now), notBefore.Sub(now)))
-	return timer.C, func() { timer.Stop() }
+	return time.After(max(p.Until.Sub(now), notBefore.Sub(now)))
 }
 
 // mode returns the permissions of the file, or those of a new one.

@@ -126,24 +126,20 @@ func (r *Reloader) Run(ctx context.Context) error {
 		}
 	})
 	r.publish(r.State())
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
+	tick := time.Tick(interval)
 	for {
-		expired, cancel := r.file.timer(time.Now(), r.retryAt)
 		select {
 		case <-ctx.Done():
-			cancel()
 			return nil
 		case <-r.changed:
 			r.reload(ctx)
-		case <-ticker.C:
+		case <-tick:
 			r.reload(ctx)
 		case request := <-r.requests:
 			request(ctx)
-		case <-expired:
+		case <-r.file.timer(time.Now(), r.retryAt):
 			r.revert(ctx)
 		}
-		cancel()
 	}
 }
 
