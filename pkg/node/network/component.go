@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 
 	"github.com/containerd/log"
 	"github.com/flannel-io/flannel/pkg/backend"
@@ -16,16 +15,14 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
-
-// ErrNotRegistered is returned by Ready until flannel's backend runs.
-var ErrNotRegistered = errors.New("flannel has not registered the node yet")
 
 // Network is the pod network of this node.
 type Network struct {
 	cfg   config.Config
 	in    Inputs
-	ready atomic.Bool
+	ready readiness.Result
 }
 
 // New returns a Network that is not running.
@@ -35,11 +32,11 @@ func New(cfg config.Config, in Inputs) *Network { return &Network{cfg: cfg, in: 
 // rules stay.
 func (n *Network) Run(ctx context.Context) error {
 	if n.cfg.Network.Backend == config.BackendNone {
-		n.ready.Store(true)
+		n.ready.Set(nil)
 		<-ctx.Done()
 		return nil
 	}
-	defer n.ready.Store(false)
+	defer n.ready.Reset()
 	for {
 		err := n.run(ctx)
 		if ctx.Err() != nil {
@@ -106,7 +103,7 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 	}
 	wg.Go(func() { restoreSettings(ctx, procSys, settings(n.cfg, ext.IfaceName)) })
 	return n.runFlannel(ctx, conf, ext, func(mtu int) error {
-		defer n.ready.Store(true)
+		defer n.ready.Set(nil)
 		node.MTU = min(node.MTU, mtu)
 		return n.writeConflist(node)
 	})
@@ -115,10 +112,7 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 // Ready returns nil while the CNI configuration, the packet rules and flannel's backend are in
 // place.
 func (n *Network) Ready(context.Context) error {
-	if !n.ready.Load() {
-		return ErrNotRegistered
-	}
-	return nil
+	return n.ready.Err("flannel has not registered the node yet")
 }
 
 // writeConflist writes the CNI configuration. containerd watches the directory: it loads a file

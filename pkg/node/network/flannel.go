@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -46,12 +47,7 @@ func externalInterface(cfg config.Config, conf *subnet.Config) (*backend.Externa
 			public.PublicIPv6 = a.String()
 		}
 	}
-	by := cfg.Network.Interface
-	if by == "" {
-		if by = public.PublicIP; by == "" {
-			by = public.PublicIPv6
-		}
-	}
+	by := cmp.Or(cfg.Network.Interface, public.PublicIP, public.PublicIPv6)
 	ext, err := ipmatch.LookupExtIface(by, "", "", stack, public)
 	if err != nil {
 		return nil, fmt.Errorf("find interface %s for packets to other nodes: %w", by, err)

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 
 	"github.com/containerd/log"
@@ -19,40 +18,21 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/node/network/podlink"
 )
 
 // restorePods restores the addresses and routes of pods' interfaces when another program removes
 // them, until ctx ends. reserved is the directory of the CNI plugin host-local.
 func restorePods(ctx context.Context, node Node, reserved string) {
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	defer cancel()
-	kick := wakeup.New()
-	wg.Go(func() {
-		groups := []uint{unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE}
-		err := netevents.Watch(ctx, unix.NETLINK_ROUTE, groups, func(m syscall.NetlinkMessage) {
-			if podDisconnected(m, node) {
-				kick.Send()
-			}
-		})
-		if err != nil {
-			log.G(ctx).WithError(err).Warn("failed to watch routes to pods; they are not restored when another program removes them")
-		}
-	})
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-kick:
-		}
-		poll.Pause(ctx, restoreDelay)
+	groups := []uint{unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE}
+	damaged := func(m syscall.NetlinkMessage) bool { return podDisconnected(m, node) }
+	err := restoreOnDamage(ctx, unix.NETLINK_ROUTE, groups, damaged, func() {
 		if err := connectPods(node, reserved); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to restore routes to pods")
 		}
+	})
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("failed to watch routes to pods; they are not restored when another program removes them")
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/flannel-io/flannel/pkg/lease"
 	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
@@ -31,47 +31,65 @@ const linkPrefix = "flannel"
 // all.
 const restoreDelay = 200 * time.Millisecond
 
-// restoreLeases makes the backend apply the leases again when another program removed their routes,
-// neighbors or forwarding entries, until ctx ends. It returns errLinkBroken if the backend's
-// interface is broken.
-func restoreLeases(ctx context.Context, others *leases, own lease.Lease) error {
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	defer cancel()
-	var link atomic.Bool
-	kick := wakeup.New()
-	wg.Go(func() {
-		groups := []uint{unix.RTNLGRP_LINK, unix.RTNLGRP_NEIGH, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE}
-		watching := false
-		err := netevents.Watch(ctx, unix.NETLINK_ROUTE, groups, func(m syscall.NetlinkMessage) {
-			switch {
-			case !watching:
-				watching = true // the backend is applying all leases now
-			case linkBroken(m, own):
-				link.Store(true)
-				kick.Send()
-			case others.removed(m):
-				kick.Send()
+// restoreOnDamage calls restore shortly after netlink messages for which damaged returns true, and
+// only then. It returns like netevents.Watch.
+func restoreOnDamage(ctx context.Context, protocol int, groups []uint, damaged func(syscall.NetlinkMessage) bool, restore func()) error {
+	damage := wakeup.New()
+	watching, ctx := errgroup.WithContext(ctx)
+	watching.Go(func() error {
+		return netevents.Watch(ctx, protocol, groups, func(m syscall.NetlinkMessage) {
+			if damaged(m) {
+				damage.Send()
 			}
 		})
-		if err != nil {
-			log.G(ctx).WithError(err).Warn("failed to watch routes to other nodes; they are not restored when another program removes them")
-		}
 	})
 	for {
 		select {
 		case <-ctx.Done():
-			return nil
-		case <-kick:
+			return watching.Wait()
+		case <-damage:
+			poll.Pause(ctx, restoreDelay)
+			restore()
 		}
-		poll.Pause(ctx, restoreDelay)
-		if link.Load() {
-			return errLinkBroken
+	}
+}
+
+// restoreLeases makes the backend apply the leases again when another program removed their routes,
+// neighbors or forwarding entries, until ctx ends. It returns errLinkBroken if the backend's
+// interface is broken.
+func restoreLeases(ctx context.Context, others *leases, own lease.Lease) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var broken atomic.Bool
+	watching := false
+	damaged := func(m syscall.NetlinkMessage) bool {
+		switch {
+		case !watching:
+			watching = true
+			return false // the backend is applying all leases now
+		case linkBroken(m, own):
+			broken.Store(true)
+			return true
+		}
+		return others.removed(m)
+	}
+	groups := []uint{unix.RTNLGRP_LINK, unix.RTNLGRP_NEIGH, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE}
+	err := restoreOnDamage(ctx, unix.NETLINK_ROUTE, groups, damaged, func() {
+		if broken.Load() {
+			stop()
+			return
 		}
 		log.G(ctx).Debug("restoring routes to other nodes")
 		others.again.Send()
+	})
+	if broken.Load() {
+		return errLinkBroken
 	}
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("failed to watch routes to other nodes; they are not restored when another program removes them")
+	}
+	<-ctx.Done()
+	return nil
 }
 
 // linkBroken reports whether a message means that the backend's interface was removed or set down,

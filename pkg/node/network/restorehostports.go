@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"syscall"
 
 	"github.com/containerd/log"
@@ -18,8 +17,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 // hostPortTable is the nftables table of the CNI plugin portmap, which never deletes it.
@@ -29,29 +26,14 @@ const hostPortTable = "cni_hostport"
 // their table, also while kelp was stopped, until ctx ends. Reserved is the directory of the CNI plugin
 // host-local.
 func restoreHostPorts(ctx context.Context, plugins, reserved string) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	deleted := wakeup.New()
-	wg.Go(func() {
-		err := netevents.Watch(ctx, unix.NETLINK_NETFILTER, []uint{unix.NFNLGRP_NFTABLES}, func(m syscall.NetlinkMessage) {
-			if hostPortsDeleted(m) {
-				deleted.Send()
-			}
-		})
-		if err != nil {
-			log.G(ctx).WithError(err).Warn("failed to watch rules of host ports; they are not restored when another program removes them")
-		}
-	})
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-deleted:
-		}
-		poll.Pause(ctx, restoreDelay)
-		if err := mapHostPorts(ctx, filepath.Join(plugins, "portmap"), reserved); err != nil && ctx.Err() == nil {
+	err := restoreOnDamage(ctx, unix.NETLINK_NETFILTER, []uint{unix.NFNLGRP_NFTABLES}, hostPortsDeleted, func() {
+		err := mapHostPorts(ctx, filepath.Join(plugins, "portmap"), reserved)
+		if err != nil && ctx.Err() == nil {
 			log.G(ctx).WithError(err).Warn("failed to restore rules of host ports")
 		}
+	})
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("failed to watch rules of host ports; they are not restored when another program removes them")
 	}
 }
 
