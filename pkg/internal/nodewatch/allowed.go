@@ -9,13 +9,11 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// The bounds of the pause between two attempts of UntilAllowed.
-const (
-	firstPause = 25 * time.Millisecond
-	lastPause  = 250 * time.Millisecond
-)
+// allowedBackoff gives the pauses between the attempts of UntilAllowed.
+var allowedBackoff = poll.Backoff{Min: 25 * time.Millisecond, Max: 250 * time.Millisecond}
 
 // UntilAllowed waits until the user of a kubeconfig may read a path of the API. At the first start
 // the API server creates the roles of components while these start. Upstream's caches would log
@@ -30,15 +28,13 @@ func UntilAllowed(ctx context.Context, kubeconfig, path string) error {
 		return fmt.Errorf("create client from %s: %w", kubeconfig, err)
 	}
 	defer client.CloseIdleConnections()
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		err := healthcheck.Get(ctx, client, conf.Host+path)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for permission to read %s: %w; last error: %w", path, ctx.Err(), err)
-		case <-time.After(pause):
-		}
+	last := ctx.Err()
+	err = poll.Retry(ctx, "", allowedBackoff, func(ctx context.Context) error {
+		last = healthcheck.Get(ctx, client, conf.Host+path)
+		return last
+	})
+	if err != nil {
+		return fmt.Errorf("wait for permission to read %s: %w; last error: %w", path, err, last)
 	}
+	return nil
 }

@@ -62,7 +62,8 @@ func (k *keeper) run(ctx context.Context, earlier []netip.Addr) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return k.filter.watch(ctx) })
 	group.Go(func() error { return k.watchHost(ctx) })
-	k.changed.Loop(ctx, tick, func(ctx context.Context) time.Duration { return k.step(ctx, k.targets()) })
+	loop := poll.Loop{Changed: k.changed, Settle: tick}
+	_ = loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) { return k.step(ctx, k.targets()), nil }) // no step fails
 	k.handOver(context.WithoutCancel(ctx))
 	return group.Wait()
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
+
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -27,15 +29,18 @@ func (a *Announcer) probeAPI(ctx context.Context) {
 	if a.opts.APIReady == nil {
 		return
 	}
-	for failures, ready := apiFailures, false; ctx.Err() == nil; poll.Pause(ctx, apiInterval) {
-		if failures++; a.hasVirtualAddress() && a.checkAPI(ctx) == nil {
+	failures, wasReady := apiFailures, false
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		failures++
+		if a.hasVirtualAddress() && a.checkAPI(ctx) == nil {
 			failures = 0
 		}
-		if now := failures < apiFailures; now != ready {
-			ready = now
-			a.update(ctx, func() { a.machine.apiReady = now })
+		ready := failures < apiFailures
+		if ready != wasReady {
+			wasReady = ready
+			a.update(ctx, func() { a.machine.apiReady = ready })
 		}
-	}
+	}, apiInterval)
 }
 
 func (a *Announcer) checkAPI(ctx context.Context) error {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/containerd/log"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const (
@@ -35,7 +35,6 @@ type syncer struct {
 	client kubernetes.Interface
 	store  *Store
 	nodes  corelisters.NodeLister // nil if the machine takes no addresses of Services
-	failed bool                   // at the last attempt
 }
 
 // sync reads the plan and writes the reports until ctx is done.
@@ -64,12 +63,11 @@ func (a *Announcer) syncWith(ctx context.Context, client kubernetes.Interface) {
 		defer start(ctx, factory, nodes.Informer(), a.resync.Send)()
 		s.nodes = nodes.Lister()
 	}
-	if ctx.Err() == nil {
-		a.resync.Loop(ctx, 0, s.exchange)
-	}
+	loop := poll.Loop{Changed: a.resync, Backoff: poll.Backoff{Min: writeRetry}, Warning: "failed to report subnets for floating addresses"}
+	_ = loop.Run(ctx, s.exchange) // no error is permanent
 }
 
-func (s *syncer) exchange(ctx context.Context) (again time.Duration) {
+func (s *syncer) exchange(ctx context.Context) error {
 	plan := s.store.Read()
 	var own *reports
 	s.update(ctx, func() {
@@ -79,18 +77,11 @@ func (s *syncer) exchange(ctx context.Context) (again time.Duration) {
 		s.state.Plan, own = plan, s.reports
 	})
 	if own == nil {
-		return 0
+		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	err := errors.Join(s.reportNode(limited, own.node), s.reportServer(limited, plan, own.server))
-	if err != nil && !s.failed && ctx.Err() == nil {
-		log.G(ctx).WithError(err).WithField("retry", writeRetry).Warn("failed to report subnets for floating addresses")
-	}
-	if s.failed = err != nil; s.failed {
-		return writeRetry
-	}
-	return 0
+	return errors.Join(s.reportNode(limited, own.node), s.reportServer(limited, plan, own.server))
 }
 
 // reportNode writes the annotation of this machine's Node, as soon as that exists.

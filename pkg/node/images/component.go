@@ -2,16 +2,15 @@ package images
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"sync/atomic"
 	"time"
 
 	"github.com/containerd/containerd/v2/pkg/namespaces"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 // Importer imports images into containerd.
@@ -21,8 +20,7 @@ type Importer struct {
 	embedded fs.FS
 	connect  func() (store, error)
 	interval time.Duration // between checks for removed images
-	ready    atomic.Bool
-	lost     atomic.Pointer[error] // why removed embedded images are still missing
+	ready    readiness.Result
 }
 
 // store is the image store of containerd, or of a test. It is safe for concurrent use.
@@ -68,19 +66,13 @@ func (i *Importer) Run(ctx context.Context) error {
 	if err := i.importEmbedded(ctx, s); err != nil {
 		return ignoreCanceled(ctx, err)
 	}
-	i.ready.Store(true)
+	i.ready.Set(nil)
 	return ignoreCanceled(ctx, i.watch(ctx, s))
 }
 
-// Ready returns nil when all embedded images have been imported.
+// Ready returns nil when all embedded images have been imported, and none is missing.
 func (i *Importer) Ready(context.Context) error {
-	if !i.ready.Load() {
-		return errors.New("importing packaged images")
-	}
-	if err := i.lost.Load(); err != nil {
-		return *err
-	}
-	return nil
+	return i.ready.Err("importing packaged images")
 }
 
 // ignoreCanceled returns nil if ctx is done.

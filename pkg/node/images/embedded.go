@@ -100,18 +100,14 @@ func (i *Importer) restoreEmbedded(ctx context.Context, s store) {
 	if slices.ContainsFunc(Names, func(ref string) bool { return have[ref] == "" }) {
 		err = i.importEmbedded(ctx, s)
 	}
-	i.lost.Store(&err)
+	i.ready.Set(err)
 }
 
 // outdated returns the packaged images of other versions of kelp.
 func outdated(have map[string]string) []string {
-	current := map[string]bool{}
-	for _, ref := range Names {
-		current[ref] = true
-	}
 	var old []string
 	for ref := range have {
-		if strings.HasPrefix(ref, "kelp.local/") && !current[ref] {
+		if strings.HasPrefix(ref, "kelp.local/") && !slices.Contains(Names, ref) {
 			old = append(old, ref)
 		}
 	}

@@ -75,7 +75,7 @@ func TestImportOfRemovedImagesIsRetried(t *testing.T) {
 	a.store = fullStore{s}
 	a.scan(ctx)
 	i := &Importer{embedded: makeEmbedded(t)}
-	i.ready.Store(true)
+	i.ready.Set(nil)
 	if i.restoreEmbedded(ctx, a.store); i.Ready(ctx) == nil {
 		t.Error("the component is ready without the packaged images")
 	}

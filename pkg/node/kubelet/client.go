@@ -58,3 +58,24 @@ func connect(ctx context.Context, server *options.KubeletServer, deps *upstream.
 	}
 	return nil
 }
+
+// withNodes returns a client that uses another one for Nodes. The kubelet needs a pointer.
+func withNodes(c kubernetes.Interface, nodes corev1.NodeInterface) kubernetes.Interface {
+	return &clientWithNodes{c, &coreWithNodes{c.CoreV1(), nodes}}
+}
+
+type clientWithNodes struct {
+	kubernetes.Interface
+	core corev1.CoreV1Interface
+}
+
+// CoreV1 returns the client of the core group.
+func (c *clientWithNodes) CoreV1() corev1.CoreV1Interface { return c.core }
+
+type coreWithNodes struct {
+	corev1.CoreV1Interface
+	nodes corev1.NodeInterface
+}
+
+// Nodes returns the client of Nodes.
+func (c *coreWithNodes) Nodes() corev1.NodeInterface { return c.nodes }

@@ -105,10 +105,9 @@ func (g *csiGuard) initForNewNode(ctx context.Context) error {
 	// Several times, because the plugin's own attempt may run at the same time and fail, and the
 	// next one would be much later.
 	for _, pause := range initDelays {
-		select {
-		case <-ctx.Done():
+		poll.Pause(ctx, pause)
+		if ctx.Err() != nil {
 			return nil
-		case <-time.After(pause):
 		}
 		if err := g.init(host); err != nil {
 			return err

@@ -35,27 +35,7 @@ func (e *externalIPs) client(c kubernetes.Interface) kubernetes.Interface {
 	if len(e.addresses) == 0 {
 		return c
 	}
-	return &externalClient{c, e}
-}
-
-type externalClient struct {
-	kubernetes.Interface
-	e *externalIPs
-}
-
-// CoreV1 returns the client for Nodes, among others.
-func (c externalClient) CoreV1() typed.CoreV1Interface {
-	return &externalCore{c.Interface.CoreV1(), c.e}
-}
-
-type externalCore struct {
-	typed.CoreV1Interface
-	e *externalIPs
-}
-
-// Nodes returns the client for Nodes.
-func (c externalCore) Nodes() typed.NodeInterface {
-	return &externalNodes{c.CoreV1Interface.Nodes(), c.e}
+	return withNodes(c, externalNodes{c.CoreV1().Nodes(), e})
 }
 
 type externalNodes struct {

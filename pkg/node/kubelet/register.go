@@ -83,17 +83,13 @@ func (r *registration) saveDrivers(ctx context.Context, node *corev1.Node) {
 }
 
 func (r *registration) deleted(ctx context.Context, node *corev1.Node) {
-	for ctx.Err() == nil {
-		err := r.register(ctx, node)
-		if err == nil {
-			log.G(ctx).WithField("node", r.name).Info("registered deleted node again")
-			if r.registered != nil {
-				r.registered()
-			}
-			return
-		}
-		log.G(ctx).WithError(err).WithField("retry", registerInterval).Warn("failed to register deleted node again")
-		poll.Pause(ctx, registerInterval)
+	register := func(ctx context.Context) error { return r.register(ctx, node) }
+	if poll.Retry(ctx, "failed to register deleted node again", poll.Backoff{Min: registerInterval}, register) != nil {
+		return // ctx is done
+	}
+	log.G(ctx).WithField("node", r.name).Info("registered deleted node again")
+	if r.registered != nil {
+		r.registered()
 	}
 }
 

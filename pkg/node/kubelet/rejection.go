@@ -39,29 +39,9 @@ func (r *rejection) record(ctx context.Context, name string, err error) {
 	}
 }
 
-// client returns a client that records the results of creating Nodes. The kubelet needs a pointer.
+// client returns a client that records the results of creating Nodes.
 func (r *rejection) client(c kubernetes.Interface) kubernetes.Interface {
-	return &recordingClient{c, r}
-}
-
-type recordingClient struct {
-	kubernetes.Interface
-	r *rejection
-}
-
-// CoreV1 returns the client of the core group.
-func (c recordingClient) CoreV1() typed.CoreV1Interface {
-	return recordingCore{c.Interface.CoreV1(), c.r}
-}
-
-type recordingCore struct {
-	typed.CoreV1Interface
-	r *rejection
-}
-
-// Nodes returns the client of Nodes.
-func (c recordingCore) Nodes() typed.NodeInterface {
-	return recordingNodes{c.CoreV1Interface.Nodes(), c.r}
+	return withNodes(c, recordingNodes{c.CoreV1().Nodes(), r})
 }
 
 type recordingNodes struct {

@@ -85,16 +85,13 @@ func (u *upstreams) follow(ctx context.Context, socket string) {
 		return
 	}
 	defer conn.Close()
-	for failing := false; ctx.Err() == nil; poll.Pause(ctx, upstreamsInterval) {
+	loop := poll.Loop{Every: upstreamsInterval, Warning: "failed to update DNS servers of CoreDNS; retrying"}
+	_ = loop.Run(ctx, func(ctx context.Context) error { // no error is permanent
 		if !u.changed() {
-			continue
+			return nil
 		}
-		err := u.updateAll(ctx, cri.NewRuntimeServiceClient(conn))
-		if err != nil && !failing && ctx.Err() == nil {
-			log.G(ctx).WithError(err).Warn("failed to update DNS servers of CoreDNS; retrying")
-		}
-		failing = err != nil
-	}
+		return u.updateAll(ctx, cri.NewRuntimeServiceClient(conn))
+	})
 }
 
 func (u *upstreams) updateAll(ctx context.Context, runtime cri.RuntimeServiceClient) error {

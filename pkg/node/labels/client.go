@@ -1,22 +1,22 @@
 package labels
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/containerd/log"
-	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 // Path is the path on servers that accepts Settings with a node's client certificate.
@@ -41,11 +41,12 @@ type Response struct {
 type Client struct {
 	kubeconfig string
 	want       *latest.Value[Settings]
+	changed    wakeup.Signal
 }
 
 // New returns a Client that uses the kubelet's kubeconfig.
 func New(cfg config.Config, kubeconfig string) *Client {
-	return &Client{kubeconfig: kubeconfig, want: latest.Of(settingsOf(cfg))}
+	return &Client{kubeconfig: kubeconfig, want: latest.Of(settingsOf(cfg)), changed: wakeup.New()}
 }
 
 func settingsOf(cfg config.Config) Settings { return Settings{cfg.Node.Labels, cfg.Node.Taints} }
@@ -54,14 +55,12 @@ func settingsOf(cfg config.Config) Settings { return Settings{cfg.Node.Labels, c
 // set.
 func (c *Client) Apply(_ context.Context, cfg config.Config) error {
 	c.want.Set(settingsOf(cfg))
+	c.changed.Send()
 	return nil
 }
 
 // Reapply requests the labels and taints again, for a Node that was registered again.
-func (c *Client) Reapply() {
-	want, _, _ := c.want.Peek()
-	c.want.Set(want)
-}
+func (c *Client) Reapply() { c.changed.Send() }
 
 // Run sends the labels and taints at the start and after each Apply, until ctx ends.
 func (c *Client) Run(ctx context.Context) error {
@@ -69,55 +68,28 @@ func (c *Client) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := rest.HTTPClientFor(conf)
+	server, err := peer.ForConfig(conf)
 	if err != nil {
-		return fmt.Errorf("create client from %s: %w", c.kubeconfig, err)
+		return err
 	}
-	for failed := false; ; {
-		want, _, changed := c.want.Peek()
-		var again <-chan time.Time
-		err := send(ctx, client, conf.Host+Path, want)
-		if err != nil {
-			again = time.After(retryInterval)
-			if !failed && ctx.Err() == nil {
-				log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to set node labels and taints")
-			}
-		}
-		failed = err != nil
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-changed:
-		case <-again:
-		}
-	}
+	server.Limit = maxResponse
+	loop := poll.Loop{Changed: c.changed, Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to set node labels and taints"}
+	return loop.Run(ctx, func(ctx context.Context) error { return c.send(ctx, server) })
 }
 
 // send sends a request. It returns an error if a retry can help.
-func send(ctx context.Context, client *http.Client, url string, want Settings) error {
-	body, err := json.Marshal(want)
-	if err != nil {
-		return fmt.Errorf("encode labels and taints: %w", err)
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
-	if err != nil {
-		return fmt.Errorf("create request: %w", err)
-	}
-	res, err := client.Do(req)
-	if err != nil {
-		return fmt.Errorf("send labels and taints: %w", err)
-	}
-	defer res.Body.Close()
+func (c *Client) send(ctx context.Context, server peer.Client) error {
+	want, _, _ := c.want.Peek()
 	var response Response
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxResponse)).Decode(&response); err != nil {
-		return fmt.Errorf("read response of server: %s: %w", res.Status, err)
-	}
+	err := server.Call(ctx, http.MethodPost, Path, want, &response)
+	status, responded := errors.AsType[*peer.StatusError](err)
+	rejected := responded && status.Status == http.StatusBadRequest && json.Valid(status.Body)
 	switch {
-	case res.StatusCode == http.StatusBadRequest:
+	case rejected:
 		// A retry cannot help until the configuration changes.
-		log.G(ctx).WithField("error", response.Error).Error("server rejected node labels and taints")
-	case res.StatusCode != http.StatusOK:
-		return errors.New(response.Error)
+		log.G(ctx).WithError(err).Error("server rejected node labels and taints")
+	case err != nil:
+		return fmt.Errorf("send labels and taints: %w", err)
 	case len(response.Conflicts) > 0:
 		log.G(ctx).WithField("name", strings.Join(response.Conflicts, " ")).Warn("taints not set: the node has others with the same key and effect; remove them with kubectl taint")
 	}

@@ -2,9 +2,7 @@ package labels
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync/atomic"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,13 +12,14 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 // RoleLabeler sets the label ControlPlane on a server's Node. A kubelet may not do that, so it is
 // missing when a deleted Node registers again.
 type RoleLabeler struct {
 	kubeconfig, node string
-	labelled         atomic.Bool
+	ready            readiness.Result
 }
 
 // NewRoleLabeler returns a RoleLabeler for a node. The kubeconfig must allow changes of Nodes.
@@ -42,7 +41,7 @@ func (l *RoleLabeler) Run(ctx context.Context) error {
 		}); err != nil {
 			return nil //nolint:nilerr // ctx is done
 		}
-		l.labelled.Store(true)
+		l.ready.Set(nil)
 		replaced := func(n *corev1.Node) bool { return n.UID != node.UID }
 		if _, err := nodewatch.Until(ctx, l.kubeconfig, l.node, replaced); ctx.Err() != nil {
 			return nil
@@ -54,10 +53,7 @@ func (l *RoleLabeler) Run(ctx context.Context) error {
 
 // Ready returns nil when the Node has been labelled.
 func (l *RoleLabeler) Ready(context.Context) error {
-	if !l.labelled.Load() {
-		return errors.New("the node does not have the control-plane label yet")
-	}
-	return nil
+	return l.ready.Err("the node does not have the control-plane label yet")
 }
 
 // setRole sets the label unless the user has set it to another value.

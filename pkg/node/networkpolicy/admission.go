@@ -35,12 +35,8 @@ var (
 
 // runPlugin keeps the plugin connected to containerd until ctx ends.
 func (e *Enforcer) runPlugin(ctx context.Context) {
-	for ctx.Err() == nil {
-		if err := e.connect(ctx); err != nil && ctx.Err() == nil {
-			log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("lost connection to containerd: new containers cannot start")
-		}
-		poll.Pause(ctx, retryInterval)
-	}
+	const warning = "lost connection to containerd: new containers cannot start"
+	_ = poll.Retry(ctx, warning, poll.Backoff{Min: retryInterval}, e.connect) // fails only when ctx ends
 }
 
 func (e *Enforcer) connect(ctx context.Context) error {

@@ -123,17 +123,13 @@ func (e *Enforcer) Run(ctx context.Context, waitForAPI func(context.Context) err
 	defer cancel()
 	plugin.Go(func() { e.runPlugin(ctx) })
 	enforce := func(ctx context.Context) error {
-		for ctx.Err() == nil {
-			err := waitForAPI(ctx)
-			if err == nil {
-				err = e.enforce(ctx)
+		loop := poll.Loop{Every: retryInterval, Report: func(err error) { e.setFailure(ctx, err) }}
+		return loop.Run(ctx, func(ctx context.Context) error {
+			if err := waitForAPI(ctx); err != nil {
+				return err
 			}
-			if ctx.Err() == nil {
-				e.setFailure(ctx, err)
-				poll.Pause(ctx, retryInterval)
-			}
-		}
-		return nil
+			return e.enforce(ctx)
+		})
 	}
 	return e.enabled.Run(enforce, disable)(ctx)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"sync"
+	"sync/atomic"
 
 	"github.com/containerd/log"
 	"golang.org/x/sys/unix"
@@ -17,7 +18,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 // queue contains changes that the sync loop has not applied to its state yet, in order.
@@ -64,6 +64,7 @@ type syncer struct {
 	state   *state
 	cluster *clusterWatch // nil while there are no policies
 	removed bool          // the kernel has no table
+	missing atomic.Bool   // another program has removed the rules
 }
 
 // watchPolicies lists and watches policies and keeps the rules up to date until ctx ends.
@@ -87,8 +88,10 @@ func (e *Enforcer) watchPolicies(ctx context.Context, client kubernetes.Interfac
 	defer e.policies.Set(nil)
 	defer s.unwatch()
 	e.requestSync()
-	s.run(ctx)
-	return nil
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { s.watchTable(ctx) })
+	return poll.Loop{Changed: e.wakeup}.Run(ctx, s.syncAndPause)
 }
 
 // updatePolicy adds, replaces or deletes a policy, as the lister has it now.
@@ -116,37 +119,30 @@ func (e *Enforcer) newState() *state {
 	return newState(pods)
 }
 
-func (s *syncer) run(ctx context.Context) {
-	missing := wakeup.New()
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	wg.Go(func() { watchTable(ctx, missing) })
-	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.wakeup:
-		case <-missing:
-			s.state.table.invalidate()
-		}
-		n := s.requested.Load()
-		err := s.sync(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-		s.setFailure(ctx, err)
-		if err != nil {
-			s.requestSync()
-			poll.Pause(ctx, retryInterval)
-			continue
-		}
-		pending := s.state.pending()
-		if len(pending) > 0 {
-			s.requestSync()
-		}
-		s.done.Set(progress{n, pending})
-		poll.Pause(ctx, writeInterval)
+// syncAndPause writes the rules and reports the result. The pauses are part of the pass, so that a
+// single change is written at once, and many changes do not shorten them.
+func (s *syncer) syncAndPause(ctx context.Context) error {
+	if s.missing.Swap(false) {
+		s.state.table.invalidate()
 	}
+	n := s.requested.Load()
+	err := s.sync(ctx)
+	if ctx.Err() != nil {
+		return nil
+	}
+	s.setFailure(ctx, err)
+	if err != nil {
+		s.requestSync()
+		poll.Pause(ctx, retryInterval)
+		return err
+	}
+	pending := s.state.pending()
+	if len(pending) > 0 {
+		s.requestSync()
+	}
+	s.done.Set(progress{n, pending})
+	poll.Pause(ctx, writeInterval)
+	return nil
 }
 
 // sync applies the queued changes and writes the rules that differ. Pods and namespaces
@@ -209,18 +205,17 @@ func (s *syncer) unwatch() {
 	}
 }
 
-// watchTable sends to missing when another program has removed the rules, as with
+// watchTable requests all rules again when another program has removed them, as with
 // `nft flush ruleset`, until ctx ends.
-func watchTable(ctx context.Context, missing wakeup.Signal) {
+func (s *syncer) watchTable(ctx context.Context) {
 	var chains []netevents.Table
 	for _, d := range directions {
 		chains = append(chains, netevents.Table{Family: unix.NFPROTO_INET, Name: tableName, Chain: d.name})
 	}
-	for ctx.Err() == nil {
-		err := netevents.Missing(ctx, chains, missing.Send)
-		if err != nil {
-			log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to watch for removed rules of network policies")
-			poll.Pause(ctx, retryInterval)
-		}
+	missing := func() {
+		s.missing.Store(true)
+		s.wakeup.Send()
 	}
+	loop := poll.Loop{Every: retryInterval, Warning: "failed to watch for removed rules of network policies"}
+	_ = loop.Run(ctx, func(ctx context.Context) error { return netevents.Missing(ctx, chains, missing) }) // no error is permanent
 }

@@ -11,7 +11,9 @@ import (
 	"github.com/containerd/log"
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // lock locks the file at path. It waits while another process has locked it.
@@ -29,22 +31,19 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 	return func() { f.Close() }, nil
 }
 
-// checkSpace returns an error if fewer than need bytes are free in dir.
+// checkSpace returns an error if fewer than need bytes are free in dir. A start may use the reserve.
 func checkSpace(dir string, need int64) error {
-	var fs unix.Statfs_t
-	if err := unix.Statfs(dir, &fs); err != nil {
-		return fmt.Errorf("get free space of %s: %w", dir, err)
+	space, err := disk.Measure(dir)
+	if err == nil && space.Free < need {
+		return fmt.Errorf("%s needed, %s free: %w", printable.Size(need), printable.Size(space.Free), unix.ENOSPC)
 	}
-	if free := int64(fs.Bavail) * fs.Bsize; free < need {
-		return fmt.Errorf("%d MiB needed, %d MiB free: %w", need>>20+1, free>>20, unix.ENOSPC)
-	}
-	return nil
+	return err
 }
 
 // explainFullDisk adds how many bytes are needed, if the error is about a full disk.
 func explainFullDisk(err error, need int64) error {
 	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
-		return fmt.Errorf("disk is full: free at least %d MiB or change dataDir: %w", need>>20+1, err)
+		return fmt.Errorf("disk is full: free at least %s or change dataDir: %w", printable.Size(need), err)
 	}
 	return err
 }

@@ -1,18 +1,18 @@
 package proxy
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
+	"strings"
 
 	"k8s.io/kubernetes/pkg/proxy/iptables"
 	"k8s.io/kubernetes/pkg/proxy/nftables"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
 // RemoveRules removes the rules that kelp's kube-proxy has left on this host. Another kube-proxy,
@@ -52,7 +52,8 @@ func removeRules(ctx context.Context) error {
 // hasIPTablesRules reports whether kube-proxy has used iptables. Without the program it has not.
 func hasIPTablesRules(ctx context.Context) bool {
 	for _, program := range []string{"iptables-save", "ip6tables-save"} {
-		if rules, err := exec.CommandContext(ctx, program).Output(); err == nil && bytes.Contains(rules, []byte(":KUBE-SERVICES ")) {
+		rules, err := child.Output(ctx, program)
+		if err == nil && strings.Contains(rules, ":KUBE-SERVICES ") {
 			return true
 		}
 	}

@@ -1,11 +1,10 @@
 package proxy
 
 import (
-	"bytes"
 	"context"
 	"net/netip"
-	"os/exec"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -16,6 +15,7 @@ import (
 	proxyconfig "k8s.io/kubernetes/pkg/proxy/apis/config"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
@@ -67,7 +67,8 @@ func extend(ctx context.Context, cfg config.Config, s *app.ProxyServer) (follow 
 func tables(ctx context.Context, cfg config.Config, mode proxyconfig.ProxyMode) []netevents.Table {
 	t := netevents.Table{Name: "kube-proxy", Chain: "services"}
 	if mode != proxyconfig.ProxyModeNFTables {
-		if version, _ := exec.CommandContext(ctx, "iptables", "--version").Output(); !bytes.Contains(version, []byte("nf_tables")) {
+		version, _ := child.Output(ctx, "iptables", "--version")
+		if !strings.Contains(version, "nf_tables") {
 			return nil // kube-proxy notices a flush of legacy iptables within its sync period
 		}
 		t = netevents.Table{Name: "nat", Chain: "KUBE-SERVICES"}

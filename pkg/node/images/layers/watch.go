@@ -14,7 +14,6 @@ import (
 	"github.com/containerd/containerd/v2/core/snapshots"
 	"github.com/containerd/containerd/v2/pkg/namespaces"
 	"github.com/containerd/containerd/v2/pkg/protobuf/proto"
-	"github.com/containerd/log"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -35,13 +34,10 @@ const (
 // Repair repairs the damaged layers of a running containerd, until ctx ends. That containerd must
 // sync the layers that it unpacks. Errors are only logged.
 func Repair(ctx context.Context, socket, snapshotter string) {
-	for ctx.Err() == nil {
-		err := watch(namespaces.WithNamespace(ctx, namespace), socket, snapshotter)
-		if ctx.Err() == nil {
-			log.G(ctx).WithError(err).WithField("retry", retryDelay).Warn("failed to check image layers")
-			poll.Pause(ctx, retryDelay)
-		}
-	}
+	loop := poll.Loop{Every: retryDelay, Warning: "failed to check image layers"}
+	_ = loop.Run(ctx, func(ctx context.Context) error { // no error is permanent
+		return watch(namespaces.WithNamespace(ctx, namespace), socket, snapshotter)
+	})
 }
 
 func watch(ctx context.Context, socket, snapshotter string) error {
