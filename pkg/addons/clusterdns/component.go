@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
-	"github.com/containerd/log"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/kubernetes"
@@ -15,6 +13,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -42,7 +42,7 @@ type Controller struct {
 	opts   Options
 	client kubernetes.Interface
 	nodes  corelisters.NodeLister
-	status atomic.Pointer[error] // result of the last sync
+	ready  readiness.Result
 }
 
 // New returns a Controller that is not running.
@@ -50,15 +50,12 @@ func New(opts Options) *Controller { return &Controller{opts: opts} }
 
 // Ready returns nil if the names of nodes are up to date.
 func (c *Controller) Ready(context.Context) error {
-	if status := c.status.Load(); status != nil {
-		return *status
-	}
-	return errors.New("nodes have not been listed yet")
+	return c.ready.Err("nodes have not been listed yet")
 }
 
 // Run adapts CoreDNS until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
-	defer c.status.Store(nil)
+	defer c.ready.Reset()
 	var err error
 	if c.client, err = kubeclient.New(c.opts.Kubeconfig); err != nil {
 		return err
@@ -74,21 +71,20 @@ func (c *Controller) Run(ctx context.Context) error {
 	if nodes.WaitForSync(ctx) != nil {
 		return nil // ctx is done
 	}
-	changed.Loop(ctx, batchPeriod, c.update)
-	return nil
+	loop := poll.Loop{
+		Every: resyncInterval, Changed: changed, Settle: batchPeriod,
+		Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to adapt CoreDNS to the nodes",
+	}
+	return loop.RunTimed(ctx, c.update)
 }
 
-func (c *Controller) update(ctx context.Context) (again time.Duration) {
+func (c *Controller) update(ctx context.Context) (time.Duration, error) {
 	err := c.sync(ctx)
 	if ctx.Err() != nil || apierrors.IsConflict(err) {
-		return batchPeriod // CoreDNS has changed meanwhile
+		return batchPeriod, nil // CoreDNS has changed meanwhile
 	}
-	c.status.Store(&err)
-	if err != nil {
-		log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to adapt CoreDNS to the nodes")
-		return retryInterval
-	}
-	return resyncInterval
+	c.ready.Set(err)
+	return 0, err
 }
 
 func (c *Controller) sync(ctx context.Context) error {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // ArchivesPath is the path on API servers for the archives of charts. Only servers may read it.
@@ -67,7 +68,7 @@ func (a Archives) open(name, version string) (file *os.File, size int64, err err
 	case info.Size() == 0: // also a pipe or a device, which would never end
 		return nil, 0, fs.ErrNotExist
 	case info.Size() > release.MaxArchive:
-		return nil, 0, fmt.Errorf("%s is larger than %d MiB", path, release.MaxArchive>>20)
+		return nil, 0, fmt.Errorf("%s is larger than %s", path, printable.Size(release.MaxArchive))
 	}
 	file, err = os.Open(path)
 	return file, info.Size(), err

@@ -3,11 +3,9 @@ package helm
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os/exec"
 	"reflect"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 const (
@@ -50,7 +49,7 @@ type Options struct {
 // Controller installs the charts of HelmCharts.
 type Controller struct {
 	opts  Options
-	ready atomic.Bool
+	ready readiness.Result
 
 	// The fields below are set by Run.
 
@@ -65,10 +64,7 @@ func New(opts Options) *Controller { return &Controller{opts: opts} }
 
 // Ready returns nil when HelmCharts have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if !c.ready.Load() {
-		return errors.New("HelmCharts have not been listed yet")
-	}
-	return nil
+	return c.ready.Err("HelmCharts have not been listed yet")
 }
 
 // Run installs, upgrades and uninstalls charts until ctx is done. It can be called again.
@@ -98,8 +94,8 @@ func (c *Controller) Run(ctx context.Context) error {
 	all.Go(func() { releases.RunWithContext(ctx) })
 	defer watches.Stop()
 	watches.Start(ctx, kubewatch.Metadata(factory))
-	c.ready.Store(true)
-	defer c.ready.Store(false)
+	c.ready.Set(nil)
+	defer c.ready.Reset()
 	for range workers {
 		all.Go(func() {
 			for c.next(ctx) {
@@ -112,13 +108,10 @@ func (c *Controller) Run(ctx context.Context) error {
 
 // awaitKinds waits until the API server serves HelmCharts. Their definition is a packaged manifest.
 func (c *Controller) awaitKinds(ctx context.Context) error {
-	for pause := minRetry / 4; ctx.Err() == nil; pause = min(2*pause, 10*time.Second) {
-		if _, err := c.kube.Discovery().ServerResourcesForGroupVersion(apis.Helm.String()); err == nil {
-			return nil
-		}
-		poll.Pause(ctx, pause)
-	}
-	return ctx.Err()
+	return poll.Retry(ctx, "", poll.Backoff{Min: minRetry / 4, Max: 10 * time.Second}, func(context.Context) error {
+		_, err := c.kube.Discovery().ServerResourcesForGroupVersion(apis.Helm.String())
+		return err
+	})
 }
 
 // changed processes a HelmChart at once, even if it is waiting for another attempt.

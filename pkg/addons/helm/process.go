@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // limitError is returned for an operation that exceeded a limit. Another attempt would, too.
@@ -40,7 +41,7 @@ func operate(ctx context.Context, command func(context.Context) (*exec.Cmd, erro
 	case errors.Is(err, child.ErrCPU):
 		return release.Response{}, &limitError{fmt.Sprintf("the chart needs more than %s of CPU time: check its templates for endless loops", release.Limits.CPU)}
 	case errors.Is(err, child.ErrMemory):
-		return release.Response{}, &limitError{fmt.Sprintf("the chart or its repository needs more memory than the machine has, or than %d MiB", release.Limits.Memory>>20)}
+		return release.Response{}, &limitError{fmt.Sprintf("the chart or its repository needs more memory than the machine has, or than %s", printable.Size(release.Limits.Memory))}
 	case err != nil:
 		return release.Response{}, fmt.Errorf("run Helm: %w", err)
 	}

@@ -18,10 +18,7 @@ func (c *Controller) uninstall(ctx context.Context, chart apis.HelmChart) error 
 	if !slices.Contains(chart.Finalizers, finalizer) && !slices.Contains(chart.Finalizers, finalizerK3s) {
 		return nil
 	}
-	namespace := chart.Status.Namespace
-	if namespace == "" {
-		namespace = chart.ReleaseNamespace()
-	}
+	namespace := cmp.Or(chart.Status.Namespace, chart.ReleaseNamespace())
 	other, err := c.otherOwner(ctx, chart, namespace)
 	if err != nil {
 		return err

@@ -49,12 +49,11 @@ func newAddonCache(resource dynamic.ResourceInterface) *addonCache {
 // all returns the Addons by name. Recent writes of other servers can be missing. It may start a watch
 // that runs until ctx is done or close is called.
 func (c *addonCache) all(ctx context.Context) (map[string]Addon, error) {
-	timeout := time.NewTimer(watchPatience)
-	defer timeout.Stop()
+	timeout := time.After(watchPatience)
 	for c.behind() {
 		select {
 		case <-c.changed:
-		case <-timeout.C:
+		case <-timeout:
 			return c.list(ctx)
 		}
 	}

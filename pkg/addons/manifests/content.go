@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
@@ -40,7 +41,7 @@ func (p part) readSmall() (content, error) {
 	}
 	c, err := p.read(maxObject)
 	if c.Growth > maxObject {
-		return c, sizeError{fmt.Errorf("aliases add more than %d MiB", maxObject>>20)}
+		return c, sizeError{fmt.Errorf("aliases add more than %s", printable.Size(maxObject))}
 	}
 	return c, err
 }
@@ -87,7 +88,7 @@ func encodeObject(o *unstructured.Unstructured) parsedObject {
 }
 
 func tooLarge(size int) error {
-	return fmt.Errorf("object has %.1f MiB; the API server accepts 3 MiB", float64(size)/(1<<20))
+	return fmt.Errorf("object has %s; the API server accepts 3 MiB", printable.Size(size))
 }
 
 // parse returns the object or the list in a part. The lines in errors are those of the file.

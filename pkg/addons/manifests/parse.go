@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
@@ -88,7 +89,7 @@ func (p *parser) parse(data []byte) ([]entry, error) {
 		p.objects += len(c.Objects)
 		switch {
 		case p.room < 0:
-			return nil, fmt.Errorf("%s: document %d, line %d: aliases add more than %d MiB to the file: use fewer aliases, or split the file", p.name, number, document.line, room>>20)
+			return nil, fmt.Errorf("%s: document %d, line %d: aliases add more than %s to the file: use fewer aliases, or split the file", p.name, number, document.line, printable.Size(room))
 		case p.objects > maxObjects:
 			return nil, fmt.Errorf("%s: more than %d objects; split it into files of at most 10,000", p.name, maxObjects)
 		}

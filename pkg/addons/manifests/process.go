@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/internal/program"
 )
 
@@ -47,7 +48,7 @@ func (p part) readInChild(ctx context.Context, room int, memory uint64) (content
 	case ctx.Err() != nil:
 		return content{}, ctx.Err()
 	case errors.Is(err, child.ErrMemory):
-		return content{}, fmt.Errorf("not enough free memory to parse a document of %.1f MiB: split it into smaller documents, or add memory", float64(len(p.text))/(1<<20))
+		return content{}, fmt.Errorf("not enough free memory to parse a document of %s: split it into smaller documents, or add memory", printable.Size(len(p.text)))
 	case errors.Is(err, child.ErrCPU):
 		return content{}, fmt.Errorf("parsing takes more than %s of CPU time: split the document into smaller ones", maxParseTime)
 	case err != nil:

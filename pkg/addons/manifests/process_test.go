@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 func TestMain(m *testing.M) {
@@ -121,7 +122,7 @@ func TestAliasesAreMeasuredBeforeTheyAreExpanded(t *testing.T) {
 				memory = 32 << 20
 			}
 			f.reconciler.memory = func() uint64 { return memory }
-			want := fmt.Sprintf("aliases add more than %d MiB to the file", min(256, memory>>22))
+			want := fmt.Sprintf("aliases add more than %s to the file", printable.Size(min(256<<20, memory/4)))
 			if used := allocated(func() { f.wantRejected(want, documents...) }); used > 200<<20 {
 				t.Errorf("the daemon has allocated %d MiB", used>>20)
 			}

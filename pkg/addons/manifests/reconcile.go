@@ -1,6 +1,7 @@
 package manifests
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -305,10 +306,7 @@ func (r *Reconciler) finish(ctx context.Context, t *task) error {
 		return nil
 	}
 	logResult(ctx, a, len(pruned))
-	message := a.Message
-	if message == "" {
-		message = fmt.Sprintf("%d objects, %d pruned", len(a.Objects), len(pruned))
-	}
+	message := cmp.Or(a.Message, fmt.Sprintf("%d objects, %d pruned", len(a.Objects), len(pruned)))
 	if err := r.cluster.reportAddon(ctx, a, message); err != nil {
 		delete(r.done, a.File) // retry in the next pass
 		return err

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -19,6 +18,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/memory"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
@@ -64,7 +65,7 @@ type Reconciler struct {
 	rejected   map[string]rejected // by file
 	jobs       map[Ref]string      // hash of the file from which each Job was applied last
 	unparsed   map[string]bool     // files of which not all objects are known
-	ready      atomic.Pointer[error]
+	ready      readiness.Result
 
 	// State of the current pass.
 	files   []File           // as of the start of the pass
@@ -72,9 +73,6 @@ type Reconciler struct {
 	present map[string]bool  // files that exist
 	desired map[string][]Ref // objects of the files in this pass, by name of the Addon
 }
-
-// ErrNotApplied is returned by Ready before the first pass is complete.
-var ErrNotApplied = errors.New("manifests have not been applied yet")
 
 // New returns a Reconciler for the manifests directory of this server. The kubeconfig must have
 // administrator rights.
@@ -114,10 +112,7 @@ func (p *Packaged) Skipped(file string) bool { return skipped(p.dir, file) }
 // Ready returns nil after the first pass. A packaged manifest that failed is an error; manifests of
 // users are reported by their Addons only.
 func (r *Reconciler) Ready(context.Context) error {
-	if err := r.ready.Load(); err != nil {
-		return *err
-	}
-	return ErrNotApplied
+	return r.ready.Err("manifests have not been applied yet")
 }
 
 // Run applies manifests at the start and after each change, until ctx is done.
@@ -137,28 +132,32 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		return fmt.Errorf("watch manifests directory: %w", err)
 	}
 	defer watcher.Close()
-	retry := minRetry
+	backoff := poll.Backoff{Min: minRetry, Max: maxRetry}
+	nextRetry := backoff.Pauses()
 	for ctx.Err() == nil {
 		r.watch(ctx, watcher)
 		incomplete, err := r.readAndReconcile(ctx)
-		if err != nil && ctx.Err() == nil {
-			log.G(ctx).WithError(err).WithField("retry", retry).Log(levelOf(err), "failed to apply manifests")
-		}
 		wait := resyncInterval
 		switch {
 		case apierrors.IsNotFound(err):
 			wait = minRetry // the CustomResourceDefinition of Addons is being created
 		case incomplete || err != nil:
-			wait, retry = retry, min(2*retry, maxRetry)
+			wait = nextRetry()
 		default:
-			retry = minRetry
+			nextRetry = backoff.Pauses()
 			if r.checksObjects() {
 				wait = rejectedCheck
 			}
 		}
-		// The time limit does not shorten the quiet period of a change.
-		if watcher.Wait(ctx, time.After(wait), r.trigger) || watcher.Pending() && watcher.Wait(ctx, nil, r.trigger) {
-			retry = minRetry
+		if err != nil && ctx.Err() == nil {
+			log.G(ctx).WithError(err).WithField("retry", wait).Log(levelOf(err), "failed to apply manifests")
+		}
+		changed := watcher.Wait(ctx, time.After(wait), r.trigger)
+		if !changed && watcher.Pending() { // the time limit does not shorten the quiet period of a change
+			changed = watcher.Wait(ctx, nil, r.trigger)
+		}
+		if changed {
+			nextRetry = backoff.Pauses()
 		}
 	}
 	return nil
@@ -190,7 +189,7 @@ func (r *Reconciler) readAndReconcile(ctx context.Context) (incomplete bool, err
 	} else if r.server == "" {
 		notReady = r.failure()
 	}
-	r.ready.Store(&notReady)
+	r.ready.Set(notReady)
 	return incomplete, err
 }
 

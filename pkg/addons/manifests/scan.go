@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // File is a manifest.
@@ -134,7 +136,7 @@ func inspect(path, rel string, h *hashes) File {
 		f.Err = fmt.Errorf("%s: not a regular file", rel)
 		return f
 	case info.Size() > maxFile:
-		f.Err = fmt.Errorf("%s: file has %d MiB; the maximum is %d MiB", rel, info.Size()>>20, maxFile>>20)
+		f.Err = fmt.Errorf("%s: file has %s; the maximum is %s", rel, printable.Size(info.Size()), printable.Size(maxFile))
 		return f
 	}
 	if f.Hash, f.Err = h.of(path, info); f.Err == nil {

@@ -2,12 +2,9 @@ package servicelb
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
-	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,6 +19,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 )
@@ -48,7 +47,7 @@ type Controller struct {
 	cfg    config.Config
 	opts   Options
 	client kubernetes.Interface
-	ready  atomic.Bool
+	ready  readiness.Result
 
 	services corelisters.ServiceLister
 	nodes    corelisters.NodeLister
@@ -63,15 +62,9 @@ func New(cfg config.Config, opts Options) *Controller {
 	return &Controller{cfg: cfg, opts: opts}
 }
 
-// ErrNotSynced is returned by Ready until all objects have been listed.
-var ErrNotSynced = errors.New("services have not been listed yet")
-
 // Ready returns nil when Services, nodes and endpoints have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if c.ready.Load() {
-		return nil
-	}
-	return ErrNotSynced
+	return c.ready.Err("services have not been listed yet")
 }
 
 // Run updates the status of Services until ctx is done.
@@ -94,9 +87,9 @@ func (c *Controller) Run(ctx context.Context) error {
 	}
 	defer stop()
 	defer c.openPlan(ctx, changed.Send)()
-	c.ready.Store(true)
-	changed.Loop(ctx, batchPeriod, c.update)
-	return nil
+	c.ready.Set(nil)
+	loop := poll.Loop{Changed: changed, Settle: batchPeriod, Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to update load balancer addresses"}
+	return loop.RunTimed(ctx, c.update)
 }
 
 // watch starts the watches, and returns when all objects have been listed. It calls changed only for
@@ -132,13 +125,10 @@ func (c *Controller) watch(ctx context.Context, changed func()) (stop func(), er
 	return stop, nil
 }
 
-func (c *Controller) update(ctx context.Context) (again time.Duration) {
+func (c *Controller) update(ctx context.Context) (time.Duration, error) {
 	waiting, err := c.sync(ctx)
-	if err != nil && ctx.Err() == nil {
-		log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to update load balancer addresses")
+	if waiting {
+		return retryInterval, err
 	}
-	if err != nil || waiting {
-		return retryInterval
-	}
-	return 0
+	return 0, err
 }

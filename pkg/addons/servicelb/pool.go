@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/config"
 )
 
 // OwnAddress is an annotation of Services that gives them an address of
@@ -52,12 +55,7 @@ func newPool(v view) *pool {
 func (p *pool) contains(a netip.Addr) bool { return p.view.inPool(a) }
 
 func (v view) inPool(a netip.Addr) bool {
-	for _, r := range v.addresses {
-		if r.Contains(a) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.addresses, func(r config.AddressRange) bool { return r.Contains(a) })
 }
 
 func familyOf(a netip.Addr) corev1.IPFamily {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const (
@@ -46,10 +47,11 @@ type reports struct {
 }
 
 type report struct {
-	asked bool          // whether a request is under way
-	ports inUse         // nil if the node did not respond
-	due   time.Time     // of the next request
-	pause time.Duration // after the last failed request
+	asked  bool          // whether a request is under way
+	ports  inUse         // nil if the node did not respond
+	due    time.Time     // of the next request
+	pause  time.Duration // after the last failed request
+	pauses func() time.Duration
 }
 
 // of returns the ports in use by node, without nodes that do not respond. Awaited contains those that
@@ -127,8 +129,11 @@ func (r report) next(ports inUse, err error, maxAge time.Duration) report {
 	if err == nil {
 		return report{ports: ports, due: time.Now().Add(maxAge)}
 	}
-	pause := min(max(2*r.pause, retryInterval), maxPause)
-	return report{due: time.Now().Add(pause), pause: pause}
+	if r.pauses == nil {
+		r.pauses = poll.Backoff{Min: retryInterval, Max: maxPause}.Pauses()
+	}
+	pause := r.pauses()
+	return report{due: time.Now().Add(pause), pause: pause, pauses: r.pauses}
 }
 
 // request returns the ports in use on a node.

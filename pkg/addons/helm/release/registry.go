@@ -16,6 +16,8 @@ import (
 	"github.com/containerd/containerd/v2/core/remotes/docker"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"helm.sh/helm/v4/pkg/registry"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // maxManifest limits manifests and lists of tags, in bytes.
@@ -174,7 +176,7 @@ func request(ctx context.Context, h docker.RegistryHost, address string) ([]byte
 // fetch downloads content and verifies its digest.
 func fetch(ctx context.Context, fetcher remotes.Fetcher, d ocispec.Descriptor, limit int64) ([]byte, error) {
 	if d.Size > limit {
-		return nil, fmt.Errorf("larger than %d MiB", limit>>20)
+		return nil, fmt.Errorf("larger than %s", printable.Size(limit))
 	}
 	body, err := fetcher.Fetch(ctx, d)
 	if err != nil {

@@ -16,6 +16,8 @@ import (
 
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -157,7 +159,7 @@ func (s Source) get(ctx context.Context, address string, limit int64) ([]byte, e
 	}
 	text, err := io.ReadAll(io.LimitReader(res.Body, limit+1))
 	if err == nil && int64(len(text)) > limit {
-		err = fmt.Errorf("larger than %d MiB", limit>>20)
+		err = fmt.Errorf("larger than %s", printable.Size(limit))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("download %s: %w", req.URL.Redacted(), err)
