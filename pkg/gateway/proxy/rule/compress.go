@@ -2,17 +2,16 @@ package rule
 
 import (
 	"compress/gzip"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+
+	"github.com/klauspost/compress/gzhttp/writer"
+	"github.com/klauspost/compress/gzhttp/writer/gzkp"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
-
-var compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 
 func compress(c *routing.Compress) step {
 	return func(x *exchange) bool {
@@ -33,19 +32,25 @@ func acceptsGzip(h http.Header) bool {
 }
 
 // compressing is a response that is compressed if its headers allow it.
+//
+// Upstream (klauspost/compress 1.20): gzhttp.NewWrapper holds back the headers until the body starts,
+// also after a flush, so the client of an idle stream would wait. Only gzhttp's pooled writers are used.
+// Remove it when the wrapper passes TestCompressedStreamSendsHeadersAndEventsAtOnce.
 type compressing struct {
 	http.ResponseWriter
 	options  *routing.Compress
 	accepted bool
-	gzip     *gzip.Writer // or nil
+	gzip     writer.GzipWriter // or nil
 }
 
 func (c *compressing) suitable(h http.Header, status int) bool {
 	kind, _, _ := strings.Cut(strings.ToLower(h.Get("Content-Type")), ";")
 	size, unknown := strconv.Atoi(h.Get("Content-Length"))
 	whole := status >= http.StatusOK && status != http.StatusNoContent && status != http.StatusPartialContent && status != http.StatusNotModified
-	selected := !slices.Contains(c.options.ExcludedTypes, kind) && (len(c.options.Types) == 0 || slices.Contains(c.options.Types, kind))
-	return whole && selected && h.Get("Content-Encoding") == "" && !strings.HasPrefix(kind, "application/grpc") && (unknown != nil || size >= c.options.MinSize)
+	included := len(c.options.Types) == 0 || slices.Contains(c.options.Types, kind)
+	excluded := slices.Contains(c.options.ExcludedTypes, kind) || strings.HasPrefix(kind, "application/grpc")
+	small := unknown == nil && size < c.options.MinSize
+	return whole && included && !excluded && !small && h.Get("Content-Encoding") == ""
 }
 
 // WriteHeader implements http.ResponseWriter.
@@ -56,8 +61,7 @@ func (c *compressing) WriteHeader(status int) {
 			h.Set("Content-Encoding", "gzip")
 			h.Del("Content-Length")
 			h.Del("Accept-Ranges")
-			c.gzip = compressors.Get().(*gzip.Writer) //nolint:forcetypeassert // the pool has no others
-			c.gzip.Reset(c.ResponseWriter)
+			c.gzip = gzkp.NewWriter(c.ResponseWriter, gzip.DefaultCompression)
 		}
 	}
 	c.ResponseWriter.WriteHeader(status)
@@ -87,7 +91,5 @@ func (c *compressing) Unwrap() http.ResponseWriter { return c.ResponseWriter }
 func (c *compressing) close() {
 	if c.gzip != nil {
 		_ = c.gzip.Close() // the client may have left
-		c.gzip.Reset(io.Discard)
-		compressors.Put(c.gzip)
 	}
 }
