@@ -90,7 +90,7 @@ func (c *cluster) publish(t *testing.T, hosts ...string) {
 			Kind: "Ingress", Namespace: "web", Name: h, Attachments: []routing.Attachment{{Parent: "Ingress", Listener: "https", Hostnames: []string{h}}},
 		}))
 	}
-	current, err2 := secretsOf(t.Context(), c.kube, set.Source)
+	current, err2 := documents.List(t.Context(), c.kube, set.Source)
 	if err := errors.Join(err, err2, documents.Publish(t.Context(), c.kube.CoreV1().Secrets(routing.Namespace), current, set)); err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func (c *cluster) await(t *testing.T, host, what string, ok func(certificate) bo
 	t.Helper()
 	var found certificate
 	if err := poll.Until(t.Context(), limit, func(ctx context.Context) error {
-		secrets, err := secretsOf(ctx, c.kube, names.GatewayCertificates)
+		secrets, err := documents.List(ctx, c.kube, names.GatewayCertificates)
 		if err != nil {
 			return err
 		}
@@ -204,7 +204,7 @@ func TestCertificatesOfACMEServer(t *testing.T) {
 	if now := c.account(t); now.URL != before.URL || now.Email != "new@example.com" {
 		t.Errorf("after a change of the email address, the account is %s of %s, and was %s", now.URL, now.Email, before.URL)
 	}
-	challenges, err := secretsOf(t.Context(), c.kube, challengeSource)
+	challenges, err := documents.List(t.Context(), c.kube, challengeSource)
 	if err != nil || len(challenges) != 0 {
 		t.Errorf("%d challenges are left, %v", len(challenges), err)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -234,7 +235,7 @@ func TestFailedWriteIsRetriedAndUnusedSecretsAreDeleted(t *testing.T) {
 	}
 	failure = nil
 	l.settle()
-	if all := must(secretsOf(t.Context(), l.kube, names.GatewayCertificates)); len(all) != 1 || stored(all)[app].leaf == nil {
+	if all := must(documents.List(t.Context(), l.kube, names.GatewayCertificates)); len(all) != 1 || stored(all)[app].leaf == nil {
 		t.Errorf("%d Secrets with the certificates for %v", len(all), slices.Collect(maps.Keys(stored(all))))
 	}
 }

@@ -8,16 +8,20 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
+	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -31,7 +35,7 @@ type Controller struct {
 	settings   *latest.Value[config.ACME]
 	// changed wakes the loop that publishes certificates, and due the one that orders them.
 	changed, due wakeup.Signal
-	ready        atomic.Bool
+	ready        readiness.Result
 	message      atomic.Pointer[string]
 
 	client  kubernetes.Interface
@@ -65,18 +69,12 @@ func (c *Controller) Apply(_ context.Context, cfg config.Config) error {
 
 // Ready returns nil when the host names have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if c.ready.Load() {
-		return nil
-	}
-	return errors.New("host names have not been listed yet")
+	return c.ready.Err("host names have not been listed yet")
 }
 
 // Message returns how many orders have failed, or "" if there are none.
 func (c *Controller) Message() string {
-	if text := c.message.Load(); text != nil {
-		return *text
-	}
-	return ""
+	return ptr.Deref(c.message.Load(), "")
 }
 
 // Run provides certificates until ctx is done. It can be called again.
@@ -90,7 +88,7 @@ func (c *Controller) Run(ctx context.Context) error {
 }
 
 func (c *Controller) run(ctx context.Context) error {
-	defer c.ready.Store(false)
+	defer c.ready.Reset()
 	defer c.message.Store(nil)
 	c.reset()
 	factory := informers.NewSharedInformerFactoryWithOptions(c.client, 0, informers.WithNamespace(routing.Namespace), informers.WithTransform(trim))
@@ -103,12 +101,13 @@ func (c *Controller) run(ctx context.Context) error {
 	if !watches.Start(ctx, factory) {
 		return nil // ctx is done
 	}
-	c.ready.Store(true)
-	var orders sync.WaitGroup
-	orders.Go(func() { c.due.Loop(ctx, 0, c.order) })
-	c.changed.Loop(ctx, batchPeriod, c.update)
-	orders.Wait()
-	return nil
+	c.ready.Set(nil)
+	backoff := poll.Backoff{Min: retryInterval}
+	ordering := poll.Loop{Changed: c.due, Backoff: backoff, Warning: "failed to process certificate orders"}
+	publishing := poll.Loop{Changed: c.changed, Settle: batchPeriod, Backoff: backoff, Warning: "failed to publish certificates"}
+	var orders errgroup.Group
+	orders.Go(func() error { return ordering.RunTimed(ctx, c.order) })
+	return errors.Join(publishing.RunTimed(ctx, c.update), orders.Wait())
 }
 
 // reset forgets the state of the last run.

@@ -12,16 +12,7 @@ import (
 
 // order stores the result of the last order, and places the next one if it is due. It returns when to
 // call it again, or 0 for the next change.
-func (c *Controller) order(ctx context.Context) (again time.Duration) {
-	again, err := c.step(ctx)
-	if err == nil || ctx.Err() != nil {
-		return again
-	}
-	log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to process certificate orders")
-	return retryInterval
-}
-
-func (c *Controller) step(ctx context.Context) (again time.Duration, err error) {
+func (c *Controller) order(ctx context.Context) (again time.Duration, err error) {
 	if err := c.store(ctx); err != nil {
 		return 0, err
 	}
@@ -50,7 +41,10 @@ func (c *Controller) step(ctx context.Context) (again time.Duration, err error) 
 		}
 	}
 	c.result = c.place(ctx, v, next)
-	return time.Millisecond, c.store(ctx)
+	if err := c.store(ctx); err != nil {
+		return 0, err
+	}
+	return time.Millisecond, nil
 }
 
 // store stores the result of the last order.

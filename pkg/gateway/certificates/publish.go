@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -29,14 +28,13 @@ const (
 )
 
 // update publishes the certificates that the host names need now.
-func (c *Controller) update(ctx context.Context) (again time.Duration) {
+func (c *Controller) update(ctx context.Context) (time.Duration, error) {
 	err := c.publishAffected(ctx)
 	c.due.Send()
-	if err == nil || ctx.Err() != nil || documents.NotDeployed(err) {
-		return max(time.Until(c.checked.at.Add(resyncInterval)), batchPeriod)
+	if err != nil && !documents.NotDeployed(err) {
+		return 0, err
 	}
-	log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to publish certificates")
-	return retryInterval
+	return max(time.Until(c.checked.at.Add(resyncInterval)), batchPeriod), nil
 }
 
 // check describes the last check of all host names.
@@ -150,17 +148,4 @@ func (c *Controller) refresh(ctx context.Context, v view, host string) ([]*corev
 		v.stored[host] = cert
 	}
 	return []*corev1.Secret{secret}, nil
-}
-
-// secretsOf reads the Secrets that a source has published.
-func secretsOf(ctx context.Context, client kubernetes.Interface, source string) ([]*corev1.Secret, error) {
-	list, err := client.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.SourceLabel + "=" + source})
-	if err != nil {
-		return nil, fmt.Errorf("list published documents: %w", err)
-	}
-	secrets := make([]*corev1.Secret, len(list.Items))
-	for i := range list.Items {
-		secrets[i] = &list.Items[i]
-	}
-	return secrets, nil
 }

@@ -62,20 +62,12 @@ func (s *solver) Present(ctx context.Context, c acme.Challenge) error {
 	if err := set.AddChallenge(routing.Challenge{Host: c.Identifier.Value, Path: c.HTTP01ResourcePath(), Response: c.KeyAuthorization}); err != nil {
 		return err
 	}
-	return s.publish(ctx, set)
+	return documents.Replace(ctx, s.client, set)
 }
 
 // CleanUp removes the response. There is one order at a time.
 func (s *solver) CleanUp(ctx context.Context, _ acme.Challenge) error {
-	return s.publish(ctx, &documents.Set{Source: challengeSource})
-}
-
-func (s *solver) publish(ctx context.Context, set *documents.Set) error {
-	current, err := secretsOf(ctx, s.client, set.Source)
-	if err != nil {
-		return err
-	}
-	return documents.Publish(ctx, s.client.CoreV1().Secrets(routing.Namespace), current, set)
+	return documents.Replace(ctx, s.client, &documents.Set{Source: challengeSource})
 }
 
 // Wait waits until gateway pods are ready, and all of them serve the response. A failed validation

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	k8stesting "k8s.io/client-go/testing"
 
+	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -47,7 +48,7 @@ func TestSolverWaitsForPodsThatServeTheChallenge(t *testing.T) {
 	if err := s.CleanUp(t.Context(), challenge); err != nil {
 		t.Error(err)
 	}
-	if left, err := secretsOf(t.Context(), c.kube, challengeSource); err != nil || len(left) != 0 {
+	if left, err := documents.List(t.Context(), c.kube, challengeSource); err != nil || len(left) != 0 {
 		t.Errorf("%d challenges are left, %v", len(left), err)
 	}
 

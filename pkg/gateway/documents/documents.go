@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -137,6 +138,28 @@ func Publish(ctx context.Context, client typedcorev1.SecretInterface, current []
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// List reads the Secrets that a source has published.
+func List(ctx context.Context, client kubernetes.Interface, source string) ([]*corev1.Secret, error) {
+	list, err := client.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.SourceLabel + "=" + source})
+	if err != nil {
+		return nil, fmt.Errorf("list published documents: %w", err)
+	}
+	secrets := make([]*corev1.Secret, len(list.Items))
+	for i := range list.Items {
+		secrets[i] = &list.Items[i]
+	}
+	return secrets, nil
+}
+
+// Replace is Publish for all Secrets of the set's source, which it reads from the API server.
+func Replace(ctx context.Context, client kubernetes.Interface, set *Set) error {
+	current, err := List(ctx, client, set.Source)
+	if err != nil {
+		return err
+	}
+	return Publish(ctx, client.CoreV1().Secrets(routing.Namespace), current, set)
 }
 
 // NotDeployed reports whether Publish failed because the namespace of the gateway pods does not exist

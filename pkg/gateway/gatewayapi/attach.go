@@ -5,6 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -40,11 +41,11 @@ func (a attachment) document() routing.Attachment {
 // parentOf returns the Gateway and the listeners to which a reference leads. The Gateway is nil if
 // another controller is responsible.
 func (c *compiler) parentOf(r route, ref gatewayv1.ParentReference) (*gateway, []*listener) {
-	if value(ref.Group, gatewayv1.GroupName) != gatewayv1.GroupName {
+	if ptr.Deref(ref.Group, gatewayv1.GroupName) != gatewayv1.GroupName {
 		return nil, nil
 	}
-	name := key(value(ref.Namespace, gatewayv1.Namespace(r.GetNamespace())), ref.Name)
-	switch value(ref.Kind, "Gateway") {
+	name := key(ptr.Deref(ref.Namespace, gatewayv1.Namespace(r.GetNamespace())), ref.Name)
+	switch ptr.Deref(ref.Kind, "Gateway") {
 	case "Gateway":
 		for _, g := range c.gateways {
 			if keyOf(g) == name {
@@ -124,7 +125,7 @@ func (c *compiler) allows(l *listener, r route) bool {
 		return l.owner.namespace == r.GetNamespace()
 	}
 	allowed := l.AllowedRoutes.Namespaces
-	return c.selects(value(allowed.From, gatewayv1.NamespacesFromSame), allowed.Selector, l.owner.namespace, r.GetNamespace())
+	return c.selects(ptr.Deref(allowed.From, gatewayv1.NamespacesFromSame), allowed.Selector, l.owner.namespace, r.GetNamespace())
 }
 
 // selects reports whether an object in the namespace own accepts objects of another namespace.

@@ -1,9 +1,11 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -17,10 +19,10 @@ const (
 // backend returns the backend of a reference. An invalid one answers requests with the status 500,
 // and the problem is reported by the route.
 func (c *compiler) backend(from referrer, ref gatewayv1.BackendObjectReference, into *compiled) (b routing.Backend, valid bool) {
-	namespace, name := string(value(ref.Namespace, gatewayv1.Namespace(from.namespace))), string(ref.Name)
+	namespace, name := string(ptr.Deref(ref.Namespace, gatewayv1.Namespace(from.namespace))), string(ref.Name)
 	port, p := c.servicePort(from, ref, namespace, name)
 	if !p.none() {
-		into.references = first(into.references, p)
+		into.references = cmp.Or(into.references, p)
 		return routing.Backend{Namespace: namespace, Service: name, Status: 500}, false
 	}
 	into.services = append(into.services, key(namespace, name))
@@ -28,7 +30,7 @@ func (c *compiler) backend(from referrer, ref gatewayv1.BackendObjectReference, 
 	policy := c.policies.of(namespace, name, port.Name)
 	switch {
 	case policy == nil:
-		if value(port.AppProtocol, "") == appProtocolH2C || from.kind == "GRPCRoute" {
+		if ptr.Deref(port.AppProtocol, "") == appProtocolH2C || from.kind == "GRPCRoute" {
 			b.Protocol = routing.BackendH2C
 		}
 	case policy.tls == nil: // connections without TLS would expose data
@@ -41,7 +43,7 @@ func (c *compiler) backend(from referrer, ref gatewayv1.BackendObjectReference, 
 
 // servicePort returns the port of a Service.
 func (c *compiler) servicePort(from referrer, ref gatewayv1.BackendObjectReference, namespace, name string) (corev1.ServicePort, problem) {
-	if group, kind := value(ref.Group, ""), value(ref.Kind, "Service"); group != "" || kind != "Service" {
+	if group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service"); group != "" || kind != "Service" {
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonInvalidKind, "%s %s is not supported; use a Service", kind, name)
 	}
 	if !c.permitted(from, "Service", namespace, name) {
@@ -55,10 +57,10 @@ func (c *compiler) servicePort(from referrer, ref gatewayv1.BackendObjectReferen
 		return corev1.ServicePort{}, because(gatewayv1.RouteReasonInvalidKind, "Service %s/%s has the type ExternalName, which routes of the Gateway API cannot use", namespace, name)
 	}
 	i := slices.IndexFunc(service.Spec.Ports, func(p corev1.ServicePort) bool {
-		return p.Port == value(ref.Port, 0) && (p.Protocol == corev1.ProtocolTCP || p.Protocol == "")
+		return p.Port == ptr.Deref(ref.Port, 0) && (p.Protocol == corev1.ProtocolTCP || p.Protocol == "")
 	})
 	if i < 0 {
-		return corev1.ServicePort{}, because(gatewayv1.RouteReasonBackendNotFound, "Service %s/%s has no TCP port %d", namespace, name, value(ref.Port, 0))
+		return corev1.ServicePort{}, because(gatewayv1.RouteReasonBackendNotFound, "Service %s/%s has no TCP port %d", namespace, name, ptr.Deref(ref.Port, 0))
 	}
 	return service.Spec.Ports[i], problem{}
 }

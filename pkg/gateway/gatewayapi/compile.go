@@ -3,6 +3,7 @@ package gatewayapi
 import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
@@ -105,7 +106,7 @@ func (c *compiler) publish(g *gateway) {
 		}
 		c.errs = append(c.errs, c.result.Documents.AddListener(routing.Listener{
 			Parent: g.parent(), Name: l.id, Port: l.port, PublicPort: l.Port, Protocol: routing.Protocol(l.portProtocol()), TLSMode: l.mode(),
-			Hostname: string(value(l.Hostname, "")), Certificates: l.certificates, Issuer: issuer, ClientCAs: l.clientCAs, ClientCertificateOptional: l.optional,
+			Hostname: string(ptr.Deref(l.Hostname, "")), Certificates: l.certificates, Issuer: issuer, ClientCAs: l.clientCAs, ClientCertificateOptional: l.optional,
 		}))
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/kubernetes/fake"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/gateway-api/pkg/consts"
 
@@ -147,7 +148,7 @@ func describe(t *testing.T, result Result) []byte {
 func parents(status gatewayv1.RouteStatus) []string {
 	var lines []string
 	for _, p := range status.Parents {
-		lines = append(lines, fmt.Sprintf("  %s %s", p.ParentRef.Name, value(p.ParentRef.SectionName, "")))
+		lines = append(lines, fmt.Sprintf("  %s %s", p.ParentRef.Name, ptr.Deref(p.ParentRef.SectionName, "")))
 		lines = append(lines, texted(p.Conditions)...)
 	}
 	return lines

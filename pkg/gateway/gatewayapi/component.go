@@ -2,16 +2,15 @@ package gatewayapi
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
@@ -21,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 // fieldManager owns the fields that this package sets.
@@ -47,7 +47,7 @@ type Options struct {
 // Controller publishes routing documents for Gateways, and writes the statuses of the objects.
 type Controller struct {
 	opts  Options
-	ready atomic.Bool
+	ready readiness.Result
 }
 
 // New returns a Controller that is not running.
@@ -55,10 +55,7 @@ func New(opts Options) *Controller { return &Controller{opts: opts} }
 
 // Ready returns nil when the Gateway API is installed, and its objects have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if c.ready.Load() {
-		return nil
-	}
-	return errors.New("gateways have not been listed yet")
+	return c.ready.Err("gateways have not been listed yet")
 }
 
 // clients are the clients of the API server.
@@ -83,7 +80,7 @@ func connect(kubeconfig string) (clients, error) {
 
 // Run installs the Gateway API, and publishes documents until ctx is done. It can be called again.
 func (c *Controller) Run(ctx context.Context) error {
-	defer c.ready.Store(false)
+	defer c.ready.Reset()
 	client, err := connect(c.opts.Kubeconfig)
 	if err != nil {
 		return err
@@ -128,19 +125,17 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 	if err := cached.watchKinds(ctx, baseResources); err != nil && ctx.Err() == nil {
 		return err
 	}
-	c.ready.Store(true)
-	cached.changed.Loop(ctx, batchPeriod, cached.update)
-	return nil
+	c.ready.Set(nil)
+	loop := poll.Loop{Changed: cached.changed, Settle: batchPeriod, Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to update gateway configuration"}
+	return loop.RunTimed(ctx, cached.update)
 }
 
 // waitForChange waits until the API server serves other kinds.
 func (c clients) waitForChange(ctx context.Context, known api) {
-	for ctx.Err() == nil {
-		poll.Pause(ctx, discoveryInterval)
-		if now, err := c.served(ctx); err == nil && !slices.Equal(now.missing(), known.missing()) {
-			return
-		}
-	}
+	_ = wait.PollUntilContextCancel(ctx, discoveryInterval, false, func(ctx context.Context) (bool, error) { // fails only if ctx is done
+		now, err := c.served(ctx)
+		return err == nil && !slices.Equal(now.missing(), known.missing()), nil
+	})
 }
 
 // createClass creates the GatewayClass for Gateways that kelp serves, if it does not exist.

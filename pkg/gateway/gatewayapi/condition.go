@@ -23,16 +23,6 @@ func because[R ~string](reason R, format string, args ...any) problem {
 
 func (p problem) none() bool { return p == problem{} }
 
-// first returns the first problem, if there is one.
-func first(problems ...problem) problem {
-	for _, p := range problems {
-		if !p.none() {
-			return p
-		}
-	}
-	return problem{}
-}
-
 // condition returns a condition that is true if there is no problem. The reason is for that case.
 func condition[T, R ~string](kind T, reason R, p problem) metav1.Condition {
 	if !p.none() {

@@ -95,9 +95,8 @@ func (c clients) install(ctx context.Context) error {
 		installed[i] = &list.Items[i]
 	}
 	missing := outdated(installed, packaged)
-	force := true
 	for _, d := range missing {
-		if _, err := crds.Patch(ctx, d.Name, types.ApplyPatchType, d.text, metav1.PatchOptions{FieldManager: fieldManager, Force: &force}); err != nil {
+		if _, err := crds.Patch(ctx, d.Name, types.ApplyPatchType, d.text, metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)}); err != nil {
 			return fmt.Errorf("install CustomResourceDefinition %s: %w", d.Name, err)
 		}
 	}

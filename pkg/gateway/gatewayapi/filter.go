@@ -3,6 +3,7 @@ package gatewayapi
 import (
 	"fmt"
 
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -21,7 +22,7 @@ func (c *compiler) filters(from referrer, list []gatewayv1.HTTPRouteFilter, into
 		case f.RequestRedirect != nil:
 			compiled.Redirect = redirect(f.RequestRedirect)
 		case f.URLRewrite != nil:
-			compiled.Rewrite = &routing.Rewrite{Hostname: string(value(f.URLRewrite.Hostname, "")), Path: pathChange(f.URLRewrite.Path)}
+			compiled.Rewrite = &routing.Rewrite{Hostname: string(ptr.Deref(f.URLRewrite.Hostname, "")), Path: pathChange(f.URLRewrite.Path)}
 		case f.CORS != nil:
 			compiled.CORS = cors(f.CORS)
 		case f.RequestMirror != nil:
@@ -50,7 +51,7 @@ func headerChange(f *gatewayv1.HTTPHeaderFilter) *routing.HeaderChange {
 
 func redirect(f *gatewayv1.HTTPRequestRedirectFilter) *routing.Redirect {
 	return &routing.Redirect{
-		Scheme: value(f.Scheme, ""), Hostname: string(value(f.Hostname, "")), Port: value(f.Port, 0), Path: pathChange(f.Path), Status: value(f.StatusCode, 302),
+		Scheme: ptr.Deref(f.Scheme, ""), Hostname: string(ptr.Deref(f.Hostname, "")), Port: ptr.Deref(f.Port, 0), Path: pathChange(f.Path), Status: ptr.Deref(f.StatusCode, 302),
 	}
 }
 
@@ -67,9 +68,9 @@ func (c *compiler) mirror(from referrer, f *gatewayv1.HTTPRequestMirrorFilter, i
 	if !valid {
 		return nil
 	}
-	m := &routing.Mirror{Backend: backend, Numerator: value(f.Percent, 100), Denominator: 100}
+	m := &routing.Mirror{Backend: backend, Numerator: ptr.Deref(f.Percent, 100), Denominator: 100}
 	if f.Fraction != nil {
-		m.Numerator, m.Denominator = f.Fraction.Numerator, value(f.Fraction.Denominator, 100)
+		m.Numerator, m.Denominator = f.Fraction.Numerator, ptr.Deref(f.Fraction.Denominator, 100)
 	}
 	return m
 }
@@ -77,7 +78,7 @@ func (c *compiler) mirror(from referrer, f *gatewayv1.HTTPRequestMirrorFilter, i
 func cors(f *gatewayv1.HTTPCORSFilter) *routing.CORS {
 	return &routing.CORS{
 		AllowOrigins: texts(f.AllowOrigins), AllowMethods: texts(f.AllowMethods), AllowHeaders: texts(f.AllowHeaders), ExposeHeaders: texts(f.ExposeHeaders),
-		AllowCredentials: value(f.AllowCredentials, false), MaxAge: f.MaxAge,
+		AllowCredentials: ptr.Deref(f.AllowCredentials, false), MaxAge: f.MaxAge,
 	}
 }
 

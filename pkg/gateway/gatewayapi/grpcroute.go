@@ -1,9 +1,11 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -13,12 +15,12 @@ import (
 func (c *compiler) grpcRules(r *gatewayv1.GRPCRoute) (result compiled) {
 	from := referrer{"GRPCRoute", r.Namespace}
 	for _, rule := range r.Spec.Rules {
-		compiled := routing.Rule{Name: string(value(rule.Name, ""))}
+		compiled := routing.Rule{Name: string(ptr.Deref(rule.Name, ""))}
 		var unsupported string
 		for _, m := range rule.Matches {
 			match := routing.Match{Path: methodPath(m.Method)}
 			for _, h := range m.Headers {
-				match.Headers = append(match.Headers, routing.ValueMatch{Type: routing.MatchType(value(h.Type, gatewayv1.GRPCHeaderMatchExact)), Name: string(h.Name), Value: h.Value})
+				match.Headers = append(match.Headers, routing.ValueMatch{Type: routing.MatchType(ptr.Deref(h.Type, gatewayv1.GRPCHeaderMatchExact)), Name: string(h.Name), Value: h.Value})
 			}
 			if why := invalidExpression(match); why != "" {
 				unsupported = why
@@ -27,13 +29,11 @@ func (c *compiler) grpcRules(r *gatewayv1.GRPCRoute) (result compiled) {
 			compiled.Matches = append(compiled.Matches, match)
 		}
 		filters, why := c.filters(from, httpFilters(rule.Filters), &result)
-		if why != "" {
-			unsupported = why
-		}
+		unsupported = cmp.Or(why, unsupported)
 		compiled.Filters = filters
 		for _, ref := range rule.BackendRefs {
 			b, _ := c.backend(from, ref.BackendObjectReference, &result)
-			b.Weight = value(ref.Weight, 1)
+			b.Weight = ptr.Deref(ref.Weight, 1)
 			if b.Filters, why = c.filters(from, httpFilters(ref.Filters), &result); why != "" {
 				unsupported = why
 			}
@@ -49,8 +49,8 @@ func methodPath(m *gatewayv1.GRPCMethodMatch) *routing.ValueMatch {
 	if m == nil {
 		return nil
 	}
-	service, method := value(m.Service, ""), value(m.Method, "")
-	if value(m.Type, gatewayv1.GRPCMethodMatchExact) == gatewayv1.GRPCMethodMatchExact {
+	service, method := ptr.Deref(m.Service, ""), ptr.Deref(m.Method, "")
+	if ptr.Deref(m.Type, gatewayv1.GRPCMethodMatchExact) == gatewayv1.GRPCMethodMatchExact {
 		switch {
 		case service != "" && method != "":
 			return &routing.ValueMatch{Type: routing.Exact, Value: "/" + service + "/" + method}
@@ -62,12 +62,7 @@ func methodPath(m *gatewayv1.GRPCMethodMatch) *routing.ValueMatch {
 		method = regexp.QuoteMeta(method)
 	}
 	const anything = "[^/]+"
-	if service == "" {
-		service = anything
-	}
-	if method == "" {
-		method = anything
-	}
+	service, method = cmp.Or(service, anything), cmp.Or(method, anything)
 	return &routing.ValueMatch{Type: routing.RegularExpression, Value: fmt.Sprintf("^/(?:%s)/(?:%s)$", service, method)}
 }
 

@@ -4,12 +4,13 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
 // common returns the hostnames that both a listener and a route accept. An empty list accepts all.
 func common(listener *gatewayv1.Hostname, route []gatewayv1.Hostname) (names []string, ok bool) {
-	of := string(value(listener, ""))
+	of := string(ptr.Deref(listener, ""))
 	if len(route) == 0 {
 		if of == "" {
 			return nil, true

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -15,7 +16,7 @@ func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 	from := referrer{"HTTPRoute", r.Namespace}
 	closed := whyClosed(r)
 	for _, rule := range r.Spec.Rules {
-		compiled := routing.Rule{Name: string(value(rule.Name, ""))}
+		compiled := routing.Rule{Name: string(ptr.Deref(rule.Name, ""))}
 		var unsupported string
 		for _, m := range rule.Matches {
 			match, why := httpMatch(m)
@@ -30,7 +31,7 @@ func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 		compiled.Steps, compiled.Filters, unsupported = steps, filters, cmp.Or(invalid, why, unsupported)
 		for _, ref := range rule.BackendRefs {
 			b, _ := c.backend(from, ref.BackendObjectReference, &result)
-			b.Weight = value(ref.Weight, 1)
+			b.Weight = ptr.Deref(ref.Weight, 1)
 			if b.Filters, why = c.filters(from, ref.Filters, &result); why != "" {
 				unsupported = why
 			}
@@ -40,7 +41,7 @@ func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 			compiled.RequestTimeout, compiled.BackendTimeout = duration(t.Request), duration(t.BackendRequest)
 		}
 		if retry := rule.Retry; retry != nil {
-			compiled.Retry = &routing.Retry{Attempts: value(retry.Attempts, 1), Backoff: duration(retry.Backoff)}
+			compiled.Retry = &routing.Retry{Attempts: ptr.Deref(retry.Attempts, 1), Backoff: duration(retry.Backoff)}
 			for _, code := range retry.Codes {
 				compiled.Retry.Statuses = append(compiled.Retry.Statuses, int(code))
 			}
@@ -52,7 +53,7 @@ func (c *compiler) httpRules(r *gatewayv1.HTTPRoute) (result compiled) {
 
 // duration parses a duration of the Gateway API. The CustomResourceDefinition validates them.
 func duration(text *gatewayv1.Duration) time.Duration {
-	d, err := time.ParseDuration(string(value(text, "0s")))
+	d, err := time.ParseDuration(string(ptr.Deref(text, "0s")))
 	if err != nil {
 		return 0
 	}
@@ -61,10 +62,10 @@ func duration(text *gatewayv1.Duration) time.Duration {
 
 // httpMatch compiles a match. It returns why that is not possible, or "".
 func httpMatch(m gatewayv1.HTTPRouteMatch) (match routing.Match, unsupported string) {
-	match.Method = string(value(m.Method, ""))
+	match.Method = string(ptr.Deref(m.Method, ""))
 	if m.Path != nil {
-		path := routing.ValueMatch{Value: value(m.Path.Value, "/")}
-		switch value(m.Path.Type, gatewayv1.PathMatchPathPrefix) {
+		path := routing.ValueMatch{Value: ptr.Deref(m.Path.Value, "/")}
+		switch ptr.Deref(m.Path.Type, gatewayv1.PathMatchPathPrefix) {
 		case gatewayv1.PathMatchExact:
 			path.Type = routing.Exact
 		case gatewayv1.PathMatchPathPrefix:
@@ -77,10 +78,10 @@ func httpMatch(m gatewayv1.HTTPRouteMatch) (match routing.Match, unsupported str
 		match.Path = &path
 	}
 	for _, h := range m.Headers {
-		match.Headers = append(match.Headers, routing.ValueMatch{Type: routing.MatchType(value(h.Type, gatewayv1.HeaderMatchExact)), Name: string(h.Name), Value: h.Value})
+		match.Headers = append(match.Headers, routing.ValueMatch{Type: routing.MatchType(ptr.Deref(h.Type, gatewayv1.HeaderMatchExact)), Name: string(h.Name), Value: h.Value})
 	}
 	for _, q := range m.QueryParams {
-		match.Query = append(match.Query, routing.ValueMatch{Type: routing.MatchType(value(q.Type, gatewayv1.QueryParamMatchExact)), Name: string(q.Name), Value: q.Value})
+		match.Query = append(match.Query, routing.ValueMatch{Type: routing.MatchType(ptr.Deref(q.Type, gatewayv1.QueryParamMatchExact)), Name: string(q.Name), Value: q.Value})
 	}
 	return match, invalidExpression(match)
 }

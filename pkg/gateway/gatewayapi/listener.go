@@ -1,9 +1,11 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -63,7 +65,7 @@ func (c *compiler) checkListeners(g *gateway) {
 			c.checkCertificates(l)
 			c.checkClients(g, l)
 			l.overlaps = slices.ContainsFunc(g.listeners, func(other *listener) bool {
-				_, common := narrower(string(value(l.Hostname, "")), string(value(other.Hostname, "")))
+				_, common := narrower(string(ptr.Deref(l.Hostname, "")), string(ptr.Deref(other.Hostname, "")))
 				return other != l && other.Port == l.Port && other.Protocol == l.Protocol && common
 			})
 		}
@@ -84,14 +86,14 @@ func findConflicts(listeners []*listener) {
 		listeners = listeners[n:]
 		for _, l := range group {
 			for _, other := range earlier {
-				l.conflict = first(l.conflict, clash(l, other))
+				l.conflict = cmp.Or(l.conflict, clash(l, other))
 			}
 		}
 		valid := slices.DeleteFunc(slices.Clone(group), func(l *listener) bool { return !l.conflict.none() || !isSupported(l.Protocol) })
 		for _, l := range valid {
 			for _, other := range valid {
 				if l != other {
-					l.conflict = first(l.conflict, clash(l, other))
+					l.conflict = cmp.Or(l.conflict, clash(l, other))
 				}
 			}
 		}
@@ -109,7 +111,7 @@ func clash(l, other *listener) problem {
 		return problem{}
 	case l.portProtocol() != other.portProtocol():
 		return because(gatewayv1.ListenerReasonProtocolConflict, "another listener uses port %d for %s", l.Port, other.Protocol)
-	case value(l.Hostname, "") == value(other.Hostname, ""):
+	case ptr.Deref(l.Hostname, "") == ptr.Deref(other.Hostname, ""):
 		return because(gatewayv1.ListenerReasonHostnameConflict, "another listener has the same port and hostname")
 	}
 	return problem{}
@@ -129,10 +131,10 @@ func (l *listener) checkKinds() {
 		alternatives = routing.TLSRouteKind
 	}
 	for _, k := range l.AllowedRoutes.Kinds {
-		if value(k.Group, group) == group && slices.Contains(routeKinds[l.Protocol], k.Kind) {
+		if ptr.Deref(k.Group, group) == group && slices.Contains(routeKinds[l.Protocol], k.Kind) {
 			l.kinds = append(l.kinds, gatewayv1.RouteGroupKind{Group: &group, Kind: k.Kind})
 		} else {
-			l.resolved = first(l.resolved, because(gatewayv1.ListenerReasonInvalidRouteKinds, "%s is not supported; use %s", k.Kind, alternatives))
+			l.resolved = cmp.Or(l.resolved, because(gatewayv1.ListenerReasonInvalidRouteKinds, "%s is not supported; use %s", k.Kind, alternatives))
 		}
 	}
 	l.invalid = len(l.kinds) == 0
@@ -147,7 +149,7 @@ func (c *compiler) checkCertificates(l *listener) {
 	for _, ref := range l.TLS.CertificateRefs {
 		secret, p := c.certificate(l.owner, ref, string(gatewayv1.ListenerReasonInvalidCertificateRef))
 		if !p.none() {
-			l.resolved = first(l.resolved, p)
+			l.resolved = cmp.Or(l.resolved, p)
 			continue
 		}
 		l.certificates = append(l.certificates, c.addCertificate(secret))
@@ -175,7 +177,7 @@ func (c *compiler) checkClients(g *gateway, l *listener) {
 	cas, p := c.cas(referrer{"Gateway", g.Namespace}, validation.CACertificateRefs, caReasons{
 		string(gatewayv1.ListenerReasonInvalidCACertificateKind), string(gatewayv1.ListenerReasonInvalidCACertificateRef),
 	})
-	l.clientCAs, l.resolved = cas, first(l.resolved, p)
+	l.clientCAs, l.resolved = cas, cmp.Or(l.resolved, p)
 	if cas == "" {
 		l.accepted = because(gatewayv1.ListenerReasonNoValidCACertificate, "no CA certificate for clients: %s", p.message)
 	}
@@ -183,13 +185,13 @@ func (c *compiler) checkClients(g *gateway, l *listener) {
 
 // status returns the conditions of a listener.
 func (l *listener) status(old []metav1.Condition, generation int64) []metav1.Condition {
-	refused := first(l.conflict, l.accepted)
+	refused := cmp.Or(l.conflict, l.accepted)
 	var programmed problem
 	switch {
 	case !l.conflict.none():
 		programmed = l.conflict
 	case !l.usable():
-		programmed = because(gatewayv1.ListenerReasonInvalid, "%s", first(l.accepted, l.resolved).message)
+		programmed = because(gatewayv1.ListenerReasonInvalid, "%s", cmp.Or(l.accepted, l.resolved).message)
 	case !l.pending.none():
 		programmed = l.pending
 	case l.port == 0:

@@ -1,9 +1,11 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
@@ -20,9 +22,9 @@ func (c *compiler) addListenerSets() {
 	for _, s := range byAge(c.state.ListenerSets) {
 		ref := s.Spec.ParentRef
 		i := slices.IndexFunc(c.gateways, func(g *gateway) bool {
-			return keyOf(g) == key(value(ref.Namespace, gatewayv1.Namespace(s.Namespace)), ref.Name)
+			return keyOf(g) == key(ptr.Deref(ref.Namespace, gatewayv1.Namespace(s.Namespace)), ref.Name)
 		})
-		if i < 0 || value(ref.Group, gatewayv1.GroupName) != gatewayv1.GroupName || value(ref.Kind, "Gateway") != "Gateway" {
+		if i < 0 || ptr.Deref(ref.Group, gatewayv1.GroupName) != gatewayv1.GroupName || ptr.Deref(ref.Kind, "Gateway") != "Gateway" {
 			continue
 		}
 		set := &listenerSet{ListenerSet: s, gateway: c.gateways[i]}
@@ -45,7 +47,7 @@ func (c *compiler) allowsSet(s *listenerSet) bool {
 	if allowed == nil || allowed.Namespaces == nil {
 		return false
 	}
-	return c.selects(value(allowed.Namespaces.From, gatewayv1.NamespacesFromNone), allowed.Namespaces.Selector, s.gateway.Namespace, s.Namespace)
+	return c.selects(ptr.Deref(allowed.Namespaces.From, gatewayv1.NamespacesFromNone), allowed.Namespaces.Selector, s.gateway.Namespace, s.Namespace)
 }
 
 // reportListenerSet adds the status of a ListenerSet.
@@ -66,7 +68,7 @@ func (c *compiler) reportListenerSet(s *listenerSet) {
 		accepted, programmed = summary(s.listeners, gatewayv1.ListenerSetConditionAccepted, gatewayv1.ListenerSetReasonAccepted)
 	}
 	now.Status.Conditions = conditions(s.Status.Conditions, s.Generation, accepted,
-		condition(gatewayv1.ListenerSetConditionProgrammed, gatewayv1.ListenerSetReasonProgrammed, first(programmed, s.gateway.parameters, s.gateway.address)))
+		condition(gatewayv1.ListenerSetConditionProgrammed, gatewayv1.ListenerSetReasonProgrammed, cmp.Or(programmed, s.gateway.parameters, s.gateway.address)))
 	if !equality.Semantic.DeepEqual(now.Status, s.Status) {
 		c.changed(now)
 	}

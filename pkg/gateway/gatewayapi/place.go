@@ -1,12 +1,14 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
@@ -18,7 +20,7 @@ const maxAddresses = 16
 // place determines the addresses of a Gateway and the ports of its listeners.
 func (c *compiler) place(g *gateway) {
 	requested, refused := requestedAddress(g)
-	if g.parameters = first(g.parameters, refused); !g.parameters.none() || !g.address.none() {
+	if g.parameters = cmp.Or(g.parameters, refused); !g.parameters.none() || !g.address.none() {
 		return
 	}
 	own := c.hasOwnAddress(g, requested)
@@ -63,7 +65,7 @@ func (c *compiler) place(g *gateway) {
 func requestedAddress(g *gateway) (requested string, refused problem) {
 	for _, a := range g.Spec.Addresses {
 		switch {
-		case value(a.Type, gatewayv1.IPAddressType) != gatewayv1.IPAddressType:
+		case ptr.Deref(a.Type, gatewayv1.IPAddressType) != gatewayv1.IPAddressType:
 			return "", because(gatewayv1.GatewayReasonUnsupportedAddress, "the address type %s is not supported; use IPAddress", *a.Type)
 		case requested != "" && a.Value != "":
 			g.address = because(gatewayv1.GatewayReasonAddressNotUsable, "a Gateway can request one address; remove the others")

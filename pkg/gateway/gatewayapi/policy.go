@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -56,7 +57,7 @@ func (c *compiler) readPolicies() policies {
 	for _, object := range byAge(c.state.Policies) {
 		n := c.newPolicy(object)
 		for _, ref := range object.Spec.TargetRefs {
-			at := target(object.Namespace, string(ref.Name), string(value(ref.SectionName, "")))
+			at := target(object.Namespace, string(ref.Name), string(ptr.Deref(ref.SectionName, "")))
 			if ref.Group == "" && ref.Kind == "Service" && p.byTarget[at] == nil {
 				p.byTarget[at], n.effective = n, true
 			}

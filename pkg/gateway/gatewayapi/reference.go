@@ -1,9 +1,11 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
@@ -24,7 +26,7 @@ func (c *compiler) permitted(from referrer, kind, namespace, name string) bool {
 				continue
 			}
 			for _, to := range grant.Spec.To {
-				if to.Group == "" && string(to.Kind) == kind && string(value(to.Name, gatewayv1.ObjectName(name))) == name {
+				if to.Group == "" && string(to.Kind) == kind && string(ptr.Deref(to.Name, gatewayv1.ObjectName(name))) == name {
 					return true
 				}
 			}
@@ -36,8 +38,8 @@ func (c *compiler) permitted(from referrer, kind, namespace, name string) bool {
 // certificate returns the Secret of a reference. The reason invalid is for all problems except a
 // missing permission.
 func (c *compiler) certificate(from referrer, ref gatewayv1.SecretObjectReference, invalid string) (*corev1.Secret, problem) {
-	namespace, name := string(value(ref.Namespace, gatewayv1.Namespace(from.namespace))), string(ref.Name)
-	if group, kind := value(ref.Group, ""), value(ref.Kind, "Secret"); group != "" || kind != "Secret" {
+	namespace, name := string(ptr.Deref(ref.Namespace, gatewayv1.Namespace(from.namespace))), string(ref.Name)
+	if group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret"); group != "" || kind != "Secret" {
 		return nil, because(invalid, "%s %s is not supported; use a Secret", kind, name)
 	}
 	if !c.permitted(from, "Secret", namespace, name) {
@@ -60,21 +62,21 @@ type caReasons struct{ kind, ref string }
 func (c *compiler) cas(from referrer, refs []gatewayv1.ObjectReference, reasons caReasons) (pem string, p problem) {
 	var found []string
 	for _, ref := range refs {
-		namespace, name := string(value(ref.Namespace, gatewayv1.Namespace(from.namespace))), string(ref.Name)
+		namespace, name := string(ptr.Deref(ref.Namespace, gatewayv1.Namespace(from.namespace))), string(ref.Name)
 		if ref.Group != "" || ref.Kind != "ConfigMap" {
-			p = first(p, because(reasons.kind, "%s %s is not supported; use a ConfigMap", ref.Kind, name))
+			p = cmp.Or(p, because(reasons.kind, "%s %s is not supported; use a ConfigMap", ref.Kind, name))
 			continue
 		}
 		if !c.permitted(from, "ConfigMap", namespace, name) {
-			p = first(p, because(gatewayv1.ListenerReasonRefNotPermitted, "no ReferenceGrant in namespace %s permits the ConfigMap %s", namespace, name))
+			p = cmp.Or(p, because(gatewayv1.ListenerReasonRefNotPermitted, "no ReferenceGrant in namespace %s permits the ConfigMap %s", namespace, name))
 			continue
 		}
 		object := c.state.ConfigMap(namespace, name)
 		switch {
 		case object == nil:
-			p = first(p, because(reasons.ref, "ConfigMap %s/%s does not exist", namespace, name))
+			p = cmp.Or(p, because(reasons.ref, "ConfigMap %s/%s does not exist", namespace, name))
 		case object.Data[caKey] == "":
-			p = first(p, because(reasons.ref, "the key %s of ConfigMap %s/%s contains no certificate", caKey, namespace, name))
+			p = cmp.Or(p, because(reasons.ref, "the key %s of ConfigMap %s/%s contains no certificate", caKey, namespace, name))
 		default:
 			found = append(found, strings.TrimSpace(object.Data[caKey])+"\n")
 		}

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -46,11 +47,7 @@ func newReferences(kube kubernetes.Interface, secrets, configMaps cache.GenericL
 func (r *references) begin(ctx context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for name := range r.content {
-		if !r.seen[name] {
-			delete(r.content, name)
-		}
-	}
+	maps.DeleteFunc(r.content, func(name string, _ content) bool { return !r.seen[name] })
 	r.ctx, r.err = ctx, nil
 	clear(r.seen)
 }

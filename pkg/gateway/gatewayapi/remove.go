@@ -53,14 +53,6 @@ func (c *Controller) Remove(ctx context.Context) error {
 // removePublished deletes the documents and Services in the namespace of the gateway pods.
 func (c clients) removePublished(ctx context.Context) error {
 	own := metav1.ListOptions{LabelSelector: routing.SourceLabel + "=" + source}
-	secrets, err := c.kube.CoreV1().Secrets(routing.Namespace).List(ctx, own)
-	if err != nil {
-		return fmt.Errorf("list documents: %w", err)
-	}
-	var published []*corev1.Secret
-	for i := range secrets.Items {
-		published = append(published, &secrets.Items[i])
-	}
 	services, err := c.kube.CoreV1().Services(routing.Namespace).List(ctx, own)
 	if err != nil {
 		return fmt.Errorf("list services of the gateway: %w", err)
@@ -69,9 +61,7 @@ func (c clients) removePublished(ctx context.Context) error {
 	for i := range services.Items {
 		existing = append(existing, &services.Items[i])
 	}
-	return errors.Join(
-		documents.Publish(ctx, c.kube.CoreV1().Secrets(routing.Namespace), published, &documents.Set{Source: source}),
-		c.writeServices(ctx, existing, nil))
+	return errors.Join(documents.Replace(ctx, c.kube, &documents.Set{Source: source}), c.writeServices(ctx, existing, nil))
 }
 
 // resetStatus gives the Gateways of the classes the status of one that no controller has seen.

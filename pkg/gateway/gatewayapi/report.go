@@ -1,6 +1,7 @@
 package gatewayapi
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ func summary[T, R ~string](listeners []*listener, kind T, reason R) (accepted me
 			continue
 		}
 		usable, ready = true, ready || l.port != 0 && l.pending.none()
-		pending = first(pending, l.pending)
+		pending = cmp.Or(pending, l.pending)
 	}
 	if len(refused) > 0 {
 		accepted.Reason, accepted.Message = string(gatewayv1.GatewayReasonListenersNotValid), "invalid listeners: "+strings.Join(refused, ", ")
@@ -32,7 +33,7 @@ func summary[T, R ~string](listeners []*listener, kind T, reason R) (accepted me
 		accepted.Status = metav1.ConditionFalse
 		return accepted, problem{accepted.Reason, accepted.Message}
 	case !ready:
-		return accepted, first(pending, because(gatewayv1.ListenerReasonPending, "the Gateway has no address"))
+		return accepted, cmp.Or(pending, because(gatewayv1.ListenerReasonPending, "the Gateway has no address"))
 	}
 	return accepted, problem{}
 }
@@ -74,7 +75,7 @@ func (g *gateway) conditions(own []*listener) []metav1.Condition {
 	if !g.parameters.none() {
 		accepted = condition(gatewayv1.GatewayConditionAccepted, gatewayv1.GatewayReasonAccepted, g.parameters)
 	}
-	programmed := first(g.parameters, g.address)
+	programmed := cmp.Or(g.parameters, g.address)
 	switch {
 	case !programmed.none() || missing.none():
 	case accepted.Status == metav1.ConditionFalse:

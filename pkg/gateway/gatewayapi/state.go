@@ -68,14 +68,6 @@ func byAge[T metav1.Object](objects []T) []T {
 	})
 }
 
-// value returns the value of an optional field.
-func value[T any](p *T, otherwise T) T {
-	if p == nil {
-		return otherwise
-	}
-	return *p
-}
-
 // key returns NAMESPACE/NAME.
 func key[N, M ~string](namespace N, name M) string { return string(namespace) + "/" + string(name) }
 

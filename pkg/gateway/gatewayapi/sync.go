@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -32,17 +31,15 @@ const (
 
 // update publishes what the gateway pods serve now, and writes statuses. It returns when to try
 // again.
-func (c *cluster) update(ctx context.Context) time.Duration {
+func (c *cluster) update(ctx context.Context) (time.Duration, error) {
 	err := c.sync(ctx)
 	switch {
-	case err == nil || ctx.Err() != nil:
-		return 0
 	case apierrors.IsConflict(err):
-		return conflictInterval
-	case !documents.NotDeployed(err):
-		log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to update gateway configuration")
+		return conflictInterval, nil
+	case documents.NotDeployed(err):
+		return retryInterval, nil
 	}
-	return retryInterval
+	return 0, err
 }
 
 // sync applies the changes since the last call.
@@ -162,7 +159,6 @@ func (c clients) writeServices(ctx context.Context, existing, wanted []*corev1.S
 		}
 	}
 	var failed []error
-	force := true
 	for _, s := range wanted {
 		have := remaining[s.Name]
 		delete(remaining, s.Name)
@@ -173,7 +169,7 @@ func (c clients) writeServices(ctx context.Context, existing, wanted []*corev1.S
 		if have != nil && have.Annotations[appliedAnnotation] == s.Annotations[appliedAnnotation] && equality.Semantic.DeepDerivative(s.Spec, have.Spec) {
 			continue
 		}
-		if _, err := services.Patch(ctx, s.Name, types.ApplyPatchType, text, metav1.PatchOptions{FieldManager: fieldManager, Force: &force}); err != nil {
+		if _, err := services.Patch(ctx, s.Name, types.ApplyPatchType, text, metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)}); err != nil {
 			failed = append(failed, fmt.Errorf("apply service %s: %w", keyOf(s), err))
 		}
 	}

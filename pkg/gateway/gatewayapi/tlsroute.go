@@ -1,6 +1,7 @@
 package gatewayapi
 
 import (
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -9,10 +10,10 @@ import (
 // tlsRules compiles the rules of a TLSRoute. The share of an invalid backend is rejected.
 func (c *compiler) tlsRules(r *gatewayv1.TLSRoute) (result compiled) {
 	for _, rule := range r.Spec.Rules {
-		compiled := routing.Rule{Name: string(value(rule.Name, "")), Passthrough: true}
+		compiled := routing.Rule{Name: string(ptr.Deref(rule.Name, "")), Passthrough: true}
 		for _, ref := range rule.BackendRefs {
 			b, _ := c.backend(referrer{routing.TLSRouteKind, r.Namespace}, ref.BackendObjectReference, &result)
-			b.Weight = value(ref.Weight, 1)
+			b.Weight = ptr.Deref(ref.Weight, 1)
 			compiled.Backends = append(compiled.Backends, b)
 		}
 		result.add(compiled, 0, "")
@@ -25,7 +26,7 @@ func (l *listener) mode() routing.TLSMode {
 	switch {
 	case l.Protocol != gatewayv1.TLSProtocolType:
 		return ""
-	case l.TLS != nil && value(l.TLS.Mode, gatewayv1.TLSModeTerminate) == gatewayv1.TLSModePassthrough:
+	case l.TLS != nil && ptr.Deref(l.TLS.Mode, gatewayv1.TLSModeTerminate) == gatewayv1.TLSModePassthrough:
 		return routing.Passthrough
 	}
 	return routing.Terminate

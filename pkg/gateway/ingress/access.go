@@ -109,13 +109,13 @@ func (c *compiler) basicAuth() (*routing.BasicAuth, error) {
 // allowedSources returns the CIDRs of allow without those of deny. Without allow, it starts with all
 // addresses.
 func allowedSources(allow, deny []string) ([]string, error) {
-	allowed, err := parsePrefixes(allow)
-	denied, err2 := parsePrefixes(deny)
+	allowed, err := routing.ParsePrefixes(allow)
+	denied, err2 := routing.ParsePrefixes(deny)
 	if len(allowed)+len(denied) > maxSources {
 		return nil, fmt.Errorf("there are more than %d allowed and denied addresses", maxSources)
 	}
 	if err := errors.Join(err, err2); err != nil || len(denied) == 0 {
-		return texts(allowed), err
+		return routing.CIDRs(allowed), err
 	}
 	if len(allowed) == 0 {
 		allowed = allAddresses
@@ -129,7 +129,7 @@ func allowedSources(allow, deny []string) ([]string, error) {
 	if len(rest) == 0 {
 		return nil, errors.New("denylist-source-range contains all allowed addresses")
 	}
-	return texts(rest), nil
+	return routing.CIDRs(rest), nil
 }
 
 // without returns the parts of a CIDR that overlap none of the others.
@@ -145,25 +145,4 @@ func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
 	bytes[p.Bits()/8] |= 0x80 >> (p.Bits() % 8)
 	upper, _ := netip.AddrFromSlice(bytes) // has the same length
 	return append(without(netip.PrefixFrom(p.Addr(), p.Bits()+1), others), without(netip.PrefixFrom(upper, p.Bits()+1), others)...)
-}
-
-// parsePrefixes parses CIDRs and addresses.
-func parsePrefixes(list []string) ([]netip.Prefix, error) {
-	var prefixes []netip.Prefix
-	for _, text := range list {
-		p, err := routing.ParseCIDR(text)
-		if err != nil {
-			return nil, err
-		}
-		prefixes = append(prefixes, p)
-	}
-	return prefixes, nil
-}
-
-func texts(prefixes []netip.Prefix) []string {
-	var list []string
-	for _, p := range prefixes {
-		list = append(list, p.String())
-	}
-	return list
 }

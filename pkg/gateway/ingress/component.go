@@ -2,12 +2,11 @@ package ingress
 
 import (
 	"context"
-	"errors"
 	"sync"
-	"sync/atomic"
 
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 // workers is the number of objects that are processed at the same time.
@@ -24,7 +23,7 @@ type Options struct {
 // Controller publishes routing documents for Ingresses, and writes their status.
 type Controller struct {
 	opts  Options
-	ready atomic.Bool
+	ready readiness.Result
 }
 
 // New returns a Controller that is not running.
@@ -32,10 +31,7 @@ func New(opts Options) *Controller { return &Controller{opts: opts} }
 
 // Ready returns nil when Ingresses and what they refer to have been listed.
 func (c *Controller) Ready(context.Context) error {
-	if c.ready.Load() {
-		return nil
-	}
-	return errors.New("ingresses have not been listed yet")
+	return c.ready.Err("ingresses have not been listed yet")
 }
 
 func (c *Controller) connect() (kubeclient.Set, error) {
@@ -61,8 +57,8 @@ func (c *Controller) Run(ctx context.Context) error {
 		r.queue.ShutDown()
 		return nil
 	}
-	c.ready.Store(true)
-	defer c.ready.Store(false)
+	c.ready.Set(nil)
+	defer c.ready.Reset()
 	var running sync.WaitGroup
 	for range workers {
 		running.Go(func() {

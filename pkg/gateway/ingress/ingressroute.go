@@ -9,6 +9,7 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
@@ -122,9 +123,7 @@ func (c *compiler) addServices(rule *routing.Rule, services []traefik.Service) {
 			c.backend.protocol = strings.ToUpper(s.Scheme)
 			backend = c.backendFor(backendOf(s))
 		}
-		if backend.Weight = 1; s.Weight != nil {
-			backend.Weight = *s.Weight
-		}
+		backend.Weight = ptr.Deref(s.Weight, 1)
 		if host, _, _ := strings.Cut(backend.Address, ".:"); s.PassHostHeader != nil && !*s.PassHostHeader {
 			backend.Filters = []routing.Filter{{Rewrite: &routing.Rewrite{Hostname: cmp.Or(host, s.Name+"."+c.in.Namespace+".svc")}}}
 		}

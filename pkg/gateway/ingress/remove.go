@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
-	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // Remove deletes the published documents, and the addresses of the gateway from the status of
@@ -22,16 +19,7 @@ func (c *Controller) Remove(ctx context.Context) error {
 		return err
 	}
 	client := all.Kube
-	secrets := client.CoreV1().Secrets(routing.Namespace)
-	list, err := secrets.List(ctx, metav1.ListOptions{LabelSelector: routing.SourceLabel + "=" + names.Ingress})
-	if err != nil {
-		return fmt.Errorf("list secrets of the gateway: %w", err)
-	}
-	var published []*corev1.Secret
-	for i := range list.Items {
-		published = append(published, &list.Items[i])
-	}
-	problems := []error{documents.Publish(ctx, secrets, published, newSet())}
+	problems := []error{documents.Replace(ctx, client, newSet())}
 	ingresses, err := client.NetworkingV1().Ingresses("").List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return errors.Join(append(problems, fmt.Errorf("list ingresses: %w", err))...)

@@ -97,5 +97,5 @@ func (c *compiler) accessSteps(list []snippet.Access) []routing.Step {
 	case len(allowed) == 0:
 		return []routing.Step{{Respond: &routing.Response{Status: http.StatusForbidden}}}
 	}
-	return []routing.Step{{AllowedSources: texts(allowed)}}
+	return []routing.Step{{AllowedSources: routing.CIDRs(allowed)}}
 }

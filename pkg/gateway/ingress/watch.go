@@ -149,9 +149,7 @@ func (r *reconciler) serviceChanged(old, now *corev1.Service) {
 		equality.Semantic.DeepEqual(old.Status, now.Status) {
 		return
 	}
-	if now == nil {
-		now = old
-	}
+	now = cmp.Or(now, old)
 	if now.Namespace == routing.Namespace && now.Name == names.Gateway {
 		r.addAll(func(*networkingv1.Ingress) {}) // their status has its address
 	}

@@ -3,6 +3,7 @@ package proxy
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/containerd/log"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
@@ -108,8 +110,11 @@ func (g *gateway) run(ctx context.Context, o Options, watchObjects func(context.
 	watch, stop := context.WithCancel(background)
 	defer stop()
 	watching.Go(func() { watchObjects(watch) })
-	watching.Go(func() { g.documents.changed.Loop(watch, settleTime, g.update) })
-	watching.Go(func() { g.flushLog(watch) })
+	updates := poll.Loop{Changed: g.documents.changed, Settle: settleTime, Backoff: poll.Backoff{Min: retryTime}}
+	watching.Go(func() { _ = updates.Run(watch, g.update) }) // no error is permanent
+	if g.accessLog != nil {
+		watching.Go(func() { wait.Until(g.accessLog.Flush, time.Second, watch.Done()) })
+	}
 
 	<-ctx.Done()
 	g.draining.Store(true)
@@ -145,20 +150,20 @@ func newGateway(ctx context.Context, o Options) (*gateway, error) {
 	return g, nil
 }
 
-// update applies the current documents. It returns when to try again, or 0.
-func (g *gateway) update(ctx context.Context) time.Duration {
+// update applies the current documents.
+func (g *gateway) update(ctx context.Context) error {
 	if !g.documents.received() || !g.endpoints.received.Load() {
-		return 0
+		return nil
 	}
 	s := g.builder.build(ctx, g.documents)
 	g.current.Store(s)
 	if !g.openPorts(ctx, s) {
-		return retryTime
+		return errors.New("not all ports are open")
 	}
 	if g.ready.CompareAndSwap(false, true) {
 		log.G(ctx).WithField("count", len(g.ports)).Info("listening on ports")
 	}
-	return 0
+	return nil
 }
 
 // openPorts opens and closes ports as a snapshot requires. It reports whether all are open.
@@ -188,6 +193,10 @@ func (g *gateway) openPorts(ctx context.Context, s *snapshot) bool {
 
 // drain closes all ports, and waits until all requests and WebSockets have ended.
 func (g *gateway) drain(ctx context.Context) {
+	if g.accessLog != nil {
+		g.accessLog.Flush() // the pod may be killed before the last request ends
+		defer g.accessLog.Flush()
+	}
 	for _, p := range g.ports {
 		g.closing.Go(func() { _ = p.close(ctx) }) // fails only if ctx is done
 	}
@@ -196,17 +205,6 @@ func (g *gateway) drain(ctx context.Context) {
 		poll.Pause(ctx, poll.Interval)
 	}
 	g.builder.mirrors.Wait()
-	if g.accessLog != nil {
-		g.accessLog.Flush()
-	}
-}
-
-// flushLog writes the access log once a second.
-func (g *gateway) flushLog(ctx context.Context) {
-	for g.accessLog != nil && ctx.Err() == nil {
-		poll.Pause(ctx, time.Second)
-		g.accessLog.Flush()
-	}
 }
 
 // management serves health checks and metrics.

@@ -25,15 +25,30 @@ func ParseCIDR(text string) (netip.Prefix, error) {
 
 // ParseCIDRs returns CIDRs and IP addresses as the CIDRs of a document.
 func ParseCIDRs(list []string) ([]string, error) {
-	var cidrs []string
+	prefixes, err := ParsePrefixes(list)
+	return CIDRs(prefixes), err
+}
+
+// ParsePrefixes is ParseCIDR for a list.
+func ParsePrefixes(list []string) ([]netip.Prefix, error) {
+	var prefixes []netip.Prefix
 	for _, text := range list {
 		p, err := ParseCIDR(text)
 		if err != nil {
 			return nil, err
 		}
-		cidrs = append(cidrs, p.String())
+		prefixes = append(prefixes, p)
 	}
-	return cidrs, nil
+	return prefixes, nil
+}
+
+// CIDRs returns prefixes as documents contain them.
+func CIDRs(prefixes []netip.Prefix) []string {
+	var list []string
+	for _, p := range prefixes {
+		list = append(list, p.String())
+	}
+	return list
 }
 
 // CheckAuthHost returns why the gateway pods cannot reach an authentication service, or nil.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"k8s.io/utils/ptr"
 )
 
 // avoidTime is how long an endpoint gets no requests after a failed connection.
@@ -33,10 +35,7 @@ type Set struct{ current atomic.Pointer[[]*Endpoint] }
 
 // Endpoints returns the endpoints that get requests.
 func (s *Set) Endpoints() []*Endpoint {
-	if list := s.current.Load(); list != nil {
-		return *list
-	}
-	return nil
+	return ptr.Deref(s.current.Load(), nil)
 }
 
 // Find returns the endpoint with an ID, or nil.

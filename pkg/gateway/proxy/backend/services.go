@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/utils/ptr"
 )
 
 // Port identifies a port of a Service. The name is that in the Service, and can be empty.
@@ -127,10 +128,7 @@ func trim(object *discoveryv1.EndpointSlice) slice {
 	trimmed := slice{ipv6: object.AddressType == discoveryv1.AddressTypeIPv6, ports: map[string]string{}}
 	for _, p := range object.Ports {
 		if p.Port != nil && (p.Protocol == nil || *p.Protocol == corev1.ProtocolTCP) {
-			name := ""
-			if p.Name != nil {
-				name = *p.Name
-			}
+			name := ptr.Deref(p.Name, "")
 			trimmed.ports[name] = strconv.Itoa(int(*p.Port))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // ErrNoEndpoint is the error for a backend without endpoints.
@@ -121,15 +122,6 @@ func (u *Upstream) wait(r *http.Request, failed []*Endpoint) *Endpoint {
 }
 
 func pause(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	poll.Pause(ctx, d)
+	return ctx.Err() == nil
 }

@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"cmp"
 	"crypto/md5"  //nolint:gosec // a format of htpasswd
 	"crypto/sha1" //nolint:gosec // a format of htpasswd
 	"crypto/sha256"
@@ -28,10 +29,7 @@ type users struct {
 }
 
 func newUsers(auth *routing.BasicAuth) (*users, error) {
-	realm := auth.Realm
-	if realm == "" {
-		realm = "Authentication required"
-	}
+	realm := cmp.Or(auth.Realm, "Authentication required")
 	hashes, err := routing.ParseUsers(auth.Htpasswd)
 	return &users{BasicAuth: auth, challenge: "Basic realm=" + strconv.Quote(realm) + `, charset="UTF-8"`, hashes: hashes}, err
 }
