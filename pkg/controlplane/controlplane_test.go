@@ -150,7 +150,7 @@ func startPlane(t testing.TB, cfg config.Config, paths config.Paths) (*plane, *a
 		Paths:     paths,
 		Datastore: apiserver.Datastore(store.Endpoint()),
 		Single:    datastore.Kind(cfg) == config.DatastoreSQLite,
-		Publish:   func(a apiserver.API) { api.Set(listener.API(a)) },
+		Publish:   api.Set,
 	})
 	p.start("apiserver", server.Run)
 	p.ready("apiserver serving", server.WaitForServing)

@@ -39,7 +39,7 @@ func newListener(s *subsystems, api *latest.Value[listener.API], endpoints []end
 // newAPIServer returns the API server, which sets api when it serves requests.
 func newAPIServer(s *subsystems, api *latest.Value[listener.API], endpoints []endpoint) *apiserver.APIServer {
 	inputs := apiServerInputs(s.config, s.datastore.Endpoint())
-	inputs.Publish = func(a apiserver.API) { api.Set(listener.API(a)) }
+	inputs.Publish = api.Set
 	inputs.CheckNode = s.machines.Machines.Check
 	if s.drill != nil {
 		inputs.AdaptToDrill = drill.Adapt

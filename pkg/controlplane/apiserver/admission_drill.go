@@ -3,8 +3,6 @@ package apiserver
 import (
 	"context"
 	"fmt"
-	"io"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -30,11 +28,7 @@ func addDrill(opts *options.ServerRunOptions, adapt func(object, old runtime.Obj
 	if adapt == nil {
 		return
 	}
-	a := opts.Admission.GenericAdmission
-	a.Plugins.Register(drillName, func(io.Reader) (admission.Interface, error) {
-		return drillObjects{admission.NewHandler(admission.Create, admission.Update), adapt}, nil
-	})
-	a.RecommendedPluginOrder = append(slices.Clone(a.RecommendedPluginOrder), drillName)
+	addPlugin(opts, drillName, drillObjects{admission.NewHandler(admission.Create, admission.Update), adapt})
 }
 
 // Admit changes the object of a request.

@@ -3,8 +3,6 @@ package apiserver
 import (
 	"context"
 	"fmt"
-	"io"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/admission"
@@ -27,11 +25,7 @@ var _ admission.ValidationInterface = nodeEvents{}
 
 // addNodeEvents adds and enables the plugin.
 func addNodeEvents(opts *options.ServerRunOptions) {
-	a := opts.Admission.GenericAdmission
-	a.Plugins.Register(nodeEventsName, func(io.Reader) (admission.Interface, error) {
-		return nodeEvents{admission.NewHandler(admission.Create, admission.Update), nodeidentifier.NewDefaultNodeIdentifier()}, nil
-	})
-	a.RecommendedPluginOrder = append(slices.Clone(a.RecommendedPluginOrder), nodeEventsName)
+	addPlugin(opts, nodeEventsName, nodeEvents{admission.NewHandler(admission.Create, admission.Update), nodeidentifier.NewDefaultNodeIdentifier()})
 }
 
 // Validate rejects a node's request if the event belongs to another node.

@@ -3,7 +3,6 @@ package apiserver
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/netip"
 	"slices"
 	"strings"
@@ -31,11 +30,7 @@ var _ admission.ValidationInterface = nodeClaims{}
 
 // addNodeClaims adds and enables the plugin.
 func addNodeClaims(opts *options.ServerRunOptions, check func(context.Context, string, registry.Claims) error) {
-	a := opts.Admission.GenericAdmission
-	a.Plugins.Register(nodeClaimsName, func(io.Reader) (admission.Interface, error) {
-		return nodeClaims{admission.NewHandler(admission.Create, admission.Update), nodeidentifier.NewDefaultNodeIdentifier(), check}, nil
-	})
-	a.RecommendedPluginOrder = append(slices.Clone(a.RecommendedPluginOrder), nodeClaimsName)
+	addPlugin(opts, nodeClaimsName, nodeClaims{admission.NewHandler(admission.Create, admission.Update), nodeidentifier.NewDefaultNodeIdentifier(), check})
 }
 
 // Validate rejects a node's claims that do not match the machine registry.

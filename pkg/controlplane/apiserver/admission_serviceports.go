@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -36,11 +35,7 @@ var _ admission.ValidationInterface = &servicePorts{}
 
 // addServicePorts adds and enables the plugin.
 func addServicePorts(opts *options.ServerRunOptions) {
-	a := opts.Admission.GenericAdmission
-	a.Plugins.Register(servicePortsName, func(io.Reader) (admission.Interface, error) {
-		return &servicePorts{Handler: admission.NewHandler(admission.Create, admission.Update)}, nil
-	})
-	a.RecommendedPluginOrder = append(slices.Clone(a.RecommendedPluginOrder), servicePortsName)
+	addPlugin(opts, servicePortsName, &servicePorts{Handler: admission.NewHandler(admission.Create, admission.Update)})
 }
 
 // SetExternalKubeClientSet implements initializer.WantsExternalKubeClientSet.

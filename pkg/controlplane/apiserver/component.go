@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +15,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
+	"k8s.io/apiserver/pkg/admission"
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/options/encryptionconfig/controller"
 	"k8s.io/client-go/rest"
@@ -25,6 +28,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
+	"github.com/kelp-project/kelp/pkg/controlplane/listener"
 	"github.com/kelp-project/kelp/pkg/controlplane/metricsapi"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -45,7 +49,7 @@ type Inputs struct {
 	// Single is set if the datastore allows only one server.
 	Single bool
 	// Publish is called when the API server starts to serve requests.
-	Publish func(API)
+	Publish func(listener.API)
 	// Handlers are kelp's own endpoints by path, which the API server authenticates and authorizes.
 	// They replace those of upstream. A path that ends with a slash includes all paths below it.
 	Handlers map[string]http.Handler
@@ -257,4 +261,11 @@ func (a *APIServer) WaitForServing(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("wait for kube-apiserver: %w", ctx.Err())
 	}
+}
+
+// addPlugin adds and enables an admission plugin, after all others.
+func addPlugin(opts *options.ServerRunOptions, name string, plugin admission.Interface) {
+	a := opts.Admission.GenericAdmission
+	a.Plugins.Register(name, func(io.Reader) (admission.Interface, error) { return plugin, nil })
+	a.RecommendedPluginOrder = append(slices.Clone(a.RecommendedPluginOrder), name)
 }

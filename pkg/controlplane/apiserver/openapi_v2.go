@@ -11,6 +11,7 @@ import (
 	"github.com/emicklei/go-restful/v3"
 	"k8s.io/apiserver/pkg/server/mux"
 	"k8s.io/apiserver/pkg/server/routes"
+	"k8s.io/apiserver/pkg/util/responsewriter"
 	"k8s.io/kube-openapi/pkg/common"
 )
 
@@ -64,7 +65,7 @@ func (s *specV2) mergeEmpty(mediaType string) {
 	s.releasing.Store(true)
 	defer s.releasing.Store(false)
 	request := &http.Request{Method: http.MethodHead, URL: &url.URL{Path: openAPIv2}, Header: http.Header{"Accept": {mediaType}}}
-	s.aggregator.ServeHTTP(&recorder{header: http.Header{}}, request)
+	s.aggregator.ServeHTTP(responsewriter.NewInMemoryResponseWriter(), request)
 }
 
 // generatedV2 returns a handler that generates the spec for each request, unless the client has it.

@@ -13,6 +13,7 @@ import (
 	"github.com/emicklei/go-restful/v3"
 	"k8s.io/apiserver/pkg/server/mux"
 	"k8s.io/apiserver/pkg/server/routes"
+	"k8s.io/apiserver/pkg/util/responsewriter"
 	"k8s.io/kube-openapi/pkg/common"
 	"k8s.io/kube-openapi/pkg/handler3"
 )
@@ -86,9 +87,9 @@ func (s *specsV3) hashAll() ([]byte, error) {
 	defer s.mu.Unlock()
 	var all handler3.OpenAPIV3Discovery
 	for _, service := range s.container.RegisteredWebServices() {
-		one := &recorder{header: http.Header{}}
+		one := responsewriter.NewInMemoryResponseWriter()
 		s.generate(service).ServeHTTP(one, &http.Request{Method: http.MethodGet, URL: &url.URL{Path: openAPIv3}, Header: http.Header{}})
-		if err := json.Unmarshal(one.body.Bytes(), &all); err != nil { // adds to the paths
+		if err := json.Unmarshal(one.Data(), &all); err != nil { // adds to the paths
 			return nil, fmt.Errorf("list OpenAPI spec of %s: %w", service.RootPath(), err)
 		}
 	}

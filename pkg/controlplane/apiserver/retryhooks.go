@@ -54,15 +54,18 @@ func retried(ctx context.Context, name string, hook, again genericapiserver.Post
 	if again == nil {
 		again = hook
 	}
+	// As with upstream, a hook also runs if the server is already stopping. It must never return an error.
+	ctx = log.WithLogger(context.WithoutCancel(ctx), log.G(ctx).WithField("name", name))
 	return func(server genericapiserver.PostStartHookContext) error {
-		for run := hook; ; run = again {
+		run := hook
+		return poll.Retry(ctx, "post-start hook failed, retrying", poll.Backoff{Min: hookRetryInterval}, func(context.Context) error {
 			err := run(server)
-			if err == nil || server.Err() != nil {
+			run = again
+			if server.Err() != nil {
 				return nil
 			}
-			log.G(ctx).WithError(err).WithField("name", name).WithField("retry", hookRetryInterval).Warn("post-start hook failed, retrying")
-			poll.Pause(server, hookRetryInterval)
-		}
+			return err
+		})
 	}
 }
 

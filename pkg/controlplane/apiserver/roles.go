@@ -4,12 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/retry"
 	rbac "k8s.io/component-helpers/auth/rbac/reconciliation"
@@ -83,45 +80,3 @@ func wantedBindings() []rbac.RoleBinding {
 	}
 	return wanted
 }
-
-// snapshot returns the first read of each object from a list. Later reads, after a conflict, go to
-// the API. It is safe for concurrent use.
-type snapshot[T any] struct {
-	resource schema.GroupResource
-	mu       sync.Mutex
-	listed   map[string]T
-	read     map[string]bool
-}
-
-func newSnapshot[T any](resource string) snapshot[T] {
-	return snapshot[T]{
-		resource: schema.GroupResource{Group: "rbac.authorization.k8s.io", Resource: resource},
-		listed:   map[string]T{},
-		read:     map[string]bool{},
-	}
-}
-
-// get returns an object of the list; first is false if the caller has to read it from the API.
-func (s *snapshot[T]) get(namespace, name string) (object T, err error, first bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	key := namespace + "/" + name
-	if s.read[key] {
-		return object, nil, false
-	}
-	s.read[key] = true
-	object, ok := s.listed[key]
-	if !ok {
-		return object, apierrors.NewNotFound(s.resource, name), true
-	}
-	return object, nil, true
-}
-
-func list[T any](into *snapshot[T], items []T, key func(T) (namespace, name string)) {
-	for _, item := range items {
-		namespace, name := key(item)
-		into.listed[namespace+"/"+name] = item
-	}
-}
-
-var everything = metav1.ListOptions{}

@@ -1,7 +1,6 @@
 package apiserver
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -10,19 +9,11 @@ import (
 	"strings"
 
 	"k8s.io/apiserver/pkg/server/dynamiccertificates"
+	"k8s.io/apiserver/pkg/util/responsewriter"
 	aggregator "k8s.io/kube-aggregator/pkg/apiserver"
-)
 
-// API is the running API server. It has the same fields as listener.API, so that one can be
-// converted to the other.
-type API struct {
-	Handler      http.Handler
-	Context      context.Context
-	Certificate  func(serverName string) *tls.Certificate
-	MinVersion   uint16
-	CipherSuites []uint16
-	Curves       []tls.CurveID
-}
+	"github.com/kelp-project/kelp/pkg/controlplane/listener"
+)
 
 // loopback calls the API server's handler without a connection.
 type loopback struct {
@@ -36,7 +27,7 @@ func (a *APIServer) publish(ctx context.Context, server *aggregator.APIAggregato
 	a.loopback.Store(&loopback{handler: generic.Handler, token: generic.LoopbackClientConfig.BearerToken})
 	secure := generic.SecureServingInfo
 	defer a.once.Do(func() { close(a.served) })
-	a.in.Publish(API{
+	a.in.Publish(listener.API{
 		Handler:      specs.guard(generic.Handler),
 		Context:      ctx,
 		Certificate:  certificates(secure.SNICerts),
@@ -85,12 +76,12 @@ func (s *loopback) get(ctx context.Context, path string, exclude ...string) erro
 	}
 	request.Header.Set("Authorization", "Bearer "+s.token)
 	request.RemoteAddr = "127.0.0.1:0"
-	response := &recorder{header: http.Header{}, code: http.StatusOK}
+	response := responsewriter.NewInMemoryResponseWriter()
 	s.handler.ServeHTTP(response, request)
-	if response.code == http.StatusOK {
+	if response.RespCode() == http.StatusOK {
 		return nil
 	}
-	return fmt.Errorf("%s: %s", path, failing(response.body.String()))
+	return fmt.Errorf("%s: %s", path, failing(string(response.Data())))
 }
 
 // failing returns the failed checks of a verbose health report.
@@ -107,19 +98,3 @@ func failing(report string) string {
 	}
 	return "waiting for " + strings.Join(bad, ", ")
 }
-
-// recorder is an http.ResponseWriter that stores the response.
-type recorder struct {
-	header http.Header
-	body   bytes.Buffer
-	code   int
-}
-
-// Header returns the response header.
-func (r *recorder) Header() http.Header { return r.header }
-
-// Write appends to the response body.
-func (r *recorder) Write(p []byte) (int, error) { return r.body.Write(p) }
-
-// WriteHeader sets the status code.
-func (r *recorder) WriteHeader(code int) { r.code = code }

@@ -2,10 +2,8 @@ package controllermanager
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"sync/atomic"
 
 	"k8s.io/kubernetes/pkg/controller/nodeipam"
 	"k8s.io/kubernetes/pkg/controller/nodeipam/ipam"
@@ -14,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -30,10 +29,10 @@ func UsesNodeIPAM(cfg config.Config) bool {
 // NodeIPAM is kube-controller-manager's node-ipam-controller. It runs separately because a node is
 // not Ready without a pod CIDR, and the other controllers start about a second later.
 type NodeIPAM struct {
-	cfg     config.Config
-	paths   config.Paths
-	nodes   *nodecache.Cache
-	started atomic.Bool
+	cfg   config.Config
+	paths config.Paths
+	nodes *nodecache.Cache
+	ready readiness.Result
 }
 
 // NewNodeIPAM returns the controller. It does not start before Run.
@@ -71,16 +70,13 @@ func (n *NodeIPAM) Run(ctx context.Context) error {
 		}
 		return fmt.Errorf("start node-ipam-controller: %w", err)
 	}
-	n.started.Store(true)
-	defer n.started.Store(false)
+	n.ready.Set(nil)
+	defer n.ready.Reset()
 	controller.Run(ctx)
 	return nil
 }
 
 // Ready returns an error until the controller has started.
 func (n *NodeIPAM) Ready(context.Context) error {
-	if !n.started.Load() {
-		return errors.New("nodes are not listed yet")
-	}
-	return nil
+	return n.ready.Err("nodes are not listed yet")
 }

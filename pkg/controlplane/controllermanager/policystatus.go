@@ -2,11 +2,10 @@ package controllermanager
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/containerd/log"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/informers"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 // policyStatus is the controller that checks the types in ValidatingAdmissionPolicies. kelp starts it
@@ -47,10 +47,9 @@ func runPolicyStatus(ctx context.Context, cfg *config.Config) error {
 	factory := informers.NewSharedInformerFactory(cfg.Client, 0)
 	var watches kubewatch.Group
 	defer watches.Stop()
-	exists := make(chan struct{})
-	found := sync.OnceFunc(func() { close(exists) })
+	exists := wakeup.New()
 	policies := factory.Admissionregistration().V1().ValidatingAdmissionPolicies().Informer()
-	kubewatch.Notify(&watches, policies, found) // the first change is an addition
+	kubewatch.Notify(&watches, policies, exists.Send) // the first change is an addition
 	watches.Start(ctx, factory)
 	select {
 	case <-ctx.Done():
@@ -63,13 +62,13 @@ func runPolicyStatus(ctx context.Context, cfg *config.Config) error {
 		ComponentConfig: cfg.ComponentConfig,
 		RESTMapper:      restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(cfg.Client.Discovery())),
 	}
-	for ; ctx.Err() == nil; poll.Pause(ctx, policyStatusRetry) {
+	loop := poll.Loop{Every: policyStatusRetry, Warning: "failed to start controller"}
+	return loop.Run(ctx, func(ctx context.Context) error {
 		controller, err := app.NewControllerDescriptors()[policyStatus].BuildController(ctx, dependencies)
 		if err != nil {
-			log.G(ctx).WithError(err).WithField("name", policyStatus).WithField("retry", policyStatusRetry).Warn("failed to start controller")
-			continue
+			return fmt.Errorf("build %s: %w", policyStatus, err)
 		}
 		controller.Run(ctx)
-	}
-	return nil
+		return nil
+	})
 }

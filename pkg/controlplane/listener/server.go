@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -111,10 +112,7 @@ func (s *Server) APIHandler() http.Handler { return http.HandlerFunc(s.serveAPI)
 
 // Addr returns the address that the server listens on, nil before that.
 func (s *Server) Addr() net.Addr {
-	if a := s.address.Load(); a != nil {
-		return *a
-	}
-	return nil
+	return ptr.Deref(s.address.Load(), nil)
 }
 
 // Ready returns an error until the server accepts connections.

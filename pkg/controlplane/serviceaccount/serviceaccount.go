@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 // timeout limits the wait: the user may have disabled the controller that creates the
@@ -26,7 +26,7 @@ const timeout = 2 * time.Minute
 type Waiter struct {
 	connect func() (kubernetes.Interface, error)
 	timeout time.Duration
-	status  atomic.Pointer[error] // nil before the first request; the error is nil when the wait is over
+	ready   readiness.Result
 }
 
 // New returns a Waiter that reaches the API server with a kubeconfig.
@@ -43,25 +43,21 @@ func (w *Waiter) Run(ctx context.Context) error {
 	err = poll.Until(ctx, w.timeout, func(ctx context.Context) error {
 		err := check(ctx, client)
 		if err != nil {
-			w.status.Store(&err)
+			w.ready.Set(err)
 		}
 		return err
 	})
 	if err != nil && ctx.Err() == nil {
 		log.G(ctx).WithError(err).Warn("default ServiceAccount does not exist, pods in the default namespace are rejected")
 	}
-	var done error
-	w.status.Store(&done)
+	w.ready.Set(nil)
 	<-ctx.Done()
 	return nil
 }
 
 // Ready returns nil when the wait is over.
 func (w *Waiter) Ready(context.Context) error {
-	if status := w.status.Load(); status != nil {
-		return *status
-	}
-	return errors.New("waiting for the API server")
+	return w.ready.Err("waiting for the API server")
 }
 
 func check(ctx context.Context, client kubernetes.Interface) error {
