@@ -3,9 +3,6 @@ package pki
 import (
 	"bytes"
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
@@ -73,14 +70,9 @@ func IsClusterHash(p config.Paths, hash string) (bool, error) {
 }
 
 func readServerCA(p config.Paths) ([]*x509.Certificate, error) {
-	path := CAFiles(p, ServerCA).Cert
-	text, err := os.ReadFile(path)
+	chain, err := ReadChain(CAFiles(p, ServerCA).Cert)
 	if err != nil {
 		return nil, fmt.Errorf("read cluster CA: %w", err)
-	}
-	chain, err := ParseChain(text)
-	if err != nil {
-		return nil, fmt.Errorf("read cluster CA %s: %w", path, err)
 	}
 	return chain, nil
 }
@@ -140,7 +132,7 @@ func rotateCA(name string, old Pair, given *Pair, now time.Time) (Pair, error) {
 	if err := usable(entry, current, now); err != nil {
 		return Pair{}, err
 	}
-	i := &issuer{now: now, rand: rand.Reader}
+	i := &issuer{now: now}
 	var next Found
 	var pair Pair
 	if given != nil {
@@ -186,13 +178,9 @@ func checkNewCA(next, current Found, now time.Time) error {
 }
 
 func (i *issuer) generateCA(e Entry) (Found, Pair, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), i.rand)
+	key, text, err := NewKey()
 	if err != nil {
-		return Found{}, Pair{}, fmt.Errorf("generate key of %s: %w", e.Name, err)
-	}
-	text, err := keyPEM(key)
-	if err != nil {
-		return Found{}, Pair{}, fmt.Errorf("encode key of %s: %w", e.Name, err)
+		return Found{}, Pair{}, err
 	}
 	chain, err := i.sign(e, key)
 	if err != nil {
@@ -207,15 +195,9 @@ func (i *issuer) crossSign(next *x509.Certificate, old Found) (*x509.Certificate
 	if parent.MaxPathLen == 0 && parent.MaxPathLenZero {
 		return nil, errors.New("current CA cannot sign CAs (path length 0)")
 	}
-	template, err := i.template(Entry{Usage: CA, Validity: next.NotAfter.Sub(i.now)})
-	if err != nil {
-		return nil, err
-	}
+	template := i.template(Entry{Usage: CA, Validity: next.NotAfter.Sub(i.now)})
 	template.Subject, template.RawSubject, template.SubjectKeyId = next.Subject, next.RawSubject, next.SubjectKeyId
 	template.MaxPathLen, template.MaxPathLenZero = next.MaxPathLen, next.MaxPathLenZero
-	if template.NotAfter.After(parent.NotAfter) {
-		template.NotAfter = parent.NotAfter
-	}
 	signed, err := i.create(template, parent, next.PublicKey, old.Key)
 	if err != nil {
 		return nil, err

@@ -67,6 +67,19 @@ func readFile(path string, mode *fs.FileMode) ([]byte, error) {
 	return text, nil
 }
 
+// ReadChain returns the certificates of a PEM file, at least one.
+func ReadChain(path string) ([]*x509.Certificate, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	chain, err := ParseChain(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return chain, nil
+}
+
 // ParseChain parses the certificates of a PEM file, at least one.
 func ParseChain(text []byte) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate

@@ -2,10 +2,8 @@ package pki
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,10 +12,10 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const (
@@ -30,9 +28,8 @@ const (
 
 // Engine issues and renews the certificates of a configuration.
 type Engine struct {
-	cfg  config.Config
-	now  func() time.Time
-	rand io.Reader
+	cfg config.Config
+	now func() time.Time
 
 	mu    sync.Mutex // held by locked
 	table []Entry
@@ -40,19 +37,12 @@ type Engine struct {
 
 // New returns an Engine. It neither reads nor writes files.
 func New(cfg config.Config) *Engine {
-	return &Engine{cfg: cfg, table: Table(cfg), now: time.Now, rand: rand.Reader}
+	return &Engine{cfg: cfg, table: Table(cfg), now: time.Now}
 }
 
 // Ensure issues certificates that are missing, invalid or due for renewal.
 func (e *Engine) Ensure(ctx context.Context) error {
-	return e.locked(func() error {
-		if err := e.finishAdoption(); err != nil {
-			return err
-		}
-		found, err := Read(e.table)
-		if err != nil {
-			return err
-		}
+	return e.change(func(found map[string]Found) error {
 		plan, err := Plan(e.table, found, e.now())
 		if err != nil {
 			return err
@@ -76,30 +66,23 @@ func (e *Engine) run(ctx context.Context, every time.Duration) error {
 	// Round removes the monotonic reading, so that changes of the clock are noticed.
 	checked := e.now().Round(0)
 	due := checked.Add(e.wait())
-	for poll.Pause(ctx, every); ctx.Err() == nil; poll.Pause(ctx, every) {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		now := e.now().Round(0)
 		if now.Before(due) && !now.Before(checked) {
-			continue
+			return
 		}
 		if err := e.Ensure(ctx); err != nil {
 			log.G(ctx).WithError(err).Error("failed to renew certificates")
 		}
 		checked, due = now, now.Add(e.wait())
-	}
+	}, every)
 	return nil
 }
 
 // Rotate re-issues leaf certificates with new keys, all if no names are given. It keeps the old
 // files in a backup directory, whose path it returns.
 func (e *Engine) Rotate(ctx context.Context, names ...string) (backup string, issued []Entry, err error) {
-	err = e.locked(func() error {
-		if err := e.finishAdoption(); err != nil {
-			return err
-		}
-		found, err := Read(e.table)
-		if err != nil {
-			return err
-		}
+	err = e.change(func(found map[string]Found) error {
 		var plan []Action
 		for _, entry := range e.table {
 			if entry.Usage != CA && (len(names) == 0 || slices.Contains(names, entry.Name)) {
@@ -141,7 +124,7 @@ func (e *Engine) checkNames(names []string, found map[string]Found) error {
 }
 
 func (e *Engine) apply(ctx context.Context, plan []Action, found map[string]Found) error {
-	i := &issuer{found: found, now: e.now(), rand: e.rand}
+	i := &issuer{found: found, now: e.now()}
 	if err := finishCAs(e.table, found); err != nil {
 		return err
 	}
@@ -162,7 +145,7 @@ func (e *Engine) apply(ctx context.Context, plan []Action, found map[string]Foun
 		}
 	}
 	private, public := ServiceAccountFiles(e.cfg.Paths())
-	if err := errors.Join(ensureServiceAccountKey(private, public, e.rand), ensureSealingKey(SealingFile(e.cfg.Paths()))); err != nil {
+	if err := errors.Join(ensureServiceAccountKey(private, public), ensureSealingKey(SealingFile(e.cfg.Paths()))); err != nil {
 		return err
 	}
 	if len(plan) > 0 {
@@ -204,6 +187,20 @@ func (e *Engine) wait() time.Duration {
 		next = min(next, renewAt(f.Chain[0]).Sub(e.now())+time.Second)
 	}
 	return max(next, time.Minute)
+}
+
+// change completes an interrupted adoption, and calls do with what is on disk, under the lock.
+func (e *Engine) change(do func(map[string]Found) error) error {
+	return e.locked(func() error {
+		if err := e.finishAdoption(); err != nil {
+			return err
+		}
+		found, err := Read(e.table)
+		if err != nil {
+			return err
+		}
+		return do(found)
+	})
 }
 
 // locked calls do while no other process changes certificates, such as kelp certificate rotate.

@@ -160,7 +160,7 @@ func TestInvalidFilesAreReplaced(t *testing.T) {
 		"no key":           {func(f Files) error { return os.Remove(f.Key) }, "key is missing"},
 		"truncated":        {func(f Files) error { return os.Truncate(f.Cert, 100) }, "invalid file"},
 		"open to all":      {func(f Files) error { return os.Chmod(f.Key, 0o644) }, "mode was 0644"},
-		"killed after key": {func(f Files) error { return (&issuer{rand: rand.Reader}).otherKey(f.Key) }, "key does not match"},
+		"killed after key": {func(f Files) error { return otherKey(f.Key) }, "key does not match"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -188,8 +188,8 @@ func TestInvalidFilesAreReplaced(t *testing.T) {
 	}
 }
 
-func (i *issuer) otherKey(path string) error {
-	_, err := createKey(path, i.rand)
+func otherKey(path string) error {
+	_, err := createKey(path)
 	return err
 }
 
@@ -202,7 +202,7 @@ func TestInvalidCAIsNeverReplaced(t *testing.T) {
 		"no key":    {func(f Files) error { return os.Remove(f.Key) }, "is missing, but its certificate exists"},
 		"no cert":   {func(f Files) error { return os.Remove(f.Cert) }, "is missing, but its key exists"},
 		"truncated": {func(f Files) error { return os.Truncate(f.Cert, 50) }, "contains no certificate"},
-		"other key": {func(f Files) error { return (&issuer{rand: rand.Reader}).otherKey(f.Key) }, "does not match certificate"},
+		"other key": {func(f Files) error { return otherKey(f.Key) }, "does not match certificate"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

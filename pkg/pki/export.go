@@ -1,8 +1,7 @@
 package pki
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -14,6 +13,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // Export describes a kubeconfig for another machine.
@@ -48,22 +48,6 @@ func ExternalAddress(cfg config.Config) string {
 	return net.JoinHostPort(hosts[0], strconv.Itoa(int(cfg.API.HTTPSPort)))
 }
 
-// InvalidAddressError is returned for an address that is not in the API server's certificate.
-type InvalidAddressError struct {
-	Host  string
-	Valid []string // names and addresses that are
-}
-
-// Error returns the message.
-func (e *InvalidAddressError) Error() string {
-	return fmt.Sprintf("the certificate of this API server is not valid for %s, only for %s", e.Host, strings.Join(e.Valid, ", "))
-}
-
-// Hint returns the fix.
-func (e *InvalidAddressError) Hint() string {
-	return "add it to api.tlsSANs (--tls-san) and restart kelp"
-}
-
 // Export returns a kubeconfig with all certificates and keys in it. The names in it contain those of
 // this server and an ID of the cluster, so that it can be merged with those of other clusters. A new
 // key is only in the result: it is neither stored nor logged.
@@ -95,11 +79,7 @@ func (e *Engine) Export(x Export) ([]byte, error) {
 		return nil, err
 	}
 	name := e.cfg.Node.Name + "-" + hash[:6]
-	user := x.User
-	if user == "" {
-		user = Admin
-	}
-	return render(cluster, client, name, user+"@"+name)
+	return render(cluster, client, name, cmp.Or(x.User, Admin)+"@"+name)
 }
 
 // checkHost returns an error if clients that connect to host would reject the API server's
@@ -113,16 +93,17 @@ func checkHost(cfg config.Config, server Found, host string) error {
 	}
 	names := append(slices.Clone(server.Chain[0].DNSNames), addresses(server.Chain[0].IPAddresses)...)
 	valid := slices.DeleteFunc(externalHosts(cfg), func(name string) bool { return !slices.Contains(names, name) })
-	return &InvalidAddressError{Host: host, Valid: valid}
+	err := fmt.Errorf("the certificate of this API server is not valid for %s, only for %s", host, strings.Join(valid, ", "))
+	return hint.Wrap(err, "add it to api.tlsSANs (--tls-san) and restart kelp")
 }
 
 // credentials returns a client certificate and its key, PEM.
 func (e *Engine) credentials(x Export, found map[string]Found) (cert, key []byte, err error) {
 	chain, signer := found[Admin].Chain, found[Admin].Key
 	if x.User != "" {
-		i := &issuer{found: found, now: e.now(), rand: e.rand}
-		if signer, err = ecdsa.GenerateKey(elliptic.P256(), i.rand); err != nil {
-			return nil, nil, fmt.Errorf("generate key of %s: %w", x.User, err)
+		i := &issuer{found: found, now: e.now()}
+		if signer, _, err = NewKey(); err != nil {
+			return nil, nil, fmt.Errorf("issue certificate of %s: %w", x.User, err)
 		}
 		entry := Entry{CN: x.User, Groups: x.Groups, Usage: Client, Signer: ClientCA, Validity: x.Validity}
 		if chain, err = i.signPublic(entry, signer.Public()); err != nil {

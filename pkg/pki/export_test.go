@@ -2,7 +2,6 @@ package pki
 
 import (
 	"crypto/x509"
-	"errors"
 	"net/netip"
 	"os"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func TestExportedKubeconfigOfUser(t *testing.T) {
@@ -96,8 +96,7 @@ func TestExportRejectsAddressThatCertificateLacks(t *testing.T) {
 		"other.example.com:6443": false, "198.51.100.1:6443": false, "[2001:db8::1]:6443": false,
 	} {
 		_, err := e.Export(Export{Address: address})
-		var invalid *InvalidAddressError
-		if valid && err != nil || !valid && (!errors.As(err, &invalid) || !strings.Contains(invalid.Hint(), "api.tlsSANs") || !strings.Contains(err.Error(), "kelp.example.com")) {
+		if valid && err != nil || !valid && (!strings.Contains(hint.Of(err), "api.tlsSANs") || !strings.Contains(err.Error(), "kelp.example.com")) {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

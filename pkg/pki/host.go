@@ -42,8 +42,7 @@ func DetectHost(p config.Paths) (config.Host, error) {
 // registeredAddresses returns the addresses of the node, one per IP family. In the serving certificate
 // of the kubelet, they precede the external ones.
 func registeredAddresses(p config.Paths) (found []netip.Addr) {
-	text, _ := os.ReadFile(FilesOf(p, KubeletServing).Cert)
-	chain, err := ParseChain(text)
+	chain, err := ReadChain(FilesOf(p, KubeletServing).Cert)
 	if err != nil {
 		return nil
 	}

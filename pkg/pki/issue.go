@@ -3,14 +3,12 @@ package pki
 import (
 	"bytes"
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"math/big"
 	"net"
@@ -32,7 +30,6 @@ const (
 type issuer struct {
 	found map[string]Found
 	now   time.Time
-	rand  io.Reader
 }
 
 // applyAll issues certificates that do not sign each other, in parallel. If one fails, the others
@@ -68,18 +65,20 @@ func (i *issuer) apply(a Action) (Found, error) {
 	key := i.found[e.Name].Key
 	if key == nil || a.NewKey {
 		var err error
-		if key, err = createKey(e.Files.Key, i.rand); err != nil {
+		if key, err = createKey(e.Files.Key); err != nil {
 			return Found{}, err
 		}
 	}
+	return i.writeCertificate(e, key)
+}
+
+// writeCertificate issues the certificate of an entry for a key, and writes it to its file.
+func (i *issuer) writeCertificate(e Entry, key crypto.Signer) (Found, error) {
 	chain, err := i.sign(e, key)
 	if err != nil {
 		return Found{}, fmt.Errorf("issue certificate %s: %w", e.Name, err)
 	}
-	if err := atomicfile.Write(e.Files.Cert, pemChain(chain), keyMode); err != nil {
-		return Found{}, err
-	}
-	return Found{Chain: chain, Key: key, Mode: keyMode}, nil
+	return Found{Chain: chain, Key: key, Mode: keyMode}, atomicfile.Write(e.Files.Cert, pemChain(chain), keyMode)
 }
 
 // sign issues a certificate for a key of this machine. A CA signs itself.
@@ -87,20 +86,14 @@ func (i *issuer) sign(e Entry, key crypto.Signer) ([]*x509.Certificate, error) {
 	if e.Usage != CA {
 		return i.signPublic(e, key.Public())
 	}
-	template, err := i.template(e)
-	if err != nil {
-		return nil, err
-	}
+	template := i.template(e)
 	return i.create(template, template, key.Public(), key)
 }
 
 // signPublic issues a leaf certificate for a public key, followed by the intermediate CAs that lead
 // to the root.
 func (i *issuer) signPublic(e Entry, public crypto.PublicKey) ([]*x509.Certificate, error) {
-	template, err := i.template(e)
-	if err != nil {
-		return nil, err
-	}
+	template := i.template(e)
 	ca := i.found[e.Signer]
 	if ca.Key == nil || ca.Chain == nil {
 		return nil, fmt.Errorf("CA %s does not exist", e.Signer)
@@ -112,15 +105,15 @@ func (i *issuer) signPublic(e Entry, public crypto.PublicKey) ([]*x509.Certifica
 			intermediates = append(intermediates, c)
 		}
 	}
-	// Clients reject a certificate once its CA has expired.
-	if template.NotAfter.After(parent.NotAfter) {
-		template.NotAfter = parent.NotAfter
-	}
 	return i.create(template, parent, public, ca.Key, intermediates...)
 }
 
 func (i *issuer) create(template, parent *x509.Certificate, public crypto.PublicKey, signer crypto.Signer, intermediates ...*x509.Certificate) ([]*x509.Certificate, error) {
-	der, err := x509.CreateCertificate(i.rand, template, parent, public, signer)
+	// Clients reject a certificate once its CA has expired.
+	if template.NotAfter.After(parent.NotAfter) {
+		template.NotAfter = parent.NotAfter
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, signer)
 	if err != nil {
 		return nil, err
 	}
@@ -131,12 +124,10 @@ func (i *issuer) create(template, parent *x509.Certificate, public crypto.Public
 	return append([]*x509.Certificate{c}, intermediates...), nil
 }
 
-func (i *issuer) template(e Entry) (*x509.Certificate, error) {
+func (i *issuer) template(e Entry) *x509.Certificate {
 	serial := make([]byte, 16)
-	if _, err := io.ReadFull(i.rand, serial); err != nil {
-		return nil, fmt.Errorf("generate serial number: %w", err)
-	}
-	serial[0] &= 0x7f // serial numbers are positive
+	_, _ = rand.Read(serial) // never fails: crypto/rand ends the process first
+	serial[0] &= 0x7f        // serial numbers are positive
 	c := &x509.Certificate{
 		SerialNumber:          new(big.Int).SetBytes(serial),
 		Subject:               pkix.Name{CommonName: e.CN, Organization: e.Groups},
@@ -156,16 +147,16 @@ func (i *issuer) template(e Entry) (*x509.Certificate, error) {
 	for _, a := range e.IPs {
 		c.IPAddresses = append(c.IPAddresses, net.IP(a.AsSlice()))
 	}
-	return c, nil
+	return c
 }
 
 // ensureServiceAccountKey generates the key pair for service-account tokens if there is none.
-func ensureServiceAccountKey(private, public string, rand io.Reader) error {
+func ensureServiceAccountKey(private, public string) error {
 	text, err := os.ReadFile(private)
 	var key crypto.Signer
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		if key, err = createKey(private, rand); err != nil {
+		if key, err = createKey(private); err != nil {
 			return err
 		}
 	case err != nil:
@@ -189,14 +180,10 @@ func ensureServiceAccountKey(private, public string, rand io.Reader) error {
 }
 
 // createKey generates a private key and writes it to a file.
-func createKey(path string, rand io.Reader) (crypto.Signer, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand)
+func createKey(path string) (crypto.Signer, error) {
+	key, text, err := NewKey()
 	if err != nil {
-		return nil, fmt.Errorf("generate key %s: %w", path, err)
-	}
-	text, err := keyPEM(key)
-	if err != nil {
-		return nil, fmt.Errorf("encode key %s: %w", path, err)
+		return nil, err
 	}
 	if err := makePrivateDir(filepath.Dir(path)); err != nil {
 		return nil, err

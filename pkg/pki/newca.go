@@ -15,18 +15,15 @@ func draftKey(e Entry) string { return e.Files.Key + ".new" }
 // createCA writes the key and the certificate of a missing CA. If it is interrupted, the CA is still
 // missing, or finishCAs completes it.
 func (i *issuer) createCA(e Entry) (Found, error) {
-	key, err := createKey(draftKey(e), i.rand)
+	key, err := createKey(draftKey(e))
 	if err != nil {
 		return Found{}, err
 	}
-	chain, err := i.sign(e, key)
+	ca, err := i.writeCertificate(e, key)
 	if err != nil {
-		return Found{}, fmt.Errorf("issue certificate %s: %w", e.Name, err)
-	}
-	if err := atomicfile.Write(e.Files.Cert, pemChain(chain), keyMode); err != nil {
 		return Found{}, err
 	}
-	return Found{Chain: chain, Key: key, Mode: keyMode}, installDraftKey(e)
+	return ca, installDraftKey(e)
 }
 
 // withDraftKey adds the draft key to a CA without a key, if it belongs to the certificate.

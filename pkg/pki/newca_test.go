@@ -46,7 +46,7 @@ func TestDraftOfAnotherKeyDoesNotReplaceALostOne(t *testing.T) {
 	e := testEngine(t)
 	ensure(t, e)
 	files := CAFiles(e.cfg.Paths(), ServerCA)
-	if _, err := createKey(draftKey(Entry{Files: files}), e.rand); err != nil {
+	if _, err := createKey(draftKey(Entry{Files: files})); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(files.Key); err != nil {

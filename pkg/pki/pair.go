@@ -12,7 +12,7 @@ import (
 // NewCA returns a CA that is not one of the cluster's, such as the one that signs certificates of
 // websites.
 func NewCA(name string, now time.Time) (Pair, error) {
-	i := &issuer{now: now, rand: rand.Reader}
+	i := &issuer{now: now}
 	_, pair, err := i.generateCA(Entry{Name: name, CN: name, Usage: CA, Validity: caValidity})
 	return pair, err
 }
@@ -28,7 +28,7 @@ func (p Pair) IssueServing(now time.Time, validity time.Duration, hosts ...strin
 	if err != nil {
 		return Pair{}, err
 	}
-	i := &issuer{found: map[string]Found{string(CA): ca}, now: now, rand: rand.Reader}
+	i := &issuer{found: map[string]Found{string(CA): ca}, now: now}
 	chain, err := i.signPublic(Entry{Signer: string(CA), Usage: Serving, DNS: hosts, Validity: validity}, key.Public())
 	if err != nil {
 		return Pair{}, err

@@ -48,11 +48,7 @@ func RenewalReason(table []Entry, now time.Time) (string, error) {
 
 // signedByOldCA reports whether the CA on disk is valid and has not signed the certificate.
 func signedByOldCA(e Entry, c *x509.Certificate) bool {
-	text, err := os.ReadFile(e.Files.CA)
-	if err != nil {
-		return false
-	}
-	chain, err := ParseChain(text)
+	chain, err := ReadChain(e.Files.CA)
 	return err == nil && c.CheckSignatureFrom(chain[0]) != nil
 }
 
@@ -77,7 +73,7 @@ func Requests(table []Entry) (map[string]string, error) {
 		}
 		key := f.Key
 		if key == nil || f.Mode&0o077 != 0 {
-			if key, err = createKey(e.Files.Key, rand.Reader); err != nil {
+			if key, err = createKey(e.Files.Key); err != nil {
 				return nil, err
 			}
 		}
@@ -105,17 +101,10 @@ func (e *Engine) sign(table []Entry, requests map[string]string) (map[string]str
 	if err != nil {
 		return nil, err
 	}
-	i := &issuer{found: found, now: e.now(), rand: e.rand}
+	i := &issuer{found: found, now: e.now()}
 	signed := map[string]string{}
 	for _, entry := range table {
-		block, _ := pem.Decode([]byte(requests[entry.Name]))
-		if block == nil || block.Type != "CERTIFICATE REQUEST" {
-			return nil, fmt.Errorf("no request for certificate %s", entry.Name)
-		}
-		request, err := x509.ParseCertificateRequest(block.Bytes)
-		if err == nil {
-			err = request.CheckSignature()
-		}
+		request, err := ParseRequest(requests[entry.Name])
 		if err != nil {
 			return nil, fmt.Errorf("request for certificate %s: %w", entry.Name, err)
 		}
@@ -129,6 +118,19 @@ func (e *Engine) sign(table []Entry, requests map[string]string) (map[string]str
 		signed[entry.Name] = string(pemChain(chain))
 	}
 	return signed, nil
+}
+
+// ParseRequest parses a certificate request, PEM. Its signature proves that the sender has the key.
+func ParseRequest(text string) (*x509.CertificateRequest, error) {
+	block, _ := pem.Decode([]byte(text))
+	if block == nil || block.Type != "CERTIFICATE REQUEST" {
+		return nil, errors.New("no request was sent")
+	}
+	request, err := x509.ParseCertificateRequest(block.Bytes)
+	if err != nil {
+		return nil, err
+	}
+	return request, request.CheckSignature()
 }
 
 // Install writes the certificates that Sign returned. Before that, it verifies all of them against
@@ -156,23 +158,43 @@ func checkSigned(e Entry, text string) error {
 	if err != nil {
 		return err
 	}
-	ca, err := os.ReadFile(e.Files.CA)
-	if err != nil {
-		return fmt.Errorf("read CA: %w", err)
-	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca)
-	intermediates := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		intermediates.AddCert(c)
-	}
-	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
+	if err := VerifyChain(chain, e.Files.CA, x509.ExtKeyUsageAny, time.Now()); err != nil {
 		return err
 	}
 	if f.Key == nil || !matches(Found{Chain: chain, Key: f.Key}) {
 		return errors.New("does not match the key on this machine")
 	}
 	return nil
+}
+
+// VerifyChain returns an error unless a CA in the file has signed the first certificate of a chain for
+// a usage, and it is valid at a time.
+func VerifyChain(chain []*x509.Certificate, caFile string, usage x509.ExtKeyUsage, at time.Time) error {
+	ca, err := os.ReadFile(caFile)
+	if err != nil {
+		return fmt.Errorf("read CA: %w", err)
+	}
+	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	for _, c := range chain[1:] {
+		intermediates.AddCert(c)
+	}
+	_, err = chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at})
+	return err
+}
+
+// LoadClientTLS is like ClientTLS, with the cluster's CA and one of this machine's certificates.
+func LoadClientTLS(p config.Paths, name string) (*tls.Config, error) {
+	ca, err := os.ReadFile(CAFiles(p, ServerCA).Cert)
+	if err != nil {
+		return nil, fmt.Errorf("read the cluster's CA: %w", err)
+	}
+	files := FilesOf(p, name)
+	own, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	if err != nil {
+		return nil, fmt.Errorf("read certificate %s: %w", name, err)
+	}
+	return ClientTLS(ca, own)
 }
 
 // ClientTLS returns the configuration for a connection to an API server that has a certificate of

@@ -3,9 +3,6 @@ package pki
 import (
 	"bytes"
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -33,12 +30,10 @@ func (k SharedKeys) Rotate(given map[string]Pair, now time.Time) (SharedKeys, er
 		problems = append(problems, err)
 		next.Pairs[name] = pair
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, private, err := NewKey()
 	if err != nil {
 		return next, fmt.Errorf("generate service-account key: %w", err)
 	}
-	private, err := keyPEM(key)
-	problems = append(problems, err)
 	public, err := publicPEM(key.Public())
 	problems = append(problems, err)
 	next.ServiceAccount = Pair{Cert: slices.Concat(public, k.ServiceAccount.Cert), Key: private}
