@@ -29,11 +29,6 @@ type backend interface {
 	Run(ctx context.Context) error
 }
 
-var (
-	_ backend = (*kine.Store)(nil)
-	_ backend = (*etcd.Member)(nil)
-)
-
 // Datastore is the datastore of this server, of the configured kind.
 type Datastore struct {
 	name     string

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/migrate"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 )
 
@@ -102,5 +103,5 @@ func rebuildEtcd(cfg config.Config) error {
 	}
 	m := EtcdInputs(cfg, paths)
 	m.Dir = staged
-	return memberFrom(file, m, revisionGap)
+	return migrate.FromFile(file, firstMember(m), revisionGap)
 }

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/migrate"
 )
 
 // Dirs returns the directories with data that may exist nowhere else: that of the datastore, and those that
@@ -59,7 +60,7 @@ func ReadDir(ctx context.Context, cfg config.Config, dir string, do func(context
 	kind, file := databaseIn(cfg.Paths(), dir)
 	return readCopy(ctx, cfg, kind, func(b *builder) error {
 		if kind == config.DatastoreEtcd {
-			return memberFrom(file, b.member, 0)
+			return migrate.FromFile(file, firstMember(b.member), 0)
 		}
 		return copyPrivate(b.paths.SQLite, dir)
 	}, do)

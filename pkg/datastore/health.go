@@ -7,6 +7,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/datastore/voters"
 )
 
 // MemberChecker returns a function that checks whether the etcd member at host:port can serve
@@ -42,4 +44,14 @@ func (d *Datastore) MemberChecker() func(ctx context.Context, server string) err
 		}
 		return nil
 	}
+}
+
+// ObserveMembers returns the etcd members and their state.
+func (d *Datastore) ObserveMembers(ctx context.Context) ([]voters.Member, error) {
+	client, err := d.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	return voters.Observe(ctx, client)
 }

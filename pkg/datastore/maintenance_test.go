@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -76,7 +77,7 @@ func TestWritesStopBeforeDiskIsFull(t *testing.T) {
 			return err
 		}
 		s := maintenance.New(maintenance.Options{Connect: d.Client, LocalURL: d.Endpoint().URLs[0], Etcd: true, Dir: m.cfg.DataDir,
-			DiskUsage: func(string) (int64, int64, error) { return free.Load(), 100 << 30, nil }})
+			DiskUsage: func(string) (disk.Space, error) { return disk.Space{Free: free.Load(), Total: 100 << 30}, nil }})
 		ctx, stop := context.WithCancel(ctx)
 		running := make(chan error, 3)
 		go func() { running <- s.Watch(ctx) }()

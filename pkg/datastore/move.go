@@ -64,7 +64,7 @@ func move(ctx context.Context, paths config.Paths, in etcd.Inputs) (keys int, er
 	if err != nil {
 		return 0, err
 	}
-	if err := migrate.Write(original.Revision, original.All(), migrate.Member{Name: in.Name, PeerURL: in.PeerURL(), Dir: in.Dir}, scratch); err != nil {
+	if err := migrate.Write(original.Revision, original.All(), firstMember(in), scratch); err != nil {
 		return 0, fmt.Errorf("write etcd data: %w", err)
 	}
 	copied, err := newEtcd(in, paths).readAll(ctx)

@@ -92,7 +92,7 @@ func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context
 	}
 	return readCopy(ctx, cfg, kind, func(b *builder) error {
 		if isLearner(cfg.Paths(), cfg.Node.Name) { // etcd panics if ForceNew leaves no voter
-			return memberFrom(datadir.ToBackendFileName(cfg.Paths().Etcd), b.member, 0)
+			return migrate.FromFile(datadir.ToBackendFileName(cfg.Paths().Etcd), firstMember(b.member), 0)
 		}
 		b.member.ForceNew = true
 		return copyPrivate(b.paths.Etcd, cfg.Paths().Etcd)
@@ -164,7 +164,7 @@ func (b builder) build(ctx context.Context, c Content) error {
 	var err error
 	if b.kind == config.DatastoreEtcd {
 		d = newEtcd(b.member, b.paths)
-		err = migrate.Write(revision, c.Keys, migrate.Member{Name: b.member.Name, PeerURL: b.member.PeerURL(), Dir: b.member.Dir}, scratch)
+		err = migrate.Write(revision, c.Keys, firstMember(b.member), scratch)
 	} else {
 		err = kine.Fill(ctx, kine.Options{File: b.paths.SQLiteFile, Socket: b.paths.KineSocket}, revision, c.Keys)
 	}

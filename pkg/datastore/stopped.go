@@ -1,19 +1,17 @@
 package datastore
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/schema"
-	"go.uber.org/zap"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
+	"github.com/kelp-project/kelp/pkg/datastore/migrate"
 )
 
 // viewEtcd calls view with the database of this server's etcd member, unless that is missing,
@@ -50,12 +48,7 @@ func isLearner(paths config.Paths, name string) (learner bool) {
 	return learner
 }
 
-// memberFrom creates the only member of a new cluster from the database file of another one. If the
-// revision is raised, all earlier ones count as compacted.
-func memberFrom(file string, m etcd.Inputs, raiseRevision uint64) error {
-	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
-		SnapshotPath: file, SkipHashCheck: true, OutputDataDir: m.Dir,
-		Name: m.Name, PeerURLs: []string{m.PeerURL()}, InitialCluster: m.Name + "=" + m.PeerURL(), InitialClusterToken: rand.Text(),
-		RevisionBump: raiseRevision, MarkCompacted: raiseRevision > 0,
-	})
+// firstMember describes a member as the only one of a new cluster.
+func firstMember(in etcd.Inputs) migrate.Member {
+	return migrate.Member{Name: in.Name, PeerURL: in.PeerURL(), Dir: in.Dir}
 }

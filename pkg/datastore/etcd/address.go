@@ -19,32 +19,23 @@ const addressRetryInterval = time.Second
 // announceAddress updates this member's peer URL in the cluster, until it succeeds or ctx ends.
 // etcd itself keeps the URL that the member was added with.
 func announceAddress(ctx context.Context, s *etcdserver.EtcdServer, peerURL string) {
-	for ctx.Err() == nil {
-		changed, err := updateAddress(ctx, s, peerURL)
-		if err == nil {
-			if changed {
-				log.G(ctx).WithField("address", peerURL).Info("updated peer address of etcd member")
-			}
-			return
-		}
-		log.G(ctx).WithError(err).WithField("retry", addressRetryInterval).Debug("failed to update peer address of etcd member")
-		poll.Pause(ctx, addressRetryInterval)
-	}
+	_ = poll.Retry(ctx, "", poll.Backoff{Min: addressRetryInterval}, func(ctx context.Context) error { return updateAddress(ctx, s, peerURL) })
 }
 
-func updateAddress(ctx context.Context, s *etcdserver.EtcdServer, peerURL string) (changed bool, err error) {
+func updateAddress(ctx context.Context, s *etcdserver.EtcdServer, peerURL string) error {
 	m := s.Cluster().Member(s.MemberID())
 	if m == nil {
-		return false, fmt.Errorf("%s is not a member of the cluster", s.MemberID())
+		return fmt.Errorf("%s is not a member of the cluster", s.MemberID())
 	}
 	if slices.Equal(m.PeerURLs, []string{peerURL}) {
-		return false, nil
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	m.PeerURLs = []string{peerURL}
 	if _, err := s.UpdateMember(ctx, *m); err != nil {
-		return false, fmt.Errorf("update peer address of %s: %w", m.Name, err)
+		return fmt.Errorf("update peer address of %s: %w", m.Name, err)
 	}
-	return true, nil
+	log.G(ctx).WithField("address", peerURL).Info("updated peer address of etcd member")
+	return nil
 }

@@ -24,7 +24,7 @@ const (
 // random election timeout. It must have applied its log first: raft checks the log for pending
 // membership changes, and panics if entries were compacted.
 func campaign(ctx context.Context, s *etcdserver.EtcdServer) {
-	id, wait := uint64(s.MemberID()), electionWait
+	id, nextWait := uint64(s.MemberID()), poll.Backoff{Min: electionWait, Max: time.Hour}.Pauses()
 	for ctx.Err() == nil && s.Leader() == 0 {
 		status, ok := raftStatus()
 		if !ok || status.ID != id {
@@ -43,8 +43,7 @@ func campaign(ctx context.Context, s *etcdserver.EtcdServer) {
 		if err := s.Process(ctx, &raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: &id, To: &id}); err != nil {
 			return // the member is stopping
 		}
-		poll.Pause(ctx, wait)
-		wait *= 2
+		poll.Pause(ctx, nextWait())
 	}
 }
 

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,35 +26,22 @@ const (
 	requestTimeout    = 5 * time.Second
 )
 
-// Cluster is the part of an etcd client that JoinCluster needs.
-type Cluster interface {
-	MemberList(ctx context.Context, opts ...clientv3.OpOption) (*clientv3.MemberListResponse, error)
-	MemberAddAsLearner(ctx context.Context, peers []string) (*clientv3.MemberAddResponse, error)
-	MemberRemove(ctx context.Context, id uint64) (*clientv3.MemberRemoveResponse, error)
-}
-
-// JoinCluster adds this member, which has no data yet, to the cluster as a learner and returns the
+// joinCluster adds this member, which has no data yet, to the cluster as a learner and returns the
 // other members. It retries until ctx ends. It replaces a member with the same name or address.
-func JoinCluster(ctx context.Context, c Cluster, in Inputs) (others map[string]string, err error) {
+func joinCluster(ctx context.Context, c clientv3.Cluster, in Inputs) (others map[string]string, err error) {
 	var logged string
-	for {
+	err = poll.Retry(ctx, "", poll.Backoff{Min: joinRetryInterval}, func(ctx context.Context) (err error) {
 		others, err = addMember(ctx, c, in)
-		if err == nil {
-			return others, nil
-		}
-		if err.Error() != logged {
+		if err != nil && err.Error() != logged { // not a warning: servers join one at a time
 			logged = err.Error()
 			log.G(ctx).WithError(err).WithField("retry", joinRetryInterval).Info("waiting to join etcd cluster")
 		}
-		select {
-		case <-ctx.Done():
-			return nil, fmt.Errorf("join etcd cluster: %w; last error: %w", ctx.Err(), err)
-		case <-time.After(joinRetryInterval):
-		}
-	}
+		return err
+	})
+	return others, err
 }
 
-func addMember(ctx context.Context, c Cluster, in Inputs) (map[string]string, error) {
+func addMember(ctx context.Context, c clientv3.Cluster, in Inputs) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	list, err := c.MemberList(ctx)
@@ -90,10 +78,7 @@ func peersOf(members []*etcdserverpb.Member, url string) map[string]string {
 		if slices.Contains(m.PeerURLs, url) || len(m.PeerURLs) == 0 {
 			continue
 		}
-		name := m.Name
-		if name == "" {
-			name = "joining-" + strconv.FormatUint(m.ID, 16)
-		}
+		name := cmp.Or(m.Name, "joining-"+strconv.FormatUint(m.ID, 16))
 		others[name] = m.PeerURLs[0]
 	}
 	return others
@@ -109,11 +94,8 @@ func (m *Member) joinAndRun(ctx context.Context) error {
 	defer client.Close()
 	for {
 		in := m.in
-		if in.Peers, err = JoinCluster(ctx, client, in); err != nil {
-			if ctx.Err() != nil {
-				return nil
-			}
-			return err
+		if in.Peers, err = joinCluster(ctx, client, in); err != nil {
+			return nil // ctx is done
 		}
 		err := m.serve(ctx, in)
 		if err == nil || !causedByPeers(err) {

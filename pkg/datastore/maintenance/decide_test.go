@@ -64,8 +64,8 @@ func TestProblems(t *testing.T) {
 		"enough space": {Usage{Size: gb, Quota: 8 * gb, DiskFree: 10 * gb, DiskSize: 100 * gb}, ""},
 		"70 %":         {Usage{Size: 6 * gb, Quota: 8 * gb}, "75 % of its quota"},
 		"alarm":        {Usage{Size: 8 * gb, Quota: 8 * gb, Alarm: true}, "read-only: the database has reached its quota"},
-		"no disk left": {Usage{Size: gb, Quota: 8 * gb, Alarm: true, Voters: 1, DiskFree: 10 * mb, DiskSize: 100 * gb}, "read-only: only 10.5 MB left on its disk"},
-		"disk":         {Usage{DiskFree: 100 * mb, DiskSize: 100 * gb}, "only 104.9 MB left on the disk of the datastore"},
+		"no disk left": {Usage{Size: gb, Quota: 8 * gb, Alarm: true, Voters: 1, DiskFree: 10 * mb, DiskSize: 100 * gb}, "read-only: only 10 MiB left on its disk"},
+		"disk":         {Usage{DiskFree: 100 * mb, DiskSize: 100 * gb}, "only 100 MiB left on the disk of the datastore"},
 		"small disk":   {Usage{DiskFree: 900 * mb, DiskSize: 4 * gb}, ""},
 	} {
 		err := c.u.problem()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/containerd/log"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -14,21 +13,22 @@ import (
 // ends. A learner rejects the request of Maintain, but its size counts for the NOSPACE alarm.
 func DefragmentLearner(ctx context.Context, server *etcdserver.EtcdServer) {
 	var last time.Time
-	for poll.Pause(ctx, retryInterval); ctx.Err() == nil; poll.Pause(ctx, retryInterval) {
+	poll.Pause(ctx, retryInterval) // the member is starting
+	loop := poll.Loop{Every: retryInterval, Backoff: poll.Backoff{Min: interval + retryInterval}, Warning: "failed to defragment etcd database"}
+	_ = loop.Run(ctx, func(ctx context.Context) error { // no error is permanent
 		if !server.IsMemberExist(server.MemberID()) || !server.IsLearner() {
-			continue
+			return nil
 		}
 		db := server.Backend()
 		own := Member{Name: server.Cfg.Name, Size: db.Size(), InUse: db.SizeInUse(), Quota: server.Cfg.QuotaBackendBytes, Defragmented: last}
 		if !own.due(len(server.Alarms()) > 0, time.Now()) {
-			continue
+			return nil
 		}
 		last = time.Now()
 		if err := server.Defragment(); err != nil {
-			log.G(ctx).WithError(err).WithField("name", own.Name).Warn("failed to defragment etcd database")
-			poll.Pause(ctx, interval)
-			continue
+			return err
 		}
 		logDefragmented(ctx, own, time.Since(last))
-	}
+		return nil
+	})
 }

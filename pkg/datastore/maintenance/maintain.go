@@ -26,11 +26,11 @@ func (m *Manager) maintain(ctx context.Context, client *clientv3.Client) error {
 		return err
 	}
 	if len(alarms) > 0 && m.opts.Dir != "" {
-		free, size, err := m.opts.DiskUsage(m.opts.Dir)
+		space, err := m.opts.DiskUsage(m.opts.Dir)
 		if err != nil {
 			return err
 		}
-		if free < 2*minDiskFree(size) {
+		if space.Free < 2*minDiskFree(space.Total) {
 			return errors.New("not enough free disk space to disarm the etcd NOSPACE alarm")
 		}
 	}

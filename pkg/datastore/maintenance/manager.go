@@ -35,9 +35,8 @@ type Options struct {
 	Etcd bool
 	// Dir is a directory on the disk of the database, empty if that is on another machine.
 	Dir string
-	// DiskUsage returns the free space and the size of a directory's disk, in bytes. The default
-	// reads them from the file system.
-	DiskUsage func(dir string) (free, size int64, err error)
+	// DiskUsage replaces disk.Measure. The reserve counts as free space, because it is kept for the datastore.
+	DiskUsage func(dir string) (disk.Space, error)
 }
 
 // Manager monitors and maintains a datastore.
@@ -53,7 +52,7 @@ type Manager struct {
 // New returns a Manager.
 func New(opts Options) *Manager {
 	if opts.DiskUsage == nil {
-		opts.DiskUsage = diskUsage
+		opts.DiskUsage = disk.Measure
 	}
 	return &Manager{opts: opts, now: time.Now, defragged: map[uint64]time.Time{}}
 }
@@ -88,15 +87,8 @@ func (m *Manager) repeat(ctx context.Context, do func(context.Context, *clientv3
 		return err
 	}
 	defer client.Close()
-	for ctx.Err() == nil {
-		pause := interval
-		if err := do(ctx, client); err != nil && ctx.Err() == nil {
-			pause = retryInterval
-			log.G(ctx).WithError(err).WithField("retry", pause).Debug("datastore maintenance failed")
-		}
-		poll.Pause(ctx, pause)
-	}
-	return nil
+	loop := poll.Loop{Every: interval, Backoff: poll.Backoff{Min: retryInterval}}
+	return loop.Run(ctx, func(ctx context.Context) error { return do(ctx, client) })
 }
 
 func (m *Manager) readUsage(ctx context.Context, client *clientv3.Client) (Usage, error) {
@@ -116,9 +108,11 @@ func (m *Manager) readUsage(ctx context.Context, client *clientv3.Client) (Usage
 		}
 	}
 	if m.opts.Dir != "" {
-		if u.DiskFree, u.DiskSize, err = m.opts.DiskUsage(m.opts.Dir); err != nil {
+		space, err := m.opts.DiskUsage(m.opts.Dir)
+		if err != nil {
 			return Usage{}, err
 		}
+		u.DiskFree, u.DiskSize = space.Free, space.Total
 	}
 	if u.mustStopWrites() && !u.Alarm {
 		if err := raiseAlarm(ctx, client, status.Header.MemberId); err != nil {
@@ -127,12 +121,6 @@ func (m *Manager) readUsage(ctx context.Context, client *clientv3.Client) (Usage
 		u.Alarm = true
 	}
 	return u, nil
-}
-
-// diskUsage includes the reserve in the free space, because it is kept for the datastore.
-func diskUsage(dir string) (free, size int64, err error) {
-	space, err := disk.Measure(dir)
-	return space.Free, space.Total, err
 }
 
 // raiseAlarm makes etcd reject writes before the disk is full. etcd exits when one of its own writes

@@ -44,14 +44,20 @@ func Write(revision int64, keys records.Keys, m Member, scratch string) error {
 	if err != nil {
 		return err
 	}
+	// A higher revision ends watches from before, so that clients list again.
+	return FromFile(file, m, uint64(revision-last)+1)
+}
+
+// FromFile creates the data directory of a member from the database file of another one. If the revision
+// is raised, all earlier ones count as compacted.
+func FromFile(file string, m Member, raiseRevision uint64) error {
 	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
 		SnapshotPath: file, SkipHashCheck: true,
 		Name: m.Name, OutputDataDir: m.Dir, PeerURLs: []string{m.PeerURL}, InitialCluster: m.Name + "=" + m.PeerURL,
 		// Otherwise the IDs of cluster and member depend on the address only, and members of the
 		// old cluster would accept this one as the member they know.
 		InitialClusterToken: rand.Text(),
-		// Ends watches from before, so that clients list again.
-		RevisionBump: uint64(revision-last) + 1, MarkCompacted: true,
+		RevisionBump:        raiseRevision, MarkCompacted: raiseRevision > 0,
 	})
 }
 

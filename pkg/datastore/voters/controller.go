@@ -74,12 +74,8 @@ func (v *Controller) Run(ctx context.Context) error {
 	}
 	defer client.Close()
 	v.lastReachable, v.logged = map[uint64]time.Time{}, map[uint64]string{}
-	for ; ctx.Err() == nil; poll.Pause(ctx, interval) {
-		if err := v.reconcile(ctx, client); err != nil && ctx.Err() == nil {
-			log.G(ctx).WithError(err).WithField("retry", interval).Warn("failed to check etcd members")
-		}
-	}
-	return nil
+	loop := poll.Loop{Every: interval, Warning: "failed to check etcd members"}
+	return loop.Run(ctx, func(ctx context.Context) error { return v.reconcile(ctx, client) })
 }
 
 func (v *Controller) reconcile(ctx context.Context, client *clientv3.Client) error {

@@ -3,6 +3,7 @@ package voters
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -47,13 +48,9 @@ func Observe(ctx context.Context, client *clientv3.Client) ([]Member, error) {
 		all.Go(func() { members[i], applied[i] = observe(ctx, client, m) })
 	}
 	all.Wait()
-	var head uint64
-	for _, a := range applied {
-		head = max(head, a)
-	}
 	for i := range members {
 		if members[i].Reachable {
-			members[i].Behind = head - applied[i]
+			members[i].Behind = slices.Max(applied) - applied[i]
 		}
 	}
 	return members, nil
