@@ -6,6 +6,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/payload"
 	"github.com/kelp-project/kelp/pkg/node/proxy"
@@ -23,6 +24,8 @@ type Options struct {
 	After []string
 	// API waits until the API server responds.
 	API supervisor.Wait
+	// Images are those of kelp image import.
+	Images containerd.ImageSource
 	// Essential ends the process when a component of the node fails.
 	Essential bool
 }
@@ -53,10 +56,11 @@ func Components(cfg config.Config, n *Node, opts Options) []supervisor.Component
 		removeRules := func(ctx context.Context) error { return proxy.RemoveRules(ctx, cfg.Paths()) }
 		kubeProxy = supervisor.Component{Name: names.KubeProxy, Once: true, Run: removeRules, Message: func() string { return "disabled" }}
 	}
+	runContainerd := func(ctx context.Context) error { return n.Containerd.Run(ctx, opts.Images) }
 	withContainerd := append([]string{names.Containerd}, opts.After...)
 	list := []supervisor.Component{
 		{Name: names.Binaries, Once: true, Run: func(ctx context.Context) error { return UnpackBinaries(ctx, cfg.Paths()) }},
-		{Name: names.Containerd, After: []string{names.Binaries}, Run: n.Containerd.Run, Ready: n.Containerd.Ready, Revision: n.Containerd.Revision},
+		{Name: names.Containerd, After: []string{names.Binaries}, Run: runContainerd, Ready: n.Containerd.Ready, Revision: n.Containerd.Revision},
 		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
 		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: n.Kubelet.Run, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
 		kubeProxy,

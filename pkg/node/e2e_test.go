@@ -24,6 +24,7 @@ import (
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
@@ -83,7 +84,7 @@ func daemon(dir string) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	var failed error
-	wg.Go(func() { failed = errors.Join(failed, c.Run(ctx)); stop() })
+	wg.Go(func() { failed = errors.Join(failed, c.Run(ctx, imagestore.NewSource(cfg.Paths()))); stop() })
 	if err := poll.Until(ctx, 30*time.Second, c.Ready); err != nil {
 		return errors.Join(err, failed)
 	}

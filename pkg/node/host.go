@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 )
 
@@ -80,13 +80,9 @@ func modules(b config.NetworkBackend) []string {
 }
 
 func loadModules(ctx context.Context, b config.NetworkBackend) {
-	modprobe, err := exec.LookPath("modprobe")
-	if err != nil {
-		return
-	}
 	args := append([]string{"--all", "--quiet"}, modules(b)...)
-	if out, err := exec.CommandContext(ctx, modprobe, args...).CombinedOutput(); err != nil {
-		log.G(ctx).WithError(err).WithField("output", string(bytes.TrimSpace(out))).Debug("failed to load some kernel modules")
+	if _, err := child.Output(ctx, "modprobe", args...); err != nil {
+		log.G(ctx).WithError(err).Debug("failed to load some kernel modules")
 	}
 }
 

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/singleflight"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
-	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 const (
@@ -36,16 +36,17 @@ type imageService interface {
 	UpdateImage(ctx context.Context, name string) error
 }
 
-// imageSource is an imagestore.Source.
-type imageSource interface {
+// ImageSource gets imported images from the servers. Find and Peek return nil for other images. Only Find
+// waits for a server.
+type ImageSource interface {
 	remotes.Fetcher
-	Find(ctx context.Context, ref string) *imagestore.Match
-	Peek(ctx context.Context, ref string) *imagestore.Match
+	Find(ctx context.Context, ref string) *imported.Match
+	Peek(ctx context.Context, ref string) *imported.Match
 }
 
 // clusterImages pulls the images of kelp image import from the servers.
 type clusterImages struct {
-	source              imageSource
+	source              ImageSource
 	socket, snapshotter string
 	// lifetime ends when containerd stops. A pull continues after its request, because the kubelet
 	// waits only shortly for the status of an image.
@@ -56,15 +57,15 @@ type clusterImages struct {
 // clusterImagesKey is the key of the clusterImages in the context of containerd's plugins.
 type clusterImagesKey struct{}
 
-func withClusterImages(ctx context.Context, cfg config.Config) context.Context {
+func withClusterImages(ctx context.Context, cfg config.Config, source ImageSource) context.Context {
 	return context.WithValue(ctx, clusterImagesKey{}, &clusterImages{
-		source: imagestore.NewSource(cfg.Paths()), socket: cfg.Paths().ContainerdSocket, snapshotter: string(cfg.Containerd.Snapshotter),
+		source: source, socket: cfg.Paths().ContainerdSocket, snapshotter: string(cfg.Containerd.Snapshotter),
 		lifetime: namespaces.WithNamespace(ctx, criNamespace),
 	})
 }
 
 // ensure makes the name of an imported image refer to its content on this node, and returns its ID.
-func (c *clusterImages) ensure(ctx context.Context, service imageService, image *imagestore.Match) (id string, err error) {
+func (c *clusterImages) ensure(ctx context.Context, service imageService, image *imported.Match) (id string, err error) {
 	request := &cri.ImageStatusRequest{Image: &cri.ImageSpec{Image: image.Name}}
 	status, err := service.ImageStatus(ctx, request)
 	if err == nil && slices.Contains(status.GetImage().GetRepoDigests(), image.Pinned()) {
@@ -95,7 +96,7 @@ func (c *clusterImages) ensure(ctx context.Context, service imageService, image 
 	return status.GetImage().GetId(), nil
 }
 
-func (c *clusterImages) pull(ctx context.Context, service imageService, image *imagestore.Match) error {
+func (c *clusterImages) pull(ctx context.Context, service imageService, image *imported.Match) error {
 	if !image.RunsOn(platforms.Default()) {
 		return fmt.Errorf("it is for %s, but this node is %s", strings.Join(image.Platforms(), " and "), platforms.DefaultString())
 	}

@@ -10,6 +10,7 @@ import (
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // fixedSource has the images of a catalog, without their content.
@@ -18,16 +19,16 @@ type fixedSource struct {
 	catalog imagestore.Catalog
 }
 
-func (s fixedSource) Peek(ctx context.Context, ref string) *imagestore.Match { return s.Find(ctx, ref) }
+func (s fixedSource) Peek(ctx context.Context, ref string) *imported.Match { return s.Find(ctx, ref) }
 
-func (s fixedSource) Find(_ context.Context, ref string) *imagestore.Match {
+func (s fixedSource) Find(_ context.Context, ref string) *imported.Match {
 	if image, found := s.catalog.Find(ref); found {
-		return &imagestore.Match{Image: image}
+		return &imported.Match{Image: image}
 	}
 	return nil
 }
 
-func withImported(t *testing.T, images ...imagestore.Image) *clusterImages {
+func withImported(t *testing.T, images ...imported.Image) *clusterImages {
 	return &clusterImages{source: fixedSource{catalog: imagestore.Catalog{Images: images}}, lifetime: t.Context()}
 }
 
@@ -35,8 +36,8 @@ func withImported(t *testing.T, images ...imagestore.Image) *clusterImages {
 func TestImportedNameHasNoFallback(t *testing.T) {
 	t.Parallel()
 	service := &offline{}
-	p := puller{service, withImported(t, imagestore.Image{
-		Name: "docker.io/library/imported:1", Manifests: []imagestore.Manifest{{Digest: digest.FromString(""), Platform: "linux/s390x"}},
+	p := puller{service, withImported(t, imported.Image{
+		Name: "docker.io/library/imported:1", Manifests: []imported.Manifest{{Digest: digest.FromString(""), Platform: "linux/s390x"}},
 	})}
 	image := &cri.ImageSpec{Image: "imported:1"}
 	_, err := p.PullImage(t.Context(), &cri.PullImageRequest{Image: image})

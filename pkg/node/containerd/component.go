@@ -36,14 +36,11 @@ var ErrNotStarted = errors.New("containerd has not started yet")
 
 // Containerd is the embedded containerd.
 type Containerd struct {
-	cfg     config.Config
-	in      Inputs
-	hosts   *registryHosts
-	logger  atomic.Pointer[logrus.Logger] // set while it runs
-	started atomic.Bool
-
-	mu   sync.Mutex
-	conn *grpc.ClientConn
+	cfg    config.Config
+	in     Inputs
+	hosts  *registryHosts
+	logger atomic.Pointer[logrus.Logger]   // set while it runs
+	conn   atomic.Pointer[grpc.ClientConn] // set while it serves requests
 }
 
 // New returns a Containerd that is not running. Call it after setting up the log and before
@@ -64,7 +61,7 @@ func (c *Containerd) Revision() string {
 
 // Run runs containerd until ctx ends. Containers keep running. It may be called again after an
 // error, unless it requires a restart: containerd can be initialised once per process.
-func (c *Containerd) Run(ctx context.Context) error {
+func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	p := c.cfg.Paths()
 	defer c.hosts.proxy.close()
 	if err := c.hosts.load(); err != nil {
@@ -95,7 +92,7 @@ func (c *Containerd) Run(ctx context.Context) error {
 		return fmt.Errorf("create directories of containerd: %w", err)
 	}
 	restore := klogVerbosity()
-	srv, err := server.New(withClusterImages(inner, c.cfg), conf)
+	srv, err := server.New(withClusterImages(inner, c.cfg, source), conf)
 	restore()
 	if err != nil {
 		return supervisor.RestartRequired(fmt.Errorf("initialise plugins of containerd: %w", err))
@@ -111,8 +108,13 @@ func (c *Containerd) Run(ctx context.Context) error {
 		}
 	}
 	srv.Wait()
-	c.started.Store(true)
-	defer c.close()
+	conn, err := grpc.NewClient("unix://"+p.ContainerdSocket, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		return supervisor.RestartRequired(fmt.Errorf("connect to containerd: %w", err))
+	}
+	defer conn.Close()
+	c.conn.Store(conn)
+	defer c.conn.Store(nil)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { layers.Repair(ctx, p.ContainerdSocket, string(c.cfg.Containerd.Snapshotter)) })
@@ -125,12 +127,9 @@ func (c *Containerd) Run(ctx context.Context) error {
 
 // Ready returns nil if the CRI reports that pods can run.
 func (c *Containerd) Ready(ctx context.Context) error {
-	if !c.started.Load() {
+	conn := c.conn.Load()
+	if conn == nil {
 		return ErrNotStarted
-	}
-	conn, err := c.dial()
-	if err != nil {
-		return err
 	}
 	status, err := cri.NewRuntimeServiceClient(conn).Status(ctx, &cri.StatusRequest{})
 	if err != nil {
@@ -142,30 +141,6 @@ func (c *Containerd) Ready(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-func (c *Containerd) dial() (*grpc.ClientConn, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.conn != nil {
-		return c.conn, nil
-	}
-	conn, err := grpc.NewClient("unix://"+c.cfg.Paths().ContainerdSocket, grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil {
-		return nil, fmt.Errorf("connect to containerd: %w", err)
-	}
-	c.conn = conn
-	return conn, nil
-}
-
-func (c *Containerd) close() {
-	c.started.Store(false)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.conn != nil {
-		c.conn.Close()
-		c.conn = nil
-	}
 }
 
 // prepare does what containerd's main function does before it creates the server.

@@ -53,11 +53,8 @@ const requestMetricsID = "grpc-prometheus"
 // That plugin would register its metrics globally, and panic because etcd registers metrics with
 // the same names. Here only drain reads them.
 func init() {
-	registry.Graph(func(r *plugin.Registration) bool {
-		if r.Type == plugins.MetricsPlugin && r.ID == requestMetricsID {
-			r.InitFn = func(*plugin.InitContext) (any, error) { return middleware.NewServerMetrics(), nil }
-		}
-		return false
+	replaceInit(plugins.MetricsPlugin, requestMetricsID, func(initFunc) initFunc {
+		return func(*plugin.InitContext) (any, error) { return middleware.NewServerMetrics(), nil }
 	})
 }
 

@@ -10,11 +10,10 @@ import (
 	"github.com/containerd/containerd/v2/plugins"
 	"github.com/containerd/log"
 	"github.com/containerd/plugin"
-	"github.com/containerd/plugin/registry"
 	"github.com/distribution/reference"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
-	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 const (
@@ -29,19 +28,15 @@ const (
 // in its exported field. Remove when containerd has one. If the field is gone, the plugin fails, and
 // so does every scenario.
 func init() {
-	registry.Graph(func(r *plugin.Registration) bool {
-		if r.Type == plugins.GRPCPlugin && r.ID == "cri" {
-			upstream := r.InitFn
-			r.InitFn = func(ic *plugin.InitContext) (any, error) {
-				service, err := upstream(ic)
-				if err != nil {
-					return nil, err
-				}
-				cluster, _ := ic.Context.Value(clusterImagesKey{}).(*clusterImages) // Run sets it
-				return service, wrapImageService(service, cluster)
+	replaceInit(plugins.GRPCPlugin, "cri", func(upstream initFunc) initFunc {
+		return func(ic *plugin.InitContext) (any, error) {
+			service, err := upstream(ic)
+			if err != nil {
+				return nil, err
 			}
+			cluster, _ := ic.Context.Value(clusterImagesKey{}).(*clusterImages) // Run sets it
+			return service, wrapImageService(service, cluster)
 		}
-		return false
 	})
 }
 
@@ -68,7 +63,7 @@ type puller struct {
 // fails or takes long, the image is absent, and the kubelet pulls it or asks again.
 func (p puller) ImageStatus(ctx context.Context, r *cri.ImageStatusRequest) (*cri.ImageStatusResponse, error) {
 	ref := r.GetImage().GetImage()
-	if r.GetImage().GetAnnotations()[podAnnotation] == "" || strings.HasPrefix(ref, imagestore.PackagedRegistry+"/") {
+	if r.GetImage().GetAnnotations()[podAnnotation] == "" || strings.HasPrefix(ref, imported.PackagedRegistry+"/") {
 		return p.imageService.ImageStatus(ctx, r)
 	}
 	if image := p.cluster.source.Peek(ctx, ref); image != nil {
@@ -93,7 +88,7 @@ func (p puller) PullImage(ctx context.Context, r *cri.PullImageRequest) (*cri.Pu
 	if r.GetAuth() != nil && r.Auth.ServerAddress == "" {
 		r.Auth.ServerAddress = "https://" + apiHost(reference.Domain(named))
 	}
-	if reference.Domain(named) == imagestore.PackagedRegistry {
+	if reference.Domain(named) == imported.PackagedRegistry {
 		if local := p.imported(ctx, r); local != nil {
 			return local, nil
 		}

@@ -92,10 +92,7 @@ func (h *registryHosts) apply(file string, data []byte) error {
 
 // loadedBefore reports whether a valid file was applied on this machine, also by an earlier process.
 // containerd can start with that.
-func (h *registryHosts) loadedBefore() bool {
-	_, err := os.Stat(h.dir)
-	return err == nil
-}
+func (h *registryHosts) loadedBefore() bool { return atomicfile.Exists(h.dir) }
 
 // watch applies the file whenever it changes, until ctx ends. An invalid file changes nothing.
 func (h *registryHosts) watch(ctx context.Context) error {

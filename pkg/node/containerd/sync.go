@@ -16,16 +16,19 @@ import (
 // Upstream (containerd 2.4) records a layer as unpacked while its files are only in memory. Its
 // setting sync_fs misses the transfer service, through which the kubelet and ctr pull. All of them
 // end in the differ, so that syncs. Remove when the transfer service has such a setting.
-func init() {
+func init() { replaceInit(plugins.DiffPlugin, "walking", withSync) }
+
+type initFunc = func(*plugin.InitContext) (any, error)
+
+// replaceInit replaces the function that creates one of containerd's plugins.
+func replaceInit(kind plugin.Type, id string, replace func(upstream initFunc) initFunc) {
 	registry.Graph(func(r *plugin.Registration) bool {
-		if r.Type == plugins.DiffPlugin && r.ID == "walking" {
-			r.InitFn = withSync(r.InitFn)
+		if r.Type == kind && r.ID == id {
+			r.InitFn = replace(r.InitFn)
 		}
 		return false
 	})
 }
-
-type initFunc = func(*plugin.InitContext) (any, error)
 
 func withSync(upstream initFunc) initFunc {
 	return func(ic *plugin.InitContext) (any, error) {
