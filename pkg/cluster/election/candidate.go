@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
+	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -46,18 +47,18 @@ type Candidate struct {
 	start chan struct{} // closed by StartElection
 	once  sync.Once
 
+	term    latest.Value[context.Context] // ends when this server is no longer the leader, nil if it is not
+	leader  latest.Value[string]          // the identity of the leader, if it is known
+	elected latest.Value[struct{}]        // set when a leader has the lease
+
 	mu      sync.Mutex
-	term    context.Context // ends when this server is no longer the leader, nil if it is not
-	endTerm context.CancelFunc
+	endTerm context.CancelFunc // nil without a term
 	resign  context.CancelFunc // releases the lease, nil without one
-	leader  string             // the identity of the leader, if it is known
-	elected bool               // whether the leader has the lease
-	changed chan struct{}      // closed when one of these changes
 }
 
 // New returns a candidate. Run starts it.
 func New(opts Options) *Candidate {
-	return &Candidate{opts: opts, start: make(chan struct{}), changed: make(chan struct{})}
+	return &Candidate{opts: opts, start: make(chan struct{})}
 }
 
 // Run takes part in the election until ctx ends.
@@ -132,10 +133,7 @@ func (c *Candidate) leadWithoutLease(ctx context.Context, client kubernetes.Inte
 		return err
 	}
 	c.startLeading(ctx)
-	c.mu.Lock()
-	c.leader = c.opts.Identity
-	c.notify()
-	c.mu.Unlock()
+	c.leader.Set(c.opts.Identity)
 	select {
 	case <-c.start:
 		return nil
@@ -165,19 +163,10 @@ func (c *Candidate) isSingleServer(ctx context.Context, client kubernetes.Interf
 // must be called before another server joins.
 func (c *Candidate) StartElection(ctx context.Context) error {
 	c.once.Do(func() { close(c.start) })
-	for {
-		c.mu.Lock()
-		elected, changed := c.elected, c.changed
-		c.mu.Unlock()
-		if elected {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for leader election: %w", ctx.Err())
-		case <-changed:
-		}
+	if _, err := c.elected.Get(ctx); err != nil {
+		return fmt.Errorf("wait for leader election: %w", ctx.Err())
 	}
+	return nil
 }
 
 // startLeading makes this server the leader until the lease ends, which may already have happened.
@@ -185,48 +174,39 @@ func (c *Candidate) StartElection(ctx context.Context) error {
 func (c *Candidate) startLeading(lease context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.term == nil && lease.Err() == nil {
-		c.term, c.endTerm = context.WithCancel(lease)
+	if c.endTerm == nil && lease.Err() == nil {
+		term, end := context.WithCancel(lease)
+		c.endTerm = end
+		c.term.Set(term)
 	}
-	c.notify()
 }
 
 func (c *Candidate) stopLeading() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.term != nil {
+	if c.endTerm != nil {
 		c.endTerm()
-		c.term, c.endTerm = nil, nil
+		c.endTerm = nil
+		c.term.Set(nil)
 	}
-	c.notify()
 }
 
 func (c *Candidate) setLeader(ctx context.Context, identity string) {
 	log.G(ctx).WithField("node", identity).Info("new leader elected")
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.leader, c.elected = identity, true
-	c.notify()
-}
-
-// notify wakes all functions that wait for a change. The caller has the lock.
-func (c *Candidate) notify() {
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.leader.Set(identity)
+	c.elected.Set(struct{}{})
 }
 
 // IsLeader reports whether this server is the leader.
 func (c *Candidate) IsLeader() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.term != nil && c.term.Err() == nil
+	term, _, _ := c.term.Peek()
+	return term != nil && term.Err() == nil
 }
 
 // Ready returns nil when there is a leader, on any server.
 func (c *Candidate) Ready(context.Context) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.leader == "" {
+	leader, _, _ := c.leader.Peek()
+	if leader == "" {
 		return errors.New("no leader elected yet")
 	}
 	return nil
@@ -236,9 +216,7 @@ func (c *Candidate) Ready(context.Context) error {
 // longer is.
 func (c *Candidate) waitForTerm(ctx context.Context) (context.Context, error) {
 	for {
-		c.mu.Lock()
-		term, changed := c.term, c.changed
-		c.mu.Unlock()
+		term, _, changed := c.term.Peek()
 		if term != nil && term.Err() == nil {
 			return term, nil
 		}
@@ -285,10 +263,7 @@ func (c *Candidate) OnlyOnLeader(run, ready func(context.Context) error) (leader
 		return leaderRun, nil
 	}
 	return leaderRun, func(ctx context.Context) error {
-		c.mu.Lock()
-		leading := c.term != nil
-		c.mu.Unlock()
-		if !leading {
+		if !c.IsLeader() {
 			return nil
 		}
 		return ready(ctx)

@@ -69,9 +69,7 @@ func TestComponentRunsOnLeaderOnly(t *testing.T) {
 	await := func(what string, l *Candidate) {
 		t.Helper()
 		if err := poll.Until(t.Context(), 30*time.Second, func(context.Context) error {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			if l.term == nil || running.Load() != 1 {
+			if !l.IsLeader() || running.Load() != 1 {
 				return errors.New(what)
 			}
 			return nil
@@ -147,10 +145,8 @@ func TestSingleServerNeedsNoLease(t *testing.T) {
 	if err := again.StartElection(ctx); err != nil {
 		t.Fatal(err)
 	}
-	again.mu.Lock()
-	defer again.mu.Unlock()
-	if h := holder(); h != "two" || again.term != nil {
-		t.Errorf("%s has the lease, and a restarted server is the leader: %t", h, again.term != nil)
+	if h := holder(); h != "two" || again.IsLeader() {
+		t.Errorf("%s has the lease, and a restarted server is the leader: %t", h, again.IsLeader())
 	}
 }
 

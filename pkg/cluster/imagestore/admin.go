@@ -50,9 +50,9 @@ type Absence struct {
 
 // Catalog returns the imported images.
 func (a Admin) Catalog(ctx context.Context) (c Catalog, err error) {
-	ctx, cancel := context.WithTimeout(ctx, datastoreTimeout+connectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, datastoreTimeout+5*time.Second) // the rest is for the connection
 	defer cancel()
-	if err := a.client.get(ctx, peer{}, catalogPath, &c); err != nil {
+	if err := a.client.get(ctx, target{}, catalogPath, &c); err != nil {
 		return c, fmt.Errorf("list images on server %s: %w", a.cfg.Node.Name, err)
 	}
 	return c, nil
@@ -85,7 +85,7 @@ func (a Admin) List(ctx context.Context) ([]Status, error) {
 
 // answer is what a server says about its images.
 type answer struct {
-	peer
+	target
 	missing
 	err error
 }
@@ -100,8 +100,8 @@ func (a Admin) ask(ctx context.Context) ([]answer, error) {
 	defer cancel()
 	answers := make([]answer, 1+len(others))
 	var asking sync.WaitGroup
-	for i, p := range append([]peer{{name: a.cfg.Node.Name}}, others...) {
-		answers[i].peer = p
+	for i, p := range append([]target{{name: a.cfg.Node.Name}}, others...) {
+		answers[i].target = p
 		asking.Go(func() { answers[i].err = a.client.get(ctx, p, missingPath, &answers[i].missing) })
 	}
 	asking.Wait()

@@ -16,16 +16,18 @@ import (
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // imagesOf returns the verified images of an archive's index. The name, if it is set, replaces those
 // in the archive.
-func imagesOf(ctx context.Context, store content.Store, index ocispec.Index, name string) ([]Image, error) {
+func imagesOf(ctx context.Context, store content.Store, index ocispec.Index, name string) ([]imported.Image, error) {
 	named, err := byName(index, name)
 	if err != nil {
 		return nil, err
 	}
-	var list []Image
+	var list []imported.Image
 	v := &verifier{store: store, diffIDs: map[digest.Digest]digest.Digest{}}
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		target, err := combine(ctx, v, name, named[name])
@@ -108,7 +110,7 @@ func combine(ctx context.Context, v *verifier, name string, entries []ocispec.De
 				return entry, fmt.Errorf("several images for %s would have the name %s: save one of them", m.Platform, name)
 			}
 			taken[m.Platform] = true
-			index.Manifests = append(index.Manifests, m.withPlatform())
+			index.Manifests = append(index.Manifests, withPlatform(m))
 		}
 	}
 	text, err := json.Marshal(index)

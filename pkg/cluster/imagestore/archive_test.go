@@ -11,13 +11,13 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 func largeDisk(string) (disk.Space, error) { return disk.Space{Total: 1e12, Free: 1e12}, nil }
 
-func read(t *testing.T, archive []byte, opts ImportOptions) ([]Image, error) {
+func read(t *testing.T, archive []byte, opts ImportOptions) ([]imported.Image, error) {
 	t.Helper()
-	opts.Progress = func(string) {}
 	dir := t.TempDir()
 	return Admin{disk: directory{dir, largeDisk}}.read(t.Context(), dir, bytes.NewReader(archive), opts)
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/containerd/platforms"
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // maxJSON is the size limit of a manifest or a configuration, in bytes.
@@ -28,8 +30,8 @@ type verifier struct {
 
 // image returns an image with the platforms that the archive contains completely. docker save
 // includes the index of all platforms, but the content of only some.
-func (v *verifier) image(ctx context.Context, name string, target ocispec.Descriptor) (Image, error) {
-	image, sizes, seen := Image{Name: name}, map[digest.Digest]int64{}, map[digest.Digest]bool{}
+func (v *verifier) image(ctx context.Context, name string, target ocispec.Descriptor) (imported.Image, error) {
+	image, sizes, seen := imported.Image{Name: name}, map[digest.Digest]int64{}, map[digest.Digest]bool{}
 	var missing error
 	target.Platform = nil // the configuration decides
 	err := images.Walk(ctx, images.HandlerFunc(func(ctx context.Context, d ocispec.Descriptor) ([]ocispec.Descriptor, error) {
@@ -37,7 +39,7 @@ func (v *verifier) image(ctx context.Context, name string, target ocispec.Descri
 			return nil, nil
 		}
 		seen[d.Digest] = true
-		m := Manifest{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}
+		m := imported.Manifest{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}
 		var index ocispec.Index
 		var blobs []ocispec.Descriptor
 		var err error
@@ -150,8 +152,8 @@ func readJSON(ctx context.Context, store content.Provider, d ocispec.Descriptor,
 }
 
 // withPlatform returns the entry of a verified manifest in an index.
-func (m Manifest) withPlatform() ocispec.Descriptor {
-	d, p := m.descriptor(), platforms.MustParse(m.Platform)
+func withPlatform(m imported.Manifest) ocispec.Descriptor {
+	d, p := m.Descriptor(), platforms.MustParse(m.Platform)
 	d.Platform = &p
 	return d
 }

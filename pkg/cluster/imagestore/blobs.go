@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 const (
@@ -124,10 +125,10 @@ func (b *blobs) move(store string, d digest.Digest) error {
 
 // walk calls visit for each blob of an image. Then it reads each manifest to find the next blobs, so
 // visit must have stored it. The error is fs.ErrNotExist if this server lacks a manifest.
-func (b *blobs) walk(ctx context.Context, image Image, visit func(ocispec.Descriptor) error) error {
+func (b *blobs) walk(ctx context.Context, image imported.Image, visit func(ocispec.Descriptor) error) error {
 	var missing error
 	for _, m := range image.Manifests {
-		if err := visit(m.descriptor()); err != nil {
+		if err := visit(m.Descriptor()); err != nil {
 			return err
 		}
 		children, err := b.children(ctx, m)
@@ -145,7 +146,7 @@ func (b *blobs) walk(ctx context.Context, image Image, visit func(ocispec.Descri
 	return missing
 }
 
-func (b *blobs) children(ctx context.Context, m Manifest) ([]ocispec.Descriptor, error) {
+func (b *blobs) children(ctx context.Context, m imported.Manifest) ([]ocispec.Descriptor, error) {
 	if m.Platform == "" {
 		return nil, nil
 	}

@@ -124,7 +124,7 @@ func (s *testServer) start(t *testing.T) {
 func (s *testServer) admin() Admin { return Admin{s.cfg, s.client, s.blobs.directory} }
 
 func (s *testServer) tryImport(t *testing.T, archive []byte) (Imported, error) {
-	return s.admin().Import(t.Context(), s.documents, bytes.NewReader(archive), ImportOptions{Progress: func(string) {}})
+	return s.admin().Import(t.Context(), s.documents, bytes.NewReader(archive), ImportOptions{})
 }
 
 func (s *testServer) mustImport(t *testing.T, name string, layers ...string) Imported {

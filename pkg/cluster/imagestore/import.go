@@ -9,16 +9,13 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/containerd/platforms"
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
-
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
-	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // ImportOptions are the settings of an import.
@@ -27,13 +24,12 @@ type ImportOptions struct {
 	Name string
 	// Architectures are those of the nodes. Each image must run on one of them, if there are any.
 	Architectures []string
-	// Progress is called often, with a line that describes the current step.
-	Progress func(line string)
+	Progress      progress.Func
 }
 
 // Imported is the result of an import.
 type Imported struct {
-	Images []Image
+	Images []imported.Image
 	// Copies is how many of the Servers have the images. The others copy them later.
 	Copies, Servers int
 }
@@ -56,7 +52,7 @@ func (a Admin) Import(ctx context.Context, documents *state.Store, archive io.Re
 	if err != nil {
 		return result, err
 	}
-	response, err := a.client.do(ctx, peer{}, http.MethodPost, stagingPath, nil)
+	response, err := a.client.do(ctx, target{}, http.MethodPost, stagingPath, nil)
 	if err != nil {
 		return result, fmt.Errorf("server %s: %w", a.cfg.Node.Name, err)
 	}
@@ -84,16 +80,16 @@ func (a Admin) Import(ctx context.Context, documents *state.Store, archive io.Re
 }
 
 // read unpacks an archive into a directory, and returns its verified images.
-func (a Admin) read(ctx context.Context, dir string, archive io.Reader, opts ImportOptions) ([]Image, error) {
+func (a Admin) read(ctx context.Context, dir string, archive io.Reader, opts ImportOptions) ([]imported.Image, error) {
 	store, err := a.disk.open(dir)
 	if err != nil {
 		return nil, err
 	}
-	index, err := unpack(ctx, store, &counter{Reader: archive, report: func(read int64) { opts.Progress("Reading archive: " + printable.Size(read)) }})
+	index, err := unpack(ctx, store, &counter{Reader: archive, report: func(read int64) { opts.Progress.Bytes("Reading archive", read, 0) }})
 	if err != nil {
 		return nil, err
 	}
-	opts.Progress("Verifying layers")
+	opts.Progress.Step("Verifying layers")
 	images, err := imagesOf(ctx, store, index, opts.Name)
 	for i, image := range images {
 		images[i].Imported = time.Now().UTC().Truncate(time.Second)
@@ -103,13 +99,6 @@ func (a Admin) read(ctx context.Context, dir string, archive io.Reader, opts Imp
 		}
 	}
 	return images, err
-}
-
-// Lacks returns those architectures, such as arm64, that cannot run the image.
-func (i Image) Lacks(architectures []string) []string {
-	return slices.DeleteFunc(slices.Clone(architectures), func(architecture string) bool {
-		return i.RunsOn(platforms.Only(ocispec.Platform{OS: "linux", Architecture: architecture}))
-	})
 }
 
 // checkServers returns why an import cannot succeed, before the user waits for it.

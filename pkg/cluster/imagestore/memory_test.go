@@ -40,7 +40,7 @@ func TestLayersAreNotHeldInMemory(t *testing.T) {
 	})
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	if _, err := s[0].admin().Import(t.Context(), s[0].documents, archive, ImportOptions{Progress: func(string) {}}); err != nil {
+	if _, err := s[0].admin().Import(t.Context(), s[0].documents, archive, ImportOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	// HeapSys is the largest size that the heap has had.

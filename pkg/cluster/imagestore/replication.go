@@ -7,18 +7,18 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 
-	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // replication copies the blobs of an import to the servers.
 type replication struct {
 	client   client
 	servers  []answer // this one first
-	images   []Image
-	progress func(line string)
+	images   []imported.Image
+	progress progress.Func
 }
 
 // serverEvent is an event of the server with an index.
@@ -36,7 +36,7 @@ func (r replication) run(ctx context.Context, stage staging, commit func() error
 	defer cancel()
 	events := make(chan serverEvent)
 	start := func(server int, request copyRequest) {
-		to := r.servers[server].peer
+		to := r.servers[server].target
 		report := func(e copyEvent) {
 			select {
 			case events <- serverEvent{server, e}:
@@ -78,22 +78,22 @@ func (r replication) run(ctx context.Context, stage staging, commit func() error
 
 // report reports the progress, and returns how many servers are done.
 func (r replication) report(states []copyEvent) (done int) {
-	var parts []string
-	for i, s := range states {
+	var copied int64 // by the fastest of the others
+	for _, s := range states {
 		if s.Done {
 			done++
 		} else if s.Error == "" {
-			parts = append(parts, r.servers[i].name+" "+printable.Size(s.Copied))
+			copied = max(copied, s.Copied)
 		}
 	}
 	if done < majority(r.servers) {
-		r.progress("Copying to servers: " + strings.Join(parts, ", "))
+		r.progress.Bytes("Copying to servers", copied, 0)
 	}
 	return done
 }
 
 // request reports the events of a server, and returns why they ended. It is never nil.
-func (r replication) request(ctx context.Context, to peer, request copyRequest, report func(copyEvent)) error {
+func (r replication) request(ctx context.Context, to target, request copyRequest, report func(copyEvent)) error {
 	response, err := r.client.do(ctx, to, http.MethodPost, copyPath, request)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 func TestCatalogIsEncodedOnceForEachChange(t *testing.T) {
@@ -27,6 +28,6 @@ func TestCatalogIsEncodedOnceForEachChange(t *testing.T) {
 		if must(s.encodedCatalog(t.Context())) != encoded {
 			t.Errorf("the catalog with %d images was read again without a change", images)
 		}
-		must(0, state.Update(t.Context(), documents, document, func(c *Catalog) error { return c.add([]Image{{Name: fmt.Sprint("example.test/", images)}}) }))
+		must(0, state.Update(t.Context(), documents, document, func(c *Catalog) error { return c.add([]imported.Image{{Name: fmt.Sprint("example.test/", images)}}) }))
 	}
 }

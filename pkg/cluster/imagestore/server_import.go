@@ -13,6 +13,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // stagingDir is the directory in the store with the unpacked archives of running imports.
@@ -25,7 +27,7 @@ type staging struct {
 
 // copyRequest is the request for copyPath.
 type copyRequest struct {
-	Images []Image `json:"images"`
+	Images []imported.Image `json:"images"`
 	// From is the name of the server that has the blobs.
 	From string `json:"from,omitempty"`
 	// Staging is set instead for that server itself.

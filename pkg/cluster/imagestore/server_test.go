@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 func TestServersFollowImportsAndDeletions(t *testing.T) {
@@ -89,7 +90,7 @@ func TestInterruptedImportLeavesNothing(t *testing.T) {
 	defer kill()
 	ended := make(chan error, 1)
 	go func() {
-		_, err := s.admin().Import(ctx, s.documents, archive, ImportOptions{Progress: func(string) {}})
+		_, err := s.admin().Import(ctx, s.documents, archive, ImportOptions{})
 		archive.CloseWithError(err)
 		ended <- err
 	}()
@@ -140,11 +141,11 @@ func TestNodesCanOnlyRead(t *testing.T) {
 	s := startServers(t, 1)[0]
 	node := NewSource(s.cfg.Paths()).client
 	for _, path := range []string{stagingPath, copyPath} {
-		if _, err := node.do(t.Context(), peer{}, http.MethodPost, path, copyRequest{}); err == nil || !strings.Contains(err.Error(), "only servers") {
+		if _, err := node.do(t.Context(), target{}, http.MethodPost, path, copyRequest{}); err == nil || !strings.Contains(err.Error(), "only servers") {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	if _, err := node.do(t.Context(), peer{}, http.MethodGet, blobsPath+"sha256:..%2F"+recordFile, nil); err == nil || !strings.Contains(err.Error(), "invalid") {
+	if _, err := node.do(t.Context(), target{}, http.MethodGet, blobsPath+"sha256:..%2F"+recordFile, nil); err == nil || !strings.Contains(err.Error(), "invalid") {
 		t.Errorf("a path in place of a digest: %v", err)
 	}
 	if _, used, _ := s.used.Peek(); used || atomicfile.Exists(s.blobs.dir) {
@@ -171,7 +172,7 @@ func TestNodeKnowsNamesWithoutServers(t *testing.T) {
 		s.status.Store(status)
 		node = NewSource(s.cfg.Paths()) // after a restart
 		node.grace = 0
-		for _, find := range []func(context.Context, string) *Match{node.Find, node.Peek} {
+		for _, find := range []func(context.Context, string) *imported.Match{node.Find, node.Peek} {
 			if m := find(t.Context(), "shop:1"); m == nil || !m.Offline || find(t.Context(), "nginx") != nil {
 				t.Errorf("with status %d: %+v", status, m)
 			}

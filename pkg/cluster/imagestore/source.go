@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -51,16 +52,9 @@ func NewSource(paths config.Paths) *Source {
 	return &Source{client: client{paths, pki.Kubelet}, grace: outageGrace}
 }
 
-// Match is an imported image.
-type Match struct {
-	Image
-	// Offline is set if no server has confirmed that the name still refers to it.
-	Offline bool
-}
-
 // Find returns the imported image for a reference, or nil if a registry may be asked for it. At the
 // start of an outage it waits for the servers.
-func (s *Source) Find(ctx context.Context, ref string) *Match {
+func (s *Source) Find(ctx context.Context, ref string) *imported.Match {
 	s.mu.Lock()
 	limit := s.grace
 	if time.Since(s.lastFailure) < outageGap {
@@ -80,7 +74,7 @@ func (s *Source) Find(ctx context.Context, ref string) *Match {
 }
 
 // Peek is like Find, but does not wait during an outage. It is for images that the node may have.
-func (s *Source) Peek(ctx context.Context, ref string) *Match {
+func (s *Source) Peek(ctx context.Context, ref string) *imported.Match {
 	s.mu.Lock()
 	c, paused := s.catalog, time.Since(s.lastFailure) < outagePause
 	s.mu.Unlock()
@@ -93,9 +87,9 @@ func (s *Source) Peek(ctx context.Context, ref string) *Match {
 	return match(c, ref, err != nil)
 }
 
-func match(c Catalog, ref string, offline bool) *Match {
+func match(c Catalog, ref string, offline bool) *imported.Match {
 	if image, found := c.Find(ref); found {
-		return &Match{image, offline}
+		return &imported.Match{Image: image, Offline: offline}
 	}
 	return nil
 }
@@ -155,7 +149,7 @@ func (s *Source) stored(ctx context.Context) (Catalog, digest.Digest) {
 
 // download returns the catalog, or nothing if it still has this version.
 func (s *Source) download(ctx context.Context, version digest.Digest) ([]byte, error) {
-	response, err := s.client.do(ctx, peer{}, http.MethodGet, catalogPath+"?have="+version.String(), nil)
+	response, err := s.client.do(ctx, target{}, http.MethodGet, catalogPath+"?have="+version.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +159,7 @@ func (s *Source) download(ctx context.Context, version digest.Digest) ([]byte, e
 
 // Fetch returns the content of a blob. It implements containerd's Fetcher, whose callers verify it.
 func (s *Source) Fetch(ctx context.Context, d ocispec.Descriptor) (io.ReadCloser, error) {
-	response, err := s.client.do(ctx, peer{}, http.MethodGet, blobsPath+d.Digest.String(), nil)
+	response, err := s.client.do(ctx, target{}, http.MethodGet, blobsPath+d.Digest.String(), nil)
 	if err != nil {
 		return nil, fmt.Errorf("download: %w", err)
 	}

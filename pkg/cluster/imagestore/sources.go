@@ -17,14 +17,14 @@ import (
 // sources are the other servers, from which this one gets blobs. It is not safe for concurrent use.
 type sources struct {
 	client client
-	peers  []peer // in the order in which they are asked
+	peers  []target // in the order in which they are asked
 }
 
 // sources returns the other servers, starting with the one that has a name.
 func (s *Server) sources(first string) (*sources, error) {
 	peers, err := otherServers(s.cfg, false)
 	from := &sources{s.client, peers}
-	if i := slices.IndexFunc(peers, func(p peer) bool { return p.name == first }); i >= 0 {
+	if i := slices.IndexFunc(peers, func(p target) bool { return p.name == first }); i >= 0 {
 		from.prefer(i)
 	}
 	return from, err

@@ -18,12 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-)
-
-// The pause after a failed synchronization doubles from minRetry to maxRetry.
-const (
-	minRetry = time.Second
-	maxRetry = time.Minute
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // Run copies the images that this server lacks and deletes unused blobs, until ctx ends. It watches
@@ -61,22 +56,18 @@ func (s *Server) Message() string {
 }
 
 func (s *Server) keepInSync(ctx context.Context) {
-	var retry time.Duration
-	s.changed.Loop(ctx, 0, func(ctx context.Context) time.Duration {
+	loop := poll.Loop{Changed: s.changed, Backoff: poll.Backoff{Min: time.Second, Max: time.Minute}, Warning: "failed to synchronize imported images"}
+	_ = loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) { // no error is permanent
 		// Deleting comes second, because it needs the manifests. A full disk is retried afterwards.
 		copyErr := s.copyMissing(ctx)
 		next, err := s.collectGarbage(ctx)
-		if err = cmp.Or(copyErr, err); err == nil || ctx.Err() != nil {
-			retry = 0
-			s.message.Set("")
-			return next
+		err = cmp.Or(copyErr, err)
+		if err != nil && ctx.Err() == nil {
+			s.message.Set(err.Error())
+			return 0, err
 		}
-		retry = min(max(2*retry, minRetry), maxRetry)
-		if err.Error() != s.Message() {
-			log.G(ctx).WithError(err).WithField("retry", retry).Warn("failed to synchronize imported images")
-		}
-		s.message.Set(err.Error())
-		return retry
+		s.message.Set("")
+		return next, nil
 	})
 }
 
@@ -111,10 +102,10 @@ func (s *Server) copyMissing(ctx context.Context) (first error) {
 
 // copyManifests copies the manifests of an image before a layer can fail, because no blob is deleted while
 // one is missing. The copy of the whole image repeats and reports what fails here.
-func (s *Server) copyManifests(ctx context.Context, from *sources, image Image) {
+func (s *Server) copyManifests(ctx context.Context, from *sources, image imported.Image) {
 	for _, m := range image.Manifests {
-		if !s.blobs.has(m.descriptor()) {
-			_ = from.copy(ctx, m.descriptor(), s.blobs, nil)
+		if !s.blobs.has(m.Descriptor()) {
+			_ = from.copy(ctx, m.Descriptor(), s.blobs, nil)
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 
@@ -185,6 +184,12 @@ func (s *Server) NodeFromCertificate(r *http.Request) string {
 	return name
 }
 
+// IsServer reports whether a request has the client certificate of kelp itself, which only servers have.
+func (s *Server) IsServer(r *http.Request) bool {
+	leaf := s.verifyClient(r, false)
+	return leaf != nil && leaf.Subject.CommonName == serverUser
+}
+
 // verifyNode returns the name and key in a node's client certificate. They are empty unless the
 // cluster's CA signed it.
 func (s *Server) verifyNode(r *http.Request, mayBeExpired bool) (name, key string) {
@@ -201,21 +206,11 @@ func (s *Server) verifyClient(r *http.Request, mayBeExpired bool) *x509.Certific
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return nil
 	}
-	text, err := os.ReadFile(pki.CAFiles(s.cfg.Paths(), pki.ClientCA).Cert)
-	if err != nil {
-		return nil
+	leaf, at := r.TLS.PeerCertificates[0], s.now()
+	if mayBeExpired && leaf.NotAfter.Before(at) {
+		at = leaf.NotAfter
 	}
-	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
-	roots.AppendCertsFromPEM(text)
-	for _, c := range r.TLS.PeerCertificates[1:] {
-		intermediates.AddCert(c)
-	}
-	leaf := r.TLS.PeerCertificates[0]
-	opts := x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: s.now()}
-	if mayBeExpired && leaf.NotAfter.Before(opts.CurrentTime) {
-		opts.CurrentTime = leaf.NotAfter
-	}
-	if _, err := leaf.Verify(opts); err != nil {
+	if pki.VerifyChain(r.TLS.PeerCertificates, pki.CAFiles(s.cfg.Paths(), pki.ClientCA).Cert, x509.ExtKeyUsageClientAuth, at) != nil {
 		return nil
 	}
 	return leaf

@@ -80,10 +80,11 @@ func TestTokenIsValidAfterCARotation(t *testing.T) {
 		t.Fatalf("trusted %v, %v", trusted, err)
 	}
 	// The hub still has a certificate of the old CA.
-	c, err := NewClient(server, text, old, nil)
+	trust, err := pki.ClientTLS(text)
 	if err != nil {
 		t.Fatal(err)
 	}
+	c := NewClient(server, trust, old)
 	defer c.Close()
 	got, err := c.Cluster(t.Context())
 	if err != nil {

@@ -1,18 +1,17 @@
 package join
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/token"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -44,30 +43,16 @@ var ErrOtherCluster = errors.New("its CA does not match the token: use a token o
 // Client sends requests to one server.
 type Client struct {
 	server string
-	bearer string // the token, empty if the client uses a certificate
-	http   *http.Client
+	peer   peer.Client
 }
 
 // FetchCA returns the CA of a server, PEM, without sending anything secret. If the token has a
 // hash, the CA is verified with it. Otherwise verified is false, and the caller trusts whichever
 // server responded.
 func FetchCA(ctx context.Context, server string, t token.Token) (ca []byte, verified bool, err error) {
-	// The response is verified below.
-	insecure := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	defer insecure.CloseIdleConnections()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+server+"/cacerts", nil)
-	if err != nil {
-		return nil, false, fmt.Errorf("get CA of server %s: %w", server, err)
-	}
-	res, err := insecure.Do(req)
-	if err != nil {
-		return nil, false, fmt.Errorf("get CA of server %s: %w", server, err)
-	}
-	defer res.Body.Close()
-	ca, err = io.ReadAll(io.LimitReader(res.Body, maxBody))
-	if err == nil && res.StatusCode != http.StatusOK {
-		err = errors.New(res.Status)
-	}
+	insecure := peer.New("https://"+server, &tls.Config{InsecureSkipVerify: true}, requestTimeout) // the response is verified below
+	insecure.Limit = maxBody
+	ca, err = insecure.Read(ctx, http.MethodGet, "/cacerts", nil)
 	if err != nil {
 		return nil, false, fmt.Errorf("get CA of server %s: %w", server, err)
 	}
@@ -84,22 +69,16 @@ func FetchCA(ctx context.Context, server string, t token.Token) (ca []byte, veri
 	return ca, true, nil
 }
 
-// NewClient returns a client that trusts only the given CA, PEM. It identifies itself with the
-// token, or with the certificate if the token is empty.
-func NewClient(server string, ca []byte, t token.Token, certificate *tls.Certificate) (*Client, error) {
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(ca) {
-		return nil, errors.New("read the cluster's CA: no certificate found")
-	}
-	cfg := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, VerifyConnection: pki.VerifyAPIServer}
-	if certificate != nil && t.Secret == "" {
-		cfg.Certificates = []tls.Certificate{*certificate}
-	}
-	return &Client{server: server, bearer: t.Text(), http: &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: cfg}}}, nil
+// NewClient returns a client that identifies itself with the token, or with the certificate of config if
+// the token is empty. Its requests share a connection, so that a load balancer sends them to the server
+// whose generation was checked.
+func NewClient(server string, config *tls.Config, t token.Token) *Client {
+	connection := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: config}}
+	return &Client{server, peer.Client{HTTP: connection, Token: t.Text(), Limit: maxResponse}.At(server)}
 }
 
 // Close closes idle connections.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() { c.peer.HTTP.CloseIdleConnections() }
 
 // Cluster returns the cluster's settings, CAs and servers.
 func (c *Client) Cluster(ctx context.Context) (Cluster, error) {
@@ -119,54 +98,31 @@ func (c *Client) Server(ctx context.Context, want ServerRequest) (ServerResponse
 	return response, c.do(ctx, http.MethodPost, serverPath, want, &response)
 }
 
+// do sends a request. The error is a RejectedError if a retry cannot help.
 func (c *Client) do(ctx context.Context, method, path string, body, response any) error {
-	text, err := json.Marshal(body)
-	if err != nil {
-		return fmt.Errorf("encode request: %w", err)
-	}
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+c.server+path, bytes.NewReader(text))
-	if err != nil {
-		return fmt.Errorf("connect to server %s: %w", c.server, err)
-	}
-	if c.bearer != "" {
-		req.Header.Set("Authorization", "Bearer "+c.bearer)
-	}
-	res, err := c.http.Do(req)
-	if err != nil {
-		return fmt.Errorf("connect to server %s: %w", c.server, explainClock(err, time.Now()))
-	}
-	defer res.Body.Close()
-	reply, err := io.ReadAll(io.LimitReader(res.Body, maxResponse))
-	if err != nil {
-		return fmt.Errorf("read response of server %s: %w", c.server, err)
-	}
-	if res.StatusCode == http.StatusOK {
-		if err := json.Unmarshal(reply, response); err != nil {
-			return fmt.Errorf("decode response of server %s: %w", c.server, err)
+	err := c.peer.Call(ctx, method, path, body, response)
+	if refused, ok := errors.AsType[*peer.StatusError](err); ok {
+		switch refused.Status {
+		case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
+			var details errorResponse
+			_ = json.Unmarshal(refused.Body, &details) // other programs may respond without JSON
+			return &RejectedError{Server: c.server, Status: refused.Status, Text: refused.Error(), code: details.Code, removed: details.Removed}
+		case http.StatusNotFound:
+			return &RejectedError{Server: c.server, Status: refused.Status, Text: "it is not a kelp server, or its version has no join API"}
 		}
-		return nil
 	}
-	return c.errorOf(res, reply)
+	return nameServer(c.server, err)
 }
 
-// errorOf returns the error in a response, a RejectedError if a retry cannot help.
-func (c *Client) errorOf(res *http.Response, reply []byte) error {
-	var problem struct {
-		Error, Message, Code string
-		Removed              bool
+// nameServer adds the server to the error of a request, if there is one.
+func nameServer(server string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, peer.ErrUnreachable):
+		return fmt.Errorf("connect to server %s: %w", server, explainClock(err, time.Now()))
 	}
-	_ = json.Unmarshal(reply, &problem) // other programs may respond without JSON
-	reason := problem.Error + problem.Message
-	if reason == "" {
-		reason = res.Status
-	}
-	switch res.StatusCode {
-	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		return &RejectedError{Server: c.server, Status: res.StatusCode, Text: reason, code: problem.Code, removed: problem.Removed}
-	case http.StatusNotFound:
-		return &RejectedError{Server: c.server, Status: res.StatusCode, Text: "it is not a kelp server, or its version has no join API"}
-	}
-	return fmt.Errorf("server %s: %s", c.server, reason)
+	return fmt.Errorf("server %s: %w", server, err)
 }
 
 // explainClock returns a clearer error if a server's certificate is not valid at this machine's

@@ -2,20 +2,18 @@ package join
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"io"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -34,36 +32,24 @@ func ReportOf(ctx context.Context, paths config.Paths, server string, starting [
 
 // Supersede notifies a server, host:port, that this one has newer data.
 func Supersede(ctx context.Context, paths config.Paths, server string, own fencing.Known) error {
-	ca, err := os.ReadFile(pki.CAFiles(paths, pki.ServerCA).Cert)
+	asServer, err := pki.LoadClientTLS(paths, pki.Kelp)
 	if err != nil {
-		return fmt.Errorf("read the cluster's CA: %w", err)
+		return err
 	}
-	files := pki.FilesOf(paths, pki.Kelp)
-	certificate, err := tls.LoadX509KeyPair(files.Cert, files.Key)
-	if err != nil {
-		return fmt.Errorf("read this server's certificate: %w", err)
-	}
-	return send(ctx, server, ca, token.Token{}, &certificate, func(ctx context.Context, c *Client) error {
-		return c.do(ctx, http.MethodPost, epochPath, own, &struct{}{})
-	})
+	c := NewClient(server, asServer, token.Token{})
+	defer c.Close()
+	return c.do(ctx, http.MethodPost, epochPath, own, &struct{}{})
 }
 
 // Ping returns the header with the generation of a server, host:port. It is empty for versions that
 // send none.
 func Ping(ctx context.Context, client *http.Client, server string) (generation string, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+server+"/ping", nil)
+	res, err := peer.Client{HTTP: client}.At(server).Open(ctx, http.MethodGet, "/ping", nil)
 	if err != nil {
-		return "", fmt.Errorf("connect to server %s: %w", server, err)
-	}
-	res, err := client.Do(req)
-	if err != nil {
-		return "", fmt.Errorf("connect to server %s: %w", server, explainClock(err, time.Now()))
+		return "", nameServer(server, err)
 	}
 	defer res.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, maxBody)) // so that the connection stays open
-	if res.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("server %s: %s", server, res.Status)
-	}
 	return res.Header.Get(fencing.Header), nil
 }
 
@@ -111,7 +97,7 @@ func (m *Member) see(generation string, known bool) error {
 // nil, it is set to that of the server.
 func (m *Member) current(known bool, generation *string, do func(context.Context, *Client) error) func(context.Context, *Client) error {
 	return func(ctx context.Context, c *Client) error {
-		header, err := Ping(ctx, c.http, c.server)
+		header, err := Ping(ctx, c.peer.HTTP, c.server)
 		if err == nil && known {
 			err = m.Accept(c.server, header)
 		}

@@ -47,7 +47,7 @@ func (s *Server) recordOwnCopy(r *http.Request) {
 
 // supersede accepts the notice of another server that its data is newer than this server's.
 func (s *Server) supersede(w http.ResponseWriter, r *http.Request) {
-	if leaf := s.verifyClient(r, false); leaf == nil || leaf.Subject.CommonName != serverUser {
+	if !s.IsServer(r) {
 		writeError(w, &httpError{status: http.StatusForbidden, text: "only servers may send this request"})
 		return
 	}

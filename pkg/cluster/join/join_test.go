@@ -119,10 +119,11 @@ func TestCertificateIsValidOnlyForItsNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := NewClient(strings.TrimPrefix(h.URL, "https://"), ca, token.Token{}, &pair)
+	trust, err := pki.ClientTLS(ca, pair)
 	if err != nil {
 		t.Fatal(err)
 	}
+	c := NewClient(strings.TrimPrefix(h.URL, "https://"), trust, token.Token{})
 	defer c.Close()
 	requests, err := pki.Requests(pki.NodeTable(cfg))
 	if err != nil {

@@ -6,8 +6,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-
-	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 const (
@@ -46,11 +45,11 @@ func (l *logLimit) allow(from caller) bool {
 
 // summarize logs the number of suppressed messages every minute, until ctx ends.
 func (l *logLimit) summarize(ctx context.Context) error {
-	for poll.Pause(ctx, logInterval); ctx.Err() == nil; poll.Pause(ctx, logInterval) {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		for from, count := range l.reset() {
 			log.G(ctx).WithField("address", from.network).WithField("name", from.identity).WithField("count", count).Warn("rejected or failed more join requests")
 		}
-	}
+	}, logInterval)
 	return nil
 }
 

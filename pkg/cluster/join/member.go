@@ -3,7 +3,6 @@ package join
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,10 +13,12 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/time/rate"
 
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
 )
@@ -104,7 +105,7 @@ func (m *Member) ConfiguredServers() []string {
 // try sends a request to one server after the other, until one responds or ctx ends. A rejection is
 // a response, too. Unless the cluster is known, try verifies the CA of each server first.
 func (m *Member) try(ctx context.Context, known bool, do func(context.Context, *Client) error) error {
-	var logged time.Time
+	report := rate.Sometimes{Interval: waitLogInterval}
 	for {
 		servers, err := m.Servers() // other components may have changed the list
 		if err != nil {
@@ -120,15 +121,13 @@ func (m *Member) try(ctx context.Context, known bool, do func(context.Context, *
 			problems = append(problems, err.Error())
 		}
 		last := errors.New(strings.Join(problems, "; "))
-		if time.Since(logged) >= waitLogInterval {
-			logged = time.Now()
+		report.Do(func() {
 			log.G(ctx).WithError(last).WithField("retry", retryInterval).Info("waiting for a server")
 			process.NotifyWaiting("waiting for a server: "+strings.Join(servers, ", "), 3*waitLogInterval)
-		}
-		select {
-		case <-ctx.Done():
+		})
+		poll.Pause(ctx, retryInterval)
+		if ctx.Err() != nil {
 			return fmt.Errorf("no server responded: %w", last)
-		case <-time.After(retryInterval):
 		}
 	}
 }
@@ -149,14 +148,26 @@ func (m *Member) request(ctx context.Context, server string, known bool, do func
 	case err != nil:
 		return fmt.Errorf("read the cluster's CA: %w", err)
 	}
-	if certificate := m.certificate(); certificate != nil && !m.tokenOnly {
-		err := send(ctx, server, ca, token.Token{}, certificate, do)
+	send := func(t token.Token, own ...tls.Certificate) error {
+		trust, err := pki.ClientTLS(ca, own...)
+		if err != nil {
+			return err
+		}
+		c := NewClient(server, trust, t)
+		defer c.Close()
+		return do(ctx, c)
+	}
+	// Servers renew an expired certificate if the machine still belongs to the cluster.
+	files := pki.FilesOf(m.paths, pki.Kubelet)
+	certificate, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	if err == nil && !m.tokenOnly {
+		err := send(token.Token{}, certificate)
 		var rejected *RejectedError
 		if !errors.As(err, &rejected) || !m.mayUseToken(rejected.code) {
 			return err
 		}
 	}
-	return send(ctx, server, ca, m.token, nil, do)
+	return send(m.token)
 }
 
 // mayUseToken reports whether to send the token to a server that rejected the certificate with a
@@ -165,40 +176,18 @@ func (m *Member) mayUseToken(code string) bool {
 	return m.token.Secret != "" && (code == codeUntrusted || code == codeEvicted && !m.joined)
 }
 
-func send(ctx context.Context, server string, ca []byte, t token.Token, certificate *tls.Certificate, do func(context.Context, *Client) error) error {
-	c, err := NewClient(server, ca, t, certificate)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return do(ctx, c)
-}
-
 // TLS returns the configuration for connections from this node to servers. It returns an error if
 // the node has no valid certificate.
-func TLS(paths config.Paths) (*tls.Config, error) { return (&Member{paths: paths}).TLS() }
-
-// TLS is like the function TLS.
-func (m *Member) TLS() (*tls.Config, error) {
-	ca, err := os.ReadFile(pki.CAFiles(m.paths, pki.ServerCA).Cert)
+func TLS(paths config.Paths) (*tls.Config, error) {
+	asNode, err := pki.LoadClientTLS(paths, pki.Kubelet)
 	if err != nil {
-		return nil, fmt.Errorf("read the cluster's CA: %w", err)
+		return nil, fmt.Errorf("this node has no valid certificate: %w", err)
 	}
-	roots := x509.NewCertPool()
-	own := m.certificate()
-	if !roots.AppendCertsFromPEM(ca) || own == nil || time.Now().After(own.Leaf.NotAfter) {
+	if time.Now().After(asNode.Certificates[0].Leaf.NotAfter) {
 		return nil, errors.New("this node has no valid certificate")
 	}
-	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{*own}, MinVersion: tls.VersionTLS12, VerifyConnection: pki.VerifyAPIServer}, nil
+	return asNode, nil
 }
 
-// certificate returns this node's client certificate, nil if it has none. Servers renew an
-// expired one if the machine still belongs to the cluster.
-func (m *Member) certificate() *tls.Certificate {
-	files := pki.FilesOf(m.paths, pki.Kubelet)
-	c, err := tls.LoadX509KeyPair(files.Cert, files.Key)
-	if err != nil || c.Leaf == nil {
-		return nil
-	}
-	return &c
-}
+// TLS is like the function TLS.
+func (m *Member) TLS() (*tls.Config, error) { return TLS(m.paths) }

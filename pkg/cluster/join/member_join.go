@@ -37,12 +37,8 @@ func (m *Member) FetchCluster(ctx context.Context) (Cluster, error) {
 		limited, cancel = context.WithTimeout(ctx, offlineAfter)
 		defer cancel()
 	}
-	var cluster Cluster
 	var generation string
-	err = m.try(limited, known, m.current(known, &generation, func(ctx context.Context, c *Client) (err error) {
-		cluster, err = c.Cluster(ctx)
-		return err
-	}))
+	cluster, err := m.askCluster(limited, known, &generation)
 	if err == nil {
 		err = m.see(generation, known)
 	}

@@ -108,6 +108,13 @@ const (
 // codeCopy is for a machine that has the name of another one that is running.
 const codeCopy = "machine-copied"
 
+// errorResponse is an httpError as the machine gets it.
+type errorResponse struct {
+	Code    string `json:"code,omitempty"`
+	Error   string `json:"error"`
+	Removed bool   `json:"removed,omitempty"`
+}
+
 // httpError is an error with an HTTP status. The machine gets its text and code.
 type httpError struct {
 	status int

@@ -2,9 +2,6 @@ package join
 
 import (
 	"context"
-	"crypto/x509"
-	"encoding/pem"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -15,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // maxExternal is how many external addresses a node can have.
@@ -26,11 +24,11 @@ func (s *Server) registration(ctx context.Context, r request, want registry.Requ
 	if err := s.validate(r, want); err != nil {
 		return want, err
 	}
-	key, err := keyOfRequest(certificateRequest)
+	signed, err := pki.ParseRequest(certificateRequest)
 	if err != nil {
-		return want, &httpError{status: http.StatusBadRequest, text: err.Error()}
+		return want, &httpError{status: http.StatusBadRequest, text: "verify the certificate request for the kubelet: " + err.Error()}
 	}
-	want.Key, want.Token = key, r.identity.token.ID
+	want.Key, want.Token = registry.KeyHash(signed.RawSubjectPublicKeyInfo), r.identity.token.ID
 	switch want.Name {
 	case r.identity.node:
 		want.Proof = registry.OwnCertificate
@@ -83,21 +81,4 @@ func (s *Server) validate(r request, want registry.Request) error {
 		}
 	}
 	return nil
-}
-
-// keyOfRequest returns the hash of the public key in a certificate request, PEM. Its signature
-// proves that the client has the private key.
-func keyOfRequest(text string) (string, error) {
-	block, _ := pem.Decode([]byte(text))
-	if block == nil {
-		return "", errors.New("the certificate request for the kubelet is missing")
-	}
-	request, err := x509.ParseCertificateRequest(block.Bytes)
-	if err == nil {
-		err = request.CheckSignature()
-	}
-	if err != nil {
-		return "", fmt.Errorf("verify the certificate request for the kubelet: %w", err)
-	}
-	return registry.KeyHash(request.RawSubjectPublicKeyInfo), nil
 }

@@ -22,14 +22,14 @@ func (m *Member) TryToken(ctx context.Context, role token.Role) (Cluster, error)
 		}
 		trial.token = token.Token{Hash: hash, Role: role, ID: string(role), Secret: m.token.Secret}
 	}
-	return trial.askCluster(ctx)
+	return trial.askCluster(ctx, true, nil)
 }
 
 // Evicted reports whether a server responds that this machine was evicted.
 func (m *Member) Evicted(ctx context.Context) bool {
 	trial := *m
 	trial.token = token.Token{}
-	_, err := trial.askCluster(ctx)
+	_, err := trial.askCluster(ctx, true, nil)
 	var rejected *RejectedError
 	return errors.As(err, &rejected) && rejected.code == codeEvicted
 }
@@ -38,7 +38,7 @@ func (m *Member) Evicted(ctx context.Context) bool {
 // until the cluster has recorded that the server has left. Configure returns the machine's
 // configuration with the cluster's settings.
 func (m *Member) ReturnAsAgent(ctx context.Context, configure func(Cluster) (config.Config, error)) error {
-	cluster, err := m.askCluster(ctx)
+	cluster, err := m.askCluster(ctx, true, nil)
 	if err != nil {
 		return err
 	}
@@ -56,9 +56,9 @@ func (m *Member) ReturnAsAgent(ctx context.Context, configure func(Cluster) (con
 	return m.requestCertificates(ctx, cfg, pki.NodeTable(internal))
 }
 
-// askCluster waits for the response of a server that this machine trusts.
-func (m *Member) askCluster(ctx context.Context) (cluster Cluster, err error) {
-	err = m.try(ctx, true, m.current(true, nil, func(ctx context.Context, c *Client) (err error) {
+// askCluster waits for the response of a server that is not outdated: see try and current.
+func (m *Member) askCluster(ctx context.Context, known bool, generation *string) (cluster Cluster, err error) {
+	err = m.try(ctx, known, m.current(known, generation, func(ctx context.Context, c *Client) (err error) {
 		cluster, err = c.Cluster(ctx)
 		return err
 	}))

@@ -196,15 +196,10 @@ func (s *Server) handler(do func(context.Context, request) (any, error)) http.Ha
 var errInternal = &httpError{status: http.StatusInternalServerError, text: "internal error: see the log of this server"}
 
 func writeError(w http.ResponseWriter, e *httpError) {
-	body := struct {
-		Code    string `json:"code,omitempty"`
-		Error   string `json:"error"`
-		Removed bool   `json:"removed,omitempty"`
-	}{e.code, e.text, e.removed}
 	if e.status == http.StatusTooManyRequests || e.status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", "1")
 	}
-	write(w, e.status, body)
+	write(w, e.status, errorResponse{e.code, e.text, e.removed})
 }
 
 func write(w http.ResponseWriter, status int, body any) {

@@ -288,8 +288,8 @@ func TestSetServersReplacesServers(t *testing.T) {
 	if _, name := connect(t, lb); name != "b" {
 		t.Errorf("connected to %q", name)
 	}
-	if err := lb.SetServers(nil); err == nil || !slices.Equal(lb.Servers(), []string{b.address()}) {
-		t.Errorf("an empty list was accepted: %v", lb.Servers())
+	if err := lb.SetServers(nil); err == nil || !slices.Equal(lb.Usable(), []string{b.address()}) {
+		t.Errorf("an empty list was accepted: %v", lb.Usable())
 	}
 	if _, err := New(Options{}); err == nil {
 		t.Error("a balancer without servers was created")

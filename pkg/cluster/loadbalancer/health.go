@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // A server is unhealthy after three failed checks, within four seconds. So clients can write again
@@ -21,16 +24,8 @@ const (
 
 // runChecks checks the servers every second until ctx ends.
 func (b *Balancer) runChecks(ctx context.Context) {
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		b.checkServers(ctx)
-	}
+	poll.Pause(ctx, checkInterval) // Run has made the first check
+	wait.NonSlidingUntilWithContext(ctx, b.checkServers, checkInterval)
 }
 
 // checkServers checks the servers, and former ones if none of the servers is healthy.

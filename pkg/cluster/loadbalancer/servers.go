@@ -2,6 +2,7 @@ package loadbalancer
 
 import (
 	"errors"
+	"maps"
 	"net"
 	"slices"
 )
@@ -47,10 +48,7 @@ func (s *server) healthy() bool { return s.failed < maxFailures }
 
 // takeConns returns the connections to a server and forgets them.
 func (s *server) takeConns() []net.Conn {
-	var conns []net.Conn
-	for c := range s.conns {
-		conns = append(conns, c)
-	}
+	conns := slices.Collect(maps.Keys(s.conns))
 	clear(s.conns)
 	return conns
 }
@@ -61,10 +59,7 @@ func closeAll(conns []net.Conn) {
 	}
 }
 
-// Servers returns the addresses of the cluster's servers, host:port, in the order of SetServers.
-func (b *Balancer) Servers() []string { return b.addresses().servers }
-
-// Usable is like Servers, without those that are excluded.
+// Usable returns the cluster's servers that are not excluded, host:port, in the order of SetServers.
 func (b *Balancer) Usable() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/containerd/log"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -55,25 +54,20 @@ func (e *Ephemeral) Message() string {
 func (e *Ephemeral) Run(ctx context.Context) error {
 	defer e.message.Set("")
 	r := &remover{Ephemeral: e, silence: silence{trusted: e.now()}}
-	for ctx.Err() == nil {
-		list, more, err := e.opts.Machines.Ephemeral(ctx)
-		if err != nil {
-			break // ctx is done
-		}
-		if len(list) == 0 {
+	return poll.Loop{Every: e.interval, Warning: "failed to remove ephemeral machine"}.Run(ctx, func(ctx context.Context) error {
+		for {
+			list, more, _ := e.opts.Machines.Ephemeral(ctx) // fails only when ctx is done
+			if len(list) > 0 {
+				return r.check(ctx, list)
+			}
 			e.message.Set("")
 			select {
 			case <-ctx.Done():
+				return nil
 			case <-more:
 			}
-			continue
 		}
-		if err := r.check(ctx, list); err != nil && ctx.Err() == nil {
-			log.G(ctx).WithError(err).WithField("retry", e.interval).Warn("failed to remove ephemeral machine")
-		}
-		poll.Pause(ctx, e.interval)
-	}
-	return nil
+	})
 }
 
 // remover is the state of one Run.

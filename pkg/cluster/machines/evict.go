@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -25,8 +23,7 @@ func Evict(ctx context.Context, cfg config.Config, name string) (registry.Machin
 	if name == cfg.Node.Name {
 		return registry.Machine{}, errors.New("cannot evict the machine on which the command runs: run it on another server")
 	}
-	ds := datastore.New(cfg)
-	documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
+	documents := state.Open(cfg)
 	defer documents.Close()
 	m, err := registry.Get(ctx, documents, name)
 	if err != nil {
@@ -34,7 +31,7 @@ func Evict(ctx context.Context, cfg config.Config, name string) (registry.Machin
 	}
 	leave := func(context.Context) error { return nil }
 	if m.Role == registry.Server && datastore.Kind(cfg) == config.DatastoreEtcd {
-		if leave, err = removeMember(ctx, ds, name); err != nil {
+		if leave, err = removeMember(ctx, datastore.New(cfg), name); err != nil {
 			return m, err
 		}
 	}
@@ -51,12 +48,7 @@ func Evict(ctx context.Context, cfg config.Config, name string) (registry.Machin
 // removeMember returns a function that removes the etcd member of a server, if it has one. It
 // returns an error if etcd would lose its majority.
 func removeMember(ctx context.Context, ds *datastore.Datastore, name string) (func(context.Context) error, error) {
-	client, err := ds.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	members, err := voters.Observe(ctx, client)
+	members, err := ds.ObserveMembers(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,14 +60,6 @@ func removeMember(ctx context.Context, ds *datastore.Datastore, name string) (fu
 		return nil, err
 	}
 	return func(ctx context.Context) error {
-		client, err := ds.Client()
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		if err := voters.RequestRemoval(ctx, client, member); err != nil {
-			return err
-		}
-		return awaitRemoval(ctx, ds, members, member)
+		return requestAndAwait(ctx, ds, members, member, voters.RequestRemoval)
 	}, nil
 }

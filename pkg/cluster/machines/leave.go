@@ -33,12 +33,7 @@ func Leave(ctx context.Context, cfg config.Config, keepNode bool) error {
 		return errOnlyServer
 	}
 	ds := datastore.New(cfg)
-	client, err := ds.Client()
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	members, err := voters.Observe(ctx, client)
+	members, err := ds.ObserveMembers(ctx)
 	if err != nil {
 		return fmt.Errorf("leave cluster: %w", err)
 	}
@@ -50,10 +45,7 @@ func Leave(ctx context.Context, cfg config.Config, keepNode bool) error {
 	if keepNode {
 		request = voters.RequestDemotion
 	}
-	if err := request(ctx, client, own); err != nil {
-		return err
-	}
-	return awaitRemoval(ctx, ds, members, own)
+	return requestAndAwait(ctx, ds, members, own, request)
 }
 
 var errOnlyServer = errors.New("this is the only server of its cluster")
@@ -72,8 +64,16 @@ func removable(members []voters.Member, name string) (voters.Member, error) {
 	return members[i], nil
 }
 
-// awaitRemoval waits until the other members have removed one.
-func awaitRemoval(ctx context.Context, ds *datastore.Datastore, members []voters.Member, own voters.Member) error {
+// requestAndAwait records the request to remove a member, and waits until the others have done so.
+func requestAndAwait(ctx context.Context, ds *datastore.Datastore, members []voters.Member, own voters.Member, request func(context.Context, clientv3.KV, voters.Member) error) error {
+	local, err := ds.Client()
+	if err != nil {
+		return err
+	}
+	defer local.Close()
+	if err := request(ctx, local, own); err != nil {
+		return err
+	}
 	client, err := ds.Client(remainingURLs(members, own)...)
 	if err != nil {
 		return err

@@ -153,16 +153,11 @@ func (c *Cache) ByNodeAddress(address netip.Addr) (Machine, bool) {
 	return c.index.owner(netip.PrefixFrom(address.Unmap(), address.Unmap().BitLen()))
 }
 
-// ByAddress returns the machine that has an address itself or for one of its pods.
-func (c *Cache) ByAddress(address netip.Addr) (Machine, bool) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	return c.index.find(address.Unmap())
-}
-
 // NodeOf returns the name of the node that has an address itself or for one of its pods. It is
 // empty for all other addresses.
 func (c *Cache) NodeOf(address netip.Addr) string {
-	m, _ := c.ByAddress(address)
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	m, _ := c.index.find(address.Unmap())
 	return m.Name
 }

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
-	"github.com/containerd/log"
 	"golang.org/x/sync/errgroup"
 	corelisters "k8s.io/client-go/listers/core/v1"
 
@@ -52,25 +50,27 @@ func (c *Controller) Run(ctx context.Context) error {
 		Proof: OwnCertificate,
 	}
 	group, ctx := errgroup.WithContext(ctx)
+	registered := false
+	loop := poll.Loop{Every: checkEvery, Warning: "failed to register this server"}
 	group.Go(func() error {
-		for pause := time.Second; ctx.Err() == nil; poll.Pause(ctx, pause) {
+		return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 			err := c.registerServer(ctx, own)
-			if err == nil && pause != checkEvery {
+			if err == nil && !registered {
 				err = c.stateProviderID(ctx)
 			}
-			var rejected *RejectedError
 			switch {
-			case errors.As(err, &rejected):
-				return err
-			case err != nil && ctx.Err() == nil:
-				log.G(ctx).WithError(err).WithField("retry", pause).Warn("failed to register this server")
-			case err == nil && pause != checkEvery:
-				// The cache starts now, so that it always contains this server.
-				pause = checkEvery
-				group.Go(func() error { return c.Machines.Run(ctx) })
+			case errors.As(err, new(*RejectedError)):
+				return 0, poll.Permanent(err)
+			case registered:
+				return checkEvery, err
+			case err != nil:
+				return time.Second, err
 			}
-		}
-		return nil
+			// The cache starts now, so that it always contains this server.
+			registered = true
+			group.Go(func() error { return c.Machines.Run(ctx) })
+			return checkEvery, nil
+		})
 	})
 	return group.Wait()
 }
@@ -85,14 +85,9 @@ func (c *Controller) Ready(context.Context) error {
 
 // registerServer registers this server unless its record is up to date.
 func (c *Controller) registerServer(ctx context.Context, own Request) error {
-	path := pki.FilesOf(c.cfg.Paths(), pki.Kubelet).Cert
-	text, err := os.ReadFile(path)
+	chain, err := pki.ReadChain(pki.FilesOf(c.cfg.Paths(), pki.Kubelet).Cert)
 	if err != nil {
 		return fmt.Errorf("read this server's certificate: %w", err)
-	}
-	chain, err := pki.ParseChain(text)
-	if err != nil {
-		return fmt.Errorf("read this server's certificate %s: %w", path, err)
 	}
 	own.Key = KeyHash(chain[0].RawSubjectPublicKeyInfo)
 	own.APINames, _, _ = c.names.Peek()

@@ -12,10 +12,7 @@ const importedDir = "imported-labels"
 
 // ImportConfigured stores the Configured of a machine that has no record yet.
 func ImportConfigured(ctx context.Context, s *state.Store, name string, c Configured) error {
-	return state.Update(ctx, s, importedDir+"/"+name, func(stored *Configured) error {
-		*stored = c
-		return nil
-	})
+	return state.Put(ctx, s, importedDir+"/"+name, c)
 }
 
 // ImportedConfigured returns what ImportConfigured has stored, or the zero value.

@@ -126,11 +126,6 @@ func (m Machine) hasExternal(address netip.Addr) bool {
 	return slices.Contains(m.External, address.Unmap())
 }
 
-// HasPodAddress reports whether an address is in one of the machine's pod CIDRs.
-func (m Machine) HasPodAddress(address netip.Addr) bool {
-	return slices.ContainsFunc(m.Assigned.PodCIDRs, func(r netip.Prefix) bool { return r.Contains(address.Unmap()) })
-}
-
 // AcceptsKey reports whether a certificate with a key identifies the machine.
 func (m Machine) AcceptsKey(key string) bool {
 	return m.State != Evicted && slices.Contains(m.Keys, key)

@@ -38,7 +38,9 @@ const (
 func (c *Controller) FollowNodes(ctx context.Context, client kubernetes.Interface, nodes *nodecache.Cache) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.recordNodes(ctx, client, nodes) })
-	group.Go(func() error { return c.deleteOld(ctx) })
+	group.Go(func() error {
+		return poll.Loop{Every: cleanEvery, Warning: "failed to delete old machine record"}.Run(ctx, c.deleteOld)
+	})
 	return group.Wait()
 }
 
@@ -151,21 +153,13 @@ func assignedTo(node *corev1.Node, m Machine) Assigned {
 	return assigned
 }
 
-// deleteOld deletes the records of agents that left long ago, until ctx ends.
+// deleteOld deletes the records of agents that left long ago.
 func (c *Controller) deleteOld(ctx context.Context) error {
-	for ; ctx.Err() == nil; poll.Pause(ctx, cleanEvery) {
-		machines, err := c.Machines.List(ctx)
-		if err != nil {
-			return nil //nolint:nilerr // ctx is done
-		}
-		for _, m := range machines {
-			if m.Role != Agent || m.State == Joined || time.Since(m.Since) < retention {
-				continue
-			}
-			if err := Remove(ctx, c.store, m.Name); err != nil && ctx.Err() == nil {
-				log.G(ctx).WithError(err).WithField("node", m.Name).WithField("retry", cleanEvery).Warn("failed to delete old machine record")
-			}
+	machines, err := c.Machines.List(ctx)
+	for _, m := range machines {
+		if m.Role == Agent && m.State != Joined && time.Since(m.Since) >= retention {
+			err = errors.Join(err, Remove(ctx, c.store, m.Name))
 		}
 	}
-	return nil
+	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,15 +32,7 @@ func Get(ctx context.Context, s *state.Store, name string) (Machine, error) {
 // List returns all machines, sorted by name, with those that have left.
 func List(ctx context.Context, s *state.Store) ([]Machine, error) {
 	found, err := state.List[Machine](ctx, s, dir)
-	if err != nil {
-		return nil, err
-	}
-	machines := make([]Machine, 0, len(found))
-	for _, m := range found {
-		machines = append(machines, m)
-	}
-	slices.SortFunc(machines, func(a, b Machine) int { return strings.Compare(a.Name, b.Name) })
-	return machines, nil
+	return slices.SortedFunc(maps.Values(found), func(a, b Machine) int { return strings.Compare(a.Name, b.Name) }), err
 }
 
 // Update changes the record of a machine. It returns ErrUnknown if there is none, and errors of

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -56,21 +56,17 @@ func (p Peers) CheckCopy(ctx context.Context) error {
 	if time.Since(o.Seen).Abs() > registry.CopyTimeout {
 		return atomicfile.Remove(paths.Copy)
 	}
-	return &refusal{
+	return hint.New(
 		fmt.Sprintf("two machines use the name %s: the server at %s, and this one at %s, which has a copy of its data", cfg.Node.Name, o.API, registry.APIAddress(cfg)),
 		join.CopyHint(paths),
-	}
+	)
 }
 
 // formerAddresses returns where this server listened when it ran last, if that was another address.
 func formerAddresses(cfg config.Config) []membership.Server {
-	text, err := os.ReadFile(pki.FilesOf(cfg.Paths(), pki.KubeletServing).Cert)
+	chain, err := pki.ReadChain(pki.FilesOf(cfg.Paths(), pki.KubeletServing).Cert)
 	if err != nil {
-		return nil // it has never run
-	}
-	chain, err := pki.ParseChain(text)
-	if err != nil {
-		return nil // a damaged certificate is issued again
+		return nil // it has never run, or the certificate is damaged and is issued again
 	}
 	var former []membership.Server
 	for _, ip := range chain[0].IPAddresses {

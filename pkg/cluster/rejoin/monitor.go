@@ -51,19 +51,15 @@ func (m *Monitor) Run(ctx context.Context) error {
 	var publishing sync.WaitGroup
 	defer publishing.Wait()
 	publishing.Go(func() { _ = poll.Forever(ctx, m.publish) }) // fails only when ctx is done
-	logged := ""
-	for pause := interval; ; {
-		if poll.Pause(ctx, pause); ctx.Err() != nil {
-			return nil
-		}
+	poll.Pause(ctx, interval)                                  // the start has compared them
+	loop := poll.Loop{Every: interval, Warning: "failed to compare generations with the other servers"}
+	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		complete, err := m.check(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			log.G(ctx).WithError(err).Warn("failed to compare generations with the other servers")
+		if !complete {
+			return downInterval, err
 		}
-		if logged, pause = fmt.Sprint(err), interval; !complete {
-			pause = downInterval
-		}
-	}
+		return interval, err
+	})
 }
 
 // check compares once and acts on the result. It reports whether all etcd members responded with

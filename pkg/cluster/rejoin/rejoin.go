@@ -18,17 +18,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
-
-// refusal is why a server must not start.
-type refusal struct{ text, hint string }
-
-// Error returns the reason.
-func (r *refusal) Error() string { return r.text }
-
-// Hint returns the ways out.
-func (r *refusal) Hint() string { return r.hint }
 
 // Rejoin prepares a server to get the cluster's data from the other servers if its own data is lost
 // or outdated. It returns an error if the data is outdated and cannot be replaced yet. Remembered is
@@ -110,7 +102,7 @@ func outdatedError(servers []membership.Server, cause error) error {
 	if len(servers) > 0 {
 		text += fmt.Sprintf(", and cannot get the newer data from %s: %v", serverNames(servers), cause)
 	}
-	return &refusal{text, "start the servers with the newer data, and this one rejoins them; if they are lost, run kelp server --cluster-reset on the server with the newest data, or restore a snapshot"}
+	return hint.New(text, "start the servers with the newer data, and this one rejoins them; if they are lost, run kelp server --cluster-reset on the server with the newest data, or restore a snapshot")
 }
 
 // merge returns the servers of both lists, each once and without this one.

@@ -11,20 +11,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // askTimeout is how long a check waits for a server.
 const askTimeout = 30 * time.Second
-
-// Refusal is why the role of a machine cannot change.
-type Refusal struct{ text, hint string }
-
-// Error returns the reason.
-func (r *Refusal) Error() string { return r.text }
-
-// Hint says what to do.
-func (r *Refusal) Hint() string { return r.hint }
 
 // Check returns an error if this machine, which has another role, cannot become want. It asks the
 // servers of the cluster and changes nothing.
@@ -52,7 +44,7 @@ func Check(ctx context.Context, cfg config.Config, want Role) error {
 		return err
 	}
 	if cfg.Datastore.Kind == config.DatastoreSQLite {
-		return &Refusal{"the cluster is configured to use SQLite, which supports only a single server", "set datastore.kind to auto on its server"}
+		return hint.New("the cluster is configured to use SQLite, which supports only a single server", "set datastore.kind to auto on its server")
 	}
 	return datastore.Check(cfg)
 }
@@ -71,14 +63,14 @@ func CheckToken(cfg config.Config, want Role) error {
 			return err
 		}
 		if !same {
-			return &Refusal{"the token is for another cluster than the one that this machine belongs to", "use a token of this cluster: " + create}
+			return hint.New("the token is for another cluster than the one that this machine belongs to", "use a token of this cluster: "+create)
 		}
 	}
 	switch {
 	case want == Server && (!configured || t.Role == token.Agent):
-		return &Refusal{"this machine is an agent, and needs a server token to become a server", "configure a server token: " + create}
+		return hint.New("this machine is an agent, and needs a server token to become a server", "configure a server token: "+create)
 	case want == Agent && configured && (t.Role == token.Server || isServerSecret(cfg.Paths(), t)):
-		return &Refusal{"the configured token is a server token, which must not stay on an agent", "replace it with an agent token: " + create}
+		return hint.New("the configured token is a server token, which must not stay on an agent", "replace it with an agent token: "+create)
 	}
 	return nil
 }
@@ -103,9 +95,9 @@ func checkLeft(ctx context.Context, cfg config.Config) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	hint := "to make it an agent, first run kelp server leave --keep-node on it; the only server of a cluster cannot become one"
+	advice := "to make it an agent, first run kelp server leave --keep-node on it; the only server of a cluster cannot become one"
 	if datastore.Kind(cfg) == config.DatastoreExternal {
-		hint = "to make it an agent, stop it and run kelp node evict with its name on another server"
+		advice = "to make it an agent, stop it and run kelp node evict with its name on another server"
 	}
-	return &Refusal{"this machine is a server that has not left its cluster, with its data in " + cfg.DataDir, hint}
+	return hint.New("this machine is a server that has not left its cluster, with its data in "+cfg.DataDir, advice)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -116,7 +117,7 @@ func TestServerThatHasNotLeftStaysUnchanged(t *testing.T) {
 	cfg := joinedServer(t, "server/db/sqlite/state.db")
 	before := filesIn(t, cfg.DataDir)
 	for _, err := range []error{Check(t.Context(), cfg, Agent), BecomeAgent(t.Context(), cfg, Former{}, nil)} {
-		if refusal := new(Refusal); !errors.As(err, &refusal) || !strings.Contains(refusal.Hint(), "kelp server leave --keep-node") {
+		if !strings.Contains(hint.Of(err), "kelp server leave --keep-node") {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // SaveFunc saves a snapshot of a directory of the datastore, and returns its path, "" if there is no data.
@@ -43,10 +44,10 @@ func saveSnapshots(ctx context.Context, p config.Paths, save SaveFunc) (removal,
 		}
 		file, err := save(ctx, dir)
 		if err != nil {
-			return r, &Refusal{
+			return r, hint.New(
 				fmt.Sprintf("save snapshot of %s before it is deleted: %v; no data was deleted", dir, err),
-				"fix the cause; if the data is damaged or not needed, move " + dir + " out of " + p.DataDir,
-			}
+				"fix the cause; if the data is damaged or not needed, move "+dir+" out of "+p.DataDir,
+			)
 		}
 		r.Snapshots[dir] = file
 		if err := atomicfile.WriteJSON(p.Removed, r); err != nil {

@@ -19,10 +19,7 @@ func RecordRenewal(ctx context.Context, p config.Paths, documents *state.Store, 
 	if err != nil || have.Generation == 0 {
 		return err
 	}
-	return state.Update(ctx, documents, renewedDir+"/"+node, func(number *int) error {
-		*number = have.Generation
-		return nil
-	})
+	return state.Put(ctx, documents, renewedDir+"/"+node, have.Generation)
 }
 
 // Behind returns the machines, servers and agents, whose certificates are not signed by the newest

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/containerd/log"
-
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
@@ -72,31 +70,19 @@ func Sync(ctx context.Context, cfg config.Config, documents *state.Store, own *l
 		<-ctx.Done()
 		return nil
 	}
-	logged := ""
 	for {
-		current, _, changed := own.Peek()
-		if err := write(ctx, documents, current); err != nil && ctx.Err() == nil {
-			if err.Error() != logged {
-				logged = err.Error()
-				log.G(ctx).WithError(err).WithField("retry", retryInterval).Warn("failed to write the cluster's settings")
-			}
-			poll.Pause(ctx, retryInterval)
-			continue
-		}
-		logged = ""
+		var changed <-chan struct{}
+		_ = poll.Retry(ctx, "failed to write the cluster's settings", poll.Backoff{Min: retryInterval}, func(ctx context.Context) error {
+			current, _, next := own.Peek()
+			changed = next
+			return state.Put(ctx, documents, document, current)
+		}) // fails only when ctx ends
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
 		}
 	}
-}
-
-func write(ctx context.Context, documents *state.Store, settings map[string][]string) error {
-	return state.Update(ctx, documents, document, func(current *map[string][]string) error {
-		*current = settings
-		return nil
-	})
 }
 
 // store writes changed settings of the cluster to this machine's disk, where its configuration

@@ -152,7 +152,7 @@ func TestOtherServersChangeSettingsWhenFirstServerIsLost(t *testing.T) {
 	t.Parallel()
 	first, second := cluster(t)
 	documents := documentsOf(second, kinetest.Start(t))
-	if err := write(t.Context(), documents, first.ClusterSettings()); err != nil {
+	if err := state.Put(t.Context(), documents, document, first.ClusterSettings()); err != nil {
 		t.Fatal(err)
 	}
 	change := map[string][]string{"components.disable": {"coredns", "servicelb"}}

@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -37,6 +38,12 @@ type Store struct {
 
 // New returns a Store. The first use connects it.
 func New(opts Options) *Store { return &Store{opts: opts} }
+
+// Open returns the Store of the server with this configuration.
+func Open(cfg config.Config) *Store {
+	ds := datastore.New(cfg)
+	return New(Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
+}
 
 // Close closes the connection to the datastore. A later use connects again.
 func (s *Store) Close() error {
@@ -131,22 +138,33 @@ func Update[T any](ctx context.Context, s *Store, name string, change func(*T) e
 	}
 }
 
+// Put replaces a document, unless it has this content already.
+func Put[T any](ctx context.Context, s *Store, name string, content T) error {
+	return Update(ctx, s, name, func(stored *T) error {
+		*stored = content
+		return nil
+	})
+}
+
 // Delete removes a document, if there is one.
 func Delete(ctx context.Context, s *Store, name string) error {
+	return DeleteIf(ctx, s, name, func(json.RawMessage) bool { return true })
+}
+
+// DeleteIf removes a document if there is one and it meets a condition. If another server writes in the
+// meantime, DeleteIf starts over.
+func DeleteIf[T any](ctx context.Context, s *Store, name string, condition func(T) bool) error {
 	kv, err := s.connect()
 	if err != nil {
 		return err
 	}
 	for {
-		res, err := kv.Get(ctx, root+name)
-		if err != nil {
-			return fmt.Errorf("read cluster state %s: %w", name, err)
-		}
-		if len(res.Kvs) == 0 {
-			return nil
+		doc, err := get[T](ctx, s, name)
+		if err != nil || doc.revision == 0 || !condition(doc.Content) {
+			return err
 		}
 		// kine accepts a deletion in this form only.
-		txn, err := kv.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(root+name), "=", res.Kvs[0].ModRevision)).
+		txn, err := kv.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(root+name), "=", doc.revision)).
 			Then(clientv3.OpDelete(root + name)).Else(clientv3.OpGet(root + name)).Commit()
 		if err != nil {
 			return fmt.Errorf("delete cluster state %s: %w", name, err)

@@ -43,10 +43,7 @@ func Watch[T any](ctx context.Context, s *Store, name string, apply func(context
 		if doc.revision == 0 {
 			return true, nil
 		}
-		return true, Update(ctx, s, name+appliedDir+"/"+s.opts.Server, func(version *int64) error {
-			*version = doc.Version
-			return nil
-		})
+		return true, Put(ctx, s, name+appliedDir+"/"+s.opts.Server, doc.Version)
 	})
 }
 

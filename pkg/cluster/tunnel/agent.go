@@ -10,14 +10,15 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/kelp-project/kelp/pkg/internal/pipe"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/servehttp2"
 )
 
@@ -61,34 +62,31 @@ func (a *Agent) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 	running := map[string]context.CancelFunc{}
-	for ; ctx.Err() == nil; poll.Pause(ctx, serversInterval) {
-		wanted := map[string]bool{}
-		for _, server := range a.Servers() {
-			wanted[server] = true
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		wanted := a.Servers()
+		for _, server := range wanted {
 			if running[server] == nil {
 				inner, cancel := context.WithCancel(ctx)
-				defer cancel()
 				running[server] = cancel
 				all.Go(func() { a.keepOpen(inner, server) })
 			}
 		}
 		for server, cancel := range running {
-			if !wanted[server] {
+			if !slices.Contains(wanted, server) {
 				cancel()
 				delete(running, server)
 			}
 		}
-	}
+	}, serversInterval)
 	return nil
 }
 
 // keepOpen opens the tunnel to a server again whenever it is closed.
 func (a *Agent) keepOpen(ctx context.Context, server string) {
-	for ctx.Err() == nil {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		err := a.serve(ctx, server)
 		log.G(ctx).WithError(err).WithField("address", server).WithField("retry", reconnectAfter).Debug("tunnel closed")
-		poll.Pause(ctx, reconnectAfter)
-	}
+	}, reconnectAfter)
 }
 
 // serve opens a tunnel and handles requests on it until it is closed.

@@ -58,7 +58,8 @@ func (k *KubeletRedirects) Run(ctx context.Context) error {
 	defer cancel()
 	ports := map[netip.Addr]uint16{} // of the listeners, by gateway
 	last := ""
-	for ; ctx.Err() == nil; poll.Pause(ctx, updateInterval) {
+	loop := poll.Loop{Every: updateInterval, Warning: "failed to redirect connections to kubelets"}
+	_ = loop.Run(ctx, func(ctx context.Context) error { // no error is permanent
 		tx := nft.NewTransaction()
 		if kubelets := k.tunneled(); len(kubelets) > 0 {
 			if (netevents.Table{Family: unix.NFPROTO_INET, Name: tableName}).Missing() {
@@ -80,14 +81,15 @@ func (k *KubeletRedirects) Run(ctx context.Context) error {
 		} else {
 			removeTable(tx)
 		}
-		if text := tx.String(); text != last {
-			if err := nft.Run(ctx, tx); err != nil {
-				log.G(ctx).WithError(err).Warn("failed to redirect connections to kubelets")
-			} else {
-				last = text
-			}
+		if tx.String() == last {
+			return nil
 		}
-	}
+		err := nft.Run(ctx, tx)
+		if err == nil {
+			last = tx.String()
+		}
+		return err
+	})
 	return removeRedirects(context.WithoutCancel(ctx), nft)
 }
 

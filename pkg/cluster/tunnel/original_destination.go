@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -29,11 +30,9 @@ func originalDestination(conn net.Conn) (netip.AddrPort, error) {
 	}
 	var found netip.AddrPort
 	var failed error
-	if err := raw.Control(func(fd uintptr) { found, failed = readOption(int(fd), isIPv6) }); err != nil {
+	err = raw.Control(func(fd uintptr) { found, failed = readOption(int(fd), isIPv6) })
+	if err := cmp.Or(err, failed); err != nil {
 		return netip.AddrPort{}, fmt.Errorf("read original destination: %w", err)
-	}
-	if failed != nil {
-		return netip.AddrPort{}, fmt.Errorf("read original destination: %w", failed)
 	}
 	return found, nil
 }

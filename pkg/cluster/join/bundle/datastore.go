@@ -64,10 +64,7 @@ func Reseal(ctx context.Context, cfg config.Config, documents *state.Store) erro
 	if err != nil {
 		return err
 	}
-	return state.Update(ctx, documents, document, func(s *shared) error {
-		*s = shared{hash, sealed}
-		return nil
-	})
+	return state.Put(ctx, documents, document, shared{hash, sealed})
 }
 
 // SealWithServerToken returns the keys of this server, encrypted with the secret of the cluster's
