@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -65,10 +66,7 @@ func list(ctx context.Context, client dynamic.Interface) (all []apis.Upgrade, ve
 		return nil, "", err
 	}
 	slices.SortFunc(all, func(a, b apis.Upgrade) int {
-		if c := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); c != 0 {
-			return c
-		}
-		return strings.Compare(a.Name, b.Name)
+		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
 	})
 	return all, found.GetResourceVersion(), nil
 }

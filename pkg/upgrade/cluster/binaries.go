@@ -37,13 +37,13 @@ func programPath(cfg config.Config, sum string) string {
 const packed = "zstd"
 
 // packedTransport requests compressed programs. An older server sends them as they are.
-type packedTransport struct{ *http.Transport }
+type packedTransport struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
 func (t packedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("Accept-Encoding", packed)
-	return t.Transport.RoundTrip(r)
+	return t.RoundTripper.RoundTrip(r)
 }
 
 // ProgramHandler serves programs to the nodes of the cluster, compressed if they accept it. The function certified

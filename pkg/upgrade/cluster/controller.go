@@ -75,7 +75,7 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []apis.Upgrad
 	if err != nil {
 		return 0, fmt.Errorf("list nodes: %w", err)
 	}
-	if err := uncordonAbandoned(ctx, c.kube, nodes, u.UID); err != nil {
+	if err := uncordonAbandoned(ctx, c.Kube, nodes, u.UID); err != nil {
 		return 0, err
 	}
 	wasActive := l.active
@@ -143,7 +143,7 @@ func (l *Controller) updateStatus(ctx context.Context, c clients, u apis.Upgrade
 	if err != nil {
 		return err
 	}
-	_, err = c.dynamic.Resource(apis.Upgrades).UpdateStatus(ctx, o, metav1.UpdateOptions{FieldManager: "kelp"})
+	_, err = c.Dynamic.Resource(apis.Upgrades).UpdateStatus(ctx, o, metav1.UpdateOptions{FieldManager: "kelp"})
 	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("update status of upgrade %s: %w", u.Name, err)
 	}

@@ -34,11 +34,7 @@ func Create(ctx context.Context, u *machine.Upgrade, r Request) (apis.Upgrade, e
 	if err != nil {
 		return apis.Upgrade{}, err
 	}
-	all, _, err := list(ctx, c.dynamic)
-	if err != nil {
-		return apis.Upgrade{}, err
-	}
-	if err := checkNoneActive(all); err != nil {
+	if _, err := listFinished(ctx, c); err != nil {
 		return apis.Upgrade{}, err
 	}
 	spec, err := newSpec(ctx, u, r)
@@ -48,17 +44,18 @@ func Create(ctx context.Context, u *machine.Upgrade, r Request) (apis.Upgrade, e
 	return create(ctx, c, namePrefix(spec.Version), spec)
 }
 
-// checkNoneActive returns an error if an upgrade, a restart or a reboot is in progress.
-func checkNoneActive(all []apis.Upgrade) error {
+// listFinished returns all Upgrades, or an error if an upgrade, a restart or a reboot is in progress.
+func listFinished(ctx context.Context, c clients) ([]apis.Upgrade, error) {
+	all, _, err := list(ctx, c.Dynamic)
 	u, found := activeUpgrade(all)
 	if !found {
-		return nil
+		return all, err
 	}
 	what := fmt.Sprintf("upgrade %s to kelp %s", u.Name, u.Spec.Version)
 	if u.Spec.Action != "" {
 		what = "a " + noun(u.Spec) + " of nodes"
 	}
-	return fmt.Errorf("%s is in progress: see kelp kubectl get upgrade %s, or cancel it with kelp kubectl delete upgrade %s", what, u.Name, u.Name)
+	return nil, fmt.Errorf("%s is in progress: see kelp kubectl get upgrade %s, or cancel it with kelp kubectl delete upgrade %s", what, u.Name, u.Name)
 }
 
 // create creates an Upgrade whose name starts with prefix.
@@ -68,7 +65,7 @@ func create(ctx context.Context, c clients, prefix string, spec apis.UpgradeSpec
 	if err != nil {
 		return apis.Upgrade{}, err
 	}
-	if o, err = c.dynamic.Resource(apis.Upgrades).Create(ctx, o, metav1.CreateOptions{FieldManager: "kelp"}); err != nil {
+	if o, err = c.Dynamic.Resource(apis.Upgrades).Create(ctx, o, metav1.CreateOptions{FieldManager: "kelp"}); err != nil {
 		return apis.Upgrade{}, fmt.Errorf("create upgrade: %w", err)
 	}
 	return apis.Decode[apis.Upgrade](o)

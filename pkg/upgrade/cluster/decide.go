@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -141,10 +142,7 @@ func sortNodes(v View, entries []apis.UpgradeNode) {
 		return 2
 	}
 	slices.SortStableFunc(entries, func(a, b apis.UpgradeNode) int {
-		if diff := rank(a) - rank(b); diff != 0 {
-			return diff
-		}
-		return strings.Compare(a.Name, b.Name)
+		return cmp.Or(rank(a)-rank(b), strings.Compare(a.Name, b.Name))
 	})
 }
 

@@ -35,16 +35,16 @@ func (l *Controller) prepare(ctx context.Context, c clients, u apis.Upgrade, v V
 		var err error
 		switch e := &next.Nodes[i]; {
 		case e.State == apis.Draining:
-			err = drainStep(ctx, c.kube, u, v, e)
+			err = drainStep(ctx, c.Kube, u, v, e)
 		case needsUncordon(*e):
-			err = uncordon(ctx, c.kube, e.Name)
+			err = uncordon(ctx, c.Kube, e.Name)
 			e.Cordoned = false
 		}
 		if err != nil {
 			return err
 		}
 	}
-	current, _, err := list(ctx, c.dynamic)
+	current, _, err := list(ctx, c.Dynamic)
 	if err != nil {
 		return err
 	}

@@ -32,8 +32,8 @@ func fakeClients(t *testing.T, upgrades []apis.Upgrade, objects ...runtime.Objec
 		custom = append(custom, o)
 	}
 	return clients{
-		kube:    fake.NewSimpleClientset(objects...),
-		dynamic: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{apis.Upgrades: apis.UpgradeKind + "List"}, custom...),
+		Kube:    fake.NewSimpleClientset(objects...),
+		Dynamic: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{apis.Upgrades: apis.UpgradeKind + "List"}, custom...),
 	}
 }
 
@@ -43,7 +43,7 @@ func newNode(name string, cordoned bool) *corev1.Node {
 
 func getNode(t *testing.T, c clients, name string) *corev1.Node {
 	t.Helper()
-	n, err := c.kube.CoreV1().Nodes().Get(t.Context(), name, metav1.GetOptions{})
+	n, err := c.Kube.CoreV1().Nodes().Get(t.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestUpgradedNodeIsUncordoned(t *testing.T) {
 	if getNode(t, c, "a").Spec.Unschedulable {
 		t.Error("the node is still cordoned")
 	}
-	if all, _, err := list(t.Context(), c.dynamic); err != nil || len(all) != 1 || all[0].Status.Node("a").Cordoned {
+	if all, _, err := list(t.Context(), c.Dynamic); err != nil || len(all) != 1 || all[0].Status.Node("a").Cordoned {
 		t.Errorf("the status is %+v, %v", all, err)
 	}
 }
@@ -73,16 +73,16 @@ func TestOnlyCordonsOfUpgradesAreRemoved(t *testing.T) {
 	c := fakeClients(t, nil, newNode("free", false), newNode("of-user", true))
 	for _, leader := range []string{"first", "next"} {
 		for name, want := range map[string]bool{"free": true, "of-user": false} {
-			if ours, err := cordon(t.Context(), c.kube, name, "1"); err != nil || ours != want {
+			if ours, err := cordon(t.Context(), c.Kube, name, "1"); err != nil || ours != want {
 				t.Errorf("%s leader, %s: the cordon belongs to the upgrade: %t, %v", leader, name, ours, err)
 			}
 		}
 	}
 	cached := []*corev1.Node{getNode(t, c, "free"), getNode(t, c, "of-user")}
-	if err := uncordonAbandoned(t.Context(), c.kube, cached, "1"); err != nil || !getNode(t, c, "free").Spec.Unschedulable {
+	if err := uncordonAbandoned(t.Context(), c.Kube, cached, "1"); err != nil || !getNode(t, c, "free").Spec.Unschedulable {
 		t.Errorf("the node was uncordoned during its upgrade: %v", err)
 	}
-	if err := uncordonAbandoned(t.Context(), c.kube, cached, ""); err != nil {
+	if err := uncordonAbandoned(t.Context(), c.Kube, cached, ""); err != nil {
 		t.Fatal(err)
 	}
 	if free := getNode(t, c, "free"); free.Spec.Unschedulable || len(free.Annotations) > 0 || !getNode(t, c, "of-user").Spec.Unschedulable {
@@ -119,7 +119,7 @@ func TestDrainStep(t *testing.T) {
 			objects = append(objects, pod)
 		}
 		api := fakeClients(t, nil, objects...)
-		api.kube.(*fake.Clientset).PrependReactor("create", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
+		api.Kube.(*fake.Clientset).PrependReactor("create", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
 			if c.pod == "db" {
 				return true, nil, rejected
 			}
@@ -130,7 +130,7 @@ func TestDrainStep(t *testing.T) {
 			c.change(&v)
 		}
 		e := statusOf("a1=Draining").Nodes[0]
-		err := drainStep(t.Context(), api.kube, apis.Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: v.Spec}, v, &e)
+		err := drainStep(t.Context(), api.Kube, apis.Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: v.Spec}, v, &e)
 		if got := e.State + ": " + e.Message; err != nil || !strings.HasPrefix(got, c.want) || !e.Cordoned || !getNode(t, api, "a1").Spec.Unschedulable {
 			t.Errorf("%s: %+v, %v; want a cordoned node and %s", name, e, err, c.want)
 		}

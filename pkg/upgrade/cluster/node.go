@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net/http"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,6 +18,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
@@ -51,13 +52,13 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 	concerns := func(o *metav1.PartialObjectMetadata) bool { return isNotified(o, m.cfg.Node.Name) }
 	var reporting sync.WaitGroup
 	defer reporting.Wait()
-	reporting.Go(func() { m.restarts.reportChanges(ctx, c.kube) })
+	reporting.Go(func() { m.restarts.reportChanges(ctx, c.Kube) })
 	watchUpgrades(ctx, c, concerns, func(ctx context.Context, all []apis.Upgrade) (time.Duration, error) {
 		if err := m.removePrograms(all); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to delete programs of finished upgrades")
 		}
 		u, found := activeUpgrade(all)
-		next, err := idleInterval, m.restarts.follow(ctx, c.kube, u)
+		next, err := idleInterval, m.restarts.follow(ctx, c.Kube, u)
 		if found && u.Spec.Action == "" { // an upgrade does not depend on the report
 			next, err = m.follow(ctx, c, u)
 		}
@@ -86,7 +87,7 @@ func (m *NodeUpgrader) follow(ctx context.Context, c clients, u apis.Upgrade) (t
 		return retryInterval, nil // the restart follows
 	}
 	log.G(ctx).WithError(err).WithField("version", u.Spec.Version).Error("node upgrade failed")
-	if err := reportFailure(ctx, c.kube, m.cfg.Node.Name, failure{u.UID, err.Error()}); err != nil {
+	if err := reportFailure(ctx, c.Kube, m.cfg.Node.Name, failure{u.UID, err.Error()}); err != nil {
 		return 0, err
 	}
 	m.reported = u.UID
@@ -113,14 +114,16 @@ func (m *NodeUpgrader) upgrade(ctx context.Context, u apis.Upgrade) error {
 	entry := log.G(ctx).WithField("version", u.Spec.Version)
 	entry.WithField("address", u.Spec.URL).Info("starting node upgrade")
 	upgrade := &machine.Upgrade{
-		Running: running, Config: m.cfg, Progress: func(line string) { entry.WithField("output", line).Info("upgrading node") },
+		Running: running, Config: m.cfg, Progress: func(p progress.Update) { entry.WithField("output", p.String()).Info("upgrading node") },
 		Restart: func(context.Context) error { m.restart(); return nil },
 	}
 	if isServerURL(u.Spec.URL) {
-		if upgrade.Client, err = m.client(); err != nil {
-			return err
+		asNode, err := join.TLS(m.cfg.Paths())
+		if err != nil {
+			return fmt.Errorf("create client for the servers: %w", err)
 		}
-		defer upgrade.Client.CloseIdleConnections()
+		upgrade.Client = peer.New(u.Spec.URL, asNode, preparationTime).HTTP
+		upgrade.Client.Transport = packedTransport{upgrade.Client.Transport}
 	}
 	sum, err := checksumOf(u.Spec, runtime.GOARCH)
 	if err != nil {
@@ -138,12 +141,3 @@ func (m *NodeUpgrader) upgrade(ctx context.Context, u apis.Upgrade) error {
 
 // isServerURL reports whether the URL is that of a program on a server of the cluster.
 func isServerURL(url string) bool { return strings.Contains(url, programsPath) }
-
-// client returns an HTTP client for the cluster's servers with the certificate of this node.
-func (m *NodeUpgrader) client() (*http.Client, error) {
-	tls, err := join.TLS(m.cfg.Paths())
-	if err != nil {
-		return nil, fmt.Errorf("create client for the servers: %w", err)
-	}
-	return &http.Client{Transport: packedTransport{&http.Transport{TLSClientConfig: tls}}}, nil
-}

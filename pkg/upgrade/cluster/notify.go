@@ -52,7 +52,7 @@ func notifyNodes(ctx context.Context, c clients, u *apis.Upgrade) error {
 	if err != nil {
 		return fmt.Errorf("encode annotation: %w", err)
 	}
-	o, err := c.metadata.Resource(apis.Upgrades).Patch(ctx, u.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kelp"})
+	o, err := c.Metadata.Resource(apis.Upgrades).Patch(ctx, u.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kelp"})
 	if apierrors.IsNotFound(err) {
 		return errChanged
 	}

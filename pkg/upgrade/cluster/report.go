@@ -63,5 +63,5 @@ func (l *Controller) report(ctx context.Context, c clients, u apis.Upgrade, next
 	default:
 		return
 	}
-	kubeclient.Record(ctx, c.kube, event)
+	kubeclient.Record(ctx, c.Kube, event)
 }

@@ -45,14 +45,11 @@ func CreateRestart(ctx context.Context, cfg config.Config, spec apis.UpgradeSpec
 
 // createRestart is CreateRestart with the names of all servers, this one first.
 func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, servers []string, note func(string)) (apis.Upgrade, error) {
-	all, _, err := list(ctx, c.dynamic)
+	all, err := listFinished(ctx, c)
 	if err != nil {
 		return apis.Upgrade{}, err
 	}
-	if err := checkNoneActive(all); err != nil {
-		return apis.Upgrade{}, err
-	}
-	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return apis.Upgrade{}, fmt.Errorf("list nodes: %w", err)
 	}
@@ -64,7 +61,7 @@ func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, server
 		if old.Spec.Action == "" || old.GenerateName == "" { // a manifest would bring it back, as a new request
 			continue
 		}
-		if err := c.dynamic.Resource(apis.Upgrades).Delete(ctx, old.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+		if err := c.Dynamic.Resource(apis.Upgrades).Delete(ctx, old.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 			return apis.Upgrade{}, fmt.Errorf("delete finished upgrade %s: %w", old.Name, err)
 		}
 	}

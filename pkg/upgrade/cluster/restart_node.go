@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -103,16 +104,8 @@ func (r *restarter) act(ctx context.Context, u apis.Upgrade) error {
 // reportChanges keeps the report up to date until ctx ends. The checks of the configuration are
 // also its clock for the operating system's request for a reboot.
 func (r *restarter) reportChanges(ctx context.Context, client kubernetes.Interface) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-r.config.Reloaded():
-		}
-		if err := r.publish(ctx, client); err != nil && ctx.Err() == nil {
-			log.G(ctx).WithError(err).Debug("failed to report whether the node needs a restart")
-		}
-	}
+	loop := poll.Loop{Changed: r.config.Reloaded(), Backoff: poll.Backoff{Min: time.Minute}}
+	_ = loop.Run(ctx, func(ctx context.Context) error { return r.publish(ctx, client) }) // no error is permanent
 }
 
 // publish writes the report to the Node if it has changed.

@@ -63,7 +63,7 @@ func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
 		api := fakeClients(t, nil, nodeWith("a", version.Version, false))
 		r := &restarter{node: "a", process: "process", host: &c.host, config: &c.host}
 		u := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: apis.UpgradeStatus{Nodes: []apis.UpgradeNode{{Name: "a", State: c.state, Instance: c.instance}}}}
-		if err := errors.Join(r.follow(t.Context(), api.kube, u), r.follow(t.Context(), api.kube, u)); err != nil {
+		if err := errors.Join(r.follow(t.Context(), api.Kube, u), r.follow(t.Context(), api.Kube, u)); err != nil {
 			t.Fatal(err)
 		}
 		l := NewController(ControllerOptions{})
@@ -81,11 +81,11 @@ func TestReportIsWrittenOnlyWhenItChanges(t *testing.T) {
 	api, h := fakeClients(t, nil, nodeWith("a", version.Version, false)), &fakeHost{}
 	r := &restarter{node: "a", host: h, config: h}
 	for _, h.settings = range [][]string{nil, nil, {"debug"}, {"debug"}} {
-		if err := r.publish(t.Context(), api.kube); err != nil {
+		if err := r.publish(t.Context(), api.Kube); err != nil {
 			t.Fatal(err)
 		}
 	}
-	requests := len(api.kube.(*fake.Clientset).Actions())
+	requests := len(api.Kube.(*fake.Clientset).Actions())
 	if report, _ := restartreport.Of(getNode(t, api, "a")); requests != 2 || fmt.Sprint(report.NeedsRestart) != "[debug]" {
 		t.Errorf("%d requests, want 2; the report is %+v", requests, report)
 	}

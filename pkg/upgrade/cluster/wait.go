@@ -12,14 +12,15 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // apiTimeout is how long the API may be unreachable while the servers restart, at least.
 const apiTimeout = 5 * time.Minute
 
-// Wait waits until an Upgrade is finished, and prints each change with progress.
-func Wait(ctx context.Context, cfg config.Config, u apis.Upgrade, progress func(string)) (apis.Upgrade, error) {
+// Wait waits until an Upgrade is finished, and shows each change.
+func Wait(ctx context.Context, cfg config.Config, u apis.Upgrade, show progress.Func) (apis.Upgrade, error) {
 	c, err := connect(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 	if err != nil {
 		return u, err
@@ -38,7 +39,7 @@ func Wait(ctx context.Context, cfg config.Config, u apis.Upgrade, progress func(
 		case now.UID != u.UID:
 			return u, fmt.Errorf("the %s was cancelled: %s was deleted", noun(u.Spec), u.Name)
 		}
-		printChanges(u.Status, now, progress)
+		printChanges(u.Status, now, show)
 		switch u = now; {
 		case u.Status.Phase == apis.Failed && u.Spec.Action != "":
 			return u, fmt.Errorf("%s failed: %s; %s", noun(u.Spec), u.Status.Message, Summary(u.Status, u.Spec))
@@ -55,7 +56,7 @@ func Wait(ctx context.Context, cfg config.Config, u apis.Upgrade, progress func(
 func get(ctx context.Context, c clients, name string) (apis.Upgrade, error) {
 	ctx, cancel := context.WithTimeout(ctx, retryInterval)
 	defer cancel()
-	o, err := c.dynamic.Resource(apis.Upgrades).Get(ctx, name, metav1.GetOptions{})
+	o, err := c.Dynamic.Resource(apis.Upgrades).Get(ctx, name, metav1.GetOptions{})
 	// An API server that starts can respond with 404 for the whole resource.
 	if apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err) && strings.Contains(err.Error(), name) {
 		return apis.Upgrade{}, nil
@@ -67,7 +68,7 @@ func get(ctx context.Context, c clients, name string) (apis.Upgrade, error) {
 }
 
 // printChanges prints what has changed since an earlier status.
-func printChanges(before apis.UpgradeStatus, u apis.Upgrade, progress func(string)) {
+func printChanges(before apis.UpgradeStatus, u apis.Upgrade, show progress.Func) {
 	now := u.Status
 	for _, n := range now.Nodes {
 		was := before.Node(n.Name)
@@ -84,9 +85,9 @@ func printChanges(before apis.UpgradeStatus, u apis.Upgrade, progress func(strin
 		if n.Message != "" {
 			line += ", " + n.Message
 		}
-		progress(line)
+		show.Step(line)
 	}
 	if now.Message != before.Message && now.Phase != apis.Failed && strings.HasPrefix(now.Message, "waiting") {
-		progress(now.Message)
+		show.Step(now.Message)
 	}
 }

@@ -5,11 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/containerd/log"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
 
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -29,43 +26,38 @@ const (
 )
 
 // clients are the API clients for a kubeconfig.
-type clients struct {
-	dynamic  dynamic.Interface
-	kube     kubernetes.Interface
-	metadata metadata.Interface
-}
+type clients = kubeclient.Set
 
 func connect(kubeconfig string) (clients, error) {
-	all, err := kubeclient.Connect(kubeconfig, "kelp-upgrades")
-	return clients{dynamic: all.Dynamic, kube: all.Kube, metadata: all.Metadata}, err
+	return kubeclient.Connect(kubeconfig, "kelp-upgrades")
 }
 
 // watchUpgrades calls act with all Upgrades until ctx ends: when one changes for which concerns
 // returns true, and after the time that act returned.
 func watchUpgrades(ctx context.Context, c clients, concerns func(*metav1.PartialObjectMetadata) bool, act func(context.Context, []apis.Upgrade) (time.Duration, error)) {
-	for ctx.Err() == nil {
-		all, version, err := list(ctx, c.dynamic)
+	actAndWait := func(ctx context.Context) error {
+		all, version, err := list(ctx, c.Dynamic)
 		// Without the definition there are no Upgrades, and other components report an unreachable API.
-		var refused apierrors.APIStatus
-		if err == nil || errors.As(err, &refused) && !apierrors.IsNotFound(err) {
+		refused := errors.As(err, new(apierrors.APIStatus)) && !apierrors.IsNotFound(err)
+		if err == nil || refused {
 			watchhealth.Record(ctx, "of Upgrades", err)
 		}
-		next := retryInterval
-		if err == nil {
-			if next, err = act(ctx, all); errors.Is(err, errChanged) {
-				next, err = busyInterval, nil
-			}
-		}
 		if err != nil {
-			if ctx.Err() == nil {
-				log.G(ctx).WithError(err).WithField("retry", retryInterval).Debug("failed to check upgrades")
-			}
-			poll.Pause(ctx, retryInterval)
-			continue
+			return err
 		}
-		limited, cancel := context.WithTimeout(ctx, next)
-		waitForChange(limited, c.metadata, version, concerns)
-		cancel()
+		next, err := act(ctx, all)
+		if errors.Is(err, errChanged) {
+			next = busyInterval
+		} else if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(ctx, next)
+		defer cancel()
+		waitForChange(ctx, c.Metadata, version, concerns)
+		return nil
+	}
+	for ctx.Err() == nil {
+		_ = poll.Retry(ctx, "", poll.Backoff{Min: retryInterval}, actAndWait) // fails only when ctx ends
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/containerd/containerd/v2/pkg/archive/compression"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -124,7 +125,7 @@ func copyTo(path string, body io.Reader, size int64) (sum string, err error) {
 	case err != nil:
 		return "", fmt.Errorf("write program to %s: %w", path, err)
 	case n > maxProgram:
-		return "", fmt.Errorf("the file is not kelp: it is larger than %d MB", maxProgram>>20)
+		return "", fmt.Errorf("the file is not kelp: it is larger than %s", printable.Size(maxProgram))
 	case size >= 0 && packed.n != size:
 		return "", fmt.Errorf("the download is incomplete: %d of %d bytes", packed.n, size)
 	}

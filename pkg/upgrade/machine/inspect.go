@@ -48,19 +48,15 @@ func checkArchitecture(path, what string) error {
 func versionOf(ctx context.Context, path, what string) (Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
-	run := func() ([]byte, error) {
-		command := child.Command(ctx, path, "--version")
-		return command.Output()
-	}
-	out, err := run()
-	// A child that was forked while the file was written has it open until its own exec.
-	for errors.Is(err, syscall.ETXTBSY) {
-		poll.Pause(ctx, poll.Interval)
-		if ctx.Err() != nil {
-			break
+	var out []byte
+	err := poll.Retry(ctx, "", poll.Backoff{Min: poll.Interval}, func(ctx context.Context) (err error) {
+		out, err = child.Command(ctx, path, "--version").Output()
+		// A child that was forked while the file was written has it open until its own exec.
+		if errors.Is(err, syscall.ETXTBSY) {
+			return err
 		}
-		out, err = run()
-	}
+		return poll.Permanent(err)
+	})
 	if err != nil {
 		return Version{}, fmt.Errorf("get version of %s: %w", what, err)
 	}

@@ -1,8 +1,8 @@
 package machine
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -66,39 +67,21 @@ func serverVersions(ctx context.Context, cfg config.Config) ([]Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: tls}}
-	defer client.CloseIdleConnections()
+	client := peer.New("", tls, requestTimeout)
+	client.Limit = maxText
 	var found []Node
 	var problems []error
 	for _, address := range addresses {
-		m, err := serverVersion(ctx, client, address)
-		if err != nil {
-			problems = append(problems, err)
+		var info struct{ GitVersion string }
+		err := client.At(address).Call(ctx, http.MethodGet, "/version", nil, &info)
+		if err != nil || info.GitVersion == "" {
+			problems = append(problems, fmt.Errorf("get version of server %s: %w", address, cmp.Or(err, errors.New("the response has none"))))
 			continue
 		}
-		found = append(found, m)
+		found = append(found, Node{Name: address, Server: true, Kubernetes: info.GitVersion})
 	}
 	if len(found) == 0 {
 		return nil, fmt.Errorf("get version of the servers, which limits that of an agent: %w", errors.Join(problems...))
 	}
 	return found, nil
-}
-
-func serverVersion(ctx context.Context, client *http.Client, address string) (Node, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+"/version", nil)
-	if err != nil {
-		return Node{}, fmt.Errorf("get version of server %s: %w", address, err)
-	}
-	res, err := client.Do(req)
-	if err != nil {
-		return Node{}, fmt.Errorf("get version of server %s: %w", address, err)
-	}
-	defer res.Body.Close()
-	var info struct {
-		GitVersion string `json:"gitVersion"`
-	}
-	if err := json.NewDecoder(http.MaxBytesReader(nil, res.Body, maxText)).Decode(&info); err != nil || info.GitVersion == "" {
-		return Node{}, fmt.Errorf("get version of server %s: %s, %w", address, res.Status, err)
-	}
-	return Node{Name: address, Server: true, Kubernetes: info.GitVersion}, nil
 }

@@ -57,7 +57,7 @@ func newHost(t *testing.T) *host {
 	t.Cleanup(web.Close)
 	h.url = web.URL
 	h.Upgrade = &Upgrade{
-		Config: cfg, Progress: func(string) {},
+		Config:    cfg,
 		Running:   Running{PID: os.Getpid(), Version: "v1.37.2+kelp1", Role: "server", Program: filepath.Join(h.dir, "kelp")},
 		Client:    web.Client(),
 		listNodes: func(context.Context) ([]Node, error) { return nil, nil },

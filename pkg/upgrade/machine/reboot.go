@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/initsystem"
 )
 
 // rebootFiles exist while installed updates need a reboot: on Debian and Ubuntu, and on SUSE.
@@ -63,10 +64,8 @@ func (l Local) Reboot(ctx context.Context) error {
 		// The shutdown can end ctx before the command returns.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restartTimeout)
 		defer cancel()
-		if out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput(); err != nil {
-			return fmt.Errorf("run %s: %w: %s", strings.Join(command, " "), err, strings.TrimSpace(string(out)))
-		}
-		return nil
+		_, err := child.Output(ctx, command[0], command[1:]...)
+		return err
 	})
 }
 
@@ -105,8 +104,8 @@ type service struct {
 // one of this PID namespace, and never that of a container's host.
 func findService(ctx context.Context) service {
 	if unit := unitOf(ctx, os.Getpid()); unit != "" {
-		state, _ := unitProperty(ctx, unit, "UnitFileState") // unknown counts as disabled
-		return service{unit: unit, enabled: slices.Contains([]string{"enabled", "static", "generated", "indirect"}, state)}
+		state, _ := initsystem.Show(ctx, unit) // unknown counts as disabled
+		return service{unit: unit, enabled: slices.Contains([]string{"enabled", "static", "generated", "indirect"}, state.UnitFileState)}
 	}
 	name := os.Getenv("RC_SVCNAME")
 	if name == "" || !atomicfile.Exists("/run/openrc") {

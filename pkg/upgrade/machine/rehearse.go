@@ -31,7 +31,7 @@ func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (s
 			return "", fmt.Errorf("save snapshot before the upgrade: %w", err)
 		}
 		saved, file = e.Name, e.Location
-		u.Progress("saved snapshot " + saved)
+		u.Progress.Step("saved snapshot " + saved)
 	}
 	command := child.Command(ctx, candidate, "upgrade", Rehearse)
 	command.Env = u.Running.Env
@@ -40,7 +40,7 @@ func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (s
 	if err != nil {
 		return saved, fmt.Errorf("kelp %s cannot start on this machine: %w", to.Kelp, programError(out, err))
 	}
-	u.Progress("kelp " + to.Kelp + " accepts the configuration and the data")
+	u.Progress.Step("kelp " + to.Kelp + " accepts the configuration and the data")
 	return saved, nil
 }
 

@@ -41,7 +41,7 @@ func (u *Upgrade) Run(ctx context.Context, r Request) error {
 	if err != nil {
 		return err
 	}
-	u.Progress("restarting kelp, pods keep running")
+	u.Progress.Step("restarting kelp, pods keep running")
 	if err := u.Switch(ctx); err != nil {
 		return errors.Join(err, u.store().Abandon(record.ID, "restart failed: "+err.Error()))
 	}

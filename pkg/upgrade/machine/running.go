@@ -3,15 +3,14 @@ package machine
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/internal/initsystem"
 	"github.com/kelp-project/kelp/pkg/internal/program"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
@@ -84,26 +83,10 @@ func unitOf(ctx context.Context, pid int) string {
 		if !strings.HasSuffix(unit, ".service") {
 			continue
 		}
-		if out, err := unitProperty(ctx, unit, "MainPID"); err == nil && out == strconv.Itoa(pid) {
+		state, err := initsystem.Show(ctx, unit)
+		if err == nil && state.MainPID == strconv.Itoa(pid) {
 			return unit
 		}
 	}
 	return ""
-}
-
-// unitProperty returns a property of a systemd unit.
-func unitProperty(ctx context.Context, unit, name string) (string, error) {
-	out, err := exec.CommandContext(ctx, "systemctl", "show", "--property="+name, "--value", unit).Output()
-	if err != nil {
-		return "", fmt.Errorf("get property %s of unit %s: %w", name, unit, withStderr(err))
-	}
-	return strings.TrimSpace(string(out)), nil
-}
-
-func withStderr(err error) error {
-	var exit *exec.ExitError
-	if errors.As(err, &exit) && len(exit.Stderr) > 0 {
-		return fmt.Errorf("%w: %s", err, bytes.TrimSpace(exit.Stderr))
-	}
-	return err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -40,7 +41,7 @@ type Upgrade struct {
 	Running Running
 	Config  config.Config // of the running kelp
 	// Progress is called with a message for the user after each step.
-	Progress func(string)
+	Progress progress.Func
 	// Restart restarts a kelp that is not a systemd service.
 	Restart func(context.Context) error
 	// Client downloads the program, nil for a default one.
@@ -180,7 +181,7 @@ func (u *Upgrade) Stage(ctx context.Context, r Request, path string) (p Program,
 	case p.Kelp == u.Running.Version:
 		return p, &AlreadyRunningError{p.Kelp}
 	}
-	u.Progress(fmt.Sprintf("upgrading kelp %s to %s", u.Running.Version, p.Kelp))
+	u.Progress.Stepf("upgrading kelp %s to %s", u.Running.Version, p.Kelp)
 	others, err := u.otherNodes(ctx)
 	if err != nil {
 		return p, err

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/initsystem"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/program"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
@@ -60,10 +61,7 @@ func (u *Upgrade) Switch(ctx context.Context) error {
 	// If kelp restarts itself, ctx ends before systemctl returns.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restartTimeout)
 	defer cancel()
-	if out, err := exec.CommandContext(ctx, "systemctl", "restart", "--no-block", u.Running.Unit).CombinedOutput(); err != nil {
-		return fmt.Errorf("restart %s: %w: %s", u.Running.Unit, err, strings.TrimSpace(string(out)))
-	}
-	return nil
+	return initsystem.Restart(ctx, u.Running.Unit)
 }
 
 // errPending is returned while the upgrade is not confirmed yet.
@@ -131,7 +129,7 @@ func (u *Upgrade) abandon(ctx context.Context, r bootguard.Record, reason string
 	case err != nil:
 		return err
 	}
-	u.Progress("rolling back from kelp " + r.To + ": " + reason)
+	u.Progress.Step("rolling back from kelp " + r.To + ": " + reason)
 	err := u.Switch(ctx)
 	if err != nil && u.Running.Unit == "" {
 		return u.kill(r)
@@ -149,7 +147,7 @@ func (u *Upgrade) kill(r bootguard.Record) error {
 	if err := unix.Kill(u.Running.PID, unix.SIGKILL); err != nil {
 		return fmt.Errorf("kill new version, process %d: %w", u.Running.PID, err)
 	}
-	u.Progress(fmt.Sprintf("killed process %d: start kelp again unless a supervisor does", u.Running.PID))
+	u.Progress.Stepf("killed process %d: start kelp again unless a supervisor does", u.Running.PID)
 	return nil
 }
 
@@ -158,8 +156,8 @@ func (u *Upgrade) isDown(ctx context.Context) bool {
 	if u.Running.Unit == "" {
 		return false
 	}
-	state, err := unitProperty(ctx, u.Running.Unit, "ActiveState")
-	return err == nil && (state == "failed" || state == "inactive")
+	unit, _ := initsystem.Show(ctx, u.Running.Unit) // unknown is not down
+	return unit.ActiveState == "failed" || unit.ActiveState == "inactive"
 }
 
 // waitForComponents waits for the components that start after the node, and reports those that are
@@ -167,7 +165,7 @@ func (u *Upgrade) isDown(ctx context.Context) bool {
 func (u *Upgrade) waitForComponents(ctx context.Context) {
 	err := poll.Until(ctx, componentsTimeout, u.isReady)
 	if err != nil {
-		u.Progress(fmt.Sprintf("the node is ready, but some components are not: %v; see kelp status", err))
+		u.Progress.Stepf("the node is ready, but some components are not: %v; see kelp status", err)
 	}
 }
 
@@ -194,13 +192,9 @@ func lastLogLines(ctx context.Context, unit string, o bootguard.Outcome) []strin
 	at := func(t time.Time) string { return fmt.Sprintf("@%d.%06d", t.Unix(), t.Nanosecond()/1000) }
 	// Only lines of the service itself, not those of systemd about it. With --since, --lines would
 	// return the first ones.
-	out, err := exec.CommandContext(ctx, "journalctl", "--no-pager", "--output=cat", "--since="+at(o.Began), "--until="+at(o.Ended), "_SYSTEMD_UNIT="+unit).Output()
-	if err != nil {
+	text, err := child.Output(ctx, "journalctl", "--no-pager", "--output=cat", "--since="+at(o.Began), "--until="+at(o.Ended), "_SYSTEMD_UNIT="+unit)
+	if err != nil || text == "" {
 		return nil // the recorded reason must be enough
-	}
-	text := strings.TrimSpace(string(out))
-	if text == "" {
-		return nil
 	}
 	lines := strings.Split(text, "\n")
 	return lines[max(0, len(lines)-count):]
