@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -31,5 +32,5 @@ func components(s *subsystems) []supervisor.Component {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })
 	}}
 	// An agent without its node has nothing to keep running.
-	return append(list, node.Components(s.config, s.node, node.Options{After: afterBalancer, API: api, Essential: true})...)
+	return append(list, node.Components(s.config, s.node, node.Options{After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true})...)
 }

@@ -2,8 +2,8 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -31,7 +32,8 @@ const (
 // updater updates the cluster's settings, the list of servers and the certificates of this node.
 type updater struct {
 	*subsystems
-	changed wakeup.Signal // receives a value when the API servers have changed
+	changed   wakeup.Signal // receives a value when the API servers have changed
+	requested atomic.Bool   // is set before that, and cleared by the update
 }
 
 func newUpdater(s *subsystems) *updater {
@@ -53,6 +55,7 @@ func (u *updater) watchServers(ctx context.Context) error {
 	defer watches.Stop()
 	kubewatch.OnChange(&watches, factory.Discovery().V1().EndpointSlices().Informer(), func(_, after any) {
 		if after != nil {
+			u.requested.Store(true)
 			u.changed.Send()
 		}
 	})
@@ -82,34 +85,27 @@ func trustedCAs(paths config.Paths) pki.SharedKeys {
 // certificate: after a restore they may not know this machine. It restarts the agent when a CA is
 // no longer trusted, because open connections still trust it.
 func (u *updater) run(ctx context.Context) error {
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
-	logged := ""
-	for last := time.Now(); ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-u.changed:
-		case <-tick.C:
-			if !u.tunnels.Rejected() && !updateDue(last, time.Now()) {
-				continue
-			}
+	const failed = "failed to update cluster settings, server list and certificates"
+	last := time.Now()
+	var err error // of the last update
+	return poll.Loop{Every: checkInterval, Changed: u.changed, Warning: failed}.Run(ctx, func(ctx context.Context) error {
+		due := u.requested.Swap(false) || u.tunnels.Rejected() || updateDue(last, time.Now())
+		if !due {
+			return err
 		}
 		last = time.Now()
 		before := trustedCAs(u.config.Paths())
-		err := u.update(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			log.G(ctx).WithError(err).Warn("failed to update cluster settings, server list and certificates")
-		}
-		logged = fmt.Sprint(err)
+		err = u.update(ctx)
 		if join.IsCopy(err) || join.IsRemoved(err) { // the start fails with the reason, or joins again
+			log.G(ctx).WithError(err).Warn(failed) // the restart ends the loop
 			u.restart()
 		}
 		if trustedCAs(u.config.Paths()).TrustsLessThan(before) {
 			log.G(ctx).Info("cluster no longer trusts an old CA, restarting")
 			u.restart()
 		}
-	}
+		return err
+	})
 }
 
 func (u *updater) update(ctx context.Context) error {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strconv"
 	"time"
 
@@ -18,7 +17,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
-	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -71,12 +69,7 @@ func etcdProblem(cfg config.Config, ds *datastore.Datastore) func(context.Contex
 		if datastore.Kind(cfg) != config.DatastoreEtcd {
 			return ""
 		}
-		client, err := ds.Client()
-		if err != nil {
-			return err.Error()
-		}
-		defer client.Close()
-		members, err := voters.Observe(ctx, client)
+		members, err := ds.ObserveMembers(ctx)
 		if err != nil {
 			return err.Error()
 		}
@@ -112,7 +105,7 @@ func removedError(cfg config.Config) error {
 
 // checkRemoved returns an error if the cluster has removed this server.
 func checkRemoved(cfg config.Config) error {
-	if _, err := os.Stat(cfg.Paths().Removed); err == nil {
+	if atomicfile.Exists(cfg.Paths().Removed) {
 		return removedError(cfg)
 	}
 	return nil

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/time/rate"
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -74,19 +76,20 @@ func prepareExternal(ctx context.Context, cfg config.Config) error {
 			log.G(ctx).WithError(err).Error("failed to connect to external datastore")
 		}
 	})
-	var logged time.Time
+	report := rate.Sometimes{Interval: progressInterval}
 	if err := poll.Forever(ctx, func(ctx context.Context) error {
 		err := ds.Ready(ctx)
-		if err != nil && time.Since(logged) >= progressInterval {
-			logged = time.Now()
-			process.NotifyWaiting("waiting for external datastore", 3*progressInterval)
-			log.G(ctx).WithError(err).Info("waiting for external datastore")
+		if err != nil {
+			report.Do(func() {
+				process.NotifyWaiting("waiting for external datastore", 3*progressInterval)
+				log.G(ctx).WithError(err).Info("waiting for external datastore")
+			})
 		}
 		return err
 	}); err != nil {
 		return err
 	}
-	documents := newDocuments(cfg, ds)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	if err := checkNotEmptied(ctx, cfg, ds); err != nil {
 		return err

@@ -29,31 +29,29 @@ var acmeSettings = []string{"gateway.acme.email", "gateway.acme.server", "gatewa
 // coreDNS is the name of the packaged component that the component cluster-dns adapts.
 const coreDNS = "coredns"
 
+// disable is the setting that lists the disabled components.
+const disable = "components.disable"
+
 // appliers returns the functions that apply changed settings without a restart.
 func appliers(s *subsystems) []reload.Applier {
-	const disable = "components.disable"
-	return append(node.Appliers(s.node),
+	list := append(node.Appliers(s.node),
 		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable, volumes.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumes.KeepSetting}, Apply: s.volumes.trash.Apply},
-		virtualAddressApplier(s),
-		switchApplier(names.SnapshotSchedule, "snapshots.disable", s.scheduledSnapshots, func(c config.Config) bool { return !c.Snapshots.Disable }),
-		switchApplier(names.ClusterDNS, disable, s.clusterDNS, func(c config.Config) bool { return !c.Disabled(coreDNS) }),
-		switchApplier(names.ServiceLB, disable, s.serviceLB, func(c config.Config) bool { return !c.Disabled(names.ServiceLB) }),
-		switchApplier(names.LocalStorage, disable, s.localStorage, func(c config.Config) bool { return !c.Disabled(names.LocalStorage) }),
-		switchApplier(names.Helm, disable, s.helm, func(c config.Config) bool { return !c.Disabled(names.Helm) }),
-		switchApplier(names.GatewayAPI, disable, s.gatewayAPI, servesGatewayAPI),
-		switchApplier(names.Gateway, disable, s.gateway, func(c config.Config) bool { return !c.Disabled(names.Gateway) }))
+		virtualAddressApplier(s))
+	return append(list, s.switches...)
 }
 
-// switchApplier returns an applier that enables or disables a component.
-func switchApplier(name, setting string, s *toggle.Switch, enabled func(config.Config) bool) reload.Applier {
-	return reload.Applier{Name: name, Settings: []string{setting}, Apply: func(_ context.Context, cfg config.Config) error {
-		s.Set(enabled(cfg))
+// newSwitch returns the switch of a component, and adds the applier that makes it follow a setting.
+func (s *subsystems) newSwitch(name, setting string, enabled func(config.Config) bool) *toggle.Switch {
+	t := toggle.New(enabled(s.config))
+	s.switches = append(s.switches, reload.Applier{Name: name, Settings: []string{setting}, Apply: func(_ context.Context, cfg config.Config) error {
+		t.Set(enabled(cfg))
 		return nil
-	}}
+	}})
+	return t
 }
 
 func newReloader(s *subsystems) *reload.Reloader {

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/toggle"
 )
 
 func TestEveryLiveSettingHasAnApplier(t *testing.T) {
@@ -35,8 +34,10 @@ func TestEveryLiveSettingHasAnApplier(t *testing.T) {
 
 func TestSwitchFollowsItsSetting(t *testing.T) {
 	t.Parallel()
-	cfg, s := testConfig(t), toggle.New(true)
-	a := switchApplier("servicelb", "components.disable", s, func(c config.Config) bool { return !c.Disabled("servicelb") })
+	cfg := testConfig(t)
+	sys := &subsystems{options: options{config: cfg}}
+	s := sys.newSwitch("servicelb", "components.disable", func(c config.Config) bool { return !c.Disabled("servicelb") })
+	a := sys.switches[0]
 	cfg.Components.Disable = []string{"servicelb"}
 	if err := a.Apply(t.Context(), cfg); err != nil || s.On() {
 		t.Errorf("servicelb is disabled, but its switch is on: %v", err)

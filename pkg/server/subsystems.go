@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"path/filepath"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp"
@@ -85,6 +84,7 @@ type subsystems struct {
 
 	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm *toggle.Switch
 
+	switches  []reload.Applier // of the switches above
 	reloader  *reload.Reloader
 	status    http.Handler // health checks and metrics
 	listener  *listener.Server
@@ -98,15 +98,15 @@ func newSubsystems(opts options) (*subsystems, error) {
 	cfg, paths := opts.config, opts.config.Paths()
 	s := &subsystems{
 		options: opts, configured: configured, kubeconfig: pki.KubeconfigOf(paths, pki.Kelp), clock: clock.New(), pki: pki.New(cfg),
-		datastore:          datastore.New(cfg),
-		scheduledSnapshots: toggle.New(!cfg.Snapshots.Disable),
-		clusterDNS:         toggle.New(!cfg.Disabled(coreDNS)),
-		serviceLB:          toggle.New(!cfg.Disabled(names.ServiceLB)),
-		localStorage:       toggle.New(!cfg.Disabled(names.LocalStorage)),
-		gateway:            toggle.New(!cfg.Disabled(names.Gateway)),
-		gatewayAPI:         toggle.New(servesGatewayAPI(cfg)),
-		helm:               toggle.New(!cfg.Disabled(names.Helm)),
+		datastore: datastore.New(cfg),
 	}
+	s.scheduledSnapshots = s.newSwitch(names.SnapshotSchedule, "snapshots.disable", func(c config.Config) bool { return !c.Snapshots.Disable })
+	s.clusterDNS = s.newSwitch(names.ClusterDNS, disable, func(c config.Config) bool { return !c.Disabled(coreDNS) })
+	s.serviceLB = s.newSwitch(names.ServiceLB, disable, func(c config.Config) bool { return !c.Disabled(names.ServiceLB) })
+	s.localStorage = s.newSwitch(names.LocalStorage, disable, func(c config.Config) bool { return !c.Disabled(names.LocalStorage) })
+	s.helm = s.newSwitch(names.Helm, disable, func(c config.Config) bool { return !c.Disabled(names.Helm) })
+	s.gatewayAPI = s.newSwitch(names.GatewayAPI, disable, servesGatewayAPI)
+	s.gateway = s.newSwitch(names.Gateway, disable, func(c config.Config) bool { return !c.Disabled(names.Gateway) })
 	var err error
 	if s.etcdBalancer, err = newEtcdBalancer(s.datastore); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.maintenance = maintenance.New(maintenance.Options{
 		Connect: s.datastore.Client, LocalURL: s.datastore.LocalURL(), Dir: filepath.Dir(paths.Etcd), Etcd: datastore.Kind(cfg) == config.DatastoreEtcd,
 	})
-	s.documents = newDocuments(cfg, s.datastore)
+	s.documents = state.Open(cfg)
 	s.snapshots = backup.NewScheduler(cfg, s.kubeconfig, opts.source.File)
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
@@ -149,13 +149,6 @@ func newSubsystems(opts options) (*subsystems, error) {
 
 // connect returns a client of the API server.
 func (s *subsystems) connect() (kubernetes.Interface, error) { return kubeclient.New(s.kubeconfig) }
-
-// newDocuments returns the cluster's documents in a datastore. With urls it reads them from those
-// etcd members.
-func newDocuments(cfg config.Config, ds *datastore.Datastore, urls ...string) *state.Store {
-	connect := func() (*clientv3.Client, error) { return ds.Client(urls...) }
-	return state.New(state.Options{Connect: connect, Paths: cfg.Paths(), Server: cfg.Node.Name})
-}
 
 // newElection returns the leader election. Without other etcd members there is no need for a lease.
 func newElection(s *subsystems) *election.Candidate {
