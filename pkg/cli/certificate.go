@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -28,7 +29,7 @@ func certificateCommand() *cli.Command {
 
   # List all certificates as JSON
   kelp certificate list -o json`,
-				Flags: withConfigFlags(listFlag()), Action: listCertificates,
+				Flags: withConfigFlags(listFlag()), Action: loading(loadAsRoot, listCertificates),
 			},
 			{
 				Name: "check", Usage: "List certificates that must be renewed",
@@ -38,7 +39,7 @@ Exits with status 0 if all certificates are valid, and 3 if some must be renewed
 Examples:
   # Check the certificates
   kelp certificate check`,
-				Flags: withConfigFlags(listFlag()), Action: checkCertificates,
+				Flags: withConfigFlags(listFlag()), Action: loading(loadAsRoot, checkCertificates),
 			},
 			{
 				Name: "rotate", Usage: "Issue certificates again, with new keys", ArgsUsage: "[NAME...]",
@@ -51,32 +52,27 @@ Examples:
 
   # Rotate the serving certificate of the API server
   kelp certificate rotate apiserver`,
-				Flags: withConfigFlags(), Action: rotateCertificates,
+				Flags: withConfigFlags(), Action: loading(loadAsRoot, rotateCertificates),
 			},
 			rotateCACommand(),
 		},
 	}
 }
 
-func listCertificates(c *cli.Context) error {
-	list, err := certificates(c)
+func listCertificates(c *cli.Context, cfg config.Config) error {
+	list, err := pki.List(cfg)
 	if err != nil {
 		return err
 	}
 	return certificateListing.print(c.App.Writer, given(c, "output"), list)
 }
 
-func checkCertificates(c *cli.Context) error {
-	list, err := certificates(c)
+func checkCertificates(c *cli.Context, cfg config.Config) error {
+	list, err := pki.List(cfg)
 	if err != nil {
 		return err
 	}
-	due := []pki.Status{}
-	for _, s := range list {
-		if s.Due != "" {
-			due = append(due, s)
-		}
-	}
+	due := slices.DeleteFunc(list, func(s pki.Status) bool { return s.Due == "" })
 	if format := given(c, "output"); len(due) == 0 && (format == "table" || format == "wide") {
 		_, err := fmt.Fprintln(c.App.Writer, "all certificates are valid")
 		return err
@@ -88,14 +84,6 @@ func checkCertificates(c *cli.Context) error {
 		return quiet{errors.New("some certificates must be renewed: kelp certificate rotate"), notReady}
 	}
 	return nil
-}
-
-func certificates(c *cli.Context) ([]pki.Status, error) {
-	cfg, err := loadAsRoot(c)
-	if err != nil {
-		return nil, err
-	}
-	return pki.List(cfg)
 }
 
 // loadAsRoot returns the configuration for a command that reads or writes keys. It returns an error
@@ -112,12 +100,9 @@ var certificateListing = listing[pki.Status]{
 	columns: []string{"NAME", "CA", "USAGE", "EXPIRES", "DAYS LEFT", "STATE"},
 	wide:    []string{"SUBJECT", "FILE"},
 	row: func(s pki.Status) []string {
-		expires, days, state := "-", "-", "valid"
+		expires, days, state := "-", "-", cmp.Or(s.Due, "valid")
 		if !s.NotAfter.IsZero() {
 			expires, days = s.NotAfter.UTC().Format(time.DateOnly), fmt.Sprint(s.DaysLeft)
-		}
-		if s.Due != "" {
-			state = s.Due
 		}
 		return []string{s.Name, orDash(s.Signer), string(s.Usage), expires, days, state, s.Subject, s.File}
 	},
@@ -135,11 +120,7 @@ func currentCertificates(names []string) []string {
 	return current
 }
 
-func rotateCertificates(c *cli.Context) error {
-	cfg, err := loadAsRoot(c)
-	if err != nil {
-		return err
-	}
+func rotateCertificates(c *cli.Context, cfg config.Config) error {
 	backup, issued, err := pki.New(cfg).Rotate(c.Context, currentCertificates(c.Args().Slice())...)
 	if err != nil {
 		return err

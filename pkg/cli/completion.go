@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"embed"
 	"fmt"
 	"io"
@@ -61,6 +62,9 @@ func completeCommand() *cli.Command {
 			if words[0] == "kubectl" && len(words) > 1 {
 				return completeKubectl(c, words[1:])
 			}
+			ctx, cancel := context.WithTimeout(c.Context, completionTimeout)
+			defer cancel()
+			c.Context = ctx
 			return writeCandidates(c.App.Writer, complete(c, words))
 		},
 	}

@@ -49,10 +49,7 @@ func snapshotNames(c *cli.Context) (names []string) {
 	if err != nil {
 		return nil
 	}
-	list, err := dir.List()
-	if err != nil {
-		return nil
-	}
+	list, _ := dir.List()
 	for _, e := range list {
 		names = append(names, e.Name)
 	}
@@ -60,11 +57,7 @@ func snapshotNames(c *cli.Context) (names []string) {
 }
 
 func nodeNames(c *cli.Context) (names []string) {
-	defer limitCompletion(c)()
-	cluster, err := clusterNodes(c)
-	if err != nil {
-		return nil
-	}
+	cluster, _ := clusterNodes(c)
 	for _, n := range cluster.Nodes {
 		names = append(names, n.Name)
 	}
@@ -72,7 +65,6 @@ func nodeNames(c *cli.Context) (names []string) {
 }
 
 func tokenNames(c *cli.Context) (names []string) {
-	defer limitCompletion(c)()
 	_ = withTokens(c, func(ctx context.Context, s tokenStore) error { // without an answer, there are no names
 		records, err := s.List(ctx)
 		for _, r := range records {
@@ -84,21 +76,10 @@ func tokenNames(c *cli.Context) (names []string) {
 }
 
 func addonNames(c *cli.Context) []string {
-	defer limitCompletion(c)()
 	cfg, err := loadOnServer(c)
 	if err != nil {
 		return nil
 	}
-	names, err := doctor.Orphans(c.Context, cfg)
-	if err != nil {
-		return nil
-	}
+	names, _ := doctor.Orphans(c.Context, cfg)
 	return names
-}
-
-// limitCompletion limits the context of a command. Call the result when the names are complete.
-func limitCompletion(c *cli.Context) context.CancelFunc {
-	ctx, cancel := context.WithTimeout(c.Context, completionTimeout)
-	c.Context = ctx
-	return cancel
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -165,10 +166,7 @@ func applyConfig(c *cli.Context) error {
 // replaceConfig replaces the configuration file when kelp is not running.
 func replaceConfig(c *cli.Context, text *config.Text) error {
 	opts := loadOptions(c)
-	file := opts.File
-	if file == "" {
-		file = config.DefaultFile
-	}
+	file := cmp.Or(opts.File, config.DefaultFile)
 	opts.Replacement = text
 	cfg, origins, err := buildConfig(opts)
 	if err == nil {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -71,13 +72,7 @@ func edit(c *cli.Context, path string, text []byte) ([]byte, error) {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		return nil, fmt.Errorf("write temporary file: %w", err)
 	}
-	editor := "vi"
-	for _, name := range []string{"VISUAL", "EDITOR"} {
-		if value := os.Getenv(name); value != "" {
-			editor = value
-			break
-		}
-	}
+	editor := cmp.Or(os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi")
 	// The variable can contain arguments, which a shell splits.
 	cmd := exec.CommandContext(c.Context, "sh", "-c", editor+` "$1"`, "sh", path)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr

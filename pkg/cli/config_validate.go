@@ -31,12 +31,11 @@ func validateConfig(c *cli.Context) error {
 	if err != nil && !errors.As(err, &missing) {
 		return err
 	}
-	if err := checkRunning(c, file); errors.Is(err, localapi.ErrNotRunning) {
+	err = checkRunning(c, file)
+	if errors.Is(err, localapi.ErrNotRunning) {
 		err = checkNextStart(c.Context, cfg, origins)
-		if err != nil {
-			return err
-		}
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	for _, notice := range origins.Notices() {

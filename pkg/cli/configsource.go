@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -16,10 +17,7 @@ import (
 // logging is set up.
 func configSource(c *cli.Context) (source reload.Source, logReverted func(context.Context)) {
 	opts := loadOptions(c)
-	file := opts.File
-	if file == "" {
-		file = config.DefaultFile
-	}
+	file := cmp.Or(opts.File, config.DefaultFile)
 	saved, err := reload.RevertExpired(file, time.Now())
 	logReverted = func(ctx context.Context) {
 		switch {

@@ -28,28 +28,19 @@ Examples:
   # List the etcd members
   kelp etcd members`,
 			Flags:  withConfigFlags(listFlag()),
-			Action: members,
+			Action: loading(runningConfig, members),
 		}},
 	}
 }
 
-func members(c *cli.Context) error {
-	cfg, err := runningConfig(c)
-	if err != nil {
-		return err
-	}
+func members(c *cli.Context, cfg config.Config) error {
 	switch datastore.Kind(cfg) {
 	case config.DatastoreExternal:
 		return errors.New("the cluster uses an external datastore: kelp runs no etcd members")
 	case config.DatastoreSQLite:
 		return errors.New("the cluster uses SQLite: it migrates to etcd when a second server joins")
 	}
-	client, err := datastore.New(cfg).Client()
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	list, err := voters.Observe(c.Context, client)
+	list, err := datastore.New(cfg).ObserveMembers(c.Context)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -167,10 +168,7 @@ func (e *loadError) Unwrap() error { return e.error }
 
 // configFile returns the file that --config or its variable names.
 func configFile(c *cli.Context) string {
-	if file := given(c, configFlag); file != "" {
-		return file
-	}
-	return os.Getenv(config.FileEnv)
+	return cmp.Or(given(c, configFlag), os.Getenv(config.FileEnv))
 }
 
 // given returns the value of a flag of this command or of a parent command, or the default.

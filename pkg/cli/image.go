@@ -41,7 +41,7 @@ Examples:
 			Description: `Examples:
   # List the images with their complete digests, and the servers that lack them
   kelp image list -o wide`,
-			Flags: withConfigFlags(listFlag()), Action: listImages,
+			Flags: withConfigFlags(listFlag()), Action: loading(loadOnServer, listImages),
 		}, {
 			Name: "delete", Aliases: []string{"rm"}, Usage: "Delete imported images from the servers", ArgsUsage: "NAME...",
 			Description: `Running containers continue. Nodes that lack the image then ask the registry in its name.
@@ -54,11 +54,7 @@ Examples:
 	}
 }
 
-func listImages(c *cli.Context) error {
-	cfg, err := loadOnServer(c)
-	if err != nil {
-		return err
-	}
+func listImages(c *cli.Context, cfg config.Config) error {
 	list, err := imagestore.NewAdmin(cfg).List(c.Context)
 	if err != nil {
 		return hint.Wrap(err, "kelp status shows whether kelp server runs")
@@ -100,7 +96,6 @@ func deleteImages(c *cli.Context) error {
 }
 
 func imageNames(c *cli.Context) (names []string) {
-	defer limitCompletion(c)()
 	cfg, err := loadOnServer(c)
 	if err != nil {
 		return nil

@@ -8,16 +8,17 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/containerd/log"
 	"github.com/urfave/cli/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 )
 
 func importImages(c *cli.Context) error {
@@ -38,15 +39,18 @@ func importImages(c *cli.Context) error {
 		return hint.Wrap(err, "kelp status shows whether kelp server runs")
 	}
 	log.L.Logger.SetLevel(log.ErrorLevel) // containerd's content store warns of features that a disk lacks
-	progress := &progressLine{w: c.App.ErrWriter, terminal: isTerminal(c.App.ErrWriter), quiet: c.Bool("quiet")}
-	opts := imagestore.ImportOptions{Name: c.String("name"), Progress: progress.show}
+	printer := &progress.Printer{To: c.App.ErrWriter, Terminal: isTerminal(c.App.ErrWriter)}
+	opts := imagestore.ImportOptions{Name: c.String("name")}
+	if !c.Bool("quiet") {
+		opts.Progress = printer.Print
+	}
 	if !c.Bool("force") {
 		opts.Architectures = architectures
 	}
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	result, err := imagestore.NewAdmin(cfg).Import(c.Context, documents, archive, opts)
-	progress.clear()
+	printer.Close()
 	if err != nil { // it can quote the archive
 		return fmt.Errorf("import image: %s", printable.Line(err.Error()))
 	}
@@ -97,32 +101,4 @@ func nodeArchitectures(ctx context.Context, cfg config.Config) ([]string, error)
 	}
 	slices.Sort(list)
 	return list, nil
-}
-
-// progressLine shows lines such as "Step: details". A terminal has one line that changes. Other
-// outputs, such as that of ssh, get a line for each step and then one every few seconds.
-type progressLine struct {
-	w               io.Writer
-	terminal, quiet bool
-	step            string
-	shown           time.Time
-}
-
-func (p *progressLine) show(line string) {
-	interval, format := 2*time.Second, "%s\n"
-	if p.terminal {
-		interval, format = time.Second/5, "\r\x1b[K%s"
-	}
-	step, _, _ := strings.Cut(line, ":")
-	if p.quiet || step == p.step && time.Since(p.shown) < interval {
-		return
-	}
-	p.step, p.shown = step, time.Now()
-	fmt.Fprintf(p.w, format, line)
-}
-
-func (p *progressLine) clear() {
-	if p.terminal && p.step != "" {
-		fmt.Fprint(p.w, "\r\x1b[K")
-	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strconv"
@@ -69,10 +70,8 @@ func printKubeconfig(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if out, ok := c.App.Writer.(*os.File); ok {
-		if err := makePrivate(out); err != nil {
-			return err
-		}
+	if err := makePrivate(c.App.Writer); err != nil {
+		return err
 	}
 	_, err = c.App.Writer.Write(text)
 	return err
@@ -80,7 +79,11 @@ func printKubeconfig(c *cli.Context) error {
 
 // makePrivate makes a file unreadable for other users, because the shell has created it with its
 // umask. It does nothing with a terminal or a pipe.
-func makePrivate(out *os.File) error {
+func makePrivate(w io.Writer) error {
+	out, isFile := w.(*os.File)
+	if !isFile {
+		return nil
+	}
 	info, err := out.Stat()
 	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o077 == 0 {
 		return err

@@ -19,6 +19,7 @@ import (
 	// Authentication plugins for clusters of cloud providers.
 	_ "k8s.io/client-go/plugin/pkg/client/auth"
 
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -80,9 +81,5 @@ func defaultKubeconfig(path string) error {
 
 func hasOwnKubeconfig() bool {
 	home, err := os.UserHomeDir()
-	if err != nil {
-		return false
-	}
-	_, err = os.Stat(filepath.Join(home, ".kube", "config"))
-	return err == nil
+	return err == nil && atomicfile.Exists(filepath.Join(home, ".kube", "config"))
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,7 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/initsystem"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -89,17 +88,8 @@ func staysBehind(paths config.Paths) string {
 
 // stopService stops the service of a server, if there is one. The init system would restart it for ever.
 func stopService(ctx context.Context) error {
-	var stop []string
-	switch {
-	case atomicfile.Exists("/run/systemd/system") && exec.CommandContext(ctx, "systemctl", "cat", "kelp.service").Run() == nil:
-		stop = []string{"systemctl", "stop", "kelp.service"}
-	case atomicfile.Exists("/run/openrc") && atomicfile.Exists("/etc/init.d/kelp"):
-		stop = []string{"rc-service", "kelp", "stop"}
-	default:
-		return nil
-	}
-	if out, err := exec.CommandContext(ctx, stop[0], stop[1:]...).CombinedOutput(); err != nil {
-		return fmt.Errorf("the server has left, but %s failed: %w: %s", strings.Join(stop, " "), err, out)
+	if err := initsystem.Stop(ctx, "kelp"); err != nil {
+		return fmt.Errorf("the server has left, but its service was not stopped: %w", err)
 	}
 	return nil
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
 
@@ -91,14 +90,14 @@ func restartNodes(c *cli.Context, action apis.Action) error {
 	if err != nil {
 		return err
 	}
-	progress := func(line string) { fmt.Fprintln(c.App.Writer, printable.Line(line)) }
-	progress("created request " + created.Name + "; cancel it with: kelp kubectl delete upgrade " + created.Name)
+	show := progressTo(c.App.Writer)
+	show.Step("created request " + created.Name + "; cancel it with: kelp kubectl delete upgrade " + created.Name)
 	if c.Bool("no-wait") {
 		return nil
 	}
-	done, err := cluster.Wait(ctx, cfg, created, progress)
+	done, err := cluster.Wait(ctx, cfg, created, show)
 	if err == nil {
-		progress(cluster.Summary(done.Status, spec))
+		show.Step(cluster.Summary(done.Status, spec))
 	}
 	return err
 }

@@ -17,6 +17,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/rotation"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -42,7 +44,7 @@ Examples:
 			&cli.BoolFlag{Name: "force", Usage: "With --distrust-old, do not wait for machines and pods that use old keys: they lose access", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "status", Usage: "Show which servers have the newest CAs, and change nothing", DisableDefaultText: true},
 			noWaitFlag()),
-		Action: rotateCAs,
+		Action: loading(loadAsRoot, rotateCAs),
 	}
 }
 
@@ -54,16 +56,12 @@ func noWaitFlag() cli.Flag {
 // rotationStatus returns which servers have the newest CAs.
 type rotationStatus func(context.Context) (rotation.Status, error)
 
-func rotateCAs(c *cli.Context) error {
-	cfg, err := loadAsRoot(c)
-	if err != nil {
-		return err
-	}
+func rotateCAs(c *cli.Context, cfg config.Config) error {
 	client, err := apiClient(cfg)
 	if err != nil {
 		return err
 	}
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	status := func(ctx context.Context) (rotation.Status, error) {
 		servers, err := machines.RunningServers(ctx, documents, client)

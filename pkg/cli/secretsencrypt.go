@@ -65,7 +65,7 @@ func withKeys(c *cli.Context, do func(*state.Store, *clientv3.Client) error) err
 		return err
 	}
 	defer client.Close()
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	return explainTimeout(do(documents, client))
 }

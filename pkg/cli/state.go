@@ -8,12 +8,10 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -29,11 +27,22 @@ func withState(c *cli.Context, do func(context.Context, config.Config, *state.St
 	if err != nil {
 		return err
 	}
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	ctx, cancel := context.WithTimeout(c.Context, requestTimeout)
 	defer cancel()
 	return explainTimeout(do(ctx, cfg, documents))
+}
+
+// loading returns an action that loads the configuration and passes it to do.
+func loading(load func(*cli.Context) (config.Config, error), do func(*cli.Context, config.Config) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		cfg, err := load(c)
+		if err != nil {
+			return err
+		}
+		return do(c, cfg)
+	}
 }
 
 // loadOnServer is loadAsRoot for commands that run only on servers.
@@ -56,12 +65,6 @@ func explainTimeout(err error) error {
 		return hint.New("the datastore does not respond", "kelp status shows whether kelp server runs")
 	}
 	return err
-}
-
-// openState returns the cluster's state, read and written as this server.
-func openState(cfg config.Config) *state.Store {
-	ds := datastore.New(cfg)
-	return state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
 }
 
 // apiClient returns a client with kelp's own certificate, because a kubeconfig of the user can be

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -51,10 +50,8 @@ func findServer(o *userdata.Options, cfg config.Config, address string) (err err
 }
 
 func printUserData(c *cli.Context, o userdata.Options, t token.Token, expires time.Time) error {
-	if out, ok := c.App.Writer.(*os.File); ok {
-		if err := makePrivate(out); err != nil {
-			return err
-		}
+	if err := makePrivate(c.App.Writer); err != nil {
+		return err
 	}
 	if !expires.IsZero() {
 		fmt.Fprintf(c.App.ErrWriter, "note: no machine can join with this user data after %s. For an auto-scaling group, use --ttl=0.\n", expires.Local().Format(time.DateTime))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -75,7 +77,7 @@ func runUpgrade(c *cli.Context) error {
 	format := given(c, "output")
 	ctx, cancel := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
 	defer cancel()
-	u, err := thisMachine(ctx, func(line string) { fmt.Fprintln(progressWriter(c, format), line) })
+	u, err := thisMachine(ctx, progressTo(progressWriter(c, format)))
 	if err != nil {
 		return err
 	}
@@ -116,7 +118,7 @@ func upgradeCluster(ctx context.Context, c *cli.Context, u *machine.Upgrade, r c
 	if err != nil {
 		return err
 	}
-	u.Progress("created upgrade " + created.Name)
+	u.Progress.Step("created upgrade " + created.Name)
 	done, err := cluster.Wait(ctx, u.Config, created, u.Progress)
 	if given(c, "output") == "json" {
 		done.ManagedFields = nil
@@ -157,10 +159,7 @@ func reportUpgrade(c *cli.Context, format string, u *machine.Upgrade, err error)
 	}
 	switch {
 	case format == "json":
-		if printErr := printJSON(c.App.Writer, last); printErr != nil || err == nil {
-			return printErr
-		}
-		return err
+		return cmp.Or(printJSON(c.App.Writer, last), err)
 	case err != nil:
 		return hint.Wrap(err, "the previous version runs again: kelp status shows its state")
 	}
@@ -173,7 +172,7 @@ func reportUpgrade(c *cli.Context, format string, u *machine.Upgrade, err error)
 }
 
 // thisMachine returns an upgrade of the kelp that runs on this machine.
-func thisMachine(ctx context.Context, progress func(string)) (*machine.Upgrade, error) {
+func thisMachine(ctx context.Context, show progress.Func) (*machine.Upgrade, error) {
 	socket := config.Default().Paths().StatusSocket
 	running, err := machine.FindRunning(ctx, socket)
 	if errors.Is(err, localapi.ErrNotRunning) {
@@ -189,7 +188,7 @@ func thisMachine(ctx context.Context, progress func(string)) (*machine.Upgrade, 
 	if cfg, err = drill.Effective(cfg); err != nil {
 		return nil, err
 	}
-	return &machine.Upgrade{Running: running, Config: cfg, Progress: progress, Restart: machine.RequestRestart(socket)}, nil
+	return &machine.Upgrade{Running: running, Config: cfg, Progress: show, Restart: machine.RequestRestart(socket)}, nil
 }
 
 // configOf returns the configuration of a kelp with these arguments and this environment.
@@ -202,9 +201,7 @@ func configOf(ctx context.Context, role string, args, env []string) (cfg config.
 	command.Action = func(c *cli.Context) (err error) {
 		opts := loadOptions(c)
 		opts.Env = env
-		if opts.File == "" {
-			opts.File = valueOf(env, config.FileEnv)
-		}
+		opts.File = cmp.Or(opts.File, valueOf(env, config.FileEnv))
 		cfg, _, err = buildConfig(opts)
 		return err
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 func TestUpgradeUsageErrors(t *testing.T) {
@@ -18,10 +20,10 @@ func TestUpgradeUsageErrors(t *testing.T) {
 		"unknown flag --rolback; --rollback":               {"--rolback"},
 		"this command is for internal use by kelp upgrade": {"rehearse"},
 	} {
-		want, hint, _ := strings.Cut(strings.TrimSpace(want), "; ")
+		want, advice, _ := strings.Cut(strings.TrimSpace(want), "; ")
 		_, err := run(t, append([]string{"upgrade"}, args...)...)
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(hint.Of(err), hint) {
-			t.Errorf("kelp upgrade %v: %v (%s), want %q (%q)", args, err, hint.Of(err), want, hint)
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(hint.Of(err), advice) {
+			t.Errorf("kelp upgrade %v: %v (%s), want %q (%q)", args, err, hint.Of(err), want, advice)
 		}
 	}
 }
