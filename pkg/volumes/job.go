@@ -3,7 +3,7 @@ package volumes
 import (
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Paths for starting jobs with PUT, following them with GET and ending them with DELETE.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // killer starts one victim after another. Only the datastore, the API and the disks outlive them.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Directories of the cluster state.

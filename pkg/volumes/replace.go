@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // The steps up to the swap can wait for days. So each of them looks at the directory again.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // mover takes one step of a transfer. The changes of its copy count when it is saved.

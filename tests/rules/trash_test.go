@@ -9,17 +9,17 @@ import (
 
 // treeDeleters lists the files that know the directories of volumes and delete a tree, with what it is.
 var treeDeleters = map[string]string{
-	"pkg/internal/volumedir/tree.go":    "the mechanism",
-	"pkg/internal/volumedir/trash.go":   "entries of the trash",
-	"pkg/internal/volumedir/discard.go": "a deleted claim's volume on a disk that has no room for an entry",
-	"pkg/internal/volumedir/clean.go":   "copies that were never swapped in",
+	"pkg/volumes/volumedir/tree.go":    "the mechanism",
+	"pkg/volumes/volumedir/trash.go":   "entries of the trash",
+	"pkg/volumes/volumedir/discard.go": "a deleted claim's volume on a disk that has no room for an entry",
+	"pkg/volumes/volumedir/clean.go":   "copies that were never swapped in",
 }
 
 func TestOnlyTrashDeletesDataOfVolumes(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
 	for _, s := range sources(t) {
-		knowsVolumes := s.dir == "pkg/internal/volumedir" || slices.Contains(s.imports(), "pkg/internal/volumedir") || strings.Contains(s.text, ".LocalStorage")
+		knowsVolumes := s.dir == "pkg/volumes/volumedir" || slices.Contains(s.imports(), "pkg/volumes/volumedir") || strings.Contains(s.text, ".LocalStorage")
 		if s.test() || !strings.HasPrefix(s.path, "pkg/") || !knowsVolumes {
 			continue
 		}

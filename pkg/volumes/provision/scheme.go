@@ -1,4 +1,4 @@
-package localstorage
+package provision
 
 import (
 	corev1 "k8s.io/api/core/v1"

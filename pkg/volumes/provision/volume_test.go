@@ -1,4 +1,4 @@
-package localstorage
+package provision
 
 import (
 	"bytes"

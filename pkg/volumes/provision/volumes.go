@@ -1,4 +1,4 @@
-package localstorage
+package provision
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // volumeMode allows pods to write as any user.

@@ -1,4 +1,4 @@
-package localstorage
+package provision
 
 import (
 	"encoding/json"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Paths for creating volumes with PUT, removing them with DELETE, and listing them with GET.

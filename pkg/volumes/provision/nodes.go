@@ -1,4 +1,4 @@
-package localstorage
+package provision
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // nodes creates and removes volumes on nodes.

@@ -1,4 +1,4 @@
-package localstorage
+package provision
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // asking returns nodes that are reached through servers with these handlers.
