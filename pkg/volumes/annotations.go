@@ -12,9 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Annotations of claims and pods.
+// Annotations of pods.
 const (
-	excludeAnnotation       = "backup.kelp.io/exclude"
 	freezeAnnotation        = "backup.kelp.io/freeze"
 	freezeTimeoutAnnotation = "backup.kelp.io/freeze-timeout"
 )
@@ -56,6 +55,8 @@ type hook struct {
 
 // active reports whether the pod asks for more than a copy of its files.
 func (p podPlan) active() bool { return p.Pre != nil || p.Post != nil || p.Freeze > 0 }
+
+const excludeAnnotation = "backup.kelp.io/exclude"
 
 // excluded reports whether a claim is left out of backups. An invalid value excludes nothing.
 func excluded(claim *corev1.PersistentVolumeClaim) bool {

@@ -53,7 +53,7 @@ func (c *controller) backUp(ctx, wanted context.Context, op *operation) error {
 		return ctx.Err()
 	}
 	if b.diskFailed { // the datastore and the pods may need the space of the incomplete copies
-		_ = c.submit(ctx, newOperation(kindPrune)) // otherwise the next prune deletes them
+		_ = c.Operations.Submit(ctx, newOperation(kindPrune)) // otherwise the next prune deletes them
 	}
 	slices.SortFunc(b.set.Lacking, func(a, b Lack) int { return cmp.Compare(a.Claim, b.Claim) })
 	b.set.Finished = time.Now()
@@ -65,7 +65,7 @@ func (c *controller) backUp(ctx, wanted context.Context, op *operation) error {
 }
 
 func (b *backupRun) store(ctx context.Context) error {
-	return state.Update(ctx, b.documents, setsDir+"/"+b.set.Name, func(now *Set) error {
+	return state.Update(ctx, b.Documents, setsDir+"/"+b.set.Name, func(now *Set) error {
 		if now.Finished.IsZero() {
 			*now = b.set
 		}
@@ -79,7 +79,7 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volume, error) {
 	if err != nil {
 		return nil, err
 	}
-	repositories, err := b.repositories(ctx)
+	repositories, err := b.Repositories.List(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -104,7 +104,7 @@ func TestSetSaysWhatItLacks(t *testing.T) {
 	must(t, os.RemoveAll(w.provision("missing", "server", "")))
 	cache, err := w.api.CoreV1().PersistentVolumeClaims("shop").Get(t.Context(), "cache", metav1.GetOptions{})
 	must(t, err)
-	cache.Annotations = map[string]string{excludeAnnotation: "true"}
+	cache.Annotations = map[string]string{"backup.kelp.io/exclude": "true"}
 	_, err = w.api.CoreV1().PersistentVolumeClaims("shop").Update(t.Context(), cache, metav1.UpdateOptions{})
 	must(t, err, w.api.Tracker().Add(runningPod("db", "server", map[string]string{"backup.kelp.io/pre-command": "lock", "backup.kelp.io/post-command": "unlock"}, "data", "log", "cache")))
 	var ran []string
@@ -153,7 +153,7 @@ func TestRetentionKeepsNewestBackupOfExistingVolume(t *testing.T) {
 
 	expectError(t, w.Restore(t.Context(), RestoreRequest{Claim: "shop/data", Node: "server"}, nil).Err, "kelp node evict agent")
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), RestoreRequest{}, func(string) {})
+	results, err := w.RestoreLost(t.Context(), RestoreRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "second")
 
@@ -170,8 +170,8 @@ func TestRetentionKeepsNewestBackupOfExistingVolume(t *testing.T) {
 	expectFiles(t, w.dir.Path+"/volumes/*", 2)
 
 	must(t, w.api.CoreV1().PersistentVolumeClaims("shop").Delete(t.Context(), "data", metav1.DeleteOptions{}))
-	op, err := w.operation(t.Context(), transferName("shop/data"))
-	must(t, err, w.update(t.Context(), &op, func(o *operation) { o.Finished = o.Finished.Add(-time.Hour) }), w.Forget(t.Context(), "fourth"))
+	op, err := w.Operations.Get(t.Context(), transferName("shop/data"))
+	must(t, err, w.Operations.Update(t.Context(), &op, func(o *operation) { o.Finished = o.Finished.Add(-time.Hour) }), w.Forget(t.Context(), "fourth"))
 	w.settle()
 	expectFiles(t, w.dir.Path+"/volumes/*", 0)
 }

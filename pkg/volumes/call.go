@@ -28,14 +28,24 @@ func (f failure) Unwrap() error { return f.error }
 
 func failf(format string, args ...any) error { return failure{fmt.Errorf(format, args...)} }
 
-func isFailure(err error) bool { return errors.As(err, new(failure)) }
+func isFailure(err error) bool {
+	return errors.As(err, new(failure)) || errors.Is(err, errDeleted)
+}
 
 // reason returns a machine's text as one short line.
 func reason(text string) string { return printable.Line(printable.Shorten(text, maxReason)) }
 
-// call runs a job on a machine and returns its report. An error of the job itself is a failure.
+// caller runs jobs on machines.
+type caller struct {
+	// Send sends a request for a job to a machine, and returns the response.
+	Send func(ctx context.Context, method, path string) (string, error)
+	// Patience is how long a machine may be unreachable, and Pause the time between attempts.
+	Patience, Pause time.Duration
+}
+
+// Run runs a job on a machine and returns its report. An error of the job itself is a failure.
 // Progress may be nil.
-func (c *Cluster) call(ctx context.Context, machine string, j job, progress func(report)) (r report, err error) {
+func (c caller) Run(ctx context.Context, machine string, j job, progress func(report)) (r report, err error) {
 	text, err := json.Marshal(j)
 	if err != nil {
 		return r, err
@@ -45,12 +55,12 @@ func (c *Cluster) call(ctx context.Context, machine string, j job, progress func
 		if ctx.Err() != nil {
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()
-			_, _ = c.send(last, http.MethodDelete, path) // otherwise the machine ends the job after abandonAfter
+			_, _ = c.Send(last, http.MethodDelete, path) // otherwise the machine ends the job after abandonAfter
 		}
 	}()
 	method, query := http.MethodPut, "?"+url.Values{jobQuery: {string(text)}}.Encode()
 	for answered := time.Now(); !r.Done; {
-		body, err := c.send(ctx, method, path+query)
+		body, err := c.Send(ctx, method, path+query)
 		if err == nil {
 			r = report{}
 			err = json.Unmarshal([]byte(body), &r)
@@ -58,10 +68,10 @@ func (c *Cluster) call(ctx context.Context, machine string, j job, progress func
 		switch {
 		case ctx.Err() != nil:
 			return report{}, context.Cause(ctx)
-		case err != nil && time.Since(answered) >= c.patience:
+		case err != nil && time.Since(answered) >= c.Patience:
 			return report{}, fmt.Errorf("node %s %w: %s", machine, errUnreachable, reason(err.Error()))
 		case err != nil:
-			poll.Pause(ctx, c.pause)
+			poll.Pause(ctx, c.Pause)
 			continue
 		case r.Lost:
 			return report{}, fmt.Errorf("the %s job on node %s was interrupted", j.Kind, machine)

@@ -46,11 +46,11 @@ func useCheapKey(documents *state.Store, req *http.Request) {
 	switch dir, file := path.Split(req.URL.Path); {
 	case req.Method != http.MethodPost:
 		return
-	case file == configFile:
+	case file == "config":
 		body = master.seal(fmt.Appendf(nil, `{"version":2,"id":"%x","chunker_polynomial":"3da3358b4dc173"}`, sha256.Sum256([]byte(name))))
 	case path.Base(dir) == "keys":
 		// After an error, restic cannot open the repository.
-		r, _ := NewClient(documents).repository(req.Context(), name)
+		r, _ := NewClient(documents).Repositories.Get(req.Context(), name)
 		password, _ := documents.Open(r.document(), passwordField, r.Password)
 		user, _ := scrypt.Key(password, salt, 2, 1, 1, 64)
 		plain, _ := json.Marshal(map[string]any{"encrypt": master[:32], "mac": map[string][]byte{"k": master[32:48], "r": master[48:]}})

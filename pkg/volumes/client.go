@@ -27,10 +27,16 @@ var ErrExists = errors.New("a backup with this name exists")
 var errNoLeader = errors.New("no leader has accepted the request: kelp status shows whether the servers run, and their versions")
 
 // Client asks the leader for operations. They continue if the client ends.
-type Client struct{ documents *state.Store }
+type Client struct {
+	Documents    *state.Store
+	Operations   operationStore
+	Repositories repositoryRecords
+}
 
 // NewClient returns a Client for a server's cluster state.
-func NewClient(documents *state.Store) *Client { return &Client{documents} }
+func NewClient(documents *state.Store) *Client {
+	return &Client{documents, operationStore{Documents: documents}, repositoryRecords{Documents: documents}}
+}
 
 // Backup backs up volumes and returns the set, which lists those that failed. Progress may be nil.
 func (c *Client) Backup(ctx context.Context, r BackupRequest, show progress.Func) (Set, error) {
@@ -42,35 +48,35 @@ func (c *Client) Backup(ctx context.Context, r BackupRequest, show progress.Func
 	if _, err := c.perform(ctx, op, show); err != nil {
 		return Set{}, fmt.Errorf("back up volumes: %w", err)
 	}
-	return state.Get[Set](ctx, c.documents, setsDir+"/"+r.Name)
+	return state.Get[Set](ctx, c.Documents, setsDir+"/"+r.Name)
 }
 
 // Sets returns all sets, the oldest first.
 func (c *Client) Sets(ctx context.Context) ([]Set, error) {
-	all, err := state.List[Set](ctx, c.documents, setsDir)
+	all, err := state.List[Set](ctx, c.Documents, setsDir)
 	return slices.SortedFunc(maps.Values(all), func(a, b Set) int { return a.Started.Compare(b.Started) }), err
 }
 
 // Forget deletes a set, if it exists. The leader deletes its data afterwards, but keeps the newest
 // backup of each volume that still exists.
 func (c *Client) Forget(ctx context.Context, name string) error {
-	set, err := state.Get[Set](ctx, c.documents, setsDir+"/"+name)
+	set, err := state.Get[Set](ctx, c.Documents, setsDir+"/"+name)
 	if err != nil || set.Name == "" {
 		return err
 	}
 	if set.Finished.IsZero() {
 		return fmt.Errorf("the volumes of %s are still being backed up", name)
 	}
-	if err := state.Delete(ctx, c.documents, setsDir+"/"+name); err != nil {
+	if err := state.Delete(ctx, c.Documents, setsDir+"/"+name); err != nil {
 		return err
 	}
-	return c.submit(ctx, newOperation(kindPrune))
+	return c.Operations.Submit(ctx, newOperation(kindPrune))
 }
 
 // Verify checks the repositories with backups of the sets, or all of them, and reads a sample of their
 // data. Progress may be nil.
 func (c *Client) Verify(ctx context.Context, sets []string, show progress.Func) ([]Verified, error) {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil || len(toVerify(all, sets)) == 0 {
 		return nil, err
 	}
@@ -82,16 +88,22 @@ func (c *Client) Verify(ctx context.Context, sets []string, show progress.Func) 
 	return op.Verified, nil
 }
 
-func (c *Client) repositories(ctx context.Context) (map[string]repository, error) {
-	return state.List[repository](ctx, c.documents, repositoriesDir)
+// List returns all records, by name.
+func (s repositoryRecords) List(ctx context.Context) (map[string]repository, error) {
+	return state.List[repository](ctx, s.Documents, repositoriesDir)
 }
 
-func (c *Client) operations(ctx context.Context) (map[string]operation, error) {
-	return state.List[operation](ctx, c.documents, operationsDir)
+// operationStore keeps operations in the cluster state.
+type operationStore struct{ Documents *state.Store }
+
+// List returns all operations, by name.
+func (s operationStore) List(ctx context.Context) (map[string]operation, error) {
+	return state.List[operation](ctx, s.Documents, operationsDir)
 }
 
-func (c *Client) operation(ctx context.Context, name string) (operation, error) {
-	return state.Get[operation](ctx, c.documents, operationDocument(name))
+// Get returns an operation, which is zero if there is none.
+func (s operationStore) Get(ctx context.Context, name string) (operation, error) {
+	return state.Get[operation](ctx, s.Documents, operationDocument(name))
 }
 
 // busyError reports a claim that has an operation already.
@@ -110,8 +122,9 @@ func (e busyError) Hint() string {
 	return "kelp volume list shows it, and kelp volume cancel " + e.running.Transfer.Claim + " ends it"
 }
 
-func (c *Client) submit(ctx context.Context, op operation) error {
-	return state.Update(ctx, c.documents, operationDocument(op.Name), func(now *operation) error {
+// Submit stores a new operation. It is safe to repeat.
+func (s operationStore) Submit(ctx context.Context, op operation) error {
+	return state.Update(ctx, s.Documents, operationDocument(op.Name), func(now *operation) error {
 		switch {
 		case now.ID == op.ID:
 		case now.ID != "" && op.Kind == kindBackup:
@@ -127,10 +140,10 @@ func (c *Client) submit(ctx context.Context, op operation) error {
 
 var errReplaced = errors.New("the operation no longer exists")
 
-// update changes the document of an operation, and op with it.
-func (c *Client) update(ctx context.Context, op *operation, change func(*operation)) error {
+// Update changes the document of an operation, and op with it.
+func (s operationStore) Update(ctx context.Context, op *operation, change func(*operation)) error {
 	var changed operation
-	if err := state.Update(ctx, c.documents, operationDocument(op.Name), func(now *operation) error {
+	if err := state.Update(ctx, s.Documents, operationDocument(op.Name), func(now *operation) error {
 		if now.ID != op.ID {
 			return errReplaced
 		}
@@ -147,7 +160,7 @@ func (c *Client) update(ctx context.Context, op *operation, change func(*operati
 func (c *Client) perform(ctx context.Context, op operation, show progress.Func) (operation, error) {
 	limited, cancel := context.WithTimeout(ctx, acceptTimeout)
 	defer cancel()
-	if err := c.submit(limited, op); err != nil {
+	if err := c.Operations.Submit(limited, op); err != nil {
 		return op, err
 	}
 	return c.wait(ctx, op, show)
@@ -160,7 +173,7 @@ func (c *Client) wait(ctx context.Context, op operation, show progress.Func) (op
 	if err := poll.Forever(ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
-		now, err := c.operation(ctx, op.Name)
+		now, err := c.Operations.Get(ctx, op.Name)
 		switch {
 		case err != nil:
 			now.Progress = "waiting for the datastore"
@@ -169,7 +182,7 @@ func (c *Client) wait(ctx context.Context, op operation, show progress.Func) (op
 			return nil
 		case !now.Accepted && time.Since(started) > acceptTimeout:
 			failed = errNoLeader
-			return c.update(ctx, &op, func(o *operation) { o.Cancel = true })
+			return c.Operations.Update(ctx, &op, func(o *operation) { o.Cancel = true })
 		case !now.active():
 			if op = now; op.Error != "" {
 				failed = errors.New(op.Error)

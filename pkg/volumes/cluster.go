@@ -31,10 +31,7 @@ import (
 type Cluster struct {
 	*Client
 	kube kubernetes.Interface
-	// send sends a request for a job to a machine, and returns the response.
-	send func(ctx context.Context, method, path string) (string, error)
-	// patience is how long a machine may be unreachable, and pause the time between attempts.
-	patience, pause time.Duration
+	Jobs caller
 }
 
 // Connect returns the Cluster of a server. The kubeconfig is that of kelp itself.
@@ -52,7 +49,8 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{Client: NewClient(documents), kube: clients.Kube, send: nodes.Do, patience: 30 * time.Second, pause: 2 * time.Second}, nil
+	jobs := caller{Send: nodes.Do, Patience: 30 * time.Second, Pause: 2 * time.Second}
+	return &Cluster{Client: NewClient(documents), kube: clients.Kube, Jobs: jobs}, nil
 }
 
 // Open returns the Cluster for a command on a server. The caller must close it.
@@ -63,7 +61,7 @@ func Open(cfg config.Config) (*Cluster, error) {
 }
 
 // Close closes the connection to the datastore.
-func (c *Cluster) Close() error { return c.documents.Close() }
+func (c *Cluster) Close() error { return c.Documents.Close() }
 
 // volume is a local volume with its claim.
 type volume struct {
@@ -85,7 +83,7 @@ func (v volume) ephemeral() bool {
 // wanted reports whether snapshots contain the volume.
 func (v volume) wanted() bool { return !excluded(v.claim) && !v.ephemeral() }
 
-func (v volume) shape() shape {
+func (v volume) shape() volumedir.Shape {
 	s := volumedir.ShapeOf(v.pv)
 	s.Bytes = v.claim.Spec.Resources.Requests.Storage().Value()
 	return s
@@ -123,7 +121,7 @@ func (c *Cluster) volumes(ctx context.Context) ([]volume, error) {
 
 // gone reports whether a machine no longer belongs to the cluster. One that is only down does.
 func (c *Cluster) gone(ctx context.Context, name string) (bool, error) {
-	m, err := registry.Get(ctx, c.documents, name)
+	m, err := registry.Get(ctx, c.Documents, name)
 	switch {
 	case errors.Is(err, registry.ErrUnknown), err == nil && m.State == registry.Evicted:
 		return true, nil
@@ -143,7 +141,7 @@ func isReady(node *corev1.Node) bool {
 }
 
 // event records an event of a claim.
-func (c *Cluster) event(ctx context.Context, claim string, warning bool, reason, message string) {
+func (c *controller) event(ctx context.Context, claim string, warning bool, reason, message string) {
 	namespace, name, _ := strings.Cut(claim, "/")
 	object := corev1.ObjectReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Namespace: namespace, Name: name}
 	if found, err := c.kube.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{}); err == nil {

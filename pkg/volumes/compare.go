@@ -41,7 +41,7 @@ func (m *mover) readBoth(ctx context.Context, prefix []byte) (digests, error) {
 }
 
 func (m *mover) readDigest(ctx context.Context, node string, request digestRequest, into *digest) error {
-	r, err := m.c.call(ctx, node, m.comparisonJob(jobDigest, &request), nil)
+	r, err := m.c.Jobs.Run(ctx, node, m.comparisonJob(jobDigest, &request), nil)
 	if err != nil {
 		return fmt.Errorf("compare the copy with its source on node %s: %w", node, err)
 	}

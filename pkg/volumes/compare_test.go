@@ -32,8 +32,8 @@ func (w *world) installRestic(node, version string) {
 
 // beforeJobs calls a function before a node gets a job, which it may change. No leader may run yet.
 func (w *world) beforeJobs(before func(node string, j *job)) {
-	send := w.send
-	w.send = func(ctx context.Context, method, path string) (string, error) {
+	send := w.Jobs.Send
+	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		base, query, starts := strings.Cut(path, "?")
 		if !starts {
 			return send(ctx, method, path)

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -117,14 +119,12 @@ func TestStartFinishesInterruptedBackup(t *testing.T) {
 }
 
 func TestVolumeIsOverdueAfterTwoSnapshots(t *testing.T) {
-	w := newWorld(t)
-	w.provision("data", "agent", "")
-	all, err := w.volumes(t.Context())
-	must(t, err)
+	t.Parallel()
+	v := volume{pv: &corev1.PersistentVolume{}, claim: &corev1.PersistentVolumeClaim{}}
 	at := time.Date(2027, 1, 2, 0, 1, 0, 0, time.UTC)
-	h := history{config: config.Snapshots{Volumes: true, Schedule: "@every 12h"}, newest: map[string]stored{all[0].pv.Name: {Backup: Backup{Time: at}}}}
+	h := history{config: config.Snapshots{Volumes: true, Schedule: "@every 12h"}, newest: map[string]stored{v.pv.Name: {Backup: Backup{Time: at}}}}
 	for age, want := range map[time.Duration]bool{13 * time.Hour: false, 25 * time.Hour: true} {
-		if h.now = at.Add(age); (h.unprotected(all[0]) != "") != want {
+		if h.now = at.Add(age); (h.unprotected(v) != "") != want {
 			t.Errorf("after %s, overdue is not %t", age, want)
 		}
 	}

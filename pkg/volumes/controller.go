@@ -17,20 +17,16 @@ import (
 )
 
 const (
-	// maxAttempts is how often a step is tried if it is interrupted.
-	maxAttempts = 4
 	// parallel is how many nodes back up at the same time, and how many volumes are restored.
 	parallel = 4
-	// keepFinished is how long the result of an operation is stored.
-	keepFinished = 24 * time.Hour
 	// orderLife is how long a restore or move waits for a leader after its command was interrupted.
 	orderLife = time.Hour
 )
 
 var (
-	errCanceled = failure{errors.New("canceled")}
-	errExpired  = failure{errors.New("expired: no leader accepted it within an hour")}
-	errRestored = failure{errors.New("canceled by a restore or reset of the cluster")}
+	errCanceled = failf("canceled")
+	errExpired  = failf("expired: no leader accepted it within an hour")
+	errRestored = failf("canceled by a restore or reset of the cluster")
 )
 
 // Lead performs the operations of the cluster until ctx is done. Only the leader may call it.
@@ -90,7 +86,7 @@ func (c *controller) run(ctx context.Context) error {
 			c.cancels[op.ID](errExpired)
 		}
 	}
-	return state.Mirror(ctx, c.documents, operationsDir, func(all map[string]operation) {
+	return state.Mirror(ctx, c.Documents, operationsDir, func(all map[string]operation) {
 		for name, op := range all {
 			seen(name, &op)
 		}
@@ -146,8 +142,8 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 
 // record is update, repeated until the datastore accepts it.
 func (c *controller) record(ctx context.Context, op *operation, change func(*operation)) error {
-	for ; ctx.Err() == nil; poll.Pause(ctx, c.pause) {
-		if err := c.update(ctx, op, change); err == nil || errors.Is(err, errReplaced) {
+	for ; ctx.Err() == nil; poll.Pause(ctx, c.Jobs.Pause) {
+		if err := c.Operations.Update(ctx, op, change); err == nil || errors.Is(err, errReplaced) {
 			return err
 		}
 	}
@@ -157,7 +153,7 @@ func (c *controller) record(ctx context.Context, op *operation, change func(*ope
 // show stores the progress of an operation. It is safe for concurrent use.
 func (c *controller) show(ctx context.Context, op *operation, format string, args ...any) {
 	own := operation{Name: op.Name, ID: op.ID}
-	_ = c.update(ctx, &own, func(o *operation) { o.Progress = fmt.Sprintf(format, args...) }) // the next step reports a broken datastore
+	_ = c.Operations.Update(ctx, &own, func(o *operation) { o.Progress = fmt.Sprintf(format, args...) }) // the next step reports a broken datastore
 }
 
 // retry calls try until it succeeds or returns a failure, at most maxAttempts times.
@@ -166,18 +162,18 @@ func (c *controller) retry(ctx context.Context, try func() error) error {
 		if err := try(); ctx.Err() == nil && (err == nil || isFailure(err) || attempt == maxAttempts) {
 			return err
 		}
-		poll.Pause(ctx, c.pause)
+		poll.Pause(ctx, c.Jobs.Pause)
 	}
 	return context.Cause(ctx)
 }
 
 // deleteFinished deletes old results. It ignores errors, because it runs after each operation.
 func (c *controller) deleteFinished(ctx context.Context) {
-	all, _ := c.operations(ctx)
+	all, _ := c.Operations.List(ctx)
 	for name, op := range all {
 		if !op.active() && time.Since(op.Finished) > keepFinished {
 			// The next restore or move of a claim reuses the document.
-			_ = state.DeleteIf(ctx, c.documents, operationDocument(name), func(now operation) bool { return now.ID == op.ID })
+			_ = state.DeleteIf(ctx, c.Documents, operationDocument(name), func(now operation) bool { return now.ID == op.ID })
 		}
 	}
 }

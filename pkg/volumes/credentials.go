@@ -17,16 +17,16 @@ type Copy struct {
 	Repository Location `json:"repository"`
 }
 
-func (b stored) copy() Copy {
-	return Copy{b.Backup, b.repository.Claim, Location{b.repository.Location.Server, b.repository.path()}}
+func copyOf(b stored) Copy {
+	return Copy{b.Backup, b.repository.Claim, Location{Server: b.repository.Location.Server, Path: b.repository.path()}}
 }
 
 // Copies returns the backups of a claim, the newest first. They include those of earlier claims with
 // its name.
 func (c *Client) Copies(ctx context.Context, claim string) (list []Copy, err error) {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	for _, b := range backupsOf(all, func(r repository) bool { return r.Claim == claim }) {
-		list = append(list, b.copy())
+		list = append(list, copyOf(b))
 	}
 	return list, err
 }
@@ -34,7 +34,7 @@ func (c *Client) Copies(ctx context.Context, claim string) (list []Copy, err err
 // Credentials returns a claim's backup in a snapshot, or its newest one, and the password of its
 // repository.
 func (c *Client) Credentials(ctx context.Context, claim, snapshot string) (Copy, string, error) {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return Copy{}, "", err
 	}
@@ -43,8 +43,8 @@ func (c *Client) Credentials(ctx context.Context, claim, snapshot string) (Copy,
 		return Copy{}, "", err
 	}
 	r := backups[0].repository
-	password, err := c.documents.Open(r.document(), passwordField, r.Password)
-	return backups[0].copy(), string(password), err
+	password, err := c.Documents.Open(r.document(), passwordField, r.Password)
+	return copyOf(backups[0]), string(password), err
 }
 
 // URL returns a repository in this object store as restic names it.

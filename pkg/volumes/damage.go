@@ -56,7 +56,7 @@ func (c *controller) findAgain(ctx context.Context, r *repository) error {
 	if err != nil {
 		return err
 	}
-	found, err := c.call(ctx, at.Server, job{Kind: jobList, Targets: []target{{Repository: r.Name, Location: at}}}, nil)
+	found, err := c.Jobs.Run(ctx, at.Server, job{Kind: jobList, Targets: []target{{Repository: r.Name, Location: at}}}, nil)
 	if err != nil {
 		return err
 	}
@@ -66,5 +66,5 @@ func (c *controller) findAgain(ctx context.Context, r *repository) error {
 		}
 	}
 	r.Problem = ""
-	return c.change(ctx, *r, func(now *repository) { now.Problem = "" })
+	return c.Repositories.Change(ctx, *r, func(now *repository) { now.Problem = "" })
 }

@@ -66,7 +66,7 @@ func TestMissingCredentialsAreNoMissingRepository(t *testing.T) {
 // onlyRepository returns the record of the only repository.
 func (w *world) onlyRepository() repository {
 	w.t.Helper()
-	all, err := w.repositories(w.t.Context())
+	all, err := w.Repositories.List(w.t.Context())
 	if err != nil || len(all) != 1 {
 		w.t.Fatalf("the repositories are %+v, %v", all, err)
 	}
@@ -96,7 +96,7 @@ func TestCheckThatCouldNotFinishMarksNothing(t *testing.T) {
 	}
 
 	// Earlier versions have stored such errors.
-	must(t, os.Remove(bin+"/restic"), w.change(t.Context(), w.onlyRepository(), func(r *repository) { r.Problem = "restic check: signal: killed" }))
+	must(t, os.Remove(bin+"/restic"), w.Repositories.Change(t.Context(), w.onlyRepository(), func(r *repository) { r.Problem = "restic check: signal: killed" }))
 	if reported, stored := verify(), w.onlyRepository().Problem; reported != "" || stored != "" {
 		t.Errorf("a good check reports %q and leaves %q", reported, stored)
 	}

@@ -16,6 +16,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -106,7 +107,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	keys := config.Config{DataDir: root + "/keys"}.Paths()
 	must(t, os.MkdirAll(keys.TLS, 0o700), os.MkdirAll(root+"/snapshots", 0o700), os.WriteFile(pki.SealingFile(keys), []byte("a key of all servers\n"), 0o600))
 	documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return connect(), nil }, Paths: keys})
-	w := &world{t: t, api: fake.NewSimpleClientset(), stores: NewStores(nil), keys: keys, dir: Location{"server", root + "/snapshots"}, machines: map[string]Machine{}, down: map[string]bool{}}
+	w := &world{t: t, api: fake.NewSimpleClientset(), stores: NewStores(nil), keys: keys, dir: Location{Server: "server", Path: root + "/snapshots"}, machines: map[string]Machine{}, down: map[string]bool{}}
 	for _, f := range prepare {
 		f(w)
 	}
@@ -156,8 +157,8 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
 		}}))
 	}
-	w.Cluster = &Cluster{Client: NewClient(documents), kube: w.api, pause: 10 * time.Millisecond}
-	w.send = func(ctx context.Context, method, path string) (string, error) {
+	w.Cluster = &Cluster{Client: NewClient(documents), kube: w.api, Jobs: caller{Pause: 10 * time.Millisecond}}
+	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		node, rest, _ := strings.Cut(strings.TrimPrefix(path, ServerPath), "/")
 		w.mu.Lock()
 		down, answered := w.down[node], w.answered
@@ -195,12 +196,12 @@ func (w *world) setIntercept(f func(next http.Handler, res http.ResponseWriter, 
 // evict removes a machine as kelp node evict does.
 func (w *world) evict(node string) {
 	w.setDown(node, true)
-	must(w.t, registry.Evict(w.t.Context(), w.documents, node, time.Now()), w.api.CoreV1().Nodes().Delete(w.t.Context(), node, metav1.DeleteOptions{}))
+	must(w.t, registry.Evict(w.t.Context(), w.Documents, node, time.Now()), w.api.CoreV1().Nodes().Delete(w.t.Context(), node, metav1.DeleteOptions{}))
 }
 
 // provision creates the claim shop/NAME with a volume that contains a file, and returns its directory.
 func (w *world) provision(name, node, content string) string {
-	t := transfer{Claim: "shop/" + name, Volume: "pvc-" + string(uuid.NewUUID()), Shape: shape{Class: "local-path", Bytes: 1 << 20}}
+	t := transfer{Claim: "shop/" + name, Volume: "pvc-" + string(uuid.NewUUID()), Shape: volumedir.Shape{Class: "local-path", Bytes: 1 << 20}}
 	claim, storage := t.newClaim(), w.machines[node].paths.LocalStorage
 	claim.UID = uuid.NewUUID()
 	dir := filepath.Join(storage, volumedir.Name(t.Volume, "shop", name))
@@ -263,7 +264,7 @@ func (w *world) expect(name, node, content string) string {
 func (w *world) settle() {
 	w.t.Helper()
 	must(w.t, poll.Until(w.t.Context(), 10*time.Minute, func(ctx context.Context) error {
-		all, err := w.operations(ctx)
+		all, err := w.Operations.List(ctx)
 		for _, op := range all {
 			if op.active() {
 				return errors.New(op.Name + ": " + op.Progress)
@@ -294,4 +295,22 @@ func (w *world) addFrozenPod(annotations map[string]string) string {
 	maps.Copy(pod.Annotations, annotations)
 	must(w.t, w.api.Tracker().Add(pod))
 	return addCgroup(w.t, w.machines["agent"])
+}
+
+// transferTo returns a transfer of a claim's volume to a node.
+func (w *world) transferTo(claim, target string) transfer {
+	all, err := w.volumes(w.t.Context())
+	must(w.t, err)
+	i := slices.IndexFunc(all, func(v volume) bool { return v.name() == claim })
+	t, err := w.transferOf(w.t.Context(), all[i])
+	must(w.t, err)
+	t.Target = target
+	return t
+}
+
+// restoreOfNewest returns the restore of shop/data on the agent from its newest backup.
+func (w *world) restoreOfNewest() transfer {
+	t, r := w.transferTo("shop/data", "agent"), w.onlyRepository()
+	t.Repository, t.Backup = r.Name, r.Backups[len(r.Backups)-1]
+	return t
 }

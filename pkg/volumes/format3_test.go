@@ -18,7 +18,7 @@ func TestBackupOfFormat3Restores(t *testing.T) {
 	}
 	cfg := formatstest.Unpack(t, 3, formatstest.Server)
 	formatstest.WithDocuments(t, cfg, func(documents *state.Store) {
-		all, err := NewClient(documents).repositories(t.Context())
+		all, err := NewClient(documents).Repositories.List(t.Context())
 		backups := backupsOf(all, func(r repository) bool { return r.Claim == "old/disk-first3" })
 		if err != nil || len(backups) != 1 {
 			t.Fatalf("the claim has %d backups, want 1: %v", len(backups), err)

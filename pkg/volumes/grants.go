@@ -16,7 +16,7 @@ import (
 
 const passwordField = "password"
 
-var errDeleted = failure{errors.New("the backup was deleted")}
+var errDeleted = errors.New("the backup was deleted")
 
 // DirectoryOf returns the snapshot directory of a server as a Location.
 func DirectoryOf(cfg config.Config) (Location, error) {
@@ -24,13 +24,14 @@ func DirectoryOf(cfg config.Config) (Location, error) {
 	return Location{Server: cfg.Node.Name, Path: dir}, err
 }
 
-func (c *Client) repository(ctx context.Context, name string) (repository, error) {
-	return state.Get[repository](ctx, c.documents, repository{Name: name}.document())
+// Get returns a record, which is zero if there is none.
+func (s repositoryRecords) Get(ctx context.Context, name string) (repository, error) {
+	return state.Get[repository](ctx, s.Documents, repository{Name: name}.document())
 }
 
-// change changes the record of a repository that exists.
-func (c *Client) change(ctx context.Context, r repository, change func(*repository)) error {
-	return state.Update(ctx, c.documents, r.document(), func(now *repository) error {
+// Change changes the record of a repository that exists.
+func (s repositoryRecords) Change(ctx context.Context, r repository, change func(*repository)) error {
+	return state.Update(ctx, s.Documents, r.document(), func(now *repository) error {
 		if now.Name == "" {
 			return errDeleted
 		}
@@ -42,10 +43,10 @@ func (c *Client) change(ctx context.Context, r repository, change func(*reposito
 // create records a new repository with a key of its own. The first job creates its files.
 func (c *controller) create(ctx context.Context, r repository) (_ repository, err error) {
 	r.Name, r.Epoch = r.Volume+"-"+newID(), c.epoch.ID
-	if r.Password, err = c.documents.Seal(r.document(), passwordField, []byte(rand.Text()+rand.Text())); err != nil {
+	if r.Password, err = c.Documents.Seal(r.document(), passwordField, []byte(rand.Text()+rand.Text())); err != nil {
 		return r, err
 	}
-	return r, state.Update(ctx, c.documents, r.document(), func(now *repository) error {
+	return r, state.Update(ctx, c.Documents, r.document(), func(now *repository) error {
 		*now = r
 		return nil
 	})
@@ -89,7 +90,7 @@ func (c *controller) grant(ctx context.Context, r repository, g grant) (target, 
 	if create {
 		g.Access = accessCreate
 	}
-	return target{Repository: r.Name, Location: at, Grant: g.ID, Create: create}, c.change(ctx, r, func(now *repository) {
+	return target{Repository: r.Name, Location: at, Grant: g.ID, Create: create}, c.Repositories.Change(ctx, r, func(now *repository) {
 		now.Grant = &g
 		now.Untidy = now.Untidy || g.Access > accessRead
 	})
@@ -99,7 +100,7 @@ func (c *controller) grant(ctx context.Context, r repository, g grant) (target, 
 // the job, or in its place the error of the storage that caused it.
 func (c *controller) revoke(ctx context.Context, r repository, result error, change func(*repository)) error {
 	problem := ""
-	err := c.change(ctx, r, func(now *repository) {
+	err := c.Repositories.Change(ctx, r, func(now *repository) {
 		if now.Grant != nil {
 			problem = now.Grant.Problem
 		}

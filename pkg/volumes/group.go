@@ -34,7 +34,7 @@ func groupOf(volumes []volume, pods []corev1.Pod) (members []volume, plans []pod
 			plan := podPlan{Name: pod.Name, UID: string(pod.UID)}
 			if pod.Status.Phase == corev1.PodRunning {
 				if plan, err = planOf(pod); err != nil {
-					return members, nil, failure{err}
+					return members, nil, failf("%w", err)
 				}
 			} else if !slices.ContainsFunc(pod.Status.InitContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Running != nil }) {
 				continue
@@ -73,7 +73,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volume, results map[st
 			results[v.pv.Name] = outcome{err: err}
 			continue
 		}
-		todo, keys = append(todo, v), append(keys, v.directory(), repository{Volume: v.pv.Name}.lockKey())
+		todo, keys = append(todo, v), append(keys, v.directory(), lockKey(repository{Volume: v.pv.Name}))
 	}
 	if len(todo) == 0 {
 		return members, nil
@@ -104,7 +104,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volume, results map[st
 	}
 	started := time.Now()
 	stopClock := b.hooks.start(first.claim.Namespace, hookTime(plans))
-	answer, jobErr := b.call(ctx, first.node(), j, func(r report) { b.showProgress(ctx, first, r) })
+	answer, jobErr := b.Jobs.Run(ctx, first.node(), j, func(r report) { b.showProgress(ctx, first, r) })
 	stopClock()
 	for i, v := range todo {
 		repositories[i].Shape = v.shape()
@@ -137,12 +137,12 @@ func (b *backupRun) lockGroup(ctx context.Context, namespace string, plans []pod
 
 // checkAtRest returns a failure if the directory of a volume is not the current one, or not for long.
 func (b *backupRun) checkAtRest(ctx context.Context, v volume) error {
-	op, err := b.operation(ctx, transferName(v.name()))
+	op, err := b.Operations.Get(ctx, transferName(v.name()))
 	if err != nil {
 		return err
 	}
 	if op.active() {
-		return failure{busyError{op}}
+		return failf("%w", busyError{Running: op})
 	}
 	now, err := b.kube.CoreV1().PersistentVolumes().Get(ctx, v.pv.Name, metav1.GetOptions{})
 	if err != nil {
@@ -163,7 +163,7 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volume) (repository, err
 		if known.Move != "" || known.Epoch != b.epoch.ID || !known.Location.same(b.request.To) {
 			continue
 		}
-		r, err := b.repository(ctx, known.Name)
+		r, err := b.Repositories.Get(ctx, known.Name)
 		if err != nil || r.Created && r.Problem == "" {
 			r.Location = b.request.To
 			return r, err

@@ -54,7 +54,7 @@ func TestNamespacesTakeTurnsOnNode(t *testing.T) {
 		pv := &corev1.PersistentVolume{}
 		pv.Spec.Local = &corev1.LocalVolumeSource{}
 		volumedir.Place(pv, "agent", "/storage/volume")
-		all = append(all, volume{pv, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: words[0], Name: words[1]}}})
+		all = append(all, volume{pv: pv, claim: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: words[0], Name: words[1]}}})
 		if len(words) > 2 {
 			pod := runningPod(words[1], "agent", map[string]string{"backup.kelp.io/pre-command": "dump", "backup.kelp.io/pre-timeout": words[2]}, words[1])
 			pod.Namespace = words[0]

@@ -58,7 +58,7 @@ func (k killer) finish(killed func(), want ...string) {
 			t.Errorf("no process was killed after %q", effect)
 		}
 	}
-	all, err := k.operations(t.Context())
+	all, err := k.Operations.List(t.Context())
 	for _, op := range all {
 		if op.Error != "" || op.Transfer != nil && op.Transfer.Note != "" {
 			t.Fatalf("%s has ended as %+v, %+v", op.Name, op, op.Transfer)
@@ -148,7 +148,7 @@ func TestOperationsSurviveSIGKILLAtEachStep(t *testing.T) {
 	backUp := func(v version, want ...string) {
 		op := newOperation(kindBackup)
 		op.Backup = &BackupRequest{Name: string(v), To: k.dir}
-		must(t, v.replace(dir), k.submit(t.Context(), op))
+		must(t, v.replace(dir), k.Operations.Submit(t.Context(), op))
 		k.finish(thawed, want...)
 		expectFiles(t, root+"/locked", 0)
 	}
@@ -166,19 +166,13 @@ func TestOperationsSurviveSIGKILLAtEachStep(t *testing.T) {
 	}
 	k.finish(restorable, "prune: DELETE snapshots", "prune: POST index", "prune: DELETE index", "prune: DELETE data", "prune: job")
 	expectFiles(t, k.dir.Path+"/volumes/*/snapshots/*", 1)
-	expectFiles(t, k.dir.Path+"/volumes/*/"+partialPrefix+"*", 0)
+	expectFiles(t, k.dir.Path+"/volumes/*/.partial-*", 0)
 
-	planned, err := k.planRestore(t.Context(), RestoreRequest{Claim: "shop/data"})
-	must(t, err, version("third").replace(dir))
-	_, err = k.begin(t.Context(), kindRestore, planned)
-	must(t, err)
+	must(t, version("third").replace(dir), k.Operations.Submit(t.Context(), newTransfer(kindRestore, k.restoreOfNewest())))
 	k.finish(func() { k.expectWhole("third", lastWrite, "second") }, eachStep(kindRestore, "restore stage: GET data", "restore stop: delete pods", "restore swap: job")...)
 	k.expectAlone("agent", "second")
 
-	planned, err = k.planMove(t.Context(), "shop/data", "server")
-	must(t, err)
-	_, err = k.begin(t.Context(), kindMove, planned)
-	must(t, err)
+	must(t, k.Operations.Submit(t.Context(), newTransfer(kindMove, k.transferTo("shop/data", "server"))))
 	k.finish(func() { k.expectWhole("second", lastWrite) }, eachStep(kindMove, "move stage: POST data", "move copy: POST data", "move copy: GET data",
 		"move swap: job", "move bind: delete persistentvolumes", "move bind: create persistentvolumes", "move start: create pods", "move clean: job #3")...)
 	k.expectAlone("server", lastWrite)

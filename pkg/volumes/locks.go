@@ -50,4 +50,4 @@ func (l *locks) take(keys []string) (release func()) {
 }
 
 // lockKey returns the key of a repository. That of a directory is its name.
-func (r repository) lockKey() string { return "repository " + r.Volume + r.Move }
+func lockKey(r repository) string { return "repository " + r.Volume + r.Move }

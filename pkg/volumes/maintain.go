@@ -38,8 +38,6 @@ func (t *task) maintain(ctx context.Context, at target, result *report) error {
 		result.Damaged = err != nil && showsDamage(err.Error())
 		return err
 	}
-	if dir, local := files.(directory); local {
-		dir.removePartial()
-	}
+	removePartial(files)
 	return repo.Prune(ctx, t.IDs)
 }

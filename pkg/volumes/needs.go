@@ -24,8 +24,8 @@ type needs struct {
 }
 
 func (c *controller) readNeeds(ctx context.Context) (n needs, err error) {
-	if n.sets, err = state.List[Set](ctx, c.documents, setsDir); err == nil {
-		n.operations, err = c.operations(ctx)
+	if n.sets, err = state.List[Set](ctx, c.Documents, setsDir); err == nil {
+		n.operations, err = c.Operations.List(ctx)
 	}
 	return n, err
 }
@@ -99,7 +99,7 @@ func (c *controller) volumeWanted(ctx context.Context, r repository) (bool, erro
 func (c *controller) lastBackups(ctx context.Context, names []string) (ids []string, err error) {
 	all := map[string]repository{}
 	for _, name := range names {
-		if all[name], err = c.repository(ctx, name); err != nil {
+		if all[name], err = c.Repositories.Get(ctx, name); err != nil {
 			return nil, err
 		}
 	}

@@ -6,6 +6,15 @@ import (
 	"time"
 )
 
+const (
+	// operationsDir is the directory of the operations in the cluster state.
+	operationsDir = "volumes/operations"
+	// keepFinished is how long the result of an operation is stored.
+	keepFinished = 24 * time.Hour
+	// maxAttempts is how often a step is tried if it is interrupted.
+	maxAttempts = 4
+)
+
 // operationKind is what an operation does.
 type operationKind string
 
@@ -45,6 +54,14 @@ func newID() string { return strings.ToLower(rand.Text()[:16]) }
 func newOperation(kind operationKind) operation {
 	id := newID()
 	return operation{Name: string(kind) + "." + id, ID: id, Kind: kind, Submitted: time.Now()}
+}
+
+// newTransfer returns the operation for a transfer, at its first step.
+func newTransfer(kind operationKind, t transfer) operation {
+	op := newOperation(kind)
+	t.Step = stepInspect
+	op.Name, op.Transfer = transferName(t.Claim), &t
+	return op
 }
 
 // transferName returns the name of the restore or move of a claim.

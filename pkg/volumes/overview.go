@@ -40,7 +40,7 @@ func (s Status) Oversized() bool { return s.Used > s.Requested }
 func (c *Cluster) ListIfUsed(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
 	if !cfg.Volumes {
 		// The last operation is never deleted.
-		if operations, err := c.operations(ctx); len(operations) == 0 {
+		if operations, err := c.Operations.List(ctx); len(operations) == 0 {
 			return nil, err
 		}
 	}
@@ -57,10 +57,10 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 	if h.sets, err = c.Sets(ctx); err != nil {
 		return nil, err
 	}
-	if h.operations, err = c.operations(ctx); err != nil {
+	if h.operations, err = c.Operations.List(ctx); err != nil {
 		return nil, err
 	}
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -140,8 +140,8 @@ func (h history) unprotected(v volume) string {
 // Measure sets the space that the volumes use now, if their nodes respond before ctx is done. It
 // returns why nodes cannot run restic, by node.
 func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string {
-	hasty := *c
-	hasty.patience = 0
+	hasty := c.Jobs
+	hasty.Patience = 0
 	byNode := map[string][]*Status{}
 	for i := range list {
 		if s := &list[i]; !s.Lost {
@@ -154,7 +154,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 	nodes.SetLimit(32)
 	for node, volumes := range byNode {
 		nodes.Go(func() error {
-			r, _ := hasty.call(ctx, node, job{Kind: jobMeasure}, nil) // the sizes of the last backups remain
+			r, _ := hasty.Run(ctx, node, job{Kind: jobMeasure}, nil) // the sizes of the last backups remain
 			for _, s := range volumes {
 				if used, found := r.Used[s.directory]; found {
 					s.Used = used

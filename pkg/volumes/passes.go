@@ -17,14 +17,14 @@ func (m *mover) restore(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	r, err := m.c.repository(ctx, m.Repository)
+	r, err := m.c.Repositories.Get(ctx, m.Repository)
 	if err != nil {
 		return err
 	}
 	if r.Name == "" {
 		return errDeleted
 	}
-	release, err := m.c.locks.acquire(ctx, m.Directory, r.lockKey())
+	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (m *mover) stage(ctx context.Context, r repository, j job, activity string)
 	}
 	at.Directory = m.Directory
 	j.Kind, j.Operation, j.Targets = jobStage, m.op.ID, []target{at}
-	answer, err := m.c.call(ctx, m.Target, j, func(r report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
+	answer, err := m.c.Jobs.Run(ctx, m.Target, j, func(r report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
 	if len(answer.Purged) > 0 {
 		m.addNote("to make room, node " + m.Target + " deleted data of these claims from its trash: " + reason(strings.Join(answer.Purged, ", ")))
 	}
@@ -62,7 +62,7 @@ type round struct {
 // unless another leader made the first. It allows the swap only if the copy equals its source.
 func (m *mover) pass(ctx context.Context, first bool) error {
 	r := repository{Volume: m.Volume, Claim: m.Claim, Location: m.c.own, Move: m.op.ID}
-	release, err := m.c.locks.acquire(ctx, m.Directory, r.lockKey())
+	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (m *mover) pass(ctx context.Context, first bool) error {
 	if !copies.equal() {
 		return m.describeDifference(ctx, copies)
 	}
-	_, err = m.c.call(ctx, m.Target, m.comparisonJob(jobComplete, nil), nil)
+	_, err = m.c.Jobs.Run(ctx, m.Target, m.comparisonJob(jobComplete, nil), nil)
 	return err
 }
 
@@ -109,7 +109,7 @@ func (m *mover) copyOnce(ctx context.Context, r repository, this round) error {
 	}
 	at.Directory, at.Path = m.Directory, m.SourcePath
 	j := job{Kind: jobBackup, Set: string(kindMove), Targets: []target{at}, Urgent: !this.first, Since: m.Since, Afresh: this.afresh}
-	answer, err := m.c.call(ctx, m.Source, j, func(r report) { m.c.show(ctx, m.op, "%s%s", reading, copiedSoFar(r)) })
+	answer, err := m.c.Jobs.Run(ctx, m.Source, j, func(r report) { m.c.show(ctx, m.op, "%s%s", reading, copiedSoFar(r)) })
 	result, err := copyAt(answer, 0, err)
 	if err := m.c.recordCopy(ctx, r, result, err); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (m *mover) copyOnce(ctx context.Context, r repository, this round) error {
 
 // temporary returns the repository of the move on this server. It creates one like r if there is none.
 func (m *mover) temporary(ctx context.Context, r repository) (repository, error) {
-	all, err := m.c.repositories(ctx)
+	all, err := m.c.Repositories.List(ctx)
 	if err != nil {
 		return r, err
 	}
@@ -147,7 +147,7 @@ func (m *mover) dropRepositories(ctx context.Context) error {
 	if m.op.Kind != kindMove {
 		return nil
 	}
-	all, err := m.c.repositories(ctx)
+	all, err := m.c.Repositories.List(ctx)
 	for _, r := range all {
 		if r.Move == m.op.ID {
 			if failed := m.c.destroy(ctx, r, false); !errors.Is(failed, errUnreachable) {

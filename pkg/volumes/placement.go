@@ -30,7 +30,7 @@ func (c *Cluster) place(ctx context.Context, named, previous string, volumes []v
 	if gone, err := c.gone(ctx, previous); err != nil || !gone {
 		return previous, err
 	}
-	machines, err := registry.List(ctx, c.documents)
+	machines, err := registry.List(ctx, c.Documents)
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +71,7 @@ func emptiest(nodes []corev1.Node, volumes []volume) (string, error) {
 
 // ephemeralNote returns a warning if volumes on a node are lost at the next scale-down, or "".
 func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
-	m, err := registry.Get(ctx, c.documents, node)
+	m, err := registry.Get(ctx, c.Documents, node)
 	if err != nil || !m.Ephemeral() { // the restore reports a broken datastore
 		return ""
 	}
@@ -81,7 +81,7 @@ func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
 // RestoreLost restores the volumes of all nodes that have left the cluster from their newest backups,
 // or from those of r.Snapshot. The volumes of one node stay together, because a pod may use several.
 func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progress.Func) ([]Result, error) {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +126,12 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progre
 // Without one, it releases the volume, which stays held if a snapshot from before the operation is
 // restored. Progress may be nil.
 func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) error {
-	op, err := c.operation(ctx, transferName(claim))
+	op, err := c.Operations.Get(ctx, transferName(claim))
 	if err != nil {
 		return err
 	}
 	if op.active() {
-		if err := c.update(ctx, &op, func(o *operation) { o.Cancel = true }); err != nil {
+		if err := c.Operations.Update(ctx, &op, func(o *operation) { o.Cancel = true }); err != nil {
 			return err
 		}
 		switch op, err = c.wait(ctx, op, show); {
@@ -150,6 +150,6 @@ func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) 
 	if i < 0 {
 		return errors.New("it has no local volume")
 	}
-	_, err = c.call(ctx, volumes[i].node(), job{Kind: jobRelease, Targets: []target{{Directory: volumes[i].directory()}}}, nil)
+	_, err = c.Jobs.Run(ctx, volumes[i].node(), job{Kind: jobRelease, Targets: []target{{Directory: volumes[i].directory()}}}, nil)
 	return err
 }

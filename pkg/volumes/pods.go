@@ -101,6 +101,6 @@ func (m *mover) createPods(ctx context.Context, node string) error {
 
 // canceled reports whether the user has asked to end the operation.
 func (m *mover) canceled(ctx context.Context) bool {
-	op, err := m.c.operation(ctx, m.op.Name)
+	op, err := m.c.Operations.Get(ctx, m.op.Name)
 	return err == nil && op.Cancel
 }

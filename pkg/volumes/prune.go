@@ -25,7 +25,7 @@ func (c *controller) prune(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (c *controller) expire(ctx context.Context, r *repository, siblings []strin
 			return false, err
 		}
 	}
-	err = c.change(ctx, *r, func(now *repository) {
+	err = c.Repositories.Change(ctx, *r, func(now *repository) {
 		now.Backups = slices.DeleteFunc(now.Backups, func(b Backup) bool {
 			expired := now.Move != "" || !n.keeps(b)
 			if expired {
@@ -86,7 +86,7 @@ func (c *controller) expire(ctx context.Context, r *repository, siblings []strin
 }
 
 func (c *controller) pruneOne(ctx context.Context, r repository, siblings []string) error {
-	release, err := c.locks.acquire(ctx, r.lockKey())
+	release, err := c.locks.acquire(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (c *controller) pruneOne(ctx context.Context, r repository, siblings []stri
 	if err != nil {
 		return err
 	}
-	_, err = c.call(ctx, at.Location.Server, job{Kind: jobPrune, Targets: []target{at}, IDs: idsOf(r.Backups)}, nil)
+	_, err = c.Jobs.Run(ctx, at.Location.Server, job{Kind: jobPrune, Targets: []target{at}, IDs: idsOf(r.Backups)}, nil)
 	return c.revoke(ctx, r, err, func(now *repository) {
 		if err == nil {
 			now.Forgotten, now.Untidy = nil, false
@@ -137,7 +137,7 @@ func idsOf(backups []Backup) (ids []string) {
 // that this cluster has never known.
 func (c *controller) destroy(ctx context.Context, r repository, inherited bool) error {
 	inUse := false
-	if err := c.change(ctx, r, func(now *repository) {
+	if err := c.Repositories.Change(ctx, r, func(now *repository) {
 		inUse = now.Move == "" && len(now.Backups) > 0 // another leader has added one
 		if !inUse {
 			now.Created, now.Grant = false, nil
@@ -147,23 +147,23 @@ func (c *controller) destroy(ctx context.Context, r repository, inherited bool) 
 	}
 	if inherited && !r.Location.same(c.own) {
 		logKept(ctx, r)
-		return state.Delete(ctx, c.documents, r.document())
+		return state.Delete(ctx, c.Documents, r.document())
 	}
 	at, err := c.reach(ctx, r.Location)
 	j := job{Kind: jobList, Targets: []target{{Repository: r.Name, Location: at}}}
 	var found report
 	if err == nil && inherited {
-		found, err = c.call(ctx, at.Server, j, nil)
+		found, err = c.Jobs.Run(ctx, at.Server, j, nil)
 	}
 	if j.Kind = jobDestroy; len(restic.Except(found.IDs, r.Forgotten)) > 0 {
 		logKept(ctx, r)
 	} else if err == nil {
-		_, err = c.call(ctx, at.Server, j, nil)
+		_, err = c.Jobs.Run(ctx, at.Server, j, nil)
 	}
 	if err != nil && !errors.Is(err, errGone) {
 		return err
 	}
-	return state.Delete(ctx, c.documents, r.document())
+	return state.Delete(ctx, c.Documents, r.document())
 }
 
 func logKept(ctx context.Context, r repository) {

@@ -103,9 +103,9 @@ func TestPruneSeesClaimThatComesBackWhileItRuns(t *testing.T) {
 
 	// The claim comes back during the job for a repository that is earlier in the alphabet.
 	first := repository{Name: "a", Volume: "a", Claim: "shop/other", Location: p.dir}
-	must(t, state.Update(t.Context(), p.documents, first.document(), func(r *repository) error { *r = first; return nil }))
-	send, once := p.send, new(sync.Once)
-	p.send = func(ctx context.Context, method, path string) (string, error) {
+	must(t, state.Update(t.Context(), p.Documents, first.document(), func(r *repository) error { *r = first; return nil }))
+	send, once := p.Jobs.Send, new(sync.Once)
+	p.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		once.Do(func() { must(t, p.api.Tracker().Add(claim)) })
 		return send(ctx, method, path)
 	}

@@ -2,11 +2,13 @@ package volumes
 
 import (
 	"context"
+	"errors"
 	"io"
+	"io/fs"
 )
 
 // errReadOnly is the result of a write of a drill to the backups of the original.
-var errReadOnly = failf("this cluster is a drill, and only reads the backups of the original")
+var errReadOnly = errors.New("this cluster is a drill, and only reads the backups of the original")
 
 // WriteOnlyTo makes all repositories read-only, except those in a directory. It must be called before
 // the first use.
@@ -28,3 +30,15 @@ type readOnly struct{ store }
 func (readOnly) put(context.Context, string, io.Reader, int64) error { return errReadOnly }
 func (readOnly) remove(context.Context, string) error                { return errReadOnly }
 func (readOnly) destroy(context.Context) error                       { return errReadOnly }
+
+// Has reports whether a location has a repository.
+func (s *Stores) Has(ctx context.Context, at Location, name string) (bool, error) {
+	files, err := s.of(ctx, at, name, accessRead)
+	if err == nil {
+		_, err = files.size(ctx, configFile)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
+}

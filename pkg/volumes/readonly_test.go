@@ -45,7 +45,7 @@ func TestWhenARecoveryMayReplaceAVolume(t *testing.T) {
 		"snapshot lacks the volume": {Recovery{RollBack: true, Snapshot: "s", Expires: soon}, false, false},
 		"snapshot without volumes":  {Recovery{RollBack: true, Expires: soon}, false, true},
 	} {
-		if got := c.recovery.mayReplace(c.inSnapshot, now); got != c.want {
+		if got := (recovery{Recovery: c.recovery}).mayReplace(c.inSnapshot, now); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

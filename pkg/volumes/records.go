@@ -7,15 +7,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// Directories of the cluster state.
-const (
-	setsDir         = "volumes/sets"
-	repositoriesDir = "volumes/repositories"
-	operationsDir   = "volumes/operations"
-)
+// setsDir is the directory of the sets in the cluster state.
+const setsDir = "volumes/sets"
+
+// repositoriesDir is the directory of the records in the cluster state.
+const repositoriesDir = "volumes/repositories"
 
 // Folder is the directory of the repositories, next to the snapshot files.
 const Folder = "volumes"
@@ -80,11 +80,11 @@ type Backup struct {
 
 // repository is a restic repository with the backups of one volume.
 type repository struct {
-	Name     string   `json:"name"`
-	Volume   string   `json:"volume"` // name of the PersistentVolume
-	Claim    string   `json:"claim"`  // namespace/name
-	Shape    shape    `json:"shape"`
-	Location Location `json:"location"`
+	Name     string          `json:"name"`
+	Volume   string          `json:"volume"` // name of the PersistentVolume
+	Claim    string          `json:"claim"`  // namespace/name
+	Shape    volumedir.Shape `json:"shape"`
+	Location Location        `json:"location"`
 	// Epoch is that of the cluster that created it. After a restore the original cluster may still
 	// run and write to it, so other epochs only read.
 	Epoch    string `json:"epoch"`
@@ -124,9 +124,6 @@ const (
 	accessDelete
 )
 
-// shape is what is needed to create a claim and its volume again.
-type shape = volumedir.Shape
-
 func (r repository) document() string { return repositoriesDir + "/" + r.Name }
 
 // stored is a backup with its repository.
@@ -148,3 +145,6 @@ func backupsOf(all map[string]repository, match func(repository) bool) []stored 
 	slices.SortFunc(list, func(a, b stored) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.ID, b.ID)) })
 	return list
 }
+
+// repositoryRecords keeps the records of repositories in the cluster state.
+type repositoryRecords struct{ Documents *state.Store }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"time"
 
@@ -65,7 +64,7 @@ func Recover(ctx context.Context, cfg config.Config, documents *state.Store, sto
 	if r.Submitted == nil {
 		r.Submitted = map[string]bool{}
 	}
-	for logged, saved := "", len(r.Submitted); epoch.ID == r.Epoch; poll.Pause(ctx, readTimeout/5) {
+	for logged, saved := "", len(r.Submitted); epoch.ID == r.Epoch; poll.Pause(ctx, time.Second) {
 		if r.Cluster, err = Connect(documents, pki.KubeconfigOf(paths, pki.Kelp)); err == nil {
 			err = r.submitAll(ctx)
 		}
@@ -97,7 +96,7 @@ type recovery struct {
 
 // submitAll submits a restore for each volume with a backup. It is safe to repeat.
 func (r recovery) submitAll(ctx context.Context) error {
-	all, err := r.repositories(ctx)
+	all, err := r.Repositories.List(ctx)
 	if err != nil || len(all) == 0 {
 		return err
 	}
@@ -109,7 +108,7 @@ func (r recovery) submitAll(ctx context.Context) error {
 			return fmt.Errorf("find backups of %s: %w", repo.Claim, err)
 		}
 		all[name] = repo
-		if err := r.change(ctx, repo, func(now *repository) { now.Location, now.Grant = repo.Location, nil }); ignoreDeleted(err) != nil {
+		if err := r.Repositories.Change(ctx, repo, func(now *repository) { now.Location, now.Grant = repo.Location, nil }); ignoreDeleted(err) != nil {
 			return err
 		}
 	}
@@ -132,19 +131,9 @@ func (r recovery) submitAll(ctx context.Context) error {
 
 // locate returns where a repository is now.
 func (r recovery) locate(ctx context.Context, repo repository) (Location, error) {
-	has := func(at Location) (bool, error) {
-		files, err := r.stores.of(ctx, at, repo.Name, accessRead)
-		if err == nil {
-			_, err = files.size(ctx, configFile)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return false, nil
-		}
-		return err == nil, err
-	}
 	at, from := repo.Location, Location{Server: r.own.Server, Path: r.From.Path}
 	if from.Path != "" && !from.same(at) && repo.Move == "" {
-		if found, err := has(from); found || err != nil {
+		if found, err := r.stores.Has(ctx, from, repo.Name); found || err != nil {
 			return from, err
 		}
 	}
@@ -159,14 +148,14 @@ func (r recovery) locate(ctx context.Context, repo repository) (Location, error)
 
 // mayReplace reports whether a backup may replace a volume that exists. InSnapshot is whether it belongs
 // to the restored snapshot.
-func (r Recovery) mayReplace(inSnapshot bool, now time.Time) bool {
+func (r recovery) mayReplace(inSnapshot bool, now time.Time) bool {
 	snapshotLacksVolume := r.Snapshot != "" && !inSnapshot // its backup is older than the snapshot
 	expired := !r.Expires.IsZero() && now.After(r.Expires)
 	return r.RollBack && !snapshotLacksVolume && !expired
 }
 
 func (r recovery) submitOne(ctx context.Context, v volume, backups []stored) error {
-	op, err := r.operation(ctx, transferName(v.name()))
+	op, err := r.Operations.Get(ctx, transferName(v.name()))
 	if err != nil || op.Accepted && op.Epoch == r.Epoch {
 		return err // submitted before, or the user was faster
 	}
@@ -176,14 +165,14 @@ func (r recovery) submitOne(ctx context.Context, v volume, backups []stored) err
 	}
 	i := slices.IndexFunc(backups, func(b stored) bool { return b.Set == r.Snapshot })
 	b := backups[max(i, 0)]
-	t.Step, t.Recovery, t.Repository, t.Backup, t.Target = stepInspect, true, b.repository.Name, b.Backup, t.Source
+	t.Recovery, t.Repository, t.Backup, t.Target = true, b.repository.Name, b.Backup, t.Source
 	t.IfMissing, t.Expires = !r.mayReplace(i >= 0, time.Now()), r.Expires
 	if t.Lost = t.Lost || slices.Contains(r.Lost, t.Source); t.Lost {
 		if t.Target = r.own.Server; !r.hasNode {
 			return nil // kelp volume restore --lost does it when the cluster has a node
 		}
 	}
-	op = newOperation(kindRestore)
-	op.Name, op.Transfer, op.Accepted, op.Epoch = transferName(t.Claim), &t, true, r.Epoch
-	return r.submit(ctx, op)
+	op = newTransfer(kindRestore, t)
+	op.Accepted, op.Epoch = true, r.Epoch
+	return r.Operations.Submit(ctx, op)
 }

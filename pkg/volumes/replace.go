@@ -103,7 +103,7 @@ func (m *mover) awaitUnused(ctx context.Context) error {
 	if m.Source == "" {
 		return nil
 	}
-	for started := time.Now(); ; poll.Pause(ctx, m.c.pause/4) {
+	for started := time.Now(); ; poll.Pause(ctx, m.c.Jobs.Pause/4) {
 		r, err := m.on(ctx, m.Source, jobUsers)
 		switch {
 		case errors.Is(err, errGone):

@@ -34,7 +34,7 @@ type Replacement struct {
 }
 
 // confirm asks whether a transfer may replace the data of its claim, if that has any.
-func (t transfer) confirm(ask func(Replacement) error, with time.Time) error {
+func confirm(t transfer, ask func(Replacement) error, with time.Time) error {
 	if ask == nil || t.Source == "" || t.Lost {
 		return nil
 	}
@@ -53,7 +53,7 @@ type Result struct {
 func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, show progress.Func) Result {
 	t, err := c.planRestore(ctx, r)
 	if err == nil {
-		err = t.confirm(r.Confirm, t.Backup.Time)
+		err = confirm(t, r.Confirm, t.Backup.Time)
 	}
 	if err != nil {
 		return Result{Claim: r.Claim, Err: err}
@@ -63,7 +63,7 @@ func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, show progress.F
 }
 
 func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t transfer, err error) {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return t, err
 	}
@@ -116,7 +116,7 @@ func inSnapshot(backups []stored, snapshot string) ([]stored, error) {
 
 // transferInto returns a transfer for a claim, or for the new claim to if that is set. A claim without a
 // volume gets one with the shape.
-func (c *Cluster) transferInto(ctx context.Context, volumes []volume, claim, to string, s shape) (transfer, error) {
+func (c *Cluster) transferInto(ctx context.Context, volumes []volume, claim, to string, s volumedir.Shape) (transfer, error) {
 	claim = cmp.Or(to, claim)
 	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
 	switch {
@@ -141,7 +141,7 @@ func (c *Cluster) transferOf(ctx context.Context, v volume) (t transfer, err err
 }
 
 // transferToNew returns a transfer for a claim that does not exist, or has no volume yet.
-func (c *Cluster) transferToNew(ctx context.Context, claim string, s shape) (transfer, error) {
+func (c *Cluster) transferToNew(ctx context.Context, claim string, s volumedir.Shape) (transfer, error) {
 	namespace, name, _ := strings.Cut(claim, "/")
 	t := transfer{Claim: claim, Volume: "pvc-" + string(uuid.NewUUID()), Shape: s}
 	t.Directory = volumedir.Name(t.Volume, namespace, name)
@@ -161,7 +161,7 @@ func (c *Cluster) transferToNew(ctx context.Context, claim string, s shape) (tra
 
 // Move moves the volume of a claim to a node.
 func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Func) Result {
-	if op, err := c.operation(ctx, transferName(claim)); err == nil && op.active() && op.Kind == kindMove && op.Transfer.Target == node {
+	if op, err := c.Operations.Get(ctx, transferName(claim)); err == nil && op.active() && op.Kind == kindMove && op.Transfer.Target == node {
 		return c.result(ctx, op, nil, show)
 	}
 	t, err := c.planMove(ctx, claim, node)
@@ -194,11 +194,9 @@ func (c *Cluster) planMove(ctx context.Context, claim, node string) (t transfer,
 // begin submits a transfer. If the same one runs already, it returns that. A user's restore or
 // undelete replaces a recovery that has not succeeded.
 func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (operation, error) {
-	op := newOperation(kind)
-	t.Step = stepInspect
-	op.Name, op.Transfer = transferName(t.Claim), &t
+	op := newTransfer(kind, t)
 	var busy busyError
-	if err := c.submit(ctx, op); !errors.As(err, &busy) {
+	if err := c.Operations.Submit(ctx, op); !errors.As(err, &busy) {
 		return op, err
 	}
 	switch other := busy.running.Transfer; {
@@ -206,7 +204,7 @@ func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (op
 		if err := c.Cancel(ctx, t.Claim, nil); err != nil {
 			return op, err
 		}
-		return op, c.submit(ctx, op)
+		return op, c.Operations.Submit(ctx, op)
 	case busy.running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
 		return busy.running, nil
 	}

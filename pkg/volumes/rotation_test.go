@@ -21,11 +21,11 @@ func TestVolumeIsRestoredAfterRotationOfCAs(t *testing.T) {
 	cfg.Kubeconfig.Path = filepath.Join(cfg.DataDir, "kubeconfig.yaml")
 	cfg, err := cfg.Complete(config.Host{Name: "server", IPv4: netip.MustParseAddr("192.0.2.1")})
 	must(t, err, pki.New(cfg).Ensure(t.Context()))
-	follower := &rotation.Follower{Paths: w.keys, Server: "server", Documents: w.documents, Adopt: pki.New(cfg).Adopt, Restart: func() {}}
+	follower := &rotation.Follower{Paths: w.keys, Server: "server", Documents: w.Documents, Adopt: pki.New(cfg).Adopt, Restart: func() {}}
 	w.lead(fencing.Epoch{})
 	dir := w.provision("data", "agent", "precious")
 	w.backUp("first", 1)
-	inSnapshot, err := w.repositories(t.Context())
+	inSnapshot, err := w.Repositories.List(t.Context())
 	oldKeys, readErr := os.ReadFile(pki.SealingFile(w.keys))
 	must(t, err, readErr)
 	restore := func() {
@@ -35,19 +35,19 @@ func TestVolumeIsRestoredAfterRotationOfCAs(t *testing.T) {
 		w.expect("data", "agent", "precious")
 	}
 
-	_, err = rotation.Rotate(t.Context(), w.keys, w.documents, nil, time.Now().Add(-time.Minute))
+	_, err = rotation.Rotate(t.Context(), w.keys, w.Documents, nil, time.Now().Add(-time.Minute))
 	must(t, err, follower.CatchUp(t.Context()))
 	restore()
-	_, err = rotation.Distrust(t.Context(), w.keys, w.documents)
+	_, err = rotation.Distrust(t.Context(), w.keys, w.Documents)
 	must(t, err, follower.CatchUp(t.Context()))
 	restore()
 
 	// A snapshot from before the rotation brings back the old records, and the key that opens them.
 	for _, r := range inSnapshot {
-		must(t, w.change(t.Context(), r, func(now *repository) { *now = r }))
+		must(t, w.Repositories.Change(t.Context(), r, func(now *repository) { *now = r }))
 	}
 	_, _, err = w.Credentials(t.Context(), "shop/data", "")
 	expectError(t, err, "decrypt password")
-	must(t, pki.AddRestoredSealingKeys(w.keys, oldKeys), state.Reseal(t.Context(), w.documents), pki.RemoveRestoredSealingKeys(w.keys))
+	must(t, pki.AddRestoredSealingKeys(w.keys, oldKeys), state.Reseal(t.Context(), w.Documents), pki.RemoveRestoredSealingKeys(w.keys))
 	restore()
 }

@@ -62,7 +62,7 @@ func TestInterruptedFirstBackupContinuesInItsRepository(t *testing.T) {
 		}
 		once.Do(func() { // another job for the repository ends this one
 			name, _, _ := strings.Cut(strings.TrimPrefix(req.URL.Path, repositoryPath), "/")
-			_, _ = w.call(t.Context(), "agent", job{Kind: jobList, Targets: []target{{Repository: name}}}, nil)
+			_, _ = w.Jobs.Run(t.Context(), "agent", job{Kind: jobList, Targets: []target{{Repository: name}}}, nil)
 		})
 	})
 	w.lead(fencing.Epoch{})
@@ -93,7 +93,7 @@ func TestBackupContainsMappedWritesAfterFreeze(t *testing.T) {
 
 // finishLongAgo gives the restore or move of a claim an old result.
 func (w *world) finishLongAgo(claim string) {
-	must(w.t, state.Update(w.t.Context(), w.documents, operationDocument(transferName(claim)), func(o *operation) error {
+	must(w.t, state.Update(w.t.Context(), w.Documents, operationDocument(transferName(claim)), func(o *operation) error {
 		o.Name, o.ID, o.Kind, o.Finished = transferName(claim), newID(), kindRestore, time.Now().Add(-2*keepFinished)
 		return nil
 	}))
@@ -111,7 +111,7 @@ func TestResultOfRestoreExpiresAndRecoveryDoesNotRepeatIt(t *testing.T) {
 	w.finishLongAgo("shop/data")
 	w.backUp("second", 1)
 	must(t, poll.Until(t.Context(), time.Minute, func(ctx context.Context) error {
-		if op, err := w.operation(ctx, transferName("shop/data")); err != nil || op.ID == "" {
+		if op, err := w.Operations.Get(ctx, transferName("shop/data")); err != nil || op.ID == "" {
 			return err
 		}
 		return state.ErrPending
@@ -125,11 +125,11 @@ func TestDeletionOfOldResultSparesNextOperation(t *testing.T) {
 	w.finishLongAgo("shop/data")
 	next := newOperation(kindMove)
 	next.Name = transferName("shop/data")
-	must(t, state.DeleteIf(t.Context(), w.documents, operationDocument(next.Name), func(now operation) bool {
-		must(t, w.submit(t.Context(), next))
+	must(t, state.DeleteIf(t.Context(), w.Documents, operationDocument(next.Name), func(now operation) bool {
+		must(t, w.Operations.Submit(t.Context(), next))
 		return !now.active()
 	}))
-	if op, err := w.operation(t.Context(), next.Name); err != nil || op.ID != next.ID {
+	if op, err := w.Operations.Get(t.Context(), next.Name); err != nil || op.ID != next.ID {
 		t.Errorf("the operation is %+v, %v", op, err)
 	}
 }

@@ -2,8 +2,6 @@ package volumes
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"slices"
 )
 
@@ -19,7 +17,7 @@ func (r repository) inSet(name string) (Backup, bool) {
 // Otherwise the location may be a disk that is not mounted, or another store with the same name. Then
 // it says nothing about the set's snapshot, either.
 func (c *Client) InPlace(ctx context.Context, stores *Stores, set Set) (bool, error) {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -29,13 +27,9 @@ func (c *Client) InPlace(ctx context.Context, stores *Stores, set Set) (bool, er
 			continue
 		}
 		empty = false
-		files, err := stores.of(ctx, set.Location, r.Name, accessRead)
-		if err != nil {
-			return false, err
-		}
-		_, err = files.size(ctx, configFile)
-		if !errors.Is(err, fs.ErrNotExist) {
-			return err == nil, err
+		found, err := stores.Has(ctx, set.Location, r.Name)
+		if found || err != nil {
+			return found, err
 		}
 	}
 	return empty, nil
@@ -44,7 +38,7 @@ func (c *Client) InPlace(ctx context.Context, stores *Stores, set Set) (bool, er
 // SoFar returns what a set of all volumes has while its backup still runs. It lacks the other volumes
 // for the given reason.
 func (c *Cluster) SoFar(ctx context.Context, name, reason string) (Set, error) {
-	repositories, err := c.repositories(ctx)
+	repositories, err := c.Repositories.List(ctx)
 	if err != nil {
 		return Set{}, err
 	}

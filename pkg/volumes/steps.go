@@ -62,7 +62,7 @@ func (m *mover) on(ctx context.Context, node string, kind jobKind) (report, erro
 		return report{}, err
 	}
 	defer release()
-	r, err := m.c.call(ctx, node, m.job(kind), nil)
+	r, err := m.c.Jobs.Run(ctx, node, m.job(kind), nil)
 	if errors.Is(err, errUnreachable) {
 		err = fmt.Errorf("%w; if it is lost, run kelp node evict %s, then kelp volume restore --lost", err, node)
 	}

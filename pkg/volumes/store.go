@@ -116,7 +116,11 @@ func (d directory) remove(_ context.Context, name string) error {
 func (d directory) destroy(context.Context) error { return os.RemoveAll(d.path) }
 
 // removePartial removes the files that a crash has left unfinished.
-func (d directory) removePartial() {
+func removePartial(files store) {
+	d, local := files.(directory)
+	if !local {
+		return
+	}
 	entries, _ := os.ReadDir(d.path) // restic reports an unreadable repository
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), partialPrefix) {

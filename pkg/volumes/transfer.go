@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // step is a step of a restore or move. Each is safe to repeat.
@@ -35,10 +36,10 @@ var steps = []step{stepInspect, stepStage, stepStop, stepCopy, stepSwap, stepBin
 // transfer puts data into the directory of a claim on a node: that of a backup, that of an entry in the
 // node's trash, or that of the claim's directory on another node.
 type transfer struct {
-	Claim     string `json:"claim"`
-	Volume    string `json:"volume"`
-	Directory string `json:"directory"`
-	Shape     shape  `json:"shape"`
+	Claim     string          `json:"claim"`
+	Volume    string          `json:"volume"`
+	Directory string          `json:"directory"`
+	Shape     volumedir.Shape `json:"shape"`
 	// Source has the directory at SourcePath now. It is empty if the claim has no volume yet.
 	Source     string `json:"source,omitempty"`
 	SourcePath string `json:"sourcePath,omitempty"`
@@ -136,7 +137,7 @@ func (c *controller) transfer(ctx, wanted context.Context, op *operation) error 
 			t.Step, t.Failed, t.Cause = stepUndo, t.Step, err.Error()
 		default:
 			c.show(ctx, op, "waiting: %v", err)
-			poll.Pause(life, time.Duration(min(attempt, maxPause))*c.pause)
+			poll.Pause(life, time.Duration(min(attempt, maxPause))*c.Jobs.Pause)
 			continue
 		}
 		if t.Step == stepDone {

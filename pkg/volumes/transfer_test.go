@@ -28,7 +28,7 @@ func (w *world) leadWithCrashes(crashed func(step)) {
 	var crash context.CancelFunc
 	seen, inStep := map[string]bool{}, map[string]int{}
 	current := func() (string, step) {
-		all, _ := w.operations(context.Background())
+		all, _ := w.Operations.List(context.Background())
 		for _, op := range all {
 			if op.active() && op.Transfer != nil {
 				return op.ID, op.Transfer.Step
@@ -149,11 +149,11 @@ func TestMoveOfEarlierEpochDeletesNothing(t *testing.T) {
 	w := newWorld(t)
 	for _, s := range []step{stepSwap, stepClean} {
 		dir := w.provision(string(s), "agent", "only copy")
-		planned, err := w.planMove(t.Context(), "shop/"+string(s), "server")
+		planned := w.transferTo("shop/"+string(s), "server")
 		planned.Step, planned.Path = s, filepath.Join(w.machines["server"].paths.LocalStorage, planned.Directory)
 		op := newOperation(kindMove)
 		op.Name, op.Transfer, op.Accepted = transferName(planned.Claim), &planned, true
-		must(t, err, w.submit(t.Context(), op))
+		must(t, w.Operations.Submit(t.Context(), op))
 		if s == stepSwap {
 			must(t, volumedir.At(filepath.Dir(dir)).Hold(planned.Directory))
 		}

@@ -50,8 +50,8 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 	if err != nil {
 		return Trash{}, fmt.Errorf("list nodes: %w", err)
 	}
-	hasty := *c
-	hasty.patience = 0
+	hasty := c.Jobs
+	hasty.Patience = 0
 	var mu sync.Mutex
 	var trash Trash
 	var asking errgroup.Group
@@ -60,7 +60,7 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 		asking.Go(func() error {
 			limited, cancel := context.WithTimeout(ctx, listTrashTimeout)
 			defer cancel()
-			r, err := hasty.call(limited, node.Name, job{Kind: jobListTrash}, nil)
+			r, err := hasty.Run(limited, node.Name, job{Kind: jobListTrash}, nil)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -87,7 +87,7 @@ func (c *Cluster) Purge(ctx context.Context, entries []Deleted) error {
 	var failed []error
 	for _, node := range slices.Sorted(maps.Keys(ids)) {
 		for batch := range slices.Chunk(ids[node], purgeBatch) {
-			if _, err := c.call(ctx, node, job{Kind: jobPurge, IDs: batch}, nil); err != nil {
+			if _, err := c.Jobs.Run(ctx, node, job{Kind: jobPurge, IDs: batch}, nil); err != nil {
 				failed = append(failed, fmt.Errorf("purge trash of node %s: %w", node, err))
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -157,8 +158,8 @@ func TestMoveWaitsForContainerWhosePodIsGone(t *testing.T) {
 		t.Fatalf("the deletion of a mounted volume returned %v", err)
 	}
 	w.lead(fencing.Epoch{})
-	must(t, w.Move(t.Context(), "shop/data", "server", func(progress string) {
-		if strings.Contains(progress, "is in use") {
+	must(t, w.Move(t.Context(), "shop/data", "server", func(u progress.Update) {
+		if strings.Contains(u.Step, "is in use") {
 			w.write(dir, "last write")
 			stop()
 		}
@@ -168,11 +169,10 @@ func TestMoveWaitsForContainerWhosePodIsGone(t *testing.T) {
 
 // recoverFrom submits the recovery of shop/data from its newest backup.
 func (w *world) recoverFrom(change func(*transfer)) {
-	t, err := w.planRestore(w.t.Context(), RestoreRequest{Claim: "shop/data"})
+	t := w.restoreOfNewest()
 	t.Recovery = true
 	change(&t)
-	_, submitErr := w.begin(w.t.Context(), kindRestore, t)
-	must(w.t, err, submitErr)
+	must(w.t, w.Operations.Submit(w.t.Context(), newTransfer(kindRestore, t)))
 }
 
 func TestRecoveryKeepsVolumeWhoseDiskIsMountedLate(t *testing.T) {
@@ -187,9 +187,9 @@ func TestRecoveryKeepsVolumeWhoseDiskIsMountedLate(t *testing.T) {
 			away := filepath.Join(t.TempDir(), "disk")
 			must(t, os.Rename(dir, away))
 			w.recoverFrom(func(t *transfer) { t.IfMissing = true })
-			send := w.send
-			w.send = func(ctx context.Context, method, path string) (string, error) {
-				if op, _ := w.operation(ctx, transferName("shop/data")); op.active() && op.Transfer.Step == late {
+			send := w.Jobs.Send
+			w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
+				if op, _ := w.Operations.Get(ctx, transferName("shop/data")); op.active() && op.Transfer.Step == late {
 					_ = os.Rename(away, dir) // succeeds once
 				}
 				return send(ctx, method, path)

@@ -27,13 +27,13 @@ type UndeleteRequest struct {
 // Undelete makes an entry of the trash the volume of its claim, on the node that has it. The current
 // data of the claim goes to the trash. Undelete creates the claim if that does not exist.
 func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, show progress.Func) Result {
-	op, err := c.operation(ctx, transferName(cmp.Or(r.To, r.Claim)))
+	op, err := c.Operations.Get(ctx, transferName(cmp.Or(r.To, r.Claim)))
 	if err == nil && op.active() && op.Kind == kindUndelete && slices.Contains([]string{"", op.Transfer.Entry}, r.ID) {
 		return c.result(ctx, op, nil, show) // its entry has left the trash
 	}
 	t, entry, err := c.planUndelete(ctx, r)
 	if err == nil {
-		err = t.confirm(r.Confirm, entry.Deleted)
+		err = confirm(t, r.Confirm, entry.Deleted)
 	}
 	if err != nil {
 		return Result{Claim: r.Claim, Err: err}
@@ -113,12 +113,12 @@ func isUndisputed(node string, oldestFirst []Deleted) bool {
 }
 
 // shapeOf returns the shape of a new claim for an entry. That of a leader of format 3 has none.
-func shapeOf(d Deleted) shape {
+func shapeOf(d Deleted) volumedir.Shape {
 	if len(d.Shape.AccessModes) > 0 {
 		return d.Shape
 	}
 	const gibibyte = 1 << 30
-	return shape{
+	return volumedir.Shape{
 		Class: "local-path", Bytes: (max(d.Bytes, 0)/gibibyte + 1) * gibibyte, Policy: corev1.PersistentVolumeReclaimDelete,
 		AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 	}

@@ -20,7 +20,7 @@ func toVerify(all map[string]repository, sets []string) (list []repository) {
 
 // verify checks the repositories of an operation, and records the results.
 func (c *controller) verify(ctx context.Context, op *operation) error {
-	all, err := c.repositories(ctx)
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,12 +44,12 @@ func (c *controller) verify(ctx context.Context, op *operation) error {
 }
 
 func (c *controller) check(ctx context.Context, r repository) error {
-	release, err := c.locks.acquire(ctx, r.lockKey())
+	release, err := c.locks.acquire(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}
 	defer release()
-	if r, err = c.repository(ctx, r.Name); err != nil {
+	if r, err = c.Repositories.Get(ctx, r.Name); err != nil {
 		return err
 	}
 	if len(r.Backups) == 0 {
@@ -59,15 +59,15 @@ func (c *controller) check(ctx context.Context, r repository) error {
 	if err != nil {
 		return err
 	}
-	result, checkErr := c.call(ctx, at.Location.Server, job{Kind: jobCheck, Targets: []target{at}, IDs: idsOf(r.Backups)}, nil)
+	result, checkErr := c.Jobs.Run(ctx, at.Location.Server, job{Kind: jobCheck, Targets: []target{at}, IDs: idsOf(r.Backups)}, nil)
 	err = c.revoke(ctx, r, checkErr, nil)
 	// A server of an earlier version reports each failure as damage.
 	damaged := result.Damaged && checkErr != nil && showsDamage(checkErr.Error())
 	switch {
 	case damaged && !errors.As(err, new(storageError)):
-		return errors.Join(err, c.change(ctx, r, func(now *repository) { now.Problem = problemOf(checkErr, now.Problem) }))
+		return errors.Join(err, c.Repositories.Change(ctx, r, func(now *repository) { now.Problem = problemOf(checkErr, now.Problem) }))
 	case err == nil && r.Problem != "" && disprovedByCheck(r.Problem):
-		return c.change(ctx, r, func(now *repository) { now.Problem = "" })
+		return c.Repositories.Change(ctx, r, func(now *repository) { now.Problem = "" })
 	}
 	return err
 }

@@ -172,7 +172,7 @@ func runVictim(t *testing.T, root, datastore string) {
 		v.after(effect, 1)
 		return handled, object, err
 	})
-	all, err := w.operations(t.Context())
+	all, err := w.Operations.List(t.Context())
 	must(t, err)
 	for _, op := range all {
 		if op.active() {
