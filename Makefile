@@ -78,7 +78,7 @@ test-chaos: deps-test build ## run a random sequence of faults on a cluster; set
 
 test-hosts: deps-test build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/internal/hosts ./pkg/node ./pkg/node/floating
-	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=20m -run='SIGKILL|FullDisk' ./pkg/volumes
+	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=20m -run='SIGKILL|FullDisk' ./pkg/volumes/leader
 
 test-vm: deps-test build ## run the smoke test in an emulated virtual machine with cgroup v2
 	go test $(TESTFLAGS) -tags=$(TAGS),vm -count=1 -timeout=35m -run=VirtualMachine ./tests/e2e

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,14 +25,15 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Cluster is a Client that also reaches the API and the nodes.
 type Cluster struct {
 	*Client
-	kube kubernetes.Interface
-	Jobs caller
+	Kube kubernetes.Interface
+	Jobs job.Caller
 }
 
 // Connect returns the Cluster of a server. The kubeconfig is that of kelp itself.
@@ -49,8 +51,8 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	jobs := caller{Send: nodes.Do, Patience: 30 * time.Second, Pause: 2 * time.Second}
-	return &Cluster{Client: NewClient(documents), kube: clients.Kube, Jobs: jobs}, nil
+	jobs := job.Caller{Send: nodes.Do, Patience: 30 * time.Second, Pause: 2 * time.Second}
+	return &Cluster{Client: NewClient(documents), Kube: clients.Kube, Jobs: jobs}, nil
 }
 
 // Open returns the Cluster for a command on a server. The caller must close it.
@@ -63,29 +65,37 @@ func Open(cfg config.Config) (*Cluster, error) {
 // Close closes the connection to the datastore.
 func (c *Cluster) Close() error { return c.Documents.Close() }
 
-// volume is a local volume with its claim.
-type volume struct {
-	pv    *corev1.PersistentVolume
-	claim *corev1.PersistentVolumeClaim
+// Volume is a local volume with its claim.
+type Volume struct {
+	PV    *corev1.PersistentVolume
+	Claim *corev1.PersistentVolumeClaim
 }
 
-func (v volume) name() string      { return v.claim.Namespace + "/" + v.claim.Name }
-func (v volume) node() string      { return volumedir.NodeOf(v.pv) }
-func (v volume) path() string      { return volumedir.PathOf(v.pv) }
-func (v volume) directory() string { return filepath.Base(v.path()) }
+// Name returns the claim as namespace/name.
+func (v Volume) Name() string { return v.Claim.Namespace + "/" + v.Claim.Name }
 
-// ephemeral reports whether the claim is deleted with its pod.
-func (v volume) ephemeral() bool {
-	owner := metav1.GetControllerOf(v.claim)
+// Node returns the node that has the directory.
+func (v Volume) Node() string { return volumedir.NodeOf(v.PV) }
+
+// Path returns the path of the directory.
+func (v Volume) Path() string { return volumedir.PathOf(v.PV) }
+
+// Directory returns the name of the directory.
+func (v Volume) Directory() string { return filepath.Base(v.Path()) }
+
+// Ephemeral reports whether the claim is deleted with its pod.
+func (v Volume) Ephemeral() bool {
+	owner := metav1.GetControllerOf(v.Claim)
 	return owner != nil && owner.Kind == "Pod"
 }
 
-// wanted reports whether snapshots contain the volume.
-func (v volume) wanted() bool { return !excluded(v.claim) && !v.ephemeral() }
+// Wanted reports whether snapshots contain the volume.
+func (v Volume) Wanted() bool { return !excluded(v.Claim) && !v.Ephemeral() }
 
-func (v volume) shape() volumedir.Shape {
-	s := volumedir.ShapeOf(v.pv)
-	s.Bytes = v.claim.Spec.Resources.Requests.Storage().Value()
+// Shape returns what is needed to create the claim and its volume again.
+func (v Volume) Shape() volumedir.Shape {
+	s := volumedir.ShapeOf(v.PV)
+	s.Bytes = v.Claim.Spec.Resources.Requests.Storage().Value()
 	return s
 }
 
@@ -95,13 +105,13 @@ func isLocal(pv *corev1.PersistentVolume) bool {
 	return volumedir.NodeOf(pv) != "" && pv.Spec.ClaimRef != nil && volumedir.ValidName(dir) && strings.HasPrefix(dir, pv.Name+"_")
 }
 
-// volumes returns the local volumes that have a claim, sorted by claim.
-func (c *Cluster) volumes(ctx context.Context) ([]volume, error) {
-	pvs, err := c.kube.CoreV1().PersistentVolumes().List(ctx, metav1.ListOptions{})
+// Volumes returns the local volumes that have a claim, sorted by claim.
+func (c *Cluster) Volumes(ctx context.Context) ([]Volume, error) {
+	pvs, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list PersistentVolumes: %w", err)
 	}
-	claims, err := c.kube.CoreV1().PersistentVolumeClaims("").List(ctx, metav1.ListOptions{})
+	claims, err := c.Kube.CoreV1().PersistentVolumeClaims("").List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
@@ -109,18 +119,18 @@ func (c *Cluster) volumes(ctx context.Context) ([]volume, error) {
 	for i := range claims.Items {
 		byUID[claims.Items[i].UID] = &claims.Items[i]
 	}
-	var list []volume
+	var list []Volume
 	for i := range pvs.Items {
 		if pv := &pvs.Items[i]; isLocal(pv) && byUID[pv.Spec.ClaimRef.UID] != nil {
-			list = append(list, volume{pv, byUID[pv.Spec.ClaimRef.UID]})
+			list = append(list, Volume{pv, byUID[pv.Spec.ClaimRef.UID]})
 		}
 	}
-	slices.SortFunc(list, func(a, b volume) int { return cmp.Compare(a.name(), b.name()) })
+	slices.SortFunc(list, func(a, b Volume) int { return cmp.Compare(a.Name(), b.Name()) })
 	return list, nil
 }
 
-// gone reports whether a machine no longer belongs to the cluster. One that is only down does.
-func (c *Cluster) gone(ctx context.Context, name string) (bool, error) {
+// Gone reports whether a machine no longer belongs to the cluster. One that is only down does.
+func (c *Cluster) Gone(ctx context.Context, name string) (bool, error) {
 	m, err := registry.Get(ctx, c.Documents, name)
 	switch {
 	case errors.Is(err, registry.ErrUnknown), err == nil && m.State == registry.Evicted:
@@ -128,24 +138,23 @@ func (c *Cluster) gone(ctx context.Context, name string) (bool, error) {
 	case err != nil || m.State == registry.Joined:
 		return false, err
 	}
-	if _, err = c.kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+	if _, err = c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); apierrors.IsNotFound(err) {
 		return true, nil
 	}
 	return false, err
 }
 
-func isReady(node *corev1.Node) bool {
+// IsReady reports whether a node has the condition Ready.
+func IsReady(node *corev1.Node) bool {
 	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	})
 }
 
-// event records an event of a claim.
-func (c *controller) event(ctx context.Context, claim string, warning bool, reason, message string) {
-	namespace, name, _ := strings.Cut(claim, "/")
-	object := corev1.ObjectReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Namespace: namespace, Name: name}
-	if found, err := c.kube.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{}); err == nil {
-		object.UID = found.UID // kubectl describe needs it
-	}
-	kubeclient.Record(ctx, c.kube, kubeclient.Event{Object: object, Warning: warning, Reason: reason, Message: message, Component: "volumes"})
+const excludeAnnotation = "backup.kelp.io/exclude"
+
+// excluded reports whether a claim is left out of backups. An invalid value excludes nothing.
+func excluded(claim *corev1.PersistentVolumeClaim) bool {
+	yes, _ := strconv.ParseBool(claim.Annotations[excludeAnnotation])
+	return yes
 }

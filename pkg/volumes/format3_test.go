@@ -7,6 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
@@ -19,16 +20,16 @@ func TestBackupOfFormat3Restores(t *testing.T) {
 	cfg := formatstest.Unpack(t, 3, formatstest.Server)
 	formatstest.WithDocuments(t, cfg, func(documents *state.Store) {
 		all, err := NewClient(documents).Repositories.List(t.Context())
-		backups := backupsOf(all, func(r repository) bool { return r.Claim == "old/disk-first3" })
+		backups := repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == "old/disk-first3" })
 		if err != nil || len(backups) != 1 {
 			t.Fatalf("the claim has %d backups, want 1: %v", len(backups), err)
 		}
-		r := backups[0].repository
-		password, err := documents.Open(r.document(), passwordField, r.Password)
+		r := backups[0].Repository
+		password, err := documents.Open(r.Document(), repository.PasswordField, r.Password)
 		if err != nil {
 			t.Fatal(err)
 		}
-		repo := restic.Repository{Program: program, URL: filepath.Join(cfg.SnapshotDir(), Folder, r.Name), Password: string(password)}
+		repo := restic.Repository{Program: program, URL: filepath.Join(cfg.SnapshotDir(), repository.Folder, r.Name), Password: string(password)}
 		target := t.TempDir()
 		if err := repo.Restore(t.Context(), backups[0].ID, target, restic.RestoreOptions{}); err != nil {
 			t.Fatal(err)

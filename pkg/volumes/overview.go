@@ -11,6 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 // Status is a local volume with its backups.
@@ -49,11 +52,11 @@ func (c *Cluster) ListIfUsed(ctx context.Context, cfg config.Snapshots) ([]Statu
 
 // List returns the volumes, sorted by claim. It sends no requests to nodes.
 func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
-	volumes, err := c.volumes(ctx)
+	volumes, err := c.Volumes(ctx)
 	if err != nil || len(volumes) == 0 {
 		return nil, err
 	}
-	h := history{now: time.Now(), config: cfg, newest: map[string]stored{}}
+	h := history{now: time.Now(), config: cfg, newest: map[string]repository.Stored{}}
 	if h.sets, err = c.Sets(ctx); err != nil {
 		return nil, err
 	}
@@ -64,19 +67,19 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 	if err != nil {
 		return nil, err
 	}
-	for _, b := range slices.Backward(backupsOf(all, func(repository) bool { return true })) {
-		h.newest[b.repository.Volume] = b
+	for _, b := range slices.Backward(repository.BackupsOf(all, func(repository.Record) bool { return true })) {
+		h.newest[b.Repository.Volume] = b
 	}
 	var list []Status
 	gone := map[string]bool{}
 	for _, v := range volumes {
-		if _, known := gone[v.node()]; !known {
-			if gone[v.node()], err = c.gone(ctx, v.node()); err != nil {
+		if _, known := gone[v.Node()]; !known {
+			if gone[v.Node()], err = c.Gone(ctx, v.Node()); err != nil {
 				return nil, err
 			}
 		}
 		s := h.statusOf(v)
-		s.Lost = gone[v.node()]
+		s.Lost = gone[v.Node()]
 		list = append(list, s)
 	}
 	return list, nil
@@ -87,22 +90,22 @@ type history struct {
 	now        time.Time
 	config     config.Snapshots
 	sets       []Set
-	operations map[string]operation
-	newest     map[string]stored // by volume
+	operations map[string]operation.Operation
+	newest     map[string]repository.Stored // by volume
 }
 
-func (h history) statusOf(v volume) Status {
-	s := Status{Claim: v.name(), Volume: v.pv.Name, Node: v.node(), Requested: v.shape().Bytes, Used: -1, Excluded: !v.wanted(), directory: v.directory()}
-	if b, found := h.newest[v.pv.Name]; found {
+func (h history) statusOf(v Volume) Status {
+	s := Status{Claim: v.Name(), Volume: v.PV.Name, Node: v.Node(), Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(), directory: v.Directory()}
+	if b, found := h.newest[v.PV.Name]; found {
 		s.Last, s.Used = &b.Backup, b.Used
 	}
-	switch op := h.operations[transferName(s.Claim)]; {
-	case op.active():
+	switch op := h.operations[operation.TransferName(s.Claim)]; {
+	case op.Active():
 		s.Operation = string(op.Kind)
 		if op.Progress != "" {
 			s.Operation += ": " + op.Progress
 		}
-	case op.Error != "" && h.now.Sub(op.Finished) < keepFinished && op.Error != errCanceled.Error():
+	case op.Error != "" && h.now.Sub(op.Finished) < operation.KeepFinished && op.Error != operation.ErrCanceled.Error():
 		s.Failed = fmt.Sprintf("the %s failed: %s", op.Kind, op.Error)
 	}
 	if !s.Excluded {
@@ -113,19 +116,19 @@ func (h history) statusOf(v volume) Status {
 
 // unprotected returns why a volume has no recent backup: the last attempt failed, its repository is
 // damaged, or two scheduled snapshots have passed.
-func (h history) unprotected(v volume) string {
-	last, found := h.newest[v.pv.Name]
-	since := v.claim.CreationTimestamp.Time
+func (h history) unprotected(v Volume) string {
+	last, found := h.newest[v.PV.Name]
+	since := v.Claim.CreationTimestamp.Time
 	if found {
 		since = last.Time
 	}
 	for _, set := range slices.Backward(h.sets) {
-		if i := slices.IndexFunc(set.Lacking, func(l Lack) bool { return l.Claim == v.name() }); i >= 0 && set.Finished.After(since) {
+		if i := slices.IndexFunc(set.Lacking, func(l Lack) bool { return l.Claim == v.Name() }); i >= 0 && set.Finished.After(since) {
 			return fmt.Sprintf("snapshot %s lacks it: %s", set.Name, set.Lacking[i].Reason)
 		}
 	}
-	if last.repository.Problem != "" {
-		return "its repository is damaged: " + last.repository.Problem
+	if last.Repository.Problem != "" {
+		return "its repository is damaged: " + last.Repository.Problem
 	}
 	schedule, err := cron.ParseStandard(h.config.Schedule)
 	if err != nil || !h.config.Volumes || h.config.Disable || h.now.Before(schedule.Next(schedule.Next(since)).Add(time.Duration(h.config.Jitter))) {
@@ -154,7 +157,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 	nodes.SetLimit(32)
 	for node, volumes := range byNode {
 		nodes.Go(func() error {
-			r, _ := hasty.Run(ctx, node, job{Kind: jobMeasure}, nil) // the sizes of the last backups remain
+			r, _ := hasty.Run(ctx, node, job.Job{Kind: job.Measure}, nil) // the sizes of the last backups remain
 			for _, s := range volumes {
 				if used, found := r.Used[s.directory]; found {
 					s.Used = used
@@ -163,7 +166,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 			mu.Lock()
 			defer mu.Unlock()
 			if r.Restic != "" {
-				problems[node] = reason(r.Restic)
+				problems[node] = job.Reason(r.Restic)
 			}
 			return nil
 		})

@@ -12,12 +12,15 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 // place returns the node for a volume: the one that the user named, else its previous one, else the
 // one that suits best.
-func (c *Cluster) place(ctx context.Context, named, previous string, volumes []volume) (string, error) {
-	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+func (c *Cluster) place(ctx context.Context, named, previous string, volumes []Volume) (string, error) {
+	nodes, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return "", fmt.Errorf("list nodes: %w", err)
 	}
@@ -27,7 +30,7 @@ func (c *Cluster) place(ctx context.Context, named, previous string, volumes []v
 		}
 		return named, nil
 	}
-	if gone, err := c.gone(ctx, previous); err != nil || !gone {
+	if gone, err := c.Gone(ctx, previous); err != nil || !gone {
 		return previous, err
 	}
 	machines, err := registry.List(ctx, c.Documents)
@@ -44,7 +47,7 @@ func lasting(nodes []corev1.Node, machines []registry.Machine) []corev1.Node {
 	for _, m := range machines {
 		ephemeral[m.Name] = m.Ephemeral()
 	}
-	found := slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return ephemeral[n.Name] || !isReady(&n) })
+	found := slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return ephemeral[n.Name] || !IsReady(&n) })
 	if len(found) == 0 {
 		return nodes
 	}
@@ -52,12 +55,12 @@ func lasting(nodes []corev1.Node, machines []registry.Machine) []corev1.Node {
 }
 
 // emptiest returns the ready node with the fewest volumes. It prefers those that accept all pods.
-func emptiest(nodes []corev1.Node, volumes []volume) (string, error) {
+func emptiest(nodes []corev1.Node, volumes []Volume) (string, error) {
 	cost := map[string]int{}
 	for _, v := range volumes {
-		cost[v.node()]++
+		cost[v.Node()]++
 	}
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return !isReady(&n) })
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return !IsReady(&n) })
 	if len(nodes) == 0 {
 		return "", errors.New("no node is ready")
 	}
@@ -85,33 +88,33 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progre
 	if err != nil {
 		return nil, err
 	}
-	volumes, err := c.volumes(ctx)
+	volumes, err := c.Volumes(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var results []Result
-	var begun []operation
+	var begun []operation.Operation
 	targets := map[string]string{}
 	for _, v := range volumes {
-		t, err := c.transferOf(ctx, v)
-		if v.ephemeral() || err == nil && !t.Lost {
+		t, err := c.TransferOf(ctx, v)
+		if v.Ephemeral() || err == nil && !t.Lost {
 			continue
 		}
-		var b stored
+		var b repository.Stored
 		if err == nil {
-			b, err = c.choose(ctx, backupsOf(all, func(x repository) bool { return x.Volume == v.pv.Name }), r.Snapshot)
+			b, err = c.choose(ctx, repository.BackupsOf(all, func(x repository.Record) bool { return x.Volume == v.PV.Name }), r.Snapshot)
 		}
 		if err == nil && targets[t.Source] == "" {
 			targets[t.Source], err = c.place(ctx, r.Node, t.Source, volumes)
 		}
-		var op operation
+		var op operation.Operation
 		if err == nil {
-			t.Target, t.Repository, t.Backup = targets[t.Source], b.repository.Name, b.Backup
-			t.addNote(c.ephemeralNote(ctx, t.Target))
-			op, err = c.begin(ctx, kindRestore, t)
+			t.Target, t.Repository, t.Backup = targets[t.Source], b.Repository.Name, b.Backup
+			t.AddNote(c.ephemeralNote(ctx, t.Target))
+			op, err = c.begin(ctx, operation.Restore, t)
 		}
 		if err != nil {
-			results = append(results, Result{Claim: v.name(), Err: err})
+			results = append(results, Result{Claim: v.Name(), Err: err})
 		} else {
 			begun = append(begun, op)
 		}
@@ -126,30 +129,30 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progre
 // Without one, it releases the volume, which stays held if a snapshot from before the operation is
 // restored. Progress may be nil.
 func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) error {
-	op, err := c.Operations.Get(ctx, transferName(claim))
+	op, err := c.Operations.Get(ctx, operation.TransferName(claim))
 	if err != nil {
 		return err
 	}
-	if op.active() {
-		if err := c.Operations.Update(ctx, &op, func(o *operation) { o.Cancel = true }); err != nil {
+	if op.Active() {
+		if err := c.Operations.Update(ctx, &op, func(o *operation.Operation) { o.Cancel = true }); err != nil {
 			return err
 		}
 		switch op, err = c.wait(ctx, op, show); {
-		case op.active():
+		case op.Active():
 			return err
 		case op.Error == "":
 			return fmt.Errorf("too late: the %s has finished", op.Kind)
 		}
 		return nil
 	}
-	volumes, err := c.volumes(ctx)
+	volumes, err := c.Volumes(ctx)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
+	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
 	if i < 0 {
 		return errors.New("it has no local volume")
 	}
-	_, err = c.Jobs.Run(ctx, volumes[i].node(), job{Kind: jobRelease, Targets: []target{{Directory: volumes[i].directory()}}}, nil)
+	_, err = c.Jobs.Run(ctx, volumes[i].Node(), job.Job{Kind: job.Release, Targets: []job.Target{{Directory: volumes[i].Directory()}}}, nil)
 	return err
 }

@@ -19,7 +19,7 @@ func TestLostVolumesAvoidEphemeralNodes(t *testing.T) {
 	t.Parallel()
 	connect, api := kinetest.Start(t), fake.NewSimpleClientset()
 	documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return connect(), nil }})
-	c := &Cluster{Client: NewClient(documents), kube: api}
+	c := &Cluster{Client: NewClient(documents), Kube: api}
 	ready := corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}}
 	for _, name := range []string{"server", "agent"} {
 		must(t, state.Update(t.Context(), documents, "machines/"+name, func(m *registry.Machine) error {
@@ -30,7 +30,7 @@ func TestLostVolumesAvoidEphemeralNodes(t *testing.T) {
 	pv := &corev1.PersistentVolume{}
 	pv.Spec.Local = &corev1.LocalVolumeSource{}
 	volumedir.Place(pv, "server", "/storage/volume")
-	all := []volume{{pv: pv}}
+	all := []Volume{{PV: pv}}
 	expectPlace := func(named, want string) {
 		t.Helper()
 		if got, err := c.place(t.Context(), named, "lost", all); err != nil || got != want {

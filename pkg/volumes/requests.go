@@ -14,6 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -34,7 +37,7 @@ type Replacement struct {
 }
 
 // confirm asks whether a transfer may replace the data of its claim, if that has any.
-func confirm(t transfer, ask func(Replacement) error, with time.Time) error {
+func confirm(t operation.Transfer, ask func(Replacement) error, with time.Time) error {
 	if ask == nil || t.Source == "" || t.Lost {
 		return nil
 	}
@@ -58,98 +61,98 @@ func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, show progress.F
 	if err != nil {
 		return Result{Claim: r.Claim, Err: err}
 	}
-	op, err := c.begin(ctx, kindRestore, t)
+	op, err := c.begin(ctx, operation.Restore, t)
 	return c.result(ctx, op, err, show)
 }
 
-func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t transfer, err error) {
+func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t operation.Transfer, err error) {
 	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return t, err
 	}
-	volumes, err := c.volumes(ctx)
+	volumes, err := c.Volumes(ctx)
 	if err != nil {
 		return t, err
 	}
-	b, err := c.choose(ctx, backupsOf(all, func(x repository) bool { return x.Claim == r.Claim }), r.Snapshot)
+	b, err := c.choose(ctx, repository.BackupsOf(all, func(x repository.Record) bool { return x.Claim == r.Claim }), r.Snapshot)
 	if err != nil {
 		return t, err
 	}
-	t, err = c.transferInto(ctx, volumes, r.Claim, r.To, b.repository.Shape)
+	t, err = c.transferInto(ctx, volumes, r.Claim, r.To, b.Repository.Shape)
 	if err != nil {
 		return t, err
 	}
-	t.Repository, t.Backup = b.repository.Name, b.Backup
+	t.Repository, t.Backup = b.Repository.Name, b.Backup
 	t.Target, err = c.place(ctx, r.Node, t.Shape.Node, volumes)
 	return t, err
 }
 
 // choose returns the backup of a snapshot, or without a name the newest one whose server still exists.
-func (c *Cluster) choose(ctx context.Context, backups []stored, snapshot string) (stored, error) {
+func (c *Cluster) choose(ctx context.Context, backups []repository.Stored, snapshot string) (repository.Stored, error) {
 	backups, lost := inSnapshot(backups, snapshot)
 	for _, b := range backups {
-		at := b.repository.Location
-		if gone, err := c.gone(ctx, at.Server); err != nil || !gone || at.InBucket() {
+		at := b.Repository.Location
+		if gone, err := c.Gone(ctx, at.Server); err != nil || !gone || at.InBucket() {
 			return b, err
 		}
-		lost = fmt.Errorf("its backup is in %s on server %s, which %w", at.Path, at.Server, errGone)
+		lost = fmt.Errorf("its backup is in %s on server %s, which %w", at.Path, at.Server, job.ErrGone)
 	}
-	return stored{}, lost
+	return repository.Stored{}, lost
 }
 
 // inSnapshot returns the backups that belong to a snapshot, or all without a name. It returns an error if
 // there are none.
-func inSnapshot(backups []stored, snapshot string) ([]stored, error) {
+func inSnapshot(backups []repository.Stored, snapshot string) ([]repository.Stored, error) {
 	if len(backups) == 0 {
 		return nil, errors.New("it has no backup")
 	}
 	short := func(name string) string { name, _, _ = strings.Cut(name, ".snapshot"); return name }
-	found := slices.DeleteFunc(slices.Clone(backups), func(b stored) bool { return snapshot != "" && short(b.Set) != short(snapshot) })
+	found := slices.DeleteFunc(slices.Clone(backups), func(b repository.Stored) bool { return snapshot != "" && short(b.Set) != short(snapshot) })
 	if len(found) > 0 {
 		return found, nil
 	}
-	if i := slices.IndexFunc(backups, func(b stored) bool { return strings.HasPrefix(b.Set, snapshot+"-") }); i >= 0 {
+	if i := slices.IndexFunc(backups, func(b repository.Stored) bool { return strings.HasPrefix(b.Set, snapshot+"-") }); i >= 0 {
 		return nil, fmt.Errorf("%s is only the beginning of a name: use a full one, such as %s", snapshot, backups[i].Set)
 	}
-	return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].repository.Claim)
+	return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].Repository.Claim)
 }
 
 // transferInto returns a transfer for a claim, or for the new claim to if that is set. A claim without a
 // volume gets one with the shape.
-func (c *Cluster) transferInto(ctx context.Context, volumes []volume, claim, to string, s volumedir.Shape) (transfer, error) {
+func (c *Cluster) transferInto(ctx context.Context, volumes []Volume, claim, to string, s volumedir.Shape) (operation.Transfer, error) {
 	claim = cmp.Or(to, claim)
-	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
+	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
 	switch {
 	case i < 0:
 		return c.transferToNew(ctx, claim, s)
-	case volumes[i].claim.DeletionTimestamp != nil:
-		return transfer{}, fmt.Errorf("claim %s is being deleted: delete the pods that use it, and try again when it is gone", claim)
+	case volumes[i].Claim.DeletionTimestamp != nil:
+		return operation.Transfer{}, fmt.Errorf("claim %s is being deleted: delete the pods that use it, and try again when it is gone", claim)
 	case to != "":
-		return transfer{}, fmt.Errorf("claim %s has a volume already: choose another name", claim)
+		return operation.Transfer{}, fmt.Errorf("claim %s has a volume already: choose another name", claim)
 	}
-	return c.transferOf(ctx, volumes[i])
+	return c.TransferOf(ctx, volumes[i])
 }
 
-// transferOf returns a transfer for a claim that has a volume.
-func (c *Cluster) transferOf(ctx context.Context, v volume) (t transfer, err error) {
-	if v.ephemeral() {
+// TransferOf returns a transfer for a claim that has a volume.
+func (c *Cluster) TransferOf(ctx context.Context, v Volume) (t operation.Transfer, err error) {
+	if v.Ephemeral() {
 		return t, errors.New("the claim belongs to a pod, and would be deleted with it")
 	}
-	t = transfer{Claim: v.name(), Volume: v.pv.Name, Directory: v.directory(), Shape: v.shape(), Source: v.node(), SourcePath: v.path()}
-	t.Lost, err = c.gone(ctx, v.node())
+	t = operation.Transfer{Claim: v.Name(), Volume: v.PV.Name, Directory: v.Directory(), Shape: v.Shape(), Source: v.Node(), SourcePath: v.Path()}
+	t.Lost, err = c.Gone(ctx, v.Node())
 	return t, err
 }
 
 // transferToNew returns a transfer for a claim that does not exist, or has no volume yet.
-func (c *Cluster) transferToNew(ctx context.Context, claim string, s volumedir.Shape) (transfer, error) {
+func (c *Cluster) transferToNew(ctx context.Context, claim string, s volumedir.Shape) (operation.Transfer, error) {
 	namespace, name, _ := strings.Cut(claim, "/")
-	t := transfer{Claim: claim, Volume: "pvc-" + string(uuid.NewUUID()), Shape: s}
+	t := operation.Transfer{Claim: claim, Volume: "pvc-" + string(uuid.NewUUID()), Shape: s}
 	t.Directory = volumedir.Name(t.Volume, namespace, name)
-	api := c.kube.CoreV1().PersistentVolumeClaims(namespace)
+	api := c.Kube.CoreV1().PersistentVolumeClaims(namespace)
 	existing, err := api.Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		_, err = api.Create(ctx, t.newClaim(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		_, err = api.Create(ctx, t.NewClaim(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if apierrors.IsNotFound(err) {
 			err = fmt.Errorf("%w: create it with kelp kubectl create namespace %s", err, namespace)
 		}
@@ -161,31 +164,31 @@ func (c *Cluster) transferToNew(ctx context.Context, claim string, s volumedir.S
 
 // Move moves the volume of a claim to a node.
 func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Func) Result {
-	if op, err := c.Operations.Get(ctx, transferName(claim)); err == nil && op.active() && op.Kind == kindMove && op.Transfer.Target == node {
+	if op, err := c.Operations.Get(ctx, operation.TransferName(claim)); err == nil && op.Active() && op.Kind == operation.Move && op.Transfer.Target == node {
 		return c.result(ctx, op, nil, show)
 	}
 	t, err := c.planMove(ctx, claim, node)
 	if err != nil || t.Source == t.Target {
 		return Result{Claim: claim, Node: node, Err: err}
 	}
-	op, err := c.begin(ctx, kindMove, t)
+	op, err := c.begin(ctx, operation.Move, t)
 	return c.result(ctx, op, err, show)
 }
 
-func (c *Cluster) planMove(ctx context.Context, claim, node string) (t transfer, err error) {
-	volumes, err := c.volumes(ctx)
+func (c *Cluster) planMove(ctx context.Context, claim, node string) (t operation.Transfer, err error) {
+	volumes, err := c.Volumes(ctx)
 	if err != nil {
 		return t, err
 	}
-	i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == claim })
+	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
 	if i < 0 {
 		return t, errors.New("it has no local volume")
 	}
-	if t, err = c.transferOf(ctx, volumes[i]); err != nil {
+	if t, err = c.TransferOf(ctx, volumes[i]); err != nil {
 		return t, err
 	}
 	if t.Lost {
-		return t, fmt.Errorf("its node %s %w: use kelp volume restore", t.Source, errGone)
+		return t, fmt.Errorf("its node %s %w: use kelp volume restore", t.Source, job.ErrGone)
 	}
 	t.Target, err = c.place(ctx, node, "", volumes)
 	return t, err
@@ -193,25 +196,25 @@ func (c *Cluster) planMove(ctx context.Context, claim, node string) (t transfer,
 
 // begin submits a transfer. If the same one runs already, it returns that. A user's restore or
 // undelete replaces a recovery that has not succeeded.
-func (c *Cluster) begin(ctx context.Context, kind operationKind, t transfer) (operation, error) {
-	op := newTransfer(kind, t)
-	var busy busyError
+func (c *Cluster) begin(ctx context.Context, kind operation.Kind, t operation.Transfer) (operation.Operation, error) {
+	op := operation.NewTransfer(kind, t)
+	var busy operation.BusyError
 	if err := c.Operations.Submit(ctx, op); !errors.As(err, &busy) {
 		return op, err
 	}
-	switch other := busy.running.Transfer; {
-	case other.Recovery && kind != kindMove && other.reversible():
+	switch other := busy.Running.Transfer; {
+	case other.Recovery && kind != operation.Move && other.Reversible():
 		if err := c.Cancel(ctx, t.Claim, nil); err != nil {
 			return op, err
 		}
 		return op, c.Operations.Submit(ctx, op)
-	case busy.running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
-		return busy.running, nil
+	case busy.Running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
+		return busy.Running, nil
 	}
 	return op, busy
 }
 
-func (c *Cluster) result(ctx context.Context, op operation, err error, show progress.Func) Result {
+func (c *Cluster) result(ctx context.Context, op operation.Operation, err error, show progress.Func) Result {
 	if err == nil {
 		op, err = c.wait(ctx, op, show)
 	}

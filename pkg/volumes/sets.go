@@ -2,28 +2,58 @@ package volumes
 
 import (
 	"context"
-	"slices"
+	"path/filepath"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
-func (r repository) inSet(name string) (Backup, bool) {
-	i := slices.IndexFunc(r.Backups, func(b Backup) bool { return b.Set == name })
-	if i < 0 {
-		return Backup{}, false
-	}
-	return r.Backups[i], true
+// The records that requests and their results contain.
+type (
+	Location      = repository.Location
+	Backup        = repository.Backup
+	BackupRequest = operation.BackupRequest
+	Verified      = operation.Verified
+	Deleted       = job.Deleted
+)
+
+// SetsDir is the directory of the sets in the cluster state.
+const SetsDir = "volumes/sets"
+
+// Set is the backups of volumes that belong to one snapshot.
+type Set struct {
+	Name     string   `json:"name"`
+	Location Location `json:"location"`
+	// Standalone is set if kelp volume backup made it. It has no snapshot file.
+	Standalone bool      `json:"standalone,omitempty"`
+	Started    time.Time `json:"started"`
+	Finished   time.Time `json:"finished,omitzero"` // zero while volumes are being backed up
+	Volumes    int       `json:"volumes"`           // how many it contains
+	Bytes      int64     `json:"bytes"`             // the size of their files
+	Lacking    []Lack    `json:"lacking,omitempty"`
+}
+
+// Lack is a volume that is missing in a set.
+type Lack struct {
+	Claim  string `json:"claim"` // namespace/name
+	Node   string `json:"node"`
+	Reason string `json:"reason"`
 }
 
 // InPlace reports whether the location of a set shows one of its repositories, or the set has none.
 // Otherwise the location may be a disk that is not mounted, or another store with the same name. Then
 // it says nothing about the set's snapshot, either.
-func (c *Client) InPlace(ctx context.Context, stores *Stores, set Set) (bool, error) {
+func (c *Client) InPlace(ctx context.Context, stores *repository.Stores, set Set) (bool, error) {
 	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return false, err
 	}
 	empty := true
 	for _, r := range all {
-		if _, found := r.inSet(set.Name); !found {
+		if _, found := r.InSet(set.Name); !found {
 			continue
 		}
 		empty = false
@@ -42,26 +72,32 @@ func (c *Cluster) SoFar(ctx context.Context, name, reason string) (Set, error) {
 	if err != nil {
 		return Set{}, err
 	}
-	all, err := c.volumes(ctx)
+	all, err := c.Volumes(ctx)
 	if err != nil {
 		return Set{}, err
 	}
 	done := map[string]Backup{}
 	for _, r := range repositories {
-		if b, found := r.inSet(name); found {
+		if b, found := r.InSet(name); found {
 			done[r.Volume] = b
 		}
 	}
 	set := Set{Name: name}
 	for _, v := range all {
-		b, found := done[v.pv.Name]
+		b, found := done[v.PV.Name]
 		switch {
 		case found:
 			set.Volumes++
 			set.Bytes += b.Bytes
-		case v.wanted():
-			set.Lacking = append(set.Lacking, Lack{Claim: v.name(), Node: v.node(), Reason: reason})
+		case v.Wanted():
+			set.Lacking = append(set.Lacking, Lack{Claim: v.Name(), Node: v.Node(), Reason: reason})
 		}
 	}
 	return set, nil
+}
+
+// DirectoryOf returns the snapshot directory of a server as a Location.
+func DirectoryOf(cfg config.Config) (Location, error) {
+	dir, err := filepath.Abs(cfg.SnapshotDir())
+	return Location{Server: cfg.Node.Name, Path: dir}, err
 }

@@ -13,24 +13,15 @@ import (
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 )
 
 const (
 	// listTrashTimeout is how long a node may take to list its trash.
-	listTrashTimeout = 3 * measureTrashTimeout
+	listTrashTimeout = 3 * job.MeasureTrashTimeout
 	// purgeBatch is how many IDs one job has. They travel in its URL.
 	purgeBatch = 100
 )
-
-// Deleted is data in the trash of a node.
-type Deleted struct {
-	volumedir.Entry
-	Node  string `json:"node"`
-	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
-	// Expires is when the node deletes it, unless space is short earlier.
-	Expires time.Time `json:"expires,omitzero"`
-}
 
 // Trash is what the nodes have in their trash.
 type Trash struct {
@@ -46,7 +37,7 @@ func (t Trash) Of(claim string) []Deleted {
 
 // ListTrash asks all nodes for their trash. They keep an entry for the duration keep.
 func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, error) {
-	nodes, err := c.kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return Trash{}, fmt.Errorf("list nodes: %w", err)
 	}
@@ -60,7 +51,7 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 		asking.Go(func() error {
 			limited, cancel := context.WithTimeout(ctx, listTrashTimeout)
 			defer cancel()
-			r, err := hasty.Run(limited, node.Name, job{Kind: jobListTrash}, nil)
+			r, err := hasty.Run(limited, node.Name, job.Job{Kind: job.ListTrash}, nil)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -87,7 +78,7 @@ func (c *Cluster) Purge(ctx context.Context, entries []Deleted) error {
 	var failed []error
 	for _, node := range slices.Sorted(maps.Keys(ids)) {
 		for batch := range slices.Chunk(ids[node], purgeBatch) {
-			if _, err := c.Jobs.Run(ctx, node, job{Kind: jobPurge, IDs: batch}, nil); err != nil {
+			if _, err := c.Jobs.Run(ctx, node, job.Job{Kind: job.Purge, IDs: batch}, nil); err != nil {
 				failed = append(failed, fmt.Errorf("purge trash of node %s: %w", node, err))
 			}
 		}

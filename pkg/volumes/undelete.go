@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -27,8 +29,8 @@ type UndeleteRequest struct {
 // Undelete makes an entry of the trash the volume of its claim, on the node that has it. The current
 // data of the claim goes to the trash. Undelete creates the claim if that does not exist.
 func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, show progress.Func) Result {
-	op, err := c.Operations.Get(ctx, transferName(cmp.Or(r.To, r.Claim)))
-	if err == nil && op.active() && op.Kind == kindUndelete && slices.Contains([]string{"", op.Transfer.Entry}, r.ID) {
+	op, err := c.Operations.Get(ctx, operation.TransferName(cmp.Or(r.To, r.Claim)))
+	if err == nil && op.Active() && op.Kind == operation.Undelete && slices.Contains([]string{"", op.Transfer.Entry}, r.ID) {
 		return c.result(ctx, op, nil, show) // its entry has left the trash
 	}
 	t, entry, err := c.planUndelete(ctx, r)
@@ -38,26 +40,26 @@ func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, show progress
 	if err != nil {
 		return Result{Claim: r.Claim, Err: err}
 	}
-	op, err = c.begin(ctx, kindUndelete, t)
+	op, err = c.begin(ctx, operation.Undelete, t)
 	return c.result(ctx, op, err, show)
 }
 
-func (c *Cluster) planUndelete(ctx context.Context, r UndeleteRequest) (transfer, Deleted, error) {
+func (c *Cluster) planUndelete(ctx context.Context, r UndeleteRequest) (operation.Transfer, Deleted, error) {
 	trash, err := c.ListTrash(ctx, 0)
 	if err != nil {
-		return transfer{}, Deleted{}, err
+		return operation.Transfer{}, Deleted{}, err
 	}
-	volumes, err := c.volumes(ctx)
+	volumes, err := c.Volumes(ctx)
 	if err != nil {
-		return transfer{}, Deleted{}, err
+		return operation.Transfer{}, Deleted{}, err
 	}
 	var current whereabouts
-	if i := slices.IndexFunc(volumes, func(v volume) bool { return v.name() == r.Claim }); i >= 0 {
-		current = whereabouts{node: volumes[i].node(), directory: volumes[i].directory()}
+	if i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == r.Claim }); i >= 0 {
+		current = whereabouts{node: volumes[i].Node(), directory: volumes[i].Directory()}
 	}
 	entry, err := chooseEntry(trash, r, current)
 	if err != nil {
-		return transfer{}, entry, err
+		return operation.Transfer{}, entry, err
 	}
 	t, err := c.transferInto(ctx, volumes, r.Claim, r.To, shapeOf(entry))
 	t.Target, t.Entry = entry.Node, entry.ID
@@ -93,7 +95,7 @@ func chooseEntry(trash Trash, r UndeleteRequest, current whereabouts) (Deleted, 
 	}
 	var choices []string
 	for _, d := range entries {
-		choices = append(choices, reason(fmt.Sprintf("--id %s: %s at %s on node %s", d.ID, d.Reason, d.Deleted.UTC().Format(time.RFC3339), d.Node)))
+		choices = append(choices, job.Reason(fmt.Sprintf("--id %s: %s at %s on node %s", d.ID, d.Reason, d.Deleted.UTC().Format(time.RFC3339), d.Node)))
 	}
 	return Deleted{}, fmt.Errorf("several nodes have data of it in their trash; choose one:\n%s", strings.Join(choices, "\n"))
 }

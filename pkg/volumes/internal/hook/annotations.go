@@ -1,0 +1,147 @@
+package hook
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Annotations of pods.
+const (
+	freezeAnnotation        = "backup.kelp.io/freeze"
+	FreezeTimeoutAnnotation = "backup.kelp.io/freeze-timeout"
+)
+
+// hookPrefixes are how the annotations of a hook start: kelp's, Velero's, and Velero's older ones.
+// The names command, container, timeout and on-error follow.
+var hookPrefixes = map[string][]string{
+	"pre":  {"backup.kelp.io/pre-", "pre.hook.backup.velero.io/", "hook.backup.velero.io/"},
+	"post": {"backup.kelp.io/post-", "post.hook.backup.velero.io/"},
+}
+
+const (
+	DefaultTimeout       = 30 * time.Second // as in Velero
+	DefaultFreezeTimeout = 30 * time.Second
+	// MaxTimeout limits one hook or freeze. namespaceHookTime limits the sum of the hooks.
+	MaxTimeout = time.Hour
+)
+
+// Plan is how a running pod is prepared for a backup.
+type Plan struct {
+	Name string `json:"name"`
+	UID  string `json:"uid"`
+	Pre  *Hook  `json:"pre,omitempty"`
+	Post *Hook  `json:"post,omitempty"`
+	// Freeze is how long the pod may be frozen, 0 if it does not ask for that.
+	Freeze time.Duration `json:"freeze,omitempty"`
+}
+
+// Hook is a command in a container.
+type Hook struct {
+	Name      string `json:"name"`      // for messages
+	Container string `json:"container"` // its ID
+	// Pod is the UID of the pod that must have the container. Records of earlier versions lack it.
+	Pod     string        `json:"pod,omitempty"`
+	Command []string      `json:"command"`
+	Timeout time.Duration `json:"timeout"`
+	MayFail bool          `json:"mayFail,omitempty"`
+}
+
+// Active reports whether the pod asks for more than a copy of its files.
+func (p Plan) Active() bool { return p.Pre != nil || p.Post != nil || p.Freeze > 0 }
+
+// PlanOf reads the annotations of a running pod. A freeze of the pod replaces hooks that only freeze its
+// disk, unless the pod turns that off.
+func PlanOf(pod *corev1.Pod) (p Plan, err error) {
+	p = Plan{Name: pod.Name, UID: string(pod.UID)}
+	if p.Pre, err = hookOf(pod, "pre"); err == nil {
+		p.Post, err = hookOf(pod, "post")
+	}
+	if err != nil {
+		return p, fmt.Errorf("pod %s: %w", pod.Name, err)
+	}
+	replaced := p.dropDiskFreeze()
+	if err := p.CheckDiskFreeze(); err != nil {
+		return p, err
+	}
+	freeze, err := strconv.ParseBool(cmp.Or(pod.Annotations[freezeAnnotation], strconv.FormatBool(replaced)))
+	if err != nil {
+		return p, fmt.Errorf(`pod %s: annotation %s: want "true" or "false"`, pod.Name, freezeAnnotation)
+	}
+	if freeze {
+		if p.Freeze, err = timeoutOf(pod, FreezeTimeoutAnnotation, DefaultFreezeTimeout); err != nil {
+			return p, fmt.Errorf("pod %s: %w", pod.Name, err)
+		}
+	}
+	return p, nil
+}
+
+// hookOf returns the hook of a pod for a phase, or nil.
+func hookOf(pod *corev1.Pod, phase string) (h *Hook, err error) {
+	i := slices.IndexFunc(hookPrefixes[phase], func(prefix string) bool { return pod.Annotations[prefix+"command"] != "" })
+	if i < 0 {
+		return nil, nil
+	}
+	prefix := hookPrefixes[phase][i]
+	text := pod.Annotations[prefix+"command"]
+	h = &Hook{Name: phase + " hook of pod " + pod.Name}
+	switch trimmed := strings.TrimSpace(text); {
+	case strings.HasPrefix(trimmed, "[") && !isShellTest(trimmed):
+		if json.Unmarshal([]byte(text), &h.Command) != nil || len(h.Command) == 0 {
+			return nil, fmt.Errorf("annotation %scommand: want a JSON array of strings", prefix)
+		}
+	case i == 0:
+		h.Command = []string{"sh", "-c", text}
+	default:
+		h.Command = []string{text} // Velero uses no shell
+	}
+	switch strings.ToLower(pod.Annotations[prefix+"on-error"]) {
+	case "", "fail":
+	case "continue":
+		h.MayFail = true
+	default:
+		return nil, fmt.Errorf("annotation %son-error: want Fail or Continue", prefix)
+	}
+	if h.Timeout, err = timeoutOf(pod, prefix+"timeout", DefaultTimeout); err != nil {
+		return nil, err
+	}
+	name := cmp.Or(pod.Annotations[prefix+"container"], pod.Spec.Containers[0].Name)
+	for _, c := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
+		if c.Name == name { // if it has ended, the hook fails
+			_, h.Container, _ = strings.Cut(c.ContainerID, "://")
+			return h, nil
+		}
+	}
+	return nil, fmt.Errorf("annotation %scontainer: there is no container %q", prefix, name)
+}
+
+// isShellTest reports whether a command that starts with a bracket is the shell's test, not JSON.
+func isShellTest(text string) bool {
+	return !json.Valid([]byte(text)) && (strings.HasPrefix(text, "[ -") || strings.HasPrefix(text, "[ !"))
+}
+
+func timeoutOf(pod *corev1.Pod, annotation string, otherwise time.Duration) (time.Duration, error) {
+	text := pod.Annotations[annotation]
+	if text == "" {
+		return otherwise, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < time.Second || d > MaxTimeout {
+		return 0, fmt.Errorf("annotation %s: want a duration from 1s to 1h", annotation)
+	}
+	return d, nil
+}
+
+// All returns the hooks of pods.
+func All(plans []Plan) (hooks []*Hook) {
+	for _, p := range plans {
+		hooks = append(hooks, p.Pre, p.Post)
+	}
+	return slices.DeleteFunc(hooks, func(h *Hook) bool { return h == nil })
+}

@@ -1,0 +1,182 @@
+package job
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Paths for starting jobs with PUT, following them with GET and ending them with DELETE.
+const (
+	// ServerPath is the path on API servers. The name of a machine and the ID of a job follow.
+	ServerPath = "/v1-kelp/volume-jobs/"
+	// NodePath is the path on the machine. The ID of a job follows.
+	NodePath = "/volume-jobs/"
+	// Query is the parameter with the job as JSON. Tunnels carry no request bodies.
+	Query = "job"
+)
+
+// Kind is what a job does. Each kind is safe to repeat.
+type Kind string
+
+// Jobs on the node of a volume.
+const (
+	Measure Kind = "measure" // returns the size of all volumes
+	Backup  Kind = "backup"
+	Inspect Kind = "inspect" // returns the path and the state of a volume
+	Stage   Kind = "stage"   // restores a backup beside a volume
+	Hold    Kind = "hold"
+	Swap    Kind = "swap"
+	Undo    Kind = "undo"
+	Release Kind = "release"
+	Clean   Kind = "clean"  // removes what is left of stage and swap; replaced data goes to the trash
+	Remove  Kind = "remove" // moves a volume to the trash
+	Users   Kind = "users"  // is Inspect, and also returns what has the volume mounted
+)
+
+// Jobs for the trash of a node.
+const (
+	ListTrash Kind = "list-trash"
+	Undelete  Kind = "undelete" // stages the entry with the first of IDs
+	Purge     Kind = "purge"    // deletes the entries with IDs
+)
+
+// Jobs that compare the copy of a move with its source.
+const (
+	Digest   Kind = "digest"   // describes the volume or its copy
+	Complete Kind = "complete" // allows the swap of a staged directory
+)
+
+// Jobs on the server of a repository.
+const (
+	List    Kind = "list" // returns the IDs of the restic snapshots
+	Prune   Kind = "prune"
+	Check   Kind = "check"
+	Destroy Kind = "destroy"
+)
+
+// Job is a step that the leader asks a machine to take.
+type Job struct {
+	Kind Kind `json:"kind"`
+	// Targets has one element, but several for a backup of volumes that pods use together.
+	Targets []Target `json:"targets,omitempty"`
+	// Operation is the ID of the restore or move.
+	Operation string `json:"operation,omitempty"`
+	// Set is the name of the set of a backup.
+	Set string `json:"set,omitempty"`
+	// Backup is what to stage.
+	Backup repository.Backup `json:"backup,omitzero"`
+	// Preliminary stages the first pass of a move, which the second one only updates.
+	Preliminary bool `json:"preliminary,omitempty"`
+	// Compare leaves the staged directory incomplete, because the leader compares it with its source.
+	Compare bool `json:"compare,omitempty"`
+	// Afresh makes a backup read all files, and a stage write all.
+	Afresh bool `json:"afresh,omitempty"`
+	// RawLink is a link in the volume of a move whose target is not UTF-8.
+	RawLink string `json:"rawLink,omitempty"`
+	// Digest is what a digest job reads.
+	Digest *DigestRequest `json:"digest,omitempty"`
+	// Urgent is set while pods are stopped for the job.
+	Urgent bool `json:"urgent,omitempty"`
+	// Since is the start of the first pass, by the clock of the node, if this backup is the second.
+	Since time.Time `json:"since,omitzero"`
+	// Overrule stages a volume of this node even if the disk seems not to be mounted.
+	Overrule bool `json:"overrule,omitempty"`
+	// IDs are the restic snapshots that a prune keeps, or that a check expects, or entries of the trash.
+	IDs []string `json:"ids,omitempty"`
+	// IfMissing makes a swap keep a directory that exists.
+	IfMissing bool `json:"ifMissing,omitempty"`
+	// Origin describes the data that the job moves to the trash.
+	Origin volumedir.Origin `json:"origin,omitzero"`
+}
+
+// Target is a volume, a repository, or both.
+type Target struct {
+	Directory  string              `json:"directory,omitempty"` // the name of the volume's directory
+	Path       string              `json:"path,omitempty"`      // where the PersistentVolume expects it
+	Repository string              `json:"repository,omitempty"`
+	Location   repository.Location `json:"location,omitzero"`
+	Grant      string              `json:"grant,omitempty"`
+	Create     bool                `json:"create,omitempty"` // the repository does not exist yet
+}
+
+// Report is the state of a job. The leader trusts it only about the machine that sent it.
+type Report struct {
+	Done  bool   `json:"done,omitempty"`
+	Error string `json:"error,omitempty"`
+	// Lost is set if the machine does not know the job, or ended it because kelp stops.
+	Lost bool `json:"lost,omitempty"`
+	// Damaged is set if a check has failed because of the repository itself.
+	Damaged bool `json:"damaged,omitempty"`
+	// Bytes of Total are copied.
+	Bytes int64 `json:"bytes,omitempty"`
+	Total int64 `json:"total,omitempty"`
+
+	Digest *Sums `json:"digest,omitempty"`
+	// ChangedLink is a staged link whose target an old restic may have changed.
+	ChangedLink string `json:"changedLink,omitempty"`
+	// Purged are the claims whose data in the trash was deleted to make room.
+	Purged []string `json:"purged,omitempty"`
+
+	Started time.Time        `json:"started,omitzero"`
+	Copies  []Copied         `json:"copies,omitempty"` // of a backup, one for each target
+	Volume  volumedir.Volume `json:"volume,omitzero"`
+	IDs     []string         `json:"ids,omitempty"`
+	Used    map[string]int64 `json:"used,omitempty"`   // bytes, by directory
+	Restic  string           `json:"restic,omitempty"` // why the machine cannot run restic
+
+	InUse string    `json:"inUse,omitempty"` // what has the volume mounted
+	Kept  bool      `json:"kept,omitempty"`  // because of IfMissing
+	Trash []Deleted `json:"trash,omitempty"`
+}
+
+// Copied is the result of a backup for one target.
+type Copied struct {
+	Backup    repository.Backup `json:"backup,omitzero"`
+	FirstPass string            `json:"firstPass,omitempty"` // the ID of a snapshot to delete
+	Created   bool              `json:"created,omitempty"`   // the job has created the repository
+	Missing   bool              `json:"missing,omitempty"`   // the storage no longer has the repository
+	RawLink   string            `json:"rawLink,omitempty"`   // a link whose target is not UTF-8
+	Error     string            `json:"error,omitempty"`
+}
+
+// Sums describes a directory, independently of restic and of the file system. The key of a file is the
+// hash of its path, and one byte of it selects a part. Nodes of different releases compare their digests,
+// so another definition needs another kind of job.
+type Sums [256]Part
+
+// Part is a sum, so the order of the files does not matter, and no directory must be sorted.
+type Part struct {
+	Sum   [4]uint64 `json:"sum,omitzero"`
+	Names int64     `json:"names,omitempty"`
+	Path  string    `json:"path,omitempty"` // quoted, if the part has one name
+}
+
+// DigestRequest selects the files of a digest.
+type DigestRequest struct {
+	// Staged reads the staged directory instead of the volume.
+	Staged bool `json:"staged,omitempty"`
+	// Prefix is the start of the keys. Their next byte selects the part.
+	Prefix []byte `json:"prefix,omitempty"`
+}
+
+// Deleted is data in the trash of a node.
+type Deleted struct {
+	volumedir.Entry
+	Node  string `json:"node"`
+	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
+	// Expires is when the node deletes it, unless space is short earlier.
+	Expires time.Time `json:"expires,omitzero"`
+}
+
+// MeasureTrashTimeout is how long a node measures its trash before it lists the rest without sizes.
+const MeasureTrashTimeout = 5 * time.Second
+
+// Uses reports whether the job uses the directory or the repository of a target.
+func (j Job) Uses(t Target) bool {
+	return slices.ContainsFunc(j.Targets, func(own Target) bool {
+		return t.Directory != "" && own.Directory == t.Directory || t.Repository != "" && own.Repository == t.Repository
+	})
+}

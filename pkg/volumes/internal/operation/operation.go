@@ -1,0 +1,170 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+const (
+	// Dir is the directory of the operations in the cluster state.
+	Dir = "volumes/operations"
+	// KeepFinished is how long the result of an operation is stored.
+	KeepFinished = 24 * time.Hour
+	// MaxAttempts is how often a step is tried if it is interrupted.
+	MaxAttempts = 4
+)
+
+// Kind is what an operation does.
+type Kind string
+
+const (
+	Backup   Kind = "backup"
+	Restore  Kind = "restore"
+	Move     Kind = "move"
+	Undelete Kind = "undelete"
+	Prune    Kind = "prune"
+	Verify   Kind = "verify"
+)
+
+// Operation is a request for the leader, and how far it has come.
+type Operation struct {
+	// Name is that of its document. Restores and moves are named after the claim, so that only one runs.
+	Name string `json:"name"`
+	ID   string `json:"id"`
+	Kind Kind   `json:"kind"`
+
+	Submitted time.Time `json:"submitted"`
+	// Accepted is set when a leader has started it, in Epoch.
+	Accepted bool      `json:"accepted,omitempty"`
+	Epoch    string    `json:"epoch,omitempty"`
+	Cancel   bool      `json:"cancel,omitempty"`
+	Progress string    `json:"progress,omitempty"`
+	Finished time.Time `json:"finished,omitzero"`
+	Error    string    `json:"error,omitempty"`
+
+	Backup   *BackupRequest `json:"backup,omitempty"`
+	Transfer *Transfer      `json:"transfer,omitempty"` // of a restore or move
+	Sets     []string       `json:"sets,omitempty"`     // to verify
+	Verified []Verified     `json:"verified,omitempty"`
+}
+
+// New returns an operation with a new ID.
+func New(kind Kind) Operation {
+	id := job.NewID()
+	return Operation{Name: string(kind) + "." + id, ID: id, Kind: kind, Submitted: time.Now()}
+}
+
+// NewTransfer returns the operation for a transfer, at its first step.
+func NewTransfer(kind Kind, t Transfer) Operation {
+	op := New(kind)
+	t.Step = StepInspect
+	op.Name, op.Transfer = TransferName(t.Claim), &t
+	return op
+}
+
+// TransferName returns the name of the restore or move of a claim.
+func TransferName(claim string) string { return "claim." + strings.Replace(claim, "/", ".", 1) }
+
+// Document returns the name of an operation in the cluster state.
+func Document(name string) string { return Dir + "/" + name }
+
+// Active reports whether the operation exists and has not finished.
+func (o Operation) Active() bool { return o.ID != "" && o.Finished.IsZero() }
+
+// BackupRequest describes a set to create.
+type BackupRequest struct {
+	Name string              `json:"name"`
+	To   repository.Location `json:"to"`
+	// Claims limits the set to these claims, as namespace/name, even if they are excluded.
+	Claims     []string `json:"claims,omitempty"`
+	Standalone bool     `json:"standalone,omitempty"`
+}
+
+// Verified is the result of the verification of a repository.
+type Verified struct {
+	Claim      string `json:"claim"`
+	Repository string `json:"repository"`
+	Problem    string `json:"problem,omitempty"`
+}
+
+// ErrExists is returned by Submit if another backup has the name.
+var ErrExists = errors.New("a backup with this name exists")
+
+// Store keeps operations in the cluster state.
+type Store struct{ Documents *state.Store }
+
+// List returns all operations, by name.
+func (s Store) List(ctx context.Context) (map[string]Operation, error) {
+	return state.List[Operation](ctx, s.Documents, Dir)
+}
+
+// Get returns an operation, which is zero if there is none.
+func (s Store) Get(ctx context.Context, name string) (Operation, error) {
+	return state.Get[Operation](ctx, s.Documents, Document(name))
+}
+
+// BusyError reports a claim that has an operation already.
+type BusyError struct{ Running Operation }
+
+// Error implements error.
+func (e BusyError) Error() string {
+	article := "a"
+	if e.Running.Kind == Undelete {
+		article = "an"
+	}
+	return fmt.Sprintf("%s %s of claim %s is in progress", article, e.Running.Kind, e.Running.Transfer.Claim)
+}
+
+// Hint returns what to do.
+func (e BusyError) Hint() string {
+	return "kelp volume list shows it, and kelp volume cancel " + e.Running.Transfer.Claim + " ends it"
+}
+
+// Submit stores a new operation. It is safe to repeat.
+func (s Store) Submit(ctx context.Context, op Operation) error {
+	return state.Update(ctx, s.Documents, Document(op.Name), func(now *Operation) error {
+		switch {
+		case now.ID == op.ID:
+		case now.ID != "" && op.Kind == Backup:
+			return ErrExists
+		case now.Active():
+			return BusyError{*now}
+		default:
+			*now = op
+		}
+		return nil
+	})
+}
+
+// ErrReplaced reports an operation whose document is gone, or has another one.
+var ErrReplaced = errors.New("the operation no longer exists")
+
+// Update changes the document of an operation, and op with it.
+func (s Store) Update(ctx context.Context, op *Operation, change func(*Operation)) error {
+	var changed Operation
+	if err := state.Update(ctx, s.Documents, Document(op.Name), func(now *Operation) error {
+		if now.ID != op.ID {
+			return ErrReplaced
+		}
+		change(now)
+		changed = *now
+		return nil
+	}); err != nil {
+		return err
+	}
+	*op = changed
+	return nil
+}
+
+var (
+	ErrCanceled = job.Failf("canceled")
+	ErrExpired  = job.Failf("expired: no leader accepted it within an hour")
+	ErrRestored = job.Failf("canceled by a restore or reset of the cluster")
+)

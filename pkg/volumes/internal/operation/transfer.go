@@ -1,0 +1,134 @@
+package operation
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Step is a step of a restore or move. Each is safe to repeat.
+type Step string
+
+const (
+	StepInspect Step = "inspect" // the nodes respond
+	StepStage   Step = "stage"   // the data is copied while the pods run
+	StepStop    Step = "stop"    // the old directory is held, and its containers have ended
+	StepCopy    Step = "copy"    // the second pass of a move
+	StepSwap    Step = "swap"
+	StepBind    Step = "bind" // the PersistentVolume leads to the new directory; there is no way back
+	StepStart   Step = "start"
+	StepClean   Step = "clean" // the old data goes to the trash
+	StepUndo    Step = "undo"  // after an error, all is as before
+	StepDone    Step = "done"
+)
+
+// Steps are the steps of a transfer that succeeds, in their order.
+var Steps = []Step{StepInspect, StepStage, StepStop, StepCopy, StepSwap, StepBind, StepStart, StepClean, StepDone}
+
+// Transfer puts data into the directory of a claim on a node: that of a backup, that of an entry in the
+// node's trash, or that of the claim's directory on another node.
+type Transfer struct {
+	Claim     string          `json:"claim"`
+	Volume    string          `json:"volume"`
+	Directory string          `json:"directory"`
+	Shape     volumedir.Shape `json:"shape"`
+	// Source has the directory at SourcePath now. It is empty if the claim has no volume yet.
+	Source     string `json:"source,omitempty"`
+	SourcePath string `json:"sourcePath,omitempty"`
+	Target     string `json:"target"`
+	// Lost is set if the source has left the cluster, or is about to be removed.
+	Lost bool `json:"lost,omitempty"`
+
+	// Repository and Backup are what a restore copies.
+	Repository string            `json:"repository,omitempty"`
+	Backup     repository.Backup `json:"backup,omitzero"`
+	// Entry is the ID of what an undelete takes out of the trash of the target.
+	Entry string `json:"entry,omitempty"`
+	// Recovery is set after the restore of a snapshot. No user waits, so it tries until it succeeds.
+	Recovery bool `json:"recovery,omitempty"`
+	// IfMissing keeps a directory that the target has.
+	IfMissing bool `json:"ifMissing,omitempty"`
+	// Expires is when the order to replace a directory ends, or zero. Afterwards IfMissing applies.
+	Expires time.Time `json:"expires,omitzero"`
+
+	Step  Step      `json:"step"`
+	Path  string    `json:"path,omitempty"` // of the directory on the target
+	Kept  bool      `json:"kept,omitempty"` // because of IfMissing
+	Since time.Time `json:"since,omitzero"` // the start of the first pass, by the clock of the source
+	// Pods are the deleted pods that no controller creates again.
+	Pods []corev1.Pod `json:"pods,omitempty"`
+	// Saved is the PersistentVolume, while it is re-created.
+	Saved *corev1.PersistentVolume `json:"saved,omitempty"`
+	// Failed is the step after which the transfer is undone, and Cause is why.
+	Failed Step   `json:"failed,omitempty"`
+	Cause  string `json:"cause,omitempty"`
+	// Note is what the user must know after a success.
+	Note string `json:"note,omitempty"`
+}
+
+// Reversible reports whether the transfer can be undone.
+func (t Transfer) Reversible() bool {
+	return t.Step != StepUndo && slices.Index(Steps, t.Step) < slices.Index(Steps, StepBind)
+}
+
+// KeepsExisting reports whether a directory that the target has must stay.
+func (t Transfer) KeepsExisting(now time.Time) bool {
+	expired := !t.Expires.IsZero() && now.After(t.Expires)
+	return t.IfMissing || expired
+}
+
+// Next returns the step after the current one.
+func (t Transfer) Next() Step {
+	switch {
+	case t.Step == StepUndo:
+		return StepDone
+	case t.Kept && t.Reversible():
+		return StepBind
+	}
+	return Steps[slices.Index(Steps, t.Step)+1]
+}
+
+// ErrNoClaim reports a claim that was deleted or bound to another volume during a transfer.
+var ErrNoClaim = errors.New("the claim was deleted, or bound to another volume meanwhile")
+
+// GivesUp reports whether an error of the current step ends the transfer.
+func (t Transfer) GivesUp(err error, attempt int) bool {
+	switch {
+	case !t.Reversible():
+		return errors.Is(err, ErrNoClaim)
+	case t.Recovery:
+		return errors.Is(err, ErrCanceled) || errors.Is(err, ErrRestored) || errors.Is(err, job.ErrGone) || errors.Is(err, ErrForeign) || errors.Is(err, repository.ErrDeleted)
+	}
+	return job.IsFailure(err) || attempt >= MaxAttempts
+}
+
+// AddNote adds to the note, unless a step that is repeated has done so.
+func (t *Transfer) AddNote(note string) {
+	if !strings.Contains(t.Note, note) {
+		t.Note = strings.TrimPrefix(t.Note+"; "+note, "; ")
+	}
+}
+
+// NewClaim returns a claim for the volume of the transfer.
+func (t Transfer) NewClaim() *corev1.PersistentVolumeClaim {
+	namespace, name, _ := strings.Cut(t.Claim, "/")
+	return &corev1.PersistentVolumeClaim{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			AccessModes: t.Shape.AccessModes, StorageClassName: &t.Shape.Class, VolumeName: t.Volume,
+			Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: *resource.NewQuantity(t.Shape.Bytes, resource.BinarySI)}},
+		},
+	}
+}
+
+// ErrForeign reports a directory that a recovery neither keeps nor replaces.
+var ErrForeign = errors.New("kelp volume restore replaces it")

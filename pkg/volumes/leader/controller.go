@@ -1,0 +1,191 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+const (
+	// parallel is how many nodes back up at the same time, and how many volumes are restored.
+	parallel = 4
+	// orderLife is how long a restore or move waits for a leader after its command was interrupted.
+	orderLife = time.Hour
+)
+
+// Run performs the operations of the cluster until ctx is done. Only the leader may call it.
+func Run(ctx context.Context, cfg config.Config, documents *state.Store) error {
+	cluster, err := volumes.Connect(documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	if err != nil {
+		return err
+	}
+	epoch, err := fencing.Current(cfg.Paths())
+	if err != nil {
+		return err
+	}
+	own, err := volumes.DirectoryOf(cfg)
+	if err != nil {
+		return err
+	}
+	return newController(cluster, own, epoch).run(ctx)
+}
+
+// controller performs operations on the leader.
+type controller struct {
+	*volumes.Cluster
+	own   repository.Location // the snapshot directory of this server
+	epoch fencing.Epoch
+
+	locks   locks
+	staging chan struct{} // limits the restores
+
+	mu      sync.Mutex
+	cancels map[string]context.CancelCauseFunc // of the operations that run, by ID
+}
+
+func newController(c *volumes.Cluster, own repository.Location, epoch fencing.Epoch) *controller {
+	return &controller{Cluster: c, own: own, epoch: epoch, staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{}}
+}
+
+func (c *controller) run(ctx context.Context) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	seen := func(_ string, op *operation.Operation) {
+		if op == nil || !op.Active() {
+			return
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.cancels[op.ID] == nil {
+			wanted, cancel := context.WithCancelCause(ctx)
+			c.cancels[op.ID] = cancel
+			running.Go(func() { c.complete(ctx, wanted, op.Name, op.ID) })
+		}
+		switch {
+		case op.Accepted && op.Epoch != c.epoch.ID, !op.Accepted && op.Submitted.Before(c.epoch.At) && c.epoch.At.Before(time.Now()):
+			c.cancels[op.ID](operation.ErrRestored) // the snapshot was saved while it ran
+		case op.Cancel:
+			c.cancels[op.ID](operation.ErrCanceled)
+		case op.Transfer != nil && !op.Accepted && time.Since(op.Submitted) > orderLife:
+			c.cancels[op.ID](operation.ErrExpired)
+		}
+	}
+	return state.Mirror(ctx, c.Documents, operation.Dir, func(all map[string]operation.Operation) {
+		for name, op := range all {
+			seen(name, &op)
+		}
+	}, seen)
+}
+
+// complete performs an operation and records its result. The context wanted also ends if the operation
+// is canceled. If ctx ends, the next leader continues.
+func (c *controller) complete(ctx, wanted context.Context, name, id string) {
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.cancels[id](nil)
+		delete(c.cancels, id)
+	}()
+	c.mu.Lock() // run cancels an outdated operation before it starts
+	op := operation.Operation{Name: name, ID: id}
+	c.mu.Unlock()
+	if c.record(ctx, &op, func(o *operation.Operation) {
+		if !o.Accepted {
+			o.Accepted, o.Epoch = true, c.epoch.ID
+		}
+	}) != nil || !op.Active() {
+		return
+	}
+	var err error
+	switch op.Kind {
+	case operation.Backup:
+		err = c.backUp(ctx, wanted, &op)
+	case operation.Restore, operation.Move, operation.Undelete:
+		err = c.transfer(ctx, wanted, &op)
+	case operation.Prune:
+		err = c.retry(wanted, func() error { return c.prune(wanted) })
+	case operation.Verify:
+		err = c.retry(wanted, func() error { return c.verify(wanted, &op) })
+	default:
+		err = fmt.Errorf("the version of kelp on the leader has no operation %q", op.Kind)
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		log.G(ctx).WithError(err).WithField("name", op.Name).Warn("volume operation failed")
+	}
+	if c.record(ctx, &op, func(o *operation.Operation) {
+		if o.Finished, o.Progress = time.Now(), ""; err != nil {
+			o.Error = err.Error()
+		}
+	}) == nil {
+		c.deleteFinished(ctx)
+	}
+}
+
+// record is update, repeated until the datastore accepts it.
+func (c *controller) record(ctx context.Context, op *operation.Operation, change func(*operation.Operation)) error {
+	for ; ctx.Err() == nil; poll.Pause(ctx, c.Jobs.Pause) {
+		if err := c.Operations.Update(ctx, op, change); err == nil || errors.Is(err, operation.ErrReplaced) {
+			return err
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// show stores the progress of an operation. It is safe for concurrent use.
+func (c *controller) show(ctx context.Context, op *operation.Operation, format string, args ...any) {
+	own := operation.Operation{Name: op.Name, ID: op.ID}
+	_ = c.Operations.Update(ctx, &own, func(o *operation.Operation) { o.Progress = fmt.Sprintf(format, args...) }) // the next step reports a broken datastore
+}
+
+// retry calls try until it succeeds or returns a failure, at most MaxAttempts times.
+func (c *controller) retry(ctx context.Context, try func() error) error {
+	for attempt := 1; ctx.Err() == nil; attempt++ {
+		if err := try(); ctx.Err() == nil && (err == nil || job.IsFailure(err) || attempt == operation.MaxAttempts) {
+			return err
+		}
+		poll.Pause(ctx, c.Jobs.Pause)
+	}
+	return context.Cause(ctx)
+}
+
+// deleteFinished deletes old results. It ignores errors, because it runs after each operation.
+func (c *controller) deleteFinished(ctx context.Context) {
+	all, _ := c.Operations.List(ctx)
+	for name, op := range all {
+		if !op.Active() && time.Since(op.Finished) > operation.KeepFinished {
+			// The next restore or move of a claim reuses the document.
+			_ = state.DeleteIf(ctx, c.Documents, operation.Document(name), func(now operation.Operation) bool { return now.ID == op.ID })
+		}
+	}
+}
+
+// event records an event of a claim.
+func (c *controller) event(ctx context.Context, claim string, warning bool, reason, message string) {
+	namespace, name, _ := strings.Cut(claim, "/")
+	object := corev1.ObjectReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Namespace: namespace, Name: name}
+	if found, err := c.Kube.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{}); err == nil {
+		object.UID = found.UID // kubectl describe needs it
+	}
+	kubeclient.Record(ctx, c.Kube, kubeclient.Event{Object: object, Warning: warning, Reason: reason, Message: message, Component: "volumes"})
+}

@@ -1,0 +1,71 @@
+package leader
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// onlyRepository returns the record of the only repository.
+func (w *world) onlyRepository() repository.Record {
+	w.t.Helper()
+	all, err := w.Repositories.List(w.t.Context())
+	if err != nil || len(all) != 1 {
+		w.t.Fatalf("the repositories are %+v, %v", all, err)
+	}
+	for _, r := range all {
+		return r
+	}
+	return repository.Record{}
+}
+
+func TestCheckThatCouldNotFinishMarksNothing(t *testing.T) {
+	w := newWorld(t)
+	w.lead(fencing.Epoch{})
+	w.provision("data", "agent", "first")
+	w.backUp("first", 1)
+	verify := func() string {
+		found, err := w.Verify(t.Context(), nil, nil)
+		must(t, err)
+		return found[0].Problem
+	}
+
+	program, err := exec.LookPath("restic")
+	bin := w.machines["server"].Paths.Bin
+	script := "#!/bin/sh\ncase \"$*\" in *read-data*) kill -KILL $$;; esac\nexec " + program + " \"$@\"\n"
+	must(t, err, os.MkdirAll(bin, 0o700), exec.Command("sh", "-c", `printf %s "$1" >"$0" && chmod 700 "$0"`, bin+"/restic", script).Run())
+	if reported, stored := verify(), w.onlyRepository().Problem; !strings.Contains(reported, "killed") || stored != "" {
+		t.Errorf("a killed check reports %q and stores %q", reported, stored)
+	}
+
+	// Earlier versions have stored such errors.
+	must(t, os.Remove(bin+"/restic"), w.Repositories.Change(t.Context(), w.onlyRepository(), func(r *repository.Record) { r.Problem = "restic check: signal: killed" }))
+	if reported, stored := verify(), w.onlyRepository().Problem; reported != "" || stored != "" {
+		t.Errorf("a good check reports %q and leaves %q", reported, stored)
+	}
+}
+
+func TestRepositoryIsPrunedWhenItsDiskIsBack(t *testing.T) {
+	w := newWorld(t)
+	w.lead(fencing.Epoch{})
+	w.provision("data", "agent", "first")
+	w.backUp("first", 1)
+	w.backUp("second", 1)
+	away := w.dir.Path + "-unmounted"
+	must(t, os.Rename(w.dir.Path, away))
+	_, err := w.Verify(t.Context(), nil, nil)
+	must(t, err, os.Rename(away, w.dir.Path))
+	if w.onlyRepository().Problem == "" {
+		t.Error("the missing repository has no problem")
+	}
+	must(t, w.Forget(t.Context(), "first"))
+	w.settle()
+	expectFiles(t, w.dir.Path+"/volumes/*/snapshots/*", 1)
+	if problem := w.onlyRepository().Problem; problem != "" {
+		t.Errorf("the repository still has the problem %q", problem)
+	}
+}

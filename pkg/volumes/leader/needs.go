@@ -1,0 +1,124 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// needs says which backups must be kept.
+type needs struct {
+	sets       map[string]volumes.Set
+	operations map[string]operation.Operation
+	// last are the IDs of backups that outlive their snapshots, because the snapshots that replace those
+	// lack the volume, for example because its node is lost.
+	last []string
+}
+
+func (c *controller) readNeeds(ctx context.Context) (n needs, err error) {
+	if n.sets, err = state.List[volumes.Set](ctx, c.Documents, volumes.SetsDir); err == nil {
+		n.operations, err = c.Operations.List(ctx)
+	}
+	return n, err
+}
+
+// keeps reports whether a backup must be kept.
+func (n needs) keeps(b repository.Backup) bool {
+	if _, exists := n.sets[b.Set]; exists || slices.Contains(n.last, b.ID) {
+		return true
+	}
+	for _, op := range n.operations {
+		if op.Active() && op.Transfer != nil && op.Transfer.Backup.ID == b.ID {
+			return true
+		}
+	}
+	return false
+}
+
+// moving reports whether a repository belongs to a move that has not finished.
+func (n needs) moving(r repository.Record) bool {
+	op := n.operations[operation.TransferName(r.Claim)]
+	return op.Active() && op.ID == r.Move
+}
+
+// tidy reports whether a repository contains only what is needed.
+func (n needs) tidy(r repository.Record) bool {
+	if r.Move != "" {
+		return n.moving(r)
+	}
+	expired := slices.ContainsFunc(r.Backups, func(b repository.Backup) bool { return !n.keeps(b) })
+	return !r.Untidy && len(r.Backups) > 0 && !expired
+}
+
+// transferred reports whether a claim is being restored or moved, or was a moment ago. Then its
+// PersistentVolume may have been missing only because it was re-created.
+func (n needs) transferred(claim string) bool {
+	op := n.operations[operation.TransferName(claim)]
+	justMoved := time.Since(op.Finished) < time.Minute && op.Transfer.Source != op.Transfer.Target
+	return op.Active() || justMoved
+}
+
+// volumeWanted reports whether the user still wants the volume of a repository: a claim that is not
+// left out of backups refers to it, even if its PersistentVolume is lost, or it is retained without one.
+func (c *controller) volumeWanted(ctx context.Context, r repository.Record) (bool, error) {
+	namespace, name, _ := strings.Cut(r.Claim, "/")
+	retained := false
+	pv, err := c.Kube.CoreV1().PersistentVolumes().Get(ctx, r.Volume, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+	case err != nil:
+		return false, fmt.Errorf("read PersistentVolume: %w", err)
+	default:
+		retained = pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRetain
+		if ref := pv.Spec.ClaimRef; ref != nil {
+			namespace, name = ref.Namespace, ref.Name
+		}
+	}
+	claim, err := c.Kube.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return retained, nil
+	case err != nil:
+		return false, fmt.Errorf("read PersistentVolumeClaim: %w", err)
+	case claim.Spec.VolumeName == r.Volume:
+		return volumes.Volume{Claim: claim}.Wanted(), nil
+	}
+	return retained, nil
+}
+
+// lastBackups returns the IDs of the newest backup in the repositories of a volume. If that is in a
+// damaged or lost repository, it adds the newest one that is not.
+func (c *controller) lastBackups(ctx context.Context, names []string) (ids []string, err error) {
+	all := map[string]repository.Record{}
+	for _, name := range names {
+		if all[name], err = c.Repositories.Get(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	for i, b := range repository.BackupsOf(all, func(repository.Record) bool { return true }) {
+		at := b.Repository.Location
+		gone, err := c.Gone(ctx, at.Server)
+		if err != nil {
+			return nil, err
+		}
+		reachable := at.InBucket() || !gone
+		if reachable && b.Repository.Problem == "" {
+			return append(ids, b.ID), nil
+		}
+		if i == 0 {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids, nil
+}

@@ -1,0 +1,173 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// restore builds the new directory from the backup.
+func (m *mover) restore(ctx context.Context) error {
+	m.c.show(ctx, m.op, "restoring snapshot %s on node %s", m.Backup.Set, m.Target)
+	select {
+	case m.c.staging <- struct{}{}:
+		defer func() { <-m.c.staging }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	r, err := m.c.Repositories.Get(ctx, m.Repository)
+	if err != nil {
+		return err
+	}
+	if r.Name == "" {
+		return repository.ErrDeleted
+	}
+	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
+	if err != nil {
+		return err
+	}
+	defer release()
+	j := job.Job{Backup: m.Backup, Overrule: !m.Recovery && m.Source == m.Target}
+	return m.stage(ctx, r, j, "restoring snapshot "+m.Backup.Set+" on node "+m.Target)
+}
+
+// stage runs a job that restores a backup beside the directory on the target.
+func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activity string) error {
+	at, err := m.c.grant(ctx, r, repository.Grant{Machine: m.Target, Access: repository.AccessRead})
+	if err != nil {
+		return err
+	}
+	at.Directory = m.Directory
+	j.Kind, j.Operation, j.Targets = job.Stage, m.op.ID, []job.Target{at}
+	answer, err := m.c.Jobs.Run(ctx, m.Target, j, func(r job.Report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
+	if len(answer.Purged) > 0 {
+		m.AddNote("to make room, node " + m.Target + " deleted data of these claims from its trash: " + job.Reason(strings.Join(answer.Purged, ", ")))
+	}
+	if err == nil && answer.ChangedLink != "" {
+		m.AddNote("check the target of link " + job.Reason(answer.ChangedLink) + ": restic before 0.16 replaces bytes that are not UTF-8")
+	}
+	return m.c.revoke(ctx, r, err, nil)
+}
+
+// round is one copy of a move.
+type round struct {
+	name   string
+	first  bool // the pods still run
+	afresh bool // it reads and writes all files
+}
+
+// pass copies the directory from the source to the target. The second pass copies only what has changed,
+// unless another leader made the first. It allows the swap only if the copy equals its source.
+func (m *mover) pass(ctx context.Context, first bool) error {
+	r := repository.Record{Volume: m.Volume, Claim: m.Claim, Location: m.c.own, Move: m.op.ID}
+	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
+	if err != nil {
+		return err
+	}
+	defer release()
+	if first {
+		return m.copyOnce(ctx, r, round{name: "first pass", first: true})
+	}
+	copies, err := m.copyAndRead(ctx, r, round{name: "second pass"})
+	if err == nil && !copies.equal() {
+		log.G(ctx).WithField("name", m.Claim).WithField("node", m.Target).Warn("copy of volume differs from its source, copying all files again")
+		copies, err = m.copyAndRead(ctx, r, round{name: "third pass", afresh: true})
+	}
+	if err != nil {
+		return err
+	}
+	if !copies.equal() {
+		return m.describeDifference(ctx, copies)
+	}
+	_, err = m.c.Jobs.Run(ctx, m.Target, m.comparisonJob(job.Complete, nil), nil)
+	return err
+}
+
+// copyAndRead copies the directory, and returns the digests of the source and the copy. The source is
+// read last, so a write during the copy is a difference.
+func (m *mover) copyAndRead(ctx context.Context, r repository.Record, this round) (digests, error) {
+	if err := m.copyOnce(ctx, r, this); err != nil {
+		return digests{}, err
+	}
+	m.c.show(ctx, m.op, "%s: comparing the copy with its source", this.name)
+	return m.readBoth(ctx, nil)
+}
+
+// copyOnce copies the directory through a repository like r on this server.
+func (m *mover) copyOnce(ctx context.Context, r repository.Record, this round) error {
+	reading, writing := this.name+": copying from node "+m.Source, this.name+": copying to node "+m.Target
+	m.c.show(ctx, m.op, "%s", reading)
+	r, err := m.temporary(ctx, r)
+	if err != nil {
+		return err
+	}
+	at, err := m.c.grant(ctx, r, repository.Grant{Machine: m.Source, Access: repository.AccessAppend})
+	if err != nil {
+		return err
+	}
+	at.Directory, at.Path = m.Directory, m.SourcePath
+	j := job.Job{Kind: job.Backup, Set: string(operation.Move), Targets: []job.Target{at}, Urgent: !this.first, Since: m.Since, Afresh: this.afresh}
+	answer, err := m.c.Jobs.Run(ctx, m.Source, j, func(r job.Report) { m.c.show(ctx, m.op, "%s%s", reading, copiedSoFar(r)) })
+	result, err := copyAt(answer, 0, err)
+	if err := m.c.recordCopy(ctx, r, result, err); err != nil {
+		return err
+	}
+	m.c.show(ctx, m.op, "%s", writing)
+	j = job.Job{
+		Backup: result.Backup, RawLink: job.Reason(result.RawLink),
+		Preliminary: this.first, Compare: !this.first, Urgent: !this.first, Afresh: this.afresh,
+	}
+	if err := m.stage(ctx, r, j, writing); err != nil {
+		return err
+	}
+	if this.first {
+		m.Since = answer.Started
+	}
+	return nil
+}
+
+// temporary returns the repository of the move on this server. It creates one like r if there is none.
+func (m *mover) temporary(ctx context.Context, r repository.Record) (repository.Record, error) {
+	all, err := m.c.Repositories.List(ctx)
+	if err != nil {
+		return r, err
+	}
+	for _, found := range all {
+		if found.Move == r.Move && found.Created && found.Location.Same(r.Location) {
+			return found, nil
+		}
+	}
+	return m.c.create(ctx, r)
+}
+
+// dropRepositories deletes the repositories of a move. One on a server that is down is left to a prune.
+func (m *mover) dropRepositories(ctx context.Context) error {
+	if m.op.Kind != operation.Move {
+		return nil
+	}
+	all, err := m.c.Repositories.List(ctx)
+	for _, r := range all {
+		if r.Move == m.op.ID {
+			if failed := m.c.destroy(ctx, r, false); !errors.Is(failed, job.ErrUnreachable) {
+				err = errors.Join(err, failed)
+			}
+		}
+	}
+	return err
+}
+
+// copiedSoFar describes the progress of a job as the end of a sentence.
+func copiedSoFar(r job.Report) string {
+	if r.Total <= 0 {
+		return ""
+	}
+	return fmt.Sprintf(": %s of %s", printable.Quantity(r.Bytes), printable.Quantity(r.Total))
+}

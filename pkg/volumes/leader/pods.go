@@ -1,0 +1,106 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+func hasEnded(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// deletePods deletes the pods with the claim on some nodes, and waits until their containers have
+// stopped. It ignores their eviction budgets, and the pods that replace them.
+func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error {
+	namespace, claim, _ := strings.Cut(m.Claim, "/")
+	api := m.c.Kube.CoreV1().Pods(namespace)
+	all, err := api.List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list pods: %w", err)
+	}
+	pods := slices.DeleteFunc(all.Items, func(p corev1.Pod) bool {
+		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !mounts(&p, claim) || hasEnded(&p)
+	})
+	for _, pod := range pods {
+		if metav1.GetControllerOf(&pod) == nil && pod.DeletionTimestamp == nil && !slices.ContainsFunc(m.Pods, func(p corev1.Pod) bool { return p.Name == pod.Name }) {
+			m.Pods = append(slices.Clone(m.Pods), templateOf(pod))
+			if err := m.save(ctx); err != nil {
+				return err
+			}
+		}
+		if err := m.deletePod(ctx, &pod, nil); err != nil {
+			return err
+		}
+	}
+	for _, pod := range pods {
+		if err := poll.Forever(ctx, func(ctx context.Context) error {
+			now, err := api.Get(ctx, pod.Name, metav1.GetOptions{})
+			if apierrors.IsNotFound(err) || err == nil && (now.UID != pod.UID || hasEnded(now)) {
+				return nil
+			}
+			if gone, _ := m.c.Gone(ctx, pod.Spec.NodeName); gone || m.Lost && pod.Spec.NodeName == m.Source {
+				return m.deletePod(ctx, &pod, new(int64)) // no kubelet confirms it
+			}
+			m.c.show(ctx, m.op, "waiting for pod %s to stop", pod.Name)
+			return fmt.Errorf("pod %s has not stopped", pod.Name)
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *mover) deletePod(ctx context.Context, pod *corev1.Pod, grace *int64) error {
+	err := m.c.Kube.CoreV1().Pods(pod.Namespace).Delete(ctx, pod.Name, metav1.DeleteOptions{
+		GracePeriodSeconds: grace, Preconditions: metav1.NewUIDPreconditions(string(pod.UID)),
+	})
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+		return fmt.Errorf("delete pod %s: %w", pod.Name, err)
+	}
+	return nil
+}
+
+// templateOf returns what is needed to create a pod again.
+func templateOf(pod corev1.Pod) corev1.Pod {
+	pod.Spec.EphemeralContainers = nil
+	return corev1.Pod{Spec: pod.Spec, ObjectMeta: metav1.ObjectMeta{
+		Name: pod.Name, Namespace: pod.Namespace, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
+	}}
+}
+
+// createPods creates the deleted pods that have no controller, for a volume on a node.
+func (m *mover) createPods(ctx context.Context, node string) error {
+	for _, pod := range m.Pods {
+		if pod.Spec.NodeName != node {
+			pod.Spec.NodeName = ""
+		}
+		api := m.c.Kube.CoreV1().Pods(pod.Namespace)
+		_, err := api.Create(ctx, &pod, metav1.CreateOptions{})
+		switch {
+		case apierrors.IsAlreadyExists(err):
+			if now, err := api.Get(ctx, pod.Name, metav1.GetOptions{}); err != nil || now.DeletionTimestamp != nil {
+				return fmt.Errorf("pod %s is still being deleted", pod.Name)
+			}
+		case apierrors.IsNotFound(err), apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause): // its namespace was deleted
+		case apierrors.IsForbidden(err) && m.canceled(ctx), apierrors.IsInvalid(err):
+			m.AddNote(fmt.Sprintf("pod %s was not created again: %v", pod.Name, err))
+		case err != nil:
+			return fmt.Errorf("create pod %s again: %w", pod.Name, err)
+		}
+	}
+	return nil
+}
+
+// canceled reports whether the user has asked to end the operation.
+func (m *mover) canceled(ctx context.Context) bool {
+	op, err := m.c.Operations.Get(ctx, m.op.Name)
+	return err == nil && op.Cancel
+}

@@ -1,0 +1,194 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
+)
+
+// prune deletes the data that no set needs. A repository that fails waits for the next prune.
+func (c *controller) prune(ctx context.Context) error {
+	release, err := c.locks.acquire(ctx, string(operation.Prune))
+	if err != nil {
+		return err
+	}
+	defer release()
+	all, err := c.Repositories.List(ctx)
+	if err != nil {
+		return err
+	}
+	n, err := c.readNeeds(ctx)
+	if err != nil {
+		return err
+	}
+	byVolume := map[string][]string{}
+	for name, r := range all {
+		byVolume[r.Volume] = append(byVolume[r.Volume], name)
+	}
+	var failed []error
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		r := all[name]
+		if n.tidy(r) {
+			continue
+		}
+		if err := c.pruneOne(ctx, r, byVolume[r.Volume]); err != nil {
+			failed = append(failed, fmt.Errorf("delete old backups of %s: %w", r.Claim, err))
+		}
+	}
+	return errors.Join(failed[:min(len(failed), 10)]...)
+}
+
+// expire removes the backups that are not needed from the record of a repository, and reports whether its
+// files need work. It reads all again, because a prune can wait for hours. siblings are the names of all
+// repositories of the volume. The caller must have the repository's lock.
+func (c *controller) expire(ctx context.Context, r *repository.Record, siblings []string) (untidy bool, err error) {
+	// The volume comes first: a transfer that has re-created it meanwhile is then among the operations.
+	wanted, err := c.volumeWanted(ctx, *r)
+	if err != nil {
+		return false, err
+	}
+	n, err := c.readNeeds(ctx)
+	if err != nil {
+		return false, err
+	}
+	mayBeBack := r.Move == "" && !wanted && n.transferred(r.Claim)
+	if mayBeBack || n.moving(*r) {
+		return false, nil
+	}
+	if wanted {
+		if n.last, err = c.lastBackups(ctx, siblings); err != nil {
+			return false, err
+		}
+	}
+	err = c.Repositories.Change(ctx, *r, func(now *repository.Record) {
+		now.Backups = slices.DeleteFunc(now.Backups, func(b repository.Backup) bool {
+			expired := now.Move != "" || !n.keeps(b)
+			if expired {
+				now.Forgotten, now.Untidy = append(now.Forgotten, b.ID), true
+			}
+			return expired
+		})
+		*r = *now
+	})
+	return err == nil && !n.tidy(*r), ignoreDeleted(err)
+}
+
+func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings []string) error {
+	release, err := c.locks.acquire(ctx, lockKey(r))
+	if err != nil {
+		return err
+	}
+	defer release()
+	if untidy, err := c.expire(ctx, &r, siblings); err != nil || !untidy {
+		return err
+	}
+	switch inherited := r.Epoch != c.epoch.ID && r.Move == ""; {
+	case inherited && (len(r.Backups) > 0 || time.Since(c.epoch.At) < volumes.InheritAfter):
+		return nil
+	case len(r.Backups) == 0:
+		return c.destroy(ctx, r, inherited)
+	}
+	if err := c.findAgain(ctx, &r); err != nil {
+		return err
+	}
+	if r.Problem != "" {
+		return nil // a prune could destroy what is left of a damaged repository
+	}
+	at, err := c.grant(ctx, r, repository.Grant{Access: repository.AccessDelete})
+	if err != nil {
+		return err
+	}
+	_, err = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Prune, Targets: []job.Target{at}, IDs: idsOf(r.Backups)}, nil)
+	return c.revoke(ctx, r, err, func(now *repository.Record) {
+		if err == nil {
+			now.Forgotten, now.Untidy = nil, false
+		}
+	})
+}
+
+func ignoreDeleted(err error) error {
+	if errors.Is(err, repository.ErrDeleted) {
+		return nil
+	}
+	return err
+}
+
+func idsOf(backups []repository.Backup) (ids []string) {
+	for _, b := range backups {
+		ids = append(ids, b.ID)
+	}
+	return ids
+}
+
+// destroy deletes a repository without backups, and its record. The original cluster may still need an
+// inherited one. Its files stay unless they are in this server's own directory, and include no snapshot
+// that this cluster has never known.
+func (c *controller) destroy(ctx context.Context, r repository.Record, inherited bool) error {
+	inUse := false
+	if err := c.Repositories.Change(ctx, r, func(now *repository.Record) {
+		inUse = now.Move == "" && len(now.Backups) > 0 // another leader has added one
+		if !inUse {
+			now.Created, now.Grant = false, nil
+		}
+	}); err != nil || inUse {
+		return ignoreDeleted(err)
+	}
+	if inherited && !r.Location.Same(c.own) {
+		logKept(ctx, r)
+		return state.Delete(ctx, c.Documents, r.Document())
+	}
+	at, err := c.reach(ctx, r.Location)
+	j := job.Job{Kind: job.List, Targets: []job.Target{{Repository: r.Name, Location: at}}}
+	var found job.Report
+	if err == nil && inherited {
+		found, err = c.Jobs.Run(ctx, at.Server, j, nil)
+	}
+	if j.Kind = job.Destroy; len(restic.Except(found.IDs, r.Forgotten)) > 0 {
+		logKept(ctx, r)
+	} else if err == nil {
+		_, err = c.Jobs.Run(ctx, at.Server, j, nil)
+	}
+	if err != nil && !errors.Is(err, job.ErrGone) {
+		return err
+	}
+	return state.Delete(ctx, c.Documents, r.Document())
+}
+
+func logKept(ctx context.Context, r repository.Record) {
+	log.G(ctx).WithField("path", r.Path()).Info("kept volume backups of the cluster before its restore")
+}
+
+// findAgain ends the problem of a repository that was missing, if its storage has all its backups again,
+// for example because its disk is mounted. The caller must have the repository's lock.
+func (c *controller) findAgain(ctx context.Context, r *repository.Record) error {
+	if !wasMissing(r.Problem) {
+		return nil
+	}
+	at, err := c.reach(ctx, r.Location)
+	if err != nil {
+		return err
+	}
+	found, err := c.Jobs.Run(ctx, at.Server, job.Job{Kind: job.List, Targets: []job.Target{{Repository: r.Name, Location: at}}}, nil)
+	if err != nil {
+		return err
+	}
+	for _, b := range r.Backups {
+		if len(restic.Except(found.IDs, []string{b.ID})) == len(found.IDs) {
+			return nil
+		}
+	}
+	r.Problem = ""
+	return c.Repositories.Change(ctx, *r, func(now *repository.Record) { now.Problem = "" })
+}

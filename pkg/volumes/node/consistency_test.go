@@ -1,0 +1,118 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
+)
+
+func TestAnnotationsOfPods(t *testing.T) {
+	t.Parallel()
+	type annotations = map[string]string
+	pre := func(container string, timeout time.Duration, mayFail bool, command ...string) *hook.Hook {
+		return &hook.Hook{Name: "pre hook of pod db", Container: container, Command: command, Timeout: timeout, MayFail: mayFail}
+	}
+	for _, c := range []struct {
+		given annotations
+		want  hook.Plan
+		err   string
+	}{
+		{given: annotations{"backup.kelp.io/freeze": "false"}},
+		{given: annotations{"backup.kelp.io/freeze": "true", "backup.kelp.io/freeze-timeout": "2m"}, want: hook.Plan{Freeze: 2 * time.Minute}},
+		{given: annotations{"backup.kelp.io/pre-command": "[ -e a ] && sync"}, want: hook.Plan{Pre: pre("main-id", 30*time.Second, false, "sh", "-c", "[ -e a ] && sync")}},
+		{given: annotations{"hook.backup.velero.io/command": "/bin/my sync"}, want: hook.Plan{Pre: pre("main-id", 30*time.Second, false, "/bin/my sync")}},
+		{
+			given: annotations{
+				"pre.hook.backup.velero.io/command": `["/bin/lock", "/data"]`, "pre.hook.backup.velero.io/container": "side",
+				"pre.hook.backup.velero.io/on-error": "Continue", "pre.hook.backup.velero.io/timeout": "3m",
+			},
+			want: hook.Plan{Pre: pre("side-id", 3*time.Minute, true, "/bin/lock", "/data")},
+		},
+		{given: annotations{"backup.kelp.io/freeze": "yes"}, err: `want "true" or "false"`},
+		{given: annotations{"backup.kelp.io/post-command": `["sync",]`}, err: "post-command: want a JSON array"},
+		{given: annotations{"backup.kelp.io/pre-command": "sync", "backup.kelp.io/pre-timeout": "30"}, err: "pre-timeout: want a duration"},
+		{given: annotations{"backup.kelp.io/pre-command": "sync", "backup.kelp.io/pre-container": "typo"}, err: `no container "typo"`},
+	} {
+		got, err := hook.PlanOf(runningPod("db", "agent", c.given))
+		if c.want.Name, c.want.UID = "db", "db-uid"; c.err != "" {
+			expectError(t, err, c.err)
+		} else if err != nil || !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%v: %+v with the pre hook %+v, %v", c.given, got, got.Pre, err)
+		}
+	}
+}
+
+// withCgroup returns a machine with files like those of a pod's cgroup, and the one that freezes it.
+func withCgroup(t *testing.T) (Machine, string) {
+	m := Machine{Cgroups: t.TempDir(), Paths: config.Paths{VolumeHooks: t.TempDir()}}
+	return m, addCgroup(t, m)
+}
+
+func addCgroup(t *testing.T, m Machine) string {
+	dir := filepath.Join(m.Cgroups, "kubepods.slice", "kubepods-poddb_uid.slice")
+	must(t, os.MkdirAll(dir, 0o700), os.WriteFile(m.Cgroups+"/cgroup.controllers", nil, 0o600),
+		os.WriteFile(dir+"/cgroup.events", []byte("populated 1\nfrozen 1\n"), 0o600), os.WriteFile(dir+"/cgroup.freeze", []byte("0"), 0o600))
+	return dir + "/cgroup.freeze"
+}
+
+func expectContent(t *testing.T, file, want string) {
+	t.Helper()
+	if got, err := os.ReadFile(file); strings.TrimSpace(string(got)) != want {
+		t.Errorf("%s contains %q, want %q: %v", file, got, want, err)
+	}
+}
+
+func TestPodThawsWhenCopyTakesTooLong(t *testing.T) {
+	t.Parallel()
+	m, control := withCgroup(t)
+	expectError(t, m.whileFrozen(t.Context(), []hook.Plan{{UID: "db-uid"}}, time.Millisecond, func(ctx context.Context) error {
+		expectContent(t, control, "1")
+		<-ctx.Done()
+		return ctx.Err()
+	}), hook.FreezeTimeoutAnnotation)
+	expectContent(t, control, "0")
+}
+
+func TestGuardThawsWhenKelpEndsOrHangs(t *testing.T) {
+	t.Parallel()
+	for _, hangs := range []bool{false, true} {
+		_, control := withCgroup(t)
+		guard := exec.Command("/bin/sh", "-c", thawScript, "kelp-thaw", "3600", "thawed", control)
+		if hangs {
+			guard.Args[4] = "1"
+			_, err := guard.StdinPipe()
+			must(t, err)
+		}
+		must(t, guard.Run())
+		expectContent(t, control, "thawed")
+	}
+}
+
+func TestStartFinishesInterruptedBackup(t *testing.T) {
+	t.Parallel()
+	m, control := withCgroup(t)
+	ran := 0
+	m.Exec = func(context.Context, hook.Hook) error {
+		ran++
+		expectContent(t, control, "0") // a frozen container runs no command
+		return errors.New("the container is gone")
+	}
+	for _, u := range []unfinished{{Post: &hook.Hook{}}, {Frozen: []string{control}}} {
+		_, err := m.record(u)
+		must(t, err, os.WriteFile(control, []byte("1"), 0o600))
+	}
+	m.finishInterrupted(t.Context())
+	m.finishInterrupted(t.Context())
+	if ran != 1 {
+		t.Errorf("the post hook ran %d times", ran)
+	}
+}

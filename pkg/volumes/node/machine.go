@@ -1,0 +1,142 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
+)
+
+// secretsTimeout limits the request for the secrets of a job, for which a server checks its bucket.
+const secretsTimeout = time.Minute
+
+// Machine is what jobs need to know about this machine.
+type Machine struct {
+	Name     string
+	Paths    config.Paths
+	CAFile   string
+	Identity pki.Files // of the node, which servers have even without an agent
+	// ServerURL returns where this machine reaches a server.
+	ServerURL func(name string) (string, error)
+	// Exec runs a hook.
+	Exec func(context.Context, hook.Hook) error
+	// Cgroups is where the cgroup file systems are mounted.
+	Cgroups string
+}
+
+// MachineOf returns the Machine with a configuration.
+func MachineOf(cfg config.Config) Machine {
+	paths := cfg.Paths()
+	return Machine{
+		Name: cfg.Node.Name, Paths: paths, CAFile: pki.CAFiles(paths, pki.ServerCA).Cert, Identity: pki.FilesOf(paths, pki.Kubelet),
+		Exec: execThrough(paths.ContainerdSocket), Cgroups: "/sys/fs/cgroup",
+		ServerURL: func(name string) (string, error) {
+			if name == cfg.Node.Name {
+				return pki.ServerURL(cfg), nil
+			}
+			known, _, err := membership.Read(paths)
+			if err != nil {
+				return "", err
+			}
+			i := slices.IndexFunc(known.Servers, func(s membership.Server) bool { return s.Name == name })
+			if i < 0 {
+				return "", fmt.Errorf("the backups are on %s, which is not a server of the cluster", name)
+			}
+			return "https://" + known.Servers[i].API, nil
+		},
+	}
+}
+
+// findRestic returns this machine's restic.
+func (m Machine) findRestic(ctx context.Context) (restic.Program, error) {
+	p, err := restic.Find(ctx, m.Paths.Bin)
+	if err != nil {
+		return p, fmt.Errorf("%w on %s: %s", err, m.Name, restic.InstallHint)
+	}
+	return p, nil
+}
+
+// open returns the repository of a target, and the pods to prepare for a backup.
+func (t *task) open(ctx context.Context, at job.Target) (restic.Repository, []hook.Plan, error) {
+	r := restic.Repository{CAFile: t.CAFile, Urgent: t.Urgent, Progress: t.progress}
+	var err error
+	if r.Program, err = t.findRestic(ctx); err != nil {
+		return r, nil, err
+	}
+	server, err := t.ServerURL(at.Location.Server)
+	if err != nil {
+		return r, nil, err
+	}
+	for _, file := range []string{t.Identity.Cert, t.Identity.Key} {
+		pem, err := os.ReadFile(file)
+		if err != nil {
+			return r, nil, fmt.Errorf("read node certificate: %w", err)
+		}
+		r.Identity = append(append(r.Identity, pem...), '\n')
+	}
+	url := server + repository.Path + at.Repository + "/" + at.Grant + "/"
+	s, err := fetchSecrets(ctx, url+repository.SecretsFile, r.CAFile, r.Identity)
+	if err != nil {
+		return r, nil, fmt.Errorf("open backups through server %s: %w", at.Location.Server, err)
+	}
+	r.URL, r.Password = "rest:"+url, s.Password
+	if disk.Check(filepath.Dir(t.Paths.VolumeCache), 0) == nil { // a node with a full disk needs its backup most
+		r.CacheDir = t.Paths.VolumeCache
+	}
+	return r, s.Pods, nil
+}
+
+func fetchSecrets(ctx context.Context, url, caFile string, identity []byte) (s repository.Secrets, err error) {
+	ca, err := os.ReadFile(caFile)
+	if err != nil {
+		return s, err
+	}
+	own, err := tls.X509KeyPair(identity, identity)
+	if err != nil {
+		return s, err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	client := http.Client{Timeout: secretsTimeout, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
+		RootCAs: roots, Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12, VerifyConnection: pki.VerifyAPIServer,
+	}}}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	if err != nil {
+		return s, err
+	}
+	res, err := client.Do(req)
+	if err != nil {
+		return s, errors.Unwrap(err) // without the URL
+	}
+	defer res.Body.Close()
+	if res.StatusCode == http.StatusOK {
+		return s, json.NewDecoder(res.Body).Decode(&s)
+	}
+	text, _ := io.ReadAll(io.LimitReader(res.Body, 1<<10)) // the status is enough without it
+	reason := strings.TrimSpace(string(text))
+	switch {
+	case res.StatusCode != http.StatusNotFound:
+		return s, errors.New(reason)
+	case res.Header.Get("Content-Type") == "application/json":
+		return s, errors.New("its version of kelp has no volume backups: upgrade it")
+	}
+	return s, fmt.Errorf("%w: %s", repository.ErrMissing, reason)
+}

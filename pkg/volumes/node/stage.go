@@ -1,0 +1,121 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// stage restores a backup beside a volume. It completes the directory only if restic has verified it.
+// That of a move is completed after the leader has compared it with its source.
+func (t *task) stage(ctx context.Context, at job.Target, result *job.Report) error {
+	repo, _, err := t.open(ctx, at)
+	if err != nil {
+		return err
+	}
+	if err := t.checkRawLink(repo.Program, t.RawLink); err != nil {
+		return err
+	}
+	if err := t.checkDisk(at.Directory); err != nil {
+		return err
+	}
+	staging := t.storage().Staging(at.Directory, t.Operation)
+	dir, resumed, err := staging.Begin(ctx, repo.Program.RestoresChanges() && !t.Afresh)
+	if err != nil {
+		return err
+	}
+	err = t.fill(ctx, repo, dir, resumed)
+	// restic cannot follow each change of a volume, such as from a directory to a link.
+	mayStartOver := resumed && t.stagesMove() && ctx.Err() == nil
+	if err != nil && mayStartOver {
+		log.G(ctx).WithError(err).WithField("path", dir).Info("failed to update copy of volume, writing all files")
+		if dir, _, err = staging.Begin(ctx, false); err != nil {
+			return err
+		}
+		err = t.fill(ctx, repo, dir, false)
+	}
+	if err != nil || t.stagesMove() {
+		return err
+	}
+	if result.ChangedLink, err = findChangedLink(ctx, dir); err != nil {
+		return err
+	}
+	return staging.Complete()
+}
+
+func (t *task) stagesMove() bool { return t.Preliminary || t.Compare }
+
+// fill writes the backup into a directory, which is empty or has an earlier copy.
+func (t *task) fill(ctx context.Context, repo restic.Repository, dir string, resumed bool) error {
+	if resumed {
+		if err := keepPlainFiles(ctx, dir); err != nil {
+			return fmt.Errorf("prepare earlier copy: %w", err)
+		}
+	} else if err := t.prepareEmpty(ctx, repo.Program, dir); err != nil {
+		return err
+	}
+	if t.Preliminary && !repo.Program.RestoresChanges() {
+		return nil
+	}
+	options := restic.RestoreOptions{Sparse: t.Backup.Sparse, Verify: !t.stagesMove()}
+	if err := repo.Restore(ctx, t.Backup.ID, dir, options); err != nil {
+		return err
+	}
+	madeHoles := repo.Program.RestoresHoles() && !resumed
+	if t.Preliminary || madeHoles || !t.Backup.Sparse {
+		return nil
+	}
+	return punchHoles(ctx, dir)
+}
+
+// prepareEmpty checks that the backup fits into an empty directory, and that its files inherit no ACL.
+func (t *task) prepareEmpty(ctx context.Context, program restic.Program, dir string) error {
+	_ = unix.Removexattr(dir, "system.posix_acl_default") // most have none
+	need := t.Backup.Used
+	if !program.RestoresHoles() {
+		need = max(need, t.Backup.Bytes)
+	}
+	return t.makeRoom(ctx, need)
+}
+
+// keepPlainFiles removes all from an earlier copy but directories, and regular files with one link.
+//
+// Upstream (restic 0.18): a restore replaces a file that has several links with an empty one, and then
+// writes only the parts that have changed. It keeps links that the snapshot no longer has, and waits
+// forever at a FIFO that has become a file. Remove it when TestMoveCopiesRandomChanges passes without it.
+func keepPlainFiles(ctx context.Context, path string) error {
+	return walk(ctx, path, func(dir int, name string, st *unix.Stat_t) error {
+		plain := isRegular(st) && st.Nlink == 1
+		if plain || isDirectory(st) {
+			return nil
+		}
+		if isRegular(st) {
+			// Its last link stays. restic may write the data under another, so this frees the space.
+			fd, err := unix.Openat(dir, name, unix.O_WRONLY|unix.O_TRUNC|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+			if err == nil {
+				_ = unix.Close(fd) // nothing was written
+			}
+		}
+		return unix.Unlinkat(dir, name, 0)
+	})
+}
+
+// checkDisk returns an error if the disk of the volumes seems not to be mounted.
+func (t *task) checkDisk(name string) error {
+	marked := atomicfile.Exists(volumedir.Marker(filepath.Join(t.Paths.LocalStorage, name)))
+	if t.Overrule || marked || !atomicfile.Exists(t.Paths.LocalStorage) {
+		return nil
+	}
+	if err := t.storage().CheckDisk(); err != nil {
+		return fmt.Errorf("%w; if the disk is lost, run kelp volume restore for one of its claims", err)
+	}
+	return nil
+}

@@ -1,0 +1,117 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// KeepSetting is the path of the setting that a Sweeper applies.
+const KeepSetting = "volumes.keepDeleted"
+
+const (
+	// sweepInterval is well below the ten seconds between the kubelet's checks for eviction.
+	sweepInterval = time.Second
+	// relistInterval is the time between listings of a trash that has not changed.
+	relistInterval = time.Minute
+)
+
+// Sweeper deletes what has expired in this node's trash, and the oldest entries when space is short.
+type Sweeper struct {
+	reclaimer
+	keep atomic.Int64 // a time.Duration
+
+	// The other fields are only used by Run.
+	entries          []volumedir.Entry
+	deleted          map[string]time.Time // by ID, with a monotonic reading
+	listed, modified time.Time
+}
+
+// NewSweeper returns a Sweeper that is not running yet.
+func NewSweeper(cfg config.Config) *Sweeper {
+	s := &Sweeper{reclaimer: MachineOf(cfg).reclaimer()}
+	s.keep.Store(int64(cfg.Volumes.KeepDeleted))
+	return s
+}
+
+// Apply applies KeepSetting, also to what is in the trash already.
+func (s *Sweeper) Apply(_ context.Context, cfg config.Config) error {
+	s.keep.Store(int64(cfg.Volumes.KeepDeleted))
+	return nil
+}
+
+// Run sweeps until ctx is done.
+func (s *Sweeper) Run(ctx context.Context) error {
+	for logged := ""; ctx.Err() == nil; poll.Pause(ctx, sweepInterval) {
+		err := s.sweep(ctx, time.Now())
+		if err == nil || ctx.Err() != nil {
+			continue
+		}
+		if err.Error() != logged {
+			logged = err.Error()
+			log.G(ctx).WithError(err).Warn("failed to empty trash of volumes, retrying")
+		}
+		poll.Pause(ctx, 4*sweepInterval)
+	}
+	return nil
+}
+
+func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
+	failed := []error{s.list(ctx, now)}
+	var kept []volumedir.Entry
+	for _, e := range s.entries {
+		if !s.expired(e, now) {
+			kept = append(kept, e)
+			continue
+		}
+		if err := s.trash.Purge(ctx, e.ID); err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		log.G(ctx).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Info("deleted expired volume from the trash")
+	}
+	s.entries = kept
+	return errors.Join(append(failed, s.reclaim(ctx, kept, 0))...)
+}
+
+// list reads the trash again if it may have changed.
+func (s *Sweeper) list(ctx context.Context, now time.Time) error {
+	info, err := os.Stat(s.trash.Dir())
+	if err != nil {
+		s.entries = nil // there is no trash, or its disk is not mounted
+		return nil
+	}
+	// An entry gets its data shortly after the directory has changed.
+	settled := info.ModTime().Equal(s.modified) && s.listed.Sub(s.modified).Abs() > relistInterval
+	if settled && now.Sub(s.listed) < relistInterval {
+		return nil
+	}
+	s.listed, s.modified = now, info.ModTime()
+	if s.entries, err = s.trash.List(); err != nil {
+		return err
+	}
+	deleted := map[string]time.Time{}
+	for _, e := range s.entries {
+		known, found := s.deleted[e.ID]
+		if !found {
+			known = now.Add(-max(now.Sub(e.Deleted), 0))
+		}
+		deleted[e.ID] = known
+	}
+	s.deleted = deleted
+	return s.trash.Tidy(ctx, now.Add(-time.Hour))
+}
+
+// expired reports whether an entry is old enough. Its age follows the monotonic clock from its first
+// listing on, so that a board that learns the time does not empty its trash.
+func (s *Sweeper) expired(e volumedir.Entry, now time.Time) bool {
+	return now.Sub(s.deleted[e.ID]) >= time.Duration(s.keep.Load())
+}

@@ -1,0 +1,180 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// task is a job on the machine that does it.
+type task struct {
+	Machine
+	job.Job
+	stores   *repository.Stores // nil on an agent
+	progress func(done, total int64)
+	purged   []string // claims whose data in the trash has made room
+}
+
+func (t *task) storage() volumedir.Storage { return volumedir.At(t.Paths.LocalStorage) }
+
+// check returns an error if a name in the job could lead outside the volumes or the repositories.
+func (t *task) check() error {
+	forWholeNode := t.Kind == job.Measure || t.Kind == job.ListTrash || t.Kind == job.Purge
+	lacksTarget := !forWholeNode && len(t.Targets) == 0
+	lacksEntry := t.Kind == job.Undelete && len(t.IDs) != 1
+	badOperation := t.Operation != "" && !repository.ValidName.MatchString(t.Operation)
+	if lacksTarget || lacksEntry || badOperation {
+		return errors.New("invalid job")
+	}
+	onServer := t.Kind == job.List || t.Kind == job.Prune || t.Kind == job.Check || t.Kind == job.Destroy
+	for _, at := range t.Targets {
+		switch {
+		case onServer && (t.stores == nil || !repository.ValidName.MatchString(at.Repository)):
+			return fmt.Errorf("%s has no repository %q", t.Name, at.Repository)
+		case !onServer && !volumedir.ValidName(at.Directory):
+			return fmt.Errorf("invalid volume name %q", at.Directory)
+		}
+	}
+	return nil
+}
+
+func (t *task) do(ctx context.Context, result *job.Report) (err error) {
+	switch t.Kind {
+	case job.Measure:
+		return t.measureAll(ctx, result)
+	case job.ListTrash:
+		return t.listTrash(ctx, result)
+	case job.Purge:
+		return t.purge(ctx)
+	}
+	at := t.Targets[0]
+	switch t.Kind {
+	case job.Backup:
+		result.Copies = t.backUp(ctx)
+		return nil
+	case job.Inspect:
+	case job.Stage:
+		err = t.stage(ctx, at, result)
+		result.Purged = t.purged
+	case job.Digest:
+		result.Digest, err = t.digest(ctx, at)
+	case job.Complete:
+		err = t.storage().Staging(at.Directory, t.Operation).Complete()
+	case job.Hold:
+		err = t.storage().Hold(at.Directory)
+	case job.Swap:
+		err = t.swap(at, result)
+	case job.Users:
+		err = t.findUsers(at, result)
+	case job.Undelete:
+		err = t.storage().Staging(at.Directory, t.Operation).Undelete(ctx, t.IDs[0])
+	case job.Undo:
+		err = t.storage().Staging(at.Directory, t.Operation).Undo()
+	case job.Release:
+		err = t.storage().Release(at.Directory)
+	case job.Clean:
+		err = t.storage().Clean(ctx, at.Directory, t.Origin)
+	case job.Remove:
+		if _, err = t.own(at); err == nil {
+			err = t.storage().Discard(ctx, at.Directory, t.Origin)
+		}
+	case job.List, job.Prune, job.Check, job.Destroy:
+		return t.maintain(ctx, at, result)
+	default:
+		return fmt.Errorf("the version of kelp on %s has no job %q: upgrade it", t.Name, t.Kind)
+	}
+	if err == nil {
+		result.Volume, err = t.storage().Inspect(at.Directory)
+	}
+	return err
+}
+
+func (t *task) swap(at job.Target, result *job.Report) error {
+	staging := t.storage().Staging(at.Directory, t.Operation)
+	if !t.IfMissing {
+		return staging.Swap()
+	}
+	err := staging.SwapIfMissing()
+	if errors.Is(err, volumedir.ErrVolumeIsBack) {
+		result.Kept = true
+		return nil
+	}
+	return err
+}
+
+func (t *task) findUsers(at job.Target, result *job.Report) error {
+	err := t.storage().CheckUnused(at.Directory)
+	if errors.Is(err, volumedir.ErrInUse) {
+		result.InUse = err.Error()
+		return nil
+	}
+	return err
+}
+
+// own returns the volume of a target, or an error if its PersistentVolume has another directory.
+func (t *task) own(at job.Target) (volumedir.Volume, error) {
+	v, err := t.storage().Inspect(at.Directory)
+	if err == nil && v.Path != at.Path {
+		err = fmt.Errorf("directory %s is not in the storage directory %s of node %s", at.Path, t.Paths.LocalStorage, t.Name)
+	}
+	return v, err
+}
+
+// measureAll reports the space that each volume takes, and whether restic works.
+func (t *task) measureAll(ctx context.Context, result *job.Report) error {
+	if _, err := t.findRestic(ctx); err != nil {
+		result.Restic = err.Error()
+	}
+	list, err := t.storage().List()
+	result.Used = map[string]int64{}
+	for _, v := range list {
+		if v.State != volumedir.Present {
+			continue
+		}
+		if u, err := measure(ctx, v.Path); err == nil { // the others are still of use
+			result.Used[filepath.Base(v.Path)] = u.bytes
+		}
+	}
+	return err
+}
+
+// samplePercent is how much of a repository's data a check reads.
+const samplePercent = 10
+
+// maintain does a job for a repository.
+func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) error {
+	files, err := t.stores.Open(ctx, at.Location, at.Repository, repository.AccessDelete)
+	if err != nil {
+		return err
+	}
+	switch t.Kind {
+	case job.Destroy:
+		return files.Destroy(ctx)
+	case job.List:
+		return files.List(ctx, "snapshots", func(name string, _ int64) error {
+			if id := path.Base(name); restic.ValidID(id) {
+				result.IDs = append(result.IDs, id)
+			}
+			return nil
+		})
+	}
+	repo, _, err := t.open(ctx, at)
+	if err != nil {
+		result.Damaged = errors.Is(err, repository.ErrMissing)
+		return err
+	}
+	if t.Kind == job.Check {
+		err := repo.Check(ctx, t.IDs, samplePercent)
+		result.Damaged = err != nil && repository.ShowsDamage(err.Error())
+		return err
+	}
+	repository.RemovePartial(files)
+	return repo.Prune(ctx, t.IDs)
+}

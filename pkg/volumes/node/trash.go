@@ -1,0 +1,134 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// listTrash reports the entries of this node's trash, with their sizes.
+func (t *task) listTrash(ctx context.Context, result *job.Report) error {
+	trash := t.storage().Trash()
+	entries, err := trash.List()
+	limited, cancel := context.WithTimeout(ctx, job.MeasureTrashTimeout)
+	defer cancel()
+	for _, e := range entries {
+		d := job.Deleted{Entry: e, Bytes: -1}
+		if u, err := measure(limited, trash.Path(e.ID)); err == nil {
+			d.Bytes = u.bytes
+		}
+		result.Trash = append(result.Trash, d)
+	}
+	return err
+}
+
+// purge deletes the entries that the job names.
+func (t *task) purge(ctx context.Context) error {
+	var failed []error
+	for _, id := range t.IDs {
+		if err := t.storage().Trash().Purge(ctx, id); err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		log.G(ctx).WithField("path", t.storage().Trash().Path(id)).Info("purged volume from the trash")
+	}
+	return errors.Join(failed...)
+}
+
+// eventTimeout limits an event, because the API may be down while a disk fills.
+const eventTimeout = 2 * time.Second
+
+// reclaimer frees space in the trash of a node.
+type reclaimer struct {
+	trash volumedir.Trash
+	short func(dir string, need int64) (bool, error)
+	warn  func(ctx context.Context, message string)
+}
+
+func (m Machine) reclaimer() reclaimer {
+	return reclaimer{trash: volumedir.At(m.Paths.LocalStorage).Trash(), short: disk.Short, warn: m.warnOfPurge}
+}
+
+// reclaim deletes entries in their order until the disk has need bytes beyond its reserve.
+func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need int64) error {
+	var failed []error
+	for _, e := range entries {
+		short, err := r.short(r.trash.Dir(), need)
+		if err != nil || !short {
+			return errors.Join(append(failed, err)...)
+		}
+		if _, err := os.Lstat(r.trash.Path(e.ID)); err != nil {
+			continue // it has left the trash
+		}
+		if err := r.trash.Purge(ctx, e.ID); err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		log.G(ctx).WithField("name", e.Claim).WithField("path", r.trash.Path(e.ID)).Warn("deleted volume from the trash early, because disk space is short")
+		r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s) from the trash", e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339)))
+		commit(r.trash.Dir())
+	}
+	return errors.Join(failed...)
+}
+
+// makeRoom returns an error unless need bytes fit on the disk of the volumes. It deletes from the trash
+// only if that is enough, and records the claims of that data.
+func (t *task) makeRoom(ctx context.Context, need int64) error {
+	var full *disk.FullError
+	if err := disk.Check(t.Paths.LocalStorage, need); !errors.As(err, &full) {
+		return err
+	}
+	r := t.reclaimer()
+	entries, err := r.trash.List()
+	if err != nil {
+		return errors.Join(full, err)
+	}
+	trash, err := measure(ctx, r.trash.Dir())
+	if err != nil || full.Space.Spare()+trash.bytes < need {
+		return full
+	}
+	err = r.reclaim(ctx, entries, need)
+	for _, e := range entries {
+		if !atomicfile.Exists(r.trash.Path(e.ID)) {
+			t.purged = append(t.purged, e.Claim)
+		}
+	}
+	if stillFull := disk.Check(t.Paths.LocalStorage, need); stillFull != nil {
+		return errors.Join(stillFull, err)
+	}
+	return nil
+}
+
+// commit makes a file system count deleted files as free. btrfs does so only with its next transaction.
+func commit(dir string) {
+	if d, err := os.Open(dir); err == nil {
+		_ = unix.Syncfs(int(d.Fd())) // at worst one more entry is deleted
+		d.Close()
+	}
+}
+
+// warnOfPurge records an event of this node.
+func (m Machine) warnOfPurge(ctx context.Context, message string) {
+	client, err := kubeclient.New(pki.KubeconfigOf(m.Paths, pki.Kubelet))
+	if err != nil {
+		return // the log has it
+	}
+	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
+	defer cancel()
+	node := corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: m.Name, UID: types.UID(m.Name)} // as the kubelet names it
+	kubeclient.Record(ctx, client, kubeclient.Event{Object: node, Warning: true, Reason: "VolumeTrashPurged", Message: message, Component: "volumes", Node: m.Name})
+}

@@ -1,0 +1,167 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+const (
+	// reportInterval is how long a request waits for the end of a job.
+	reportInterval = 2 * time.Second
+	// abandonAfter is how long a job continues without a request. Then the leader is gone, and the
+	// next one starts the step again.
+	abandonAfter = time.Minute
+)
+
+// ServerPath is where API servers accept jobs for any machine, and Path where a Worker serves them.
+const ServerPath, Path = job.ServerPath, job.NodePath
+
+// Worker runs the jobs of the leader on this machine. It is safe for concurrent use.
+type Worker struct {
+	machine Machine
+	stores  *repository.Stores // nil on an agent
+	starts  chan *running
+
+	mu   sync.Mutex
+	jobs map[string]*running // by ID
+}
+
+// running is a job that was started.
+type running struct {
+	id string
+	job.Job
+	started, done chan struct{}
+	// These are set before started is closed.
+	cancel    context.CancelFunc
+	abandoned *time.Timer
+
+	report job.Report // guarded by Worker.mu
+}
+
+// NewWorker returns a Worker that is not running yet. Only a server has stores.
+func NewWorker(m Machine, stores *repository.Stores) *Worker {
+	return &Worker{machine: m, stores: stores, starts: make(chan *running), jobs: map[string]*running{}}
+}
+
+// Run runs jobs until ctx is done. First it ends the backups that a crash has interrupted.
+func (w *Worker) Run(ctx context.Context) error {
+	w.machine.finishInterrupted(ctx)
+	var jobs sync.WaitGroup
+	defer jobs.Wait()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case r := <-w.starts:
+			life, cancel := context.WithCancel(ctx)
+			if earlier, fresh := w.add(r, cancel); fresh {
+				jobs.Go(func() { w.run(life, r, earlier) })
+			}
+			close(r.started)
+		}
+	}
+}
+
+// add registers a job unless its ID is known, and returns the jobs that use the same data.
+func (w *Worker) add(r *running, cancel context.CancelFunc) (earlier []*running, fresh bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.jobs[r.id] != nil {
+		cancel()
+		return nil, false
+	}
+	for _, other := range w.jobs {
+		if r.Kind != job.Release && slices.ContainsFunc(r.Targets, other.Uses) { // a user can ask for a release at any time
+			earlier = append(earlier, other)
+		}
+	}
+	r.cancel, w.jobs[r.id] = cancel, r
+	r.abandoned = time.AfterFunc(abandonAfter, func() {
+		cancel()
+		<-r.done
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		delete(w.jobs, r.id)
+	})
+	return earlier, true
+}
+
+// run runs a job after it has ended the earlier ones, which a former leader has left.
+func (w *Worker) run(ctx context.Context, r *running, earlier []*running) {
+	defer close(r.done)
+	defer r.cancel()
+	for _, other := range earlier {
+		other.cancel()
+		<-other.done
+	}
+	t := &task{Machine: w.machine, Job: r.Job, stores: w.stores, progress: func(done, total int64) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		r.report.Bytes, r.report.Total = done, total
+	}}
+	result := job.Report{Done: true, Started: time.Now()}
+	if err := errors.Join(ctx.Err(), t.check()); err != nil {
+		result.Error = err.Error()
+	} else if err := t.do(ctx, &result); err != nil {
+		result.Error = err.Error()
+		log.G(ctx).WithError(err).WithField("name", r.Kind).Debug("volume job failed")
+	}
+	result.Lost = ctx.Err() != nil
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r.report = result
+}
+
+// ServeHTTP starts, follows and ends jobs. The caller must check that the client is a server.
+func (w *Worker) ServeHTTP(res http.ResponseWriter, req *http.Request) {
+	id := strings.TrimPrefix(req.URL.Path, job.NodePath)
+	if req.Method == http.MethodPut {
+		r := &running{id: id, started: make(chan struct{}), done: make(chan struct{})}
+		if err := json.Unmarshal([]byte(req.URL.Query().Get(job.Query)), &r.Job); err != nil {
+			http.Error(res, "invalid job: "+err.Error(), http.StatusBadRequest)
+			return
+		}
+		select {
+		case w.starts <- r:
+			<-r.started
+		case <-time.After(reportInterval):
+			http.Error(res, "kelp is starting or stopping", http.StatusServiceUnavailable)
+			return
+		}
+	}
+	res.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(res).Encode(w.follow(req.Context(), id, req.Method == http.MethodDelete)) // the client may have disconnected
+}
+
+// follow returns the report of a job when it ends, or after reportInterval.
+func (w *Worker) follow(ctx context.Context, id string, cancel bool) job.Report {
+	w.mu.Lock()
+	r := w.jobs[id]
+	w.mu.Unlock()
+	if r == nil {
+		return job.Report{Lost: true}
+	}
+	r.abandoned.Reset(abandonAfter)
+	if cancel {
+		r.cancel()
+	}
+	select {
+	case <-r.done:
+	case <-ctx.Done():
+	case <-time.After(reportInterval):
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return r.report
+}

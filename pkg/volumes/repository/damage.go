@@ -1,0 +1,41 @@
+package repository
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// Upstream (restic 0.14 to 0.18): the exit status of a check is 1 for damage and for all other errors,
+// so only its messages tell them apart. Remove these lists when damage has a status of its own.
+var (
+	// signsOfDamage are in the error of a check that has found missing or wrong data.
+	signsOfDamage = []string{
+		"repository contains errors", "LoadIndex returned errors", "does not exist", "is missing",
+		"ciphertext verification failed", "invalid data returned", "wrong password or no key found",
+	}
+	// signsOfFault are in the error of a check that was killed, has crashed, or could not get a file.
+	// restic then reports that file as damaged.
+	signsOfFault = []string{"signal: ", "exit status 2", "Get the server", "Head the server", "HTTP response (5", "HTTP response (403"}
+)
+
+// ShowsDamage reports whether the error of a check is evidence that the repository is damaged.
+func ShowsDamage(problem string) bool {
+	has := func(sign string) bool { return strings.Contains(problem, sign) }
+	return slices.ContainsFunc(signsOfDamage, has) && !slices.ContainsFunc(signsOfFault, has)
+}
+
+// ErrMissing reports a repository that is no longer in its storage.
+var ErrMissing = errors.New("the repository is missing")
+
+// ToVerify returns the repositories with a backup of one of the sets, or of any, sorted by claim.
+func ToVerify(all map[string]Record, sets []string) (list []Record) {
+	for _, r := range all {
+		if r.Move == "" && slices.ContainsFunc(r.Backups, func(b Backup) bool { return len(sets) == 0 || slices.Contains(sets, b.Set) }) {
+			list = append(list, r)
+		}
+	}
+	slices.SortFunc(list, func(a, b Record) int { return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(a.Name, b.Name)) })
+	return list
+}

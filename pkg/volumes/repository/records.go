@@ -1,0 +1,172 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Dir is the directory of the records in the cluster state.
+const Dir = "volumes/repositories"
+
+// Folder is the directory of the repositories, next to the snapshot files.
+const Folder = "volumes"
+
+// Location is a place with snapshot files: a folder of a bucket, or a directory of a server.
+type Location struct {
+	// Server has the directory. For a bucket, it is a server that has its credentials.
+	Server string `json:"server"`
+	// Path is s3://BUCKET/FOLDER, or an absolute path.
+	Path string `json:"path"`
+}
+
+// bucket returns the bucket and the folder, or false for a directory.
+func (l Location) bucket() (name, folder string, ok bool) {
+	rest, ok := strings.CutPrefix(l.Path, "s3://")
+	name, folder, _ = strings.Cut(rest, "/")
+	return name, strings.Trim(folder, "/"), ok
+}
+
+// InBucket reports whether the location is in an object store.
+func (l Location) InBucket() bool {
+	_, _, ok := l.bucket()
+	return ok
+}
+
+// Same reports whether two locations have the same files.
+func (l Location) Same(other Location) bool {
+	return path.Clean(l.Path) == path.Clean(other.Path) && (l.InBucket() || l.Server == other.Server)
+}
+
+// Backup is a copy of one volume.
+type Backup struct {
+	Set  string    `json:"snapshot"`
+	ID   string    `json:"id"` // of the restic snapshot
+	Time time.Time `json:"time"`
+	// Method is how the copy was kept consistent: idle, live, hooks, freeze or hooks+freeze.
+	Method string `json:"method"`
+	Bytes  int64  `json:"bytes"`            // the size of the files
+	Used   int64  `json:"used"`             // the space that they took on the disk
+	Sparse bool   `json:"sparse,omitempty"` // some files have holes
+}
+
+// Record is a restic repository with the backups of one volume.
+type Record struct {
+	Name     string          `json:"name"`
+	Volume   string          `json:"volume"` // name of the PersistentVolume
+	Claim    string          `json:"claim"`  // namespace/name
+	Shape    volumedir.Shape `json:"shape"`
+	Location Location        `json:"location"`
+	// Epoch is that of the cluster that created it. After a restore the original cluster may still
+	// run and write to it, so other epochs only read.
+	Epoch    string `json:"epoch"`
+	Password []byte `json:"password"` // sealed
+	// Created is set when restic has written its configuration and key.
+	Created bool `json:"created,omitempty"`
+	// Move is the ID of the move for which it exists, if any.
+	Move    string   `json:"move,omitempty"`
+	Backups []Backup `json:"backups,omitempty"` // the oldest first
+	// Forgotten has the IDs of restic snapshots that are no longer needed, but not deleted yet.
+	Forgotten []string `json:"forgotten,omitempty"`
+	// Untidy is set while it may contain data that belongs to none of the backups.
+	Untidy bool `json:"untidy,omitempty"`
+	// Problem is set if it was found damaged or missing. Then new backups go to another repository.
+	Problem string `json:"problem,omitempty"`
+	Grant   *Grant `json:"grant,omitempty"`
+}
+
+// Grant allows one machine to use a repository for one job.
+type Grant struct {
+	ID      string `json:"id"`
+	Machine string `json:"machine"`
+	Access  Access `json:"access"`
+	// Pods are passed to the machine with the password, because commands may contain secrets.
+	Pods []hook.Plan `json:"pods,omitempty"`
+	// Problem is the last error of the storage. restic reports only its HTTP status.
+	Problem string `json:"problem,omitempty"`
+}
+
+// Access is what a grant allows. Each value includes those before it.
+type Access int
+
+const (
+	AccessRead Access = iota + 1
+	AccessAppend
+	AccessCreate // also write the configuration and the key
+	AccessDelete
+)
+
+// Document returns the name of the record in the cluster state.
+func (r Record) Document() string { return Dir + "/" + r.Name }
+
+// Stored is a backup with its repository.
+type Stored struct {
+	Backup
+	Repository Record
+}
+
+// BackupsOf returns the backups in the repositories that match, the newest first.
+func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
+	var list []Stored
+	for _, r := range all {
+		if r.Move == "" && match(r) {
+			for _, b := range r.Backups {
+				list = append(list, Stored{b, r})
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b Stored) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.ID, b.ID)) })
+	return list
+}
+
+// Records keeps the records of repositories in the cluster state.
+type Records struct{ Documents *state.Store }
+
+// List returns all records, by name.
+func (s Records) List(ctx context.Context) (map[string]Record, error) {
+	return state.List[Record](ctx, s.Documents, Dir)
+}
+
+// Path returns the URL or the directory of a repository.
+func (r Record) Path() string {
+	return strings.TrimSuffix(r.Location.Path, "/") + "/" + Folder + "/" + r.Name
+}
+
+// PasswordField is the field for which the password of a record is sealed.
+const PasswordField = "password"
+
+// ErrDeleted reports a record that no longer exists.
+var ErrDeleted = errors.New("the backup was deleted")
+
+// Get returns a record, which is zero if there is none.
+func (s Records) Get(ctx context.Context, name string) (Record, error) {
+	return state.Get[Record](ctx, s.Documents, Record{Name: name}.Document())
+}
+
+// Change changes the record of a repository that exists.
+func (s Records) Change(ctx context.Context, r Record, change func(*Record)) error {
+	return state.Update(ctx, s.Documents, r.Document(), func(now *Record) error {
+		if now.Name == "" {
+			return ErrDeleted
+		}
+		change(now)
+		return nil
+	})
+}
+
+// InSet returns the backup that belongs to a set.
+func (r Record) InSet(name string) (Backup, bool) {
+	i := slices.IndexFunc(r.Backups, func(b Backup) bool { return b.Set == name })
+	if i < 0 {
+		return Backup{}, false
+	}
+	return r.Backups[i], true
+}
