@@ -14,8 +14,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
-// restore builds the new directory from the backup.
-func (m *mover) restore(ctx context.Context) error {
+// restoreBackup builds the new directory from the backup.
+func (m *mover) restoreBackup(ctx context.Context) error {
 	m.c.show(ctx, m.op, "restoring snapshot %s on node %s", m.Backup.Set, m.Target)
 	select {
 	case m.c.staging <- struct{}{}:
@@ -64,18 +64,24 @@ type round struct {
 	afresh bool // it reads and writes all files
 }
 
-// pass copies the directory from the source to the target. The second pass copies only what has changed,
-// unless another leader made the first. It allows the swap only if the copy equals its source.
-func (m *mover) pass(ctx context.Context, first bool) error {
+// withCopyLocks calls do with the locks of the directory, and of the repository for its move.
+func (m *mover) withCopyLocks(ctx context.Context, do func(context.Context, repository.Record) error) error {
 	r := repository.Record{Volume: m.Volume, Claim: m.Claim, Location: m.c.own, Move: m.op.ID}
 	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
 	if err != nil {
 		return err
 	}
 	defer release()
-	if first {
-		return m.copyOnce(ctx, r, round{name: "first pass", first: true})
-	}
+	return do(ctx, r)
+}
+
+func (m *mover) copyWhilePodsRun(ctx context.Context, r repository.Record) error {
+	return m.copyOnce(ctx, r, round{name: "first pass", first: true})
+}
+
+// copyAndCompare copies what has changed since the first pass, or all if another leader made that. It
+// allows the swap only if the copy equals its source.
+func (m *mover) copyAndCompare(ctx context.Context, r repository.Record) error {
 	copies, err := m.copyAndRead(ctx, r, round{name: "second pass"})
 	if err == nil && !copies.equal() {
 		log.G(ctx).WithField("name", m.Claim).WithField("node", m.Target).Warn("copy of volume differs from its source, copying all files again")
@@ -105,7 +111,7 @@ func (m *mover) copyAndRead(ctx context.Context, r repository.Record, this round
 func (m *mover) copyOnce(ctx context.Context, r repository.Record, this round) error {
 	reading, writing := this.name+": copying from node "+m.Source, this.name+": copying to node "+m.Target
 	m.c.show(ctx, m.op, "%s", reading)
-	r, err := m.temporary(ctx, r)
+	r, err := m.repositoryOfMove(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -134,8 +140,8 @@ func (m *mover) copyOnce(ctx context.Context, r repository.Record, this round) e
 	return nil
 }
 
-// temporary returns the repository of the move on this server. It creates one like r if there is none.
-func (m *mover) temporary(ctx context.Context, r repository.Record) (repository.Record, error) {
+// repositoryOfMove returns the repository of the move on this server. It creates one like r if there is none.
+func (m *mover) repositoryOfMove(ctx context.Context, r repository.Record) (repository.Record, error) {
 	all, err := m.c.Repositories.List(ctx)
 	if err != nil {
 		return r, err

@@ -46,7 +46,7 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 			if apierrors.IsNotFound(err) || err == nil && (now.UID != pod.UID || hasEnded(now)) {
 				return nil
 			}
-			if gone, _ := m.c.Gone(ctx, pod.Spec.NodeName); gone || m.Lost && pod.Spec.NodeName == m.Source {
+			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone {
 				return m.deletePod(ctx, &pod, new(int64)) // no kubelet confirms it
 			}
 			m.c.show(ctx, m.op, "waiting for pod %s to stop", pod.Name)

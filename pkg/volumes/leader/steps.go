@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -23,40 +24,20 @@ func (m *mover) save(ctx context.Context) error {
 	return m.c.record(ctx, m.op, func(o *operation.Operation) { o.Transfer = &saved })
 }
 
-func (m *mover) take(ctx context.Context) error {
-	switch m.Step {
-	case operation.StepInspect:
-		return m.inspect(ctx)
-	case operation.StepStage:
-		return m.stageData(ctx)
-	case operation.StepStop:
-		return m.stop(ctx)
-	case operation.StepCopy:
-		if m.op.Kind == operation.Move {
-			return m.pass(ctx, false)
-		}
-		return nil
-	case operation.StepSwap:
-		return m.swap(ctx)
-	case operation.StepBind:
-		return m.bind(ctx)
-	case operation.StepStart:
-		return m.start(ctx)
-	case operation.StepClean:
-		return m.clean(ctx)
-	case operation.StepUndo:
-		return m.undo(ctx)
-	}
-	return job.Failf("the version of kelp on the leader has no step %q", m.Step)
+// hasLeft reports whether a node has left the cluster, or is about to be removed.
+func (m *mover) hasLeft(ctx context.Context, node string) (bool, error) {
+	gone, err := m.c.Gone(ctx, node)
+	isLostSource := m.Lost && node == m.Source
+	return gone || isLostSource, err
 }
 
-// on runs a job for the directory on a node. It returns ErrGone if that has left the cluster.
-func (m *mover) on(ctx context.Context, node string, kind job.Kind) (job.Report, error) {
-	gone, err := m.c.Gone(ctx, node)
+// runJob runs a job for the directory on a node. It returns ErrGone if that has left the cluster.
+func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Report, error) {
+	gone, err := m.hasLeft(ctx, node)
 	if err != nil {
 		return job.Report{}, err
 	}
-	if gone || node == m.Source && m.Lost {
+	if gone {
 		return job.Report{}, job.Failf("node %s %w", node, job.ErrGone)
 	}
 	release, err := m.c.locks.acquire(ctx, m.Directory)
@@ -85,21 +66,69 @@ func (m *mover) job(kind job.Kind) job.Job {
 	return j
 }
 
-// ifThere is on, for a job that is not needed on a node that is gone.
-func (m *mover) ifThere(ctx context.Context, node string, kind job.Kind) error {
+// runJobUnlessGone is runJob, for a job that is not needed on a node that is gone.
+func (m *mover) runJobUnlessGone(ctx context.Context, node string, kind job.Kind) error {
 	if node == "" {
 		return nil
 	}
-	if _, err := m.on(ctx, node, kind); !errors.Is(err, job.ErrGone) {
+	if _, err := m.runJob(ctx, node, kind); !errors.Is(err, job.ErrGone) {
 		return err
 	}
 	return nil
 }
 
-// start lets pods use the new directory. Those that wait on another node are deleted.
-func (m *mover) start(ctx context.Context) error {
+// unmountTimeout is how long a volume can stay mounted after its pods were deleted.
+const unmountTimeout = 5 * time.Minute
+
+// checkNodes fails for a node of format 3, which lacks this job. It has no trash and compares no copies,
+// which must be known before the pods stop.
+func (m *mover) checkNodes(ctx context.Context) error {
+	if _, err := m.runJob(ctx, m.Target, job.Users); err != nil {
+		return err
+	}
+	if m.Source == m.Target {
+		return nil
+	}
+	return m.runJobUnlessGone(ctx, m.Source, job.Users)
+}
+
+// stopPods keeps new pods from the old directory, deletes those that use it, and waits until the node
+// confirms that their containers have ended.
+func (m *mover) stopPods(ctx context.Context) error {
+	m.c.show(ctx, m.op, "stopping the pods")
+	if err := m.runJobUnlessGone(ctx, m.Source, job.Hold); err != nil {
+		return err
+	}
+	if err := m.deletePods(ctx, func(node string) bool { return node == m.Source }); err != nil {
+		return err
+	}
+	return m.awaitUnused(ctx)
+}
+
+// awaitUnused waits until nothing has the old directory mounted. A pod's object can be gone while its
+// processes still write: after a forced deletion, or without a grace period.
+func (m *mover) awaitUnused(ctx context.Context) error {
+	if m.Source == "" {
+		return nil
+	}
+	for started := time.Now(); ; poll.Pause(ctx, m.c.Jobs.Pause/4) {
+		r, err := m.runJob(ctx, m.Source, job.Users)
+		switch {
+		case errors.Is(err, job.ErrGone):
+			return nil // no step touches its directory
+		case err != nil || r.InUse == "":
+			return err
+		case time.Since(started) > unmountTimeout:
+			return job.Failf("on node %s, %s", m.Source, job.Reason(r.InUse))
+		}
+		m.c.show(ctx, m.op, "waiting for node %s: %s", m.Source, job.Reason(r.InUse))
+	}
+}
+
+// startPods lets pods use the new directory. Those that wait on another node are deleted.
+func (m *mover) startPods(ctx context.Context) error {
 	m.c.show(ctx, m.op, "starting the pods on node %s", m.Target)
-	if err := m.ifThere(ctx, m.Target, job.Release); err != nil {
+	if err := m.runJobUnlessGone(ctx, m.Target, job.Release); err != nil {
 		return err
 	}
 	return m.replaceStrays(ctx)
@@ -113,16 +142,16 @@ func (m *mover) replaceStrays(ctx context.Context) error {
 }
 
 // clean moves the old data to the trash. The volume works without that, so a node that fails only leaves a note.
-func (m *mover) clean(ctx context.Context) error {
+func (m *mover) clean(ctx context.Context, action operation.Action) error {
 	m.c.show(ctx, m.op, "moving the old data to the trash")
 	err := m.c.retry(ctx, func() error {
 		err := m.checkTarget(ctx)
 		if err == nil {
-			_, err = m.on(ctx, m.Target, job.Clean)
+			_, err = m.runJob(ctx, m.Target, job.Clean)
 		}
-		// After a restore of the cluster, or without the target, the old copy may be the only one.
-		if err == nil && m.Source != m.Target && !m.Kept && m.op.Epoch == m.c.epoch.ID {
-			err = m.ifThere(ctx, m.Source, job.Remove)
+		// Without the target, the old copy may be the only one.
+		if err == nil && action == operation.CleanTargetAndSource {
+			err = m.runJobUnlessGone(ctx, m.Source, job.Remove)
 		}
 		return errors.Join(err, m.dropRepositories(ctx))
 	})
@@ -134,7 +163,7 @@ func (m *mover) clean(ctx context.Context) error {
 
 // checkTarget returns a failure if the new directory is gone, for example with its disk.
 func (m *mover) checkTarget(ctx context.Context) error {
-	r, err := m.on(ctx, m.Target, job.Inspect)
+	r, err := m.runJob(ctx, m.Target, job.Inspect)
 	if problem := r.Volume.Problem(); err == nil && problem != "" {
 		return job.Failf("on node %s, %s", m.Target, job.Reason(problem))
 	}
@@ -142,27 +171,27 @@ func (m *mover) checkTarget(ctx context.Context) error {
 }
 
 // undo restores the state before the transfer.
-func (m *mover) undo(ctx context.Context) error {
+func (m *mover) undo(ctx context.Context, action operation.Action) error {
 	m.c.show(ctx, m.op, "undoing the %s: %s", m.op.Kind, m.Cause)
 	if m.Failed == operation.StepInspect {
 		return nil // nothing has happened
 	}
 	tidy := func() error {
-		// A snapshot can contain a transfer that went on afterwards. Then pods have used the new directory.
-		if m.op.Epoch == m.c.epoch.ID {
-			if err := m.ifThere(ctx, m.Target, job.Undo); err != nil {
+		if action == operation.UndoWithSwap {
+			if err := m.runJobUnlessGone(ctx, m.Target, job.Undo); err != nil {
 				return err
 			}
 		}
-		return m.ifThere(ctx, m.Target, job.Clean)
+		return m.runJobUnlessGone(ctx, m.Target, job.Clean)
 	}
-	if stopped := m.Failed != operation.StepStage; stopped {
+	podsMayBeStopped := m.Failed != operation.StepStage
+	if podsMayBeStopped {
 		if m.Source == m.Target { // the old directory must be back before the pods
 			if err := tidy(); err != nil {
 				return err
 			}
 		}
-		if err := m.ifThere(ctx, m.Source, job.Release); err != nil {
+		if err := m.runJobUnlessGone(ctx, m.Source, job.Release); err != nil {
 			return err
 		}
 		if err := m.createPods(ctx, m.Source); err != nil || m.Source == m.Target {

@@ -9,43 +9,31 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
 // maxPause is the longest time between attempts, as a multiple of the shortest.
 const maxPause = 15
 
-// transfer takes the steps of a restore or move that are left.
+// transfer takes the steps of a restore, move or undelete that are left.
 func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operation) error {
 	for attempt := 1; op.Transfer.Step != operation.StepDone; attempt++ {
-		t := mover{c, op, *op.Transfer}
+		m := mover{c, op, *op.Transfer}
 		life := ctx
-		if t.Reversible() {
+		if m.Reversible() {
 			life = wanted
 		}
-		err := context.Cause(life)
-		if err == nil {
-			err = t.take(life)
+		d := m.runStep(life, attempt)
+		if ctx.Err() != nil || errors.Is(d.Refusal, operation.ErrReplaced) {
+			return errors.Join(ctx.Err(), d.Refusal)
 		}
-		if err != nil && life.Err() != nil {
-			err = context.Cause(life)
-		}
-		switch {
-		case ctx.Err() != nil, errors.Is(err, operation.ErrReplaced):
-			return errors.Join(ctx.Err(), err)
-		case err == nil:
-			t.Step = t.Next()
-		case t.GivesUp(err, attempt):
-			t.Step, t.Failed, t.Cause = operation.StepUndo, t.Step, err.Error()
-		default:
-			c.show(ctx, op, "waiting: %v", err)
+		if d.Action == operation.Retry {
+			c.show(ctx, op, "waiting: %v", d.Refusal)
 			poll.Pause(life, time.Duration(min(attempt, maxPause))*c.Jobs.Pause)
 			continue
 		}
-		if t.Step == operation.StepDone {
-			t.Pods, t.Saved = nil, nil
-		}
-		if err := t.save(ctx); err != nil {
+		if err := m.save(ctx); err != nil {
 			return err
 		}
 		attempt = 0
@@ -53,19 +41,66 @@ func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operati
 	return c.announce(ctx, *op)
 }
 
+// runStep makes one attempt at the current step, and returns the decision that ends it.
+func (m *mover) runStep(ctx context.Context, attempt int) operation.Decision {
+	v := operation.View{Kind: m.op.Kind, Restored: m.op.Epoch != m.c.epoch.ID, Attempt: attempt, Err: context.Cause(ctx)}
+	for {
+		v.Transfer, v.Now = m.Transfer, time.Now()
+		d := operation.Decide(v)
+		m.Transfer, v.Last = d.Transfer, d.Action
+		if d.Action == operation.Save || d.Action == operation.Retry {
+			return d
+		}
+		v.Report, v.Err = m.act(ctx, d.Action)
+		if v.Err != nil && ctx.Err() != nil {
+			v.Err = context.Cause(ctx)
+		}
+	}
+}
+
+// act does an action. One that is a single job on the target returns its report.
+func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report, err error) {
+	switch action {
+	case operation.InspectTarget:
+		return m.runJob(ctx, m.Target, job.Inspect)
+	case operation.CheckNodes:
+		err = m.checkNodes(ctx)
+	case operation.RestoreBackup:
+		err = m.restoreBackup(ctx)
+	case operation.TakeFromTrash:
+		m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
+		return m.runJob(ctx, m.Target, job.Undelete)
+	case operation.CopyWhilePodsRun:
+		err = m.withCopyLocks(ctx, m.copyWhilePodsRun)
+	case operation.StopPods:
+		err = m.stopPods(ctx)
+	case operation.CopyAndCompare:
+		err = m.withCopyLocks(ctx, m.copyAndCompare)
+	case operation.Swap: // the node checks all conditions once more
+		m.c.show(ctx, m.op, "swapping the directory on node %s", m.Target)
+		return m.runJob(ctx, m.Target, job.Swap)
+	case operation.Bind:
+		err = m.bind(ctx)
+	case operation.StartPods:
+		err = m.startPods(ctx)
+	case operation.CleanTarget, operation.CleanTargetAndSource:
+		err = m.clean(ctx, action)
+	case operation.UndoWithSwap, operation.UndoWithoutSwap:
+		err = m.undo(ctx, action)
+	default:
+		err = job.Failf("unknown action %d", action)
+	}
+	return job.Report{}, err
+}
+
 // announce reports the result of a transfer in the log and as an event, and returns its error.
 func (c *controller) announce(ctx context.Context, op operation.Operation) error {
 	t := op.Transfer
 	entry := log.G(ctx).WithField("name", t.Claim).WithField("node", t.Target)
 	switch {
-	case t.Cause != "" && op.Kind == operation.Move:
-		c.event(ctx, t.Claim, true, "VolumeMoveFailed", t.Cause)
-		return errors.New(t.Cause)
-	case t.Cause != "" && op.Kind == operation.Undelete:
-		c.event(ctx, t.Claim, true, "VolumeUndeleteFailed", t.Cause)
-		return errors.New(t.Cause)
 	case t.Cause != "":
-		c.event(ctx, t.Claim, true, "VolumeRestoreFailed", t.Cause)
+		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed"}
+		c.event(ctx, t.Claim, true, reasons[op.Kind], t.Cause)
 		return errors.New(t.Cause)
 	case op.Kind == operation.Move:
 		entry.Info("moved volume")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"strconv"
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
@@ -23,9 +22,7 @@ func (n *nodes) create(ctx context.Context, node, volume string, others bool) (s
 	if err != nil {
 		return "", fmt.Errorf("create volume on node %s: %w", node, err)
 	}
-	// The data directory can differ between nodes, but the path must end with the name of the
-	// volume.
-	if filepath.Clean(path) != path || !filepath.IsAbs(path) || filepath.Base(path) != volume {
+	if !volumedir.IsPathOf(path, volume) {
 		return "", fmt.Errorf("create volume on node %s: node returned invalid path %q", node, path)
 	}
 	return path, nil

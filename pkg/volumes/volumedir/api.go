@@ -52,6 +52,12 @@ func Name(pv, namespace, claim string) string {
 	return name[:min(len(name), MaxName)]
 }
 
+// IsPathOf reports whether a path that a node has sent is one of the volume with a name. The data
+// directory can differ between nodes.
+func IsPathOf(path, name string) bool {
+	return filepath.Clean(path) == path && filepath.IsAbs(path) && filepath.Base(path) == name
+}
+
 // Place makes a PersistentVolume of the type hostPath or local lead to a directory on a node. The
 // affinity requires the hostname label that the kubelet sets, which is the name of the node. It does
 // not use the current value of the label, because a node could change it to provide a path to pods on

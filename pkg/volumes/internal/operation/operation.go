@@ -163,6 +163,7 @@ func (s Store) Update(ctx context.Context, op *Operation, change func(*Operation
 	return nil
 }
 
+// The reasons for which the leader ends an operation early.
 var (
 	ErrCanceled = job.Failf("canceled")
 	ErrExpired  = job.Failf("expired: no leader accepted it within an hour")

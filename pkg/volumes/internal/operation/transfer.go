@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -86,30 +85,8 @@ func (t Transfer) KeepsExisting(now time.Time) bool {
 	return t.IfMissing || expired
 }
 
-// Next returns the step after the current one.
-func (t Transfer) Next() Step {
-	switch {
-	case t.Step == StepUndo:
-		return StepDone
-	case t.Kept && t.Reversible():
-		return StepBind
-	}
-	return Steps[slices.Index(Steps, t.Step)+1]
-}
-
 // ErrNoClaim reports a claim that was deleted or bound to another volume during a transfer.
 var ErrNoClaim = errors.New("the claim was deleted, or bound to another volume meanwhile")
-
-// GivesUp reports whether an error of the current step ends the transfer.
-func (t Transfer) GivesUp(err error, attempt int) bool {
-	switch {
-	case !t.Reversible():
-		return errors.Is(err, ErrNoClaim)
-	case t.Recovery:
-		return errors.Is(err, ErrCanceled) || errors.Is(err, ErrRestored) || errors.Is(err, job.ErrGone) || errors.Is(err, ErrForeign) || errors.Is(err, repository.ErrDeleted)
-	}
-	return job.IsFailure(err) || attempt >= MaxAttempts
-}
 
 // AddNote adds to the note, unless a step that is repeated has done so.
 func (t *Transfer) AddNote(note string) {
@@ -130,5 +107,5 @@ func (t Transfer) NewClaim() *corev1.PersistentVolumeClaim {
 	}
 }
 
-// ErrForeign reports a directory that a recovery neither keeps nor replaces.
-var ErrForeign = errors.New("kelp volume restore replaces it")
+// errForeign reports a directory that a recovery neither keeps nor replaces.
+var errForeign = errors.New("kelp volume restore replaces it")

@@ -1,0 +1,163 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Action is what the leader does next for a transfer.
+type Action int
+
+// The actions. Save and Retry end an attempt at a step.
+const (
+	Save Action = iota + 1 // store the transfer, which is at another step
+	Retry
+	InspectTarget
+	CheckNodes
+	RestoreBackup
+	TakeFromTrash
+	CopyWhilePodsRun
+	StopPods
+	CopyAndCompare
+	Swap
+	Bind
+	StartPods
+	CleanTarget
+	CleanTargetAndSource
+	UndoWithSwap
+	UndoWithoutSwap
+)
+
+// View is a stored operation with a transfer, and what the leader has just observed.
+type View struct {
+	Kind Kind
+	Transfer
+	// Restored is set if the operation comes from a snapshot, and may have gone on after that was saved.
+	Restored bool
+	Now      time.Time
+	Attempt  int // at this step, from 1
+
+	// Last is the previous action of this attempt, or 0. Report and Err are its results.
+	Last   Action
+	Report job.Report
+	Err    error
+}
+
+// Decision is the next action, and the transfer for it.
+type Decision struct {
+	Action   Action
+	Transfer Transfer
+	Refusal  error // why the step is tried again, or the transfer is undone
+}
+
+// Decide returns what to do next for a restore, move or undelete.
+func Decide(v View) Decision {
+	if v.Err != nil {
+		return v.refuse(v.Err)
+	}
+	if err := v.readReport(); err != nil {
+		return v.refuse(err)
+	}
+	stepIsDone := v.Last != 0 && v.Last != InspectTarget
+	switch {
+	case v.Kept && v.Reversible():
+		return v.advance(StepBind)
+	case stepIsDone && v.Step == StepUndo:
+		return v.advance(StepDone)
+	case stepIsDone, v.Step == StepCopy && v.Kind != Move:
+		return v.advance(Steps[slices.Index(Steps, v.Step)+1])
+	case v.Last == 0 && v.needsInspection():
+		return Decision{Action: InspectTarget, Transfer: v.Transfer}
+	case v.actionOfStep() == 0:
+		return v.refuse(job.Failf("the version of kelp on the leader has no step %q", v.Step))
+	}
+	return Decision{Action: v.actionOfStep(), Transfer: v.Transfer}
+}
+
+// needsInspection reports whether the step depends on the directory on the target. An earlier step may
+// have seen that days ago. At the swap, the node itself checks.
+func (v *View) needsInspection() bool {
+	stagesBackup := v.Step == StepStage && v.Kind == Restore
+	maySparePods := v.Step == StepStop && v.KeepsExisting(v.Now)
+	return v.Step == StepInspect || stagesBackup || maySparePods
+}
+
+// readReport sets the path on the target, and whether a directory there is kept.
+func (v *View) readReport() error {
+	found, inspected := v.Report.Volume, v.Last == InspectTarget
+	if inspected {
+		if !volumedir.IsPathOf(found.Path, v.Directory) {
+			return job.Failf("node %s returned the invalid path %q", v.Target, found.Path)
+		}
+		v.Path = found.Path
+	}
+	mustKeep := inspected && v.KeepsExisting(v.Now)
+	swapRefused := v.Last == Swap && v.Report.Kept
+	switch {
+	case !mustKeep && !swapRefused:
+	case found.State == volumedir.Replaced:
+		return job.Failf("%s: mount its disk, or %w", job.Reason(found.Problem()), errForeign)
+	case found.State == volumedir.Present:
+		v.Kept = true
+	case swapRefused:
+		return fmt.Errorf("the directory on node %s has changed during the swap", v.Target)
+	}
+	return nil
+}
+
+var (
+	stageActions = map[Kind]Action{Restore: RestoreBackup, Undelete: TakeFromTrash, Move: CopyWhilePodsRun}
+	stepActions  = map[Step]Action{
+		StepInspect: CheckNodes, StepStop: StopPods, StepCopy: CopyAndCompare, StepSwap: Swap,
+		StepBind: Bind, StepStart: StartPods, StepClean: CleanTarget, StepUndo: UndoWithSwap,
+	}
+)
+
+// actionOfStep returns the action that completes the step, or 0 if this version lacks the step.
+func (v *View) actionOfStep() Action {
+	// After a restore of the cluster, the old copy may be the only one.
+	sourceIsObsolete := v.Source != v.Target && !v.Kept && !v.Restored
+	switch {
+	case v.Step == StepStage:
+		return stageActions[v.Kind]
+	case v.Step == StepClean && sourceIsObsolete:
+		return CleanTargetAndSource
+	case v.Step == StepUndo && v.Restored: // pods may have used the new directory
+		return UndoWithoutSwap
+	}
+	return stepActions[v.Step]
+}
+
+func (v *View) advance(to Step) Decision {
+	v.Step = to
+	if to == StepDone {
+		v.Pods, v.Saved = nil, nil
+	}
+	return Decision{Action: Save, Transfer: v.Transfer}
+}
+
+func (v *View) refuse(err error) Decision {
+	if !v.givesUp(err) {
+		return Decision{Action: Retry, Transfer: v.Transfer, Refusal: err}
+	}
+	v.Step, v.Failed, v.Cause = StepUndo, v.Step, err.Error()
+	return Decision{Action: Save, Transfer: v.Transfer, Refusal: err}
+}
+
+// givesUp reports whether an error of the current step ends the transfer.
+func (v *View) givesUp(err error) bool {
+	switch {
+	case !v.Reversible():
+		return errors.Is(err, ErrNoClaim)
+	case v.Recovery:
+		final := []error{ErrCanceled, ErrRestored, job.ErrGone, errForeign, repository.ErrDeleted}
+		return slices.ContainsFunc(final, func(target error) bool { return errors.Is(err, target) })
+	}
+	return job.IsFailure(err) || v.Attempt >= MaxAttempts
+}
