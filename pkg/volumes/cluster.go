@@ -129,6 +129,16 @@ func (c *Cluster) Volumes(ctx context.Context) ([]Volume, error) {
 	return list, nil
 }
 
+// volumeOf returns the volume of a claim.
+func (c *Cluster) volumeOf(ctx context.Context, claim string) (Volume, error) {
+	all, err := c.Volumes(ctx)
+	i := slices.IndexFunc(all, func(v Volume) bool { return v.Name() == claim })
+	if i < 0 {
+		return Volume{}, cmp.Or(err, errors.New("it has no local volume"))
+	}
+	return all[i], nil
+}
+
 // Gone reports whether a machine no longer belongs to the cluster. One that is only down does.
 func (c *Cluster) Gone(ctx context.Context, name string) (bool, error) {
 	m, err := registry.Get(ctx, c.Documents, name)

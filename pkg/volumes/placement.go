@@ -97,7 +97,8 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progre
 	targets := map[string]string{}
 	for _, v := range volumes {
 		t, err := c.TransferOf(ctx, v)
-		if v.Ephemeral() || err == nil && !t.Lost {
+		hasNode := err == nil && !t.Lost
+		if v.Ephemeral() || hasNode {
 			continue
 		}
 		var b repository.Stored
@@ -145,14 +146,10 @@ func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) 
 		}
 		return nil
 	}
-	volumes, err := c.Volumes(ctx)
+	v, err := c.volumeOf(ctx, claim)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
-	if i < 0 {
-		return errors.New("it has no local volume")
-	}
-	_, err = c.Jobs.Run(ctx, volumes[i].Node(), job.Job{Kind: job.Release, Targets: []job.Target{{Directory: volumes[i].Directory()}}}, nil)
+	_, err = c.Jobs.Run(ctx, v.Node(), job.Job{Kind: job.Release, Targets: []job.Target{{Directory: v.Directory()}}}, nil)
 	return err
 }

@@ -176,21 +176,18 @@ func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Fu
 }
 
 func (c *Cluster) planMove(ctx context.Context, claim, node string) (t operation.Transfer, err error) {
-	volumes, err := c.Volumes(ctx)
+	v, err := c.volumeOf(ctx, claim)
 	if err != nil {
 		return t, err
 	}
-	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
-	if i < 0 {
-		return t, errors.New("it has no local volume")
-	}
-	if t, err = c.TransferOf(ctx, volumes[i]); err != nil {
+	t, err = c.TransferOf(ctx, v)
+	if err != nil {
 		return t, err
 	}
 	if t.Lost {
 		return t, fmt.Errorf("its node %s %w: use kelp volume restore", t.Source, job.ErrGone)
 	}
-	t.Target, err = c.place(ctx, node, "", volumes)
+	t.Target, err = c.place(ctx, node, "", nil)
 	return t, err
 }
 

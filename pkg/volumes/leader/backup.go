@@ -96,7 +96,8 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volumes.Volume, erro
 	}
 	byNode := map[string][]volumes.Volume{}
 	for _, v := range all {
-		if named := b.request.Claims; len(named) == 0 && !v.Wanted() || len(named) > 0 && !slices.Contains(named, v.Name()) {
+		byDefault := len(b.request.Claims) == 0 && v.Wanted()
+		if !byDefault && !slices.Contains(b.request.Claims, v.Name()) {
 			continue
 		}
 		b.total++
@@ -162,7 +163,8 @@ func (b *backupRun) add(ctx context.Context, v volumes.Volume, result outcome) {
 	defer b.mu.Unlock()
 	if result.err != nil {
 		b.set.Lacking = append(b.set.Lacking, volumes.Lack{Claim: v.Name(), Node: v.Node(), Reason: job.Reason(result.err.Error())})
-		b.diskFailed = b.diskFailed || errors.As(result.err, new(storageError)) && !b.request.To.InBucket()
+		onDisk := errors.As(result.err, new(storageError)) && !b.request.To.InBucket()
+		b.diskFailed = b.diskFailed || onDisk
 	} else {
 		b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+result.backup.Bytes
 	}

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,7 +135,8 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 		log.G(ctx).WithError(err).WithField("name", op.Name).Warn("volume operation failed")
 	}
 	if c.record(ctx, &op, func(o *operation.Operation) {
-		if o.Finished, o.Progress = time.Now(), ""; err != nil {
+		o.Finished, o.Progress = time.Now(), ""
+		if err != nil {
 			o.Error = err.Error()
 		}
 	}) == nil {
@@ -142,14 +144,15 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	}
 }
 
-// record is update, repeated until the datastore accepts it.
+// record changes an operation, and repeats that until the datastore accepts it.
 func (c *controller) record(ctx context.Context, op *operation.Operation, change func(*operation.Operation)) error {
-	for ; ctx.Err() == nil; poll.Pause(ctx, c.Jobs.Pause) {
-		if err := c.Operations.Update(ctx, op, change); err == nil || errors.Is(err, operation.ErrReplaced) {
-			return err
+	return poll.Retry(ctx, "", poll.Backoff{Min: c.Jobs.Pause}, func(ctx context.Context) error {
+		err := c.Operations.Update(ctx, op, change)
+		if errors.Is(err, operation.ErrReplaced) {
+			return poll.Permanent(err)
 		}
-	}
-	return context.Cause(ctx)
+		return err
+	})
 }
 
 // show stores the progress of an operation. It is safe for concurrent use.
@@ -160,13 +163,16 @@ func (c *controller) show(ctx context.Context, op *operation.Operation, format s
 
 // retry calls try until it succeeds or returns a failure, at most MaxAttempts times.
 func (c *controller) retry(ctx context.Context, try func() error) error {
-	for attempt := 1; ctx.Err() == nil; attempt++ {
-		if err := try(); ctx.Err() == nil && (err == nil || job.IsFailure(err) || attempt == operation.MaxAttempts) {
-			return err
+	attempts := 0
+	err := poll.Retry(ctx, "", poll.Backoff{Min: c.Jobs.Pause}, func(context.Context) error {
+		attempts++
+		err := try()
+		if job.IsFailure(err) || attempts == operation.MaxAttempts {
+			return poll.Permanent(err)
 		}
-		poll.Pause(ctx, c.Jobs.Pause)
-	}
-	return context.Cause(ctx)
+		return err
+	})
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 // deleteFinished deletes old results. It ignores errors, because it runs after each operation.

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -42,7 +43,8 @@ func (c *controller) reach(ctx context.Context, at repository.Location) (reposit
 		return at, nil
 	}
 	node, err := c.Kube.CoreV1().Nodes().Get(ctx, at.Server, metav1.GetOptions{})
-	if gone || apierrors.IsNotFound(err) || err == nil && !volumes.IsReady(node) {
+	down := err == nil && !volumes.IsReady(node)
+	if gone || apierrors.IsNotFound(err) || down {
 		at.Server = c.own.Server
 	}
 	return at, nil
@@ -55,9 +57,7 @@ func (c *controller) grant(ctx context.Context, r repository.Record, g repositor
 	if err != nil {
 		return job.Target{}, err
 	}
-	if g.ID = job.NewID(); g.Machine == "" {
-		g.Machine = at.Server
-	}
+	g.ID, g.Machine = job.NewID(), cmp.Or(g.Machine, at.Server)
 	create := g.Access == repository.AccessAppend && !r.Created
 	if create {
 		g.Access = repository.AccessCreate
@@ -76,7 +76,8 @@ func (c *controller) revoke(ctx context.Context, r repository.Record, result err
 		if now.Grant != nil {
 			problem = now.Grant.Problem
 		}
-		if now.Grant = nil; change != nil {
+		now.Grant = nil
+		if change != nil {
 			change(now)
 		}
 	})

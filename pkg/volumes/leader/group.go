@@ -169,7 +169,8 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volumes.Volume) (reposit
 			continue
 		}
 		r, err := b.Repositories.Get(ctx, known.Name)
-		if err != nil || r.Created && r.Problem == "" {
+		usable := r.Created && r.Problem == ""
+		if err != nil || usable {
 			r.Location = b.request.To
 			return r, err
 		}

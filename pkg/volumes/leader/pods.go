@@ -43,7 +43,9 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 	for _, pod := range pods {
 		if err := poll.Forever(ctx, func(ctx context.Context) error {
 			now, err := api.Get(ctx, pod.Name, metav1.GetOptions{})
-			if apierrors.IsNotFound(err) || err == nil && (now.UID != pod.UID || hasEnded(now)) {
+			replaced := err == nil && now.UID != pod.UID
+			ended := err == nil && hasEnded(now)
+			if apierrors.IsNotFound(err) || replaced || ended {
 				return nil
 			}
 			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone {

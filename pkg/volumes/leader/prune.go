@@ -94,8 +94,10 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 	if untidy, err := c.expire(ctx, &r, siblings); err != nil || !untidy {
 		return err
 	}
-	switch inherited := r.Epoch != c.epoch.ID && r.Move == ""; {
-	case inherited && (len(r.Backups) > 0 || time.Since(c.epoch.At) < volumes.InheritAfter):
+	inherited := r.Epoch != c.epoch.ID && r.Move == ""
+	mayBeInUse := len(r.Backups) > 0 || time.Since(c.epoch.At) < volumes.InheritAfter
+	switch {
+	case inherited && mayBeInUse:
 		return nil
 	case len(r.Backups) == 0:
 		return c.destroy(ctx, r, inherited)
@@ -155,7 +157,8 @@ func (c *controller) destroy(ctx context.Context, r repository.Record, inherited
 	if err == nil && inherited {
 		found, err = c.Jobs.Run(ctx, at.Server, j, nil)
 	}
-	if j.Kind = job.Destroy; len(restic.Except(found.IDs, r.Forgotten)) > 0 {
+	j.Kind = job.Destroy
+	if len(restic.Except(found.IDs, r.Forgotten)) > 0 {
 		logKept(ctx, r)
 	} else if err == nil {
 		_, err = c.Jobs.Run(ctx, at.Server, j, nil)

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/containerd/log"
-
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -32,6 +30,9 @@ func Recover(ctx context.Context, cfg config.Config, documents *state.Store, sto
 	if err != nil {
 		return err
 	}
+	if epoch.ID != r.Epoch {
+		return atomicfile.Remove(paths.VolumeRecovery)
+	}
 	if r.own, err = volumes.DirectoryOf(cfg); err != nil {
 		return err
 	}
@@ -39,23 +40,19 @@ func Recover(ctx context.Context, cfg config.Config, documents *state.Store, sto
 	if r.Submitted == nil {
 		r.Submitted = map[string]bool{}
 	}
-	for logged, saved := "", len(r.Submitted); epoch.ID == r.Epoch; poll.Pause(ctx, time.Second) {
-		if r.Cluster, err = volumes.Connect(documents, pki.KubeconfigOf(paths, pki.Kelp)); err == nil {
+	saved := len(r.Submitted)
+	err = poll.Retry(ctx, "failed to start restore of volumes, retrying", poll.Backoff{Min: time.Second}, func(ctx context.Context) (err error) {
+		r.Cluster, err = volumes.Connect(documents, pki.KubeconfigOf(paths, pki.Kelp))
+		if err == nil {
 			err = r.submitAll(ctx)
 		}
 		if len(r.Submitted) > saved && volumes.RequestRecovery(paths, r.Recovery) == nil {
 			saved = len(r.Submitted)
 		}
-		if ctx.Err() != nil {
-			return nil
-		}
-		if err == nil {
-			break
-		}
-		if err.Error() != logged {
-			logged = err.Error()
-			log.G(ctx).WithError(err).Warn("failed to start restore of volumes, retrying")
-		}
+		return err
+	})
+	if err != nil {
+		return nil // kelp stops
 	}
 	return atomicfile.Remove(paths.VolumeRecovery)
 }
@@ -131,7 +128,8 @@ func (r recovery) mayReplace(inSnapshot bool, now time.Time) bool {
 
 func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []repository.Stored) error {
 	op, err := r.Operations.Get(ctx, operation.TransferName(v.Name()))
-	if err != nil || op.Accepted && op.Epoch == r.Epoch {
+	inThisEpoch := op.Accepted && op.Epoch == r.Epoch
+	if err != nil || inThisEpoch {
 		return err // submitted before, or the user was faster
 	}
 	t, err := r.TransferOf(ctx, v)
@@ -142,8 +140,10 @@ func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []rep
 	b := backups[max(i, 0)]
 	t.Recovery, t.Repository, t.Backup, t.Target = true, b.Repository.Name, b.Backup, t.Source
 	t.IfMissing, t.Expires = !r.mayReplace(i >= 0, time.Now()), r.Expires
-	if t.Lost = t.Lost || slices.Contains(r.Lost, t.Source); t.Lost {
-		if t.Target = r.own.Server; !r.hasNode {
+	t.Lost = t.Lost || slices.Contains(r.Lost, t.Source)
+	if t.Lost {
+		t.Target = r.own.Server
+		if !r.hasNode {
 			return nil // kelp volume restore --lost does it when the cluster has a node
 		}
 	}

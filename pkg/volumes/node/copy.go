@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -103,8 +104,8 @@ func (t *task) sourcePath(at job.Target) (string, error) {
 func (t *task) copyConsistently(ctx context.Context, sources []source, pods []hook.Plan) (string, error) {
 	var limit time.Duration
 	for _, p := range pods {
-		if p.Freeze > 0 && (limit == 0 || p.Freeze < limit) {
-			limit = p.Freeze
+		if p.Freeze > 0 {
+			limit = min(p.Freeze, cmp.Or(limit, p.Freeze))
 		}
 	}
 	last := func() error { return t.pass(ctx, sources, t.Since) }

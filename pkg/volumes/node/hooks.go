@@ -130,7 +130,8 @@ func (m Machine) withHooks(ctx context.Context, pods []hook.Plan, do func() erro
 		}
 	}
 	others, err := m.withHooks(ctx, pods[1:], do)
-	return ok && (others || pod.Pre != nil || pod.Post != nil), err
+	anyRan := others || pod.Pre != nil || pod.Post != nil
+	return ok && anyRan, err
 }
 
 // unfinished is what the next start must do if kelp is killed during a backup.

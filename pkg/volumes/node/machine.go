@@ -3,21 +3,18 @@ package node
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
@@ -93,7 +90,7 @@ func (t *task) open(ctx context.Context, at job.Target) (restic.Repository, []ho
 		r.Identity = append(append(r.Identity, pem...), '\n')
 	}
 	url := server + repository.Path + at.Repository + "/" + at.Grant + "/"
-	s, err := fetchSecrets(ctx, url+repository.SecretsFile, r.CAFile, r.Identity)
+	s, err := fetchSecrets(ctx, url, r.CAFile, r.Identity)
 	if err != nil {
 		return r, nil, fmt.Errorf("open backups through server %s: %w", at.Location.Server, err)
 	}
@@ -113,30 +110,16 @@ func fetchSecrets(ctx context.Context, url, caFile string, identity []byte) (s r
 	if err != nil {
 		return s, err
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca)
-	client := http.Client{Timeout: secretsTimeout, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
-		RootCAs: roots, Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12, VerifyConnection: pki.VerifyAPIServer,
-	}}}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	settings, err := pki.ClientTLS(ca, own)
 	if err != nil {
 		return s, err
 	}
-	res, err := client.Do(req)
-	if err != nil {
-		return s, errors.Unwrap(err) // without the URL
-	}
-	defer res.Body.Close()
-	if res.StatusCode == http.StatusOK {
-		return s, json.NewDecoder(res.Body).Decode(&s)
-	}
-	text, _ := io.ReadAll(io.LimitReader(res.Body, 1<<10)) // the status is enough without it
-	reason := strings.TrimSpace(string(text))
+	err = peer.New(url, settings, secretsTimeout).Call(ctx, http.MethodGet, repository.SecretsFile, nil, &s)
 	switch {
-	case res.StatusCode != http.StatusNotFound:
-		return s, errors.New(reason)
-	case res.Header.Get("Content-Type") == "application/json":
+	case errors.Is(err, peer.ErrUnsupported):
 		return s, errors.New("its version of kelp has no volume backups: upgrade it")
+	case errors.Is(err, peer.ErrNotFound):
+		return s, fmt.Errorf("%w: %w", repository.ErrMissing, err)
 	}
-	return s, fmt.Errorf("%w: %s", repository.ErrMissing, reason)
+	return s, err
 }

@@ -50,18 +50,8 @@ func (s *Sweeper) Apply(_ context.Context, cfg config.Config) error {
 
 // Run sweeps until ctx is done.
 func (s *Sweeper) Run(ctx context.Context) error {
-	for logged := ""; ctx.Err() == nil; poll.Pause(ctx, sweepInterval) {
-		err := s.sweep(ctx, time.Now())
-		if err == nil || ctx.Err() != nil {
-			continue
-		}
-		if err.Error() != logged {
-			logged = err.Error()
-			log.G(ctx).WithError(err).Warn("failed to empty trash of volumes, retrying")
-		}
-		poll.Pause(ctx, 4*sweepInterval)
-	}
-	return nil
+	loop := poll.Loop{Every: sweepInterval, Backoff: poll.Backoff{Min: 5 * sweepInterval}, Warning: "failed to empty trash of volumes, retrying"}
+	return loop.Run(ctx, func(ctx context.Context) error { return s.sweep(ctx, time.Now()) })
 }
 
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {

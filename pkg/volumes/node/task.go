@@ -35,8 +35,9 @@ func (t *task) check() error {
 	}
 	onServer := t.Kind == job.List || t.Kind == job.Prune || t.Kind == job.Check || t.Kind == job.Destroy
 	for _, at := range t.Targets {
+		mayHaveRepository := t.stores != nil && repository.ValidName.MatchString(at.Repository)
 		switch {
-		case onServer && (t.stores == nil || !repository.ValidName.MatchString(at.Repository)):
+		case onServer && !mayHaveRepository:
 			return fmt.Errorf("%s has no repository %q", t.Name, at.Repository)
 		case !onServer && !volumedir.ValidName(at.Directory):
 			return fmt.Errorf("invalid volume name %q", at.Directory)

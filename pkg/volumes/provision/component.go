@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Time between attempts. It grows from minRetry to maxRetry.
@@ -61,7 +62,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 		return err
 	}
 	var workers sync.WaitGroup
-	c := controller.NewProvisionController(ctx, client, ProvisionerName, &provisioner{client: client, volumes: volumes.Lister(), nodes: &nodes{client: nodeAPI}},
+	c := controller.NewProvisionController(ctx, client, volumedir.Provisioner, &provisioner{client: client, volumes: volumes.Lister(), nodes: &nodes{client: nodeAPI}},
 		controller.LeaderElection(false), // only the leader runs this component
 		controller.ClaimsInformer(claims.Informer()), controller.VolumesInformer(volumes.Informer()), controller.ClassesInformer(classes.Informer()),
 		controller.RateLimiter(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),

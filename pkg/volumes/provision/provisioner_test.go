@@ -88,7 +88,7 @@ func TestDeleteKeepsDataThatIsInUse(t *testing.T) {
 			pv.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
 		},
 		"another one":         func(pv *corev1.PersistentVolume) { pv.UID = "2" },
-		"another provisioner": func(pv *corev1.PersistentVolume) { pv.Annotations[provisionedBy] = "example.test/disks" },
+		"another provisioner": func(pv *corev1.PersistentVolume) { pv.Annotations[volumedir.ProvisionedBy] = "example.test/disks" },
 		"deleted":             func(pv *corev1.PersistentVolume) { pv.Name = "other" },
 		"path of another volume": func(pv *corev1.PersistentVolume) {
 			pv.Spec.Local.Path = "/var/lib/kelp/storage/pvc-2_shop_data"

@@ -8,6 +8,8 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Not parallel, because it changes the builder of the core types.
@@ -20,7 +22,7 @@ func TestControllerDoesNotWriteToTheSharedScheme(t *testing.T) {
 		}
 		return nil
 	})
-	controller.NewProvisionController(t.Context(), fake.NewClientset(), ProvisionerName, &provisioner{})
+	controller.NewProvisionController(t.Context(), fake.NewClientset(), volumedir.Provisioner, &provisioner{})
 }
 
 func TestOtherSchemesGetTheCoreTypes(t *testing.T) {

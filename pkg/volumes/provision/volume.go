@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -16,10 +17,6 @@ import (
 
 // Names that are compatible with rancher/local-path-provisioner.
 const (
-	// ProvisionerName is the provisioner of the StorageClass.
-	ProvisionerName = volumedir.Provisioner
-	// provisionedBy is the annotation for the provisioner of a PersistentVolume.
-	provisionedBy = volumedir.ProvisionedBy
 	// classVolumeType and claimVolumeType are the annotations for the volume type: hostPath or
 	// local.
 	classVolumeType = "defaultVolumeType"
@@ -79,12 +76,8 @@ func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVol
 }
 
 func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolumeSource, error) {
-	kind := "local" // the kubelet applies fsGroup only to this type
-	for _, given := range []string{o.StorageClass.Annotations[classVolumeType], o.PVC.Annotations[claimVolumeType]} {
-		if given != "" {
-			kind = given
-		}
-	}
+	// The kubelet applies fsGroup only to the type local.
+	kind := cmp.Or(o.PVC.Annotations[claimVolumeType], o.StorageClass.Annotations[classVolumeType], "local")
 	switch strings.ToLower(kind) {
 	case "hostpath":
 		existing := corev1.HostPathDirectory
@@ -97,7 +90,7 @@ func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolu
 
 // released reports whether the data of a PersistentVolume must be removed.
 func released(pv *corev1.PersistentVolume) bool {
-	return pv.Annotations[provisionedBy] == ProvisionerName && pv.Status.Phase == corev1.VolumeReleased &&
+	return pv.Annotations[volumedir.ProvisionedBy] == volumedir.Provisioner && pv.Status.Phase == corev1.VolumeReleased &&
 		pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete
 }
 

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/internal/golden"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 const (
@@ -116,7 +117,7 @@ func releasedVolume(t *testing.T) *corev1.PersistentVolume {
 		t.Fatal(err)
 	}
 	pv.UID = "1"
-	pv.Annotations[provisionedBy] = ProvisionerName
+	pv.Annotations[volumedir.ProvisionedBy] = volumedir.Provisioner
 	pv.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimDelete
 	pv.Status.Phase = corev1.VolumeReleased
 	return pv

@@ -100,7 +100,9 @@ func (e *Endpoint) granted(ctx context.Context, name, id, machine string) (Recor
 
 // serveSecrets also checks the storage, because restic would try for up to a quarter of an hour.
 func (e *Endpoint) serveSecrets(w http.ResponseWriter, r *http.Request, repo Record, files store) error {
-	if _, err := files.Size(r.Context(), configFile); err != nil && (repo.Created || !errors.Is(err, fs.ErrNotExist)) {
+	_, err := files.Size(r.Context(), configFile)
+	isNew := !repo.Created && errors.Is(err, fs.ErrNotExist)
+	if err != nil && !isNew {
 		return err
 	}
 	password, err := e.Documents.Open(repo.Document(), PasswordField, repo.Password)

@@ -43,7 +43,8 @@ func (l Location) InBucket() bool {
 
 // Same reports whether two locations have the same files.
 func (l Location) Same(other Location) bool {
-	return path.Clean(l.Path) == path.Clean(other.Path) && (l.InBucket() || l.Server == other.Server)
+	sameStorage := l.InBucket() || l.Server == other.Server
+	return sameStorage && path.Clean(l.Path) == path.Clean(other.Path)
 }
 
 // Backup is a copy of one volume.

@@ -46,6 +46,7 @@ func (s session) serve(w http.ResponseWriter, r *http.Request) error {
 	if kind == "data" && len(id) > 2 {
 		file = path.Join(kind, id[:2], id)
 	}
+	partOfInit := file == configFile || kind == "keys"
 	switch {
 	case file == "" && r.Method == http.MethodPost:
 		return s.need(AccessCreate) // directories are created with their files
@@ -62,7 +63,7 @@ func (s session) serve(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	case r.Method == http.MethodGet, r.Method == http.MethodHead:
 		return s.read(w, r, file)
-	case r.Method == http.MethodPost && (file == configFile || kind == "keys"):
+	case r.Method == http.MethodPost && partOfInit:
 		return s.write(r, file, id, AccessCreate)
 	case r.Method == http.MethodPost:
 		return s.write(r, file, id, AccessAppend)

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
 // InstallHint says how to get restic.
@@ -41,11 +43,11 @@ func Find(ctx context.Context, dir string) (Program, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, path, "version").Output()
+	out, err := child.Output(ctx, path, "version")
 	if err != nil {
-		return Program{}, fmt.Errorf("run %s version: %w", path, err)
+		return Program{}, err
 	}
-	return parseVersion(path, string(out))
+	return parseVersion(path, out)
 }
 
 func parseVersion(path, output string) (Program, error) {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
 // Repository is a repository, and how restic reaches it.
@@ -64,7 +66,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: complaint}
 	// Without kelp's environment, which has its proxy and may have settings for the user's restic.
 	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + os.TempDir()}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	for flag, secret := range map[string][]byte{"--password-file": []byte(r.Password), "--tls-client-cert": r.Identity} {
 		if secret == nil {
 			continue
@@ -93,12 +95,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 		if err := confine(c.confined, c.readOnly); err != nil {
 			return err
 		}
-		if err := cmd.Start(); err != nil {
-			return err
-		}
-		// restic inherits kelp's protection from the OOM killer, but must end before any pod.
-		_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("1000"), 0)
-		return cmd.Wait()
+		return child.RunExpendable(cmd)
 	})
 	var exit *exec.ExitError
 	switch {

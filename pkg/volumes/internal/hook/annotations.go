@@ -123,7 +123,8 @@ func hookOf(pod *corev1.Pod, phase string) (h *Hook, err error) {
 
 // isShellTest reports whether a command that starts with a bracket is the shell's test, not JSON.
 func isShellTest(text string) bool {
-	return !json.Valid([]byte(text)) && (strings.HasPrefix(text, "[ -") || strings.HasPrefix(text, "[ !"))
+	hasOperator := strings.HasPrefix(text, "[ -") || strings.HasPrefix(text, "[ !")
+	return hasOperator && !json.Valid([]byte(text))
 }
 
 func timeoutOf(pod *corev1.Pod, annotation string, otherwise time.Duration) (time.Duration, error) {

@@ -177,6 +177,8 @@ const MeasureTrashTimeout = 5 * time.Second
 // Uses reports whether the job uses the directory or the repository of a target.
 func (j Job) Uses(t Target) bool {
 	return slices.ContainsFunc(j.Targets, func(own Target) bool {
-		return t.Directory != "" && own.Directory == t.Directory || t.Repository != "" && own.Repository == t.Repository
+		sameDirectory := t.Directory != "" && own.Directory == t.Directory
+		sameRepository := t.Repository != "" && own.Repository == t.Repository
+		return sameDirectory || sameRepository
 	})
 }
