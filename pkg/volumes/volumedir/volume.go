@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -82,4 +83,30 @@ func (v Volume) Err() error {
 		return nil
 	}
 	return fmt.Errorf("%s: mount its disk; or run kelp volume restore or kelp volume undelete; or restore the directory, or create an empty one with mode 0777, and run touch %s; or delete the claim", v.Problem(), Marker(v.Path))
+}
+
+func (s Storage) holdFile(name string) string {
+	return strings.TrimSuffix(Marker(filepath.Join(s.dir, name)), markerSuffix) + ".hold"
+}
+
+// Hold keeps pods from mounting a volume until Release, also after a reboot.
+func (s Storage) Hold(name string) error {
+	if err := s.Make(); err != nil {
+		return err
+	}
+	if err := touch(s.holdFile(name)); err != nil {
+		return fmt.Errorf("hold volume: %w", err)
+	}
+	return nil
+}
+
+// Release ends a Hold, if there is one.
+func (s Storage) Release(name string) error {
+	switch err := os.Remove(s.holdFile(name)); {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("release volume: %w", err)
+	}
+	return atomicfile.SyncDir(s.dir)
 }
