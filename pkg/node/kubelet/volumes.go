@@ -1,15 +1,13 @@
 package kubelet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
-	"github.com/containerd/log"
 	"github.com/moby/sys/mountinfo"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/kubernetes/pkg/volume"
-
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // The PersistentVolumes of earlier versions have the type DirectoryOrCreate, which cannot be changed,
@@ -22,10 +20,16 @@ const (
 	localPluginName    = "kubernetes.io/local-volume"
 )
 
-// guardVolumes makes the plugins for host paths and local volumes reject missing volumes of a storage
-// directory.
-func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, storage volumedir.Storage) error {
-	g := volumeGuard{storage, log.G(ctx)}
+// VolumeCheck reports whether a path belongs to a local volume, and returns an error if pods must not
+// use that volume.
+type VolumeCheck func(ctx context.Context, path string) (ours bool, err error)
+
+// volumeGuard is a VolumeCheck for the plugins, which pass no context.
+type volumeGuard func(path string) (ours bool, err error)
+
+// guardVolumes makes the plugins for host paths and local volumes reject what check rejects.
+func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, check VolumeCheck) error {
+	g := func(path string) (bool, error) { return check(ctx, path) }
 	for i, p := range plugins {
 		switch p.GetPluginName() {
 		case hostPathPluginName:
@@ -37,31 +41,6 @@ func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, storage vo
 			}
 			plugins[i] = guardedLocalVolumes{local, g}
 		}
-	}
-	return nil
-}
-
-// volumeGuard checks the volumes of a storage directory.
-type volumeGuard struct {
-	storage volumedir.Storage
-	log     *log.Entry
-}
-
-// check returns an error if a path belongs to a volume that pods must not use.
-func (g volumeGuard) check(path string) error {
-	name, ours := g.storage.NameOf(path)
-	if !ours {
-		return nil
-	}
-	v, err := g.storage.Inspect(name)
-	if err != nil {
-		return err
-	}
-	if err := v.Err(); err != nil {
-		return err
-	}
-	if err := g.storage.Mark(name); err != nil { // a full disk must not stop the pod
-		g.log.WithError(err).WithField("path", v.Path).Warn("failed to mark volume")
 	}
 	return nil
 }
@@ -86,7 +65,7 @@ type guardedHostPaths struct {
 
 // NewMounter returns an error if the volume is missing.
 func (p guardedHostPaths) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	if err := p.guard.check(directoryOf(spec)); err != nil {
+	if _, err := p.guard(directoryOf(spec)); err != nil {
 		return nil, err
 	}
 	mounter, err := p.VolumePlugin.NewMounter(spec, pod)
@@ -106,7 +85,8 @@ type missingVolumeDirectory struct {
 
 // GetPath returns "" if the volume is missing. Then the kubelet does not create the container.
 func (m missingVolumeDirectory) GetPath() string {
-	if path := m.Mounter.GetPath(); m.guard.check(path) == nil {
+	path := m.Mounter.GetPath()
+	if _, err := m.guard(path); err == nil {
 		return path
 	}
 	return ""
@@ -128,13 +108,16 @@ type guardedLocalVolumes struct {
 // NewMounter returns an error if the volume is missing or held, unless the pod has it mounted already.
 // After a restart, the kubelet unmounts a local volume only once it has mounted it again.
 func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	refusal := p.guard.check(directoryOf(spec))
+	ours, refusal := p.guard(directoryOf(spec))
 	mounter, err := p.localPlugin.NewMounter(spec, pod)
-	if refusal != nil && (err != nil || !isMounted(mounter)) {
+	if err != nil {
+		return nil, cmp.Or(refusal, err)
+	}
+	if refusal != nil && !isMounted(mounter) {
 		return nil, refusal
 	}
-	if _, ours := p.guard.storage.NameOf(directoryOf(spec)); err != nil || !ours {
-		return mounter, err
+	if !ours {
+		return mounter, nil
 	}
 	return sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}, nil
 }

@@ -1,6 +1,8 @@
 package volumedir
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -46,6 +50,23 @@ func (s Storage) NameOf(path string) (string, bool) {
 	rest, inside := strings.CutPrefix(filepath.Clean(path), filepath.Clean(s.dir)+"/")
 	name, _, _ := strings.Cut(rest, "/")
 	return name, inside && ValidName(name)
+}
+
+// CheckMount reports whether a path belongs to a volume, and returns an error if pods must not use that
+// volume. It marks one that they may use.
+func (s Storage) CheckMount(ctx context.Context, path string) (ours bool, err error) {
+	name, ours := s.NameOf(path)
+	if !ours {
+		return false, nil
+	}
+	v, err := s.Inspect(name)
+	if err := cmp.Or(err, v.Err()); err != nil {
+		return true, err
+	}
+	if err := s.Mark(name); err != nil { // a full disk must not stop the pod
+		log.G(ctx).WithError(err).WithField("path", v.Path).Warn("failed to mark volume")
+	}
+	return true, nil
 }
 
 // Mark writes the marker and the record of a volume, unless they exist.
