@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup"
@@ -15,50 +13,53 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/leader"
+	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 // volumeBackups are the parts of a server that back up, restore and move volumes.
 type volumeBackups struct {
-	stores   *volumes.Stores
-	worker   *volumes.Worker
-	trash    *volumes.Sweeper
-	endpoint *volumes.Endpoint
+	stores   *repository.Stores
+	worker   *volumenode.Worker
+	trash    *volumenode.Sweeper
+	endpoint *repository.Endpoint
 }
 
 func newVolumeBackups(s *subsystems) volumeBackups {
-	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) {
+	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
 		return backup.VolumeBucket(ctx, s.configured.S3, s.connect)
 	})
 	return volumeBackups{
-		stores: stores, worker: volumes.NewWorker(volumes.MachineOf(s.config), stores), trash: volumes.NewSweeper(s.config),
-		endpoint: &volumes.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
+		stores: stores, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),
+		endpoint: &repository.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
 	}
 }
 
 // jobs returns the endpoint at which the leader reaches the workers of all machines.
 func (v volumeBackups) jobs(p *nodeProxy) endpoint {
-	return endpoint{volumes.ServerPath, p.forServers(volumes.ServerPath, volumes.NodePath, v.worker), []string{http.MethodGet, http.MethodPut, http.MethodDelete}}
+	return endpoint{volumenode.ServerPath, p.forServers(volumenode.ServerPath, volumenode.Path, v.worker), []string{http.MethodGet, http.MethodPut, http.MethodDelete}}
 }
 
 func volumeJobs(s *subsystems) []supervisor.Component {
-	// It does not wait for the API, because it may have to thaw pods.
-	return []supervisor.Component{{Name: names.VolumeJobs, Run: func(ctx context.Context) error {
-		group, ctx := errgroup.WithContext(ctx)
-		group.Go(func() error { return s.volumes.worker.Run(ctx) })
-		group.Go(func() error {
-			if err := s.waitForServing()[0].Until(ctx); err != nil {
-				return nil // kelp stops
+	return []supervisor.Component{
+		{Name: names.VolumeJobs, Run: s.volumes.worker.Run}, // does not wait for the API, because it may have to thaw pods
+		{Name: names.VolumeTrash, Run: s.volumes.trash.Run},
+		// It is not Once, because the server is ready also while a claim waits for its backup.
+		{Name: names.VolumeRecovery, Waits: s.waitForServing(), Run: func(ctx context.Context) error {
+			err := leader.Recover(ctx, s.config, s.documents, s.volumes.stores)
+			if err == nil {
+				<-ctx.Done()
 			}
-			return volumes.Recover(ctx, s.config, s.documents, s.volumes.stores)
-		})
-		return group.Wait()
-	}}, {Name: names.VolumeTrash, Run: s.volumes.trash.Run}}
+			return err
+		}},
+	}
 }
 
 func volumeOperations(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.VolumeOperations, After: []string{names.APIServer},
-		Run: func(ctx context.Context) error { return volumes.Lead(ctx, s.config, s.documents) },
+		Run: func(ctx context.Context) error { return leader.Run(ctx, s.config, s.documents) },
 	}}
 }
 
