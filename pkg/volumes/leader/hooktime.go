@@ -68,12 +68,7 @@ func (c *hookClock) left(namespace string) time.Duration {
 	return left
 }
 
-func earliest(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
+func earliest(times ...time.Time) time.Time { return slices.MinFunc(times, time.Time.Compare) }
 
 // hookTime returns how long the hooks of pods can take together.
 func hookTime(plans []hook.Plan) (sum time.Duration) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -80,7 +79,8 @@ func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need 
 		}
 		log.G(ctx).WithField("name", e.Claim).WithField("path", r.trash.Path(e.ID)).Warn("deleted volume from the trash early, because disk space is short")
 		r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s) from the trash", e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339)))
-		commit(r.trash.Dir())
+		// btrfs counts deleted files as free only with its next transaction.
+		_ = atomicfile.SyncFileSystem(r.trash.Dir()) // at worst one more entry is deleted
 	}
 	return errors.Join(failed...)
 }
@@ -111,14 +111,6 @@ func (t *task) makeRoom(ctx context.Context, need int64) error {
 		return errors.Join(stillFull, err)
 	}
 	return nil
-}
-
-// commit makes a file system count deleted files as free. btrfs does so only with its next transaction.
-func commit(dir string) {
-	if d, err := os.Open(dir); err == nil {
-		_ = unix.Syncfs(int(d.Fd())) // at worst one more entry is deleted
-		d.Close()
-	}
 }
 
 // warnOfPurge records an event of this node.

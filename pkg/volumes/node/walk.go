@@ -59,7 +59,7 @@ func walkBelow(ctx context.Context, dir *os.File, device uint64, depth int, visi
 			if err := visit(fd, name, &st); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
-			if st.Mode&unix.S_IFMT != unix.S_IFDIR || depth >= maxDepth {
+			if !isDirectory(&st) || depth >= maxDepth {
 				continue
 			}
 			inner, err := unix.Openat(fd, name, unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)

@@ -58,7 +58,7 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return e.granted(r.Context(), r.PathValue("repository"), r.PathValue("grant"), machine)
 	}
 	repo, err := granted()
-	var files store
+	var files Store
 	if err == nil {
 		files, err = e.Stores.Open(r.Context(), repo.Location, repo.Name, repo.Grant.Access)
 	}
@@ -99,7 +99,7 @@ func (e *Endpoint) granted(ctx context.Context, name, id, machine string) (Recor
 }
 
 // serveSecrets also checks the storage, because restic would try for up to a quarter of an hour.
-func (e *Endpoint) serveSecrets(w http.ResponseWriter, r *http.Request, repo Record, files store) error {
+func (e *Endpoint) serveSecrets(w http.ResponseWriter, r *http.Request, repo Record, files Store) error {
 	_, err := files.Size(r.Context(), configFile)
 	isNew := !repo.Created && errors.Is(err, fs.ErrNotExist)
 	if err != nil && !isNew {

@@ -34,7 +34,7 @@ var (
 
 // session serves one request of restic for a repository.
 type session struct {
-	files  store
+	files  Store
 	access Access
 	// valid returns an error if the grant has ended meanwhile.
 	valid func() error

@@ -13,8 +13,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
-// store has the files of one repository, in restic's own layout. A missing file is fs.ErrNotExist.
-type store interface {
+// Store has the files of one repository, in restic's own layout. A missing file is fs.ErrNotExist.
+type Store interface {
 	// Put stores a file completely or not at all.
 	Put(ctx context.Context, name string, content io.Reader, size int64) error
 	// Get returns a file from an offset on. A negative length means all the rest.
@@ -116,7 +116,7 @@ func (d directory) Remove(_ context.Context, name string) error {
 func (d directory) Destroy(context.Context) error { return os.RemoveAll(d.path) }
 
 // RemovePartial removes the files that a crash has left unfinished.
-func RemovePartial(files store) {
+func RemovePartial(files Store) {
 	d, local := files.(directory)
 	if !local {
 		return

@@ -29,7 +29,7 @@ type Stores struct {
 func NewStores(open func(context.Context) (Bucket, error)) *Stores { return &Stores{open: open} }
 
 // unrestricted returns the store of a repository, which accepts changes.
-func (s *Stores) unrestricted(ctx context.Context, at Location, name string, a Access) (store, error) {
+func (s *Stores) unrestricted(ctx context.Context, at Location, name string, a Access) (Store, error) {
 	bucket, folder, ok := at.bucket()
 	if !ok {
 		return directory{path: filepath.Join(at.Path, Folder, name), mayFill: a == AccessDelete}, nil
@@ -54,7 +54,7 @@ var errReadOnly = errors.New("this cluster is a drill, and only reads the backup
 func (s *Stores) WriteOnlyTo(dir string) { s.writable = dir }
 
 // Open returns the store of a repository.
-func (s *Stores) Open(ctx context.Context, at Location, name string, a Access) (store, error) {
+func (s *Stores) Open(ctx context.Context, at Location, name string, a Access) (Store, error) {
 	files, err := s.unrestricted(ctx, at, name, a)
 	mayWrite := s.writable == "" || s.writable == at.Path
 	if err != nil || mayWrite {
@@ -64,7 +64,7 @@ func (s *Stores) Open(ctx context.Context, at Location, name string, a Access) (
 }
 
 // readOnly is a store that rejects all changes.
-type readOnly struct{ store }
+type readOnly struct{ Store }
 
 func (readOnly) Put(context.Context, string, io.Reader, int64) error { return errReadOnly }
 func (readOnly) Remove(context.Context, string) error                { return errReadOnly }
