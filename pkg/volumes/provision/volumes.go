@@ -95,14 +95,13 @@ const (
 // cluster.
 func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, NodePath)
-	var path, done string
+	var path string
 	var err error
 	switch r.Method {
 	case http.MethodGet:
 		v.serveInventory(w)
 		return
 	case http.MethodPut:
-		done = "created volume"
 		if r.URL.Query().Get(othersQuery) == "true" {
 			err = volumedir.At(v.dir).CheckDisk()
 		}
@@ -110,7 +109,6 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			path, err = v.Create(name)
 		}
 	case http.MethodDelete:
-		done = "moved volume to the trash"
 		var origin volumedir.Origin
 		_ = json.Unmarshal([]byte(r.URL.Query().Get(originQuery)), &origin) // a leader of format 3 sends none
 		err = v.Remove(r.Context(), name, r.URL.Query().Get(pathQuery), origin)
@@ -122,7 +120,12 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	log.G(r.Context()).WithField("name", name).Info(done)
+	entry := log.G(r.Context()).WithField("name", name)
+	if r.Method == http.MethodPut {
+		entry.Info("created volume")
+	} else {
+		entry.Info("moved volume to the trash")
+	}
 	_, _ = io.WriteString(w, path) // the client may have disconnected
 }
 
