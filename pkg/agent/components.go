@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // components lists what an agent runs.
@@ -32,5 +33,5 @@ func components(s *subsystems) []supervisor.Component {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })
 	}}
 	// An agent without its node has nothing to keep running.
-	return append(list, node.Components(s.config, s.node, node.Options{After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true})...)
+	return append(list, node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true})...)
 }

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -23,7 +22,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/provision"
 )
 
 // apiAddress is the address of the load balancer, where the components of this node reach the API.
@@ -47,8 +47,8 @@ type subsystems struct {
 	options
 	balancer *loadbalancer.Balancer
 	tunnels  *tunnel.Agent
-	volumes  *volumes.Worker
-	trash    *volumes.Sweeper
+	volumes  *volumenode.Worker
+	trash    *volumenode.Sweeper
 	reloader *reload.Reloader
 	status   http.Handler // health checks and metrics
 }
@@ -63,8 +63,8 @@ func newSubsystems(opts options) (*subsystems, error) {
 	}); err != nil {
 		return nil, err
 	}
-	s.trash = volumes.NewSweeper(cfg)
-	trash := reload.Applier{Name: names.VolumeTrash, Settings: []string{volumes.KeepSetting}, Apply: s.trash.Apply}
+	s.trash = volumenode.NewSweeper(cfg)
+	trash := reload.Applier{Name: names.VolumeTrash, Settings: []string{volumenode.KeepSetting}, Apply: s.trash.Apply}
 	s.reloader = reload.New(reload.Options{
 		Source: opts.source, Running: cfg, WatchFiles: []string{cfg.Paths().ClusterFile}, Appliers: append(node.Appliers(opts.node), trash),
 		Check: func(ctx context.Context, desired config.Config) error { return Check(ctx, desired, cfg) }, Restart: opts.restart,
@@ -74,9 +74,9 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.tunnels = &tunnel.Agent{Servers: s.balancer.Usable, Addresses: cfg.Node.IPs, TLS: opts.member.TLS, Allow: isLocal(cfg), Handler: handler}
 	s.status = metrics.Endpoints(s.snapshot, metricsSources(s))
 	handler.Handle("/", s.status)
-	handler.Handle(localstorage.NodePath, localstorage.NewVolumes(cfg.Paths().LocalStorage))
-	s.volumes = volumes.NewWorker(volumes.MachineOf(cfg), nil)
-	handler.Handle(volumes.NodePath, s.volumes)
+	handler.Handle(provision.NodePath, provision.NewVolumes(cfg.Paths().LocalStorage))
+	s.volumes = volumenode.NewWorker(volumenode.MachineOf(cfg), nil)
+	handler.Handle(volumenode.Path, s.volumes)
 	handler.HandleFunc(servicelb.NodePath, servicelb.Listeners)
 	return s, nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // checkNoDrill returns an error if a real restore meets a drill on the machine or in the snapshot.

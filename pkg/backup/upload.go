@@ -7,6 +7,7 @@ import (
 	"github.com/containerd/log"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -19,7 +20,7 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 	}
 	u := &uploader{dir: s.dir, now: s.now, kube: func() (kubernetes.Interface, error) { return c.kube, nil }}
 	u.servers = func(ctx context.Context) ([]string, error) {
-		documents := openState(s.cfg())
+		documents := state.Open(s.cfg())
 		defer documents.Close()
 		return serverNames(ctx, documents)
 	}

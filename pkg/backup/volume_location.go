@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 // VolumeLocation returns where this server stores backups of volumes: in its bucket if it has one,
@@ -24,12 +25,12 @@ func VolumeLocation(ctx context.Context, cfg config.Config, kube func() (kuberne
 }
 
 // VolumeBucket returns the configured object store, for backups of volumes.
-func VolumeBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (volumes.Bucket, error) {
+func VolumeBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (repository.Bucket, error) {
 	b, err := OpenBucket(ctx, cfg, kube)
 	if err != nil {
-		return volumes.Bucket{}, err
+		return repository.Bucket{}, err
 	}
-	return volumes.Bucket{Client: b.client, Endpoint: b.cfg.Endpoint, Region: b.cfg.Region}, nil
+	return repository.Bucket{Client: b.client, Endpoint: b.cfg.Endpoint, Region: b.cfg.Region}, nil
 }
 
 // Settings returns the current settings of snapshots.

@@ -12,9 +12,11 @@ import (
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 const (
@@ -53,7 +55,7 @@ func (f *forgetter) run(ctx context.Context, cfg config.Config, local []Entry, c
 
 // forget reports whether the cluster has backups of volumes.
 func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry, now time.Time) (exist bool, err error) {
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	client := volumes.NewClient(documents)
 	sets, err := client.Sets(ctx)
@@ -72,7 +74,7 @@ func (f *forgetter) forget(ctx context.Context, cfg config.Config, local []Entry
 			return true, err
 		}
 	}
-	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) { return VolumeBucket(ctx, cfg.S3, kubeOf(cfg)) })
+	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) { return VolumeBucket(ctx, cfg.S3, kubeOf(cfg)) })
 	for _, set := range sets {
 		if !at.unused(set, now) {
 			continue
@@ -149,7 +151,7 @@ func (p places) unused(set volumes.Set, now time.Time) bool {
 
 // inDirectory is also true for a directory without repositories, whose disk may not be mounted.
 func inDirectory(dir, name string) bool {
-	return mayHaveFile(dir, name) || !atomicfile.Exists(filepath.Join(dir, volumes.Folder))
+	return mayHaveFile(dir, name) || !atomicfile.Exists(filepath.Join(dir, repository.Folder))
 }
 
 // mayHaveFile reports whether a directory has a snapshot now, or cannot be read, or is missing.

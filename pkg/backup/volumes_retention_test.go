@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 	t.Parallel()
 	dir, unmounted := t.TempDir(), t.TempDir()
-	writeFiles(t, map[string]string{dir + "/" + volumes.Folder + "/repository/config": "", dir + "/elsewhere" + compressed: ""})
+	writeFiles(t, map[string]string{dir + "/" + repository.Folder + "/repository/config": "", dir + "/elsewhere" + compressed: ""})
 	broken := t.TempDir()
-	if err := errors.Join(os.Mkdir(broken+"/"+volumes.Folder, 0o700), os.Symlink("loop"+extension, broken+"/loop"+extension)); err != nil {
+	if err := errors.Join(os.Mkdir(broken+"/"+repository.Folder, 0o700), os.Symlink("loop"+extension, broken+"/loop"+extension)); err != nil {
 		t.Fatal(err)
 	}
 	const bucket = "s3://backups/one"

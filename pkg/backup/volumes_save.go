@@ -7,24 +7,16 @@ import (
 	"strings"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
-
-// openState returns the cluster state of a running server. The caller must close it.
-func openState(cfg config.Config) *state.Store {
-	ds := datastore.New(cfg)
-	return state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
-}
 
 // kubeOf returns the kube argument of OpenBucket for a running server.
 func kubeOf(cfg config.Config) func() (kubernetes.Interface, error) {
@@ -43,7 +35,7 @@ func saveVolumes(ctx context.Context, cfg config.Config, r Request) (_ *snapshot
 		limited, cancel = context.WithTimeout(ctx, r.volumesTimeout)
 		defer cancel()
 	}
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	var set volumes.Set
 	name := objectName(r.fileName(cfg))

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -51,7 +52,7 @@ func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []backup
 	if c.Args().Present() && len(wanted) == 0 {
 		return nil
 	}
-	documents := openState(cfg)
+	documents := state.Open(cfg)
 	defer documents.Close()
 	client := volumes.NewClient(documents)
 	limited, cancel := context.WithTimeout(c.Context, setsTimeout)

@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/kubelet"
 	"github.com/kelp-project/kelp/pkg/node/payload"
 	"github.com/kelp-project/kelp/pkg/node/proxy"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -48,7 +49,8 @@ func UnpackBinaries(ctx context.Context, paths config.Paths) error {
 }
 
 // Components returns the components of the node.
-func Components(cfg config.Config, n *Node, opts Options) []supervisor.Component {
+func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opts Options) []supervisor.Component {
+	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume) }
 	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
 	importer := images.New(cfg)
 	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Waits: kubelet, Run: n.Proxy.Run, Ready: n.Proxy.Ready}
@@ -62,7 +64,7 @@ func Components(cfg config.Config, n *Node, opts Options) []supervisor.Component
 		{Name: names.Binaries, Once: true, Run: func(ctx context.Context) error { return UnpackBinaries(ctx, cfg.Paths()) }},
 		{Name: names.Containerd, After: []string{names.Binaries}, Run: runContainerd, Ready: n.Containerd.Ready, Revision: n.Containerd.Revision},
 		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
-		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: n.Kubelet.Run, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
+		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
 		kubeProxy,
 		{Name: names.NodeLabels, After: []string{names.Kubelet}, Run: n.Labels.Run},
 	}

@@ -53,7 +53,7 @@ var components = []struct{ path, component string }{
 	{own + "pkg/addons/manifests", names.Manifests},
 	{own + "pkg/addons/servicelb", names.ServiceLB},
 	{own + "pkg/addons/helm", names.Helm},
-	{own + "pkg/addons/localstorage", names.LocalStorage},
+	{own + "pkg/volumes/provision", names.LocalStorage},
 	{own + "pkg/gateway/ingress", names.Ingress},
 	{own + "pkg/gateway/gatewayapi", names.GatewayAPI},
 	{"sigs.k8s.io/sig-storage-lib-external-provisioner", names.LocalStorage},

@@ -27,7 +27,7 @@
 //     systemd restarts kelp.
 //   - The signal handler of k8s.io/apiserver panics when it is set up twice. Setup replaces it.
 //   - The scheme of client-go has no lock, so no code may add types after initialization (see
-//     scheme.go in pkg/addons/localstorage).
+//     scheme.go in pkg/volumes/provision).
 //   - All components share one set of feature gates, which must not change after the first read. So
 //     the gates in the arguments of all components are merged and checked, and the API server sets
 //     them (flags.Gates in pkg/controlplane/internal/flags).

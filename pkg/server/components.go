@@ -7,7 +7,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/clusterdns"
 	"github.com/kelp-project/kelp/pkg/addons/helm"
-	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -32,6 +31,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
+	"github.com/kelp-project/kelp/pkg/volumes/provision"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // components lists what a server runs.
@@ -208,7 +209,7 @@ func controllers(s *subsystems) []supervisor.Component {
 func addons(s *subsystems) []supervisor.Component {
 	lb := servicelb.New(s.config, servicelb.Options{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Servers: registry.RunningAPIServers})
 	dns := clusterdns.New(clusterdns.Options{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Skipped: func() bool { return s.packaged.Skipped(coreDNS + ".yaml") }})
-	volumes := localstorage.New(localstorage.Options{Kubeconfig: s.kubeconfig, Servers: registry.RunningAPIServers})
+	volumes := provision.New(provision.Options{Kubeconfig: s.kubeconfig, Servers: registry.RunningAPIServers})
 	charts := helm.New(helmOptions(s))
 	return []supervisor.Component{
 		{
@@ -245,7 +246,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 		return list
 	}
 	role, account := labels.NewRoleLabeler(s.kubeconfig, s.config.Node.Name), serviceaccount.New(s.kubeconfig)
-	list := node.Components(s.config, s.node, node.Options{After: []string{names.Certificates}, API: s.waitForServing()[0], Images: imagestore.NewSource(s.config.Paths())})
+	list := node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{After: []string{names.Certificates}, API: s.waitForServing()[0], Images: imagestore.NewSource(s.config.Paths())})
 	return append(list,
 		kubeletRedirects(s),
 		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},

@@ -14,10 +14,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm"
-	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
+	"github.com/kelp-project/kelp/pkg/volumes/provision"
 )
 
 // The paths of health checks and metrics on the API's port.
@@ -48,7 +48,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 	list := []endpoint{
 		{statusPrefix + metricsPath, p.status, get},
 		{nodesPath, http.HandlerFunc(p.serveStatus), get},
-		{localstorage.ServerPath, p.forServers(localstorage.ServerPath, localstorage.NodePath, localstorage.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodGet, http.MethodPut, http.MethodDelete}},
+		{provision.ServerPath, p.forServers(provision.ServerPath, provision.NodePath, provision.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodGet, http.MethodPut, http.MethodDelete}},
 		filesEndpoint(s),
 		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},

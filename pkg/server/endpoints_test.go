@@ -12,9 +12,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/kelp-project/kelp/pkg/addons/localstorage"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
+	"github.com/kelp-project/kelp/pkg/volumes/provision"
 )
 
 // The API server reaches kubelets of all nodes, also through tunnels.
@@ -51,7 +51,7 @@ func TestOnlyServersCreateVolumes(t *testing.T) {
 	t.Parallel()
 	p := &nodeProxy{node: "node-1", tunnels: tunnel.NewHub(func(*http.Request) string { return "" })}
 	local := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Method+" "+r.URL.Path) })
-	h := p.forServers(localstorage.ServerPath, localstorage.NodePath, local)
+	h := p.forServers(provision.ServerPath, provision.NodePath, local)
 	for _, c := range []struct {
 		user, node string
 		status     int
@@ -63,7 +63,7 @@ func TestOnlyServersCreateVolumes(t *testing.T) {
 		{"system:node:node-1", "node-1", http.StatusForbidden, "only servers"},
 		{"", "node-1", http.StatusForbidden, "only servers"},
 	} {
-		r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, localstorage.ServerPath+c.node+"/volume", http.NoBody)
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, provision.ServerPath+c.node+"/volume", http.NoBody)
 		if c.user != "" {
 			r = r.WithContext(request.WithUser(r.Context(), &user.DefaultInfo{Name: c.user}))
 		}

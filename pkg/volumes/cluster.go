@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,7 +20,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -57,8 +55,7 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 
 // Open returns the Cluster for a command on a server. The caller must close it.
 func Open(cfg config.Config) (*Cluster, error) {
-	ds := datastore.New(cfg)
-	documents := state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
+	documents := state.Open(cfg)
 	return Connect(documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 }
 

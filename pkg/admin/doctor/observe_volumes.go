@@ -8,7 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Storage is what a node has in its directory for local volumes.

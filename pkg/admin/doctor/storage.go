@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // checkStorage compares the directories of local volumes with the PersistentVolumes.

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {

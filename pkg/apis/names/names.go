@@ -30,6 +30,7 @@ const (
 	SnapshotRestore  = "snapshot-restore"
 	Drill            = "drill"             // isolates a copy of a cluster from the original
 	VolumeJobs       = "volume-jobs"       // copies the data of this machine's volumes
+	VolumeRecovery   = "volume-recovery"   // requests the restores of volumes after that of a snapshot
 	VolumeTrash      = "volume-trash"      // empties the trash of this machine's volumes
 	VolumeOperations = "volume-operations" // backs up, restores and moves volumes
 )

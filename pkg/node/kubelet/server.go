@@ -22,7 +22,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
 )
 
 // Server returns the complete options for upstream's Run, and the configuration with the drop-ins.
@@ -92,7 +91,7 @@ func parse(server *options.KubeletServer, set *arguments.Set) error {
 const configzName = "kubeletconfig"
 
 // run does what upstream's command does after parsing, except for signals, logging and exits.
-func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer) error {
+func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkVolume VolumeCheck) error {
 	// All components of the process share the feature gates.
 	if err := utilfeature.DefaultMutableFeatureGate.SetFromMap(server.FeatureGates); err != nil {
 		return fmt.Errorf("set feature gates: %w", err)
@@ -110,7 +109,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer) error 
 			return err
 		}
 	}
-	if err := guardVolumes(ctx, deps.VolumePlugins, volumedir.At(k.cfg.Paths().LocalStorage)); err != nil {
+	if err := guardVolumes(ctx, deps.VolumePlugins, checkVolume); err != nil {
 		return err
 	}
 	guard, err := newCSIGuard(deps.VolumePlugins, func(ctx context.Context) error {

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
-	"github.com/kelp-project/kelp/pkg/internal/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // VolumeLister returns a function that asks a node for its volumes. It works only on a server. The
