@@ -1,0 +1,73 @@
+package health
+
+import "regexp"
+
+// Code is a kind of problem. Scripts and alerts depend on its text, which never changes.
+type Code string
+
+// The codes. docs/reference/problems.md describes them.
+const (
+	ComponentFailed    Code = "component-failed"
+	ComponentNotReady  Code = "component-not-ready"
+	ConfigInvalid      Code = "config-invalid"
+	Crashed            Code = "crashed"
+	DataMismatch       Code = "data-mismatch"
+	DatastoreDamaged   Code = "datastore-damaged"
+	DatastoreDiskLow   Code = "datastore-disk-low"
+	DatastoreNearQuota Code = "datastore-near-quota"
+	DatastoreReadOnly  Code = "datastore-read-only"
+	DiskFailing        Code = "disk-failing"
+	DiskFull           Code = "disk-full"
+	DiskReadOnly       Code = "disk-read-only"
+	MachineCopied      Code = "machine-copied"
+	ServerOutdated     Code = "server-outdated"
+	SnapshotFailed     Code = "snapshot-failed"
+	StartFailed        Code = "start-failed"
+	WatchFailing       Code = "watch-failing"
+)
+
+// defaults has what a problem does not say itself. The severity is Error unless it is set here.
+var defaults = map[Code]Problem{
+	ConfigInvalid:      {Remedy: "correct it; kelp config show prints the settings in effect"},
+	DatastoreDiskLow:   {Remedy: "free some space", Severity: Warning},
+	DatastoreNearQuota: {Remedy: "delete objects that you do not need", Severity: Warning},
+	DiskFailing:        {Remedy: "replace the disk, then restore a snapshot or join the other servers again"},
+	DiskFull:           {Remedy: "free some space: no data was lost, and kelp continues by itself"},
+	DiskReadOnly:       {Remedy: "find out why with dmesg, mount it writable, and restart kelp"},
+	MachineCopied:      {Remedy: "on the other one: kelp doctor"},
+	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
+	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},
+}
+
+// Remedy returns what usually helps, or "".
+func (c Code) Remedy() string { return defaults[c].Remedy }
+
+// Errors of the kernel, etcd and SQLite lose their types in gRPC and in upstream's loggers.
+var (
+	fullText     = regexp.MustCompile(`(?i)no space left on device|disk quota exceeded|(disk|database) is full`)
+	readOnlyText = regexp.MustCompile(`(?i)read-only file system|readonly database`)
+	failingText  = regexp.MustCompile(`(?i)input/output error|disk I/O error`)
+	damagedText  = regexp.MustCompile(`(?i)\bwal\b.*(cannot be repaired|unexpected EOF)|crc mismatch|database disk image is malformed|file is not a database`)
+)
+
+// DiskFault returns the code for an error message about a fault of a disk, or "".
+func DiskFault(text string) Code {
+	switch {
+	case fullText.MatchString(text):
+		return DiskFull
+	case readOnlyText.MatchString(text):
+		return DiskReadOnly
+	case failingText.MatchString(text):
+		return DiskFailing
+	}
+	return ""
+}
+
+// DatastoreFault is like DiskFault for a message of etcd or SQLite, and also knows damaged data.
+func DatastoreFault(text string) Code {
+	code := DiskFault(text)
+	if code == "" && damagedText.MatchString(text) {
+		return DatastoreDamaged
+	}
+	return code
+}
