@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/sirupsen/logrus"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
@@ -24,7 +25,9 @@ func (s *Supervisor) supervise(starting context.Context, p *part) error {
 		s.set(p, func(st *Status) { st.State, st.Reason = Stopped, "not started" })
 		return nil
 	}
-	for failures := 1; ; failures++ {
+	backoff := poll.Backoff{Min: firstPause, Max: lastPause}
+	nextPause := backoff.Pauses()
+	for {
 		revision, began := p.revision(), time.Now()
 		err := s.run(p)
 		if err == nil || !s.retries(p, err) {
@@ -32,9 +35,9 @@ func (s *Supervisor) supervise(starting context.Context, p *part) error {
 		}
 		lasted := time.Since(began)
 		if lasted > lastPause {
-			failures = 1
+			nextPause = backoff.Pauses()
 		}
-		if !s.waitToRetry(p, err, s.pause(p, err, failures, lasted), revision) {
+		if !s.waitToRetry(p, err, s.pause(p, err, nextPause(), lasted), revision) {
 			s.set(p, func(st *Status) { st.State = Stopped })
 			return nil
 		}
@@ -109,7 +112,10 @@ func (s *Supervisor) returned(p *part, err error) error {
 	if s.retries(p, err) {
 		failed = Failing
 	}
-	s.set(p, func(st *Status) { st.State, st.LastError, st.Failure = failed, err.Error(), err.Error() })
+	s.set(p, func(st *Status) {
+		st.State, st.LastError, st.Failure = failed, err.Error(), err.Error()
+		p.problems.SetError(err, health.ComponentFailed)
+	})
 	return fmt.Errorf("%s: %w", p.Name, err)
 }
 
@@ -148,10 +154,16 @@ func (s *Supervisor) try(ctx context.Context, p *part, attempts int) (err error)
 		}
 	}
 	if err != nil || s.status(p).State != Starting { // a watch does not delay the start
-		err = errors.Join(err, p.watches.Err())
+		err = errors.Join(err, health.WatchFailing.Wrap(p.watches.Err()))
 	}
 	if err != nil && ctx.Err() == nil {
-		s.set(p, func(st *Status) { st.LastError = err.Error() })
+		s.set(p, func(st *Status) {
+			st.LastError = err.Error()
+			shouldBeReady := st.State != Starting || time.Since(st.Started) >= slowStart
+			if shouldBeReady && !st.HasFailed() { // the error of Run says more
+				p.problems.SetError(err, health.ComponentNotReady)
+			}
+		})
 	}
 	return err
 }
@@ -166,6 +178,7 @@ func (s *Supervisor) watch(ctx context.Context, p *part, err error) {
 		s.set(p, func(st *Status) { st.State = Degraded; st.ReadinessLosses++ })
 	case err == nil && was == Degraded:
 		log.G(p.ctx).WithField("duration", time.Since(s.status(p).Since).Round(time.Second)).Info("component is ready again")
+		p.problems.SetError(nil, "")
 		s.set(p, func(st *Status) { st.State, st.LastError = Ready, "" })
 	}
 }
@@ -177,6 +190,7 @@ func (s *Supervisor) becomeReady(p *part) {
 	took := now.Sub(p.status.Started)
 	p.status.State, p.status.Since, p.status.ReadyAfter, p.status.LastError = Ready, now, took.Seconds(), ""
 	p.ready, p.worked, p.status.Failure = true, true, ""
+	p.problems.SetError(nil, "")
 	s.move()
 	s.mu.Unlock()
 	level := logrus.DebugLevel

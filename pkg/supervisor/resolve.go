@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
 
@@ -35,6 +36,9 @@ func (c Component) withWaits() Component {
 			}
 		}
 		defer watchhealth.Forget(ctx) // it is disabled, or no longer the leader
+		if !c.Once {
+			defer health.Forget(ctx)
+		}
 		return run(ctx)
 	}
 	return c

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 const (
@@ -54,15 +55,15 @@ func (s *Supervisor) retries(p *part, err error) bool {
 
 func needsRestart(err error) bool { return errors.As(err, new(restartError)) }
 
-// pause returns the time until a failed component is retried, given the number of failures in a row
+// pause returns the time until a failed component is retried, given the next pause of its back-off
 // and how long the last run took.
-func (s *Supervisor) pause(p *part, err error, failures int, lasted time.Duration) time.Duration {
+func (s *Supervisor) pause(p *part, err error, backoff, lasted time.Duration) time.Duration {
 	s.mu.Lock()
 	worked := p.Ready != nil && p.worked
 	s.mu.Unlock()
 	switch {
 	case !needsRestart(err):
-		return min(firstPause<<min(failures-1, 10), lastPause)
+		return backoff
 	case worked:
 		// Its configuration is valid. Restart at most once a minute.
 		return max(minRestartDelay, lastPause-lasted)
@@ -77,22 +78,12 @@ func (s *Supervisor) pause(p *part, err error, failures int, lasted time.Duratio
 func (s *Supervisor) waitToRetry(p *part, err error, down time.Duration, revision string) bool {
 	s.set(p, func(st *Status) { st.NextTry = time.Now().Add(down) })
 	log.G(p.ctx).WithError(errors.Unwrap(err)).WithField("retry", down).Error("component failed, retrying later")
-	over := time.NewTimer(down)
-	defer over.Stop()
-	tick := time.NewTicker(revisionInterval)
-	defer tick.Stop()
-	for waiting := true; waiting; {
-		select {
-		case <-p.ctx.Done():
-			return false
-		case <-over.C:
-			waiting = false
-		case <-tick.C:
-			if p.revision() != revision {
-				log.G(p.ctx).Info("configuration of the failed component changed, retrying")
-				waiting = false
-			}
-		}
+	revised := func(context.Context) (bool, error) { return p.revision() != revision, nil }
+	if wait.PollUntilContextTimeout(p.ctx, revisionInterval, down, false, revised) == nil {
+		log.G(p.ctx).Info("configuration of the failed component changed, retrying")
+	}
+	if p.ctx.Err() != nil {
+		return false
 	}
 	if !needsRestart(err) {
 		return true

@@ -1,10 +1,14 @@
 package supervisor
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // State is the state of a component.
@@ -44,6 +48,18 @@ type Status struct {
 // OK reports whether the component is ready or skipped.
 func (s Status) OK() bool { return s.State == Ready || s.State == Skipping }
 
+// HasFailed reports whether Run has failed, and the component has not been ready since.
+func (s Status) HasFailed() bool { return s.State == Failing || s.Failure != "" }
+
+// InferProblem returns the problem of a component that is not ready, from its status alone.
+func (s Status) InferProblem() health.Problem {
+	code := health.ComponentNotReady
+	if s.HasFailed() {
+		code = health.ComponentFailed
+	}
+	return health.From(errors.New(cmp.Or(s.Failure, s.LastError)), code).Complete(s.Name, s.Since)
+}
+
 // equal reports whether a change does not need a call of Options.Changed.
 func (s Status) equal(o Status) bool {
 	return s.State == o.State && s.Reason == o.Reason && s.LastError == o.LastError
@@ -54,6 +70,8 @@ type Snapshot struct {
 	Started    time.Time `json:"started"`              // time when the supervisor was created
 	ReadyAfter float64   `json:"readyAfter,omitempty"` // seconds until all components were ready for the first time
 	Components []Status  `json:"components"`
+	// Problems are those of all components. The list is nil only in the response of an older release.
+	Problems []health.Problem `json:"problems"`
 }
 
 // Ready reports whether all components are ready or skipped.

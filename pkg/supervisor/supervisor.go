@@ -9,6 +9,7 @@ import (
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/watchhealth"
 )
@@ -30,7 +31,8 @@ const (
 	timeoutThreshold = 3
 	// startInterval is how often Options.Changed is called until all components are ready.
 	startInterval = time.Second
-	// slowStart is the time after which pending components are logged for the first time.
+	// slowStart is the time after which pending components are logged for the first time, and have a
+	// problem.
 	slowStart = 30 * time.Second
 )
 
@@ -74,7 +76,8 @@ type part struct {
 	returned chan struct{}
 	once     sync.Once // closes ended
 	// watches records the watches of the current call of Run.
-	watches *watchhealth.Monitor
+	watches  *watchhealth.Monitor
+	problems *health.Tracker
 }
 
 // end records that Run has returned or will not be called.
@@ -95,6 +98,7 @@ func New(components []Component, opts Options) (*Supervisor, error) {
 	s := &Supervisor{opts: opts, started: time.Now(), byName: map[string]*part{}, moved: make(chan struct{})}
 	for _, c := range components {
 		p := &part{Component: c, fail: make(chan error, 1), ended: make(chan struct{}), returned: make(chan struct{})}
+		p.problems = health.NewTracker(c.Name)
 		p.status = Status{Name: c.Name, State: Waiting, Since: s.started, Once: c.Once}
 		if c.Skip != "" {
 			p.status.State, p.status.Reason = Skipping, c.Skip
@@ -110,7 +114,7 @@ func New(components []Component, opts Options) (*Supervisor, error) {
 func (s *Supervisor) Snapshot() Snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	snap := Snapshot{Started: s.started, ReadyAfter: s.readyAfter.Seconds()}
+	snap := Snapshot{Started: s.started, ReadyAfter: s.readyAfter.Seconds(), Problems: []health.Problem{}}
 	for _, p := range s.parts {
 		st := p.status
 		if st.State == Waiting {
@@ -121,6 +125,7 @@ func (s *Supervisor) Snapshot() Snapshot {
 			st.Note = p.Message()
 		}
 		snap.Components = append(snap.Components, st)
+		snap.Problems = append(snap.Problems, p.problems.Problems()...)
 	}
 	return snap
 }
@@ -171,7 +176,8 @@ func (s *Supervisor) Run(ctx context.Context) error {
 			continue
 		}
 		// Not a child of ctx: stop cancels the components one after the other.
-		p.ctx, p.cancel = context.WithCancel(log.WithLogger(context.WithoutCancel(ctx), log.G(ctx).WithField("component", p.Name)))
+		own := p.problems.Context(context.WithoutCancel(ctx))
+		p.ctx, p.cancel = context.WithCancel(log.WithLogger(own, log.G(ctx).WithField("component", p.Name)))
 		defer p.cancel()
 		all.Go(func() {
 			if err := s.supervise(starting, p); err != nil {
@@ -185,7 +191,9 @@ func (s *Supervisor) Run(ctx context.Context) error {
 	case <-ctx.Done():
 	case f := <-failed:
 		log.G(f.part.ctx).Info("component failed, stopping all components") // the caller logs the error
-		first = f.err
+		problem := health.From(f.err, health.ComponentFailed)
+		problem.Component = f.part.Name
+		first = problem
 	}
 	stopStarting()
 	if late := s.stop(ctx); late != nil {
