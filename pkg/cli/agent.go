@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/role"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
@@ -39,6 +40,8 @@ func runAgent(c *cli.Context) error { return startAgent(c, nil) }
 
 // startAgent runs an agent. Usage is an error about the flags of a service, or nil.
 func startAgent(c *cli.Context, usage error) (err error) {
+	beginExitRecord()
+	defer func() { recordExit(err) }()
 	if waited, err := awaitAddress(c, usage); waited {
 		return err
 	}
@@ -49,7 +52,7 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	if err := formats.Check(cfg.Paths()); err != nil {
 		return err
 	}
-	err = errors.Join(usage, err)
+	err = health.ConfigInvalid.Wrap(errors.Join(usage, err))
 	source = rejectFlags(withLast(source, cfg), usage)
 	source.Origins = origins
 	if err == nil {
@@ -57,7 +60,7 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	}
 	wasServer := role.Changes(cfg, role.Agent) // its last valid configuration is not that of an agent
 	if err == nil && source.Last != nil && !wasServer {
-		err = checkAgentSettings(c, source)
+		err = health.ConfigInvalid.Wrap(checkAgentSettings(c, source))
 	}
 	if err != nil && entered.Guard == nil && !wasServer {
 		cfg, source, err = fallBack(source, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
@@ -71,6 +72,8 @@ func serve(c *cli.Context) error { return startServer(c, nil) }
 
 // startServer runs a server. Usage is an error about the flags of a service, or nil.
 func startServer(c *cli.Context, usage error) (err error) {
+	beginExitRecord()
+	defer func() { recordExit(err) }()
 	if waited, err := awaitAddress(c, usage); waited {
 		return err
 	}
@@ -81,7 +84,7 @@ func startServer(c *cli.Context, usage error) (err error) {
 	if err := formats.Check(loaded.Paths()); err != nil {
 		return err
 	}
-	err = errors.Join(usage, err)
+	err = health.ConfigInvalid.Wrap(errors.Join(usage, err))
 	source = rejectFlags(withLast(source, loaded), usage)
 	recovery := server.Recovery{Restore: c.String(restoreFlag), Reset: c.Bool(resetFlag)}
 	if recovery.Restores(loaded) {
@@ -98,6 +101,7 @@ func startServer(c *cli.Context, usage error) (err error) {
 	joining := wasAgent || err == nil && loaded.Server != "" && !datastore.HasCluster(loaded) && recovery == server.Recovery{}
 	if err == nil && !joining { // validate before anything is set up
 		loaded, source.Origins, err = LoadConfig(c)
+		err = health.ConfigInvalid.Wrap(err)
 	}
 	if err != nil && entered.Guard == nil {
 		loaded, source, err = fallBack(source, err)

@@ -16,6 +16,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 )
 
 // lastConfig returns the last valid configuration of the machine to which a configuration belongs.
@@ -94,6 +96,27 @@ func runValid(ctx context.Context, cfg config.Config, source reload.Source, onTr
 // isService reports whether an init system started this process. A user who runs kelp in a shell sees
 // mistakes in the command.
 func isService() bool { return os.Getenv("NOTIFY_SOCKET") != "" || os.Getenv("RC_SVCNAME") != "" }
+
+// beginExitRecord starts the record of why a service ends. A user in a shell sees the error, and a start
+// that is refused there changes nothing on the machine.
+func beginExitRecord() {
+	if isService() {
+		_ = lastexit.Begin(config.Default().Paths().Exits) // kelp runs without it, and the log has the cause
+	}
+}
+
+// recordExit records the error with which a server or an agent ends, unless it is nil.
+func recordExit(err error) {
+	if err == nil {
+		return
+	}
+	p := health.From(err, health.StartFailed)
+	p.Code = cmp.Or(health.DatastoreFault(p.Cause), p.Code)
+	if errors.As(err, new(*identity.MismatchError)) {
+		p.Code = health.DataMismatch
+	}
+	lastexit.Record(p)
+}
 
 // ignoreInService returns an error handler that starts a service with its last valid configuration if
 // its command has an invalid flag.

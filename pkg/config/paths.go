@@ -45,6 +45,7 @@ type Paths struct {
 	Programs       string // kelp binaries that this server offers to other nodes
 	StatusSocket   string // socket of kelp status, 0600
 	Starts         string // number of starts since boot
+	Exits          string // why the last two runs of the service ended
 
 	Charts             string // archives of Helm charts
 	Images             string // image archives to import
@@ -117,6 +118,7 @@ func (c Config) Paths() Paths {
 		Programs:       data("upgrade", "programs"),
 		StatusSocket:   run("kelp.sock"),
 		Starts:         run("starts"),
+		Exits:          run("exits"),
 
 		Charts:             data("charts"),
 		Images:             data("images"),

@@ -69,7 +69,7 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	if cfg.Node.Name != "" { // an agent completes its configuration later
 		entry = entry.WithField("node", cfg.Node.Name)
 	}
-	entry.Info("starting kelp " + role.Name) // kelp doctor finds the last start by this message
+	entry.Info("starting kelp " + role.Name)
 	report.Log(ctx)
 	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
 		return false, err

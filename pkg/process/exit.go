@@ -14,6 +14,8 @@ import (
 
 	"github.com/containerd/log"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // exitMessages are the messages that upstream logs before it exits the process.
@@ -59,6 +61,13 @@ func refuseExit(reason error) {
 	}
 	log.G(context.Background()).WithField(componentKey, component).WithError(reason).Error("component requested process exit, keeping the process running")
 	select {} // the code after the exit must not run
+}
+
+// exitProblem returns the problem of an upstream component that ends the process.
+func exitProblem(component string, reason error) health.Problem {
+	p := health.From(fmt.Errorf("%s: %w", component, reason), health.ComponentFailed)
+	p.Component = component
+	return p
 }
 
 // refusePanic is a panic handler for upstream, which repeats the panic when it returns.

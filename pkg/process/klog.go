@@ -8,6 +8,8 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/sirupsen/logrus"
 	"k8s.io/klog/v2"
+
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 )
 
 // setupKlog redirects klog to logrus's standard logger.
@@ -64,13 +66,15 @@ func (s sink) Error(err error, msg string, keysAndValues ...any) {
 
 // exit handles a message that announces an exit. It does not return if the process continues.
 func (sink) exit(msg string, err error) {
-	switch {
-	case !exitMessages[msg]:
-	case err != nil:
-		refuseExit(fmt.Errorf("%s: %w", msg, err))
-	default:
-		refuseExit(errors.New(msg))
+	if !exitMessages[msg] {
+		return
 	}
+	reason := errors.New(msg)
+	if err != nil {
+		reason = fmt.Errorf("%s: %w", msg, err)
+	}
+	refuseExit(reason)
+	lastexit.Record(exitProblem(caller(), reason))
 }
 
 // WithValues implements logr.LogSink.

@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 )
 
 // setupLog returns kelp's logger. It configures logrus's standard logger, which klog and libraries
@@ -57,6 +59,10 @@ type withComponent struct{ logrus.Formatter }
 
 // Format implements logrus.Formatter.
 func (f withComponent) Format(e *logrus.Entry) ([]byte, error) {
+	if e.Level == logrus.FatalLevel { // logrus exits after this message
+		reason, _ := e.Data[logrus.ErrorKey].(error)
+		lastexit.Record(exitProblem(caller(), errors.Join(errors.New(e.Message), reason)))
+	}
 	if strings.HasSuffix(e.Message, context.Canceled.Error()) && !e.Logger.IsLevelEnabled(logrus.DebugLevel) {
 		return nil, nil
 	}

@@ -22,11 +22,9 @@ func rotateServiceLog(ctx context.Context) {
 	if info, statErr := os.Stderr.Stat(); err != nil || statErr != nil || !info.Mode().IsRegular() {
 		return
 	}
-	for ; ctx.Err() == nil; poll.Pause(ctx, time.Minute) {
-		if err := rotate(path, maxLogFile); err != nil {
-			log.G(ctx).WithError(err).WithField("path", path).Warn("failed to rotate log")
-		}
-	}
+	loop := poll.Loop{Every: time.Minute, Warning: "failed to rotate log"}
+	ctx = log.WithLogger(ctx, log.G(ctx).WithField("path", path))
+	_ = loop.Run(ctx, func(context.Context) error { return rotate(path, maxLogFile) }) // no error is permanent
 }
 
 // rotate moves the content of a file to PATH.1 if it is larger than limit. The file stays, because other

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/program"
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 	"github.com/kelp-project/kelp/pkg/process/zaplog"
 )
 
@@ -78,8 +79,10 @@ func exitInOrder(cancel context.CancelCauseFunc, code int) {
 	reason := lastError(component)
 	refuseExit(reason)
 	log.G(context.Background()).WithField(componentKey, component).WithError(reason).Error("component requested process exit")
-	cancel(fmt.Errorf("%s: %w with status %d: %w", component, ErrExit, code, reason))
+	problem := exitProblem(component, fmt.Errorf("%w with status %d: %w", ErrExit, code, reason))
+	cancel(problem)
 	<-time.After(exitGrace)
+	lastexit.Record(problem)
 	os.Exit(max(code, 1))
 }
 

@@ -6,8 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/coreos/go-systemd/v22/daemon"
-
-	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // Watchdog sends systemd's watchdog notifications if the unit has a WatchdogSec. It starts before
@@ -44,9 +43,9 @@ func notifyAlive(ctx context.Context, alive func() bool) {
 		return
 	}
 	// sd_watchdog_enabled(3) recommends half of the limit. A third tolerates a delay.
-	for ; ctx.Err() == nil; poll.Pause(ctx, watchdogLimit/3) {
+	wait.UntilWithContext(ctx, func(context.Context) {
 		if alive() {
 			Notify(daemon.SdNotifyWatchdog)
 		}
-	}
+	}, watchdogLimit/3)
 }

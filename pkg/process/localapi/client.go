@@ -1,18 +1,19 @@
 package localapi
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"net/http"
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
 // Errors of Ask and Call.
@@ -30,23 +31,23 @@ const statusTimeout = 5 * time.Second
 func Ask(ctx context.Context, socket string) (Status, error) {
 	var st Status
 	err := Call(ctx, socket, http.MethodGet, "/status", statusTimeout, nil, &st)
+	if st.Problems == nil { // an older release
+		st.Problems = []health.Problem{}
+		for _, c := range st.Components {
+			if c.HasFailed() || c.State == supervisor.Degraded {
+				st.Problems = append(st.Problems, c.InferProblem())
+			}
+		}
+	}
 	return st, err
 }
 
 // Call sends a request as JSON to the kelp process on this machine and decodes its response.
 // Response may be nil. It returns ErrNotRunning and ErrNotRoot like Ask.
 func Call(ctx context.Context, socket, method, path string, limit time.Duration, request, response any) error {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return fmt.Errorf("encode request for %s: %w", path, err)
-	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://kelp"+path, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	resp, err := httpClient(socket).Do(req)
+	err := peer.ForSocket(socket).Call(ctx, method, path, request, response)
 	switch {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, io.EOF) && os.Geteuid() != 0:
 		return ErrNotRoot
@@ -55,25 +56,5 @@ func Call(ctx context.Context, socket, method, path string, limit time.Duration,
 	case err != nil:
 		return fmt.Errorf("request %s from kelp: %w", path, err)
 	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // without it the status has to do
-		return fmt.Errorf("request %s from kelp: %s: %s", path, resp.Status, bytes.TrimSpace(text))
-	}
-	if response == nil {
-		return nil
-	}
-	if err := json.NewDecoder(resp.Body).Decode(response); err != nil {
-		return fmt.Errorf("decode response of %s: %w", path, err)
-	}
 	return nil
-}
-
-func httpClient(socket string) *http.Client {
-	return &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true,
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
-		},
-	}}
 }
