@@ -2,12 +2,9 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -16,7 +13,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/supportbundle"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -48,8 +44,6 @@ func runDoctor(c *cli.Context) error {
 		return errors.New("reading keys, sockets and logs requires root: use sudo")
 	}
 	cfg, _, err := LoadConfig(c)
-	limited, cancel := context.WithTimeout(c.Context, time.Second) // kelp may hang
-	defer cancel()
 	invalid := ""
 	var late []doctor.Finding
 	if err != nil {
@@ -60,8 +54,6 @@ func runDoctor(c *cli.Context) error {
 		if last, _, lastErr := lastConfig(cfg); lastErr == nil { // else the settings that could be read
 			cfg = last
 		}
-	} else if answer, err := callReload(limited, http.MethodGet, reload.StatePath, reload.Request{}); err == nil {
-		invalid = answer.State.Problem
 	}
 	e := doctor.Collect(c.Context, cfg, invalid, func() []doctor.Finding { return append(late, hostFindings(cfg)...) })
 	report := doctor.Diagnose(e)
@@ -101,7 +93,7 @@ func hostFindings(cfg config.Config) []doctor.Finding {
 	passed := 0
 	var list []doctor.Finding
 	for _, f := range report.Findings {
-		a := doctor.Finding{Level: doctor.Good, Subject: f.Check, Text: f.Text}
+		a := doctor.Finding{Level: doctor.Good, Subject: f.Check, Text: f.Text, Code: f.Code}
 		switch f.Level {
 		case preflight.Warning:
 			a.Level = doctor.Warning

@@ -137,7 +137,7 @@ func TestDoctorReportsNodePressure(t *testing.T) {
 			return err
 		}
 		d, _, err := s.Doctor(ctx)
-		if err == nil && !d.Contains("warning", "datastore: the database is large: 3072 MB", "many, large or frequently changed objects", "apiserver_resource_objects") {
+		if err == nil && !d.Contains("warning", "datastore: the database is large: 3.0 GiB", "many, large or frequently changed objects", "apiserver_resource_objects") {
 			err = fmt.Errorf("it reports %+v", d.Answers)
 		}
 		return err

@@ -49,7 +49,7 @@ func (f Finding) about(machine string) Finding { return f.follows(machineDown(ma
 // ofComponent returns the finding about a component of this machine with what it shows and follows from.
 // A component that has failed has an error of its own.
 func (f Finding) ofComponent(c supervisor.Status) Finding {
-	own := c.State == supervisor.Failing || c.Failure != ""
+	own := c.HasFailed()
 	switch c.Name {
 	case names.Containerd:
 		return f.shows(runtimeDown).follows(diskUnusable)

@@ -40,7 +40,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 			problem("machine", "the checks of this machine did not finish", errDisk.Error(), "dmesg --level=err,warn | tail"),
 		})
 	})
-	running.Go(func() { e.Unit = observeUnit(ctx, e.Server) })
+	running.Go(func() { e.Unit = observeUnit(ctx, e.Server, cfg.Paths().Exits) })
 	running.Go(func() {
 		e.Servers = before(ctx, func() []Connection { return observeServers(ctx, cfg) }, nil)
 	})

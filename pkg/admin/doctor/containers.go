@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // checkWaiting reports why a container is not started.
@@ -72,7 +73,7 @@ func pullCause(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cause strin
 	registries, offline := e.Config.Containerd.Registries, "or "+importImage(e, p)
 	there := e // the disk is that of the node, which may be an agent
 	there.Datastore, there.Unit.Name = Datastore{}, unitOf(e, p.Spec.NodeName)
-	if next := diskRemedies(there, text); next != nil {
+	if next := repairSteps(there, health.DiskFault(text)); next != nil {
 		for i := range next {
 			next[i] = on(p.Spec.NodeName, next[i])
 		}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -51,7 +53,7 @@ func checkDatastore(e Evidence) []Finding {
 	}
 	list = append(list, checkLatency(e)...)
 	if d.Size > largeDatabase {
-		list = append(list, warning(subjectDatastore, fmt.Sprintf("the database is large: %d MB", d.Size>>20), "many, large or frequently changed objects", "kelp kubectl get --raw /metrics | grep apiserver_resource_objects | sort -g -k2 | tail"))
+		list = append(list, warning(subjectDatastore, fmt.Sprintf("the database is large: %s", printable.Size(d.Size)), "many, large or frequently changed objects", "kelp kubectl get --raw /metrics | grep apiserver_resource_objects | sort -g -k2 | tail"))
 	}
 	if len(list) == 0 {
 		kind := string(d.Kind)
@@ -88,7 +90,7 @@ func checkUnresponsive(e Evidence) Finding {
 	if d.Kind == config.DatastoreEtcd {
 		return problem(subjectDatastore, text, cause, "kelp etcd members", componentLog(e, names.Datastore), "if most servers are permanently lost: kelp server --cluster-reset")
 	}
-	return problem(subjectDatastore, text, cause, append(remedies(e, cause), componentLog(e, names.Datastore), command("df", "-h", e.Config.Paths().SQLite))...)
+	return problem(subjectDatastore, text, cause, append(repairSteps(e, health.DatastoreFault(cause)), componentLog(e, names.Datastore), command("df", "-h", e.Config.Paths().SQLite))...)
 }
 
 // diskFault returns the preflight check that found the disk of the datastore full or read-only.

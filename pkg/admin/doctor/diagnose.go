@@ -31,7 +31,7 @@ const (
 func Diagnose(e Evidence) Report {
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkCertificates, checkDatastore, checkAPI, checkMachines, checkPeers, checkFloating} {
+	for _, check := range []func(Evidence) []Finding{checkKelp, checkCertificates, checkDatastore, checkAPI, checkPeers, checkFloating} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	if !e.API.Available() {

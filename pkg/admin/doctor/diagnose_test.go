@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -121,6 +122,11 @@ func (f fault) check(t *testing.T, name string) {
 	t.Errorf("%s: no finding of level %s contains %q:\n%s", name, f.level, f.want, all.String())
 }
 
+// reports returns a change in which a ready component has a problem.
+func reports(p health.Problem) func(*Evidence) {
+	return func(e *Evidence) { e.Status.Problems = append(e.Status.Problems, p.Complete("kubelet", noon)) }
+}
+
 func inOrder(text string, parts []string) bool {
 	for _, part := range parts {
 		i := strings.Index(text, part)
@@ -156,29 +162,36 @@ func TestKelpAndAPIServer(t *testing.T) {
 		"stopped": {down, Problem, []string{"kelp: kelp is not running", "it was stopped", "systemctl start kelp"}},
 		"failed with an error": {func(e *Evidence) {
 			down(e)
-			e.Unit.Active, e.Unit.Errors = "failed", []string{"port 6443 (API server) is in use by socat"}
+			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.StartFailed, Cause: "port 6443 (API server) is in use by socat"}
 		}, Problem, []string{"kelp: kelp is not running", "port 6443 (API server) is in use by socat", "journalctl -u kelp"}},
 		"no unit": {func(e *Evidence) { down(e); e.Unit = Unit{} }, Problem, []string{"kelp: kelp is not running", "no systemd unit", "kelp server"}},
 		"restarts": {func(e *Evidence) {
-			e.Status.Started, e.Unit.Restarts, e.Unit.Before.Errors = noon.Add(-time.Minute), "5", []string{"write 1.wal: no space left on device"}
+			e.Status.Started, e.Unit.Restarts, e.Unit.Before = noon.Add(-time.Minute), "5", health.Problem{Code: health.DiskFull, Cause: "write 1.wal: no space left on device"}
 		}, Warning, []string{"kelp: systemd restarted kelp 5 times", "no space left on device", "df -h /var/lib/kelp", "free some space"}},
 		"restarting": {func(e *Evidence) {
 			down(e)
-			e.Unit.Active, e.Unit.Before = "activating", Run{Errors: []string{"datastore: failed to read WAL: wal: crc mismatch"}, Advice: "see the log"}
+			e.Unit.Active, e.Unit.Running, e.Unit.Before = "activating", true, health.Problem{Code: health.DatastoreDamaged, Cause: "datastore: failed to read WAL: wal: crc mismatch", Remedy: "see the log"}
 		}, Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "kelp snapshot restore", "journalctl -u kelp"}},
 		"damaged data of one of several servers": {func(e *Evidence) {
 			down(e)
 			e.Datastore.Kind, e.Servers = config.DatastoreEtcd, []Connection{{Node: "b"}}
-			e.Unit.Active, e.Unit.Errors = "failed", []string{"start etcd: wal: crc mismatch"}
+			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.DatastoreDamaged, Cause: "start etcd: wal: crc mismatch"}
 		}, Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "systemctl stop kelp; mv /var/lib/kelp/server/db/etcd /root/damaged-etcd; systemctl start kelp"}},
 		"read-only disk": {func(e *Evidence) {
 			down(e)
-			e.Unit.Active, e.Unit.Logged = "failed", "datastore: failed to open: read-only file system"
+			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.DiskReadOnly, Cause: "datastore: failed to open: read-only file system"}
 		}, Problem, []string{"kelp: kelp is not running", "read-only file system", "dmesg", "mount it writable"}},
 		"killed by the kernel": {func(e *Evidence) {
 			down(e)
-			e.Unit.Active, e.Unit.Result, e.Unit.Logged = "failed", "oom-kill", "containerd: something else"
+			e.Unit.Active, e.Unit.Result, e.Unit.Exit.Cause = "failed", "oom-kill", "containerd: something else"
 		}, Problem, []string{"kelp: kelp is not running", "too little memory"}},
+		"killed after an earlier error": {func(e *Evidence) {
+			down(e)
+			e.Unit.Active, e.Unit.Result, e.Unit.Before.Cause = "activating", "signal", "stale"
+		}, Problem, []string{"kelp: kelp is not running | it is still starting"}},
+		"rejected change":         {reports(health.Problem{Code: health.ConfigInvalid, Cause: "typo"}), Problem, []string{"kelp: the configuration is invalid", "typo", "kelp config show"}},
+		"copied machine":          {reports(health.Problem{Code: health.MachineCopied, Cause: "two machines"}), Problem, []string{"nodes: two machines", "on the other one"}},
+		"code of a later release": {reports(health.Problem{Code: "new", Object: "x", Severity: health.Warning, Cause: "why", Remedy: "how"}), Warning, []string{"component kubelet reports new for x | why | how"}},
 		"degraded for a moment": {func(e *Evidence) {
 			degraded(e, "apiserver", "timed out")
 			e.Status.Components[1].Since = noon.Add(-3 * time.Second)
@@ -304,7 +317,7 @@ func TestDatastore(t *testing.T) {
 		}, Problem, []string{"datastore: the datastore does not respond", "the disk of /db is full", "free some space"}},
 		"two voters":    {func(e *Evidence) { etcd(e); e.Datastore.Members = e.Datastore.Members[:2] }, Warning, []string{"datastore: etcd has 2 voters", "join a third server"}},
 		"quota reached": {func(e *Evidence) { etcd(e); e.Datastore.Alarms = []string{"NOSPACE"} }, Problem, []string{"datastore: etcd raised the alarm NOSPACE", "quota"}},
-		"large":         {func(e *Evidence) { e.Datastore.Size = 3 << 30 }, Warning, []string{"datastore: the database is large: 3072 MB"}},
+		"large":         {func(e *Evidence) { e.Datastore.Size = 3 << 30 }, Warning, []string{"datastore: the database is large: 3.0 GiB"}},
 	} {
 		f.check(t, name)
 	}

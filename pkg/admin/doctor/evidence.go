@@ -7,6 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -58,6 +59,18 @@ func (e Evidence) component(name string) supervisor.Status {
 	return supervisor.Status{}
 }
 
+// reported returns the first problem of this machine with a code, or an empty one.
+func (e Evidence) reported(code health.Code) health.Problem {
+	if e.Status != nil {
+		for _, p := range e.Status.Problems {
+			if p.Code == code {
+				return p
+			}
+		}
+	}
+	return health.Problem{}
+}
+
 // Unit is the systemd unit of kelp.
 type Unit struct {
 	Name     string // empty without a unit
@@ -66,8 +79,9 @@ type Unit struct {
 	Result   string // of the last run
 	Restarts string
 	Status   string // the line of systemctl status
-	Run             // the last one, according to its journal
-	Before   Run    // the one before it
+	Running  bool   // it has a process
+	// Exit and Before are why its last run and the one before have ended, if kelp has recorded that.
+	Exit, Before health.Problem
 }
 
 // API is the response of the API server to /readyz.

@@ -3,12 +3,14 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -16,44 +18,71 @@ import (
 // checkKelp reports problems of the kelp process and its components.
 func checkKelp(e Evidence) []Finding {
 	var list []Finding
-	if e.ConfigErr != "" {
-		list = append(list, problem(subjectKelp, "the configuration is invalid", e.ConfigErr, "correct it; kelp config show prints the settings in effect"))
+	if e.ConfigErr != "" && e.reported(health.ConfigInvalid).Code == "" {
+		list = append(list, checkProblem(e, health.Problem{Code: health.ConfigInvalid, Cause: e.ConfigErr, Remedy: health.ConfigInvalid.Remedy()}))
 	}
 	if e.Status == nil {
 		return append(list, checkStopped(e).shows(kelpDown).follows(diskUnusable))
 	}
 	st := *e.Status
 	for _, c := range st.Components {
-		if !c.OK() && c.State != supervisor.Waiting {
-			list = append(list, checkComponent(e, c).ofComponent(c))
+		problems := slices.DeleteFunc(slices.Clone(st.Problems), func(p health.Problem) bool { return p.Component != c.Name })
+		if len(problems) == 0 && !c.OK() && c.State != supervisor.Waiting { // it starts or stops
+			problems = append(problems, c.InferProblem())
+		}
+		for _, p := range problems {
+			list = append(list, checkProblem(e, p))
 		}
 	}
 	if len(list) == 0 && !st.Ready {
 		list = append(list, problem(subjectKelp, "kelp is not ready", st.Line(e.Now), "kelp status"))
 	}
 	if restarts, _ := strconv.Atoi(e.Unit.Restarts); restarts > 2 && e.Now.Sub(st.Started) < time.Hour {
-		list = append(list, warning(subjectKelp, fmt.Sprintf("systemd restarted kelp %d times", restarts), e.Unit.Before.cause(), append(advice(e, e.Unit.Before), journal(e))...))
+		list = append(list, warning(subjectKelp, fmt.Sprintf("systemd restarted kelp %d times", restarts), e.Unit.Before.Cause, append(advice(e, e.Unit.Before), journal(e))...).of(e.Unit.Before))
 	}
-	if len(list) == 0 {
+	if !slices.ContainsFunc(list, func(f Finding) bool { return f.Subject == subjectKelp }) {
 		list = append(list, good(subjectKelp, "%s is up for %s, all %d components are ready", st.Version, duration.HumanDuration(e.Now.Sub(st.Started)), len(st.Components)))
 	}
 	return list
 }
 
-func checkComponent(e Evidence, c supervisor.Status) Finding {
-	if c.State == supervisor.Failing || c.State == supervisor.Starting && c.Failure != "" {
+// checkProblem returns the finding for a problem of a component.
+func checkProblem(e Evidence, p health.Problem) Finding {
+	switch p.Code {
+	case health.ConfigInvalid: // the doctor has just read the files
+		return problem(subjectKelp, "the configuration is invalid", cmp.Or(e.ConfigErr, p.Cause), p.Remedy).of(p)
+	case health.MachineCopied:
+		return problem(subjectNodes, p.Cause, "the other one probably has a copy of the disk; it is rejected, and the registered one is not affected", p.Remedy).of(p)
+	case health.ServerOutdated:
+		return problem(subjectDatastore, p.Cause, "it was probably restored from a backup of the machine; writes to it do not reach this cluster", p.Remedy).of(p)
+	}
+	c := e.component(p.Component)
+	if !c.OK() {
+		return checkComponent(e, c, p).ofComponent(c).of(p)
+	}
+	f := problem(subjectKelp, fmt.Sprintf("component %s reports %s for %s", c.Name, p.Code, p.Object), p.Cause, advice(e, p)...)
+	if p.Severity == health.Warning {
+		f.Level = Warning
+	}
+	return f.of(p)
+}
+
+// checkComponent returns the finding for a problem of a component that is not ready.
+func checkComponent(e Evidence, c supervisor.Status, p health.Problem) Finding {
+	retrying := c.State == supervisor.Starting && c.HasFailed()
+	if c.State == supervisor.Failing || retrying {
 		retry := "kelp is retrying it"
 		if left := c.NextTry.Sub(e.Now); left > 0 {
 			retry = "kelp retries it in " + duration.HumanDuration(left)
 		}
 		text := fmt.Sprintf("component %s failed; the other components keep running", c.Name)
-		return problem(subjectKelp, text, cmp.Or(c.Failure, c.LastError), retry+", or as soon as its configuration changes", componentLog(e, c.Name))
+		return problem(subjectKelp, text, p.Cause, append(advice(e, p), retry+", or as soon as its configuration changes", componentLog(e, c.Name))...)
 	}
-	cause := c.LastError
+	cause := p.Cause
 	if cause == "" && c.State == supervisor.Starting {
 		cause = "it has been starting for " + duration.HumanDuration(e.Now.Sub(c.Since))
 	}
-	next := append(diskRemedies(e, cause), componentLog(e, c.Name))
+	next := append(advice(e, p), componentLog(e, c.Name))
 	if age := e.Now.Sub(c.Since); c.State == supervisor.Degraded && age < degradedGrace {
 		return warning(subjectKelp, fmt.Sprintf("component %s has been %s for %s", c.Name, c.State, duration.HumanDuration(age)), cause, next...)
 	}
@@ -76,38 +105,29 @@ func checkStopped(e Evidence) Finding {
 	case u.Name == "":
 		return problem(subjectKelp, text, "this machine has no systemd unit for kelp", "start it with kelp server or kelp agent")
 	}
-	last := u.Run
-	if u.Active == "activating" && last.cause() == "" {
+	last := u.Exit
+	if u.Active == "activating" && u.Running && last.Cause == "" {
 		last = u.Before // it is being restarted
 	}
 	start := "systemctl start " + u.Name
 	next := append(advice(e, last), journal(e))
 	switch {
 	case u.Active == "activating":
-		return problem(subjectKelp, text, cmp.Or(last.cause(), "it is still starting"), next...)
+		return problem(subjectKelp, text, cmp.Or(last.Cause, "it is still starting"), next...).of(last)
 	case u.Active == "failed":
-		return problem(subjectKelp, text, cmp.Or(results[u.Result], last.cause(), "it exited: "+u.Result), append(next, start)...)
+		return problem(subjectKelp, text, cmp.Or(results[u.Result], last.Cause, "it exited: "+u.Result), append(next, start)...).of(last)
 	case u.Active == "active":
 		return problem(subjectKelp, text, "the systemd unit is active, but the process does not respond", journal(e), "systemctl restart "+u.Name)
-	case len(last.Errors) > 0:
-		return problem(subjectKelp, text, "it was stopped; last error: "+last.cause(), append(advice(e, last), start, journal(e))...)
+	case last.Cause != "":
+		return problem(subjectKelp, text, "it was stopped; last error: "+last.Cause, append(advice(e, last), start, journal(e))...).of(last)
 	}
 	return problem(subjectKelp, text, "it was stopped or never started", start)
 }
 
-// results are results of a systemd unit that say why the process ended. The log cannot say it.
+// results are results of a systemd unit that say why the process ended. kelp cannot record it.
 var results = map[string]string{
 	"oom-kill": "the kernel killed it, because the machine or its cgroup has too little memory",
 	"watchdog": "systemd killed it, because it did not respond",
-}
-
-// advice returns how to solve the last error of a run.
-func advice(e Evidence, r Run) []string {
-	next := remedies(e, r.cause()+" "+r.Advice)
-	if next == nil && r.Advice != "" {
-		return []string{r.Advice}
-	}
-	return next
 }
 
 // hangs reports whether kelp is running but does not respond.

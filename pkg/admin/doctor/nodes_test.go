@@ -13,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -140,6 +141,7 @@ func TestManifestsAndSnapshots(t *testing.T) {
 		}, Warning, []string{"snapshots: snapshot s0 is unusable", "truncated", "on main: kelp snapshot delete s0.snapshot.zst"}},
 		"failed snapshot": {func(e *Evidence) {
 			e.Status.Components = append(e.Status.Components, supervisor.Status{Name: "snapshot-schedule", State: supervisor.Degraded, LastError: "read-only file system"})
+			e.Status.Problems = []health.Problem{{Code: health.SnapshotFailed, Component: "snapshot-schedule", Cause: "read-only file system"}}
 		}, Problem, []string{"snapshots: the last scheduled snapshot failed", "read-only file system", "df -h /var/lib/kelp/server/snapshots"}},
 		"old snapshots": {func(e *Evidence) {
 			e.Cluster.Snapshots = []apis.Snapshot{snapshotObject("s0", "Good", noon.Add(-72*time.Hour))}

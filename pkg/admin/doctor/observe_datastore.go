@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net"
 	"net/http"
 	"os"
 	"strconv"
@@ -20,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 const (
@@ -126,14 +126,7 @@ type samples map[string]float64
 
 // readMetrics reads the metrics that etcd serves on a unix socket.
 func readMetrics(ctx context.Context, socket string) (samples, error) {
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", socket)
-	}}}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://etcd/metrics", nil)
-	if err != nil {
-		return nil, err
-	}
-	resp, err := client.Do(req)
+	resp, err := peer.ForSocket(socket).Open(ctx, http.MethodGet, "/metrics", nil)
 	if err != nil {
 		return nil, fmt.Errorf("read etcd metrics: %w", err)
 	}

@@ -7,53 +7,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/initsystem"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 )
 
-func TestParseUnit(t *testing.T) {
+func TestUnitHasOnlyTheExitOfItsLastProcess(t *testing.T) {
 	t.Parallel()
-	if got, loaded := parseUnit("LoadState=not-found\nActiveState=inactive\n"); loaded {
-		t.Errorf("a missing unit: %+v", got)
-	}
-	got, loaded := parseUnit("Result=exit-code\nNRestarts=3\nLoadState=loaded\nUnitFileState=enabled\nActiveState=failed\n")
-	if want := (Unit{Active: "failed", Enabled: true, Result: "exit-code", Restarts: "3"}); !loaded || !cmp.Equal(got, want) {
-		t.Errorf("got %+v", got)
-	}
-}
-
-func TestParseLogFindsWhyARunEnded(t *testing.T) {
-	t.Parallel()
-	const start = "12:00:00.000 kelp               starting kelp server version=v1\n"
-	for name, c := range map[string]struct {
-		log, cause, advice, before string
-	}{
-		"an empty log":   {},
-		"a healthy run":  {log: start + "12:00:01.000 kelp               ready\n"},
-		"an error":       {log: "error: first\n" + start + "error: port 6443 is taken\n       and another\nhint: stop it\n", cause: "port 6443 is taken; and another", advice: "stop it", before: "first"},
-		"a hint":         {log: "error: a\nhint: b\n       c\n", cause: "a", advice: "b"},
-		"a panic":        {log: "panic: boom\n\ngoroutine 1 [running]:\n       main\n", cause: "panic: boom"},
-		"a restart":      {log: "error: disk full\n" + start, before: "disk full"},
-		"a logged error": {log: start + `12:00:01.000 ERROR   containerd         failed to start error="no space left on device" path=/x` + "\n", cause: "containerd: failed to start: no space left on device"},
-		"a warning":      {log: start + "12:00:01.000 WARNING kelp               slow\n"},
-		"an exit of etcd": {
-			log: start + `12:00:01.000 ERROR   datastore          failed to read WAL, cannot be repaired error="wal: crc mismatch"` + "\n" +
-				`12:00:01.000 ERROR   datastore          etcd failed, exiting path=/db reason="move \"it\" away"` + "\npanic: failed to read WAL\n\ngoroutine 1 [running]:\n",
-			cause: "datastore: failed to read WAL, cannot be repaired: wal: crc mismatch", advice: `move "it" away`,
-		},
-		"JSON": {
-			log:   `{"component":"datastore","error":"wal: crc mismatch","level":"error","msg":"failed to read WAL","time":"x"}` + "\n" + `{"component":"datastore","level":"error","msg":"etcd failed, exiting","reason":"restore"}` + "\n",
-			cause: "datastore: failed to read WAL: wal: crc mismatch", advice: "restore",
-		},
-	} {
-		last, before := parseLog(c.log)
-		if last.cause() != c.cause || last.Advice != c.advice || before.cause() != c.before {
-			t.Errorf("%s: got %+v, before %+v", name, last, before)
+	last, previous := lastexit.Run{PID: 7, Problem: health.Problem{Cause: "b"}}, lastexit.Run{PID: 6, Problem: health.Problem{Cause: "a"}}
+	for pid, exits := range map[string][2]health.Problem{"7": {last.Problem, previous.Problem}, "0": {last.Problem, previous.Problem}, "8": {{}, last.Problem}} {
+		shown := initsystem.Unit{ActiveState: "failed", UnitFileState: "enabled", Result: "exit-code", NRestarts: "3", MainPID: "0", ExecMainPID: pid}
+		want := Unit{Name: "kelp", Active: "failed", Enabled: true, Result: "exit-code", Restarts: "3", Exit: exits[0], Before: exits[1]}
+		if got := newUnit("kelp", shown, last, previous); got != want {
+			t.Errorf("process %s: got %+v, want %+v", pid, got, want)
 		}
-	}
-	if got, _ := parseLog(strings.Repeat("error: x\n", 50)); len(got.Errors) != maxErrors {
-		t.Errorf("%d errors are kept", len(got.Errors))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -28,6 +29,9 @@ type Finding struct {
 	Text    string   `json:"text"`
 	Cause   string   `json:"cause,omitempty"`
 	Next    []string `json:"next,omitempty"` // commands and instructions
+	// Code and Object are those of the problem that kelp reports, if the finding is about one.
+	Code   health.Code `json:"code,omitempty"`
+	Object string      `json:"object,omitempty"`
 	// Effects are the findings that follow from this one. The report does not list them separately.
 	Effects []Finding `json:"effects,omitempty"`
 
@@ -44,6 +48,12 @@ func problem(subject, text, cause string, next ...string) Finding {
 
 func warning(subject, text, cause string, next ...string) Finding {
 	return Finding{Level: Warning, Subject: subject, Text: text, Cause: cause, Next: next}
+}
+
+// of returns the finding with the code and the object of a problem.
+func (f Finding) of(p health.Problem) Finding {
+	f.Code, f.Object = p.Code, p.Object
+	return f
 }
 
 func unknown(subject, text string) Finding {

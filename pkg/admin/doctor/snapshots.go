@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // minOverdueAge is four times the default interval between snapshots.
@@ -39,9 +40,11 @@ func checkSnapshots(e Evidence) []Finding {
 	schedule := e.Config.Snapshots.Schedule
 	newest, node := objects.NewestSnapshot(e.Cluster.Snapshots)
 	age := e.Now.Sub(newest)
-	switch failure := scheduleError(e); {
-	case failure != "":
-		return append(list, problem(subjectSnapshots, "the last scheduled snapshot failed", failure, append(diskRemedies(e, failure), command("df", "-h", e.Config.SnapshotDir()), save)...))
+	failure := e.reported(health.SnapshotFailed)
+	switch {
+	case failure.Code != "":
+		next := append(repairSteps(e, health.DiskFault(failure.Cause)), command("df", "-h", e.Config.SnapshotDir()), save)
+		return append(list, problem(subjectSnapshots, "the last scheduled snapshot failed", failure.Cause, next...).of(failure))
 	case newest.IsZero() && e.Status != nil && !overdue(schedule, e.Status.Started, e.Now):
 		return append(list, good(subjectSnapshots, "the first snapshot is not due yet"))
 	case newest.IsZero():
@@ -52,12 +55,4 @@ func checkSnapshots(e Evidence) []Finding {
 		return []Finding{good(subjectSnapshots, "the newest snapshot was created %s ago on %s and verified", duration.HumanDuration(max(0, age)), node)}
 	}
 	return list
-}
-
-// scheduleError returns why the last scheduled snapshot of this server failed, or "".
-func scheduleError(e Evidence) string {
-	if c := e.component(names.SnapshotSchedule); !c.OK() {
-		return c.LastError
-	}
-	return ""
 }

@@ -2,9 +2,11 @@ package doctor
 
 import (
 	"context"
-	"os/exec"
 	"slices"
-	"strings"
+	"strconv"
+
+	"github.com/kelp-project/kelp/pkg/internal/initsystem"
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 )
 
 // unitName returns the name of the systemd unit of a server or an agent.
@@ -16,24 +18,19 @@ func unitName(server bool) string {
 }
 
 // observeUnit returns the systemd unit of this machine, and an empty one without systemd.
-func observeUnit(ctx context.Context, server bool) Unit {
+func observeUnit(ctx context.Context, server bool, exits string) Unit {
+	last, previous := lastexit.Read(exits)
 	var found []Unit
 	for _, name := range []string{unitName(true), unitName(false)} {
-		out, err := exec.CommandContext(ctx, "systemctl", "show", name, "--property=LoadState,ActiveState,UnitFileState,Result,NRestarts,StatusText").Output()
+		shown, err := initsystem.Show(ctx, name)
 		if err != nil {
 			return Unit{}
 		}
-		if u, loaded := parseUnit(string(out)); loaded {
-			u.Name = name
-			found = append(found, u)
+		if shown.LoadState == "loaded" {
+			found = append(found, newUnit(name, shown, last, previous))
 		}
 	}
-	u := chooseUnit(found, unitName(server))
-	if u.Name != "" {
-		log, _ := exec.CommandContext(ctx, "journalctl", "--unit="+u.Name, "--lines=1000", "--no-pager", "--output=cat").Output() // empty on an error
-		u.Run, u.Before = parseLog(string(log))
-	}
-	return u
+	return chooseUnit(found, unitName(server))
 }
 
 // chooseUnit returns the unit of this machine. Packages install the units of both roles: it prefers
@@ -52,14 +49,14 @@ func chooseUnit(found []Unit, role string) Unit {
 	return Unit{}
 }
 
-// parseUnit parses the output of systemctl show, which has lines like Key=value.
-func parseUnit(text string) (u Unit, loaded bool) {
-	values := map[string]string{}
-	for line := range strings.Lines(text) {
-		if key, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok {
-			values[key] = value
-		}
+// newUnit combines what systemd shows with the runs that kelp has recorded.
+func newUnit(name string, u initsystem.Unit, last, previous lastexit.Run) Unit {
+	pid, _ := strconv.Atoi(u.ExecMainPID)
+	if pid != 0 && pid != last.PID { // the last process has not begun a record
+		last, previous = lastexit.Run{}, last
 	}
-	u = Unit{Active: values["ActiveState"], Enabled: values["UnitFileState"] == "enabled", Result: values["Result"], Restarts: values["NRestarts"], Status: values["StatusText"]}
-	return u, values["LoadState"] == "loaded"
+	return Unit{
+		Name: name, Active: u.ActiveState, Enabled: u.UnitFileState == "enabled", Result: u.Result, Restarts: u.NRestarts, Status: u.StatusText,
+		Running: u.MainPID != "0", Exit: last.Problem, Before: previous.Problem,
+	}
 }

@@ -111,6 +111,9 @@ func (c collector) components(s sink) {
 			s.put(componentAfter, st.ReadyAfter, st.Name)
 		}
 	}
+	for _, p := range snap.Problems {
+		s.put(problem, 1, string(p.Code), p.Object, p.Component, string(p.Severity))
+	}
 	for name, losses := range lossesByFormerName(snap.Components) {
 		s.put(componentLapses, losses, name)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/counters"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -31,7 +32,7 @@ func full() Sources {
 		Snapshot: func() supervisor.Snapshot {
 			return supervisor.Snapshot{Started: now, ReadyAfter: 2.5, Components: []supervisor.Status{
 				{Name: "apiserver", State: supervisor.Ready, ReadyAfter: 1.5, ReadinessLosses: 2}, {Name: "manifests", State: supervisor.Degraded},
-			}}
+			}, Problems: []health.Problem{{Code: health.MachineCopied, Object: "b", Component: "machine-registry", Severity: health.Error}}}
 		},
 		Configuration: func() reload.State {
 			return reload.State{Problem: "typo", NeedsRestart: make([]config.Change, 2), Failed: map[string]string{"log": "no"}}
@@ -76,6 +77,7 @@ func TestEveryMetricIsServed(t *testing.T) {
 		"kelp_starts_total 3", "kelp_ready_after_seconds 2.5",
 		`kelp_component_ready{component="apiserver"} 1`, `kelp_component_ready{component="manifests"} 0`,
 		`kelp_component_state{component="manifests",state="degraded"} 1`, `kelp_component_readiness_losses_total{component="apiserver"} 2`,
+		`kelp_problem{code="machine-copied",component="machine-registry",object="b",severity="error"} 1`,
 		"kelp_configuration_valid 0", "kelp_configuration_restart_settings 2", "kelp_configuration_failures 1",
 		`kelp_join_requests_total{request="node",result="accepted"} 4`, `kelp_token_uses_total{result="expired",role="agent"} 5`,
 		"kelp_snapshots 6", "kelp_snapshots_made_total 7", "kelp_snapshot_failures_total 8", "kelp_snapshot_duration_seconds 9",

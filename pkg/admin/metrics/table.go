@@ -41,6 +41,8 @@ var (
 	componentAfter  = gauge("kelp_component_ready_after_seconds", "Time until the component became ready for the first time, in seconds.", "component")
 	componentLosses = counter("kelp_component_readiness_losses_total", "Number of times that the component stopped being ready.", "component")
 
+	problem = gauge("kelp_problem", "Current problem of this machine as labels; the value is always 1.", "code", "object", "component", "severity")
+
 	configurationValid    = gauge("kelp_configuration_valid", "1 if the configuration files are valid, 0 if changes to them were rejected.")
 	configurationRestart  = gauge("kelp_configuration_restart_settings", "Number of changed settings that need a restart of kelp.")
 	configurationFailures = gauge("kelp_configuration_failures", "Number of components that failed to apply changed settings.")

@@ -10,7 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -80,21 +82,17 @@ const minDatastoreFree = 16 << 20
 // directory reports it if both are on the same disk.
 func checkDatastoreDisk(dataDir, dir string, d Disk) []Finding {
 	const check = "datastore directory"
-	if other, err := observeDisk(dataDir); err != nil || sameDisk(other.Path, d.Path) {
+	other, err := observeDisk(dataDir)
+	if err != nil || disk.Same(other.Path, d.Path) {
 		return nil
 	}
 	switch {
 	case d.ReadOnly:
-		return []Finding{failure(check, dir+" is on a read-only file system", "find out why with dmesg, mount it writable, and restart kelp")}
+		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).withCode(health.DiskReadOnly)}
 	case d.Free < minDatastoreFree:
-		return []Finding{failure(check, fmt.Sprintf("the disk of %s is full: %d MB free", dir, d.Free>>20), "free some space: no data was lost, and kelp continues by itself")}
+		return []Finding{failure(check, fmt.Sprintf("the disk of %s is full: %s free", dir, printable.Size(d.Free)), health.DiskFull.Remedy()).withCode(health.DiskFull)}
 	}
 	return nil
-}
-
-func sameDisk(a, b string) bool {
-	var one, other unix.Stat_t
-	return unix.Stat(a, &one) == nil && unix.Stat(b, &other) == nil && one.Dev == other.Dev
 }
 
 // noOverlay are the file systems that overlayfs rejects for its upper directory, by type.
@@ -122,11 +120,11 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 	case d.NotDir:
 		return []Finding{failure(check, fmt.Sprintf("cannot create %s: %s is not a directory", dir, d.Path), move)}
 	case d.ReadOnly:
-		return []Finding{failure(check, dir+" is on a read-only file system", "mount it writable, or "+move)}
+		return []Finding{failure(check, dir+" is on a read-only file system", "mount it writable, or "+move).withCode(health.DiskReadOnly)}
 	case d.Free < minFree:
-		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %d MB free, %d MB required", dir, d.Free>>20, minFree>>20), "free some space, or "+move)}
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %s free, %s required", dir, printable.Size(d.Free), printable.Size(minFree)), "free some space, or "+move).withCode(health.DiskFull)}
 	case d.Limited && d.Inodes < minInodes:
-		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "free some space, or "+move)}
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "free some space, or "+move).withCode(health.DiskFull)}
 	}
 	var found []Finding
 	if d.NoExec && !cfg.Components.DisableAgent {
@@ -135,9 +133,9 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 		found = append(found, f)
 	}
 	if d.Free < max(lowFree, d.Reserve) {
-		found = append(found, warning(check, fmt.Sprintf("%s has only %d MB of free space", dir, d.Free>>20), "free some space, or the kubelet will evict pods"))
+		found = append(found, warning(check, fmt.Sprintf("%s has only %s of free space", dir, printable.Size(d.Free)), "free some space, or the kubelet will evict pods"))
 	} else {
-		found = append(found, good(check, fmt.Sprintf("%s has %d GB of free space", dir, d.Free>>30)))
+		found = append(found, good(check, fmt.Sprintf("%s has %s of free space", dir, printable.Size(d.Free))))
 	}
 	if name, bad := noOverlay[d.Magic]; bad && !cfg.Components.DisableAgent && cfg.Containerd.Snapshotter == config.SnapshotterOverlayFS {
 		found = append(found, failure(check, fmt.Sprintf("%s is on %s, which overlayfs does not support", dir, name), "use a directory on a local disk, or --snapshotter=native"))

@@ -23,14 +23,14 @@ func TestCheckDisk(t *testing.T) {
 		level  Level
 		want   string
 	}{
-		"healthy":        {disk: fine, level: Good, want: "/data has 50 GB of free space"},
+		"healthy":        {disk: fine, level: Good, want: "/data has 50 GiB of free space"},
 		"unreadable":     {err: errors.New("stat /data: input/output error"), level: Error, want: "stat /data: input/output error"},
 		"a file":         {disk: with(func(d *Disk) { d.NotDir = true }), level: Error, want: "/data is not a directory"},
 		"below a file":   {disk: with(func(d *Disk) { d.NotDir, d.Path = true, "/" }), level: Error, want: "cannot create /data: / is not a directory"},
 		"read-only":      {disk: with(func(d *Disk) { d.ReadOnly = true }), level: Error, want: "/data is on a read-only file system"},
 		"noexec":         {disk: with(func(d *Disk) { d.NoExec = true }), level: Error, want: "/data is on a file system that is mounted with noexec"},
-		"full":           {disk: with(func(d *Disk) { d.Free = 199 << 20 }), level: Error, want: "/data has not enough space: 199 MB free, 200 MB required"},
-		"nearly full":    {disk: with(func(d *Disk) { d.Free = 201 << 20 }), level: Warning, want: "/data has only 201 MB"},
+		"full":           {disk: with(func(d *Disk) { d.Free = 199 << 20 }), level: Error, want: "/data has not enough space: 199 MiB free, 200 MiB required"},
+		"nearly full":    {disk: with(func(d *Disk) { d.Free = 201 << 20 }), level: Warning, want: "/data has only 201 MiB"},
 		"no inodes":      {disk: with(func(d *Disk) { d.Inodes = 3 }), level: Error, want: "not enough free inodes: 3"},
 		"no inode limit": {disk: with(func(d *Disk) { d.Inodes, d.Limited = 0, false }), level: Good, want: "free space"},
 		"nfs":            {disk: with(func(d *Disk) { d.Magic = unix.NFS_SUPER_MAGIC }), level: Error, want: "is on nfs, which overlayfs does not support: use a directory on a local disk, or --snapshotter=native"},

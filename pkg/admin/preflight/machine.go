@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Machine describes the resources and the clock of the machine. A number is 0 if it is unknown.
@@ -70,10 +71,10 @@ func checkMachine(m Machine, role Role) []Finding {
 
 func checkMemory(m Machine, role Role) []Finding {
 	const check = "memory and cpus"
-	text := fmt.Sprintf("%d MB of memory, %d CPUs", m.Memory>>20, m.CPUs)
+	text := fmt.Sprintf("%s of memory, %d CPUs", printable.Size(m.Memory), m.CPUs)
 	// The kernel reserves some memory.
 	if m.Memory != 0 && m.Memory < minMemory*9/10 {
-		return []Finding{warning(check, fmt.Sprintf("%s; kelp %s should have at least %d MB", text, role, minMemory>>20), "add memory, or disable components with --disable")}
+		return []Finding{warning(check, fmt.Sprintf("%s; kelp %s should have at least %s", text, role, printable.Size(minMemory)), "add memory, or disable components with --disable")}
 	}
 	return []Finding{good(check, text)}
 }
@@ -83,7 +84,7 @@ func checkSwap(m Machine) []Finding {
 	if m.Swap == 0 {
 		return []Finding{good(check, "no swap")}
 	}
-	return []Finding{good(check, fmt.Sprintf("%d MB of swap, which pods do not use", m.Swap>>20))}
+	return []Finding{good(check, fmt.Sprintf("%s of swap, which pods do not use", printable.Size(m.Swap)))}
 }
 
 func checkInotify(m Machine) []Finding {

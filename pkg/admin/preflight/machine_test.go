@@ -26,7 +26,7 @@ func TestCheckMachine(t *testing.T) {
 		warns   string
 	}{
 		"fine":                   {machine: fine, role: Server},
-		"small for a server":     {machine: with(func(m *Machine) { m.Memory = 400 << 20 }), role: Server, warns: "400 MB of memory, 2 CPUs; kelp server should have at least 512 MB: add memory, or disable components with --disable"},
+		"small for a server":     {machine: with(func(m *Machine) { m.Memory = 400 << 20 }), role: Server, warns: "400 MiB of memory, 2 CPUs; kelp server should have at least 512 MiB: add memory, or disable components with --disable"},
 		"enough for an agent":    {machine: with(func(m *Machine) { m.Memory = 700 << 20 }), role: Agent},
 		"half a gigabyte":        {machine: with(func(m *Machine) { m.Memory = 469 << 20 }), role: Server},
 		"memory cannot be seen":  {machine: with(func(m *Machine) { m.Memory = 0 }), role: Server},

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -11,7 +10,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/kine"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -173,12 +174,7 @@ func checkDatabase(cfg config.Config) []Finding {
 	}
 	file := cfg.Paths().SQLiteFile
 	if err := kine.Intact(file); err != nil {
-		fix := ""
-		var hinting interface{ Hint() string }
-		if errors.As(err, &hinting) {
-			fix = hinting.Hint()
-		}
-		return []Finding{failure("database", err.Error(), fix)}
+		return []Finding{failure("database", err.Error(), hint.Of(err)).withCode(health.From(err, "").Code)}
 	}
 	return []Finding{good("database", file+" is valid")}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // Level is the severity of a finding.
@@ -20,11 +22,12 @@ const (
 
 // Finding is the result of a check.
 type Finding struct {
-	Level Level  `json:"level"`
-	Check string `json:"check"` // name of the check, such as "port 6443"
-	Text  string `json:"text"`
-	Fix   string `json:"fix,omitempty"` // what to do
-	node  bool   // it affects only the components of the node part
+	Level Level       `json:"level"`
+	Check string      `json:"check"` // name of the check, such as "port 6443"
+	Text  string      `json:"text"`
+	Fix   string      `json:"fix,omitempty"` // what to do
+	Code  health.Code `json:"-"`             // of the problem, if it has one of its own
+	node  bool        // it affects only the components of the node part
 }
 
 // Line returns the text and what to do.
@@ -45,6 +48,11 @@ func failure(check, text, fix string) Finding {
 	return Finding{Level: Error, Check: check, Text: text, Fix: fix}
 }
 
+func (f Finding) withCode(code health.Code) Finding {
+	f.Code = code
+	return f
+}
+
 // Report contains the findings in the order of the checks.
 type Report struct {
 	Findings []Finding `json:"findings"`
@@ -58,7 +66,7 @@ func (r Report) Err() error {
 	var errs []error
 	for _, f := range r.Findings {
 		if f.Level == Error {
-			errs = append(errs, errors.New(f.Line()))
+			errs = append(errs, health.Problem{Code: f.Code, Cause: f.Line()})
 		}
 	}
 	return errors.Join(errs...)

@@ -4,10 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -57,6 +61,21 @@ func (c *Cluster) addProblems(name string, server bool, problems []string) {
 	}
 	c.Nodes[i].Problems = slices.Concat(problems, c.Nodes[i].Problems)
 	c.sortNodes()
+}
+
+// printOwnProblems adds a table with the problems of this machine.
+func printOwnProblems(t printable.Table, problems []health.Problem, now time.Time) {
+	if len(problems) > 0 {
+		t.Row()
+		t.Row("PROBLEM", "OBJECT", "SINCE", "CAUSE")
+	}
+	for _, p := range problems {
+		cause, _, _ := strings.Cut(p.Cause, "\n")
+		t.Row(string(p.Code), p.Object, duration.HumanDuration(now.Sub(p.Since)), cause)
+		if p.Remedy != "" {
+			t.Row("", "", "", "→ "+p.Remedy)
+		}
+	}
 }
 
 // printProblems adds a row with the first problem of each machine.

@@ -5,8 +5,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
+
+func TestProblemOfAReadyComponentIsShown(t *testing.T) {
+	t.Parallel()
+	var st localapi.Status
+	st.Problems = []health.Problem{{Code: health.MachineCopied, Object: "b", Cause: "why\nmore", Remedy: "how"}}
+	var out strings.Builder
+	err := PrintMachine(&out, st, false, time.Time{})
+	if err != nil || !strings.HasSuffix(printable.Line(out.String()), "machine-copied b 0s why → how") {
+		t.Errorf("%v\n%s", err, out.String())
+	}
+}
 
 func TestMachineWithProblemsIsNotAllReady(t *testing.T) {
 	t.Parallel()

@@ -118,7 +118,7 @@ func (d Datastore) line() string {
 		if d.Learners > 0 {
 			text += ", " + count(d.Learners, "learner")
 		}
-		text += fmt.Sprintf(", leader %s, %.1f MB", cmp.Or(d.Leader, "unknown"), float64(d.Size)/1e6)
+		text += fmt.Sprintf(", leader %s, %s", cmp.Or(d.Leader, "unknown"), printable.Size(d.Size))
 	}
 	return text
 }
@@ -143,7 +143,7 @@ func (u Upgrade) line() string {
 }
 
 // PrintMachine writes the state of kelp on this machine, with the components that are not ready, or
-// with all of them.
+// with all of them, and with their problems.
 func PrintMachine(w io.Writer, st localapi.Status, all bool, now time.Time) error {
 	var shown []supervisor.Status
 	ready, pending := 0, ""
@@ -186,6 +186,7 @@ func PrintMachine(w io.Writer, st localapi.Status, all bool, now time.Time) erro
 		}
 		t.Row(c.Name, state, duration.HumanDuration(now.Sub(c.Since)), readyAfter, message(c))
 	}
+	printOwnProblems(t, st.Problems, now)
 	return t.Flush()
 }
 

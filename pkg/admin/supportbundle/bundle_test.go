@@ -141,7 +141,7 @@ func TestBundleContainsNoSecrets(t *testing.T) {
 	e.API = doctor.API{URL: "https://127.0.0.1:1", Err: s.log()}
 	e.Cluster.Events = []corev1.Event{event("Pod", "Failed", s.log())}
 	e.Cluster.Errs = map[string]string{"x": s.log()}
-	e.Unit.Errors = []string{s.log()}
+	e.Unit.Exit.Cause = s.log()
 	e.Status.Components[0].LastError = s.log()
 
 	for _, name := range []string{"b.tar.gz", "b.tar.zst"} {

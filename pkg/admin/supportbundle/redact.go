@@ -20,7 +20,7 @@ import (
 )
 
 // redacted replaces a secret.
-const redacted = "(redacted)"
+const redacted = printable.Redacted
 
 // Limits for the length of known secrets, in bytes. Shorter ones match normal words, longer ones
 // are neither passwords nor keys.
@@ -87,19 +87,6 @@ func quoted(text string, html bool) string {
 	return text[1 : len(text)-1]
 }
 
-// patterns match text that looks like a secret, with its replacement.
-var patterns = []struct {
-	match       *regexp.Regexp
-	replacement string
-}{
-	{regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----`), redacted},
-	{regexp.MustCompile(`eyJ[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]*`), redacted},
-	{regexp.MustCompile(`kelp1\.[0-9a-f]{16,}\.\w+\.\w+\.\S+`), redacted},
-	{regexp.MustCompile(`(?i)\b(bearer|basic)\s+[A-Za-z0-9+/=._~-]{8,}`), "$1 " + redacted},
-	{regexp.MustCompile(`([a-zA-Z][a-zA-Z0-9+.-]*://)[^/\s@"'<>]+@`), "$1" + redacted + "@"},
-	{regexp.MustCompile(`[^\s"'/@:=]+:[^\s"'/@][^\s"'@]*@(tcp|unix)\(`), redacted + "@$1("},
-}
-
 // assignment matches a value whose name suggests a secret: password=…, "token": "…".
 var assignment = regexp.MustCompile(`(?i)([a-z0-9_.-]*(?:passw|passphrase|secret|token|api[_-]?key|access[_-]?key|private[_-]?key|credential)[a-z0-9_.-]*)(\\?["']?[ \t]*[:=][ \t]*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s"',;&}]+)`)
 
@@ -111,10 +98,7 @@ func (r redactor) redact(text string) string {
 	if r.known != nil {
 		text = r.known.Replace(text)
 	}
-	for _, p := range patterns {
-		text = p.match.ReplaceAllString(text, p.replacement)
-	}
-	return assignment.ReplaceAllStringFunc(text, func(match string) string {
+	return assignment.ReplaceAllStringFunc(printable.Redact(text), func(match string) string {
 		m := assignment.FindStringSubmatch(match)
 		key, value := strings.ToLower(m[1]), strings.Trim(m[3], `"'`)
 		if slices.ContainsFunc(harmless, func(end string) bool { return strings.HasSuffix(key, end) }) ||

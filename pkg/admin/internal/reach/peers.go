@@ -2,23 +2,18 @@ package reach
 
 import (
 	"context"
-	"io"
+	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
-
-// maxReport limits the answer of a server, in bytes.
-const maxReport = 1 << 20
 
 // Peer is another server with components that are not ready.
 type Peer struct {
@@ -37,8 +32,7 @@ func Peers(ctx context.Context, cfg config.Config) []Peer {
 		return nil
 	}
 	conf.Timeout, conf.ServerName = Timeout, "kubernetes" // all servers have this name
-	conf.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
-	client, err := rest.HTTPClientFor(conf)
+	client, err := peer.ForConfig(conf)
 	if err != nil {
 		return nil
 	}
@@ -46,27 +40,22 @@ func Peers(ctx context.Context, cfg config.Config) []Peer {
 	var running sync.WaitGroup
 	for i, s := range cluster.Servers {
 		if s.Name != cfg.Node.Name {
-			running.Go(func() { peers[i] = Peer{s.Name, problemsAt(ctx, client, "https://"+s.API+"/v1-kelp/readyz")} })
+			running.Go(func() { peers[i] = Peer{s.Name, problemsAt(ctx, client.At(s.API))} })
 		}
 	}
 	running.Wait()
 	return slices.DeleteFunc(peers, func(p Peer) bool { return len(p.Problems) == 0 })
 }
 
-// problemsAt returns the failed checks of a health endpoint, without components that wait for others.
-func problemsAt(ctx context.Context, client *http.Client, address string) []string {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
-	if err != nil {
-		return nil
+// problemsAt returns the failed checks of a server, without components that wait for others.
+func problemsAt(ctx context.Context, server peer.Client) []string {
+	err := server.Call(ctx, http.MethodGet, "/v1-kelp/readyz", nil, nil)
+	report, notReady := errors.AsType[*peer.StatusError](err)
+	if !notReady {
+		return nil // Dial reports a server that does not respond
 	}
-	response, err := client.Do(request)
-	if err != nil {
-		return nil // Dial reports it
-	}
-	defer response.Body.Close()
-	report, _ := io.ReadAll(io.LimitReader(response.Body, maxReport))
 	var problems, waiting []string
-	for line := range strings.Lines(string(report)) {
+	for line := range strings.Lines(string(report.Body)) {
 		switch problem, failed := strings.CutPrefix(strings.TrimSpace(line), "[-]"); {
 		case !failed:
 		case strings.Contains(problem, " waiting: waiting for "):
