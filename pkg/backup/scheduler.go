@@ -12,6 +12,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 )
@@ -159,7 +160,7 @@ func (s *Scheduler) Summary() string {
 func (s *Scheduler) Ready(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.saveErr
+	return health.SnapshotFailed.Wrap(s.saveErr)
 }
 
 // Run saves snapshots as scheduled until ctx ends. If one was due while kelp was not running, it is

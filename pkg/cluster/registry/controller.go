@@ -13,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -75,8 +76,9 @@ func (c *Controller) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// Ready returns nil when this server is registered and the registry was read.
-func (c *Controller) Ready(context.Context) error {
+// Ready returns nil when this server is registered and the registry was read. It reports copies.
+func (c *Controller) Ready(ctx context.Context) error {
+	health.Report(ctx, health.MachineCopied, c.copies())
 	if _, known := c.Machines.ByName(c.cfg.Node.Name); !known {
 		return errors.New("this server is not registered yet")
 	}

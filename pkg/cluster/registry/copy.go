@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // CopyTimeout is how long a copy is rejected after the original has last responded. The original can
@@ -44,13 +46,21 @@ func (m Machine) DescribeCopy() string {
 
 // Message names the machines of which a copy was rejected recently, or is "".
 func (c *Controller) Message() string {
+	if err := c.copies(); err != nil {
+		return strings.ReplaceAll(err.Error(), "\n", "; ")
+	}
+	return ""
+}
+
+// copies returns a problem for each of these machines.
+func (c *Controller) copies() error {
 	now := time.Now()
 	c.Machines.mu.RLock()
 	copied := c.Machines.index.sorted(func(m Machine) bool { return m.State != Evicted && m.Copy.Recent(now) })
 	c.Machines.mu.RUnlock()
-	var lines []string
+	var problems []error
 	for _, m := range copied {
-		lines = append(lines, m.DescribeCopy())
+		problems = append(problems, health.Problem{Code: health.MachineCopied, Object: m.Name, Cause: m.DescribeCopy()})
 	}
-	return strings.Join(lines, "; ")
+	return errors.Join(problems...)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -75,6 +76,7 @@ func (m *Monitor) check(ctx context.Context) (complete bool, err error) {
 	})
 	found := compare(own.Generation, responses)
 	found.alone = slices.DeleteFunc(found.alone, func(r response) bool { return !m.belongs(ctx, own.Generation, r) })
+	health.Report(ctx, health.ServerOutdated, found.outdated())
 	if before := m.last.Swap(&found); !slices.Equal(before.conflicts, found.conflicts) {
 		found.logConflicts(ctx, m.peers.config.Paths())
 	}
@@ -141,9 +143,18 @@ func (m *Monitor) Ready(context.Context) error {
 
 // Message names the servers that run with an old copy of the data, or is "".
 func (m *Monitor) Message() string {
-	var lines []string
-	for _, r := range m.last.Load().alone {
-		lines = append(lines, fmt.Sprintf("server %s at %s runs with older data, as a second cluster", r.server.Name, r.server.API))
+	if err := m.last.Load().outdated(); err != nil {
+		return strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	return strings.Join(lines, "; ")
+	return ""
+}
+
+// outdated returns a problem for each of these servers.
+func (c comparison) outdated() error {
+	var problems []error
+	for _, r := range c.alone {
+		cause := fmt.Sprintf("server %s at %s runs with older data, as a second cluster", r.server.Name, r.server.API)
+		problems = append(problems, health.Problem{Code: health.ServerOutdated, Object: r.server.Name, Cause: cause})
+	}
+	return errors.Join(problems...)
 }

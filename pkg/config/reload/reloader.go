@@ -13,6 +13,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
@@ -116,6 +117,9 @@ func (r *Reloader) StatusMessage() string { return r.State().message(time.Now())
 
 // Run applies changes until ctx is done.
 func (r *Reloader) Run(ctx context.Context) error {
+	if reason := r.State().Problem; reason != "" {
+		health.Report(ctx, health.ConfigInvalid, errors.New(reason))
+	}
 	ctx, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
@@ -204,6 +208,7 @@ func (r *Reloader) reject(ctx context.Context, err error) {
 		log.G(ctx).WithError(err).WithField("path", s.File).Error("ignored invalid configuration")
 	}
 	s.Problem = err.Error()
+	health.Report(ctx, health.ConfigInvalid, err)
 	r.publish(s)
 }
 
@@ -223,6 +228,7 @@ func (r *Reloader) apply(ctx context.Context, desired config.Config, origins con
 	r.callAppliers(ctx, settings)
 	if old.Problem != "" {
 		log.G(ctx).WithField("path", old.File).Info("configuration is valid again")
+		health.Report(ctx, health.ConfigInvalid, nil)
 	}
 	applied := old.Applied
 	if len(live) > 0 {

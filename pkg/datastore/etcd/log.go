@@ -10,7 +10,9 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/process/lastexit"
 )
 
 // logCore writes the log of etcd to the logger of a context, one level lower.
@@ -77,12 +79,18 @@ func (c *logCore) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	}
 	log.G(c.ctx).WithFields(encoder.Fields).Log(level, entry.Message)
 	if entry.Level >= zapcore.PanicLevel {
-		hint := hintFor(entry.Message + " " + text)
+		problem := problemOf(strings.TrimSuffix(entry.Message+": "+text, ": "))
 		if strings.Contains(entry.Message, lostEntriesText) && atomicfile.Write(lostEntriesFile(c.dir), []byte(entry.Message+"\n"), 0o600) == nil {
-			hint = "this server has older data than it had confirmed, for example from a backup: start kelp again, and it rejoins the other servers"
+			problem.Code = health.ServerOutdated
+			problem.Remedy = "this server has older data than it had confirmed, for example from a backup: start kelp again, and it rejoins the other servers"
 		}
 		// zap exits the process after this line.
-		log.G(c.ctx).WithField("path", c.dir).WithField("reason", hint).Error("etcd failed, exiting")
+		log.G(c.ctx).WithField("path", c.dir).WithField("reason", problem.Remedy).Error("etcd failed, exiting")
+		if entry.Level == zapcore.PanicLevel {
+			lastexit.ExplainPanic(entry.Message, problem)
+		} else {
+			lastexit.Record(problem)
+		}
 	}
 	return nil
 }

@@ -1,15 +1,14 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/containerd/log"
@@ -17,7 +16,9 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -85,29 +86,19 @@ func (m *Member) serve(ctx context.Context, in Inputs) error {
 	return err
 }
 
-// damagedHint is the advice for data that etcd cannot use.
-const damagedHint = "if the data is damaged and the cluster has other servers, stop kelp, move this directory away and start kelp to rejoin them; " +
-	"on a single server, run: kelp snapshot restore"
+// hints has the advice for errors of etcd. After a fault of the disk, the data may be intact.
+var hints = map[health.Code]string{
+	health.DatastoreDamaged: "if the data is damaged and the cluster has other servers, stop kelp, move this directory away and start kelp to rejoin them; " +
+		"on a single server, run: kelp snapshot restore",
+	health.DiskFull:     "the disk is full: free space and start kelp again; no data was lost",
+	health.DiskReadOnly: "the file system is read-only: find out why with dmesg, mount it writable and start kelp again; no data was lost",
+	health.DiskFailing:  "the disk reports errors: check dmesg, and replace the disk before you start kelp again",
+}
 
-// fullDiskHint is the advice for a full disk. The data is intact.
-const fullDiskHint = "the disk is full: free space and start kelp again; no data was lost"
-
-// readOnlyHint and failingDiskHint are the advice for disks with errors. The data may be intact.
-const (
-	readOnlyHint    = "the file system is read-only: find out why with dmesg, mount it writable and start kelp again; no data was lost"
-	failingDiskHint = "the disk reports errors: check dmesg, and replace the disk before you start kelp again"
-)
-
-// hintFor returns the advice for an error of etcd.
-func hintFor(text string) string {
-	for err, hint := range map[syscall.Errno]string{
-		syscall.ENOSPC: fullDiskHint, syscall.EDQUOT: fullDiskHint, syscall.EROFS: readOnlyHint, syscall.EIO: failingDiskHint,
-	} {
-		if strings.Contains(text, err.Error()) {
-			return hint
-		}
-	}
-	return damagedHint
+// problemOf returns the problem for the text of an error that stops etcd.
+func problemOf(text string) health.Problem {
+	code := cmp.Or(health.DiskFault(text), health.DatastoreDamaged)
+	return health.Problem{Code: code, Component: names.Datastore, Cause: names.Datastore + ": " + text, Remedy: hints[code]}
 }
 
 // startError adds advice to an error of etcd's start, unless it is a network error.
@@ -116,7 +107,8 @@ func startError(dir string, err error) error {
 	if !Exists(dir) || errors.As(err, &network) {
 		return fmt.Errorf("start etcd in %s: %w", dir, err)
 	}
-	return fmt.Errorf("start etcd in %s: %w; %s", dir, err, hintFor(err.Error()))
+	problem := problemOf(err.Error())
+	return problem.Code.Wrap(fmt.Errorf("start etcd in %s: %w; %s", dir, err, problem.Remedy))
 }
 
 // Exists reports whether a directory contains the data of a member that has been started.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -28,6 +29,11 @@ type DamagedError struct {
 
 // Error returns the file and the reason.
 func (e *DamagedError) Error() string { return fmt.Sprintf("database %s %s", e.File, e.Reason) }
+
+// Unwrap gives the error its code.
+func (e *DamagedError) Unwrap() error {
+	return health.Problem{Code: health.DatastoreDamaged, Cause: e.Error()}
+}
 
 // Hint returns how to recover.
 func (e *DamagedError) Hint() string {

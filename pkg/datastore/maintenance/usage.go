@@ -6,6 +6,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -52,13 +53,13 @@ func (u Usage) mustStopWrites() bool {
 func (u Usage) problem() error {
 	switch {
 	case u.Alarm && u.Size*100 < u.Quota*disarmPercent:
-		return fmt.Errorf("datastore is read-only: only %s left on its disk; free up space", printable.Size(u.DiskFree))
+		return health.DatastoreReadOnly.Wrap(fmt.Errorf("datastore is read-only: only %s left on its disk; free up space", printable.Size(u.DiskFree)))
 	case u.Alarm:
-		return fmt.Errorf("datastore is read-only: the database has reached its quota (%s of %s); delete objects", printable.Size(u.Size), printable.Size(u.Quota))
+		return health.DatastoreReadOnly.Wrap(fmt.Errorf("datastore is read-only: the database has reached its quota (%s of %s); delete objects", printable.Size(u.Size), printable.Size(u.Quota)))
 	case u.Quota > 0 && u.Size*100 >= u.Quota*warnPercent:
-		return fmt.Errorf("database uses %d %% of its quota (%s of %s); delete objects before the datastore becomes read-only", u.Size*100/u.Quota, printable.Size(u.Size), printable.Size(u.Quota))
+		return health.DatastoreNearQuota.Wrap(fmt.Errorf("database uses %d %% of its quota (%s of %s); delete objects before the datastore becomes read-only", u.Size*100/u.Quota, printable.Size(u.Size), printable.Size(u.Quota)))
 	case u.DiskSize > 0 && u.DiskFree < lowDiskBytes && u.DiskFree*100 < u.DiskSize*lowDiskPercent:
-		return fmt.Errorf("only %s left on the disk of the datastore; free up space before writes fail", printable.Size(u.DiskFree))
+		return health.DatastoreDiskLow.Wrap(fmt.Errorf("only %s left on the disk of the datastore; free up space before writes fail", printable.Size(u.DiskFree)))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 type Unit struct {
 	LoadState, ActiveState, UnitFileState  string
 	MainPID, Result, NRestarts, StatusText string
+	ExecMainPID                            string // unlike MainPID, it stays after the exit
 }
 
 // Show returns the properties of a systemd unit.
@@ -26,6 +27,7 @@ func Show(ctx context.Context, name string) (Unit, error) {
 	return Unit{
 		LoadState: values["LoadState"], ActiveState: values["ActiveState"], UnitFileState: values["UnitFileState"],
 		MainPID: values["MainPID"], Result: values["Result"], NRestarts: values["NRestarts"], StatusText: values["StatusText"],
+		ExecMainPID: values["ExecMainPID"],
 	}, err
 }
 
