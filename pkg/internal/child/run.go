@@ -18,7 +18,10 @@ var (
 )
 
 // memoryMessages are what Go's runtime prints when it gets no memory for the heap or for a thread.
-var memoryMessages = []string{"out of memory", "cannot allocate memory", "pthread_create failed"}
+//
+// Upstream (Go 1.26): the garbage collector does not check the allocation of a queue, and crashes in
+// tryDrain. Remove it when TestDocumentThatNeedsMoreMemoryThanIsFreePrunesNothing always passes without.
+var memoryMessages = []string{"out of memory", "cannot allocate memory", "pthread_create failed", "runtime.(*spanQueue).tryDrain"}
 
 // Run runs a child with an input, and returns its output. The child ends with this process. A child
 // that was killed because of its context looks like one that lacked memory: check the context first.
