@@ -51,7 +51,7 @@ func Recover(ctx context.Context, cfg config.Config, documents *state.Store, sto
 		}
 		return err
 	})
-	if err != nil {
+	if err != nil || ctx.Err() != nil {
 		return nil // kelp stops
 	}
 	return atomicfile.Remove(paths.VolumeRecovery)
