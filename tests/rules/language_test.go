@@ -82,7 +82,6 @@ func TestLogFieldsAreFromOneSet(t *testing.T) {
 
 // passedOn are the calls that log a message of their caller, with the names of their files.
 var passedOn = []string{
-	"handler.go Info(done)",       // callers pass constants
 	"retry.go Warn(f.warning)",    // callers pass constants
 	"admission.go Debugf(format)", // the logger of a library
 }

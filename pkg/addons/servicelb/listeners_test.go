@@ -5,10 +5,12 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
+	"strings"
 	"testing"
+	"testing/fstest"
 
-	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -20,22 +22,24 @@ const tcp = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when 
 `
 
 const tcp6 = `  sl  local_address                         remote_address                        st tx_queue rx_queue
-   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A 00000000:00000000
-   1: 00000000000000000000000001000000:0051 00000000000000000000000000000000:0000 0A 00000000:00000000
-   2: 0000000000000000FFFF00000100007F:0052 00000000000000000000000000000000:0000 0A 00000000:00000000
-   3: 0000000000000000FFFF00000100000A:0053 00000000000000000000000000000000:0000 0A 00000000:00000000
+   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 5
+   1: 00000000000000000000000001000000:0051 00000000000000000000000000000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 5
+   2: 0000000000000000FFFF00000100007F:0052 00000000000000000000000000000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 5
+   3: 0000000000000000FFFF00000100000A:0053 00000000000000000000000000000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 5
 `
 
 func TestListeningIgnoresConnectionsAndLoopback(t *testing.T) {
 	t.Parallel()
-	if diff := cmp.Diff([]int32{22, 8080}, listening([]byte(tcp), "0A")); diff != "" {
-		t.Error(diff)
+	proc := t.TempDir()
+	udp := "garbage\n 0: x 0 07\n" + strings.Replace(tcp, "0016 00000000:0000 0A", "0035 00000000:0000 07", 1)
+	lists := fstest.MapFS{"net/tcp": {Data: []byte(tcp)}, "net/tcp6": {Data: []byte(tcp6)}, "net/udp": {Data: []byte(udp)}}
+	if err := os.CopyFS(proc, lists); err != nil {
+		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]int32{80, 83}, listening([]byte(tcp6), "0A")); diff != "" {
-		t.Error(diff)
-	}
-	if got := listening([]byte("garbage\n a b c d\n 0: x 0 0A\n"), "0A"); got != nil {
-		t.Errorf("read %v out of garbage", got)
+	got, err := listeners(proc)
+	want := []Port{{22, "TCP"}, {8080, "TCP"}, {80, "TCP"}, {83, "TCP"}, {53, "UDP"}}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v and %v, want %v", got, err, want)
 	}
 }
 

@@ -1,71 +1,30 @@
 package preflight
 
 import (
-	"bufio"
-	"encoding/binary"
-	"encoding/hex"
-	"errors"
-	"fmt"
-	"io/fs"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-)
 
-// listening is the state of listening sockets in /proc/net/tcp.
-const listening = "0A"
+	"github.com/kelp-project/kelp/pkg/internal/sockets"
+)
 
 // observeListeners returns the matching TCP listeners of this network namespace, with their
 // processes if these are visible. Searching the processes takes tens of milliseconds.
 func observeListeners(proc string, matches func(Listener) bool) ([]Listener, error) {
+	open, err := sockets.Listening(proc, "tcp")
 	var all []Listener
-	for _, name := range []string{"tcp", "tcp6"} {
-		file, err := os.Open(filepath.Join(proc, "net", name))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // a kernel without IPv6
-		}
-		if err != nil {
-			return nil, fmt.Errorf("list sockets: %w", err)
-		}
-		for lines := bufio.NewScanner(file); lines.Scan(); {
-			if l, ok := parseSocket(lines.Text()); ok && matches(l) {
-				all = append(all, l)
-			}
-		}
-		if err := file.Close(); err != nil {
-			return nil, fmt.Errorf("list sockets: %w", err)
+	for _, s := range open {
+		l := Listener{Address: s.Address, Inode: s.Inode}
+		if matches(l) {
+			all = append(all, l)
 		}
 	}
 	if len(all) > 0 {
 		findOwners(proc, all)
 	}
-	return all, nil
-}
-
-// parseSocket parses a line of /proc/net/tcp or tcp6. It returns false if the socket does not
-// listen:
-//
-//	0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 23456 1 …
-func parseSocket(line string) (Listener, bool) {
-	f := strings.Fields(line)
-	if len(f) < 10 || f[3] != listening {
-		return Listener{}, false
-	}
-	address, number, _ := strings.Cut(f[1], ":")
-	raw, err := hex.DecodeString(address)
-	n, portErr := strconv.ParseUint(number, 16, 16)
-	if err != nil || portErr != nil || len(raw)%4 != 0 {
-		return Listener{}, false
-	}
-	// The kernel prints groups of 32 bits in the byte order of the host.
-	for i := 0; i < len(raw); i += 4 {
-		binary.NativeEndian.PutUint32(raw[i:], binary.BigEndian.Uint32(raw[i:]))
-	}
-	ip, ok := netip.AddrFromSlice(raw)
-	return Listener{Address: netip.AddrPortFrom(ip.Unmap(), uint16(n)), Inode: f[9]}, ok
+	return all, err
 }
 
 // findOwners sets the processes of the sockets.

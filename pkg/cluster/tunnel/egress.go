@@ -10,14 +10,14 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/pipe"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
+	"github.com/kelp-project/kelp/pkg/internal/sockets"
 )
 
 const (
@@ -37,7 +37,7 @@ type Egress struct {
 	socket string
 	// nodeOf returns the node of an address, "" if it belongs to none.
 	nodeOf func(netip.Addr) string
-	ready  atomic.Bool
+	ready  readiness.Result
 }
 
 // NewEgress returns an Egress. Run starts it.
@@ -50,23 +50,16 @@ func (e *Egress) Run(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Dir(e.socket), 0o700); err != nil {
 		return fmt.Errorf("create directory of egress socket: %w", err)
 	}
-	if err := atomicfile.Remove(e.socket); err != nil {
-		return fmt.Errorf("remove old egress socket: %w", err)
-	}
-	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", e.socket)
+	l, err := sockets.ListenPrivate(e.socket)
 	if err != nil {
 		return fmt.Errorf("listen on egress socket: %w", err)
-	}
-	if err := os.Chmod(e.socket, 0o600); err != nil {
-		_ = l.Close()
-		return fmt.Errorf("set mode of egress socket: %w", err)
 	}
 	// The context of a request ends too early: when the API server has sent all its data.
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { e.connect(ctx, w, r) })
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: headerTimeout, BaseContext: func(net.Listener) context.Context { return ctx }}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	defer e.hub.Close()
-	e.ready.Store(true)
+	e.ready.Set(nil)
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve egress socket: %w", err)
 	}
@@ -75,10 +68,7 @@ func (e *Egress) Run(ctx context.Context) error {
 
 // Ready returns nil when the socket accepts connections.
 func (e *Egress) Ready(context.Context) error {
-	if !e.ready.Load() {
-		return errors.New("egress socket is not ready yet")
-	}
-	return nil
+	return e.ready.Err("egress socket is not ready yet")
 }
 
 // connect connects the API server to an address, until ctx ends.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/sockets"
 )
 
 // stopGrace is how long pending requests may take after a stop. Writes take milliseconds, and
@@ -85,7 +85,7 @@ func (s *Store) serve(ctx context.Context, l *instance) error {
 		return fmt.Errorf("start kine: %w", err)
 	}
 	server.New(backend, "unix", notifyInterval, emulatedVersion).Register(l.server)
-	listener, err := listenOn(ctx, s.opts.Socket)
+	listener, err := sockets.ListenPrivate(s.opts.Socket)
 	if err != nil {
 		return err
 	}
@@ -95,22 +95,6 @@ func (s *Store) serve(ctx context.Context, l *instance) error {
 		}
 	})
 	return nil
-}
-
-// listenOn listens on a unix socket that only root can use. It replaces the socket of a process
-// that was killed.
-func listenOn(ctx context.Context, path string) (net.Listener, error) {
-	if err := atomicfile.Remove(path); err != nil {
-		return nil, fmt.Errorf("remove old socket: %w", err)
-	}
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
-	if err != nil {
-		return nil, fmt.Errorf("listen on socket: %w", err)
-	}
-	if err := os.Chmod(path, 0o600); err != nil {
-		return nil, errors.Join(fmt.Errorf("set permissions of socket: %w", err), listener.Close())
-	}
-	return listener, nil
 }
 
 func (l *instance) stop() {

@@ -2,9 +2,7 @@ package provision
 
 import (
 	"context"
-	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"k8s.io/client-go/informers"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/readiness"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -34,7 +33,7 @@ type Options struct {
 // Provisioner provisions and deletes volumes for the whole cluster.
 type Provisioner struct {
 	opts  Options
-	ready atomic.Bool
+	ready readiness.Result
 }
 
 // New returns a provisioner that is not running yet.
@@ -42,10 +41,7 @@ func New(opts Options) *Provisioner { return &Provisioner{opts: opts} }
 
 // Ready returns nil when volumes have been listed.
 func (p *Provisioner) Ready(context.Context) error {
-	if !p.ready.Load() {
-		return errors.New("volumes have not been listed yet")
-	}
-	return nil
+	return p.ready.Err("volumes have not been listed yet")
 }
 
 // Run provisions and deletes volumes until ctx is done. It can be called again.
@@ -76,8 +72,8 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	factory.StartWithContext(ctx)
 	defer factory.Shutdown()
 	factory.WaitForCacheSync(ctx.Done())
-	p.ready.Store(true)
-	defer p.ready.Store(false)
+	p.ready.Set(nil)
+	defer p.ready.Reset()
 	c.Run(ctx)
 	return nil
 }
