@@ -42,7 +42,7 @@ func (d Datastore) Etcd() *datastore.Datastore {
 }
 
 // State returns the cluster state of a running server. The caller must close it.
-func (d Datastore) State() *state.Store { return openState(d.cfg) }
+func (d Datastore) State() *state.Store { return state.Open(d.cfg) }
 
 // ReadStopped reads one of the datastore.Dirs of a stopped server, or its current data if dir is "".
 func (d Datastore) ReadStopped(ctx context.Context, dir string, read Reader) error {
@@ -69,12 +69,6 @@ func (d Datastore) BuildScratch(ctx context.Context, c datastore.Content, dir st
 // SwapTo is datastore.SwapTo.
 func (d Datastore) SwapTo(next fencing.Epoch) (backups []string, err error) {
 	return datastore.SwapTo(d.cfg, d.Kind(), next)
-}
-
-// openState returns the cluster state of a running server. The caller must close it.
-func openState(cfg config.Config) *state.Store {
-	ds := datastore.New(cfg)
-	return state.New(state.Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
 }
 
 // The keys of documents of the cluster state. A state.Store cannot read them from a snapshot, or

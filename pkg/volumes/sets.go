@@ -2,40 +2,64 @@ package volumes
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"slices"
+	"path/filepath"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
-func (r repository) inSet(name string) (Backup, bool) {
-	i := slices.IndexFunc(r.Backups, func(b Backup) bool { return b.Set == name })
-	if i < 0 {
-		return Backup{}, false
-	}
-	return r.Backups[i], true
+// The records that requests and their results contain.
+type (
+	Location      = repository.Location
+	Backup        = repository.Backup
+	BackupRequest = operation.BackupRequest
+	Verified      = operation.Verified
+	Deleted       = job.Deleted
+)
+
+// SetsDir is the directory of the sets in the cluster state.
+const SetsDir = "volumes/sets"
+
+// Set is the backups of volumes that belong to one snapshot.
+type Set struct {
+	Name     string   `json:"name"`
+	Location Location `json:"location"`
+	// Standalone is set if kelp volume backup made it. It has no snapshot file.
+	Standalone bool      `json:"standalone,omitempty"`
+	Started    time.Time `json:"started"`
+	Finished   time.Time `json:"finished,omitzero"` // zero while volumes are being backed up
+	Volumes    int       `json:"volumes"`           // how many it contains
+	Bytes      int64     `json:"bytes"`             // the size of their files
+	Lacking    []Lack    `json:"lacking,omitempty"`
+}
+
+// Lack is a volume that is missing in a set.
+type Lack struct {
+	Claim  string `json:"claim"` // namespace/name
+	Node   string `json:"node"`
+	Reason string `json:"reason"`
 }
 
 // InPlace reports whether the location of a set shows one of its repositories, or the set has none.
 // Otherwise the location may be a disk that is not mounted, or another store with the same name. Then
 // it says nothing about the set's snapshot, either.
-func (c *Client) InPlace(ctx context.Context, stores *Stores, set Set) (bool, error) {
-	all, err := c.repositories(ctx)
+func (c *Client) InPlace(ctx context.Context, stores *repository.Stores, set Set) (bool, error) {
+	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return false, err
 	}
 	empty := true
 	for _, r := range all {
-		if _, found := r.inSet(set.Name); !found {
+		if _, found := r.InSet(set.Name); !found {
 			continue
 		}
 		empty = false
-		files, err := stores.of(ctx, set.Location, r.Name, accessRead)
-		if err != nil {
-			return false, err
-		}
-		_, err = files.size(ctx, configFile)
-		if !errors.Is(err, fs.ErrNotExist) {
-			return err == nil, err
+		found, err := stores.Has(ctx, set.Location, r.Name)
+		if found || err != nil {
+			return found, err
 		}
 	}
 	return empty, nil
@@ -44,30 +68,73 @@ func (c *Client) InPlace(ctx context.Context, stores *Stores, set Set) (bool, er
 // SoFar returns what a set of all volumes has while its backup still runs. It lacks the other volumes
 // for the given reason.
 func (c *Cluster) SoFar(ctx context.Context, name, reason string) (Set, error) {
-	repositories, err := c.repositories(ctx)
+	repositories, err := c.Repositories.List(ctx)
 	if err != nil {
 		return Set{}, err
 	}
-	all, err := c.volumes(ctx)
+	all, err := c.Volumes(ctx)
 	if err != nil {
 		return Set{}, err
 	}
 	done := map[string]Backup{}
 	for _, r := range repositories {
-		if b, found := r.inSet(name); found {
+		if b, found := r.InSet(name); found {
 			done[r.Volume] = b
 		}
 	}
 	set := Set{Name: name}
 	for _, v := range all {
-		b, found := done[v.pv.Name]
+		b, found := done[v.PV.Name]
 		switch {
 		case found:
 			set.Volumes++
 			set.Bytes += b.Bytes
-		case v.wanted():
-			set.Lacking = append(set.Lacking, Lack{Claim: v.name(), Node: v.node(), Reason: reason})
+		case v.Wanted():
+			set.Lacking = append(set.Lacking, Lack{Claim: v.Name(), Node: v.Node(), Reason: reason})
 		}
 	}
 	return set, nil
+}
+
+// DirectoryOf returns the snapshot directory of a server as a Location.
+func DirectoryOf(cfg config.Config) (Location, error) {
+	dir, err := filepath.Abs(cfg.SnapshotDir())
+	return Location{Server: cfg.Node.Name, Path: dir}, err
+}
+
+// Copy is a backup with the place of its repository.
+type Copy struct {
+	Backup
+	Claim      string   `json:"claim"`
+	Repository Location `json:"repository"`
+}
+
+func copyOf(b repository.Stored) Copy {
+	return Copy{b.Backup, b.Repository.Claim, Location{Server: b.Repository.Location.Server, Path: b.Repository.Path()}}
+}
+
+// Copies returns the backups of a claim, the newest first. They include those of earlier claims with
+// its name.
+func (c *Client) Copies(ctx context.Context, claim string) (list []Copy, err error) {
+	all, err := c.Repositories.List(ctx)
+	for _, b := range repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == claim }) {
+		list = append(list, copyOf(b))
+	}
+	return list, err
+}
+
+// Credentials returns a claim's backup in a snapshot, or its newest one, and the password of its
+// repository.
+func (c *Client) Credentials(ctx context.Context, claim, snapshot string) (Copy, string, error) {
+	all, err := c.Repositories.List(ctx)
+	if err != nil {
+		return Copy{}, "", err
+	}
+	backups, err := inSnapshot(repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == claim }), snapshot)
+	if err != nil {
+		return Copy{}, "", err
+	}
+	r := backups[0].Repository
+	password, err := c.Documents.Open(r.Document(), repository.PasswordField, r.Password)
+	return copyOf(backups[0]), string(password), err
 }

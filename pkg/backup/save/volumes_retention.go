@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 const (
@@ -72,7 +73,9 @@ func (f *forgetter) forget(ctx context.Context, from Source, local []store.Entry
 			return true, err
 		}
 	}
-	stores := volumes.NewStores(func(ctx context.Context) (volumes.Bucket, error) { return store.VolumeBucket(ctx, from.S3, from.kube) })
+	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
+		return store.VolumeBucket(ctx, from.S3, from.kube)
+	})
 	for _, set := range sets {
 		if !at.unused(set, now) {
 			continue
@@ -149,7 +152,7 @@ func (p places) unused(set volumes.Set, now time.Time) bool {
 // inDirectory reports whether a directory may have a snapshot. That includes one without repositories,
 // whose disk may not be mounted.
 func inDirectory(dir, name string) bool {
-	return store.MayHaveFile(dir, name) || !atomicfile.Exists(filepath.Join(dir, volumes.Folder))
+	return store.MayHaveFile(dir, name) || !atomicfile.Exists(filepath.Join(dir, repository.Folder))
 }
 
 // serverNames returns the servers of the cluster, including those that are down.

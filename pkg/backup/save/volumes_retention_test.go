@@ -8,14 +8,15 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 func TestVolumesAreKeptWhileTheirSnapshotMayExist(t *testing.T) {
 	t.Parallel()
 	dir, unmounted := t.TempDir(), t.TempDir()
-	writeFiles(t, map[string]string{dir + "/" + volumes.Folder + "/repository/config": "", dir + "/elsewhere" + store.Compressed: ""})
+	writeFiles(t, map[string]string{dir + "/" + repository.Folder + "/repository/config": "", dir + "/elsewhere" + store.Compressed: ""})
 	broken := t.TempDir()
-	if err := errors.Join(os.Mkdir(broken+"/"+volumes.Folder, 0o700), os.Symlink("loop"+store.Extension, broken+"/loop"+store.Extension)); err != nil {
+	if err := errors.Join(os.Mkdir(broken+"/"+repository.Folder, 0o700), os.Symlink("loop"+store.Extension, broken+"/loop"+store.Extension)); err != nil {
 		t.Fatal(err)
 	}
 	const bucket = "s3://backups/one"

@@ -25,6 +25,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 const (
@@ -209,10 +210,10 @@ func (owner Owner) VolumeLocation(ctx context.Context, kube func() (kubernetes.I
 }
 
 // VolumeBucket returns the configured object store, for backups of volumes.
-func VolumeBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (volumes.Bucket, error) {
+func VolumeBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Interface, error)) (repository.Bucket, error) {
 	b, err := OpenBucket(ctx, cfg, kube)
 	if err != nil {
-		return volumes.Bucket{}, err
+		return repository.Bucket{}, err
 	}
-	return volumes.Bucket{Client: b.client, Endpoint: b.cfg.Endpoint, Region: b.cfg.Region}, nil
+	return repository.Bucket{Client: b.client, Endpoint: b.cfg.Endpoint, Region: b.cfg.Region}, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -51,19 +52,15 @@ func (m *Monitor) Run(ctx context.Context) error {
 	var publishing sync.WaitGroup
 	defer publishing.Wait()
 	publishing.Go(func() { _ = poll.Forever(ctx, m.publish) }) // fails only when ctx is done
-	logged := ""
-	for pause := interval; ; {
-		if poll.Pause(ctx, pause); ctx.Err() != nil {
-			return nil
-		}
+	poll.Pause(ctx, interval)                                  // the start has compared them
+	loop := poll.Loop{Every: interval, Warning: "failed to compare generations with the other servers"}
+	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		complete, err := m.check(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			log.G(ctx).WithError(err).Warn("failed to compare generations with the other servers")
+		if !complete {
+			return downInterval, err
 		}
-		if logged, pause = fmt.Sprint(err), interval; !complete {
-			pause = downInterval
-		}
-	}
+		return interval, err
+	})
 }
 
 // check compares once and acts on the result. It reports whether all etcd members responded with
@@ -79,6 +76,7 @@ func (m *Monitor) check(ctx context.Context) (complete bool, err error) {
 	})
 	found := compare(own.Generation, responses)
 	found.alone = slices.DeleteFunc(found.alone, func(r response) bool { return !m.belongs(ctx, own.Generation, r) })
+	health.Report(ctx, health.ServerOutdated, found.outdated())
 	if before := m.last.Swap(&found); !slices.Equal(before.conflicts, found.conflicts) {
 		found.logConflicts(ctx, m.peers.config.Paths())
 	}
@@ -145,9 +143,18 @@ func (m *Monitor) Ready(context.Context) error {
 
 // Message names the servers that run with an old copy of the data, or is "".
 func (m *Monitor) Message() string {
-	var lines []string
-	for _, r := range m.last.Load().alone {
-		lines = append(lines, fmt.Sprintf("server %s at %s runs with older data, as a second cluster", r.server.Name, r.server.API))
+	if err := m.last.Load().outdated(); err != nil {
+		return strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	return strings.Join(lines, "; ")
+	return ""
+}
+
+// outdated returns a problem for each of these servers.
+func (c comparison) outdated() error {
+	var problems []error
+	for _, r := range c.alone {
+		cause := fmt.Sprintf("server %s at %s runs with older data, as a second cluster", r.server.Name, r.server.API)
+		problems = append(problems, health.Problem{Code: health.ServerOutdated, Object: r.server.Name, Cause: cause})
+	}
+	return errors.Join(problems...)
 }

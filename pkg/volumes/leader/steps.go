@@ -1,0 +1,205 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// mover takes one step of a transfer. The changes of its copy count when it is saved.
+type mover struct {
+	c  *controller
+	op *operation.Operation
+	operation.Transfer
+}
+
+func (m *mover) save(ctx context.Context) error {
+	saved := m.Transfer
+	return m.c.record(ctx, m.op, func(o *operation.Operation) { o.Transfer = &saved })
+}
+
+// hasLeft reports whether a node has left the cluster, or is about to be removed.
+func (m *mover) hasLeft(ctx context.Context, node string) (bool, error) {
+	gone, err := m.c.Gone(ctx, node)
+	isLostSource := m.Lost && node == m.Source
+	return gone || isLostSource, err
+}
+
+// runJob runs a job for the directory on a node. It returns ErrGone if that has left the cluster.
+func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Report, error) {
+	gone, err := m.hasLeft(ctx, node)
+	if err != nil {
+		return job.Report{}, err
+	}
+	if gone {
+		return job.Report{}, job.Failf("node %s %w", node, job.ErrGone)
+	}
+	release, err := m.c.locks.acquire(ctx, m.Directory)
+	if err != nil {
+		return job.Report{}, err
+	}
+	defer release()
+	r, err := m.c.Jobs.Run(ctx, node, m.job(kind), nil)
+	if errors.Is(err, job.ErrUnreachable) {
+		err = fmt.Errorf("%w; if it is lost, run kelp node evict %s, then kelp volume restore --lost", err, node)
+	}
+	return r, err
+}
+
+// job returns a job for the directory.
+func (m *mover) job(kind job.Kind) job.Job {
+	j := job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{{Directory: m.Directory, Path: m.SourcePath}}}
+	j.Origin = volumedir.Origin{Claim: m.Claim, Reason: volumedir.DataReplaced, Shape: m.Shape}
+	j.IfMissing = m.KeepsExisting(time.Now())
+	switch m.op.Kind {
+	case operation.Move:
+		j.Origin.Reason = volumedir.VolumeMoved
+	case operation.Undelete:
+		j.IDs = []string{m.Entry}
+	}
+	return j
+}
+
+// runJobUnlessGone is runJob, for a job that is not needed on a node that is gone.
+func (m *mover) runJobUnlessGone(ctx context.Context, node string, kind job.Kind) error {
+	if node == "" {
+		return nil
+	}
+	if _, err := m.runJob(ctx, node, kind); !errors.Is(err, job.ErrGone) {
+		return err
+	}
+	return nil
+}
+
+// unmountTimeout is how long a volume can stay mounted after its pods were deleted.
+const unmountTimeout = 5 * time.Minute
+
+// checkNodes fails for a node of format 3, which lacks this job. It has no trash and compares no copies,
+// which must be known before the pods stop.
+func (m *mover) checkNodes(ctx context.Context) error {
+	if _, err := m.runJob(ctx, m.Target, job.Users); err != nil {
+		return err
+	}
+	if m.Source == m.Target {
+		return nil
+	}
+	return m.runJobUnlessGone(ctx, m.Source, job.Users)
+}
+
+// stopPods keeps new pods from the old directory, deletes those that use it, and waits until the node
+// confirms that their containers have ended.
+func (m *mover) stopPods(ctx context.Context) error {
+	m.c.show(ctx, m.op, "stopping the pods")
+	if err := m.runJobUnlessGone(ctx, m.Source, job.Hold); err != nil {
+		return err
+	}
+	if err := m.deletePods(ctx, func(node string) bool { return node == m.Source }); err != nil {
+		return err
+	}
+	return m.awaitUnused(ctx)
+}
+
+// awaitUnused waits until nothing has the old directory mounted. A pod's object can be gone while its
+// processes still write: after a forced deletion, or without a grace period.
+func (m *mover) awaitUnused(ctx context.Context) error {
+	if m.Source == "" {
+		return nil
+	}
+	for started := time.Now(); ; poll.Pause(ctx, m.c.Jobs.Pause/4) {
+		r, err := m.runJob(ctx, m.Source, job.Users)
+		switch {
+		case errors.Is(err, job.ErrGone):
+			return nil // no step touches its directory
+		case err != nil || r.InUse == "":
+			return err
+		case time.Since(started) > unmountTimeout:
+			return job.Failf("on node %s, %s", m.Source, job.Reason(r.InUse))
+		}
+		m.c.show(ctx, m.op, "waiting for node %s: %s", m.Source, job.Reason(r.InUse))
+	}
+}
+
+// startPods lets pods use the new directory. Those that wait on another node are deleted.
+func (m *mover) startPods(ctx context.Context) error {
+	m.c.show(ctx, m.op, "starting the pods on node %s", m.Target)
+	if err := m.runJobUnlessGone(ctx, m.Target, job.Release); err != nil {
+		return err
+	}
+	return m.replaceStrays(ctx)
+}
+
+func (m *mover) replaceStrays(ctx context.Context) error {
+	if err := m.deletePods(ctx, func(node string) bool { return node != m.Target }); err != nil {
+		return err
+	}
+	return m.createPods(ctx, m.Target)
+}
+
+// clean moves the old data to the trash. The volume works without that, so a node that fails only leaves a note.
+func (m *mover) clean(ctx context.Context, action operation.Action) error {
+	m.c.show(ctx, m.op, "moving the old data to the trash")
+	err := m.c.retry(ctx, func() error {
+		err := m.checkTarget(ctx)
+		if err == nil {
+			_, err = m.runJob(ctx, m.Target, job.Clean)
+		}
+		// Without the target, the old copy may be the only one.
+		if err == nil && action == operation.CleanTargetAndSource {
+			err = m.runJobUnlessGone(ctx, m.Source, job.Remove)
+		}
+		return errors.Join(err, m.dropRepositories(ctx))
+	})
+	if err != nil {
+		m.AddNote("the old data was not moved to the trash: " + err.Error())
+	}
+	return m.replaceStrays(ctx) // the scheduler may not have seen the new PersistentVolume at once
+}
+
+// checkTarget returns a failure if the new directory is gone, for example with its disk.
+func (m *mover) checkTarget(ctx context.Context) error {
+	r, err := m.runJob(ctx, m.Target, job.Inspect)
+	if problem := r.Volume.Problem(); err == nil && problem != "" {
+		return job.Failf("on node %s, %s", m.Target, job.Reason(problem))
+	}
+	return err
+}
+
+// undo restores the state before the transfer.
+func (m *mover) undo(ctx context.Context, action operation.Action) error {
+	m.c.show(ctx, m.op, "undoing the %s: %s", m.op.Kind, m.Cause)
+	if m.Failed == operation.StepInspect {
+		return nil // nothing has happened
+	}
+	tidy := func() error {
+		if action == operation.UndoWithSwap {
+			if err := m.runJobUnlessGone(ctx, m.Target, job.Undo); err != nil {
+				return err
+			}
+		}
+		return m.runJobUnlessGone(ctx, m.Target, job.Clean)
+	}
+	podsMayBeStopped := m.Failed != operation.StepStage
+	if podsMayBeStopped {
+		if m.Source == m.Target { // the old directory must be back before the pods
+			if err := tidy(); err != nil {
+				return err
+			}
+		}
+		if err := m.runJobUnlessGone(ctx, m.Source, job.Release); err != nil {
+			return err
+		}
+		if err := m.createPods(ctx, m.Source); err != nil || m.Source == m.Target {
+			return err
+		}
+	}
+	if err := errors.Join(tidy(), m.dropRepositories(ctx)); err != nil && ctx.Err() == nil {
+		m.Cause += "; the partial copy was not deleted: " + err.Error()
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+)
+
+// maxPause is the longest time between attempts, as a multiple of the shortest.
+const maxPause = 15
+
+// transfer takes the steps of a restore, move or undelete that are left.
+func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operation) error {
+	for attempt := 1; op.Transfer.Step != operation.StepDone; attempt++ {
+		m := mover{c, op, *op.Transfer}
+		life := ctx
+		if m.Reversible() {
+			life = wanted
+		}
+		d := m.runStep(life, attempt)
+		if ctx.Err() != nil || errors.Is(d.Refusal, operation.ErrReplaced) {
+			return errors.Join(ctx.Err(), d.Refusal)
+		}
+		if d.Action == operation.Retry {
+			c.show(ctx, op, "waiting: %v", d.Refusal)
+			poll.Pause(life, time.Duration(min(attempt, maxPause))*c.Jobs.Pause)
+			continue
+		}
+		if err := m.save(ctx); err != nil {
+			return err
+		}
+		attempt = 0
+	}
+	return c.announce(ctx, *op)
+}
+
+// runStep makes one attempt at the current step, and returns the decision that ends it.
+func (m *mover) runStep(ctx context.Context, attempt int) operation.Decision {
+	v := operation.View{Kind: m.op.Kind, Restored: m.op.Epoch != m.c.epoch.ID, Attempt: attempt, Err: context.Cause(ctx)}
+	for {
+		v.Transfer, v.Now = m.Transfer, time.Now()
+		d := operation.Decide(v)
+		m.Transfer, v.Last = d.Transfer, d.Action
+		if d.Action == operation.Save || d.Action == operation.Retry {
+			return d
+		}
+		v.Report, v.Err = m.act(ctx, d.Action)
+		if v.Err != nil && ctx.Err() != nil {
+			v.Err = context.Cause(ctx)
+		}
+	}
+}
+
+// act does an action. One that is a single job on the target returns its report.
+func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report, err error) {
+	switch action {
+	case operation.InspectTarget:
+		return m.runJob(ctx, m.Target, job.Inspect)
+	case operation.CheckNodes:
+		err = m.checkNodes(ctx)
+	case operation.RestoreBackup:
+		err = m.restoreBackup(ctx)
+	case operation.TakeFromTrash:
+		m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
+		return m.runJob(ctx, m.Target, job.Undelete)
+	case operation.CopyWhilePodsRun:
+		err = m.withCopyLocks(ctx, m.copyWhilePodsRun)
+	case operation.StopPods:
+		err = m.stopPods(ctx)
+	case operation.CopyAndCompare:
+		err = m.withCopyLocks(ctx, m.copyAndCompare)
+	case operation.Swap: // the node checks all conditions once more
+		m.c.show(ctx, m.op, "swapping the directory on node %s", m.Target)
+		return m.runJob(ctx, m.Target, job.Swap)
+	case operation.Bind:
+		err = m.bind(ctx)
+	case operation.StartPods:
+		err = m.startPods(ctx)
+	case operation.CleanTarget, operation.CleanTargetAndSource:
+		err = m.clean(ctx, action)
+	case operation.UndoWithSwap, operation.UndoWithoutSwap:
+		err = m.undo(ctx, action)
+	default:
+		err = job.Failf("unknown action %d", action)
+	}
+	return job.Report{}, err
+}
+
+// announce reports the result of a transfer in the log and as an event, and returns its error.
+func (c *controller) announce(ctx context.Context, op operation.Operation) error {
+	t := op.Transfer
+	entry := log.G(ctx).WithField("name", t.Claim).WithField("node", t.Target)
+	switch {
+	case t.Cause != "":
+		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed"}
+		c.event(ctx, t.Claim, true, reasons[op.Kind], t.Cause)
+		return errors.New(t.Cause)
+	case op.Kind == operation.Move:
+		entry.Info("moved volume")
+		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from node %s to node %s", t.Source, t.Target))
+	case op.Kind == operation.Undelete:
+		entry.Info("undeleted volume")
+		c.event(ctx, t.Claim, false, "VolumeUndeleted", fmt.Sprintf("brought %s back from the trash of node %s", t.Entry, t.Target))
+	case t.Kept && !t.IfMissing:
+		entry.Warn("did not roll back volume, because the restore of the cluster is too long ago")
+		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")
+	case !t.Kept:
+		entry.Info("restored volume")
+		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s", t.Backup.Set, t.Target))
+	}
+	return nil
+}

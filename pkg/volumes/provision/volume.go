@@ -1,0 +1,119 @@
+package provision
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Names that are compatible with rancher/local-path-provisioner.
+const (
+	// classVolumeType and claimVolumeType are the annotations for the volume type: hostPath or
+	// local.
+	classVolumeType = "defaultVolumeType"
+	claimVolumeType = "volumeType"
+)
+
+// directoryOf returns the name of the directory for a claim.
+func directoryOf(o controller.ProvisionOptions) string {
+	return volumedir.Name(o.PVName, o.PVC.Namespace, o.PVC.Name)
+}
+
+// check returns an error if a claim is not supported.
+func check(o controller.ProvisionOptions) error {
+	if o.SelectedNodeName == "" {
+		return fmt.Errorf("no node is selected: set volumeBindingMode of StorageClass %s to %s", o.StorageClass.Name, storagev1.VolumeBindingWaitForFirstConsumer)
+	}
+	if o.PVC.Spec.Selector != nil {
+		return errors.New("selectors are not supported")
+	}
+	for _, mode := range o.PVC.Spec.AccessModes {
+		if mode != corev1.ReadWriteOnce && mode != corev1.ReadWriteOncePod {
+			return fmt.Errorf("access mode %s is not supported: the volume is on one node; use %s or %s", mode, corev1.ReadWriteOnce, corev1.ReadWriteOncePod)
+		}
+	}
+	// These parameters of local-path-provisioner change the location of the data.
+	for _, name := range []string{"nodePath", "pathPattern"} {
+		if _, given := o.StorageClass.Parameters[name]; given {
+			return fmt.Errorf("parameter %s of StorageClass %s is not supported", name, o.StorageClass.Name)
+		}
+	}
+	_, err := sourceOf(o, "")
+	return err
+}
+
+// volumeOf returns the PersistentVolume for a directory on the selected node.
+func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVolume, error) {
+	source, err := sourceOf(o, path)
+	if err != nil {
+		return nil, err
+	}
+	mode, policy := corev1.PersistentVolumeFilesystem, corev1.PersistentVolumeReclaimDelete
+	if o.StorageClass.ReclaimPolicy != nil {
+		policy = *o.StorageClass.ReclaimPolicy
+	}
+	pv := &corev1.PersistentVolume{
+		ObjectMeta: metav1.ObjectMeta{Name: o.PVName},
+		Spec: corev1.PersistentVolumeSpec{
+			PersistentVolumeReclaimPolicy: policy,
+			AccessModes:                   o.PVC.Spec.AccessModes,
+			VolumeMode:                    &mode,
+			Capacity:                      corev1.ResourceList{corev1.ResourceStorage: o.PVC.Spec.Resources.Requests[corev1.ResourceStorage]},
+			PersistentVolumeSource:        source,
+		},
+	}
+	volumedir.Place(pv, o.SelectedNodeName, path)
+	return pv, nil
+}
+
+func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolumeSource, error) {
+	// The kubelet applies fsGroup only to the type local.
+	kind := cmp.Or(o.PVC.Annotations[claimVolumeType], o.StorageClass.Annotations[classVolumeType], "local")
+	switch strings.ToLower(kind) {
+	case "hostpath":
+		existing := corev1.HostPathDirectory
+		return corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: path, Type: &existing}}, nil
+	case "local":
+		return corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: path}}, nil
+	}
+	return corev1.PersistentVolumeSource{}, fmt.Errorf("volume type %q is not supported: use hostPath or local", kind)
+}
+
+// released reports whether the data of a PersistentVolume must be removed.
+func released(pv *corev1.PersistentVolume) bool {
+	return pv.Annotations[volumedir.ProvisionedBy] == volumedir.Provisioner && pv.Status.Phase == corev1.VolumeReleased &&
+		pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete
+}
+
+// removable returns an error if the data of a released PersistentVolume must not be removed: kelp
+// did not create the directory, or another PersistentVolume uses it.
+func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) error {
+	path := volumedir.PathOf(pv)
+	if volumedir.NodeOf(pv) == "" || !strings.HasPrefix(filepath.Base(path), pv.Name+"_") {
+		return fmt.Errorf("directory %q was not created by kelp; remove it manually, then delete the PersistentVolume", path)
+	}
+	for _, other := range all {
+		if used := volumedir.PathOf(other); other.Name != pv.Name && (used == path || strings.HasPrefix(used, path+"/")) {
+			return fmt.Errorf("directory %s is also used by PersistentVolume %s", path, other.Name)
+		}
+	}
+	return nil
+}
+
+// originOf describes the data of a released PersistentVolume for the trash.
+func originOf(pv *corev1.PersistentVolume) volumedir.Origin {
+	origin := volumedir.Origin{Reason: volumedir.ClaimDeleted, Shape: volumedir.ShapeOf(pv)}
+	if claim := pv.Spec.ClaimRef; claim != nil {
+		origin.Claim = claim.Namespace + "/" + claim.Name
+	}
+	return origin
+}

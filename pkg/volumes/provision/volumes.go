@@ -1,0 +1,140 @@
+package provision
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// volumeMode allows pods to write as any user.
+const volumeMode fs.FileMode = 0o777
+
+// Volumes manages the directories of volumes on a node.
+type Volumes struct{ dir string }
+
+// NewVolumes returns the Volumes of a storage directory. It need not exist.
+func NewVolumes(dir string) Volumes { return Volumes{dir: dir} }
+
+// Create creates the directory of a volume if needed, and returns its path.
+func (v Volumes) Create(name string) (string, error) {
+	path, err := v.path(name)
+	if err != nil {
+		return "", err
+	}
+	if err := volumedir.At(v.dir).Make(); err != nil {
+		return "", err
+	}
+	storage, err := os.OpenRoot(v.dir)
+	if err != nil {
+		return "", fmt.Errorf("open storage directory: %w", err)
+	}
+	defer storage.Close()
+	if err := storage.Mkdir(name, volumeMode); err != nil && !errors.Is(err, fs.ErrExist) {
+		return "", fmt.Errorf("create volume %s: %w", path, err)
+	}
+	if info, err := storage.Lstat(name); err != nil || !info.IsDir() {
+		return "", errors.Join(fmt.Errorf("create volume %s: not a directory", path), err)
+	}
+	if err := storage.Chmod(name, volumeMode); err != nil { // Mkdir applies the umask
+		return "", fmt.Errorf("set mode of volume %s: %w", path, err)
+	}
+	if err := errors.Join(atomicfile.SyncDir(path), atomicfile.SyncDir(v.dir)); err != nil {
+		return "", err
+	}
+	return path, volumedir.At(v.dir).Mark(name)
+}
+
+// Remove moves a volume to the trash. It returns an error if the path is not in the storage directory,
+// or if a container uses it.
+func (v Volumes) Remove(ctx context.Context, name, path string, origin volumedir.Origin) error {
+	own, err := v.path(name)
+	if err != nil {
+		return err
+	}
+	if path != own {
+		return fmt.Errorf("remove volume %s: not in the storage directory %s of this node", path, v.dir)
+	}
+	return volumedir.At(v.dir).Discard(ctx, name, origin)
+}
+
+// path returns the path of a volume, or an error for an invalid name.
+func (v Volumes) path(name string) (string, error) {
+	if !volumedir.ValidName(name) {
+		return "", fmt.Errorf("invalid volume name %q", name)
+	}
+	return filepath.Join(v.dir, name), nil
+}
+
+// Paths for creating volumes with PUT, removing them with DELETE, and listing them with GET.
+const (
+	// ServerPath is the path on API servers. The names of a node and a volume follow.
+	ServerPath = volumedir.ServerPath
+	// NodePath is the path on the node. The name of a volume follows.
+	NodePath = "/storage/"
+	// pathQuery is the parameter for the path of the volume to remove.
+	pathQuery = "path"
+	// originQuery is the parameter for its volumedir.Origin, as JSON.
+	originQuery = "origin"
+	// othersQuery is true if the cluster has other volumes on the node.
+	othersQuery = "others"
+)
+
+// ServeHTTP creates, removes and lists volumes. The caller must check that the client is a server of the
+// cluster.
+func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	name := strings.TrimPrefix(r.URL.Path, NodePath)
+	var path string
+	var err error
+	switch r.Method {
+	case http.MethodGet:
+		v.serveInventory(w)
+		return
+	case http.MethodPut:
+		if r.URL.Query().Get(othersQuery) == "true" {
+			err = volumedir.At(v.dir).CheckDisk()
+		}
+		if err == nil {
+			path, err = v.Create(name)
+		}
+	case http.MethodDelete:
+		var origin volumedir.Origin
+		_ = json.Unmarshal([]byte(r.URL.Query().Get(originQuery)), &origin) // a leader of format 3 sends none
+		err = v.Remove(r.Context(), name, r.URL.Query().Get(pathQuery), origin)
+	default:
+		http.Error(w, "method not allowed; use GET, PUT or DELETE", http.StatusMethodNotAllowed)
+		return
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	entry := log.G(r.Context()).WithField("name", name)
+	if r.Method == http.MethodPut {
+		entry.Info("created volume")
+	} else {
+		entry.Info("moved volume to the trash")
+	}
+	_, _ = io.WriteString(w, path) // the client may have disconnected
+}
+
+func (v Volumes) serveInventory(w http.ResponseWriter) {
+	found, err := volumedir.At(v.dir).Inventory()
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(found) // the client may have disconnected
+}

@@ -1,0 +1,75 @@
+package volumedir
+
+import (
+	"path/filepath"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+const (
+	// ServerPath is the path on API servers for the volumes of nodes. The name of a node follows.
+	ServerPath = "/v1-kelp/storage/"
+	// NodeAnnotation is the annotation for the node of a PersistentVolume, as in
+	// rancher/local-path-provisioner.
+	NodeAnnotation = "local.path.provisioner/selected-node"
+	// Provisioner is the provisioner of the StorageClass, and ProvisionedBy the annotation of a
+	// PersistentVolume that names it.
+	Provisioner   = "rancher.io/local-path"
+	ProvisionedBy = "pv.kubernetes.io/provisioned-by"
+)
+
+// Inventory is what a node reports about its storage directory.
+type Inventory struct {
+	Dir     string   `json:"dir"`
+	Volumes []Volume `json:"volumes"`
+}
+
+// Inventory returns the directory and its volumes.
+func (s Storage) Inventory() (Inventory, error) {
+	list, err := s.List()
+	return Inventory{Dir: s.dir, Volumes: list}, err
+}
+
+// NodeOf returns the node on which the provisioner created a PersistentVolume, or "".
+func NodeOf(pv *corev1.PersistentVolume) string { return pv.Annotations[NodeAnnotation] }
+
+// PathOf returns the directory of a PersistentVolume on its node, or "".
+func PathOf(pv *corev1.PersistentVolume) string {
+	switch {
+	case pv.Spec.HostPath != nil:
+		return filepath.Clean(pv.Spec.HostPath.Path)
+	case pv.Spec.Local != nil:
+		return filepath.Clean(pv.Spec.Local.Path)
+	}
+	return ""
+}
+
+// Name returns the name of the directory for a claim. The name of the PersistentVolume makes it
+// unique, so the rest can be truncated.
+func Name(pv, namespace, claim string) string {
+	name := pv + "_" + namespace + "_" + claim
+	return name[:min(len(name), MaxName)]
+}
+
+// IsPathOf reports whether a path that a node has sent is one of the volume with a name. The data
+// directory can differ between nodes.
+func IsPathOf(path, name string) bool {
+	return filepath.Clean(path) == path && filepath.IsAbs(path) && filepath.Base(path) == name
+}
+
+// Place makes a PersistentVolume of the type hostPath or local lead to a directory on a node. The
+// affinity requires the hostname label that the kubelet sets, which is the name of the node. It does
+// not use the current value of the label, because a node could change it to provide a path to pods on
+// other nodes.
+func Place(pv *corev1.PersistentVolume, node, path string) {
+	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, NodeAnnotation, node)
+	if pv.Spec.HostPath != nil {
+		pv.Spec.HostPath.Path = path
+	} else {
+		pv.Spec.Local.Path = path
+	}
+	pv.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+		MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}},
+	}}}}
+}

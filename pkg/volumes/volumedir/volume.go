@@ -1,0 +1,112 @@
+package volumedir
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// State says whether pods may use the directory of a volume.
+type State string
+
+// The states of a volume.
+const (
+	Present  State = "present"
+	Missing  State = "missing"  // there is no directory
+	Replaced State = "replaced" // the directory is not the one that the provisioner created
+)
+
+// Volume is the directory of a volume on a node.
+type Volume struct {
+	Path  string `json:"path"`
+	State State  `json:"state"`
+	// Held is set while a restore or a move keeps pods from mounting it.
+	Held bool `json:"held,omitempty"`
+}
+
+// Inspect returns the state of a volume. It changes nothing.
+func (s Storage) Inspect(name string) (Volume, error) {
+	v := Volume{Path: filepath.Join(s.dir, name), State: Present, Held: atomicfile.Exists(s.holdFile(name))}
+	info, err := os.Stat(v.Path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		v.State = Missing
+	case err != nil:
+		return v, fmt.Errorf("inspect volume: %w", err)
+	case !info.IsDir():
+		v.State = Replaced
+	case atomicfile.Exists(Marker(v.Path)):
+	case atomicfile.Exists(filepath.Join(s.records, name)), isPlaceholder(v.Path, info):
+		v.State = Replaced
+	}
+	return v, nil
+}
+
+// isPlaceholder reports whether a directory looks like those that the kubelet and containerd create
+// for a missing host path. All provisioners have used the mode 0777.
+func isPlaceholder(path string, info fs.FileInfo) bool {
+	if info.Mode().Perm() != 0o755 {
+		return false
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+	_, err = dir.Readdirnames(1)
+	return errors.Is(err, io.EOF)
+}
+
+// Problem returns why pods cannot use a volume, or "".
+func (v Volume) Problem() string {
+	switch v.State {
+	case Missing:
+		return fmt.Sprintf("directory %s is missing", v.Path)
+	case Replaced:
+		return fmt.Sprintf("directory %s is not the one that kelp created: its marker %s is missing", v.Path, filepath.Base(Marker(v.Path)))
+	}
+	return ""
+}
+
+// Err returns the problem of a volume with the ways out, or nil.
+func (v Volume) Err() error {
+	if v.Held {
+		return fmt.Errorf("volume %s is being restored or moved: kelp volume list shows the progress, and kelp volume cancel releases it", v.Path)
+	}
+	if v.State == Present {
+		return nil
+	}
+	return fmt.Errorf("%s: mount its disk; or run kelp volume restore or kelp volume undelete; or restore the directory, or create an empty one with mode 0777, and run touch %s; or delete the claim", v.Problem(), Marker(v.Path))
+}
+
+func (s Storage) holdFile(name string) string {
+	return strings.TrimSuffix(Marker(filepath.Join(s.dir, name)), markerSuffix) + ".hold"
+}
+
+// Hold keeps pods from mounting a volume until Release, also after a reboot.
+func (s Storage) Hold(name string) error {
+	if err := s.Make(); err != nil {
+		return err
+	}
+	if err := touch(s.holdFile(name)); err != nil {
+		return fmt.Errorf("hold volume: %w", err)
+	}
+	return nil
+}
+
+// Release ends a Hold, if there is one.
+func (s Storage) Release(name string) error {
+	switch err := os.Remove(s.holdFile(name)); {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("release volume: %w", err)
+	}
+	return atomicfile.SyncDir(s.dir)
+}
