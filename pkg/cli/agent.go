@@ -12,9 +12,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func agentCommand() *cli.Command {
@@ -49,7 +49,7 @@ func startAgent(c *cli.Context, usage error) (err error) {
 	defer func() { entered.Guard.RecordFailure(err) }()
 	source, logReverted := configSource(c)
 	cfg, origins, err := config.Load(loadOptions(c))
-	if err := formats.Check(cfg.Paths()); err != nil {
+	if err := datadir.CheckFormat(cfg.Paths()); err != nil {
 		return err
 	}
 	err = health.ConfigInvalid.Wrap(errors.Join(usage, err))

@@ -14,7 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -42,9 +42,9 @@ var jsonOutputs = map[string]any{
 	"kelp ingress check":          ingressOutput{},
 	"kelp node list":              []status.Node{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},
-	"kelp snapshot list":          []backup.Entry{},
-	"kelp snapshot list --s3":     []backup.Copy{},
-	"kelp snapshot save":          backup.Entry{},
+	"kelp snapshot list":          []store.Entry{},
+	"kelp snapshot list --s3":     []store.Copy{},
+	"kelp snapshot save":          store.Entry{},
 	"kelp status":                 statusOutput{},
 	"kelp token list":             []token.Record{},
 	"kelp upgrade":                bootguard.Outcome{},

@@ -14,7 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/manifests"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/initsystem"
@@ -47,7 +47,7 @@ func leave(c *cli.Context) error {
 		fmt.Fprintf(c.App.Writer, "%s has left the cluster. To use the machine as an agent, %s.\n", cfg.Node.Name, asAgent)
 		fmt.Fprintf(c.App.Writer, "To use it in another cluster, run kelp-killall.sh and delete %s.\n", paths.Membership())
 	}
-	fmt.Fprintf(c.App.Writer, "As an agent, it saves a snapshot %s-… in %s, and then deletes its datastore.\n", backup.BeforeAgent, cfg.SnapshotDir())
+	fmt.Fprintf(c.App.Writer, "As an agent, it saves a snapshot %s-… in %s, and then deletes its datastore.\n", store.BeforeAgent, cfg.SnapshotDir())
 	fmt.Fprint(c.App.Writer, staysBehind(paths))
 	// After the timeout the service is stopped while kelp runs.
 	_ = poll.Until(c.Context, exitTimeout, func(ctx context.Context) error {

@@ -7,18 +7,18 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/agent"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/role"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/server"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 func wantedRole(isAgent bool) role.Role {
@@ -47,7 +47,7 @@ func admitAgentAsServer(loaded config.Config, origins config.Origins, source rel
 	if err := role.CheckToken(loaded, role.Server); err != nil {
 		return err
 	}
-	if format, _ := formats.OfDirectory(loaded.Paths()); format == 1 { // the start has reported an error
+	if format, _ := datadir.Format(loaded.Paths()); format == 1 { // the start has reported an error
 		return errors.New("the data directory " + loaded.DataDir + " has format 1: start this version as an agent first, which migrates it")
 	}
 	known, _, err := membership.Read(loaded.Paths())
@@ -97,7 +97,7 @@ func formerServer(loaded config.Config, source reload.Source) role.Former {
 		if err := pki.New(complete).Ensure(ctx); err != nil {
 			return "", err
 		}
-		return backup.SaveFormerServer(ctx, complete, dir)
+		return save.FormerServer(ctx, save.SourceOf(complete), dir)
 	}}
 }
 

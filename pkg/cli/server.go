@@ -12,9 +12,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
-	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
 
 const (
@@ -81,7 +81,7 @@ func startServer(c *cli.Context, usage error) (err error) {
 	defer func() { entered.Guard.RecordFailure(err) }()
 	source, logReverted := configSource(c)
 	loaded, origins, err := config.Load(loadOptions(c))
-	if err := formats.Check(loaded.Paths()); err != nil {
+	if err := datadir.CheckFormat(loaded.Paths()); err != nil {
 		return err
 	}
 	err = health.ConfigInvalid.Wrap(errors.Join(usage, err))

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -41,7 +41,7 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 			return fmt.Errorf("namespace %s has no local volume to back up", namespace)
 		}
 	}
-	if r.To, err = backup.VolumeLocation(ctx, v.config, v.kube); err != nil {
+	if r.To, err = store.OwnerOf(v.config).VolumeLocation(ctx, v.kube); err != nil {
 		return err
 	}
 	var set volumes.Set

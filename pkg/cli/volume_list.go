@@ -11,7 +11,7 @@ import (
 	human "k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -115,7 +115,7 @@ func volumeCredentials(ctx context.Context, v volumeCall) error {
 	}
 	a := resticAccess{Repository: c.Repository.Path, Password: password, ID: c.ID, Server: c.Repository.Server}
 	if c.Repository.InBucket() {
-		bucket, err := backup.VolumeBucket(ctx, v.config.S3, v.kube)
+		bucket, err := store.VolumeBucket(ctx, v.config.S3, v.kube)
 		if err != nil {
 			return fmt.Errorf("the backups are in %s: %w", c.Repository.Path, err)
 		}

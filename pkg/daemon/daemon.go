@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -59,7 +60,7 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	if err != nil {
 		return false, err
 	}
-	lock, err := preflight.Acquire(cfg)
+	lock, err := datadir.Acquire(cfg.DataDir)
 	if err != nil {
 		return false, err
 	}

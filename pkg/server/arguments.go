@@ -9,13 +9,13 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/apiserver"
 	"github.com/kelp-project/kelp/pkg/controlplane/controllermanager"
 	"github.com/kelp-project/kelp/pkg/controlplane/scheduler"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/node"
 )
@@ -66,7 +66,7 @@ func checkArguments(cfg config.Config, n *node.Node) error {
 // retried when the mistake is corrected.
 func checkStart(ctx context.Context, cfg config.Config, n *node.Node) error {
 	err := checkArguments(cfg, n)
-	if err == nil || n == nil || !preflight.Established(cfg) {
+	if err == nil || n == nil || !datadir.Established(cfg.Paths()) {
 		return err
 	}
 	plain := cfg

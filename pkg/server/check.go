@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/node"
 )
 
@@ -30,7 +31,7 @@ func check(ctx context.Context, cfg config.Config, origins config.Origins, inspe
 	}
 	var n *node.Node
 	if !cfg.Components.DisableAgent {
-		if n, err = inspect.node(ctx, cfg); err != nil && !preflight.Established(cfg) {
+		if n, err = inspect.node(ctx, cfg); err != nil && !datadir.Established(cfg.Paths()) {
 			return nil, report, err
 		}
 	}

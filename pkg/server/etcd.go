@@ -10,7 +10,8 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/election"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -41,8 +42,8 @@ func addServer(cfg config.Config, candidate *election.Candidate, restart func())
 			return &registry.RejectedError{Reason: err.Error()}
 		}
 		log.G(ctx).Info("another server is joining, restarting to migrate data from SQLite to etcd")
-		r := backup.Request{Name: backup.BeforeMove, Reason: backup.BeforeMove, Pinned: true, Dir: backup.Dir(cfg.SnapshotDir())}
-		if _, err := backup.Save(ctx, cfg, r); err != nil {
+		r := save.Pinned(store.BeforeMove)
+		if _, err := save.Live(ctx, save.SourceOf(cfg), r); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to save snapshot before migration, keeping the SQLite files")
 		}
 		restart()

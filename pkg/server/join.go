@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/process"
 )
@@ -31,7 +32,7 @@ func Join(ctx context.Context, loaded config.Config, origins config.Origins) (jo
 	if err != nil {
 		return false, err
 	}
-	lock, err := preflight.Acquire(loaded)
+	lock, err := datadir.Acquire(loaded.DataDir)
 	if err != nil {
 		return false, err
 	}

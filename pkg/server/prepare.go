@@ -10,7 +10,8 @@ import (
 	"github.com/containerd/log"
 	"golang.org/x/time/rate"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
@@ -56,7 +57,7 @@ func migrateToEtcd(ctx context.Context, cfg config.Config) (requested bool, err 
 	process.NotifyStatus("migrating data from SQLite to etcd")
 	requested = cfg.Datastore.Kind != config.DatastoreEtcd
 	if !requested { // addServer saves a snapshot itself
-		if _, err := backup.SaveOffline(ctx, cfg, backup.BeforeMove); err != nil {
+		if _, err := save.Offline(ctx, save.SourceOf(cfg), store.BeforeMove); err != nil {
 			log.G(ctx).WithError(err).Warn("failed to save snapshot before migration, keeping the SQLite files")
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/daemon"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -108,7 +109,7 @@ func (s *start) plan(p daemon.Process) (daemon.Plan, error) {
 // writeVersion records that this version works. Until then the previous version may start next, and
 // must find its own version file.
 func (s *start) writeVersion(ctx context.Context) {
-	if err := preflight.WriteVersion(s.config); err != nil {
+	if err := datadir.WriteVersion(s.config.Paths()); err != nil {
 		log.G(ctx).WithError(err).Error("failed to write version file, downgrades are not detected")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/election"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
@@ -68,7 +68,7 @@ type subsystems struct {
 	etcdBalancer *loadbalancer.Balancer // nil if this is the only etcd member
 	maintenance  *maintenance.Manager
 	documents    *state.Store
-	snapshots    *backup.Scheduler
+	snapshots    *save.Scheduler
 	volumes      volumeBackups
 
 	election   *election.Candidate
@@ -115,7 +115,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 		Connect: s.datastore.Client, LocalURL: s.datastore.LocalURL(), Dir: filepath.Dir(paths.Etcd), Etcd: datastore.Kind(cfg) == config.DatastoreEtcd,
 	})
 	s.documents = state.Open(cfg)
-	s.snapshots = backup.NewScheduler(cfg, s.kubeconfig, opts.source.File)
+	s.snapshots = save.NewScheduler(cfg, s.kubeconfig, opts.source.File)
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
 	s.machines = registry.NewController(cfg, s.documents)

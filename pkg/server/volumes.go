@@ -8,7 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -28,7 +28,7 @@ type volumeBackups struct {
 
 func newVolumeBackups(s *subsystems) volumeBackups {
 	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
-		return backup.VolumeBucket(ctx, s.configured.S3, s.connect)
+		return store.VolumeBucket(ctx, s.configured.S3, s.connect)
 	})
 	return volumeBackups{
 		stores: stores, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),

@@ -14,7 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
-// Snapshots are the counters of a server's snapshots. It has the fields of backup.Counts.
+// Snapshots are the counters of a server's snapshots. It has the fields of save.Counts.
 type Snapshots struct {
 	Valid, Saved, Failed int
 	Duration             time.Duration // of the last scheduled one

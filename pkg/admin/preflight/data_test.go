@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/version"
 )
@@ -25,7 +26,7 @@ func dataDir(t *testing.T) config.Config {
 
 func TestVersions(t *testing.T) {
 	t.Parallel()
-	now := Stamp{Version: "v1.37.2+kelp2", Kubernetes: "v1.37.2"}
+	now := datadir.Stamp{Version: "v1.37.2+kelp2", Kubernetes: "v1.37.2"}
 	for content, want := range map[string]struct {
 		level Level
 		text  string
@@ -71,37 +72,13 @@ func TestWrittenVersionIsAccepted(t *testing.T) {
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := WriteVersion(cfg); err != nil {
+	if err := datadir.WriteVersion(cfg.Paths()); err != nil {
 		t.Fatal(err)
 	}
-	found := checkVersion(cfg.Paths().VersionFile, Stamp{Version: version.Version, Kubernetes: "v1.37.2"})
+	found := checkVersion(cfg.Paths().VersionFile, datadir.Stamp{Version: version.Version, Kubernetes: "v1.37.2"})
 	if texts(found, Error) != "" {
 		t.Errorf("got %+v", found)
 	}
-}
-
-func TestDataDirectoryIsLocked(t *testing.T) {
-	t.Parallel()
-	cfg := dataDir(t)
-	if pid, err := holderOf(cfg.DataDir); pid != 0 || err != nil {
-		t.Errorf("a missing directory is locked by %d, %v", pid, err)
-	}
-	lock, err := Acquire(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if pid, err := holderOf(cfg.DataDir); pid != os.Getpid() || err != nil {
-		t.Errorf("locked by %d, %v; want this process, %d", pid, err, os.Getpid())
-	}
-	if _, err := Acquire(cfg); err == nil || !strings.Contains(err.Error(), "kelp is running on data directory "+cfg.DataDir) {
-		t.Errorf("got %v", err)
-	}
-	lock.Release()
-	again, err := Acquire(cfg)
-	if err != nil {
-		t.Fatalf("after it was released: %v", err)
-	}
-	again.Release()
 }
 
 // database returns the first page of an SQLite database with pages of 4096 bytes.

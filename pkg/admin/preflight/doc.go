@@ -3,8 +3,7 @@
 //
 // Run is the first step of kelp server and kelp agent. Inspect also runs slow checks, for kelp
 // check and kelp doctor. Both only read, except that the kernel may load modules when a feature is
-// tried. Acquire then creates and locks the data directory, and WriteVersion records after a
-// successful start which version wrote the data.
+// tried.
 //
 // Each check is a pure function of what a small observer found. Kernel features are tried in a
 // temporary network namespace where possible: a module that is listed may still be missing or

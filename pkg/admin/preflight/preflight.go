@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/kine"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -36,14 +37,14 @@ func Run(cfg config.Config, role Role) (Report, error) { return RunAfter(cfg, ni
 func RunAfter(cfg config.Config, last *config.Config, role Role) (Report, error) {
 	r := inspect(cfg, role)
 	if r.Holder != 0 {
-		return r, errRunning(cfg, r.Holder) // other findings are consequences
+		return r, datadir.InUse(cfg.DataDir, r.Holder) // other findings are consequences
 	}
 	if last != nil && r.Err() != nil {
 		if err := r.newErrors(inspect(*last, role)); err != nil {
 			return r, err
 		}
 	}
-	if role == Server && Established(cfg) || role == Agent && atomicfile.Exists(cfg.Paths().ClusterFile) && onlyAddresses(r) {
+	if role == Server && datadir.Established(cfg.Paths()) || role == Agent && atomicfile.Exists(cfg.Paths().ClusterFile) && onlyAddresses(r) {
 		r = r.tolerateNode()
 	}
 	return r, r.Err()
@@ -64,20 +65,9 @@ func NewErrors(cfg, last config.Config, role Role) error {
 	return r.newErrors(inspect(last, role))
 }
 
-// Established reports whether kelp was ready before on this data directory.
-func Established(cfg config.Config) bool { return atomicfile.Exists(cfg.Paths().VersionFile) }
-
 // CheckRestart checks the host for a new process on the data directory of the running one, whose
 // ports and lock do not count. The error contains everything that would prevent it from running.
 func CheckRestart(cfg config.Config, role Role) error { return inspect(cfg, role).Err() }
-
-func errRunning(cfg config.Config, pid int) error {
-	process := "another process"
-	if pid > 0 {
-		process = fmt.Sprintf("process %d", pid)
-	}
-	return fmt.Errorf("kelp is running on data directory %s (%s): stop it first", cfg.DataDir, process)
-}
 
 // Inspect runs all checks, also those that are too slow for a start, such as the speed of the disk.
 // What a running kelp uses on this data directory does not count as a problem.
@@ -116,7 +106,7 @@ func inspect(cfg config.Config, role Role) Report {
 	add := func(found ...Finding) { r.Findings = append(r.Findings, found...) }
 	add(good("root", "running as root"))
 
-	holder, err := holderOf(cfg.DataDir)
+	holder, err := datadir.Holder(cfg.DataDir)
 	if err != nil {
 		add(failure("lock", err.Error(), "use a data directory on a local file system"))
 	}

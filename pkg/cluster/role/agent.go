@@ -6,11 +6,11 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -37,7 +37,7 @@ func BecomeAgent(ctx context.Context, loaded config.Config, former Former, confi
 	if err != nil {
 		return err
 	}
-	lock, err := preflight.Acquire(loaded)
+	lock, err := datadir.Acquire(loaded.DataDir)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func RemoveKeys(cfg config.Config) error {
 	if Of(cfg) != Agent || !hasKeys(cfg.Paths()) {
 		return nil
 	}
-	lock, err := preflight.Acquire(cfg)
+	lock, err := datadir.Acquire(cfg.DataDir)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
@@ -23,10 +24,9 @@ const Rehearse = "rehearse"
 func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (saved string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, rehearsalTimeout)
 	defer cancel()
-	dir := backup.Dir(u.Config.SnapshotDir())
 	file := ""
 	if u.Running.Role == "server" {
-		e, err := backup.Save(ctx, u.Config, backup.Request{Name: backup.BeforeUpgrade, Reason: backup.BeforeUpgrade, Pinned: true, Dir: dir})
+		e, err := save.Live(ctx, save.SourceOf(u.Config), save.Pinned(store.BeforeUpgrade))
 		if err != nil {
 			return "", fmt.Errorf("save snapshot before the upgrade: %w", err)
 		}

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -94,7 +94,7 @@ func (u *Upgrade) Prepare(ctx context.Context, r Request) (bootguard.Record, err
 	}
 	if err != nil {
 		if saved != "" {
-			err = errors.Join(err, backup.Dir(u.Config.SnapshotDir()).Delete(saved))
+			err = errors.Join(err, store.Dir(u.Config.SnapshotDir()).Delete(saved))
 		}
 		return bootguard.Record{}, err
 	}

@@ -60,7 +60,7 @@ func share(ctx context.Context, cfg config.Config, documents *state.Store, creat
 
 // Reseal encrypts the keys in an external datastore with the current secret of the server token.
 func Reseal(ctx context.Context, cfg config.Config, documents *state.Store) error {
-	sealed, hash, err := SealWithServerToken(cfg)
+	sealed, hash, err := SealWithServerToken(cfg.Paths())
 	if err != nil {
 		return err
 	}
@@ -69,8 +69,8 @@ func Reseal(ctx context.Context, cfg config.Config, documents *state.Store) erro
 
 // SealWithServerToken returns the keys of this server, encrypted with the secret of the cluster's
 // server token, and the CA hash in that token.
-func SealWithServerToken(cfg config.Config) (sealed []byte, caHash string, err error) {
-	path := cfg.Paths().TokenFile
+func SealWithServerToken(p config.Paths) (sealed []byte, caHash string, err error) {
+	path := p.TokenFile
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, "", fmt.Errorf("read the server token: %w", err)
@@ -79,7 +79,7 @@ func SealWithServerToken(cfg config.Config) (sealed []byte, caHash string, err e
 	if err != nil {
 		return nil, "", fmt.Errorf("read the server token %s: %w", path, err)
 	}
-	sealed, err = Seal(cfg.Paths(), t.Secret, nil)
+	sealed, err = Seal(p, t.Secret, nil)
 	return sealed, t.Hash, err
 }
 
@@ -89,7 +89,7 @@ func publish(ctx context.Context, cfg config.Config, documents *state.Store, ins
 	if err := create(ctx); err != nil {
 		return err
 	}
-	sealed, hash, err := SealWithServerToken(cfg)
+	sealed, hash, err := SealWithServerToken(cfg.Paths())
 	if err != nil {
 		return err
 	}
