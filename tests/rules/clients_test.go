@@ -52,3 +52,39 @@ func TestOnePackageHandlesEventsOfInformers(t *testing.T) {
 		"pkg/internal/nodecache/cache.go": "records the handlers of a component, also those of upstream, to remove them",
 	})
 }
+
+func TestOnePackageCallsOtherMachines(t *testing.T) {
+	t.Parallel()
+	onlyIn(t, "pkg/internal/peer", regexp.MustCompile(`^NewRequest(WithContext)?$`), "it limits responses, and tells an old version from a missing object", map[string]string{
+		"pkg/addons/helm/release/registry.go":     "a registry of charts",
+		"pkg/addons/helm/release/source.go":       "a repository of charts",
+		"pkg/cluster/tunnel/agent.go":             "upgrades its connection",
+		"pkg/controlplane/apiserver/serving.go":   "calls a handler without a connection",
+		"pkg/controlplane/metricsapi/kubelets.go": "upstream's kubelet",
+		"pkg/gateway/certificates/solver.go":      "requests a challenge as a visitor does",
+		"pkg/gateway/proxy/rule/errorpage.go":     "an application",
+		"pkg/gateway/proxy/rule/forwardauth.go":   "an application",
+		"pkg/internal/healthcheck/healthcheck.go": "upstream's components",
+		"pkg/node/containerd/registryendpoint.go": "a registry of images",
+		"pkg/upgrade/machine/fetch.go":            "any web server",
+	})
+}
+
+func TestOnePackageRunsPrograms(t *testing.T) {
+	t.Parallel()
+	onlyIn(t, "pkg/internal/child", regexp.MustCompile(`^(CommandContext|Pdeathsig)$`), "a command must end with its context, and report what it has printed", map[string]string{
+		"pkg/cli/config_edit.go":          "the editor uses the terminal",
+		"pkg/internal/nettest/isolate.go": "only for tests",
+	})
+}
+
+func TestOnePackageRunsLoops(t *testing.T) {
+	t.Parallel()
+	const byEvent = "each kind of event has another effect"
+	onlyIn(t, "pkg/internal/poll", regexp.MustCompile(`^(NewTicker|Tick)$`), "its Loop backs off, and logs each new error once", map[string]string{
+		"pkg/config/reload/reloader.go":   byEvent,
+		"pkg/node/images/watch.go":        byEvent,
+		"pkg/node/kubelet/csi.go":         byEvent,
+		"pkg/node/network/packetrules.go": byEvent,
+	})
+}

@@ -61,7 +61,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 			abort(fmt.Errorf("restic check: %s", line))
 		}
 	}
-	cmd := exec.CommandContext(ctx, r.Program.Path)
+	cmd := child.Command(ctx, r.Program.Path)
 	cmd.Dir, cmd.WaitDelay = c.dir, 5*time.Second
 	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: complaint}
 	// Without kelp's environment, which has its proxy and may have settings for the user's restic.
