@@ -47,22 +47,9 @@ func render(root *yaml.Node) ([]byte, error) {
 // MarshalJSON returns the configuration without secrets. Booleans and numbers keep their type, all
 // other values are strings.
 func (c Config) MarshalJSON() ([]byte, error) {
-	tree := map[string]any{}
-	for _, f := range fields {
-		at, name := tree, f.Path
-		for {
-			section, leaf, nested := strings.Cut(name, ".")
-			if !nested {
-				break
-			}
-			inner, exists := at[section].(map[string]any)
-			if !exists {
-				inner = map[string]any{}
-				at[section] = inner
-			}
-			at, name = inner, leaf
-		}
-		at[name] = f.plainJSON(c)
+	var tree map[string]any
+	if err := c.tree(nil).Decode(&tree); err != nil {
+		return nil, fmt.Errorf("render configuration: %w", err)
 	}
 	return json.Marshal(tree)
 }

@@ -51,10 +51,9 @@ type conflict struct {
 // addConflict reports a conflict at the setting that the user changed: at the first one, unless it
 // has its default and the other one does not.
 func (k *checker) addConflict(c conflict) {
-	if _, set := k.origins[c.path]; !set {
-		if o, set := k.origins[c.other]; set && !o.Computed {
-			c.path, c.other, c.message = c.other, c.path, c.mirrored
-		}
+	_, set := k.origins[c.path]
+	if !set && k.setHere(c.other) {
+		c.path, c.other, c.message = c.other, c.path, c.mirrored
 	}
 	k.addf(c.path, "%s (%s); %s", c.message, k.origins[c.other], c.fix)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -37,7 +38,7 @@ func kindOf(t reflect.Type) (Kind, []string) {
 		return KindMode, nil
 	case Duration:
 		return KindTime, nil
-	case interface{ Values() []string }:
+	case enumeration:
 		return KindEnum, v.Values()
 	}
 	panic("config: no kind for " + t.String()) // impossible: every test of the package would fail
@@ -85,6 +86,12 @@ func parse(t reflect.Type, text string) (reflect.Value, error) {
 			return v, fmt.Errorf("%q has host bits set; did you mean %s?", text, p.Masked())
 		}
 		*dst = p
+	case enumeration:
+		lower := strings.ToLower(text)
+		if !slices.Contains(dst.Values(), lower) {
+			return v, fmt.Errorf("%q is not one of %s", text, strings.Join(dst.Values(), ", "))
+		}
+		v.SetString(lower)
 	case encoding.TextUnmarshaler:
 		if err := dst.UnmarshalText([]byte(text)); err != nil {
 			return v, err

@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"io/fs"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -76,29 +75,8 @@ func (DatastoreKind) Values() []string {
 // Values returns the valid snapshotters.
 func (Snapshotter) Values() []string { return nameList(SnapshotterOverlayFS, SnapshotterNative) }
 
-// UnmarshalText accepts one of Values.
-func (p *Profile) UnmarshalText(text []byte) error { return enum(p, text) }
-
-// UnmarshalText accepts one of Values.
-func (l *LogLevel) UnmarshalText(text []byte) error { return enum(l, text) }
-
-// UnmarshalText accepts one of Values.
-func (f *LogFormat) UnmarshalText(text []byte) error { return enum(f, text) }
-
-// UnmarshalText accepts one of Values.
-func (b *NetworkBackend) UnmarshalText(text []byte) error { return enum(b, text) }
-
-// UnmarshalText accepts one of Values.
-func (k *DatastoreKind) UnmarshalText(text []byte) error { return enum(k, text) }
-
-// UnmarshalText accepts one of Values.
-func (s *Snapshotter) UnmarshalText(text []byte) error { return enum(s, text) }
-
 // enumeration is a string with a fixed set of valid values.
-type enumeration interface {
-	~string
-	Values() []string
-}
+type enumeration interface{ Values() []string }
 
 func nameList[T ~string](values ...T) []string {
 	list := make([]string, len(values))
@@ -106,16 +84,6 @@ func nameList[T ~string](values ...T) []string {
 		list[i] = string(v)
 	}
 	return list
-}
-
-func enum[T enumeration](dst *T, text []byte) error {
-	values := (*dst).Values()
-	lower := strings.ToLower(string(text))
-	if !slices.Contains(values, lower) {
-		return fmt.Errorf("%q is not one of %s", text, strings.Join(values, ", "))
-	}
-	*dst = T(lower)
-	return nil
 }
 
 // PortRange is an inclusive range of ports such as 30000-32767.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/containerd/log"
@@ -53,7 +54,7 @@ func (r *Reloader) replace(ctx context.Context, text config.Text, period time.Du
 		return State{}, err
 	}
 	log.G(ctx).WithField("path", r.file.path).Info("replaced configuration file")
-	r.publish(State{File: r.file.path, Failed: r.failures()}) // without the changes of the last file
+	r.publish(State{File: r.file.path, Failed: maps.Clone(r.failed)}) // without the changes of the last file
 	r.reload(ctx)
 	return r.State(), nil
 }

@@ -3,6 +3,7 @@ package reload
 import (
 	"context"
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -78,8 +79,8 @@ type Reloader struct {
 	// The other fields are only used by Run and by requests.
 	running     config.Config
 	origins     config.Origins
-	failed      map[string]error // by name of the applier
-	checked     *config.Config   // last configuration that passed Options.Check
+	failed      map[string]string // errors by name of the applier
+	checked     *config.Config    // last configuration that passed Options.Check
 	accepted    *accepted
 	unconfirmed bool      // the process started with an unconfirmed configuration
 	retryAt     time.Time // next attempt after a failed revert
@@ -94,7 +95,7 @@ func Locate(err error, cfg config.Config, origins config.Origins) error {
 func New(opts Options) *Reloader {
 	r := &Reloader{
 		opts: opts, file: configFile{opts.Source.File}, changed: wakeup.New(), reloaded: wakeup.New(), requests: make(chan func(context.Context)),
-		running: opts.Running, origins: opts.Source.Origins, failed: map[string]error{},
+		running: opts.Running, origins: opts.Source.Origins, failed: map[string]string{},
 		accepted: newAccepted(opts.Running, opts.Source.Origins),
 	}
 	_, r.unconfirmed, _ = r.file.pending() // an error is reported by Apply and Confirm
@@ -246,30 +247,23 @@ func (r *Reloader) apply(ctx context.Context, desired config.Config, origins con
 	if err := r.accepted.replace(desired, origins); err != nil {
 		log.G(ctx).WithError(err).Error("failed to store valid configuration")
 	}
-	r.publish(State{File: old.File, NeedsRestart: restart, Applied: applied, Failed: r.failures(), Loaded: time.Now()})
+	r.publish(State{File: old.File, NeedsRestart: restart, Applied: applied, Failed: maps.Clone(r.failed), Loaded: time.Now()})
 }
 
 // callAppliers calls the appliers of these settings, and those that failed before.
 func (r *Reloader) callAppliers(ctx context.Context, settings []string) {
 	for _, a := range r.opts.Appliers {
 		changed := slices.ContainsFunc(a.Settings, func(s string) bool { return slices.Contains(settings, s) })
-		if !changed && r.failed[a.Name] == nil {
+		_, failed := r.failed[a.Name]
+		if !changed && !failed {
 			continue
 		}
 		delete(r.failed, a.Name)
 		if err := a.Apply(ctx, r.running); err != nil {
-			r.failed[a.Name] = err
+			r.failed[a.Name] = err.Error()
 			log.G(ctx).WithError(err).WithField("name", a.Name).WithField("retry", interval).Error("failed to apply configuration changes")
 		}
 	}
-}
-
-func (r *Reloader) failures() map[string]string {
-	texts := map[string]string{}
-	for name, err := range r.failed {
-		texts[name] = err.Error()
-	}
-	return texts
 }
 
 // publish sets the state and adds the end of the confirmation period.
