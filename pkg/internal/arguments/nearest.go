@@ -1,6 +1,7 @@
 package arguments
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,16 +11,11 @@ import (
 // nearest returns the flag that the user most likely meant, or "". It does not suggest flags that
 // the user may not set.
 func (s *Set) nearest(name string, known func(string) bool) string {
-	candidates := slices.Clone(s.suggest)
-	for key := range s.entries {
-		candidates = append(candidates, key)
-	}
+	candidates := slices.AppendSeq(slices.Clone(s.suggest), maps.Keys(s.entries))
+	candidates = slices.DeleteFunc(candidates, func(c string) bool { return !s.allowed(c) || !known(c) })
 	slices.Sort(candidates)
 	best, bestAt := "", max(2, len(name)/4)+1
 	for _, c := range candidates {
-		if !s.allowed(c) || !known(c) {
-			continue
-		}
 		if d := nearest.Distance(name, c); d < bestAt {
 			best, bestAt = c, d
 		}
@@ -29,7 +25,7 @@ func (s *Set) nearest(name string, known func(string) bool) string {
 	}
 	// An incomplete name, such as audit-policy for audit-policy-file.
 	for _, c := range candidates {
-		if strings.HasPrefix(c, name+"-") && s.allowed(c) && known(c) {
+		if strings.HasPrefix(c, name+"-") {
 			return c
 		}
 	}
