@@ -55,12 +55,7 @@ func rejectsCertificate(err string) bool {
 // checkServers reports why an agent has no connection to an API server.
 func checkServers(e Evidence, text string) Finding {
 	const onServer = "on a server: kelp doctor"
-	var failed []string
-	for _, c := range e.Servers {
-		if !c.responds() {
-			failed = append(failed, c.failure())
-		}
-	}
+	failed := serverFailures(e)
 	switch {
 	case rejectsCertificate(e.API.Err):
 		return problem(subjectAPI, text, "a server responds, but the connection is rejected: "+e.API.Err, onServer, componentLog(e, names.CertificateRenewal))

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,10 +38,7 @@ func checkControllers(e Evidence) []Finding {
 	}
 	complete := e.Cluster.Errs["permissions"] == "" && e.Cluster.Errs["leases"] == "" && e.Cluster.Errs["deployments"] == ""
 	if len(list) == 0 && complete {
-		server := "this server"
-		if leader := objects.Leader(e.Cluster.Leases); leader != "" {
-			server = leader
-		}
+		server := cmp.Or(objects.Leader(e.Cluster.Leases), "this server")
 		list = append(list, good(subjectControllers, "controller-manager and scheduler run on %s with all permissions", server))
 	}
 	return list

@@ -87,7 +87,7 @@ func dnsCause(e Evidence, d *appsv1.Deployment) (cause string, next []string) {
 	case !slices.Contains(service.Spec.ClusterIPs, e.DNS.Server):
 		return fmt.Sprintf("the Service kube-dns has the address %s, but pods use %s", strings.Join(service.Spec.ClusterIPs, ", "), e.DNS.Server),
 			[]string{"kelp kubectl -n kube-system delete service kube-dns", restore}
-	case !hasReadyEndpoint(e.Cluster):
+	case objects.ReadyEndpoints(e.Cluster.DNSSlices...) == 0:
 		return "the Service kube-dns has no ready endpoints", []string{"kelp kubectl -n kube-system get service kube-dns -o jsonpath={.spec.selector}", restore}
 	}
 	if strings.Contains(e.DNS.Err, "no such host") || strings.Contains(e.DNS.Err, "server misbehaving") {
@@ -98,15 +98,4 @@ func dnsCause(e Evidence, d *appsv1.Deployment) (cause string, next []string) {
 		return "CoreDNS responds with an error: " + e.DNS.Err, next
 	}
 	return lostResponses + e.DNS.Err, []string{dnsLogs(d), componentStatus(names.KubeProxy), componentStatus(names.Network)}
-}
-
-func hasReadyEndpoint(c objects.Cluster) bool {
-	for _, s := range c.DNSSlices {
-		for _, p := range s.Endpoints {
-			if p.Conditions.Ready == nil || *p.Conditions.Ready {
-				return true
-			}
-		}
-	}
-	return false
 }

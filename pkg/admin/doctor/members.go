@@ -62,14 +62,20 @@ func checkMembers(e Evidence) []Finding {
 
 // noLeader returns why etcd has no leader, according to the connections to the other servers.
 func noLeader(e Evidence) string {
+	failed := serverFailures(e)
+	if all := len(e.Servers) + 1; 2*len(failed) >= all {
+		return "etcd has no leader: most servers are down or unreachable: " + strings.Join(failed, "; ")
+	}
+	return fmt.Sprintf("etcd has no leader, although %d of %d other servers respond: an election is in progress, or 2379/tcp and 2380/tcp are blocked between servers", len(e.Servers)-len(failed), len(e.Servers))
+}
+
+// serverFailures describes the other servers that do not respond.
+func serverFailures(e Evidence) []string {
 	var failed []string
 	for _, c := range e.Servers {
 		if !c.responds() {
 			failed = append(failed, c.failure())
 		}
 	}
-	if all := len(e.Servers) + 1; 2*len(failed) >= all {
-		return "etcd has no leader: most servers are down or unreachable: " + strings.Join(failed, "; ")
-	}
-	return fmt.Sprintf("etcd has no leader, although %d of %d other servers respond: an election is in progress, or 2379/tcp and 2380/tcp are blocked between servers", len(e.Servers)-len(failed), len(e.Servers))
+	return failed
 }

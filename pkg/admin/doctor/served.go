@@ -10,6 +10,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
@@ -18,12 +19,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-const (
-	// serveDelay is how long a controller may take for a new object.
-	serveDelay = 15 * time.Second
-	// defaultIngressClass marks the default IngressClass.
-	defaultIngressClass = "ingressclass.kubernetes.io/is-default-class"
-)
+// serveDelay is how long a controller may take for a new object.
+const serveDelay = 15 * time.Second
 
 // checkServed reports Ingresses, Services of type LoadBalancer and PersistentVolumeClaims that no
 // controller serves. Objects with the same reason are one finding.
@@ -65,10 +62,8 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 	}
 	var classes []string
 	var all []*networkingv1.IngressClass
-	isDefault := false
 	for _, c := range e.Cluster.IngressClasses {
 		classes, all = append(classes, c.Name), append(all, &c)
-		isDefault = isDefault || c.Annotations[defaultIngressClass] == "true"
 	}
 	var serve []string
 	if slices.ContainsFunc(all, func(c *networkingv1.IngressClass) bool { return c.Spec.Controller == routing.ControllerName }) {
@@ -81,22 +76,22 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 	}
 	const install = "remove gateway from components.disable, or install another ingress controller"
 	choose := kubectl(o, "patch", "ingress", o.Name, "--type=merge", "-p", `{"spec":{"ingressClassName":"CLASS"}}`)
-	class := o.Annotations["kubernetes.io/ingress.class"]
-	if o.Spec.IngressClassName != nil {
-		class = *o.Spec.IngressClassName
-	}
+	class := ptr.Deref(o.Spec.IngressClassName, o.Annotations["kubernetes.io/ingress.class"])
 	i := slices.Index(classes, class)
+	if class == "" {
+		i = slices.IndexFunc(all, func(c *networkingv1.IngressClass) bool {
+			return c.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true"
+		})
+	}
 	switch {
 	case len(classes) == 0 && class == "":
 		return "the cluster has no IngressClass, so no ingress controller is installed", []string{install, "kelp kubectl get ingressclasses"}
 	case len(classes) == 0:
 		return fmt.Sprintf("IngressClass %q does not exist, nor does any other", class), []string{install, "kelp kubectl get ingressclasses"}
-	case class == "" && !isDefault:
+	case class == "" && i < 0:
 		return "it has no ingressClassName, and no IngressClass is the default (available: " + strings.Join(classes, ", ") + ")", []string{choose}
-	case class != "" && i < 0:
+	case i < 0:
 		return fmt.Sprintf("IngressClass %q does not exist (available: %s)", class, strings.Join(classes, ", ")), append(serve, choose)
-	case class == "":
-		i = slices.IndexFunc(e.Cluster.IngressClasses, func(c networkingv1.IngressClass) bool { return c.Annotations[defaultIngressClass] == "true" })
 	}
 	return checkIngressController(e, o, e.Cluster.IngressClasses[i], serve)
 }

@@ -12,9 +12,11 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/kelp-project/kelp/pkg/apis"
 )
@@ -94,6 +96,26 @@ func (r *requests) addUntimed(resource string, request func() error) {
 	})
 }
 
+// typedClient is a client of client-go for objects of type T, with lists of type L.
+type typedClient[T any, L runtime.Object] interface {
+	Get(context.Context, string, metav1.GetOptions) (*T, error)
+	List(context.Context, metav1.ListOptions) (L, error)
+}
+
+// listInto returns a request that appends the objects of a client to items.
+func listInto[T any, L runtime.Object](ctx context.Context, items *[]T, client typedClient[T, L], opts metav1.ListOptions) func() error {
+	return func() error {
+		list, err := client.List(ctx, opts)
+		if err != nil {
+			return err
+		}
+		return meta.EachListItem(list, func(o runtime.Object) error {
+			*items = append(*items, *any(o).(*T))
+			return nil
+		})
+	}
+}
+
 // List reads everything that kelp doctor checks. It returns the duration of the slowest request,
 // too.
 func (c Client) List(ctx context.Context, node string, server bool) (Cluster, time.Duration) {
@@ -133,13 +155,7 @@ func (c Client) listForStatus(ctx context.Context, r *requests, all *Cluster) {
 	r.add("nodes", func() (err error) { all.Nodes, err = c.Nodes(ctx); return err })
 	r.addUntimed("snapshots", func() (err error) { all.Snapshots, err = own[apis.Snapshot](ctx, c, apis.Snapshots); return err })
 	r.addUntimed("upgrades", func() (err error) { all.Upgrades, err = own[apis.Upgrade](ctx, c, apis.Upgrades); return err })
-	r.add("leases", func() error {
-		list, err := c.Kube.CoordinationV1().Leases(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{})
-		if err == nil {
-			all.Leases = list.Items
-		}
-		return err
-	})
+	r.add("leases", listInto(ctx, &all.Leases, c.Kube.CoordinationV1().Leases(metav1.NamespaceSystem), metav1.ListOptions{}))
 }
 
 // listOwn reads what the identity of a node can read.
@@ -160,42 +176,12 @@ func (c Client) listOwn(ctx context.Context, r *requests, all *Cluster, node str
 func (c Client) listWorkloads(ctx context.Context, r *requests, all *Cluster) {
 	opts := metav1.ListOptions{}
 	r.add("pods", func() (err error) { all.Pods, err = c.pods(ctx, opts); return err })
-	r.add("events", func() error {
-		warnings := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("type", corev1.EventTypeWarning).String(), Limit: 2000}
-		list, err := c.Kube.CoreV1().Events("").List(ctx, warnings)
-		if err == nil {
-			all.Events = list.Items
-		}
-		return err
-	})
-	r.add("persistentvolumeclaims", func() error {
-		list, err := c.Kube.CoreV1().PersistentVolumeClaims("").List(ctx, opts)
-		if err == nil {
-			all.Claims = list.Items
-		}
-		return err
-	})
-	r.add("persistentvolumes", func() error {
-		list, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, opts)
-		if err == nil {
-			all.Volumes = list.Items
-		}
-		return err
-	})
-	r.add("storageclasses", func() error {
-		list, err := c.Kube.StorageV1().StorageClasses().List(ctx, opts)
-		if err == nil {
-			all.Classes = list.Items
-		}
-		return err
-	})
-	r.add("deployments", func() error {
-		list, err := c.Kube.AppsV1().Deployments("").List(ctx, opts)
-		if err == nil {
-			all.Deployments = list.Items
-		}
-		return err
-	})
+	warnings := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("type", corev1.EventTypeWarning).String(), Limit: 2000}
+	r.add("events", listInto(ctx, &all.Events, c.Kube.CoreV1().Events(""), warnings))
+	r.add("persistentvolumeclaims", listInto(ctx, &all.Claims, c.Kube.CoreV1().PersistentVolumeClaims(""), opts))
+	r.add("persistentvolumes", listInto(ctx, &all.Volumes, c.Kube.CoreV1().PersistentVolumes(), opts))
+	r.add("storageclasses", listInto(ctx, &all.Classes, c.Kube.StorageV1().StorageClasses(), opts))
+	r.add("deployments", listInto(ctx, &all.Deployments, c.Kube.AppsV1().Deployments(""), opts))
 }
 
 func (c Client) listDNS(ctx context.Context, r *requests, all *Cluster) {
@@ -209,11 +195,6 @@ func (c Client) listDNS(ctx context.Context, r *requests, all *Cluster) {
 		}
 		return err
 	})
-	r.add("endpointslices", func() error {
-		list, err := c.Kube.DiscoveryV1().EndpointSlices(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: "kubernetes.io/service-name=kube-dns"})
-		if err == nil {
-			all.DNSSlices = list.Items
-		}
-		return err
-	})
+	ofDNS := metav1.ListOptions{LabelSelector: "kubernetes.io/service-name=kube-dns"}
+	r.add("endpointslices", listInto(ctx, &all.DNSSlices, c.Kube.DiscoveryV1().EndpointSlices(metav1.NamespaceSystem), ofDNS))
 }

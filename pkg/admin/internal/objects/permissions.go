@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"path"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -31,14 +32,9 @@ func (c Client) denied(ctx context.Context) (map[string][]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			if review.Status.Allowed {
-				continue
+			if !review.Status.Allowed {
+				missing[user] = append(missing[user], access.Verb+" "+path.Join(access.Resource, access.Subresource))
 			}
-			resource := access.Resource
-			if access.Subresource != "" {
-				resource += "/" + access.Subresource
-			}
-			missing[user] = append(missing[user], access.Verb+" "+resource)
 		}
 	}
 	return missing, nil

@@ -50,7 +50,7 @@ func (c Client) routes(ctx context.Context) ([]RouteProblem, error) {
 func problemsOfDocuments(documents []corev1.Secret, endpoints []discoveryv1.EndpointSlice) (found []RouteProblem) {
 	ready := map[string]bool{}
 	for _, s := range endpoints {
-		if slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return e.Conditions.Ready == nil || *e.Conditions.Ready }) {
+		if ReadyEndpoints(s) > 0 {
 			ready[s.Namespace+"/"+s.Labels[discoveryv1.LabelServiceName]] = true
 		}
 	}

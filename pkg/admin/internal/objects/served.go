@@ -13,27 +13,10 @@ import (
 // listServed reads the objects that need a controller, such as Ingresses, and what serves them.
 func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 	opts := metav1.ListOptions{}
-	r.add("ingresses", func() error {
-		list, err := c.Kube.NetworkingV1().Ingresses("").List(ctx, opts)
-		if err == nil {
-			all.Ingresses = list.Items
-		}
-		return err
-	})
-	r.add("ingressclasses", func() error {
-		list, err := c.Kube.NetworkingV1().IngressClasses().List(ctx, opts)
-		if err == nil {
-			all.IngressClasses = list.Items
-		}
-		return err
-	})
-	r.add("load balancers", func() error {
-		list, err := c.Kube.CoreV1().Services("").List(ctx, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.type", "LoadBalancer").String()})
-		if err == nil {
-			all.LoadBalancers = list.Items
-		}
-		return err
-	})
+	r.add("ingresses", listInto(ctx, &all.Ingresses, c.Kube.NetworkingV1().Ingresses(""), opts))
+	r.add("ingressclasses", listInto(ctx, &all.IngressClasses, c.Kube.NetworkingV1().IngressClasses(), opts))
+	balancers := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.type", "LoadBalancer").String()}
+	r.add("load balancers", listInto(ctx, &all.LoadBalancers, c.Kube.CoreV1().Services(""), balancers))
 	r.add("certificates", func() (err error) { all.Certificates, err = c.certificates(ctx); return err })
 	r.addUntimed("routes", func() (err error) { all.Routes, err = c.routes(ctx); return err })
 	r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })

@@ -122,12 +122,14 @@ func (c Client) countEndpoints(ctx context.Context, all []Webhook) error {
 	return nil
 }
 
-// ReadyEndpoints returns the number of ready endpoints in a slice.
-func ReadyEndpoints(s discoveryv1.EndpointSlice) int {
+// ReadyEndpoints returns the number of ready endpoints in slices.
+func ReadyEndpoints(list ...discoveryv1.EndpointSlice) int {
 	ready := 0
-	for _, e := range s.Endpoints {
-		if e.Conditions.Ready == nil || *e.Conditions.Ready {
-			ready++
+	for _, s := range list {
+		for _, e := range s.Endpoints {
+			if e.Conditions.Ready == nil || *e.Conditions.Ready {
+				ready++
+			}
 		}
 	}
 	return ready
