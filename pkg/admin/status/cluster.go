@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -104,7 +105,7 @@ func (c *Cluster) add(found objects.Cluster, members []voters.Member) {
 		c.addMember(m)
 	}
 	c.sortNodes()
-	c.Upgrade, c.Restart = newestUpgrade(found.Upgrades), newestRestart(found.Upgrades)
+	c.addNewestRequests(found.Upgrades)
 	c.Snapshots.Newest, c.Snapshots.Node = objects.NewestSnapshot(found.Snapshots)
 	for _, s := range found.Snapshots {
 		if s.Status.State == apis.SnapshotGood {
@@ -131,33 +132,30 @@ func (c *Cluster) addMember(m voters.Member) {
 		role += ", " + m.Problem
 	}
 	c.Datastore.Size = max(c.Datastore.Size, m.DBSize)
-	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == m.Name })
-	if i < 0 {
-		name := m.Name
-		if name == "" {
-			name = "(joining)" // etcd learns the name when the member starts
-		}
-		c.Nodes = append(c.Nodes, Node{Name: name, Ready: m.Problem == "", State: "no node"})
-		i = len(c.Nodes) - 1
-	}
-	c.Nodes[i].Server, c.Nodes[i].Etcd = true, role
+	name := cmp.Or(m.Name, "(joining)") // etcd learns the name when the member starts
+	n := c.findOrAdd(m.Name, Node{Name: name, Ready: m.Problem == ""})
+	n.Server, n.Etcd = true, role
 	if m.Problem != "" {
-		c.Nodes[i].setDown("not ready")
+		n.setDown("not ready")
 	}
+}
+
+// findOrAdd returns the machine with a name. If there is none, it adds missing as one without a Node.
+func (c *Cluster) findOrAdd(name string, missing Node) *Node {
+	if i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == name }); i >= 0 {
+		return &c.Nodes[i]
+	}
+	missing.State = "no node"
+	c.Nodes = append(c.Nodes, missing)
+	return &c.Nodes[len(c.Nodes)-1]
 }
 
 // markDown marks the servers that do not respond, and adds those without a node.
 func (c *Cluster) markDown(down map[string]bool) {
 	for name, isDown := range down {
-		if !isDown {
-			continue
+		if isDown {
+			c.findOrAdd(name, Node{Name: name, Server: true}).setDown("unreachable")
 		}
-		i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == name })
-		if i < 0 {
-			c.Nodes = append(c.Nodes, Node{Name: name, Server: true, State: "no node"})
-			i = len(c.Nodes) - 1
-		}
-		c.Nodes[i].setDown("unreachable")
 	}
 	c.sortNodes()
 }
@@ -200,13 +198,15 @@ func newNode(n *corev1.Node) Node {
 	return node
 }
 
-func newestUpgrade(all []apis.Upgrade) (newest Upgrade) {
-	var created time.Time
-	for _, u := range all {
-		if at := u.GetCreationTimestamp().Time; u.Spec.Action == "" && (newest.Name == "" || at.After(created)) {
-			created = at
-			newest = Upgrade{u.GetName(), u.Spec.Version, u.Status.Phase, u.Status.Message}
+// addNewestRequests adds the newest upgrade, and the newest restart or reboot.
+func (c *Cluster) addNewestRequests(all []apis.Upgrade) {
+	newestFirst := func(a, b apis.Upgrade) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) }
+	for _, u := range slices.SortedStableFunc(slices.Values(all), newestFirst) {
+		switch {
+		case u.Spec.Action == "" && c.Upgrade.Name == "":
+			c.Upgrade = Upgrade{u.Name, u.Spec.Version, u.Status.Phase, u.Status.Message}
+		case u.Spec.Action != "" && c.Restart.Name == "":
+			c.Restart = Restart{u.Name, string(u.Spec.Action), cmp.Or(u.Status.Phase, apis.Pending), u.Status.Message}
 		}
 	}
-	return newest
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/utils/ptr"
 )
 
 // workloads are the objects that run pods, and the pods.
@@ -40,10 +41,7 @@ func recoveredWorkloads(ctx context.Context, kube kubernetes.Interface) ([]Recov
 func (w workloads) recovered() (list []Recovered) {
 	owned := w.podsByOwner()
 	add := func(kind string, o metav1.ObjectMeta, replicas *int32) {
-		want := 1
-		if replicas != nil {
-			want = int(*replicas)
-		}
+		want := int(ptr.Deref(replicas, 1))
 		if want > 0 {
 			list = append(list, recovered(kind, o.Namespace+"/"+o.Name, podsProblem(owned[o.UID], want)))
 		}

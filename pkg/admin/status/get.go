@@ -52,8 +52,6 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 				c.Datastore.Problem = err.Error()
 			}
 		})
-	}
-	if server {
 		running.Go(func() { c.Drill = getDrill(ctx, cfg, apiProblem(components)) })
 	}
 	if c.Problem = apiProblem(components); c.Problem == "" {

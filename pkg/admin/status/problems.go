@@ -52,14 +52,11 @@ func (c *Cluster) addProblems(name string, server bool, problems []string) {
 	if len(problems) == 0 {
 		return
 	}
-	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == name })
-	if i < 0 && len(c.Nodes) == 0 {
+	if len(c.Nodes) == 0 {
 		return // nothing claims that it is ready
-	} else if i < 0 {
-		c.Nodes = append(c.Nodes, Node{Name: name, Server: server, State: "no node"})
-		i = len(c.Nodes) - 1
 	}
-	c.Nodes[i].Problems = slices.Concat(problems, c.Nodes[i].Problems)
+	n := c.findOrAdd(name, Node{Name: name, Server: server})
+	n.Problems = slices.Concat(problems, n.Problems)
 	c.sortNodes()
 }
 

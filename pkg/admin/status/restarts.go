@@ -1,11 +1,8 @@
 package status
 
 import (
-	"cmp"
 	"strings"
-	"time"
 
-	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -15,17 +12,6 @@ type Restart struct {
 	Action  string `json:"action"` // Restart or Reboot
 	Phase   string `json:"phase"`
 	Message string `json:"message,omitempty"`
-}
-
-func newestRestart(all []apis.Upgrade) (newest Restart) {
-	var created time.Time
-	for _, u := range all {
-		if at := u.GetCreationTimestamp().Time; u.Spec.Action != "" && (newest.Name == "" || at.After(created)) {
-			created = at
-			newest = Restart{u.GetName(), string(u.Spec.Action), cmp.Or(u.Status.Phase, apis.Pending), u.Status.Message}
-		}
-	}
-	return newest
 }
 
 // printRestarts adds rows for the last request, and for the nodes that need a restart or a reboot.
