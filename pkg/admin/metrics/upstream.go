@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/component-base/metrics/legacyregistry"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -41,14 +42,11 @@ type prefix struct{ component, prefix string }
 
 // Components returns the valid values of ?component=.
 func Components() []string {
-	list := []string{Shared}
+	all := sets.New(Shared)
 	for _, p := range prefixes {
-		if !slices.Contains(list, p.component) {
-			list = append(list, p.component)
-		}
+		all.Insert(p.component)
 	}
-	slices.Sort(list)
-	return list
+	return sets.List(all)
 }
 
 // componentOf returns the component that a metric belongs to.

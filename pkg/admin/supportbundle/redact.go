@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/url"
 	"os"
 	"regexp"
@@ -65,12 +66,8 @@ func newRedactor(secrets []string) redactor {
 		}
 	}
 	var pairs []string
-	sorted := make([]string, 0, len(forms))
-	for form := range forms {
-		sorted = append(sorted, form)
-	}
 	// The longest first: of two matches at one position, the replacer uses the first.
-	slices.SortFunc(sorted, func(a, b string) int { return len(b) - len(a) })
+	sorted := slices.SortedFunc(maps.Keys(forms), func(a, b string) int { return len(b) - len(a) })
 	for _, form := range sorted {
 		pairs = append(pairs, form, redacted)
 	}
