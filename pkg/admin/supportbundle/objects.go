@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // shareable returns objects with only the fields that a support bundle may contain. It copies them
@@ -23,6 +24,7 @@ func shareable(c objects.Cluster) objects.Cluster {
 	shared := objects.Cluster{
 		Nodes: each(c.Nodes, shareableNode), Pods: each(c.Pods, shareablePod), Events: each(c.Events, shareableEvent),
 		Claims: each(c.Claims, shareableClaim), Classes: each(c.Classes, shareableClass), Deployments: each(c.Deployments, shareableDeployment),
+		Volumes: each(c.Volumes, shareableVolume),
 		Leases: each(c.Leases, func(l *coordinationv1.Lease) coordinationv1.Lease {
 			return coordinationv1.Lease{ObjectMeta: shareableMeta(l.ObjectMeta), Spec: l.Spec}
 		}),
@@ -104,6 +106,15 @@ func shareableNode(n *corev1.Node) corev1.Node {
 			metav1.SetMetaDataAnnotation(&shared.ObjectMeta, key, value)
 		}
 	}
+	return shared
+}
+
+// shareableVolume has what ties a volume to its directory. Without that, the report calls it unused.
+func shareableVolume(pv *corev1.PersistentVolume) corev1.PersistentVolume {
+	shared := corev1.PersistentVolume{ObjectMeta: shareableMeta(pv.ObjectMeta)}
+	metav1.SetMetaDataAnnotation(&shared.ObjectMeta, volumedir.NodeAnnotation, volumedir.NodeOf(pv))
+	shared.Spec.Local, shared.Spec.HostPath = pv.Spec.Local, pv.Spec.HostPath
+	shared.Spec.ClaimRef, shared.Status.Phase = pv.Spec.ClaimRef, pv.Status.Phase
 	return shared
 }
 

@@ -2,6 +2,7 @@ package supportbundle
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func TestBundleContainsNoPasswordsFromPods(t *testing.T) {
@@ -178,5 +180,24 @@ func TestOwnObjectsWithoutStatusHaveItsKey(t *testing.T) {
 	want := `[{"kind":"Addon","metadata":{"name":"a"},"spec":{"file":"a.yaml"},"status":null},{"kind":"Snapshot","metadata":{"name":"a"},"spec":null,"status":null}]`
 	if err != nil || string(text) != want {
 		t.Errorf("got %s and %v, want %s", text, err, want)
+	}
+}
+
+func TestBundleCallsOnlyUnusedDirectoriesUnused(t *testing.T) {
+	t.Parallel()
+	used := "/storage/" + volumedir.Name("pvc-11111111-1111-1111-1111-111111111111", "shop", "used")
+	unused := "/storage/" + volumedir.Name("pvc-22222222-2222-2222-2222-222222222222", "shop", "unused")
+	var pv corev1.PersistentVolume
+	pv.Spec.Local = &corev1.LocalVolumeSource{}
+	volumedir.Place(&pv, "main", used)
+	e := evidence(corev1.Pod{})
+	e.Cluster.Volumes = []corev1.PersistentVolume{pv}
+	e.Storage = []doctor.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/storage", Volumes: []volumedir.Volume{
+		{Path: used, State: volumedir.Present}, {Path: unused, State: volumedir.Present},
+	}}}}
+	e.Cluster = shareable(e.Cluster)
+	report := fmt.Sprint(doctor.Diagnose(e).Findings)
+	if strings.Contains(report, used) || !strings.Contains(report, unused) {
+		t.Errorf("want advice to delete only %s:\n%s", unused, report)
 	}
 }
