@@ -15,7 +15,7 @@ func metricsSources(s *subsystems) metrics.Sources {
 	kind := datastore.Kind(s.config)
 	sources := metrics.Sources{
 		Starts: s.starts, Configuration: s.reloader.State, Requests: s.join.Requests, Tokens: s.join.Tokens,
-		Datastore: string(kind), Snapshots: func() metrics.Snapshots { return metrics.Snapshots(s.snapshots.Counts()) },
+		Datastore: string(kind), Snapshots: s.snapshots.Counts,
 		Volumes: volumeMetrics(s),
 		Tunnels: func() int { return len(s.tunnels.Nodes()) },
 		Leads:   func() bool { return kind == config.DatastoreSQLite || s.election.IsLeader() },
@@ -23,7 +23,7 @@ func metricsSources(s *subsystems) metrics.Sources {
 		Certificates: metrics.Cached(time.Minute, func() ([]pki.Status, error) { return pki.List(s.config) }),
 	}
 	if kind != config.DatastoreExternal {
-		sources.Usage = func() metrics.Usage { return metrics.Usage(s.maintenance.Usage()) }
+		sources.Usage = s.maintenance.Usage
 	}
 	if s.etcdBalancer != nil {
 		sources.Balancers = map[string]func() []loadbalancer.ServerStatus{"etcd": s.etcdBalancer.Status}

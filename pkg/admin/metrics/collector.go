@@ -6,32 +6,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
 	"github.com/kelp-project/kelp/pkg/internal/counters"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/version"
 )
-
-// Snapshots are the counters of a server's snapshots. It has the fields of save.Counts.
-type Snapshots struct {
-	Valid, Saved, Failed int
-	Duration             time.Duration // of the last scheduled one
-	Newest               time.Time     // zero without one
-	Size                 int64         // of the newest, in bytes
-	Failing              bool          // the last scheduled one failed
-}
-
-// Usage is the usage of the datastore and its disk, in bytes. It has the fields of
-// maintenance.Usage, so that one converts to the other.
-type Usage struct {
-	Size, InUse, Quota int64
-	DiskFree, DiskSize int64
-	Alarm              bool
-	HasLeader          bool
-	Voters, Learners   int
-}
 
 // Sources provides the values of the metrics. A field that is nil does not apply to the role. The
 // functions are called concurrently at each scrape and must return quickly.
@@ -42,10 +25,10 @@ type Sources struct {
 	Certificates  func() []pki.Status
 	Requests      func() map[counters.Key]uint64
 	Tokens        func() map[counters.Key]uint64
-	Snapshots     func() Snapshots
+	Snapshots     func() save.Counts
 	Volumes       func() []Volume
 	Datastore     string // its type, empty on an agent
-	Usage         func() Usage
+	Usage         func() maintenance.Usage
 	Leads         func() bool
 	Balancers     map[string]func() []loadbalancer.ServerStatus
 	Tunnels       func() int

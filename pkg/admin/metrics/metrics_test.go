@@ -15,9 +15,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/counters"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -42,15 +44,15 @@ func full() Sources {
 		},
 		Requests: func() map[counters.Key]uint64 { return map[counters.Key]uint64{{Name: "node", Result: "accepted"}: 4} },
 		Tokens:   func() map[counters.Key]uint64 { return map[counters.Key]uint64{{Name: "agent", Result: "expired"}: 5} },
-		Snapshots: func() Snapshots {
-			return Snapshots{Valid: 6, Saved: 7, Failed: 8, Duration: 9 * time.Second, Newest: now.Add(-time.Hour), Size: 10, Failing: true}
+		Snapshots: func() save.Counts {
+			return save.Counts{Valid: 6, Saved: 7, Failed: 8, Duration: 9 * time.Second, Newest: now.Add(-time.Hour), Size: 10, Failing: true}
 		},
 		Volumes: func() []Volume {
 			return []Volume{{Namespace: "shop", Claim: "data", BackedUp: time.Unix(15, 0), Overdue: true, Used: 16, Requested: 17}}
 		},
 		Datastore: "etcd",
-		Usage: func() Usage {
-			return Usage{Size: 100, InUse: 75, Quota: 1000, DiskFree: 11, DiskSize: 12, HasLeader: true, Voters: 3, Learners: 1}
+		Usage: func() maintenance.Usage {
+			return maintenance.Usage{Size: 100, InUse: 75, Quota: 1000, DiskFree: 11, DiskSize: 12, HasLeader: true, Voters: 3, Learners: 1}
 		},
 		Leads: func() bool { return true },
 		Balancers: map[string]func() []loadbalancer.ServerStatus{"api": func() []loadbalancer.ServerStatus {
@@ -104,7 +106,7 @@ func TestEveryMetricIsServed(t *testing.T) {
 // A datastore that was not measured yet must not look like an empty one.
 func TestMissingSourcesAreOmitted(t *testing.T) {
 	t.Parallel()
-	s := Sources{Usage: func() Usage { return Usage{} }, Snapshots: func() Snapshots { return Snapshots{} }}
+	s := Sources{Usage: func() maintenance.Usage { return maintenance.Usage{} }, Snapshots: func() save.Counts { return save.Counts{} }}
 	code, text := get(t, s, "")
 	if code != 200 || strings.Contains(text, "kelp_datastore_") || strings.Contains(text, "kelp_component") || !strings.Contains(text, "kelp_snapshot_newest_age_seconds -1\n") {
 		t.Errorf("%d:\n%s", code, text)
