@@ -3,8 +3,6 @@ package rule
 import (
 	"cmp"
 	"context"
-	"errors"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -61,16 +59,16 @@ func (p *replacing) WriteHeader(original int) {
 		return
 	}
 	status := cmp.Or(p.page.Statuses[i].Status, original)
-	header, body, err := p.fetch(status, original)
+	response, body, err := p.fetch(status, original)
 	if err != nil {
 		p.ResponseWriter.WriteHeader(original)
 		return
 	}
 	h := p.Header()
 	maps.DeleteFunc(h, func(name string, _ []string) bool { return name != "Connection" })
-	maps.DeleteFunc(header, func(name string, _ []string) bool { return name == "Alt-Svc" || slices.Contains(hopHeaders, name) })
+	maps.DeleteFunc(response.Header, func(name string, _ []string) bool { return name == "Alt-Svc" || slices.Contains(hopHeaders, name) })
 	maps.Copy(h, p.earlier)
-	maps.Copy(h, header)
+	maps.Copy(h, response.Header)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	p.replaced = true
 	p.ResponseWriter.WriteHeader(status)
@@ -85,7 +83,7 @@ func (p *replacing) Write(data []byte) (int, error) {
 	return p.ResponseWriter.Write(data)
 }
 
-func (p *replacing) fetch(status, original int) (http.Header, []byte, error) {
+func (p *replacing) fetch(status, original int) (*http.Response, []byte, error) {
 	x := p.x
 	ctx, cancel := context.WithTimeout(x.r.Context(), pageTimeout)
 	defer cancel()
@@ -105,14 +103,5 @@ func (p *replacing) fetch(status, original int) (http.Header, []byte, error) {
 	if p.page.PassHost {
 		r.Host = x.host
 	}
-	if !noteHop(r.Header) {
-		return nil, nil, errors.New("the error page leads back to the gateway")
-	}
-	response, err := p.transport.RoundTrip(r)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxAuthBody))
-	return response.Header, body, err
+	return roundTrip(p.transport, r)
 }

@@ -74,10 +74,15 @@ func (a *forwardAuth) ask(x *exchange) (*http.Response, []byte, error) {
 	r.Header["User-Agent"] = []string{r.Header.Get("User-Agent")} // not that of Go
 	x.edit(r.Header, a.SetHeaders, 0)
 	takeHost(r)
+	return roundTrip(a.transport, r)
+}
+
+// roundTrip sends a request of the gateway itself, and reads the whole response.
+func roundTrip(transport http.RoundTripper, r *http.Request) (*http.Response, []byte, error) {
 	if !noteHop(r.Header) {
-		return nil, nil, fmt.Errorf("%s requires authentication by itself", a.Origin)
+		return nil, nil, fmt.Errorf("%s leads back to the gateway", r.URL.Host)
 	}
-	response, err := a.transport.RoundTrip(r)
+	response, err := transport.RoundTrip(r)
 	if err != nil {
 		return nil, nil, err
 	}
