@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
@@ -56,12 +57,7 @@ func listFields(o *unstructured.Unstructured) { annotate(o, appliedFields, field
 
 // annotate writes an annotation with a list of fields.
 func annotate(o *unstructured.Unstructured, annotation string, fields []string) {
-	annotations := o.GetAnnotations()
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	annotations[annotation] = strings.Join(fields, " ")
-	o.SetAnnotations(annotations)
+	o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{annotation: strings.Join(fields, " ")}))
 }
 
 // fieldsOf returns the changeable fields that a workload, or a patch for one, contains.
