@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"os/exec"
-	"reflect"
 	"sync"
 	"time"
 
@@ -96,13 +95,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	watches.Start(ctx, kubewatch.Metadata(factory))
 	c.ready.Set(nil)
 	defer c.ready.Reset()
-	for range workers {
-		all.Go(func() {
-			for c.next(ctx) {
-			}
-		})
-	}
-	<-ctx.Done()
+	kubewatch.Work(ctx, c.queue, workers, c.process)
 	return nil
 }
 
@@ -127,13 +120,8 @@ func (c *Controller) replaced(key types.NamespacedName) {
 	c.changed(key)
 }
 
-// next processes an element of the queue. It returns false at the end.
-func (c *Controller) next(ctx context.Context) bool {
-	key, ended := c.queue.Get()
-	if ended {
-		return false
-	}
-	defer c.queue.Done(key)
+// process reconciles a HelmChart of the queue, and schedules the next attempt.
+func (c *Controller) process(ctx context.Context, key types.NamespacedName) {
 	ctx, cancel := c.running.start(ctx, key)
 	defer cancel()
 	again, err := c.reconcile(ctx, key)
@@ -147,7 +135,6 @@ func (c *Controller) next(ctx context.Context) bool {
 			c.queue.AddAfter(key, again)
 		}
 	}
-	return true
 }
 
 // operations can cancel what workers do.
@@ -182,8 +169,7 @@ func (o *operations) stop(key types.NamespacedName) {
 // objectChanged processes a HelmChart or HelmChartConfig, unless only its status or managed fields have
 // changed.
 func (c *Controller) objectChanged(before, after metav1.Object) {
-	if before != nil && after != nil && before.GetUID() == after.GetUID() && before.GetGeneration() == after.GetGeneration() &&
-		reflect.DeepEqual(before.GetAnnotations(), after.GetAnnotations()) && before.GetDeletionTimestamp().Equal(after.GetDeletionTimestamp()) {
+	if kubewatch.SameSpec(before, after) && before.GetDeletionTimestamp().Equal(after.GetDeletionTimestamp()) {
 		return
 	}
 	o := cmp.Or(after, before)

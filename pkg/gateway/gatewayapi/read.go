@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // state returns the objects for Compile. Without Gateways it has only the GatewayClasses.
@@ -59,13 +60,7 @@ func listOf[T any](c *cluster, resource string) []T {
 	if store == nil {
 		return nil
 	}
-	var list []T
-	for _, o := range store.List() {
-		if object, ok := o.(T); ok {
-			list = append(list, object)
-		}
-	}
-	return list
+	return kubewatch.Typed[T](store.List())
 }
 
 func (c *cluster) namespace(name string) *corev1.Namespace {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 const (
@@ -117,11 +118,7 @@ func (c *cluster) writeStatuses(ctx context.Context, result Result, failed ...er
 
 // publish replaces published Secrets with a set.
 func (c *cluster) publish(ctx context.Context, published []any, set *documents.Set) error {
-	current := make([]*corev1.Secret, len(published))
-	for i, o := range published {
-		current[i] = o.(*corev1.Secret)
-	}
-	return documents.Publish(ctx, c.kube.CoreV1().Secrets(routing.Namespace), current, set)
+	return documents.Publish(ctx, c.kube.CoreV1().Secrets(routing.Namespace), kubewatch.Typed[*corev1.Secret](published), set)
 }
 
 func (c clients) writeStatus(ctx context.Context, o metav1.Object) error {

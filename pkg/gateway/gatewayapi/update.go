@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // routeID identifies a route of any kind.
@@ -110,7 +112,7 @@ func byKey[T metav1.Object](objects []T) map[string]T {
 
 // current returns the current version of an object, unless more than its status has changed.
 func current[T metav1.Object](old T, objects map[string]T) T {
-	if now, exists := objects[keyOf(old)]; exists && sameSpec(old, now) {
+	if now, exists := objects[keyOf(old)]; exists && kubewatch.SameSpec(old, now) {
 		return now
 	}
 	return old

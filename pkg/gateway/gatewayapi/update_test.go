@@ -18,6 +18,7 @@ import (
 	gatewayfake "sigs.k8s.io/gateway-api/pkg/client/clientset/versioned/fake"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -104,7 +105,7 @@ func (w *watchedCluster) handlerOf(resource string) func(old, now any) {
 	case "secrets":
 		return w.handler(func(any, any) bool { return false })
 	}
-	return w.handler(sameSpec)
+	return w.handler(kubewatch.SameSpec)
 }
 
 func (w *watchedCluster) put(resource string, o runtime.Object) {

@@ -74,7 +74,7 @@ func (c *cluster) watchKinds(ctx context.Context, resources []string) error {
 		if err != nil {
 			return err
 		}
-		kubewatch.OnChange(&c.watches, generic.Informer(), c.handler(sameSpec))
+		kubewatch.OnChange(&c.watches, generic.Informer(), c.handler(kubewatch.SameSpec)) // this package writes the status
 		c.kinds[resource] = generic.Informer().GetStore()
 	}
 	c.watches.Start(ctx, c.gateways)
@@ -113,7 +113,7 @@ func (c *cluster) watchOthers(ctx context.Context) error {
 	} {
 		kubewatch.OnChange(&c.watches, informer, c.handler(unchanged))
 	}
-	middlewares.OnChange(&c.watches, c.handler(sameSpec))
+	middlewares.OnChange(&c.watches, c.handler(kubewatch.SameSpec))
 	c.watches.Start(ctx, core, own, kubewatch.Metadata(content), middlewares)
 	c.others = &others{
 		services: core.Core().V1().Services().Lister(), namespaces: core.Core().V1().Namespaces().Lister(),
@@ -137,13 +137,6 @@ func (c *cluster) handler(unchanged func(old, now any) bool) func(old, now any) 
 			c.changed.Send()
 		}
 	}
-}
-
-// sameSpec reports whether only the status of an object has changed. This package writes it.
-func sameSpec(old, now any) bool {
-	before, ok := old.(metav1.Object)
-	after, isObject := now.(metav1.Object)
-	return ok && isObject && before.GetUID() == after.GetUID() && before.GetGeneration() == after.GetGeneration() && equality.Semantic.DeepEqual(before.GetAnnotations(), after.GetAnnotations())
 }
 
 func sameLabels(old, now any) bool {

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 func TestOnlyChangesOfTheStatusAreSkipped(t *testing.T) {
@@ -19,7 +21,7 @@ func TestOnlyChangesOfTheStatusAreSkipped(t *testing.T) {
 		{"annotation", metav1.ObjectMeta{UID: "a", Generation: 1, Annotations: map[string]string{"a": "b"}}, false},
 		{"created again while the watch was broken", metav1.ObjectMeta{UID: "b", Generation: 1}, false},
 	} {
-		if same := sameSpec(&old, &c.now); same != c.same {
+		if same := kubewatch.SameSpec(&old, &c.now); same != c.same {
 			t.Errorf("%s: the change is skipped: %t, want %t", c.change, same, c.same)
 		}
 	}

@@ -2,10 +2,10 @@ package ingress
 
 import (
 	"context"
-	"sync"
 
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
@@ -59,15 +59,6 @@ func (c *Controller) Run(ctx context.Context) error {
 	}
 	c.ready.Set(nil)
 	defer c.ready.Reset()
-	var running sync.WaitGroup
-	for range workers {
-		running.Go(func() {
-			for r.next(ctx) {
-			}
-		})
-	}
-	<-ctx.Done()
-	r.queue.ShutDown()
-	running.Wait()
+	kubewatch.Work(ctx, r.queue, workers, r.process)
 	return nil
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 // reconciler publishes the documents of the objects in its queue: of Ingresses and IngressRoutes, of
@@ -50,23 +51,17 @@ type store interface {
 	ByIndex(index, value string) ([]any, error)
 }
 
-// next processes an object of the queue. It returns false when the queue is shut down.
-func (r *reconciler) next(ctx context.Context) bool {
-	object, stopped := r.queue.Get()
-	if stopped {
-		return false
-	}
-	defer r.queue.Done(object)
+// process reconciles an object of the queue, and adds it again after an error.
+func (r *reconciler) process(ctx context.Context, object string) {
 	err := r.reconcile(ctx, object)
 	switch {
 	case err == nil:
 		r.queue.Forget(object)
-		return true
+		return
 	case ctx.Err() == nil && !documents.NotDeployed(err):
 		log.G(ctx).WithError(err).WithField("name", object).Warn("failed to update gateway configuration, retrying")
 	}
 	r.queue.AddRateLimited(object)
-	return true
 }
 
 func (r *reconciler) reconcile(ctx context.Context, object string) error {
@@ -141,11 +136,7 @@ func (r *reconciler) publish(ctx context.Context, object string, set *documents.
 // publishedFor returns the published Secrets of an object.
 func (r *reconciler) publishedFor(object string) []*corev1.Secret {
 	found, _ := r.published.ByIndex(byObject, object) // fails only for unknown indexes
-	secrets := make([]*corev1.Secret, len(found))
-	for i, o := range found {
-		secrets[i] = o.(*corev1.Secret)
-	}
-	return secrets
+	return kubewatch.Typed[*corev1.Secret](found)
 }
 
 // classOf returns the class of an object, and whether the gateway serves it.

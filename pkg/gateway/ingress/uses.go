@@ -12,14 +12,16 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
+	"github.com/kelp-project/kelp/pkg/internal/multimap"
 )
 
 // uses records what an Ingress or IngressRoute depends on without naming it, such as the Middlewares of a
 // chain and their Secrets. Only the last compilation knows these.
 type uses struct {
 	mu    sync.Mutex
-	users map[string]map[string]bool // by the key of the used object
-	used  map[string][]string        // by the key of the user
+	users multimap.Map[string, string] // by the key of the used object
+	used  map[string][]string          // by the key of the user
 }
 
 // note must be called before the object is read, so that no change of it is missed.
@@ -27,21 +29,17 @@ func (u *uses) note(user, object string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.users == nil {
-		u.users, u.used = map[string]map[string]bool{}, map[string][]string{}
+		u.users, u.used = multimap.Map[string, string]{}, map[string][]string{}
 	}
-	if u.users[object] == nil {
-		u.users[object] = map[string]bool{}
-	}
-	u.users[object][user], u.used[user] = true, append(u.used[user], object)
+	u.users.Set(object, user, true)
+	u.used[user] = append(u.used[user], object)
 }
 
 func (u *uses) forget(user string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, object := range u.used[user] {
-		if delete(u.users[object], user); len(u.users[object]) == 0 {
-			delete(u.users, object)
-		}
+		u.users.Set(object, user, false)
 	}
 	delete(u.used, user)
 }
@@ -63,12 +61,8 @@ func (r *reconciler) sharingWith(s source) func(string) []*networkingv1.Ingress 
 		if len(found) == 0 {
 			return nil
 		}
-		list := make([]*networkingv1.Ingress, len(found))
-		for i, o := range found {
-			list[i] = o.(*networkingv1.Ingress)
-		}
 		classes, _ := r.classes.List(labels.Everything()) // a cache returns no errors
-		return siblings(s, list, classes)
+		return siblings(s, kubewatch.Typed[*networkingv1.Ingress](found), classes)
 	}
 }
 

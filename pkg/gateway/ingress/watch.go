@@ -88,7 +88,7 @@ func watch(ctx context.Context, all kubeclient.Set) (r *reconciler, stop func(),
 
 func (r *reconciler) sourceChanged(before, after any) {
 	old, now := sourceOf(before), sourceOf(after)
-	sameSpec := before != nil && after != nil && old.route == nil && old.UID == now.UID && old.Generation == now.Generation && equality.Semantic.DeepEqual(old.Annotations, now.Annotations)
+	sameSpec := before != nil && after != nil && old.route == nil && kubewatch.SameSpec(old.Ingress, now.Ingress)
 	for _, s := range []source{old, now} {
 		if s.Ingress == nil {
 			continue

@@ -106,9 +106,5 @@ func (c *Cache) visible(old []any) []any {
 // WithID returns the Middlewares with an ID.
 func (c *Cache) WithID(id string) []*Middleware {
 	found, _ := c.ByIndex(byID, id) // fails only for unknown indexes
-	list := make([]*Middleware, len(found))
-	for i, o := range found {
-		list[i] = o.(*Middleware)
-	}
-	return list
+	return kubewatch.Typed[*Middleware](found)
 }

@@ -2,9 +2,13 @@ package kubewatch
 
 import (
 	"context"
+	"maps"
+	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
 )
 
 // Factory runs informers.
@@ -76,4 +80,36 @@ func (g *Group) Stop() {
 	for _, f := range g.factories {
 		f.Shutdown()
 	}
+}
+
+// SameSpec reports whether an object has kept its spec and annotations. It is false if one is nil.
+func SameSpec(before, after any) bool {
+	old, existed := before.(metav1.Object)
+	now, exists := after.(metav1.Object)
+	return existed && exists && old.GetUID() == now.GetUID() && old.GetGeneration() == now.GetGeneration() && maps.Equal(old.GetAnnotations(), now.GetAnnotations())
+}
+
+// Typed returns the objects of a cache, which must all have the type T.
+func Typed[T any](objects []any) (list []T) {
+	for _, o := range objects {
+		list = append(list, o.(T))
+	}
+	return list
+}
+
+// Work processes the keys of a queue until ctx is done. Then it shuts the queue down, and waits for
+// the workers.
+func Work[K comparable](ctx context.Context, queue workqueue.TypedInterface[K], workers int, process func(context.Context, K)) {
+	var running sync.WaitGroup
+	for range workers {
+		running.Go(func() {
+			for key, ended := queue.Get(); !ended; key, ended = queue.Get() {
+				process(ctx, key)
+				queue.Done(key)
+			}
+		})
+	}
+	<-ctx.Done()
+	queue.ShutDown()
+	running.Wait()
 }
