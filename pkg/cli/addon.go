@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -28,23 +29,17 @@ Examples:
 
   # Delete only the add-on and keep its objects
   kelp kubectl -n kube-system delete addon my-app.server-2`,
-			Flags: withConfigFlags(), Action: deleteAddons,
+			Flags:  withConfigFlags(),
+			Action: takesSome("names", "kelp doctor lists the add-ons whose manifest no longer exists", loading(runningConfig, deleteAddons)),
 		}},
 	}
 }
 
-func deleteAddons(c *cli.Context) error {
-	names := c.Args().Slice()
-	if len(names) == 0 {
-		return hint.New("kelp addon delete takes one or more names", "kelp doctor lists the add-ons whose manifest no longer exists")
-	}
-	cfg, err := runningConfig(c)
-	if err != nil {
-		return err
-	}
+func deleteAddons(c *cli.Context, cfg config.Config) error {
 	if os.Geteuid() != 0 {
 		return errors.New("deleting add-ons requires root: use sudo")
 	}
+	names := c.Args().Slice()
 	orphans, err := doctor.Orphans(c.Context, cfg)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -109,11 +110,6 @@ func agentFlags() []cli.Flag {
 	for _, f := range config.Fields() {
 		accepted[f.Flag] = f.Scope == "node" || f.Secret || f.Path == "profile"
 	}
-	var flags []cli.Flag
-	for _, f := range ServerFlags() {
-		if accepted[f.Names()[0]] {
-			flags = append(flags, f)
-		}
-	}
+	flags := slices.DeleteFunc(ServerFlags(), func(f cli.Flag) bool { return !accepted[f.Names()[0]] })
 	return append(flags, k3sFlags()...)
 }

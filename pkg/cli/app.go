@@ -104,6 +104,26 @@ func withoutArguments(action cli.ActionFunc) cli.ActionFunc {
 	}
 }
 
+// takesOne returns the action of a command that takes one argument, such as a "file".
+func takesOne(what, advice string, action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if c.NArg() != 1 {
+			return hint.New(commandLine(c)+" takes one "+what, advice)
+		}
+		return action(c)
+	}
+}
+
+// takesSome returns the action of a command that takes one or more arguments, such as "files".
+func takesSome(what, advice string, action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if c.NArg() == 0 {
+			return hint.New(commandLine(c)+" takes one or more "+what, advice)
+		}
+		return action(c)
+	}
+}
+
 // Run runs the command line. If args[0] is the name of a tool, such as that of a link called
 // kubectl, it runs the tool.
 func Run(ctx context.Context, args []string) error {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/server"
 )
@@ -26,23 +26,17 @@ Examples:
   # Print the arguments of the kubelet as flags
   kelp args kubelet -o flags`,
 		Flags:  withConfigFlags(outputFlag("table", "flags", "json")),
-		Action: showArgs,
+		Action: takesOne("component", "kelp args kube-apiserver", loading(runningConfig, showArgs)),
 	}
 }
 
 // componentsWithArguments are the components that kelp args accepts.
 var componentsWithArguments = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "kubelet", "kube-proxy"}
 
-func showArgs(c *cli.Context) error {
-	if c.NArg() != 1 {
-		return hint.New("kelp args takes one component", "kelp args kube-apiserver")
-	}
-	cfg, err := runningConfig(c)
-	if err != nil {
-		return err
-	}
+func showArgs(c *cli.Context, cfg config.Config) error {
 	var n *node.Node
 	if !cfg.Components.DisableAgent {
+		var err error
 		if n, err = node.New(c.Context, cfg); err != nil {
 			return err
 		}

@@ -45,11 +45,11 @@ func certificateNames(c *cli.Context) (names []string) {
 }
 
 func snapshotNames(c *cli.Context) (names []string) {
-	_, dir, err := snapshotDir(c)
+	cfg, err := loadForSnapshots(c)
 	if err != nil {
 		return nil
 	}
-	list, _ := dir.List()
+	list, _ := snapshotDir(cfg).List()
 	for _, e := range list {
 		names = append(names, e.Name)
 	}

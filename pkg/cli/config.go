@@ -44,7 +44,8 @@ Examples:
   kelp config show --profile hardened`,
 			},
 			{
-				Name: "validate", Usage: "Check a configuration file", ArgsUsage: "FILE", Action: validateConfig,
+				Name: "validate", Usage: "Check a configuration file", ArgsUsage: "FILE",
+				Action: takesOne("file", "kelp config validate "+config.DefaultFile, validateConfig),
 				Description: `Checks the file and the files in the directory FILE.d, without the environment. On a machine that
 belongs to a cluster, also checks whether kelp could start with the file there.
 

@@ -55,7 +55,7 @@ Examples:
   kelp config apply --try 5m new.yaml
   kelp config confirm`,
 			Flags:  []cli.Flag{durationFlag("try", 0, "Revert the change after this `DURATION`, such as 5m, unless kelp config confirm is run")},
-			Action: applyConfig,
+			Action: takesOne("file", "kelp config apply new.yaml", applyConfig),
 		},
 		{
 			Name: "confirm", Usage: "Keep a configuration that was applied with --try", Action: confirmConfig,
@@ -142,9 +142,6 @@ func printChanges(w io.Writer, format string, changes []config.Change) error {
 }
 
 func applyConfig(c *cli.Context) error {
-	if c.NArg() != 1 {
-		return hint.New("kelp config apply takes one file", "kelp config apply new.yaml")
-	}
 	text, err := readConfigFile(c.Args().First())
 	if err != nil {
 		return err

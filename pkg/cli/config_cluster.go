@@ -23,14 +23,12 @@ that created the cluster exists, change its configuration file instead.
 Examples:
   # Keep ten scheduled snapshots
   kelp config cluster snapshots.retain=10`,
-		Flags: withConfigFlags(), Action: changeClusterSettings,
+		Flags:  withConfigFlags(),
+		Action: takesSome("settings", "kelp config cluster snapshots.retain=10", changeClusterSettings),
 	}
 }
 
 func changeClusterSettings(c *cli.Context) error {
-	if !c.Args().Present() {
-		return hint.New("kelp config cluster takes one or more settings", "kelp config cluster snapshots.retain=10")
-	}
 	changes := map[string][]string{}
 	for _, arg := range c.Args().Slice() {
 		path, value, err := clusterSetting(arg)

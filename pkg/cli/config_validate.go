@@ -14,7 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/server"
 )
@@ -22,9 +21,6 @@ import (
 // validateConfig checks a file without the environment and flags. On a machine that belongs to a
 // cluster, it returns an error whenever the next start would reject the file.
 func validateConfig(c *cli.Context) error {
-	if c.Args().Len() != 1 {
-		return hint.New("kelp config validate takes one file", "kelp config validate "+config.DefaultFile)
-	}
 	file := c.Args().First()
 	cfg, origins, err := buildConfig(config.LoadOptions{File: file})
 	var missing *config.MissingAddressError

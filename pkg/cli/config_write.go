@@ -9,7 +9,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // configWriteCommand is for install.sh, which stores the flags and variables that it gets in a
@@ -24,14 +23,11 @@ Examples:
   # Write a file with one setting
   kelp config write --node-label disk=ssd /etc/kelp/config.yaml.d/50-labels.yaml`,
 		Flags:  withConfigFlags(),
-		Action: writeConfig,
+		Action: takesOne("file, after the flags", "kelp config write --node-label=disk=ssd "+filepath.Join(config.DefaultFile+".d", "50-labels.yaml"), writeConfig),
 	}
 }
 
 func writeConfig(c *cli.Context) error {
-	if c.Args().Len() != 1 {
-		return hint.New("kelp config write takes one file, after the flags", "kelp config write --node-label=disk=ssd "+filepath.Join(config.DefaultFile+".d", "50-labels.yaml"))
-	}
 	if file := configFile(c); file != "" {
 		return fmt.Errorf("kelp config write does not read %s: omit --config", file)
 	}

@@ -35,7 +35,7 @@ Examples:
 				&cli.StringFlag{Name: "name", Usage: "Import the image as `NAME`, instead of the names in the archive"},
 				&cli.BoolFlag{Name: "force", Usage: "Import the image even if no node has its architecture", DisableDefaultText: true},
 				&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "Do not show the progress", DisableDefaultText: true}),
-			Action: importImages,
+			Action: takesOne("file", "use - for the standard input", loading(loadOnServer, importImages)),
 		}, {
 			Name: "list", Aliases: []string{"ls"}, Usage: "List the imported images, and how many servers have them",
 			Description: `Examples:
@@ -49,7 +49,8 @@ Examples:
 Examples:
   # Delete an image
   kelp image delete shop:1.4`,
-			Flags: withConfigFlags(), Action: deleteImages,
+			Flags:  withConfigFlags(),
+			Action: takesSome("names", "kelp image list shows them", deleteImages),
 		}},
 	}
 }
@@ -83,9 +84,6 @@ func listImages(c *cli.Context, cfg config.Config) error {
 }
 
 func deleteImages(c *cli.Context) error {
-	if c.NArg() == 0 {
-		return hint.New("kelp image delete takes one or more names", "kelp image list shows them")
-	}
 	return withState(c, func(ctx context.Context, _ config.Config, documents *state.Store) error {
 		deleted, err := imagestore.Delete(ctx, documents, c.Args().Slice())
 		for _, name := range deleted {

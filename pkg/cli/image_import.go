@@ -21,14 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 )
 
-func importImages(c *cli.Context) error {
-	if c.NArg() != 1 {
-		return hint.New("kelp image import takes one file", "use - for the standard input")
-	}
-	cfg, err := loadOnServer(c)
-	if err != nil {
-		return err
-	}
+func importImages(c *cli.Context, cfg config.Config) error {
 	archive, err := openArchive(c.Args().First(), c.App.Reader)
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -30,7 +29,8 @@ Examples:
 
   # Check the objects of another cluster
   kubectl get ingresses,ingressroutes,middlewares -A -o yaml | kelp ingress check -`,
-			Flags: []cli.Flag{outputFlag("table", "json")}, Action: checkIngresses,
+			Flags:  []cli.Flag{outputFlag("table", "json")},
+			Action: takesSome("files", "use - for the standard input", checkIngresses),
 		}, ingressServeCommand()},
 	}
 }
@@ -41,9 +41,6 @@ type ingressOutput struct {
 }
 
 func checkIngresses(c *cli.Context) error {
-	if c.NArg() == 0 {
-		return hint.New("kelp ingress check takes one or more files", "use - for the standard input")
-	}
 	var files ingress.Files
 	for _, name := range c.Args().Slice() {
 		if err := readManifests(&files, name, c.App.Reader); err != nil {

@@ -26,11 +26,7 @@ import (
 // exitTimeout is how long a server may take to notice that it was removed.
 const exitTimeout = 15 * time.Second
 
-func leave(c *cli.Context) error {
-	cfg, err := runningConfig(c)
-	if err != nil {
-		return err
-	}
+func leave(c *cli.Context, cfg config.Config) error {
 	keepNode := c.Bool(keepNodeFlag)
 	if keepNode && cfg.Components.DisableAgent {
 		return errors.New("this server has no Node to keep: omit --" + keepNodeFlag)

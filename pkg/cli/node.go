@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -44,7 +45,7 @@ Examples:
   # Delete only the Node of a machine that still runs
   kelp kubectl delete node worker-2`,
 			Flags:  withConfigFlags(),
-			Action: evict,
+			Action: takesOne("name", "kelp node list shows them", loading(loadAsRoot, evict)),
 		}, nodeRestartCommand(), nodeRebootCommand(), reinstallCommand()},
 	}
 }
@@ -86,14 +87,7 @@ func clusterNodes(c *cli.Context) (status.Cluster, error) {
 	return cluster, nil
 }
 
-func evict(c *cli.Context) error {
-	if c.NArg() != 1 {
-		return hint.New("kelp node evict takes one name", "kelp node list shows them")
-	}
-	cfg, err := loadAsRoot(c)
-	if err != nil {
-		return err
-	}
+func evict(c *cli.Context, cfg config.Config) error {
 	m, err := machines.Evict(c.Context, cfg, c.Args().First())
 	if err != nil {
 		return err

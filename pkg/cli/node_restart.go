@@ -3,10 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -84,7 +81,7 @@ func restartNodes(c *cli.Context, action apis.Action) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := untilInterrupt(c)
 	defer cancel()
 	created, err := cluster.CreateRestart(ctx, cfg, spec, func(note string) { fmt.Fprintln(c.App.ErrWriter, "note: "+note) })
 	if err != nil {

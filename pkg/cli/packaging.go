@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/packaging"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -23,12 +22,9 @@ func packagingCommand() *cli.Command {
 Examples:
   # Write the files to the current directory
   kelp packaging .`,
-		Action: func(c *cli.Context) error {
-			if c.Args().Len() != 1 {
-				return hint.New("kelp packaging takes one directory", "kelp packaging .")
-			}
+		Action: takesOne("directory", "kelp packaging .", func(c *cli.Context) error {
 			return unpack(packaging.FS, c.Args().First())
-		},
+		}),
 	}
 }
 

@@ -62,7 +62,7 @@ Examples:
 			Flags: withConfigFlags(&cli.BoolFlag{
 				Name: keepNodeFlag, DisableDefaultText: true, Usage: "Keep the Node and its pods, so that the machine can go on as an agent",
 			}),
-			Action: leave,
+			Action: loading(runningConfig, leave),
 		}},
 		Action: serve, OnUsageError: ignoreInService(startServer),
 	}

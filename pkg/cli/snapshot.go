@@ -45,7 +45,7 @@ Examples:
 					&cli.StringFlag{Name: "name", Usage: "Prefix of the snapshot's name", DefaultText: "on-demand"},
 					&cli.BoolFlag{Name: "volumes", Usage: "Add the data of all local-path volumes", DisableDefaultText: true},
 					outputFlag("table", "json")),
-				Action: saveSnapshot,
+				Action: loading(loadForSnapshots, saveSnapshot),
 			},
 			{
 				Name: "list", Aliases: []string{"ls"}, Usage: "List the snapshots on this server",
@@ -55,14 +55,14 @@ Examples:
 
   # List the snapshots in the S3 bucket
   kelp snapshot list --s3`,
-				Flags: withConfigFlags(&cli.BoolFlag{Name: "s3", Usage: "List the snapshots in the S3 bucket", DisableDefaultText: true}, listFlag()), Action: listSnapshots,
+				Flags: withConfigFlags(&cli.BoolFlag{Name: "s3", Usage: "List the snapshots in the S3 bucket", DisableDefaultText: true}, listFlag()), Action: loading(loadForSnapshots, listSnapshots),
 			},
 			{
 				Name: "delete", Aliases: []string{"rm"}, Usage: "Delete snapshots from this server", ArgsUsage: "NAME...",
 				Description: `Examples:
   # Delete a snapshot
   kelp snapshot delete before-change-server-1-20270102t030405z.snapshot.zst`,
-				Flags: withConfigFlags(), Action: deleteSnapshots,
+				Flags: withConfigFlags(), Action: loading(loadForSnapshots, deleteSnapshots),
 			},
 			{
 				Name: "prune", Usage: "Delete scheduled snapshots that exceed the retention settings",
@@ -71,7 +71,7 @@ Examples:
 Examples:
   # Keep only the three newest scheduled snapshots
   kelp snapshot prune --snapshot-retention 3`,
-				Flags: withConfigFlags(), Action: pruneSnapshots,
+				Flags: withConfigFlags(), Action: loading(loadForSnapshots, pruneSnapshots),
 			},
 			{
 				Name: "upload", Usage: "Upload snapshots to the S3 bucket", ArgsUsage: "NAME...",
@@ -80,7 +80,7 @@ Examples:
 Examples:
   # Upload a snapshot
   kelp snapshot upload before-change-server-1-20270102t030405z.snapshot.zst`,
-				Flags: withConfigFlags(), Action: uploadSnapshots,
+				Flags: withConfigFlags(), Action: loading(loadForSnapshots, uploadSnapshots),
 			},
 			{
 				Name: "download", Usage: "Download snapshots from the S3 bucket to this server", ArgsUsage: "NAME...",
@@ -89,7 +89,7 @@ Examples:
 Examples:
   # Download a snapshot
   kelp snapshot download before-change-server-1-20270102t030405z.snapshot.zst`,
-				Flags: withConfigFlags(), Action: downloadSnapshots,
+				Flags: withConfigFlags(), Action: loading(loadForSnapshots, downloadSnapshots),
 			},
 			{
 				Name: "verify", Usage: "Restore snapshots to a temporary directory and check them", ArgsUsage: "[NAME|FILE...]",
@@ -100,30 +100,28 @@ volumes, and reads a sample of their data.
 Examples:
   # Verify all snapshots
   kelp snapshot verify`,
-				Flags: withConfigFlags(), Action: verifySnapshots,
+				Flags: withConfigFlags(), Action: loading(loadForSnapshots, verifySnapshots),
 			},
 			restoreCommand(),
 		},
 	}
 }
 
-func snapshotDir(c *cli.Context) (config.Config, store.Dir, error) {
-	return withSnapshotDir(runningConfig(c))
+func snapshotDir(cfg config.Config) store.Dir { return store.Dir(cfg.SnapshotDir()) }
+
+func loadForSnapshots(c *cli.Context) (config.Config, error) {
+	return checkSnapshotAccess(runningConfig(c))
 }
 
-// withSnapshotDir adds the directory of snapshots to a loaded configuration, if this user can use it.
-func withSnapshotDir(cfg config.Config, err error) (config.Config, store.Dir, error) {
+// checkSnapshotAccess returns a loaded configuration, with an error if this user cannot use snapshots.
+func checkSnapshotAccess(cfg config.Config, err error) (config.Config, error) {
 	if err == nil && os.Geteuid() != 0 {
 		err = errors.New("snapshots contain the cluster's secrets and require root: use sudo")
 	}
-	return cfg, store.Dir(cfg.SnapshotDir()), cmp.Or(datadir.CheckFormat(cfg.Paths()), err)
+	return cfg, cmp.Or(datadir.CheckFormat(cfg.Paths()), err)
 }
 
-func saveSnapshot(c *cli.Context) error {
-	cfg, _, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
+func saveSnapshot(c *cli.Context, cfg config.Config) error {
 	name := store.OnDemand
 	if c.IsSet("name") {
 		name = c.String("name")
@@ -173,15 +171,11 @@ func lowerPriority(ctx context.Context) {
 	}
 }
 
-func listSnapshots(c *cli.Context) error {
-	cfg, dir, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
+func listSnapshots(c *cli.Context, cfg config.Config) error {
 	if c.Bool("s3") {
 		return listCopies(c, cfg)
 	}
-	list, err := dir.List()
+	list, err := snapshotDir(cfg).List()
 	if err != nil {
 		return err
 	}
@@ -212,16 +206,12 @@ func snapshotListing(now time.Time) listing[store.Entry] {
 // errNoSnapshot is returned if a command needs the names of snapshots and got none.
 var errNoSnapshot = hint.New("name one or more snapshots", "kelp snapshot list shows them")
 
-func deleteSnapshots(c *cli.Context) error {
-	_, dir, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
+func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 	if !c.Args().Present() {
 		return errNoSnapshot
 	}
 	for _, name := range c.Args().Slice() {
-		if err := dir.Delete(name); err != nil {
+		if err := snapshotDir(cfg).Delete(name); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", name)
@@ -229,26 +219,18 @@ func deleteSnapshots(c *cli.Context) error {
 	return nil
 }
 
-func pruneSnapshots(c *cli.Context) error {
-	cfg, dir, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
-	deleted, err := dir.Prune(store.OwnerOf(cfg), time.Now())
+func pruneSnapshots(c *cli.Context, cfg config.Config) error {
+	deleted, err := snapshotDir(cfg).Prune(store.OwnerOf(cfg), time.Now())
 	for _, e := range deleted {
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", e.Name)
 	}
 	return err
 }
 
-func verifySnapshots(c *cli.Context) error {
-	cfg, dir, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
+func verifySnapshots(c *cli.Context, cfg config.Config) error {
 	names := c.Args().Slice()
 	if len(names) == 0 {
-		list, err := dir.List()
+		list, err := snapshotDir(cfg).List()
 		if err != nil {
 			return err
 		}
@@ -264,7 +246,7 @@ func verifySnapshots(c *cli.Context) error {
 	var problems []error
 	var valid []store.Entry
 	for _, name := range names {
-		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), dir.Path(name))
+		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), snapshotDir(cfg).Path(name))
 		if err != nil {
 			problems = append(problems, err)
 			continue

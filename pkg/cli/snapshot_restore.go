@@ -75,7 +75,7 @@ func resolveTokenFile(c *cli.Context) error {
 }
 
 func restoreSnapshot(c *cli.Context) error {
-	cfg, dir, err := withSnapshotDir(validConfig(c))
+	cfg, err := checkSnapshotAccess(validConfig(c))
 	if err != nil {
 		return err
 	}
@@ -102,9 +102,9 @@ func restoreSnapshot(c *cli.Context) error {
 	default:
 		opts.Confirm = func() error { return confirm(c, consequence) }
 	}
-	fetchTo := store.OwnerOf(cfg)
+	dir, fetchTo := snapshotDir(cfg), store.OwnerOf(cfg)
 	if opts.Drill { // it only reads the configured directory, which the original may share
-		fetchTo.Dir = store.Dir(drill.Restrict(cfg).SnapshotDir())
+		fetchTo.Dir = snapshotDir(drill.Restrict(cfg))
 		if atomicfile.Exists(fetchTo.Dir.Path(opts.Source)) {
 			dir = fetchTo.Dir
 		}

@@ -43,18 +43,14 @@ func listCopies(c *cli.Context, cfg config.Config) error {
 	return copies.print(c.App.Writer, given(c, "output"), list)
 }
 
-func uploadSnapshots(c *cli.Context) error {
-	cfg, _, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
+func uploadSnapshots(c *cli.Context, cfg config.Config) error {
 	if d, err := drill.Current(cfg.Paths()); err != nil {
 		return err
 	} else if d != nil {
 		return errors.New("this cluster is a drill, and does not write to the bucket")
 	}
-	return eachSnapshot(c, func(_ config.Config, b *store.Bucket, dir store.Dir, name string) error {
-		url, err := dir.Upload(c.Context, b, name)
+	return eachSnapshot(c, cfg, func(b *store.Bucket, name string) error {
+		url, err := snapshotDir(cfg).Upload(c.Context, b, name)
 		if err == nil {
 			fmt.Fprintf(c.App.Writer, "uploaded %s to %s\n", name, url)
 		}
@@ -62,9 +58,9 @@ func uploadSnapshots(c *cli.Context) error {
 	})
 }
 
-func downloadSnapshots(c *cli.Context) error {
-	return eachSnapshot(c, func(cfg config.Config, b *store.Bucket, dir store.Dir, name string) error {
-		e, err := b.Download(c.Context, backup.KeyringOf(cfg), name, dir)
+func downloadSnapshots(c *cli.Context, cfg config.Config) error {
+	return eachSnapshot(c, cfg, func(b *store.Bucket, name string) error {
+		e, err := b.Download(c.Context, backup.KeyringOf(cfg), name, snapshotDir(cfg))
 		if err != nil {
 			return err
 		}
@@ -73,11 +69,7 @@ func downloadSnapshots(c *cli.Context) error {
 }
 
 // eachSnapshot calls do for each snapshot that the arguments name.
-func eachSnapshot(c *cli.Context, do func(config.Config, *store.Bucket, store.Dir, string) error) error {
-	cfg, dir, err := snapshotDir(c)
-	if err != nil {
-		return err
-	}
+func eachSnapshot(c *cli.Context, cfg config.Config, do func(*store.Bucket, string) error) error {
 	if !c.Args().Present() {
 		return errNoSnapshot
 	}
@@ -86,7 +78,7 @@ func eachSnapshot(c *cli.Context, do func(config.Config, *store.Bucket, store.Di
 		return err
 	}
 	for _, name := range c.Args().Slice() {
-		if err := do(cfg, b, dir, name); err != nil {
+		if err := do(b, name); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -58,6 +60,11 @@ func loadOnServer(c *cli.Context) (config.Config, error) {
 }
 
 var errNotServer = hint.New("this machine is not a server of a cluster", "run this on a server, as root")
+
+// untilInterrupt returns a context that also ends with SIGINT or SIGTERM.
+func untilInterrupt(c *cli.Context) (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+}
 
 // explainTimeout replaces the error of an expired context.
 func explainTimeout(err error) error {

@@ -6,10 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -139,7 +136,7 @@ const (
 // watchStatus prints the status repeatedly until it is interrupted, also while kelp is not running.
 // It writes each update at once to avoid flicker.
 func watchStatus(c *cli.Context, format string) error {
-	ctx, cancel := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := untilInterrupt(c)
 	defer cancel()
 	for ; ctx.Err() == nil; poll.Pause(ctx, watchInterval) {
 		var screen bytes.Buffer

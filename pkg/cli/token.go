@@ -72,7 +72,8 @@ server. To create a deleted default token again, run "kelp token rotate".
 Examples:
   # Let agents join only with tokens that you create
   kelp token delete agent`,
-				Flags: withConfigFlags(), Action: deleteTokens,
+				Flags:  withConfigFlags(),
+				Action: takesSome("IDs", "kelp token list shows them", deleteTokens),
 			},
 			{
 				Name: "rotate", Usage: "Replace a default join token",
@@ -196,9 +197,6 @@ func uses(r token.Record) string {
 }
 
 func deleteTokens(c *cli.Context) error {
-	if !c.Args().Present() {
-		return hint.New("kelp token delete takes one or more IDs", "kelp token list shows them")
-	}
 	return withTokens(c, func(ctx context.Context, s tokenStore) error {
 		for _, id := range c.Args().Slice() {
 			if err := s.delete(ctx, id); err != nil {

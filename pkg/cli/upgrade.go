@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -75,7 +73,7 @@ func runUpgrade(c *cli.Context) error {
 		return err
 	}
 	format := given(c, "output")
-	ctx, cancel := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := untilInterrupt(c)
 	defer cancel()
 	u, err := thisMachine(ctx, progressTo(progressWriter(c, format)))
 	if err != nil {

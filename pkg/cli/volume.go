@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/urfave/cli/v2"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -166,7 +163,7 @@ func withVolumes(least, most int, do func(context.Context, volumeCall) error) cl
 		if _, err := cluster.Sets(limited); err != nil { // later requests wait for the datastore
 			return explainTimeout(err)
 		}
-		ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+		ctx, stop := untilInterrupt(c)
 		defer stop()
 		c.Context = ctx // a signal also ends a question
 		err = do(ctx, volumeCall{c, cfg, cluster})
