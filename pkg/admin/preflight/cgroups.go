@@ -2,8 +2,6 @@ package preflight
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,11 +18,9 @@ type Cgroups struct {
 func observeCgroups(proc, root string) Cgroups {
 	var st unix.Statfs_t
 	if unix.Statfs(root, &st) == nil && st.Type == unix.CGROUP2_SUPER_MAGIC {
-		text, _ := os.ReadFile(filepath.Join(root, "cgroup.controllers")) // no controllers on an error
-		return Cgroups{Unified: true, Controllers: strings.Fields(string(text))}
+		return Cgroups{Unified: true, Controllers: strings.Fields(readText(root, "cgroup.controllers"))} // no controllers on an error
 	}
-	mounts, _ := os.ReadFile(filepath.Join(proc, "self", "mountinfo"))
-	return Cgroups{Controllers: mountedControllers(string(mounts))}
+	return Cgroups{Controllers: mountedControllers(readText(proc, "self", "mountinfo"))}
 }
 
 // mountedControllers returns the mounted controllers of version 1, which are options of their file

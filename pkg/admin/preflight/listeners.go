@@ -46,8 +46,7 @@ func findOwners(proc string, sockets []Listener) {
 		dir := filepath.Dir(filepath.Dir(link))
 		if pid, err := strconv.Atoi(filepath.Base(dir)); err == nil {
 			sockets[i].PID = pid
-			comm, _ := os.ReadFile(filepath.Join(dir, "comm")) // the process may have exited
-			sockets[i].Command = strings.TrimSpace(string(comm))
+			sockets[i].Command = readText(dir, "comm") // the process may have exited
 		}
 	}
 }

@@ -29,18 +29,23 @@ type Machine struct {
 
 func observeMachine(proc string) Machine {
 	m := Machine{CPUs: runtime.NumCPU(), Instances: number(proc, "sys/fs/inotify/max_user_instances"), Watches: number(proc, "sys/fs/inotify/max_user_watches")}
-	text, _ := os.ReadFile(filepath.Join(proc, "meminfo")) // 0 on an error
-	m.Memory, m.Swap = memory(string(text), "MemTotal"), memory(string(text), "SwapTotal")
+	text := readText(proc, "meminfo") // 0 on an error
+	m.Memory, m.Swap = memory(text, "MemTotal"), memory(text, "SwapTotal")
 	var t unix.Timex // without a mode, Adjtimex only reads
 	state, err := unix.Adjtimex(&t)
 	m.Synced, m.ClockErr = state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0, err
 	return m
 }
 
+// readText returns the trimmed content of a file, or "" if it cannot be read.
+func readText(path ...string) string {
+	text, _ := os.ReadFile(filepath.Join(path...))
+	return strings.TrimSpace(string(text))
+}
+
 // number returns a kernel setting.
 func number(proc, name string) uint64 {
-	text, _ := os.ReadFile(filepath.Join(proc, name))
-	n, _ := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+	n, _ := strconv.ParseUint(readText(proc, name), 10, 64)
 	return n
 }
 
@@ -122,17 +127,13 @@ type Security struct {
 }
 
 func observeSecurity(root string) Security {
-	read := func(path string) string {
-		text, _ := os.ReadFile(filepath.Join(root, path))
-		return strings.TrimSpace(string(text))
-	}
 	exists := func(path string) bool {
 		_, err := os.Stat(filepath.Join(root, path))
 		return !errors.Is(err, fs.ErrNotExist)
 	}
 	return Security{
-		SELinux:  read("sys/fs/selinux/enforce") == "1",
-		AppArmor: read("sys/module/apparmor/parameters/enabled") == "Y",
+		SELinux:  readText(root, "sys/fs/selinux/enforce") == "1",
+		AppArmor: readText(root, "sys/module/apparmor/parameters/enabled") == "Y",
 		Parser:   exists("sbin/apparmor_parser") || exists("usr/sbin/apparmor_parser"),
 	}
 }

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"os"
@@ -49,8 +48,7 @@ func observeSoftware(proc, etc string) Software {
 		return s // impossible: the pattern is constant
 	}
 	for _, path := range names {
-		text, _ := os.ReadFile(path) // the process may have exited
-		name := strings.TrimSpace(string(text))
+		name := readText(path) // the process may have exited
 		if _, known := distributions[name]; !known && name != firewalld {
 			continue
 		}
@@ -62,16 +60,14 @@ func observeSoftware(proc, etc string) Software {
 			s.Processes = append(s.Processes, Process{pid, name})
 		}
 	}
-	settings, _ := os.ReadFile(filepath.Join(etc, "ufw", "ufw.conf")) // empty if ufw is not installed
-	s.UFW = slices.Contains(strings.Fields(string(settings)), "ENABLED=yes")
+	settings := readText(etc, "ufw", "ufw.conf") // empty if ufw is not installed
+	s.UFW = slices.Contains(strings.Fields(settings), "ENABLED=yes")
 	return s
 }
 
 // inUse reports whether a process listens on a unix socket.
 func inUse(socket string) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+	conn, err := net.DialTimeout("unix", socket, time.Second)
 	if err == nil {
 		_ = conn.Close()
 	}
