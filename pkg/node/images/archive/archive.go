@@ -2,7 +2,6 @@ package archive
 
 import (
 	"archive/tar"
-	"bytes"
 	"cmp"
 	_ "crypto/sha256" // go-digest uses it without importing it
 	"encoding/json"
@@ -109,25 +108,17 @@ func bytesBlob(mediaType string, data []byte) blob {
 }
 
 func writeLayout(w io.Writer, blobs []blob, index, layout blob) error {
-	tw := tar.NewWriter(w)
-	put := func(name string, data []byte) error {
-		header := &tar.Header{Name: name, Mode: 0o644, Size: int64(len(data)), Format: tar.FormatUSTAR}
-		if err := tw.WriteHeader(header); err != nil {
-			return err
-		}
-		_, err := io.Copy(tw, bytes.NewReader(data))
-		return err
-	}
-	if err := put(ocispec.ImageLayoutFile, layout.data); err != nil {
-		return err
-	}
+	files := []File{{Path: "/" + ocispec.ImageLayoutFile, Data: layout.data}}
 	for _, b := range blobs {
-		if err := put("blobs/"+b.desc.Digest.Algorithm().String()+"/"+b.desc.Digest.Encoded(), b.data); err != nil {
+		files = append(files, File{Path: "/blobs/" + b.desc.Digest.Algorithm().String() + "/" + b.desc.Digest.Encoded(), Data: b.data})
+	}
+	files = append(files, File{Path: "/" + ocispec.ImageIndexFile, Data: index.data})
+	tw := tar.NewWriter(w)
+	for _, f := range files {
+		f.Mode = 0o644
+		if err := f.write(tw); err != nil {
 			return err
 		}
-	}
-	if err := put(ocispec.ImageIndexFile, index.data); err != nil {
-		return err
 	}
 	return tw.Close()
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -60,12 +61,7 @@ func withParents(files []File) []File {
 			}
 		}
 	}
-	sorted := make([]File, 0, len(all))
-	for _, f := range all {
-		sorted = append(sorted, f)
-	}
-	slices.SortFunc(sorted, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
-	return sorted
+	return slices.SortedFunc(maps.Values(all), func(a, b File) int { return strings.Compare(a.Path, b.Path) })
 }
 
 func (f File) write(tw *tar.Writer) error {
