@@ -43,7 +43,7 @@ func hostFiles(reg registries.Registry, proxy *registryProxy) (map[string]string
 // hostFile returns the hosts.toml of a registry. containerd tries its mirrors in order, then the
 // registry with the credentials of the node, if there are any, and last with those of the pod.
 func (w *hostWriter) hostFile(name string) (string, error) {
-	mirror := mirrorOf(w.reg, name)
+	mirror := entryOf(w.reg.Mirrors, name)
 	endpoints := make([]*url.URL, 0, len(mirror.Endpoints))
 	for _, e := range mirror.Endpoints {
 		u, err := parseEndpoint(e)

@@ -10,18 +10,12 @@ import (
 
 // merge merges a drop-in into conf: tables are merged, other values replaced.
 func merge(conf, given *srvconfig.Config) {
-	own := ownBinDirs(conf)
+	own, _ := cniTable(conf)["bin_dirs"].([]string) // the directories of CNI plugins that kelp's network needs
 	mergeTables(conf.Plugins, given.Plugins)
-	if runtime, ok := conf.Plugins[pluginCRIRuntime].(map[string]any); ok {
-		if cni, ok := runtime["cni"].(map[string]any); ok {
-			cni["bin_dirs"] = addDirs(own, cni["bin_dirs"])
-		}
+	if cni := cniTable(conf); cni != nil {
+		cni["bin_dirs"] = addDirs(own, cni["bin_dirs"])
 	}
-	for _, p := range given.RequiredPlugins {
-		if !slices.Contains(conf.RequiredPlugins, p) {
-			conf.RequiredPlugins = append(slices.Clip(conf.RequiredPlugins), p)
-		}
-	}
+	conf.RequiredPlugins = appendMissing(conf.RequiredPlugins, given.RequiredPlugins...)
 	conf.Timeouts = mergeMap(conf.Timeouts, given.Timeouts)
 	conf.ProxyPlugins = mergeMap(conf.ProxyPlugins, given.ProxyPlugins)
 	conf.StreamProcessors = mergeMap(conf.StreamProcessors, given.StreamProcessors)
@@ -47,30 +41,30 @@ func mergeTables(own, given map[string]any) {
 	}
 }
 
-// ownBinDirs returns the directories of CNI plugins that kelp's network needs.
-func ownBinDirs(conf *srvconfig.Config) []string {
+// cniTable returns the settings for CNI plugins, or nil.
+func cniTable(conf *srvconfig.Config) map[string]any {
 	runtime, _ := conf.Plugins[pluginCRIRuntime].(map[string]any)
 	cni, _ := runtime["cni"].(map[string]any)
-	dirs, _ := cni["bin_dirs"].([]string)
+	return cni
+}
+
+func addDirs(dirs []string, given any) []string {
+	switch list := given.(type) {
+	case []string:
+		dirs = appendMissing(dirs, list...)
+	case []any:
+		for _, dir := range list {
+			dirs = appendMissing(dirs, fmt.Sprint(dir))
+		}
+	}
 	return dirs
 }
 
-func addDirs(own []string, given any) []string {
-	dirs := slices.Clone(own)
-	add := func(dir string) {
-		if !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
+func appendMissing(list []string, values ...string) []string {
+	for _, value := range values {
+		if !slices.Contains(list, value) {
+			list = append(slices.Clip(list), value)
 		}
 	}
-	switch list := given.(type) {
-	case []string:
-		for _, dir := range list {
-			add(dir)
-		}
-	case []any:
-		for _, dir := range list {
-			add(fmt.Sprint(dir))
-		}
-	}
-	return dirs
+	return list
 }

@@ -40,10 +40,6 @@ func registryNames(reg registries.Registry) []string {
 	return slices.Compact(names)
 }
 
-func mirrorOf(reg registries.Registry, registry string) registries.Mirror {
-	return entryOf(reg.Mirrors, registry)
-}
-
 // configOf returns the settings of a registry or of a mirror's host.
 func configOf(reg registries.Registry, host string) registries.RegistryConfig {
 	if slices.Contains(dockerHub, host) {

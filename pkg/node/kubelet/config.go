@@ -3,6 +3,7 @@ package kubelet
 import (
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -136,10 +137,8 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 
 // address returns the wildcard address to listen on. "::" serves both address families.
 func address(ips []netip.Addr) string {
-	for _, ip := range ips {
-		if ip.Is6() {
-			return "::"
-		}
+	if slices.ContainsFunc(ips, netip.Addr.Is6) {
+		return "::"
 	}
 	return "0.0.0.0"
 }

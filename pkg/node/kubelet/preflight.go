@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +18,7 @@ func preflight(server *options.KubeletServer) error {
 	var errs []error
 	errs = append(errs, checkPort(server.Address, server.Port), checkPort(server.HealthzBindAddress, server.HealthzPort))
 	if server.ProtectKernelDefaults {
-		errs = append(errs, checkKernelSettings(readSysctl))
+		errs = append(errs, checkKernelSettings(sysctl.New().GetSysctl))
 	}
 	return errors.Join(errs...)
 }
@@ -75,13 +74,3 @@ func checkKernelSettings(read func(name string) (int, error)) error {
 	}
 	return errors.Join(errs...)
 }
-
-func readSysctl(name string) (int, error) {
-	text, err := os.ReadFile("/proc/sys/" + name)
-	if err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(strings.TrimSpace(string(text)))
-}
-
-func trimScheme(endpoint string) string { return strings.TrimPrefix(endpoint, "unix://") }

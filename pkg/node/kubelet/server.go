@@ -3,6 +3,7 @@ package kubelet
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/containerd/log"
@@ -99,7 +100,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 	if err := moveStaleState(ctx, server); err != nil {
 		return err
 	}
-	*containerdhandler.ArgContainerdEndpoint = trimScheme(server.ContainerRuntimeEndpoint)
+	*containerdhandler.ArgContainerdEndpoint = strings.TrimPrefix(server.ContainerRuntimeEndpoint, "unix://")
 	deps, err := app.UnsecuredDependencies(ctx, server, utilfeature.DefaultFeatureGate)
 	if err != nil {
 		return fmt.Errorf("prepare kubelet: %w", err)

@@ -94,12 +94,11 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 	defer wg.Wait()
 	defer cancel()
 	wg.Go(func() { rules.restore(ctx) })
-	wg.Go(func() {
-		renumberPods(ctx, node, filepath.Join(ipamDir(n.cfg), networkName), n.cfg.Paths().ContainerdSocket)
-	})
-	wg.Go(func() { restorePods(ctx, node, filepath.Join(ipamDir(n.cfg), networkName)) })
+	reserved := addressHistory(n.cfg).Reserved
+	wg.Go(func() { renumberPods(ctx, node, reserved, n.cfg.Paths().ContainerdSocket) })
+	wg.Go(func() { restorePods(ctx, node, reserved) })
 	if n.in.NFTables {
-		wg.Go(func() { restoreHostPorts(ctx, n.cfg.Paths().CNIBin, filepath.Join(ipamDir(n.cfg), networkName)) })
+		wg.Go(func() { restoreHostPorts(ctx, n.cfg.Paths().CNIBin, reserved) })
 	}
 	wg.Go(func() { restoreSettings(ctx, procSys, settings(n.cfg, ext.IfaceName)) })
 	return n.runFlannel(ctx, conf, ext, func(mtu int) error {

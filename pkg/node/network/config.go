@@ -74,8 +74,9 @@ const keepaliveSeconds = 25
 
 // NetConf returns flannel's configuration.
 func NetConf(cfg config.Config, in Inputs) ([]byte, error) {
-	backend := map[string]any{"Type": backendType(cfg.Network.Backend)}
+	backend := map[string]any{"Type": string(cfg.Network.Backend)}
 	if cfg.Network.Backend == config.BackendWireGuard {
+		backend["Type"] = "wireguard" // flannel's name of the backend
 		backend["PersistentKeepaliveInterval"] = keepaliveSeconds
 	}
 	conf := map[string]any{
@@ -91,14 +92,6 @@ func NetConf(cfg config.Config, in Inputs) ([]byte, error) {
 		}
 	}
 	return indent(conf, "flannel configuration")
-}
-
-// backendType returns flannel's name of a backend.
-func backendType(b config.NetworkBackend) string {
-	if b == config.BackendWireGuard {
-		return "wireguard"
-	}
-	return string(b)
 }
 
 // overhead returns how many bytes the backend adds to a packet. flannel assumes IPv4 between nodes;

@@ -45,29 +45,25 @@ func New(cfg config.Config, in Inputs) *Proxy {
 }
 
 // Merged returns kube-proxy's arguments, including the user's.
-func (p *Proxy) Merged() (*arguments.Set, error) {
-	set, err := Args(p.cfg, p.in)
-	if err != nil {
-		return nil, err
-	}
-	return set, parse(flagSet(app.NewOptions()), set)
-}
+func (p *Proxy) Merged() (*arguments.Set, error) { return p.parse(flagSet(app.NewOptions())) }
 
 // Check returns an error if kube-proxy would reject its arguments when it starts.
 func (p *Proxy) Check() error {
-	set, err := Args(p.cfg, p.in)
-	if err != nil {
-		return err
-	}
 	o := app.NewOptions()
-	if err := parse(flagSet(o), set); err != nil {
+	set, err := p.parse(flagSet(o))
+	if err != nil {
 		return err
 	}
 	return set.Explain(o.Validate())
 }
 
-func parse(fs *pflag.FlagSet, set *arguments.Set) error {
-	return set.Parse(func(argument string) error { return fs.Parse([]string{argument}) })
+// parse sets the flags to all arguments, and returns these.
+func (p *Proxy) parse(fs *pflag.FlagSet) (*arguments.Set, error) {
+	set, err := Args(p.cfg, p.in)
+	if err != nil {
+		return nil, err
+	}
+	return set, set.Parse(func(argument string) error { return fs.Parse([]string{argument}) })
 }
 
 // Run runs kube-proxy until ctx ends. Its rules stay. It may be called again after it has returned
@@ -77,13 +73,10 @@ func (p *Proxy) Run(ctx context.Context) error {
 		return p.in.HostError
 	}
 	defer p.healthz.Store(nil)
-	set, err := Args(p.cfg, p.in)
-	if err != nil {
-		return err
-	}
 	o := app.NewOptions()
 	fs := flagSet(o)
-	if err := parse(fs, set); err != nil {
+	set, err := p.parse(fs)
+	if err != nil {
 		return err
 	}
 	kubeconfig, err := kubeconfigFor(p.cfg.Paths(), p.in.Kubeconfig)
