@@ -121,14 +121,13 @@ func (c *ControllerManager) Run(ctx context.Context) error {
 // Upstream (Kubernetes 1.37) keeps it if it stops before the controllers run, and then cannot start
 // again. Remove it when upstream always releases the name. TestUpstreamSource finds the name.
 func freeInformers() error {
-	if name, err := cache.NewInformerName(informersName); err == nil {
-		name.Release()
-		return nil
-	}
-	// There is no other way to unregister it. This also removes the informer metrics of other
-	// components.
-	cache.ResetInformerNamesForTesting()
 	name, err := cache.NewInformerName(informersName)
+	if err != nil {
+		// There is no other way to unregister it. This also removes the informer metrics of other
+		// components.
+		cache.ResetInformerNamesForTesting()
+		name, err = cache.NewInformerName(informersName)
+	}
 	if err != nil {
 		return fmt.Errorf("register informers of kube-controller-manager: %w", err)
 	}

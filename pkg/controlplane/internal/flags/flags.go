@@ -24,20 +24,12 @@ func Of(component string, named cliflag.NamedFlagSets) Set {
 	return Set{all: all}
 }
 
-// Names returns the names of all flags, sorted.
-func (s Set) Names() []string {
-	var names []string
-	s.all.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-	slices.Sort(names)
-	return names
-}
-
 // Has reports whether the component has a flag.
 func (s Set) Has(name string) bool { return s.all.Lookup(name) != nil }
 
 // Parse merges the user's arguments into the computed ones, and sets the flags to them.
 func (s Set) Parse(computed *arguments.Set, user []string) error {
-	computed.Suggest(s.Names()...)
+	s.all.VisitAll(func(f *pflag.Flag) { computed.Suggest(f.Name) })
 	if err := computed.Merge(withoutGates(user), s.Has); err != nil {
 		return err
 	}
