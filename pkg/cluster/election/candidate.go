@@ -47,7 +47,7 @@ type Candidate struct {
 	start chan struct{} // closed by StartElection
 	once  sync.Once
 
-	term    latest.Value[context.Context] // ends when this server is no longer the leader, nil if it is not
+	term    latest.Value[context.Context] // ends when this server is no longer the leader; nil before the first
 	leader  latest.Value[string]          // the identity of the leader, if it is known
 	elected latest.Value[struct{}]        // set when a leader has the lease
 
@@ -187,7 +187,6 @@ func (c *Candidate) stopLeading() {
 	if c.endTerm != nil {
 		c.endTerm()
 		c.endTerm = nil
-		c.term.Set(nil)
 	}
 }
 
