@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -60,6 +61,14 @@ func removeMember(ctx context.Context, ds *datastore.Datastore, name string) (fu
 		return nil, err
 	}
 	return func(ctx context.Context) error {
-		return requestAndAwait(ctx, ds, members, member, voters.RequestRemoval)
+		if err := requestAndAwait(ctx, ds, members, member, voters.RequestRemoval); err != nil {
+			return err
+		}
+		client, err := ds.Client(remainingURLs(members, member)...)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		return poll.Until(ctx, removalTimeout, func(ctx context.Context) error { return voters.CheckRetired(ctx, client, member) })
 	}, nil
 }

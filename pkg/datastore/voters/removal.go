@@ -34,6 +34,16 @@ func request(ctx context.Context, client clientv3.KV, m Member, node clientv3.Op
 	return nil
 }
 
+// CheckRetired returns an error until the request for a member is complete. Its last step evicts the
+// machine that has the member's name, so no other one may join with that name before.
+func CheckRetired(ctx context.Context, client clientv3.KV, m Member) error {
+	asked, err := requestedRemovals(ctx, client)
+	if _, open := asked[m.ID]; open {
+		return fmt.Errorf("the leader has not finished the removal of %s", m.Name)
+	}
+	return err
+}
+
 // keepsNode reports whether the request for a member came from RequestDemotion.
 func keepsNode(ctx context.Context, client clientv3.KV, id uint64) (bool, error) {
 	res, err := client.Get(ctx, keepNodePrefix+strconv.FormatUint(id, 16))
