@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/supportbundle"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/node"
@@ -85,7 +86,9 @@ func runDoctor(c *cli.Context) error {
 func hostFindings(cfg config.Config) []doctor.Finding {
 	role := preflight.Server
 	if keys, err := bundle.Installed(cfg.Paths()); err == nil && !keys {
-		if _, joined, err := membership.Read(cfg.Paths()); err == nil && joined {
+		_, joined, _ := membership.Read(cfg.Paths())
+		configured, _, _ := token.FromConfig(cfg) // all that is left of an agent without its disk
+		if joined || configured.Role == token.Agent {
 			role = preflight.Agent
 		}
 	}

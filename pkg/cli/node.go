@@ -100,7 +100,7 @@ func evict(c *cli.Context, cfg config.Config) error {
 func evicted(m registry.Machine) string {
 	text := m.Name + " is evicted: its certificates are no longer accepted.\n"
 	if m.Role == registry.Server {
-		text += "It was a server and has the cluster's keys. Block its access to the network, and replace them in this order:\n" +
+		text += "It was a server and has the cluster's keys. If others can get its disk, block its access to the network, and replace them in this order:\n" +
 			"  kelp token rotate --role=server\n" +
 			"  kelp certificate rotate-ca\n" +
 			"  kelp certificate rotate-ca --distrust-old    # an hour later; the old keys work until then\n" +
@@ -115,7 +115,7 @@ func evicted(m registry.Machine) string {
 		text += "It can join again if it still has the token " + m.Token + " and that is valid. To prevent that: kelp token delete " + m.Token + "\n"
 	}
 	if m.Role == registry.Server {
-		return text + "Change all Secrets: its disk has a copy of the datastore.\n"
+		return text + "In that case, also change all Secrets: its disk has a copy of the datastore.\n"
 	}
 	return text + "Change the Secrets that its pods have used.\n"
 }

@@ -17,7 +17,7 @@ func TestEvictPrintsNextSteps(t *testing.T) {
 		"with the agents' token":  {registry.Machine{Role: registry.Agent, Token: "agent"}, []string{"kelp token rotate --role=agent", secrets}},
 		"with a token of its own": {registry.Machine{Role: registry.Agent, Token: "k3qf"}, []string{"kelp token delete k3qf", secrets}},
 		"a server":                {registry.Machine{Role: registry.Server, Token: "server"}, []string{rotateCA, "kelp token rotate --role=server"}},
-		"the first server":        {registry.Machine{Role: registry.Server}, []string{rotateCA, "kelp token rotate --role=server", "kelp secrets-encrypt rotate", "Change all Secrets"}},
+		"the first server":        {registry.Machine{Role: registry.Server}, []string{rotateCA, "kelp token rotate --role=server", "kelp secrets-encrypt rotate", "change all Secrets"}},
 	} {
 		got := evicted(c.machine)
 		for _, want := range c.want {

@@ -71,7 +71,7 @@ func undeleteVolume(ctx context.Context, v volumeCall) error {
 	if result.Err != nil {
 		return fmt.Errorf("undelete %s: %w", claim, result.Err)
 	}
-	v.printf("Claim %s has the data from the trash, on node %s.", cmp.Or(to, claim), result.Node)
+	v.printf("Claim %s has the data from the trash, on node %s. Data that it had before is now in the trash: another undelete swaps them again.", cmp.Or(to, claim), result.Node)
 	v.note(result)
 	return nil
 }

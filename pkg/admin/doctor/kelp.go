@@ -121,7 +121,7 @@ func checkStopped(e Evidence) Finding {
 	case last.Cause != "":
 		return problem(subjectKelp, text, "it was stopped; last error: "+last.Cause, append(advice(e, last), start, journal(e))...).of(last)
 	}
-	return problem(subjectKelp, text, "it was stopped or never started", start)
+	return problem(subjectKelp, text, "it was stopped or never started", start, "to recover a cluster on this machine, run kelp snapshot restore before the first start")
 }
 
 // results are results of a systemd unit that say why the process ended. kelp cannot record it.

@@ -130,10 +130,11 @@ func checkUnreachable(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Findi
 		return problem(subjectNodes, text, kubeletCause(e), componentLog(e, names.Kubelet))
 	}
 	doctor := on(n.Name, "kelp doctor")
+	lost := "if it is lost for good: " + command("kelp", "node", "evict", n.Name) + ", then kelp volume restore --lost"
 	i := slices.IndexFunc(e.Connections, func(c Connection) bool { return c.Node == n.Name && !c.PodNetwork })
 	switch {
 	case i < 0:
-		return problem(subjectNodes, text, "the machine is down, kelp is not running on it, or the network is interrupted", doctor)
+		return problem(subjectNodes, text, "the machine is down, kelp is not running on it, or the network is interrupted", doctor, lost)
 	case e.Connections[i].Silent:
 		return problem(subjectNodes, text, "the kubelet accepts connections but cannot update its status: its process does not respond", doctor)
 	case e.Connections[i].Err == "":
@@ -144,7 +145,7 @@ func checkUnreachable(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Findi
 		return problem(subjectNodes, text, "the machine is up, but kelp is not running on it", on(n.Name, "systemctl start "+unitName(objects.IsServer(n))+"; kelp doctor"))
 	}
 	return problem(subjectNodes, text, fmt.Sprintf("the machine is down, or the network to %s is interrupted: %s", e.Connections[i].Address, e.Connections[i].Err),
-		command("ping", host(e.Connections[i].Address)), doctor)
+		command("ping", host(e.Connections[i].Address)), doctor, lost)
 }
 
 // runsKelp reports whether the API of a server responds.

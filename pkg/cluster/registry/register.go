@@ -198,7 +198,7 @@ func checkName(want Request, have Machine, now time.Time) error {
 	case have.Name == "" || have.State == Evicted || slices.Contains(have.Keys, want.Key) || want.Proof != AnyNodeToken:
 		return nil
 	case want.NodeExists || have.API != "" && have.State == Joined: // a server may have no Node
-		return &RejectedError{Reason: fmt.Sprintf("node name %q is already registered by another machine: set another name with --node-name or, if that machine is lost, run kelp node evict %s on a server", want.Name, want.Name)}
+		return &RejectedError{Reason: fmt.Sprintf("node name %q is already registered by another machine: set another name with --node-name or, if that machine is lost, run kelp node evict %[1]s on a server; to take over its volumes, join with a token from kelp token create --for=%[1]s", want.Name)}
 	}
 	reserved := firstNodeTimeout
 	if have.State == Leaving {
