@@ -246,7 +246,7 @@ func verifySnapshots(c *cli.Context, cfg config.Config) error {
 	var problems []error
 	var valid []store.Entry
 	for _, name := range names {
-		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), snapshotDir(cfg).Path(name))
+		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), snapshotDir(cfg).Find(name))
 		if err != nil {
 			problems = append(problems, err)
 			continue

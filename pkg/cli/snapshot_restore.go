@@ -116,7 +116,7 @@ func restoreSnapshot(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := server.Restore(ctx, cfg, dir.Path(file), opts)
+	r, err := server.Restore(ctx, cfg, dir.Find(file), opts)
 	if err != nil {
 		return err
 	}

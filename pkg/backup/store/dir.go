@@ -71,6 +71,17 @@ func (d Dir) Path(name string) string {
 	return filepath.Join(string(d), name)
 }
 
+// Find is like Path for a snapshot that is only read. The name can lack its suffix, as it does in the
+// list of a volume's backups, or be that of a file in the working directory.
+func (d Dir) Find(name string) string {
+	for _, path := range []string{d.Path(name), d.Path(name + Compressed), d.Path(name + Extension), name} {
+		if atomicfile.Exists(path) {
+			return path
+		}
+	}
+	return d.Path(name)
+}
+
 // create creates the directory, accessible for root only.
 func (d Dir) create() error {
 	if err := atomicfile.MkdirAll(string(d), 0o700); err != nil {
