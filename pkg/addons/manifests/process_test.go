@@ -3,6 +3,8 @@ package manifests
 import (
 	"fmt"
 	"os"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 
@@ -87,7 +89,15 @@ func TestMistakesInLargeDocumentsAreReported(t *testing.T) {
 	}
 }
 
+func withRaceDetector() bool {
+	build, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+}
+
 func TestDocumentThatNeedsMoreMemoryThanIsFreePrunesNothing(t *testing.T) {
+	if withRaceDetector() {
+		t.Skip("the race detector itself runs out of memory; make test-unit runs this test")
+	}
 	f := newSerialFixture(t)
 	f.reconciler.memory = func() uint64 { return 64 << 20 }
 	document := flowList(flowItem("a", "{}", "["+strings.Repeat("{a: b},", 1<<20)+"]"))
@@ -123,7 +133,11 @@ func TestAliasesAreMeasuredBeforeTheyAreExpanded(t *testing.T) {
 			}
 			f.reconciler.memory = func() uint64 { return memory }
 			want := fmt.Sprintf("aliases add more than %s to the file", printable.Size(min(256<<20, memory/4)))
-			if used := allocated(func() { f.wantRejected(want, documents...) }); used > 200<<20 {
+			limit := 200 << 20
+			if withRaceDetector() {
+				limit *= 2 // buffers are reused less, and grow through a copy
+			}
+			if used := allocated(func() { f.wantRejected(want, documents...) }); used > limit {
 				t.Errorf("the daemon has allocated %d MiB", used>>20)
 			}
 		})
