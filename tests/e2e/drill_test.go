@@ -80,7 +80,10 @@ func TestDrill(t *testing.T) {
 	sharedBefore := spare.MustShell(t, listShared)
 	spare.CheckError(t, "--take-over", "snapshot", "restore", "--token-file=/root/token", file)
 	spare.CheckError(t, virtual+":6443", "server", "--token-file=/root/token", "--restore="+file)
-	spare.MustShell(t, "test ! -e "+scenario.DataDir+"/server")
+	// A start records its flag before it tries the restore.
+	if left := spare.MustShell(t, "find "+scenario.DataDir+"/server ! -type d ! -name restore-flags.json"); left != "" {
+		t.Errorf("the refused restores have written:\n%s", left)
+	}
 	original.CheckError(t, "a drill needs a machine of its own", "snapshot", "restore", "--drill", file)
 
 	spare.RunCommands(t, "recover.md", "drill", map[string]string{"SNAPSHOT": file})

@@ -158,9 +158,10 @@ func (c *powerTest) earlierDamage(t *testing.T) {
 		t.Errorf("the processes of the pods were %q and are %q", before, after)
 	}
 
-	// A disk that ignores syncs also damages layers that were verified.
+	// A disk that ignores syncs also damages layers that were verified. A cut during an unpack can have
+	// left a further, unfinished copy of a program.
 	s.MustShell(t, layers+`for file in */fs/files/b0; do rm -r "${file%%/*}"; done
-for file in */fs/pause */fs/coredns; do test -s $file; rm $file; install -m 755 /dev/null $file; done
+for file in */fs/pause */fs/coredns; do rm $file; install -m 755 /dev/null $file; done
 sync -f .`)
 	c.cut(t, s)
 	c.checkServer(t)
