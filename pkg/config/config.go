@@ -65,6 +65,9 @@ type Config struct {
 	// Volumes of the StorageClass local-path.
 	Volumes Volumes `yaml:"volumes"`
 
+	// Reaction to the loss of a node.
+	Failover Failover `yaml:"failover"`
+
 	// Packaged components.
 	Components Components `yaml:"components"`
 
@@ -220,6 +223,12 @@ type Snapshots struct {
 type Volumes struct {
 	// How long the data of deleted, replaced and moved volumes stays in the trash, 0 to delete it at once.
 	KeepDeleted Duration `yaml:"keepDeleted" flag:"volumes-keep-deleted" scope:"cluster" change:"live"`
+}
+
+// Failover configures the reaction to the loss of a node.
+type Failover struct {
+	// Do not probe nodes, avoid and replace the pods of lost nodes early, or spread replicas.
+	Disable bool `yaml:"disable" flag:"failover-disable" scope:"cluster" change:"live"`
 }
 
 // S3 configures the upload of snapshots.

@@ -35,6 +35,8 @@ var help = map[string]string{
 	"datastore.kind":                "Datastore: sqlite, etcd, external, or auto to use etcd as soon as a second server joins.",
 	"datastore.voterGrace":          "Time after which an unreachable etcd voter is replaced by another server.",
 	"debug":                         "Enable debug logs and profiling endpoints.",
+	"failover":                      "Reaction to the loss of a node.",
+	"failover.disable":              "Do not probe nodes, avoid and replace the pods of lost nodes early, or spread replicas.",
 	"gateway":                       "Gateway pods, which serve Ingresses and Gateways.",
 	"gateway.accessLog":             "Log each request in the gateway pods.",
 	"gateway.acme":                  "HTTPS certificates from an ACME server. They are enabled by setting gateway.acme.email.",

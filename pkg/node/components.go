@@ -16,7 +16,7 @@ import (
 
 // ComponentNames returns the names of the components that a machine without a kubelet lacks.
 func ComponentNames() []string {
-	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy}
+	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, names.PeerProbes}
 }
 
 // Options are the settings that differ between servers and agents.
@@ -67,6 +67,7 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
 		kubeProxy,
 		{Name: names.NodeLabels, After: []string{names.Kubelet}, Run: n.Labels.Run},
+		{Name: names.PeerProbes, After: []string{names.KubeProxy, names.Kubelet}, Run: n.Peers.Run, Message: n.Peers.Message},
 	}
 	if cfg.Network.Backend == config.BackendNone {
 		list = append(list,

@@ -6,13 +6,18 @@ import (
 	"path/filepath"
 	"time"
 
+	"k8s.io/client-go/kubernetes"
+
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/node/network"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy"
+	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/node/proxy"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -29,6 +34,7 @@ type Node struct {
 	Proxy         *proxy.Proxy
 	NetworkPolicy *networkpolicy.Enforcer
 	Labels        *labels.Client
+	Peers         *peers.Prober
 	NFTables      bool // whether nft works on this host
 }
 
@@ -42,9 +48,12 @@ func (n *Node) WaitUntilReady(ctx context.Context) {
 func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	host, err := InspectHost(ctx, cfg)
 	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kubelet)
+	nodes := nodecache.New(func() (kubernetes.Interface, error) { return kubeclient.New(kubeconfig) })
+	prober := NewProber(cfg, nodes)
 	n := &Node{
+		Peers:      prober,
 		Containerd: containerd.New(cfg, containerdInputs(host)),
-		Network:    network.New(cfg, network.Inputs{Kubeconfig: kubeconfig, NFTables: host.NFTables}),
+		Network:    network.New(cfg, network.Inputs{Kubeconfig: kubeconfig, Nodes: nodes, NFTables: host.NFTables}),
 		Proxy:      proxy.New(cfg, proxyInputs(cfg, host, err)),
 		Labels:     labels.New(cfg, kubeconfig),
 		NFTables:   host.NFTables,
@@ -57,6 +66,14 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 		NFTables: host.NFTables, WaitUntilReady: n.WaitUntilReady,
 	})
 	return n, err
+}
+
+// NewProber returns the prober of this machine.
+func NewProber(cfg config.Config, nodes *nodecache.Cache) *peers.Prober {
+	return peers.New(peers.Options{
+		Node: cfg.Node.Name, Nodes: nodes, Enabled: !cfg.Failover.Disable,
+		IPv6: len(cfg.Node.IPs) > 0 && cfg.Node.IPs[0].Is6(), UseExternalIPs: cfg.Network.UseExternalIPs,
+	})
 }
 
 // NewDryRun returns a node for Check and for reading arguments, which cannot run. Unlike New

@@ -42,7 +42,8 @@ const (
 	Certificates       = "certificates"
 	CertificateRenewal = "certificate-renewal"
 	ClusterUpgrade     = "cluster-upgrade"
-	Fencing            = "fencing" // rejoins a cluster that was restored on another server
+	Failover           = "failover" // replaces the pods of lost nodes, and spreads replicas
+	Fencing            = "fencing"  // rejoins a cluster that was restored on another server
 	JoinAPI            = "join-api"
 	JoinToken          = "join-token"
 	KubeletRedirects   = "kubelet-redirects" // pods' connections to kubelets behind tunnels
@@ -84,6 +85,7 @@ const (
 	NodeLabels            = "node-labels"
 	NodeRole              = "node-role"
 	NodeUpgrade           = "node-upgrade"
+	PeerProbes            = "peer-probes" // finds the nodes that no longer respond
 )
 
 // The process itself.

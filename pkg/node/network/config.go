@@ -7,10 +7,13 @@ import (
 	"path/filepath"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 )
 
 // Inputs are the network's settings that do not come from kelp's configuration.
 type Inputs struct {
+	// Nodes are the nodes of the cluster.
+	Nodes *nodecache.Cache
 	// Kubeconfig is the path of the kubelet's kubeconfig. The kubelet may read other Nodes only
 	// when the cluster's roles have been applied.
 	Kubeconfig string

@@ -15,7 +15,6 @@ import (
 	"github.com/flannel-io/flannel/pkg/lease"
 	"github.com/flannel-io/flannel/pkg/subnet"
 	"github.com/flannel-io/flannel/pkg/subnet/kube"
-	"k8s.io/client-go/kubernetes"
 
 	// The backends register themselves.
 	_ "github.com/flannel-io/flannel/pkg/backend/hostgw"
@@ -24,8 +23,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
 )
 
@@ -71,8 +68,7 @@ func (n *Network) runFlannel(ctx context.Context, conf *subnet.Config, ext *back
 	if err != nil {
 		return err
 	}
-	nodes := nodecache.New(func() (kubernetes.Interface, error) { return kubeclient.New(n.in.Kubeconfig) })
-	manager := &nodeLeases{Manager: flannel, conf: conf, nodes: nodes}
+	manager := &nodeLeases{Manager: flannel, conf: conf, nodes: n.in.Nodes}
 	return runBackend(ctx, manager, conf, ext, func(l *lease.Lease, mtu int) error {
 		file := filepath.Join(n.cfg.Paths().Flannel, "subnet.env")
 		if err := manager.HandleSubnetFile(file, conf, true, l.Subnet, l.IPv6Subnet, mtu); err != nil {

@@ -1,0 +1,179 @@
+package peers
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/containerd/log"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/kubernetes/pkg/cluster/ports"
+
+	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/toggle"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+)
+
+// Options are the settings of a Prober.
+type Options struct {
+	// Node is the name of this node, which is not probed.
+	Node string
+	// Nodes are the nodes of the cluster.
+	Nodes *nodecache.Cache
+	// IPv6 is whether the first IP family of the cluster is IPv6. Only that family is probed.
+	IPv6 bool
+	// UseExternalIPs is whether nodes reach each other at their external addresses.
+	UseExternalIPs bool
+	// Enabled is whether probes are sent, until Enable changes it.
+	Enabled bool
+}
+
+// Prober probes the other nodes. It is safe for concurrent use.
+type Prober struct {
+	opts    Options
+	enabled *toggle.Switch
+	silent  latest.Value[sets.Set[string]]
+
+	mu    sync.Mutex
+	table table
+}
+
+// New returns a Prober that is not running.
+func New(opts Options) *Prober { return &Prober{opts: opts, enabled: toggle.New(opts.Enabled)} }
+
+// Enable starts or stops the probes. Without them, all nodes are Unknown.
+func (p *Prober) Enable(on bool) { p.enabled.Set(on) }
+
+// State returns the state of a node. This node is Alive.
+func (p *Prober) State(node string) State {
+	if node == p.opts.Node {
+		return Alive
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if found := p.table.byName[node]; found != nil {
+		return found.state
+	}
+	return Unknown
+}
+
+// SilentNodes returns the names of the silent nodes, which must not be changed, and a channel that is
+// closed when they are outdated.
+func (p *Prober) SilentNodes() (sets.Set[string], <-chan struct{}) {
+	nodes, _, changed := p.silent.Peek()
+	return nodes, changed
+}
+
+// Message returns the text for the status of the component.
+func (p *Prober) Message() string {
+	if !p.enabled.On() {
+		return "disabled"
+	}
+	silent, _ := p.SilentNodes()
+	if len(silent) == 0 {
+		return ""
+	}
+	const shown = 5
+	list := sets.List(silent)
+	if len(list) > shown {
+		list = append(list[:shown], "and others")
+	}
+	return "no response from " + strings.Join(list, ", ")
+}
+
+// Run probes the other nodes until ctx ends. Without other nodes, it only waits for one.
+func (p *Prober) Run(ctx context.Context) error { return p.enabled.Run(p.run, nil)(ctx) }
+
+func (p *Prober) run(ctx context.Context) error {
+	nodes, err := p.opts.Nodes.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	s, err := openSockets(p.opts.IPv6)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	defer p.silent.Set(nil)
+	defer p.setPeers(nil)
+	var outdated atomic.Bool
+	changed := wakeup.New()
+	nodes.OnChange(nil, func() {
+		outdated.Store(true)
+		changed.Send()
+	})
+	last, peers := time.Now(), 0
+	// Settle keeps changes of Nodes from shortening a round.
+	return poll.Loop{Changed: changed, Settle: interval}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
+		if outdated.Swap(false) {
+			list, _ := nodes.Lister().List(labels.Everything()) // a cache returns no error
+			peers = p.setPeers(list)
+		}
+		p.runRound(ctx, s, time.Since(last) > stall)
+		last = time.Now()
+		if peers == 0 {
+			return 0, nil
+		}
+		return interval, nil
+	})
+}
+
+// runRound reads the answers to earlier probes, and sends the next ones.
+func (p *Prober) runRound(ctx context.Context, s *sockets, stalled bool) {
+	p.mu.Lock()
+	silent := p.table.record(s.answers(), stalled)
+	probes := p.table.nextRound()
+	p.mu.Unlock()
+	for _, next := range probes {
+		s.send(ctx, next)
+	}
+	before, _ := p.SilentNodes()
+	if silent.Equal(before) {
+		return
+	}
+	p.silent.Set(silent)
+	for name := range silent.Difference(before) {
+		log.G(ctx).WithField("node", name).Info("node does not respond; avoiding its pods")
+	}
+	for name := range before.Difference(silent) {
+		log.G(ctx).WithField("node", name).Info("no longer avoiding pods of node")
+	}
+}
+
+// setPeers sets the nodes of the cluster, and returns how many are probed.
+func (p *Prober) setPeers(nodes []*corev1.Node) int {
+	addresses := map[string]netip.AddrPort{}
+	for _, n := range nodes {
+		a := p.addressOf(n, corev1.NodeInternalIP)
+		if p.opts.UseExternalIPs {
+			a = cmp.Or(p.addressOf(n, corev1.NodeExternalIP), a)
+		}
+		if a.IsValid() && n.Name != p.opts.Node {
+			addresses[n.Name] = netip.AddrPortFrom(a, uint16(cmp.Or(n.Status.DaemonEndpoints.KubeletEndpoint.Port, ports.KubeletPort)))
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.table.setPeers(addresses)
+	return len(addresses)
+}
+
+// addressOf returns an address of a Node that can be probed, or the zero value.
+func (p *Prober) addressOf(n *corev1.Node, kind corev1.NodeAddressType) netip.Addr {
+	for _, listed := range n.Status.Addresses {
+		a, _ := netip.ParseAddr(listed.Address)
+		if listed.Type == kind && a.IsGlobalUnicast() && a.Is6() == p.opts.IPv6 {
+			return a
+		}
+	}
+	return netip.Addr{}
+}

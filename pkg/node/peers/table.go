@@ -1,0 +1,127 @@
+package peers
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+)
+
+// State is what this node knows about another one.
+type State string
+
+// The states of a peer.
+const (
+	Unknown State = "unknown" // it has never answered this process, or probes are disabled
+	Alive   State = "alive"   // its kernel answers
+	Silent  State = "silent"  // its kernel has answered before, and not for about 3 seconds
+)
+
+const (
+	// interval is the pause between rounds.
+	interval = 250 * time.Millisecond
+	// stall is the time between rounds from which this process distrusts its own counts.
+	stall = 1500 * time.Millisecond
+	// routineRounds is the least number of rounds between the probes of a peer that is no suspect.
+	routineRounds = 2
+	// maxRoutine and maxSuspects limit the probes of a round.
+	maxRoutine, maxSuspects = 16, 8
+	// tcpAfter and silentAfter are numbers of probes in a row without an answer.
+	tcpAfter, silentAfter = 3, 10
+	// tcpEvery is how many probes of a peer that is not alive include one with TCP.
+	tcpEvery = 8
+)
+
+// peer is another node.
+type peer struct {
+	name    string
+	address netip.AddrPort // of its kubelet
+	state   State
+	missed  int // probes since its last answer
+	due     int // the earliest round of its next routine probe
+}
+
+// probe is an echo request, and possibly a TCP connection.
+type probe struct {
+	address netip.AddrPort
+	tcp     bool
+}
+
+func (p *peer) suspect() bool { return p.state == Alive && p.missed > 0 }
+
+func (p *peer) needsTCP() bool {
+	if p.state == Alive {
+		return p.missed >= tcpAfter
+	}
+	return p.missed%tcpEvery == tcpAfter
+}
+
+// table decides which peers are probed, and what their states are. It counts probes instead of time,
+// so a peer is not blamed for rounds that did not happen.
+type table struct {
+	peers  []*peer
+	byName map[string]*peer
+	round  int
+	cursor int // the last peer that had its turn for a routine probe
+}
+
+// setPeers sets the addresses by the names of nodes. A peer with a new address is Unknown.
+func (t *table) setPeers(addresses map[string]netip.AddrPort) {
+	old := t.byName
+	t.peers, t.byName = nil, make(map[string]*peer, len(addresses))
+	for name, address := range addresses {
+		p := old[name]
+		if p == nil || p.address != address {
+			p = &peer{name: name, address: address, state: Unknown}
+		}
+		t.peers, t.byName[name] = append(t.peers, p), p
+	}
+	slices.SortFunc(t.peers, func(a, b *peer) int { return cmp.Compare(a.name, b.name) })
+}
+
+// record takes the addresses that have answered since the last round, and returns the silent nodes.
+func (t *table) record(answered sets.Set[netip.Addr], stalled bool) sets.Set[string] {
+	silent := sets.New[string]()
+	for _, p := range t.peers {
+		switch {
+		case p.missed > 0 && answered.Has(p.address.Addr()):
+			p.state, p.missed = Alive, 0
+		case !p.suspect():
+		case stalled:
+			p.missed = 1
+		case p.missed >= silentAfter:
+			p.state = Silent
+		}
+		if p.state == Silent {
+			silent.Insert(p.name)
+		}
+	}
+	return silent
+}
+
+// nextRound returns the probes for the oldest suspects, and for the other peers in turn.
+func (t *table) nextRound() []probe {
+	t.round++
+	var chosen []*peer
+	for _, p := range t.peers {
+		if p.suspect() {
+			chosen = append(chosen, p)
+		}
+	}
+	slices.SortFunc(chosen, func(a, b *peer) int { return cmp.Or(b.missed-a.missed, a.due-b.due) })
+	chosen = chosen[:min(len(chosen), maxSuspects)]
+	for range min(len(t.peers), maxRoutine) {
+		t.cursor = (t.cursor + 1) % len(t.peers)
+		if p := t.peers[t.cursor]; !p.suspect() && p.due <= t.round {
+			chosen = append(chosen, p)
+		}
+	}
+	var probes []probe
+	for _, p := range chosen {
+		probes = append(probes, probe{p.address, p.needsTCP()})
+		p.missed, p.due = p.missed+1, t.round+routineRounds
+	}
+	return probes
+}
