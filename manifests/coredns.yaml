@@ -186,6 +186,7 @@ spec:
   clusterIP: ${CLUSTER_DNS}
   clusterIPs: ${CLUSTER_DNS_LIST}
   ipFamilyPolicy: ${IP_FAMILY_POLICY}
+  trafficDistribution: PreferSameNode
   selector:
     k8s-app: kube-dns
   ports:
