@@ -50,11 +50,13 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kubelet)
 	nodes := nodecache.New(func() (kubernetes.Interface, error) { return kubeclient.New(kubeconfig) })
 	prober := NewProber(cfg, nodes)
+	proxyIn := proxyInputs(cfg, host, err)
+	proxyIn.Silent = prober.SilentNodes
 	n := &Node{
 		Peers:      prober,
 		Containerd: containerd.New(cfg, containerdInputs(host)),
 		Network:    network.New(cfg, network.Inputs{Kubeconfig: kubeconfig, Nodes: nodes, NFTables: host.NFTables}),
-		Proxy:      proxy.New(cfg, proxyInputs(cfg, host, err)),
+		Proxy:      proxy.New(cfg, proxyIn),
 		Labels:     labels.New(cfg, kubeconfig),
 		NFTables:   host.NFTables,
 	}

@@ -111,7 +111,7 @@ func (p *Proxy) run(ctx context.Context, o *app.Options) error {
 	defer wg.Wait()
 	defer stop()
 	follow := make(chan func(), 1)
-	if err := beforeRun(o, func(s *app.ProxyServer) { follow <- extend(following, p.cfg, s) }); err != nil {
+	if err := beforeRun(o, func(s *app.ProxyServer) { follow <- extend(following, p.cfg, p.in.Silent, s) }); err != nil {
 		return err
 	}
 	ended := make(chan error, 1)

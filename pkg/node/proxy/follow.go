@@ -26,9 +26,10 @@ import (
 const settleTime = time.Second
 
 // extend puts a provider into kube-proxy, and returns a function that tells it about changes of the
-// host until ctx ends.
-func extend(ctx context.Context, cfg config.Config, s *app.ProxyServer) (follow func()) {
-	p := newProvider(s.Proxier, cfg.Node.IPs)
+// host and of the silent nodes until ctx ends.
+func extend(ctx context.Context, cfg config.Config, silent SilentNodes, s *app.ProxyServer) (follow func()) {
+	steer := newSteering(s.Proxier)
+	p := newProvider(steer, cfg.Node.IPs)
 	s.Proxier = p
 	readAddresses := func() {
 		if h, err := config.DetectHost(); err == nil {
@@ -39,6 +40,11 @@ func extend(ctx context.Context, cfg config.Config, s *app.ProxyServer) (follow 
 	return func() {
 		var wg sync.WaitGroup
 		defer wg.Wait()
+		if silent != nil {
+			sweep := &sweeper{hidden: steer.hidden, changed: wakeup.New()}
+			wg.Go(func() { sweep.run(ctx) })
+			wg.Go(func() { steer.follow(ctx, silent, sweep.start) })
+		}
 		missing, changed := wakeup.New(), wakeup.New()
 		wg.Go(func() {
 			if err := netevents.Missing(ctx, tables(ctx, cfg, s.Config.Mode), missing.Send); err != nil {
