@@ -1,9 +1,10 @@
 // Command kelp-gateway is the data plane of the gateway: it accepts the requests of clients and
 // forwards them to pods. One pod on each node runs it, in the image kelp.local/gateway:
 //
-//	/kelp-gateway [--access-log] [--trusted-proxies=CIDR]… [--proxy-protocol=CIDR]… [--cluster-networks=CIDR]…
+//	/kelp-gateway [--access-log] [--disable-probes] [--trusted-proxies=CIDR]… [--proxy-protocol=CIDR]… [--cluster-networks=CIDR]…
 //
 //	--access-log        write a line of JSON to the standard output for each request
+//	--disable-probes    do not probe endpoints that do not respond
 //	--trusted-proxies   accept X-Forwarded headers from these addresses
 //	--proxy-protocol    accept the PROXY protocol from these addresses
 //	--cluster-networks  addresses of pods and Services, to which external names cannot lead

@@ -51,6 +51,7 @@ func prefixes(name, usage string, into *[]netip.Prefix) {
 }
 
 func run(ctx context.Context) error {
+	disableProbes := flag.Bool("disable-probes", false, "do not probe endpoints that do not respond")
 	accessLog := flag.Bool("access-log", false, "write a line of JSON to the standard output for each request")
 	var options proxy.Options
 	prefixes("trusted-proxies", "`CIDR` of a proxy from which the gateway accepts X-Forwarded headers; can be repeated", &options.TrustedProxies)
@@ -63,6 +64,7 @@ func run(ctx context.Context) error {
 	}
 	tuneRuntime()
 	options.API, options.Goodbye = config, proxy.Goodbye
+	options.DisableProbes = *disableProbes
 	if *accessLog {
 		options.AccessLog = os.Stdout
 	}

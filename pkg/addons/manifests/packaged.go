@@ -51,6 +51,9 @@ func variables(cfg config.Config) (map[string]string, error) {
 // gatewayArguments returns the arguments of the gateway pods as a YAML list.
 func gatewayArguments(cfg config.Config) string {
 	var args []string
+	if cfg.Failover.Disable {
+		args = append(args, `"--disable-probes"`)
+	}
 	if cfg.Gateway.AccessLog {
 		args = append(args, `"--access-log"`)
 	}

@@ -44,6 +44,8 @@ type Options struct {
 	API *rest.Config
 	// AccessLog receives a line for each request, unless it is nil.
 	AccessLog io.Writer
+	// DisableProbes turns off the probes of endpoints that do not respond.
+	DisableProbes bool
 	// TrustedProxies contains the CIDRs of proxies whose headers about clients are correct.
 	TrustedProxies []netip.Prefix
 	// ProxyProtocol contains the CIDRs of load balancers that can send the PROXY protocol.
@@ -139,6 +141,7 @@ func newGateway(ctx context.Context, o Options) (*gateway, error) {
 		return nil, err
 	}
 	documents, services := newDocuments(ctx), backend.NewServices()
+	services.DisableProbes = o.DisableProbes
 	g := &gateway{
 		documents: documents, endpoints: &endpoints{Services: services, changed: documents.changed}, ports: map[int32]*port{},
 		builder: newBuilder(services, clients, fallback),

@@ -30,7 +30,7 @@ func (u *Upstream) attempt(r *http.Request, e *Endpoint, body *body) (*http.Resp
 		*address = e.Address
 	}
 	e.active.Add(1)
-	r = r.WithContext(ctx)
+	r = r.WithContext(u.withTarget(ctx, e))
 	url := *r.URL
 	url.Scheme, url.Host = u.clients.scheme, e.Address
 	r.URL = &url

@@ -173,7 +173,7 @@ func upstream(t *testing.T, b routing.Backend, addresses ...string) *Upstream {
 	if u.set != nil {
 		list := []*Endpoint{}
 		for _, a := range addresses {
-			list = append(list, newEndpoint(a))
+			list = append(list, newEndpoint(u.set, a))
 		}
 		u.set.current.Store(&list)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -44,15 +45,28 @@ func dial(ctx context.Context, network, address string) (net.Conn, error) {
 }
 
 func dialWith(ctx context.Context, dialer *net.Dialer, network, address string) (net.Conn, error) {
+	e, _ := ctx.Value(targetKey{}).(*Endpoint)
+	if e != nil && e.Address != address { // the context was derived from that of another request
+		e = nil
+	}
+	if e.replaceable() { // http.Transport repeats a request whose connection was closed
+		return nil, dialError{errSilent}
+	}
 	limit, _ := ctx.Value(connectTimeoutKey{}).(time.Duration)
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(limit, connectTimeout))
 	defer cancel()
 	c, err := dialer.DialContext(ctx, network, address)
+	if !answered(err) && !errors.Is(err, context.Canceled) {
+		e.suspect()
+	}
 	if err != nil {
 		return nil, dialError{err}
 	}
 	if tcp, ok := c.(*net.TCPConn); ok {
-		closeIfSilent(tcp, 0)
+		if e != nil {
+			e.set.connections.Store(tcp, e.Address)
+		}
+		closeIfSilent(tcp, e, 0)
 	}
 	return c, nil
 }

@@ -15,7 +15,7 @@ func (u *Upstream) Dial(ctx context.Context) (c net.Conn, err error) {
 	err = ErrNoEndpoint
 	var failed []*Endpoint
 	for e := u.set.pick(nil); e != nil && len(failed) < maxUnreachable; e = u.set.pick(failed) {
-		if c, err = dial(ctx, "tcp", e.Address); err == nil || ctx.Err() != nil {
+		if c, err = dial(u.withTarget(ctx, e), "tcp", e.Address); err == nil || ctx.Err() != nil {
 			break
 		}
 		e.unreachable()

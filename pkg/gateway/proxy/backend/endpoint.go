@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,17 +22,24 @@ type Endpoint struct {
 	// ID identifies the endpoint in cookies. It is the same for all gateway pods.
 	ID string
 
+	set    *Set         // nil for an external name
+	silent atomic.Bool  // whether it is avoided until it answers a probe
+	missed atomic.Int32 // probes in a row without an answer
 	active atomic.Int64 // requests that wait for a response or receive it
 	avoid  atomic.Int64 // Unix time in nanoseconds until which other endpoints are preferred
 }
 
-func newEndpoint(address string) *Endpoint {
+func newEndpoint(set *Set, address string) *Endpoint {
 	hash := sha256.Sum256([]byte(address))
-	return &Endpoint{Address: address, ID: hex.EncodeToString(hash[:8])}
+	return &Endpoint{Address: address, ID: hex.EncodeToString(hash[:8]), set: set}
 }
 
 // Set contains the endpoints of a port of a Service. It follows the changes of the Service.
-type Set struct{ current atomic.Pointer[[]*Endpoint] }
+type Set struct {
+	current     atomic.Pointer[[]*Endpoint]
+	released    atomic.Bool // whether it no longer follows the Service
+	connections sync.Map    // the address of the endpoint for each open *net.TCPConn
+}
 
 // Endpoints returns the endpoints that get requests.
 func (s *Set) Endpoints() []*Endpoint {
@@ -67,7 +75,7 @@ func (s *Set) pick(failed []*Endpoint) *Endpoint {
 		n++
 	}
 	best := better(list[i], list[n])
-	if best.avoid.Load() == 0 {
+	if !best.avoided() {
 		return best
 	}
 	for _, e := range list { // all random ones have failed recently
@@ -90,6 +98,9 @@ func better(a, b *Endpoint) *Endpoint {
 }
 
 func (e *Endpoint) avoided() bool {
+	if e.silent.Load() {
+		return true
+	}
 	until := e.avoid.Load()
 	if until == 0 {
 		return false

@@ -16,6 +16,9 @@ type Port struct{ Namespace, Service, Name string }
 
 // Services contains the endpoints of all Services.
 type Services struct {
+	// DisableProbes makes requests try a silent endpoint again. Set it before the first use.
+	DisableProbes bool
+
 	mu       sync.Mutex
 	services map[service]*state
 }
@@ -61,6 +64,9 @@ func (s *Services) Release(p Port) {
 	defer s.mu.Unlock()
 	key := service{p.Namespace, p.Service}
 	if found := s.services[key]; found != nil {
+		if set := found.sets[p.Name]; set != nil {
+			set.released.Store(true)
+		}
 		delete(found.sets, p.Name)
 		s.forget(key)
 	}
@@ -155,7 +161,7 @@ func (s *state) update() {
 		for _, address := range s.addresses(name) {
 			e := old[address]
 			if e == nil {
-				e = newEndpoint(address)
+				e = newEndpoint(set, address)
 			}
 			list = append(list, e)
 		}

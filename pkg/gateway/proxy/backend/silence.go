@@ -12,25 +12,47 @@ const (
 	// does not close its connections.
 	silence = 10 * time.Second
 	// silenceChecks is how often a connection is checked in this time.
-	silenceChecks = 4
+	silenceChecks = 10
+	// lostChecks is how many of them suffice if the endpoint answers no new connection either, and
+	// another one can take its requests.
+	lostChecks = 3
 )
 
 // closeIfSilent checks a connection until it is closed, and closes it if the other side has failed.
 // The option TCP_USER_TIMEOUT would also close that of a backend which only pauses to read an upload.
-func closeIfSilent(c *net.TCPConn, failed int) {
+// The endpoint can be nil.
+func closeIfSilent(c *net.TCPConn, e *Endpoint, failed int) {
 	time.AfterFunc(silence/silenceChecks, func() {
 		info, open := stateOf(c)
 		switch {
 		case !open:
+			if e != nil {
+				e.set.connections.Delete(c)
+			}
 		case !unanswered(info):
-			closeIfSilent(c, 0)
-		case failed+1 < silenceChecks:
-			closeIfSilent(c, failed+1)
+			closeIfSilent(c, e, 0)
 		default:
-			_ = c.SetLinger(0)
-			_ = c.Close()
+			handleSilence(c, e, failed+1)
+			closeIfSilent(c, e, failed+1)
 		}
 	})
+}
+
+// handleSilence reacts to a connection that has failed a number of checks in a row.
+func handleSilence(c *net.TCPConn, e *Endpoint, failed int) {
+	switch {
+	case failed >= lostChecks && e.replaceable():
+		e.closeConnections()
+	case failed >= silenceChecks:
+		reset(c)
+	default:
+		e.suspect()
+	}
+}
+
+func reset(c *net.TCPConn) {
+	_ = c.SetLinger(0)
+	_ = c.Close()
 }
 
 func stateOf(c *net.TCPConn) (info *unix.TCPInfo, open bool) {

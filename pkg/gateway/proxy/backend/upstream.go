@@ -28,6 +28,7 @@ type Upstream struct {
 	clients *transports
 	rule    *routing.Rule
 	retries int
+	probes  bool // whether silent endpoints are avoided until they answer
 }
 
 // NewUpstream returns the Upstream for a backend of a rule. The certificate is for backends that
@@ -42,9 +43,10 @@ func NewUpstream(s *Services, c *Clients, rule *routing.Rule, b *routing.Backend
 		u.retries = rule.Retry.Attempts
 	}
 	if b.Address != "" {
-		u.fixed = newEndpoint(b.Address)
+		u.fixed = newEndpoint(nil, b.Address)
 	} else {
 		u.set = s.Set(Port{b.Namespace, b.Service, b.PortName})
+		u.probes = !s.DisableProbes
 	}
 	return u, nil
 }
