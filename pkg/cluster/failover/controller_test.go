@@ -1,0 +1,137 @@
+package failover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/fake"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/node/peers"
+)
+
+// world has the servers a, b and c, and the agent "dead". The leader is a.
+type world struct {
+	second   int // of a simulated clock
+	client   *fake.Clientset
+	nodes    []*corev1.Node
+	lease    *coordinationv1.Lease
+	leaseErr error
+	probes   map[string]peers.State // of the agent, by server; the default is Silent
+	tunnel   string                 // the server to which the agent has one
+	older    []string
+	started  time.Time
+}
+
+func (w *world) now() time.Time { return time.Unix(int64(1000+w.second), 0) }
+
+func (w *world) startServers(t *testing.T) *monitor {
+	machines := []registry.Machine{{Name: "dead", Role: registry.Agent}}
+	m := &monitor{client: w.client, now: w.now}
+	for _, name := range []string{"c", "b", "a"} {
+		m.witness = Witness{
+			Name: name, Started: w.started,
+			Machines:  func(context.Context) ([]registry.Machine, error) { return machines, nil },
+			HasTunnel: func(node string) bool { return node == "dead" && w.tunnel == name },
+			Probe: func(node string) peers.State {
+				if node != "dead" {
+					return peers.Alive
+				}
+				return cmp.Or(w.probes[name], peers.Silent)
+			},
+		}
+		var handler http.Handler = m.witness
+		if slices.Contains(w.older, name) {
+			handler = http.NotFoundHandler()
+		}
+		server := httptest.NewTLSServer(handler)
+		t.Cleanup(server.Close)
+		m.servers = peer.Client{HTTP: server.Client()}
+		machines = append(machines, registry.Machine{Name: name, Role: registry.Server, API: server.Listener.Addr().String()})
+	}
+	return m
+}
+
+func (w *world) has(verb string) bool {
+	return slices.ContainsFunc(w.client.Actions(), func(a clienttesting.Action) bool { return a.GetVerb() == verb })
+}
+
+const never = -1
+
+// secondOfDeletion calls change before each pass, and returns when the pod was deleted.
+func secondOfDeletion(t *testing.T, change func(*world)) int {
+	pod, owners := statelessPod()
+	dead := readyNode("dead")
+	dead.Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeUnreachable, Effect: "NoSchedule"}} // no node controller runs
+	w := &world{
+		client: fake.NewClientset(pod, owners.ReplicaSet, owners.Deployment, dead), probes: map[string]peers.State{},
+		lease: &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "1"}},
+	}
+	w.client.PrependReactor("get", "leases", func(clienttesting.Action) (bool, runtime.Object, error) { return true, w.lease, w.leaseErr })
+	change(w)
+	for m := w.startServers(t); w.second < 100; w.second++ {
+		w.nodes, w.leaseErr = []*corev1.Node{dead, readyNode("a"), readyNode("b"), readyNode("c")}, nil
+		change(w)
+		if err := m.checkNodes(t.Context(), w.nodes); !errors.Is(err, w.leaseErr) {
+			t.Fatal(err)
+		}
+		if w.has("update") != w.has("delete") {
+			t.Fatal("the node was marked without a deletion, or the reverse")
+		}
+		if w.has("delete") {
+			return w.second
+		}
+	}
+	return never
+}
+
+func TestPodsAreReplacedOnlyWithAllEvidence(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		want   int
+		change func(*world)
+	}{
+		"dead":                   {20, func(*world) {}},
+		"clock of node is slow":  {20, func(w *world) { w.lease.Spec.RenewTime = &metav1.MicroTime{Time: time.Unix(1, 0)} }},
+		"new leader":             {11, func(w *world) { w.lease.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.Unix(1, 0))}} }},
+		"leader without kubelet": {20, func(w *world) { w.probes["a"] = peers.Unknown }},
+		"one older server":       {20, func(w *world) { w.older = []string{"b"} }},
+		"two older servers":      {never, func(w *world) { w.older = []string{"b", "c"} }},
+		"one server reaches it":  {never, func(w *world) { w.probes["c"] = peers.Alive }},
+		"tunnel":                 {never, func(w *world) { w.tunnel = "c" }},
+		"servers have started":   {never, func(w *world) { w.started = time.Now().Add(time.Hour) }},
+		"lease is renewed":       {never, func(w *world) { w.lease.ResourceVersion = w.now().Truncate(10 * time.Second).String() }},
+		"API fails": {36, func(w *world) {
+			if w.second == 15 {
+				w.leaseErr = errors.New("timeout")
+			}
+		}},
+		"most nodes lose their tunnels": {85, func(w *world) {
+			if w.second == 5 {
+				w.nodes = append(w.nodes, readyNode("d"), readyNode("e"), readyNode("f"))
+			}
+		}},
+		"returns at the last moment": {never, func(w *world) {
+			w.client.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
+				w.lease.ResourceVersion = w.now().String()
+				return false, nil, nil
+			})
+		}},
+	} {
+		if got := secondOfDeletion(t, c.change); got != c.want {
+			t.Errorf("%s: deleted in second %d, want %d", name, got, c.want)
+		}
+	}
+}

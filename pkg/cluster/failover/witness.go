@@ -1,0 +1,103 @@
+package failover
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/node/peers"
+)
+
+// Path is where a server tells other servers which machines it reaches.
+const Path = "/v1-kelp/reachability"
+
+const askTimeout = 2 * time.Second
+
+// Witness knows which machines this server reaches.
+type Witness struct {
+	Name      string    // of this server
+	Started   time.Time // of this process
+	Machines  func(context.Context) ([]registry.Machine, error)
+	Probe     func(node string) peers.State
+	HasTunnel func(node string) bool
+}
+
+// opinion is what one server knows about one machine.
+type opinion struct {
+	Probe peers.State `json:"probe,omitempty"`
+	// Connected is set for the server itself, and for an agent with a working tunnel.
+	Connected bool `json:"connected,omitempty"`
+}
+
+func (o opinion) silent() bool  { return o.Probe == peers.Silent }
+func (o opinion) reached() bool { return o.Probe == peers.Alive || o.Connected }
+
+// report has the opinions of one server, by the name of the machine.
+type report struct {
+	// Settled is false just after the server's start, when other machines may be starting, too.
+	Settled  bool               `json:"settled"`
+	Machines map[string]opinion `json:"machines"`
+}
+
+func (w Witness) opinionOf(node string) opinion {
+	return opinion{Probe: w.Probe(node), Connected: node == w.Name || w.HasTunnel(node)}
+}
+
+func (w Witness) report(machines []registry.Machine) report {
+	r := report{Settled: time.Since(w.Started) >= settleTime, Machines: map[string]opinion{}}
+	for _, m := range machines {
+		r.Machines[m.Name] = w.opinionOf(m.Name)
+	}
+	return r
+}
+
+// ServeHTTP responds with this server's opinions of all machines.
+func (w Witness) ServeHTTP(out http.ResponseWriter, r *http.Request) {
+	machines, err := w.Machines(r.Context())
+	if err != nil {
+		http.Error(out, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	out.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(out).Encode(w.report(machines)) // fails if the leader has stopped waiting
+}
+
+// askServers returns a report for each server. That of an unreachable one is empty.
+func (w Witness) askServers(ctx context.Context, client peer.Client) (reports, error) {
+	machines, err := w.Machines(ctx)
+	if err != nil {
+		return nil, err
+	}
+	others := slices.DeleteFunc(slices.Clone(machines), func(m registry.Machine) bool {
+		return m.Role != registry.Server || m.State == registry.Evicted || m.Name == w.Name
+	})
+	all := make(reports, len(others))
+	var asking sync.WaitGroup
+	for i, m := range others {
+		asking.Go(func() { all[i] = askServer(ctx, client, m) })
+	}
+	asking.Wait()
+	return append(all, w.report(machines)), nil
+}
+
+func askServer(ctx context.Context, client peer.Client, server registry.Machine) report {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	var r report
+	err := client.At(server.API).Call(ctx, http.MethodGet, Path, nil, &r)
+	if err == nil {
+		return r
+	}
+	log.G(ctx).WithError(err).WithField("node", server.Name).Debug("failed to ask server for reachable machines")
+	// A server that is older or still starts has no opinions, but its response shows that it runs.
+	_, responded := errors.AsType[*peer.StatusError](err)
+	return report{Machines: map[string]opinion{server.Name: {Connected: responded}}}
+}
