@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/helm"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 )
@@ -52,6 +53,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		filesEndpoint(s),
 		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},
+		{failover.Path, onlyServers(newWitness(s)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
 	}
 	for _, check := range metrics.HealthPaths {

@@ -82,7 +82,7 @@ type subsystems struct {
 	packaged   *manifests.Packaged
 	websites   *certificates.Controller
 
-	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm *toggle.Switch
+	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm, failover *toggle.Switch
 
 	switches  []reload.Applier // of the switches above
 	reloader  *reload.Reloader
@@ -107,6 +107,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.helm = s.newSwitch(names.Helm, disable, func(c config.Config) bool { return !c.Disabled(names.Helm) })
 	s.gatewayAPI = s.newSwitch(names.GatewayAPI, disable, servesGatewayAPI)
 	s.gateway = s.newSwitch(names.Gateway, disable, func(c config.Config) bool { return !c.Disabled(names.Gateway) })
+	s.failover = s.newSwitch(names.Failover, failoverSetting, func(c config.Config) bool { return !c.Failover.Disable })
 	var err error
 	if s.etcdBalancer, err = newEtcdBalancer(s.datastore); err != nil {
 		return nil, err

@@ -1,0 +1,33 @@
+package server
+
+import (
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/cluster/failover"
+	"github.com/kelp-project/kelp/pkg/node/peers"
+	"github.com/kelp-project/kelp/pkg/supervisor"
+)
+
+const failoverSetting = "failover.disable"
+
+func newWitness(s *subsystems) failover.Witness {
+	return failover.Witness{
+		Name: s.config.Node.Name, Started: time.Now(), Machines: s.machines.Machines.List, HasTunnel: s.tunnels.Connected,
+		Probe: func(node string) peers.State {
+			if s.node == nil {
+				return peers.Unknown
+			}
+			return s.node.Peers.State(node)
+		},
+	}
+}
+
+// podFailover replaces the pods of dead nodes.
+func podFailover(s *subsystems) supervisor.Component {
+	if s.drill != nil {
+		return supervisor.Skipped(names.Failover, "a drill reaches no other machine")
+	}
+	c := failover.Controller{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Witness: newWitness(s)}
+	return supervisor.Component{Name: names.Failover, After: []string{names.APIServer}, Run: c.Run, Enabled: s.failover}
+}
