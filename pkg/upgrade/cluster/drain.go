@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -70,7 +72,7 @@ func drainStep(ctx context.Context, client kubernetes.Interface, u apis.Upgrade,
 	}
 	e.Cordoned, e.Message = e.Cordoned || ours, ""
 	if v.evicts() {
-		e.Message, err = evict(ctx, client, e.Name)
+		e.Message, err = evict(ctx, client, e.Name, paceOf(u, v, *e))
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -90,9 +92,18 @@ func drainStep(ctx context.Context, client kubernetes.Interface, u apis.Upgrade,
 	return nil
 }
 
-// evict evicts the pods of a node like kubectl drain --ignore-daemonsets --delete-emptydir-data. It
-// returns what the drain is waiting for, empty if the pods are gone, and an error if waiting is useless.
-func evict(ctx context.Context, client kubernetes.Interface, node string) (waiting string, err error) {
+// paceOf returns the pace of a node's drain. The pods of the only node get no replacements.
+func paceOf(u apis.Upgrade, v View, e apis.UpgradeNode) pace {
+	if len(v.Nodes) < 2 || e.Started == nil {
+		return pace{}
+	}
+	return pace{started: e.Started.Time, now: v.Now, timeout: drainTimeoutOf(u)}
+}
+
+// evict evicts the pods of a node like kubectl drain --ignore-daemonsets --delete-emptydir-data, but
+// only those that are due. It returns what the drain is waiting for, empty if the pods are gone, and
+// an error if waiting is useless.
+func evict(ctx context.Context, client kubernetes.Interface, node string, p pace) (waiting string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, evictionTimeout)
 	defer cancel()
 	helper := &drain.Helper{
@@ -105,28 +116,43 @@ func evict(ctx context.Context, client kubernetes.Interface, node string) (waiti
 	if len(errs) > 0 {
 		return "", errors.Join(errs...)
 	}
-	var blocked, stopping []string
+	var blocked, replacing, stopping []string
+	leaving := map[workload][]corev1.Pod{}
 	for _, pod := range found.Pods() {
-		var err error
-		if pod.DeletionTimestamp == nil {
-			err = helper.EvictPod(pod, policyv1.SchemeGroupVersion)
-		}
-		if name := "waiting for pod " + pod.Namespace + "/" + pod.Name; err == nil {
-			stopping = append(stopping, name+" to stop")
-		} else if !apierrors.IsNotFound(err) {
-			blocked = append(blocked, name+": "+whyNotEvicted(err))
+		if w := workloadOf(pod); pod.DeletionTimestamp == nil {
+			leaving[w] = append(leaving[w], pod)
+		} else {
+			stopping = append(stopping, waitingFor(pod)+" to stop")
 		}
 	}
-	if len(blocked) == 0 {
-		blocked = stopping
+	for _, pods := range leaving {
+		due, waiting := duePods(ctx, client, pods, p)
+		if waiting != "" {
+			replacing = append(replacing, waiting)
+		}
+		for _, pod := range due {
+			// A pod that is gone needs another round, too: other replicas may be left.
+			if err := helper.EvictPod(pod, policyv1.SchemeGroupVersion); err == nil || apierrors.IsNotFound(err) {
+				stopping = append(stopping, waitingFor(pod)+" to stop")
+			} else {
+				blocked = append(blocked, waitingFor(pod)+": "+whyNotEvicted(err))
+			}
+		}
 	}
-	switch len(blocked) {
+	return cmp.Or(firstOf(blocked), firstOf(replacing), firstOf(stopping)), nil
+}
+
+func waitingFor(pod corev1.Pod) string { return "waiting for pod " + pod.Namespace + "/" + pod.Name }
+
+// firstOf returns the first message in alphabetical order, and the number of the others.
+func firstOf(messages []string) string {
+	switch len(messages) {
 	case 0:
-		return "", nil
+		return ""
 	case 1:
-		return blocked[0], nil
+		return messages[0]
 	}
-	return fmt.Sprintf("%s (and %d more)", slices.Min(blocked), len(blocked)-1), nil
+	return fmt.Sprintf("%s (and %d more)", slices.Min(messages), len(messages)-1)
 }
 
 // whyNotEvicted returns the reason of a rejected eviction. Only its cause names the budget.
