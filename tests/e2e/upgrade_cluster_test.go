@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -131,6 +132,7 @@ spec:
       terminationGracePeriodSeconds: 1
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: movable}}}]
       containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never}]
+      initContainers: [{name: slow, image: ` + images.BusyBox + `, imagePullPolicy: Never, command: [sleep, "3"]}]
 `
 
 // declaredUpgrade upgrades the cluster with an Upgrade object, which is paused at first. Each node
@@ -169,6 +171,12 @@ func declaredUpgrade(t *testing.T, s, agent scenario.Upgradable, version string)
 	s.AwaitDeployments(t, "default", 1, scenario.PodUp)
 	if out := s.MustKubectl(t, append([]string{"get", "pods", "--ignore-not-found", "-o", "name"}, evicted...)...); len(evicted) != 2 || out != "" {
 		t.Errorf("of the pods %v, these were not evicted: %s", evicted, out)
+	}
+	// The first drain moved both replicas to the agent, and the second one moved them back.
+	const createdAndReady = `jsonpath={range .items[*]}{.metadata.creationTimestamp} {.status.conditions[?(@.type=="Ready")].lastTransitionTime} {end}`
+	times := strings.Fields(s.MustKubectl(t, "get", "pods", "--selector=app=movable", "--sort-by=.metadata.creationTimestamp", "-o", createdAndReady))
+	if len(times) != 4 || times[2] < times[1] {
+		t.Errorf("the second replica was replaced before the first was ready: created and ready at %v", times)
 	}
 	s.AwaitUncordoned(t)
 }
