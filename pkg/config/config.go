@@ -227,7 +227,7 @@ type Volumes struct {
 
 // Failover configures the reaction to the loss of a node.
 type Failover struct {
-	// Do not probe nodes, avoid and replace the pods of lost nodes early, or spread replicas.
+	// Send no probes, and leave the pods of lost nodes to the timers of Kubernetes.
 	Disable bool `yaml:"disable" flag:"failover-disable" scope:"cluster" change:"live"`
 }
 

@@ -36,7 +36,7 @@ var help = map[string]string{
 	"datastore.voterGrace":          "Time after which an unreachable etcd voter is replaced by another server.",
 	"debug":                         "Enable debug logs and profiling endpoints.",
 	"failover":                      "Reaction to the loss of a node.",
-	"failover.disable":              "Do not probe nodes, avoid and replace the pods of lost nodes early, or spread replicas.",
+	"failover.disable":              "Send no probes, and leave the pods of lost nodes to the timers of Kubernetes.",
 	"gateway":                       "Gateway pods, which serve Ingresses and Gateways.",
 	"gateway.accessLog":             "Log each request in the gateway pods.",
 	"gateway.acme":                  "HTTPS certificates from an ACME server. They are enabled by setting gateway.acme.email.",

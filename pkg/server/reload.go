@@ -21,7 +21,7 @@ var snapshotSettings = []string{
 }
 
 // gatewaySettings are the settings that the manifest of the gateway contains.
-var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies", "gateway.proxyProtocol"}
+var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies", "gateway.proxyProtocol", failoverSetting}
 
 // acmeSettings are the settings of certificates for host names that all nodes share.
 var acmeSettings = []string{"gateway.acme.email", "gateway.acme.server", "gateway.acme.authFrom"}
@@ -35,7 +35,7 @@ const disable = "components.disable"
 // appliers returns the functions that apply changed settings without a restart.
 func appliers(s *subsystems) []reload.Applier {
 	list := append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable, failoverSetting, volumenode.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable, volumenode.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},

@@ -42,7 +42,7 @@ const (
 	Certificates       = "certificates"
 	CertificateRenewal = "certificate-renewal"
 	ClusterUpgrade     = "cluster-upgrade"
-	Failover           = "failover" // replaces the pods of lost nodes, and spreads replicas
+	Failover           = "failover" // replaces the pods of lost nodes
 	Fencing            = "fencing"  // rejoins a cluster that was restored on another server
 	JoinAPI            = "join-api"
 	JoinToken          = "join-token"
