@@ -155,8 +155,6 @@ func (c *steeredCluster) withoutAPI(t *testing.T) {
 
 func (c *steeredCluster) disabled(t *testing.T) {
 	c.server.MustShell(t, "echo 'failover: {disable: true}' >>/etc/kelp/config.yaml")
-	c.server.MustStopKelp(t)
-	c.server.MustStartKelp(t)
 	hosts.Eventually(t, scenario.Ready, "an agent stops its probes", func(ctx context.Context) error {
 		_, err := c.caller.Shell(ctx, "(kelp status --components || true) | grep 'peer-probes .*disabled'")
 		return err

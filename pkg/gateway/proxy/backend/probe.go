@@ -15,6 +15,9 @@ const probeInterval = 600 * time.Millisecond
 // lostProbes is how many of them must fail in a row before requests stop waiting for the endpoint.
 const lostProbes = 3
 
+// eagerKeepAlive makes the kernel test the idle connections of an endpoint that has missed a probe.
+var eagerKeepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: silenceChecks}
+
 // errSilent is the error of a connection that was not tried.
 var errSilent = errors.New("the endpoint does not respond")
 
@@ -56,11 +59,15 @@ func (e *Endpoint) probe() {
 		_ = c.Close()
 	}
 	if answered(err) || e.listed() != e {
-		e.missed.Store(0)
+		if e.missed.Swap(0) > 0 {
+			e.setKeepAlive(dialer.KeepAliveConfig)
+		}
 		e.silent.Store(false)
 		return
 	}
-	e.missed.Add(1)
+	if e.missed.Add(1) == 1 {
+		e.setKeepAlive(eagerKeepAlive)
+	}
 	time.AfterFunc(time.Until(next), e.probe)
 }
 
@@ -73,12 +80,28 @@ func (e *Endpoint) replaceable() bool {
 	return e != nil && e.missed.Load() >= lostProbes && slices.ContainsFunc(e.set.Endpoints(), func(other *Endpoint) bool { return !other.avoided() })
 }
 
-// closeConnections closes all connections of an endpoint. After a failure, http.Transport would try
-// each idle one.
-func (e *Endpoint) closeConnections() {
+// connections yields the open connections of an endpoint.
+func (e *Endpoint) connections(yield func(*net.TCPConn) bool) {
 	for c, address := range e.set.connections.Range {
-		if address == e.Address {
-			reset(c.(*net.TCPConn))
+		if address == e.Address && !yield(c.(*net.TCPConn)) {
+			return
+		}
+	}
+}
+
+func (e *Endpoint) setKeepAlive(config net.KeepAliveConfig) {
+	for c := range e.connections {
+		_ = c.SetKeepAliveConfig(config) // fails if it was closed
+	}
+}
+
+// closeSilentConnections closes the connections that get no answer, because http.Transport would try
+// each idle one. The others stay: an overloaded pod also ignores new connections, but serves these.
+func (e *Endpoint) closeSilentConnections() {
+	const overdue = 1500 // milliseconds; see eagerKeepAlive
+	for c := range e.connections {
+		if info, open := stateOf(c); open && unanswered(info) && info.Last_ack_recv > overdue {
+			reset(c)
 		}
 	}
 }

@@ -8,9 +8,27 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
+
+// dropAnswers makes the kernel discard all packets that arrive for a connection.
+func dropAnswers(t *testing.T, c *net.TCPConn) {
+	t.Helper()
+	raw, err := c.SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	nothing := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET}}
+	closed := raw.Control(func(fd uintptr) {
+		err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &nothing)
+	})
+	if err := errors.Join(closed, err); err != nil {
+		t.Fatal(err)
+	}
+}
 
 func TestSilentEndpointIsAvoidedUntilItAnswers(t *testing.T) {
 	t.Parallel()
@@ -27,7 +45,7 @@ func TestSilentEndpointIsAvoidedUntilItAnswers(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() })
 		return c.(*net.TCPConn)
 	}
-	busy, idle, healthy := connect(lost), connect(lost), connect(other)
+	busy, idle, served, healthy := connect(lost), connect(lost), connect(lost), connect(other)
 	lost.silent.Store(true)
 	lost.missed.Store(lostProbes)
 	for range 50 {
@@ -35,9 +53,19 @@ func TestSilentEndpointIsAvoidedUntilItAnswers(t *testing.T) {
 			t.Fatal("a silent endpoint gets requests")
 		}
 	}
-	handleSilence(busy, lost, lostChecks)
-	if _, open := stateOf(idle); open {
-		t.Error("an idle connection to a silent endpoint stays open")
+	dropAnswers(t, idle)
+	lost.setKeepAlive(eagerKeepAlive)
+	if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		handleSilence(busy, lost, lostChecks)
+		if _, open := stateOf(idle); open {
+			return errors.New("an idle connection without answers stays open")
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if _, open := stateOf(served); !open {
+		t.Error("a connection that the endpoint still answers was closed")
 	}
 	if _, open := stateOf(healthy); !open {
 		t.Error("a connection to another endpoint was closed")

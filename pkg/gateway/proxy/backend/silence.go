@@ -42,7 +42,8 @@ func closeIfSilent(c *net.TCPConn, e *Endpoint, failed int) {
 func handleSilence(c *net.TCPConn, e *Endpoint, failed int) {
 	switch {
 	case failed >= lostChecks && e.replaceable():
-		e.closeConnections()
+		e.closeSilentConnections()
+		reset(c)
 	case failed >= silenceChecks:
 		reset(c)
 	default:
