@@ -155,11 +155,14 @@ func (c *steeredCluster) withoutAPI(t *testing.T) {
 
 func (c *steeredCluster) disabled(t *testing.T) {
 	c.server.MustShell(t, "echo 'failover: {disable: true}' >>/etc/kelp/config.yaml")
+	c.server.MustKubectl(t, "-n", "kelp-gateway", "wait", "daemonset/gateway", `--for=jsonpath={.spec.template.spec.containers[0].args[?(@=="--disable-probes")]}`)
+	// An agent requests the settings when its server returns, and otherwise every ten minutes.
+	c.server.MustStopKelp(t)
+	c.server.MustStartKelp(t)
 	hosts.Eventually(t, scenario.Ready, "an agent stops its probes", func(ctx context.Context) error {
 		_, err := c.caller.Shell(ctx, "(kelp status --components || true) | grep 'peer-probes .*disabled'")
 		return err
 	})
-	c.server.MustKubectl(t, "-n", "kelp-gateway", "wait", "daemonset/gateway", `--for=jsonpath={.spec.template.spec.containers[0].args[?(@=="--disable-probes")]}`)
 }
 
 // whileDisconnected disconnects the victim, waits until all clients work, calls check, and connects it again.
