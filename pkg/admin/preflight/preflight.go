@@ -44,7 +44,9 @@ func RunAfter(cfg config.Config, last *config.Config, role Role) (Report, error)
 			return r, err
 		}
 	}
-	if role == Server && datadir.Established(cfg.Paths()) || role == Agent && atomicfile.Exists(cfg.Paths().ClusterFile) && onlyAddresses(r) {
+	establishedServer := role == Server && datadir.Established(cfg.Paths())
+	agentAwaitsAddress := role == Agent && atomicfile.Exists(cfg.Paths().ClusterFile) && onlyAddresses(r)
+	if establishedServer || agentAwaitsAddress {
 		r = r.tolerateNode()
 	}
 	return r, r.Err()
