@@ -222,7 +222,7 @@ type Snapshots struct {
 // Volumes configures the volumes of the StorageClass local-path.
 type Volumes struct {
 	// How long the data of deleted, replaced and moved volumes stays in the trash, 0 to delete it at once.
-	KeepDeleted Duration `yaml:"keepDeleted" flag:"volumes-keep-deleted" scope:"cluster" change:"live"`
+	KeepDeleted Period `yaml:"keepDeleted" flag:"volumes-keep-deleted" scope:"cluster" change:"live"`
 }
 
 // Failover configures the reaction to the loss of a node.

@@ -23,3 +23,21 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 	return time.Duration(n)*24*time.Hour + d, nil
 }
+
+// Period is a Duration that can also be 0, which turns something off.
+type Period time.Duration
+
+// MarshalText returns the same as String.
+func (p Period) MarshalText() ([]byte, error) { return Duration(p).MarshalText() }
+
+// String returns the period without zero units.
+func (p Period) String() string { return Duration(p).String() }
+
+// UnmarshalText parses 0, or a positive duration such as 7d.
+func (p *Period) UnmarshalText(text []byte) error {
+	if d, err := ParseDuration(string(text)); err == nil && d == 0 {
+		*p = 0
+		return nil
+	}
+	return (*Duration)(p).UnmarshalText(text)
+}

@@ -19,3 +19,17 @@ func TestParseDuration(t *testing.T) {
 		}
 	}
 }
+
+func TestPeriodOfZeroReachesOtherNodes(t *testing.T) {
+	cfg, err := Default().WithClusterSettings(map[string][]string{"volumes.keepDeleted": {"0"}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	other, err := Default().WithClusterSettings(cfg.ClusterSettings(), nil)
+	if err != nil || other.Volumes.KeepDeleted != 0 {
+		t.Errorf("got %s, %v, want 0", other.Volumes.KeepDeleted, err)
+	}
+	if err := new(Period).UnmarshalText([]byte("-1h")); err == nil {
+		t.Error("a negative period is accepted")
+	}
+}

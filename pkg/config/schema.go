@@ -17,7 +17,7 @@ const (
 	patternEither  = `^[0-9A-Fa-f:.]+(/[0-9]{1,3})?$`
 	patternRange   = `^[0-9]{1,5}-[0-9]{1,5}$`
 	patternMode    = `^0?[0-7]{1,4}$`
-	patternTime    = `^([0-9.]+(h|m|s|ms))+$`
+	patternTime    = `^(0|([0-9.]+(d|h|m|s|ms))+)$`
 )
 
 // Schema returns the JSON schema (draft 2020-12) of the configuration file.
@@ -112,7 +112,7 @@ func (f Field) schema() object {
 	case KindMode:
 		one = object{"type": []string{"string", "integer"}, "pattern": patternMode}
 	case KindTime:
-		one["pattern"] = patternTime
+		one = object{"type": []string{"string", "integer"}, "pattern": patternTime, "minimum": 0, "maximum": 0}
 	case KindEnum:
 		one["enum"] = f.Values
 	}

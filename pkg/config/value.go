@@ -36,7 +36,7 @@ func kindOf(t reflect.Type) (Kind, []string) {
 		return KindRange, nil
 	case FileMode:
 		return KindMode, nil
-	case Duration:
+	case Duration, Period:
 		return KindTime, nil
 	case enumeration:
 		return KindEnum, v.Values()
