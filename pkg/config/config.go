@@ -68,6 +68,9 @@ type Config struct {
 	// Reaction to the loss of a node.
 	Failover Failover `yaml:"failover"`
 
+	// Messages about problems.
+	Alerts Alerts `yaml:"alerts"`
+
 	// Packaged components.
 	Components Components `yaml:"components"`
 
@@ -182,6 +185,9 @@ type Datastore struct {
 	// Private key of the client certificate for the external datastore.
 	KeyFile string `yaml:"keyFile" flag:"datastore-key-file" alias:"datastore-keyfile" scope:"node" change:"restart"`
 
+	// Serve the metrics of the embedded etcd on port 2381, without authentication.
+	ExposeMetrics bool `yaml:"exposeMetrics" flag:"etcd-expose-metrics" scope:"node" change:"restart"`
+
 	// Time after which an unreachable etcd voter is replaced by another server.
 	VoterGrace Duration `yaml:"voterGrace" flag:"voter-grace" scope:"cluster" change:"restart"`
 }
@@ -202,6 +208,18 @@ type Snapshots struct {
 
 	// Age at which scheduled snapshots are deleted, except for the newest three.
 	MaxAge Duration `yaml:"maxAge" flag:"snapshot-max-age" scope:"cluster" change:"live"`
+
+	// Number of days for which the last scheduled snapshot is also kept, on servers and in the bucket.
+	KeepDaily int `yaml:"keepDaily" flag:"snapshot-keep-daily" scope:"cluster" change:"live"`
+
+	// Number of weeks for which the last scheduled snapshot is also kept.
+	KeepWeekly int `yaml:"keepWeekly" flag:"snapshot-keep-weekly" scope:"cluster" change:"live"`
+
+	// Number of months for which the last scheduled snapshot is also kept.
+	KeepMonthly int `yaml:"keepMonthly" flag:"snapshot-keep-monthly" scope:"cluster" change:"live"`
+
+	// Time in which all stored backups are read once to check them, 0 to check only their structure.
+	CheckDataEvery Period `yaml:"checkDataEvery" flag:"snapshot-check-data-every" scope:"cluster" change:"live"`
 
 	// Name prefix of scheduled snapshots.
 	Name string `yaml:"name" flag:"snapshot-name" alias:"etcd-snapshot-name" scope:"cluster" change:"live"`
@@ -227,8 +245,20 @@ type Volumes struct {
 
 // Failover configures the reaction to the loss of a node.
 type Failover struct {
-	// Send no probes, and leave the pods of lost nodes to the timers of Kubernetes.
+	// Send no probes, spread no replicas, and leave the pods of lost nodes to the timers of Kubernetes.
 	Disable bool `yaml:"disable" flag:"failover-disable" scope:"cluster" change:"live"`
+}
+
+// Alerts configures who is told of problems.
+type Alerts struct {
+	// URL that gets a message when a problem starts, and when it ends.
+	Webhook string `yaml:"webhook" flag:"alerts-webhook" scope:"cluster" change:"live" secret:"true"`
+
+	// Format of the messages: alertmanager, slack, text, or auto to choose it by the URL.
+	Format AlertFormat `yaml:"format" flag:"alerts-format" scope:"cluster" change:"live"`
+
+	// URL that is requested every minute while the cluster is well.
+	Heartbeat string `yaml:"heartbeat" flag:"alerts-heartbeat" scope:"cluster" change:"live" secret:"true"`
 }
 
 // S3 configures the upload of snapshots.

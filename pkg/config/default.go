@@ -25,7 +25,9 @@ func Default() Config {
 		Datastore: Datastore{Kind: DatastoreAuto, VoterGrace: Duration(5 * time.Minute)},
 		Snapshots: Snapshots{
 			Schedule: "0 */6 * * *", Jitter: Duration(5 * time.Minute), Retain: 20, MaxAge: Duration(30 * 24 * time.Hour), Name: "kelp", Compress: true,
+			CheckDataEvery: Period(30 * 24 * time.Hour),
 		},
+		Alerts:     Alerts{Format: AlertAuto},
 		S3:         S3{Endpoint: "s3.amazonaws.com", Region: "us-east-1", Retain: 60, Timeout: Duration(10 * time.Minute)},
 		Volumes:    Volumes{KeepDeleted: Period(24 * time.Hour)},
 		Gateway:    Gateway{ACME: ACME{Server: "https://acme-v02.api.letsencrypt.org/directory"}},

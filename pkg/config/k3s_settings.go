@@ -48,7 +48,6 @@ var k3sSettings = map[string]k3sSetting{
 	"flannel-ipv6-masq":                 needless("kelp always masquerades IPv6 traffic of pods"),
 	"tls-san-security":                  onlyWhen("true", "kelp adds no names of requests to its certificate; add them to tls-san"),
 	"supervisor-metrics":                needless(metricsOn),
-	"etcd-expose-metrics":               needless(metricsOn),
 	"lb-server-port":                    accepts("the port is always 6444; remove the setting", "6444"),
 	"enable-pprof":                      unsupported("use debug"),
 	"log":                               ignored(inJournal),

@@ -72,6 +72,7 @@ func (c Config) Validate(o Origins) error {
 	k.snapshots()
 	k.s3()
 	k.acme()
+	k.alerts()
 	k.arguments()
 	return errors.Join(k.errs...)
 }

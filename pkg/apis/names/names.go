@@ -52,6 +52,7 @@ const (
 	MachineRegistry    = "machine-registry"
 	EphemeralNodes     = "ephemeral-nodes"
 	NodeFinalizers     = "node-finalizers" // releases the Nodes of etcd members after a restore into SQLite
+	ReplicaSpread      = "replica-spread"  // moves a replica if all are on one node
 	ServerList         = "server-list"
 	Tunnel             = "tunnel"
 )
