@@ -109,6 +109,8 @@ func EtcdInputs(cfg config.Config, paths config.Paths) etcd.Inputs {
 		Server:     etcd.TLS{Cert: server.Cert, Key: server.Key, CA: server.CA},
 		Peer:       etcd.TLS{Cert: peer.Cert, Key: peer.Key, CA: peer.CA},
 		User:       cfg.Args.Etcd,
+
+		ExposeMetrics: cfg.Datastore.ExposeMetrics,
 	}
 }
 

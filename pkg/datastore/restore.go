@@ -67,7 +67,7 @@ func scratchBuilder(cfg config.Config, kind config.DatastoreKind, scratch string
 	b.paths.RunDir = scratch
 	b.paths.KineSocket = filepath.Join(scratch, "kine.sock")
 	b.member = EtcdInputs(cfg, b.paths)
-	b.member.Address, b.member.User = netip.Addr{}, nil
+	b.member.Address, b.member.User, b.member.ExposeMetrics = netip.Addr{}, nil, false
 	client, releaseClient, err := freeport.Reserve()
 	if err != nil {
 		return b, nil, err

@@ -31,6 +31,8 @@ type Inputs struct {
 	Server   TLS // for client connections
 	Peer     TLS // for peer connections
 	User     []string
+	// ExposeMetrics opens MetricsPort wherever the member serves clients.
+	ExposeMetrics bool
 }
 
 // TLS are the files of a certificate, and of the CA that verifies the other side.
@@ -40,6 +42,7 @@ type TLS struct{ Cert, Key, CA string }
 const (
 	DefaultClientPort = 2379
 	DefaultPeerPort   = 2380
+	MetricsPort       = 2381
 )
 
 // LoadBalancerPort is the loopback port where a server that joined a cluster reaches the voters.
@@ -106,6 +109,15 @@ func (in Inputs) initialState() string {
 // HTTPURL returns the URL for metrics and health.
 func (in Inputs) HTTPURL() string { return "unix://" + in.HTTPSocket }
 
+// metricsURLs returns the value of --listen-metrics-urls.
+func (in Inputs) metricsURLs() string {
+	urls := "http://" + netip.AddrPortFrom(loopback, MetricsPort).String()
+	if in.Address.IsValid() {
+		urls += ",http://" + netip.AddrPortFrom(in.Address, MetricsPort).String()
+	}
+	return urls
+}
+
 // Args returns the member's arguments without those of the user.
 func Args(in Inputs) *arguments.Set {
 	s := arguments.NewSet("etcd")
@@ -137,6 +149,9 @@ func Args(in Inputs) *arguments.Set {
 	s.Default("enable-grpc-gateway", "false")   // unused
 	s.Default("auto-compaction-retention", "0") // the API server compacts
 	s.Default("snapshot-count", strconv.Itoa(10000))
+	if in.ExposeMetrics {
+		s.Default("listen-metrics-urls", in.metricsURLs())
+	}
 	for name, advice := range rejectedFlags {
 		s.Refused(name, advice)
 	}

@@ -74,6 +74,7 @@ func embedConfig(in Inputs, core zapcore.Core) (*embed.Config, error) {
 		&cfg.ListenClientUrls: in.ClientURLs(), &cfg.AdvertiseClientUrls: {in.advertised()},
 		&cfg.ListenPeerUrls: {in.PeerURL()}, &cfg.AdvertisePeerUrls: {in.PeerURL()},
 		&cfg.ListenClientHttpUrls: {in.HTTPURL()},
+		&cfg.ListenMetricsUrls:    strings.Fields(strings.ReplaceAll(flags.Lookup("listen-metrics-urls").Value.String(), ",", " ")),
 	} {
 		*urls = nil
 		for _, text := range texts {

@@ -21,7 +21,6 @@ var rejectedFlags = map[string]string{
 	"enable-pprof":                 "set debug instead",
 	"force-new-cluster":            "it would remove the other members at each start",
 	"host-whitelist":               "all clients need a certificate",
-	"listen-metrics-urls":          "metrics are served on a unix socket",
 	"log-format":                   ownLogs,
 	"log-level":                    ownLogs,
 	"log-outputs":                  ownLogs,
