@@ -52,6 +52,11 @@ func (d Datastore) ReadStopped(ctx context.Context, dir string, read Reader) err
 	return datastore.ReadDir(ctx, d.cfg, dir, read)
 }
 
+// ReadEtcdFile is datastore.ReadEtcdFile.
+func (d Datastore) ReadEtcdFile(ctx context.Context, file string, read Reader) error {
+	return datastore.ReadEtcdFile(ctx, d.cfg, file, read)
+}
+
 // Build is datastore.Build.
 func (d Datastore) Build(ctx context.Context, c datastore.Content) (revision int64, err error) {
 	return datastore.Build(ctx, d.cfg, d.Kind(), c)

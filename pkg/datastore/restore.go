@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
+	"github.com/kelp-project/kelp/pkg/datastore/etcdfile"
 	"github.com/kelp-project/kelp/pkg/datastore/kine"
 	"github.com/kelp-project/kelp/pkg/datastore/migrate"
 	"github.com/kelp-project/kelp/pkg/internal/freeport"
@@ -96,6 +97,17 @@ func ReadOffline(ctx context.Context, cfg config.Config, do func(context.Context
 		}
 		b.member.ForceNew = true
 		return copyPrivate(b.paths.Etcd, cfg.Paths().Etcd)
+	}, do)
+}
+
+// ReadEtcdFile calls do with the data in a file of etcdctl snapshot save. The server may be running.
+func ReadEtcdFile(ctx context.Context, cfg config.Config, file string, do func(context.Context, *Datastore, *clientv3.Client) error) error {
+	return readCopy(ctx, cfg, config.DatastoreEtcd, func(b *builder) error {
+		unpacked := b.paths.Etcd + ".db"
+		if err := etcdfile.Unpack(file, unpacked); err != nil {
+			return err
+		}
+		return errors.Join(migrate.FromFile(unpacked, firstMember(b.member), 0), os.Remove(unpacked))
 	}, do)
 }
 

@@ -16,7 +16,7 @@ import (
 func TestServerOnEtcd(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := scenario.OwnServer(t, scenario.SpecNamed("etcd"), "datastore: {kind: etcd}\n")
-	disk := s.MountDisk(t, scenario.DataDir+"/server/db", "400M")
+	disk := s.MountDisk(t, scenario.DataDir+"/server/db", "900M")
 	s.MustStartKelp(t)
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	s.Apply(t, fmt.Sprintf(scenario.AppManifest, "shop", "LoadBalancer", 8088))
@@ -37,7 +37,10 @@ func TestServerOnEtcd(t *testing.T) {
 	}
 	t.Run("etcdctl", func(t *testing.T) { checkEtcdctl(t, s, scenario.Block(t, "reference/cluster.md", "etcdctl")) })
 	t.Run("on a stalled disk", func(t *testing.T) { checkStalledDisk(t, s, disk) })
+	s.MustShell(t, scenario.Block(t, "reference/cluster.md", "etcdctl")+"\netcdctl snapshot save /root/etcd.db\ngzip /root/etcd.db")
+	s.MustKubectl(t, "-n", "shop", "delete", "deployments", "--all")
 	s.MustStopKelp(t)
+	s.MustShell(t, "kelp snapshot restore --yes /root/etcd.db.gz")
 	s.MustStartKelp(t)
 	s.AwaitNoProblem(t, scenario.Soon, "datastore", "warning") // other tests may slow down the disk
 	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)

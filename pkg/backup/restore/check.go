@@ -56,7 +56,12 @@ func checkVersion(s *snapshotfile.Snapshot) error {
 // Verify reads and authenticates a snapshot, restores it into a scratch directory, and
 // compares the content of a datastore that is started there. The live datastore may be running.
 func Verify(ctx context.Context, to Target, file string) (store.Entry, error) {
-	s, keys, err := to.Keys.Decrypt(file)
+	converted, remove, err := Convert(ctx, to, file)
+	if err != nil {
+		return store.Entry{}, err
+	}
+	defer remove()
+	s, keys, err := to.Keys.Decrypt(converted)
 	if err != nil {
 		return store.Entry{}, err
 	}
@@ -82,6 +87,9 @@ func Verify(ctx context.Context, to Target, file string) (store.Entry, error) {
 	err = to.Datastore.BuildScratch(ctx, datastore.Content{Revision: s.Revision, Keys: s.Keys()}, scratch)
 	if err := errors.Join(err, os.RemoveAll(scratch)); err != nil {
 		return store.Entry{}, fmt.Errorf("test restore of snapshot %s: %w", file, err)
+	}
+	if converted != file {
+		return store.Entry{Name: filepath.Base(file), Location: file, Metadata: s.Metadata, Summary: s.Summary, Verified: time.Now()}, nil
 	}
 	return store.UpdateDescription(s, time.Now())
 }

@@ -91,7 +91,12 @@ func lastRecord(paths config.Paths) (r Record, ok bool, err error) {
 // keys needs the server token in the configuration. A new machine also gets the settings and files of
 // the snapshot, so the caller must load its configuration again.
 func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Record, error) {
-	s, keys, err := check(TargetOf(cfg), file)
+	converted, remove, err := Convert(ctx, TargetOf(cfg), file)
+	if err != nil {
+		return Record{}, err
+	}
+	defer remove()
+	s, keys, err := check(TargetOf(cfg), converted)
 	if err != nil {
 		return Record{}, err
 	}

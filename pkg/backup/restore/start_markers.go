@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/datastore/etcdfile"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -110,7 +111,7 @@ func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts Options)
 	if err != nil {
 		return false, err
 	}
-	if p.unlessSame {
+	if p.unlessSame && !etcdfile.Is(file) {
 		s, _, err := backup.KeyringOf(cfg).Decrypt(file)
 		if err != nil {
 			return false, err

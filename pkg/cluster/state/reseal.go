@@ -14,25 +14,51 @@ import (
 // Reseal re-encrypts all fields that Seal has encrypted with this server's newest key. Afterwards
 // older keys cannot decrypt anything in the datastore.
 func Reseal(ctx context.Context, s *Store) error {
-	kv, err := s.connect()
+	documents, err := s.withSealedFields(ctx)
 	if err != nil {
 		return err
 	}
-	res, err := kv.Get(ctx, root, clientv3.WithPrefix())
-	if err != nil {
-		return fmt.Errorf("list cluster state: %w", err)
-	}
-	prefix := []byte(base64.StdEncoding.EncodeToString([]byte(sealedPrefix)))
-	for _, k := range res.Kvs {
-		if !bytes.Contains(k.Value, prefix) {
-			continue
-		}
-		name := strings.TrimPrefix(string(k.Key), root)
+	for name := range documents {
 		if err := Update(ctx, s, name, func(content *json.RawMessage) error { return s.reseal(name, content) }); err != nil {
 			return fmt.Errorf("re-encrypt cluster state %s: %w", name, err)
 		}
 	}
 	return nil
+}
+
+// CheckSealed returns the number of documents with fields that Seal has encrypted, or an error if this
+// server cannot decrypt one of them.
+func CheckSealed(ctx context.Context, s *Store) (int, error) {
+	documents, err := s.withSealedFields(ctx)
+	if err != nil {
+		return 0, err
+	}
+	for name, value := range documents {
+		if err := s.reseal(name, &value); err != nil {
+			return 0, err
+		}
+	}
+	return len(documents), nil
+}
+
+// withSealedFields returns the stored values of the documents that have encrypted fields, by name.
+func (s *Store) withSealedFields(ctx context.Context) (map[string]json.RawMessage, error) {
+	kv, err := s.connect()
+	if err != nil {
+		return nil, err
+	}
+	res, err := kv.Get(ctx, root, clientv3.WithPrefix())
+	if err != nil {
+		return nil, fmt.Errorf("list cluster state: %w", err)
+	}
+	prefix := []byte(base64.StdEncoding.EncodeToString([]byte(sealedPrefix)))
+	documents := map[string]json.RawMessage{}
+	for _, k := range res.Kvs {
+		if bytes.Contains(k.Value, prefix) {
+			documents[strings.TrimPrefix(string(k.Key), root)] = k.Value
+		}
+	}
+	return documents, nil
 }
 
 func (s *Store) reseal(document string, content *json.RawMessage) error {

@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"flag"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -101,5 +102,17 @@ func TestArgsAreFlagsOfEtcd(t *testing.T) {
 		if flags.Lookup(name) == nil {
 			t.Errorf("experimental-%s refers to %s, which does not exist", name, name)
 		}
+	}
+}
+
+func TestMetricsPortIsOpenOnlyOnRequest(t *testing.T) {
+	in := sample()
+	in.Address = netip.MustParseAddr("fd00::1")
+	if urls, set := Args(in).Get("listen-metrics-urls"); set {
+		t.Errorf("metrics are served at %s by default", urls)
+	}
+	in.ExposeMetrics = true
+	if urls, _ := Args(in).Get("listen-metrics-urls"); urls != "http://127.0.0.1:2381,http://[fd00::1]:2381" {
+		t.Errorf("metrics are served at %q", urls)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -25,6 +26,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/storetest"
+	"github.com/kelp-project/kelp/pkg/internal/freeport"
 	"github.com/kelp-project/kelp/pkg/internal/nettest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -283,5 +285,25 @@ func TestMemberStopsWithoutMajority(t *testing.T) {
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("the member does not stop")
+	}
+}
+
+func TestMetricsAreServedAtTheURLOfTheUser(t *testing.T) {
+	dir, ports := fixture(t)
+	port, release, err := freeport.Reserve()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	in, url := inputs(dir, ports), fmt.Sprintf("http://127.0.0.1:%d", port)
+	in.User = append(in.User, "listen-metrics-urls="+url)
+	start(t, dir, in)
+	res, err := http.Get(url + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	if page, err := io.ReadAll(res.Body); !bytes.Contains(page, []byte("etcd_server_has_leader")) {
+		t.Errorf("got %.200s, %v", page, err)
 	}
 }

@@ -43,6 +43,16 @@ func (r *reader) unreadable(err error) error {
 
 var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 
+// packedBy returns the program whose files start with head, or "".
+func packedBy(head []byte) string {
+	for magic, program := range map[string]string{"\x1f\x8b": "gzip", "BZh": "bzip2", "\xfd7zX": "xz", "PK\x03\x04": "zip"} {
+		if bytes.HasPrefix(head, []byte(magic)) {
+			return program
+		}
+	}
+	return ""
+}
+
 // readArchive reads an archive, compressed or not, and what follows it.
 func (r *reader) readArchive(from io.Reader) error {
 	buffered := bufio.NewReader(from)
@@ -52,6 +62,8 @@ func (r *reader) readArchive(from io.Reader) error {
 		return r.s.Invalid("is empty")
 	case err != nil && !errors.Is(err, io.EOF):
 		return r.unreadable(err)
+	case packedBy(head) != "":
+		return r.s.Invalid("is packed with %s: unpack it first", packedBy(head))
 	case !bytes.Equal(head, zstdMagic):
 		return r.readEntries(buffered)
 	}
