@@ -31,3 +31,8 @@ func podFailover(s *subsystems) supervisor.Component {
 	c := failover.Controller{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Witness: newWitness(s)}
 	return supervisor.Component{Name: names.Failover, After: []string{names.APIServer}, Run: c.Run, Enabled: s.failover}
 }
+
+func replicaSpread(s *subsystems) supervisor.Component {
+	spreader := failover.Spreader{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Documents: s.documents}
+	return supervisor.Component{Name: names.ReplicaSpread, After: []string{names.APIServer}, Run: spreader.Run, Enabled: s.failover}
+}

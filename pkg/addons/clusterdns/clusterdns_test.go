@@ -2,16 +2,11 @@ package clusterdns
 
 import (
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes/fake"
-	clienttesting "k8s.io/client-go/testing"
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
@@ -95,62 +90,5 @@ func TestUsableNodes(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"plain", "server", "avoided"}, usableNodes(t.Context(), nodes, spec)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
-	}
-}
-
-func TestDisruptionBudgetIsNotAnError(t *testing.T) {
-	t.Parallel()
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: deployment}, Spec: appsv1.DeploymentSpec{Replicas: ptr.To(int32(2))}}
-	objects := []runtime.Object{d}
-	for _, name := range []string{"one", "two"} {
-		objects = append(objects, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"k8s-app": "kube-dns"}, CreationTimestamp: metav1.NewTime(time.Now().Add(-time.Hour))},
-			Spec:       corev1.PodSpec{NodeName: "a"}, Status: corev1.PodStatus{Phase: corev1.PodRunning},
-		})
-	}
-	client, evictions := fake.NewClientset(objects...), 0
-	client.PrependReactor("create", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
-		evictions++
-		return true, nil, apierrors.NewTooManyRequests("Cannot evict pod as it would violate the pod's disruption budget.", 0)
-	})
-	c := &Controller{client: client}
-	if err := c.distribute(t.Context(), []*corev1.Node{node("a"), node("b")}); err != nil || evictions != 1 {
-		t.Errorf("%d evictions, %v", evictions, err)
-	}
-}
-
-func TestPodMovesFromASharedNode(t *testing.T) {
-	t.Parallel()
-	now := time.Now()
-	pod := func(name, node string, age time.Duration, change ...func(*corev1.Pod)) corev1.Pod {
-		p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(now.Add(-age))}, Spec: corev1.PodSpec{NodeName: node}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
-		for _, f := range change {
-			f(&p)
-		}
-		return p
-	}
-	pending := func(p *corev1.Pod) { p.Status.Phase, p.Spec.NodeName = corev1.PodPending, "" }
-	deleted := func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: now} }
-	for name, c := range map[string]struct {
-		pods   []corev1.Pod
-		usable []string
-		want   string
-	}{
-		"both on one of two nodes": {[]corev1.Pod{pod("old", "a", time.Hour), pod("new", "a", 2*time.Minute)}, []string{"a", "b"}, "new"},
-		"on different nodes":       {[]corev1.Pod{pod("old", "a", time.Hour), pod("new", "b", 2*time.Minute)}, []string{"a", "b"}, ""},
-		"no other node":            {[]corev1.Pod{pod("old", "a", time.Hour), pod("new", "a", 2*time.Minute)}, []string{"a"}, ""},
-		"during a rollout":         {[]corev1.Pod{pod("old", "a", time.Hour), pod("new", "a", time.Second)}, []string{"a", "b"}, ""},
-		"one is pending":           {[]corev1.Pod{pod("old", "a", time.Hour), pod("new", "a", time.Hour, pending)}, []string{"a", "b"}, ""},
-		"one is being deleted":     {[]corev1.Pod{pod("old", "a", time.Hour, deleted), pod("new", "a", time.Hour)}, []string{"a", "b"}, ""},
-		"a single pod":             {[]corev1.Pod{pod("old", "a", time.Hour)}, []string{"a", "b"}, ""},
-		"no pod":                   {nil, []string{"a", "b"}, ""},
-	} {
-		got := ""
-		if p := podToMove(c.pods, c.usable, now); p != nil {
-			got = p.Name
-		}
-		if got != c.want {
-			t.Errorf("%s: moves %q, want %q", name, got, c.want)
-		}
 	}
 }

@@ -23,7 +23,7 @@ const (
 	fieldManager = "kelp-cluster-dns"
 	// batchPeriod is how long changes of nodes are collected.
 	batchPeriod = 200 * time.Millisecond
-	// resyncInterval is for changes of objects that are not watched, such as the pods of CoreDNS.
+	// resyncInterval is for changes of objects that are not watched, such as the Deployment.
 	resyncInterval = time.Minute
 	// retryInterval is the time between attempts after an error.
 	retryInterval = 10 * time.Second

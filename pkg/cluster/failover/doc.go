@@ -5,6 +5,8 @@
 // Such a machine may still run behind a partition, so only pods that can safely run twice are
 // replaced: see WhyPodStays.
 //
-// The package stores nothing. It reports the Node's condition as the node controller would later, and
+// The Spreader makes sure beforehand that one machine does not have all replicas of a Deployment.
+//
+// The Controller stores nothing. It reports the Node's condition as the node controller would later, and
 // the kubelet reverts that when it returns.
 package failover

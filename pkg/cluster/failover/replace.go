@@ -9,6 +9,7 @@ import (
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/record"
 	nodeutil "k8s.io/kubernetes/pkg/controller/util/node"
 	"k8s.io/kubernetes/pkg/util/taints"
@@ -31,7 +32,7 @@ func (m *monitor) replacePods(ctx context.Context, s *suspect, reachable []*core
 	}
 	var all, replaceable []*corev1.Pod
 	for _, pod := range list.Items {
-		owners, err := m.ownersOf(ctx, &pod)
+		owners, err := ownersOf(ctx, m.client, &pod)
 		if err != nil {
 			return fmt.Errorf("read owners of pod %s/%s: %w", pod.Namespace, pod.Name, err)
 		}
@@ -59,19 +60,19 @@ func (m *monitor) replacePods(ctx context.Context, s *suspect, reachable []*core
 	return errors.Join(failed...)
 }
 
-func (m *monitor) ownersOf(ctx context.Context, pod *corev1.Pod) (Owners, error) {
+func ownersOf(ctx context.Context, client kubernetes.Interface, pod *corev1.Pod) (Owners, error) {
 	name := controllerName(pod, "ReplicaSet")
 	if name == "" || pod.DeletionTimestamp != nil {
 		return Owners{}, nil
 	}
-	set, err := m.client.AppsV1().ReplicaSets(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
+	set, err := client.AppsV1().ReplicaSets(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return Owners{}, ignoreNotFound(err)
 	}
 	if name = controllerName(set, "Deployment"); name == "" {
 		return Owners{ReplicaSet: set}, nil
 	}
-	deployment, err := m.client.AppsV1().Deployments(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
+	deployment, err := client.AppsV1().Deployments(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return Owners{ReplicaSet: set}, ignoreNotFound(err)
 	}
