@@ -62,6 +62,11 @@ func SealingCipher(p config.Paths, purpose string) (cipher.AEAD, error) {
 	return newCiphers(append(text, restored...), purpose)
 }
 
+// SealingCipherOf is like SealingCipher, with the content of a SealingFile.
+func SealingCipherOf(keys []byte, purpose string) (cipher.AEAD, error) {
+	return newCiphers(keys, purpose)
+}
+
 // OldestSealingCipher is like SealingCipher, but encrypts with the oldest trusted key, which
 // servers that missed a rotation have, too.
 func OldestSealingCipher(p config.Paths, purpose string) (cipher.AEAD, error) {

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"context"
+	"crypto/cipher"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -248,6 +249,19 @@ func (s *Store) Open(document, field string, sealed []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return openSealed(aead, document, field, sealed)
+}
+
+// OpenWith is like Store.Open, with the sealing keys of a snapshot.
+func OpenWith(sealingKeys []byte, document, field string, sealed []byte) ([]byte, error) {
+	aead, err := pki.SealingCipherOf(sealingKeys, "cluster state "+document)
+	if err != nil {
+		return nil, err
+	}
+	return openSealed(aead, document, field, sealed)
+}
+
+func openSealed(aead cipher.AEAD, document, field string, sealed []byte) ([]byte, error) {
 	plain, err := aead.Open(nil, nil, bytes.TrimPrefix(sealed, []byte(sealedPrefix+field+"\n")), []byte(field))
 	if err != nil {
 		return nil, fmt.Errorf("decrypt %s in cluster state %s with the keys of this server: %w", field, document, err)

@@ -43,3 +43,12 @@ const PatchedFields = "kelp.io/patched-fields"
 func Patched(o metav1.Object, field string) bool {
 	return slices.Contains(strings.Fields(o.GetAnnotations()[PatchedFields]), field)
 }
+
+// Restore is the field manager of an object from its creation by the restore of a namespace, until it
+// has its former managers back.
+const Restore = "kelp-restore"
+
+// Restoring reports whether a restore has created an object, and has not finished it.
+func Restoring(o metav1.Object) bool {
+	return slices.ContainsFunc(o.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool { return e.Manager == Restore })
+}

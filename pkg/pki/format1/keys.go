@@ -99,15 +99,20 @@ func Open(p config.Paths, purpose string, sealed []byte, name string) ([]byte, e
 		} else if err != nil {
 			return nil, fmt.Errorf("read service-account key: %w", err)
 		}
-		aead, err := newCipher(serviceAccount, purpose)
-		if err != nil {
-			return nil, err
-		}
-		if plain, err := aead.Open(nil, nil, sealed, []byte(name)); err == nil {
+		if plain, err := OpenWith(serviceAccount, purpose, sealed, name); err == nil {
 			return plain, nil
 		}
 	}
 	return nil, fmt.Errorf("decrypt %s: it was encrypted with another key than %s", name, own)
+}
+
+// OpenWith is like Open, with the content of a service-account key.
+func OpenWith(serviceAccount []byte, purpose string, sealed []byte, name string) ([]byte, error) {
+	aead, err := newCipher(serviceAccount, purpose)
+	if err != nil {
+		return nil, err
+	}
+	return aead.Open(nil, nil, sealed, []byte(name))
 }
 
 func newCipher(serviceAccount []byte, purpose string) (cipher.AEAD, error) {
