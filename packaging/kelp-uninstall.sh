@@ -194,8 +194,13 @@ wipe_node() {
 		find /var/log/containers -xdev -type l ! -exec test -e {} \; -delete
 		rmdir /var/log/containers 2>/dev/null || true
 	fi
-	# The kubelet writes this file for graceful node shutdown.
-	rm -f /etc/systemd/logind.conf.d/99-kubelet.conf
+	# kelp and the kubelet write these files for graceful node shutdown.
+	for file in /run/systemd/logind.conf.d/zz-kelp.conf /etc/systemd/logind.conf.d/99-kubelet.conf; do
+		[ -f "$file" ] || continue
+		rm -f "$file"
+		rmdir "${file%/*}" 2>/dev/null || true
+		systemctl kill --signal=HUP systemd-logind 2>/dev/null || true
+	done
 	# Other software can have kubelet plugins there.
 	[ ! -d /usr/libexec/kubernetes ] || find /usr/libexec/kubernetes -xdev -depth -type d -empty -delete 2>/dev/null || true
 }

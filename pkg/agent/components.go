@@ -15,7 +15,7 @@ import (
 
 // components lists what an agent runs.
 func components(s *subsystems) []supervisor.Component {
-	update := newUpdater(s)
+	update, announcer := newUpdater(s), newAnnouncer(s)
 	afterBalancer := []string{names.LoadBalancer}
 	list := []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
@@ -26,12 +26,15 @@ func components(s *subsystems) []supervisor.Component {
 		{Name: names.Tunnel, After: afterBalancer, Run: s.tunnels.Run},
 		{Name: names.VolumeJobs, Run: s.volumes.Run},
 		{Name: names.VolumeTrash, Run: s.trash.Run},
-		floatingAddresses(s),
+		node.FloatingAddresses(announcer),
 		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},
 	}
 	api := supervisor.Wait{For: names.LoadBalancer, State: "a server responds", Until: func(ctx context.Context) error {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })
 	}}
 	// An agent without its node has nothing to keep running.
-	return append(list, node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true})...)
+	return append(list, node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{
+		After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true,
+		Announcer: announcer, Restart: s.restart,
+	})...)
 }

@@ -7,10 +7,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
 	"github.com/kelp-project/kelp/pkg/node/payload"
 	"github.com/kelp-project/kelp/pkg/node/proxy"
+	"github.com/kelp-project/kelp/pkg/node/shutdown"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -29,6 +31,10 @@ type Options struct {
 	Images containerd.ImageSource
 	// Essential ends the process when a component of the node fails.
 	Essential bool
+	// Announcer has the floating addresses, which the node hands over at a shutdown.
+	Announcer *floating.Announcer
+	// Restart restarts the process.
+	Restart func()
 }
 
 // restartDelay is how long a failed component that cannot run again in this process stays
@@ -50,7 +56,8 @@ func UnpackBinaries(ctx context.Context, paths config.Paths) error {
 
 // Components returns the components of the node.
 func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opts Options) []supervisor.Component {
-	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume) }
+	stop := shutdown.Options{Node: cfg.Node.Name, ContainerdSocket: cfg.Paths().ContainerdSocket, HandOver: opts.Announcer.Leave, Restart: opts.Restart}
+	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume, stop) }
 	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
 	importer := images.New(cfg)
 	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Waits: kubelet, Run: n.Proxy.Run, Ready: n.Proxy.Ready}

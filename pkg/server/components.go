@@ -246,7 +246,10 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 		return list
 	}
 	role, account := labels.NewRoleLabeler(s.kubeconfig, s.config.Node.Name), serviceaccount.New(s.kubeconfig)
-	list := node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{After: []string{names.Certificates}, API: s.waitForServing()[0], Images: imagestore.NewSource(s.config.Paths())})
+	list := node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{
+		After: []string{names.Certificates}, API: s.waitForServing()[0], Images: imagestore.NewSource(s.config.Paths()),
+		Announcer: s.announcer, Restart: s.restart,
+	})
 	return append(list,
 		kubeletRedirects(s),
 		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},

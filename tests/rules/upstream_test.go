@@ -42,6 +42,11 @@ var ties = map[string][]tie{
 	"pkg/controlplane/controllermanager/policystatus.go": {
 		{"kubernetes/cmd/kube-controller-manager/app/validatingadmissionpolicystatus.go", "schemaResolver := resolver.NewDefinitionsSchemaResolver(", false},
 	},
+	"pkg/node/shutdown/attach.go": {
+		{"kubernetes/pkg/kubelet/nodeshutdown/nodeshutdown_manager_linux.go", `"Shutdown manager detected shutdown event"`, true},
+		{"kubernetes/pkg/kubelet/nodeshutdown/nodeshutdown_manager_linux.go", `"Shutdown manager detected shutdown cancellation"`, true},
+		{"kubernetes/pkg/kubelet/nodeshutdown/nodeshutdown_manager_linux.go", `cancellation") } m.nodeShuttingDownMutex.Lock()`, false},
+	},
 	"pkg/process/expected.go": {
 		{"apimachinery/pkg/api/errors/errors.go", "the server is currently unable to handle the request", true},
 		{"apiserver/pkg/endpoints/filters/authentication.go", "Unable to authenticate the request", true},

@@ -28,6 +28,8 @@ type target struct {
 	Able bool
 	// Observe is whether the machine finds its holder even if it is no candidate.
 	Observe bool
+	// Closing is whether the machine accepts no new connections, because it hands the address over.
+	Closing bool
 }
 
 // keeper takes, announces and releases addresses on this machine.
@@ -108,7 +110,7 @@ func (k *keeper) step(ctx context.Context, targets []target) time.Duration {
 	}
 	k.stepped = time.Now()
 	protected := k.track(ctx, targets)
-	unprotected := k.filter.ensure(ctx, rulesFor(protected))
+	unprotected := k.filter.ensure(ctx, append(closingRules(targets), rulesFor(protected)...))
 	var list []Status
 	for _, t := range targets {
 		if e := k.entries[t.IP]; e != nil {
@@ -162,7 +164,7 @@ func (k *keeper) handOver(ctx context.Context) {
 		targets[i].Able = t.Able && k.holds(t.IP) && !t.forAPI() && !leaving
 	}
 	waiting := func(t target) bool {
-		return !t.Able && k.holds(t.IP) && slices.ContainsFunc(t.Candidates, func(c Candidate) bool { return c.Node != k.node })
+		return !t.Able && k.holds(t.IP) && t.hasCandidateBesides(k.node)
 	}
 	for start := time.Now(); slices.ContainsFunc(targets, waiting) && time.Since(start) < handoverTimeout; poll.Pause(ctx, tick/2) {
 		k.step(ctx, targets)

@@ -18,6 +18,8 @@ type machine struct {
 	port     uint16     // of the API
 	listens  bool       // whether the API accepts connections at all addresses
 	apiReady bool
+
+	closing, leaving bool // the steps of Leave
 }
 
 func machineOf(cfg config.Config, server bool) machine {
@@ -52,7 +54,7 @@ func (m machine) targets(s state) []target {
 	}
 	for _, a := range s.Plan.Services {
 		if contains(m.pool, a.IP) && !a.forAPI() && a.IP != m.virtual {
-			list = append(list, target{Address: a, Able: s.Proxied, Observe: m.server})
+			list = append(list, target{Address: a, Able: s.Proxied && !m.leaving, Observe: m.server, Closing: m.closing && a.hasCandidateBesides(m.node)})
 		}
 	}
 	return list

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/node/shutdown"
 )
 
 // healthzPort is the default port of /healthz, on the loopback address.
@@ -82,7 +83,7 @@ func (k *Kubelet) Check() error {
 // Run runs the kubelet until ctx ends. Pods keep running. It may be called again after it has
 // returned an error, but not after the kubelet has requested the exit of the process, because some
 // of its goroutines continue.
-func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck) error {
+func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck, stop shutdown.Options) error {
 	defer k.healthz.Store(nil)
 	p := k.cfg.Paths()
 	dropIns, err := ReadDropIns(k.cfg.Kubelet.ConfigDir)
@@ -98,6 +99,8 @@ func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck) error {
 			return fmt.Errorf("create directories of the kubelet: %w", err)
 		}
 	}
+	shutdown.Configure(ctx, &server.KubeletConfiguration, usesDefaultShutdown(server, dropIns))
+	effective.ShutdownGracePeriod, effective.ShutdownGracePeriodCriticalPods = server.ShutdownGracePeriod, server.ShutdownGracePeriodCriticalPods
 	if err := writeConfiguration(p.KubeletConfig, effective); err != nil {
 		return err
 	}
@@ -124,7 +127,7 @@ func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck) error {
 	k.renewed.Store(false)
 	k.synced.Store(false)
 	k.healthz.Store(&address)
-	return k.run(ctx, server, checkVolume)
+	return k.run(ctx, server, checkVolume, stop)
 }
 
 // Ready returns nil if the kubelet is healthy and the Node has the condition Ready.

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
+	"github.com/kelp-project/kelp/pkg/node/shutdown"
 )
 
 // Server returns the complete options for upstream's Run, and the configuration with the drop-ins.
@@ -92,7 +93,7 @@ func parse(server *options.KubeletServer, set *arguments.Set) error {
 const configzName = "kubeletconfig"
 
 // run does what upstream's command does after parsing, except for signals, logging and exits.
-func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkVolume VolumeCheck) error {
+func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkVolume VolumeCheck, stop shutdown.Options) error {
 	// All components of the process share the feature gates.
 	if err := utilfeature.DefaultMutableFeatureGate.SetFromMap(server.FeatureGates); err != nil {
 		return fmt.Errorf("set feature gates: %w", err)
@@ -137,6 +138,8 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 		deps.KubeClient, deps.HeartbeatClient = external.client(deps.KubeClient), external.client(deps.HeartbeatClient)
 	}
 	deps.KubeClient = k.rejection.client(deps.KubeClient)
+	coordinator := shutdown.Attach(ctx, deps, stop)
+	wg.Go(func() { coordinator.Run(ctx) })
 	wg.Go(func() { guard.run(ctx) })
 	configz.Delete(configzName) // from a failed run
 	wg.Go(func() {
