@@ -7,11 +7,14 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
-// checkFloating reports floating addresses that no machine of the cluster has.
+const stopSuppression = "turn off ARP suppression (neigh_suppress) and port isolation between the nodes"
+
+// checkFloating reports floating addresses that no machine of the cluster has, or several.
 func checkFloating(e Evidence) []Finding {
 	if e.Status == nil { // the observations are those of a kelp that has stopped
 		return nil
@@ -24,6 +27,12 @@ func checkFloating(e Evidence) []Finding {
 		case a.MAC != "":
 			list = append(list, problem(subjectNetwork, name+" is in use by a foreign machine", "its MAC address is "+a.MAC,
 				"remove the address from that machine and from the range of your DHCP server, or use another address"))
+		case len(a.Claimants) > 1:
+			list = append(list, problem(subjectNetwork, fmt.Sprintf("%s has %d holders: %s", name, len(a.Claimants), strings.Join(a.Claimants, ", ")),
+				"they do not receive each other's ARP or NDP packets, unless one of them stopped within the last minute", stopSuppression))
+		case slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == a.Node && !nodeutil.IsNodeReady(&n) }):
+			list = append(list, warning(subjectNetwork, fmt.Sprintf("%s stays on node %s, which is not ready", name, a.Node),
+				"if that machine is off, a switch or bridge responds in its place", stopSuppression))
 		case a.Node != "":
 			held++
 		case a.Problem != "":

@@ -16,11 +16,16 @@ func TestFloatingAddressesWithoutAHolderAreReported(t *testing.T) {
 	for want, s := range map[string]floating.Status{
 		"good machines of the cluster have all 1":                          {Node: "one"},
 		"problem floating address 192.0.2.5 (API) is in use by a foreign":  {MAC: "02:00:00:00:00:01"},
+		"problem floating address 192.0.2.5 (API) has 2 holders: one, two": {Node: "one", Claimants: []string{"one", "two"}},
+		"warning floating address 192.0.2.5 (API) stays on node off":       {Node: "off"},
 		"problem no machine has floating address 192.0.2.5 (shop/web)":     {Services: []string{"shop/web"}},
 		"warning this machine cannot announce floating address 192.0.2.5 ": {Problem: "interface eth0 is down"},
 	} {
 		s.Address = netip.MustParseAddr("192.0.2.5")
-		got := checkFloating(Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}})
+		e := Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}}
+		e.Cluster.Nodes = make([]corev1.Node, 1)
+		e.Cluster.Nodes[0].Name = "off"
+		got := checkFloating(e)
 		if len(got) != 1 || !strings.HasPrefix(string(got[0].Level)+" "+got[0].Text, want) || !strings.Contains(got[0].Cause, s.MAC+s.Problem) {
 			t.Errorf("got %+v, want %q", got, want)
 		}

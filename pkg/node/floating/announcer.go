@@ -164,7 +164,8 @@ func (a *Announcer) observed(ctx context.Context, h host, list []Status) {
 		a.state.Addresses = list
 		a.save(ctx)
 	}
-	r := reports{node: h.report(a.machine.pool).text(), server: h.report(a.machine.apiRanges()).text()}
+	text := func(ranges []netip.Prefix) string { return h.report(ranges).withHeld(a.machine.node, list).text() }
+	r := reports{node: text(a.machine.pool), server: text(a.machine.apiRanges())}
 	if a.reports == nil || r != *a.reports {
 		a.reports = &r
 		a.resync.Send()

@@ -35,9 +35,10 @@ type contest struct {
 	willing bool      // at the last step
 	stepped time.Time // the last step
 
-	owner   string    // MAC address of the other machine that claimed the address last
-	claimed time.Time // when it did, or when this machine began to listen
-	rivalry time.Time // since when both have the address
+	owner     string    // MAC address of the other machine that claimed the address last
+	claimed   time.Time // when it did, or when this machine began to listen
+	confirmed time.Time // when it claimed this very address; the pacer extends claimed
+	rivalry   time.Time // since when both have the address
 
 	offerer string    // MAC address of the machine that offered the address last
 	offered time.Time // when it did
@@ -45,6 +46,7 @@ type contest struct {
 
 	probed     time.Time
 	unanswered int       // probes since the last claim
+	missed     int       // probes of all addresses of the owner since its last claim
 	spoke      time.Time // the last announcement or offer of this machine
 }
 
@@ -54,6 +56,8 @@ type situation struct {
 	assigned  bool // that interface has the address
 	willing   bool // it is a candidate, and can serve the address
 	rank      int
+	// allows reports whether a message may be sent, and counts it.
+	allows func(lane) bool
 }
 
 // claim is a message of another machine that has the address.
@@ -72,11 +76,12 @@ type action struct {
 
 // newContest returns the state at a start. The machine still has the address after a restart.
 func newContest(now time.Time, assigned bool) contest {
-	return contest{holding: assigned, stepped: now, claimed: now}
+	return contest{holding: assigned, willing: assigned, stepped: now, claimed: now, spoke: now.Add(-announceInterval)}
 }
 
 // hear returns the state after a claim.
 func (c contest) hear(now time.Time, m claim) contest {
+	c.confirmed = now
 	offering := m.from == c.offerer && now.Sub(c.offered) < offerValidity
 	switch {
 	case m.offer:
@@ -131,18 +136,44 @@ func (c contest) step(now time.Time, s situation) (contest, action) {
 	}
 	c.stepped, c.willing = now, s.willing
 	if !c.holding && s.willing && c.free(now, time.Duration(min(s.rank, lastRank))) {
-		c.holding, c.spoke, c.probed, c.rivalry, c.vacant = true, time.Time{}, now, time.Time{}, time.Time{}
+		if !s.allows(urgent) {
+			return c, action{}
+		}
+		c.holding, c.spoke, c.probed, c.rivalry, c.vacant = true, now, now, time.Time{}, time.Time{}
+		return c, action{hold: true, announce: true}
 	}
-	a := action{hold: c.holding, probe: c.mustProbe(now)}
-	if a.probe {
+	a := action{hold: c.holding}
+	if l, due := c.nextClaim(now); due && s.allows(l) {
+		c.spoke, a.announce, a.offer = now, s.willing, !s.willing
+	}
+	if a.probe = c.mustProbe(now) && s.allows(c.probeLane(now)); a.probe {
 		c.probed, c.unanswered = now, min(c.unanswered+1, fastProbes)
 	}
-	a.announce = c.holding && s.willing && now.Sub(c.spoke) >= announceInterval
-	a.offer = c.holding && !s.willing && now.Sub(c.spoke) >= offerInterval
-	if a.announce || a.offer {
-		c.spoke = now
-	}
 	return c, a
+}
+
+// nextClaim returns the lane of the next announcement or offer, and whether that is due.
+func (c contest) nextClaim(now time.Time) (lane, bool) {
+	switch {
+	case c.spoke.IsZero():
+		return urgent, c.holding
+	case c.willing:
+		return repeated, c.holding && now.Sub(c.spoke) >= announceInterval
+	}
+	return repeated, c.holding && now.Sub(c.spoke) >= offerInterval
+}
+
+func (c contest) probeLane(now time.Time) lane {
+	hasRival := !c.rivalry.IsZero() && now.Sub(c.claimed) <= 2*checkInterval
+	switch {
+	case c.holding && !hasRival:
+		return ownProbe
+	case c.unanswered >= fastProbes:
+		return slowProbe
+	case c.unanswered == 0:
+		return firstProbe
+	}
+	return fastProbe
 }
 
 // free reports whether it is the turn of this rank to take the address.
@@ -150,7 +181,7 @@ func (c contest) free(now time.Time, rank time.Duration) bool {
 	if !c.vacant.IsZero() && now.Sub(c.offered) < offerValidity {
 		return now.Sub(c.vacant) >= rank*acceptDelay
 	}
-	return now.Sub(c.claimed) >= silence+rank*takeDelay && c.unanswered >= neededProbes
+	return now.Sub(c.claimed) >= silence+rank*takeDelay && max(c.unanswered, c.missed) >= neededProbes
 }
 
 func (c contest) mustProbe(now time.Time) bool {

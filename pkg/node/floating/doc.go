@@ -6,7 +6,7 @@
 // The API only distributes the candidates of each address. Which of them has it is decided on the
 // network, so it needs no lease and no quorum:
 //
-//   - The holder assigns the address to its interface and announces it each second. The kernel
+//   - The holder assigns the address to its interface and announces it regularly. The kernel
 //     responds for the address, also while kelp restarts.
 //   - Without announcements, the other candidates probe the address. If there is no response, they
 //     take it in the order of their ranks.
@@ -14,5 +14,5 @@
 //   - Of two holders, the one with the lower rank releases the address. All give way to a machine
 //     that is no candidate.
 //
-// The type contest has these rules as pure functions.
+// The type contest has these rules as pure functions. The pacer limits the packets of all addresses.
 package floating

@@ -30,9 +30,8 @@ func (k *keeper) advance(e *entry, now time.Time, unprotected error) Status {
 	l, s, problem := k.connect(now, t)
 	index, assigned := k.host.floating[t.IP]
 	rank := t.rankOf(k.node)
-	var a action
 	e.link, e.candidate = l.Index, rank >= 0
-	e.contest, a = e.contest.step(now, situation{
+	a := k.pacer.step(now, e, k.all, situation{
 		connected: s != nil, assigned: assigned && index == l.Index, willing: t.Able && rank >= 0 && unprotected == nil, rank: rank,
 	})
 	if !a.hold {
@@ -42,6 +41,9 @@ func (k *keeper) advance(e *entry, now time.Time, unprotected error) Status {
 	}
 	if s != nil {
 		if err := sendAll(s, t.IP, a); err != nil {
+			for _, o := range k.all {
+				o.contest.missed = 0
+			}
 			e.contest.unanswered, problem = 0, fmt.Errorf("send on %s: %w", l.Name, err)
 		}
 	}

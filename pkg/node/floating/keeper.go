@@ -2,6 +2,7 @@ package floating
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -18,7 +19,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
-// handoverTimeout is how long a stop waits for other machines to take the addresses.
+// handoverTimeout is how long a stop waits for other machines to take the addresses. Many addresses
+// need more time for their offers, up to leaveTimeout.
 const handoverTimeout = 1500 * time.Millisecond
 
 // target is an address as it concerns this machine.
@@ -50,6 +52,9 @@ type keeper struct {
 	mu      sync.Mutex // held during a step, and for each claim
 	host    host
 	entries map[netip.Addr]*entry
+	all     []*entry // the same entries, in the order of the last step
+	pacer   pacer
+	round   time.Duration // within which a holder of all addresses announces each
 	stepped time.Time
 }
 
@@ -87,12 +92,15 @@ func (k *keeper) hear(index int, ip netip.Addr, c claim) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	e := k.entries[ip]
-	if e == nil || e.link != index || slices.Contains(k.host.macs, c.from) {
+	otherLink := e != nil && e.link != index
+	if otherLink || slices.Contains(k.host.macs, c.from) {
 		return
 	}
-	sender := e.target.nodeWith(c.from)
-	c.stronger = sender == "" || outranks(ip, sender, k.node)
-	e.contest = e.contest.hear(time.Now(), c)
+	if e != nil {
+		sender := e.target.nodeWith(c.from)
+		c.stronger = sender == "" || outranks(ip, sender, k.node)
+	}
+	k.pacer.hear(time.Now(), e, k.all, c, k.round)
 }
 
 // step acts once for each target. It returns the time until the next step, 0 if none is needed.
@@ -111,10 +119,13 @@ func (k *keeper) step(ctx context.Context, targets []target) time.Duration {
 	k.stepped = time.Now()
 	protected := k.track(ctx, targets)
 	unprotected := k.filter.ensure(ctx, append(closingRules(targets), rulesFor(protected)...))
+	k.all, k.round = inTurn(slices.Collect(maps.Values(k.entries))), time.Duration(len(targets))*announceInterval
+	for _, e := range k.all {
+		e.report(ctx, k.advance(e, time.Now(), unprotected))
+	}
 	var list []Status
 	for _, t := range targets {
 		if e := k.entries[t.IP]; e != nil {
-			e.report(ctx, k.advance(e, time.Now(), unprotected))
 			list = append(list, e.status)
 		}
 	}
@@ -166,7 +177,8 @@ func (k *keeper) handOver(ctx context.Context) {
 	waiting := func(t target) bool {
 		return !t.Able && k.holds(t.IP) && t.hasCandidateBesides(k.node)
 	}
-	for start := time.Now(); slices.ContainsFunc(targets, waiting) && time.Since(start) < handoverTimeout; poll.Pause(ctx, tick/2) {
+	limit := min(handoverTimeout+time.Duration(len(targets)/mostPackets)*time.Second, leaveTimeout)
+	for start := time.Now(); slices.ContainsFunc(targets, waiting) && time.Since(start) < limit; poll.Pause(ctx, tick/2) {
 		k.step(ctx, targets)
 	}
 }

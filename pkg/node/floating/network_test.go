@@ -20,6 +20,7 @@ type simulated struct {
 	willing bool
 
 	contest  contest
+	pacer    pacer
 	assigned bool
 	expires  time.Time
 	nextStep time.Time
@@ -88,9 +89,9 @@ func (n *network) run(period time.Duration) (none, several time.Duration) {
 }
 
 func (n *network) step(m *simulated, rank int) {
-	var a action
-	m.contest, a = m.contest.step(n.now, situation{connected: !m.off, assigned: m.assigned, willing: m.willing, rank: rank})
-	m.assigned, m.expires = a.hold, n.now.Add(serviceLifetime)
+	e := &entry{contest: m.contest}
+	a := m.pacer.step(n.now, e, []*entry{e}, situation{connected: !m.off, assigned: m.assigned, willing: m.willing, rank: rank})
+	m.contest, m.assigned, m.expires = e.contest, a.hold, n.now.Add(serviceLifetime)
 	m.nextStep = n.now.Add(tick + time.Duration(n.random.Int64N(int64(tick/4))))
 	for k, wanted := range [...]bool{probe: a.probe, announcement: a.announce, offer: a.offer} {
 		if !wanted {
@@ -122,6 +123,8 @@ func (n *network) deliver(d delivery) {
 	}
 	if d.kind != probe && !d.to.stopped {
 		stronger := d.from.foreign || outranks(simulatedIP, d.from.name, d.to.name)
-		d.to.contest = d.to.contest.hear(n.now, claim{from: d.from.name, offer: d.kind == offer, stronger: stronger})
+		e := &entry{contest: d.to.contest}
+		d.to.pacer.hear(n.now, e, []*entry{e}, claim{from: d.from.name, offer: d.kind == offer, stronger: stronger}, announceInterval)
+		d.to.contest = e.contest
 	}
 }

@@ -97,6 +97,8 @@ type Report struct {
 	Ranges []netip.Prefix `json:"ranges"`
 	// MACs are those of all its interfaces. Linux responds to ARP on each of them.
 	MACs []string `json:"macs"`
+	// Held are the addresses that it has. Machines of format 3 do not report them.
+	Held []netip.Addr `json:"held,omitempty"`
 }
 
 // ReportOf returns the report of a node. It is empty if the node has none, or an invalid one.

@@ -20,6 +20,8 @@ type Status struct {
 	Node string `json:"node,omitempty"`
 	// MAC is the MAC address of the holder, if it is another machine.
 	MAC string `json:"mac,omitempty"`
+	// Claimants are the ready nodes that report to have the address. Only Statuses sets them.
+	Claimants []string `json:"-"`
 	// Problem is why this machine cannot announce the address.
 	Problem string `json:"problem,omitempty"`
 }
@@ -66,6 +68,7 @@ func (s state) ips() []netip.Addr {
 func Statuses(paths config.Paths, nodes []corev1.Node) []Status {
 	s, _ := readState(paths)
 	for i, a := range s.Addresses {
+		s.Addresses[i].Claimants = claimants(a.Address, s.Plan.Servers, nodes)
 		if a.MAC == "" {
 			continue
 		}
