@@ -146,7 +146,9 @@ func (e *Enforcer) admit(ctx context.Context, sandbox *api.PodSandbox) error {
 	ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 	defer cancel()
 	policies, listed := e.lister(ctx)
-	if !listed {
+	if !listed && e.startsOffline(sandbox) {
+		return nil
+	} else if !listed {
 		return errNoPolicies
 	}
 	change := e.addPod(policies, sandbox)

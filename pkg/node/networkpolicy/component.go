@@ -38,6 +38,8 @@ type Inputs struct {
 	Socket string
 	// Plugin is the name of the NRI plugin without which containerd creates no containers.
 	Plugin string
+	// Record is the file that lists the namespaces with policies. It may be empty.
+	Record string
 	// NFTables is whether nft works on this host.
 	NFTables bool
 	// WaitUntilReady delays the first listing of policies, to leave the CPU to the kubelet.

@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 // queue contains changes that the sync loop has not applied to its state yet, in order.
@@ -73,10 +74,12 @@ func (e *Enforcer) watchPolicies(ctx context.Context, client kubernetes.Interfac
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trimMetadata))
 	policies := factory.Networking().V1().NetworkPolicies()
 	lister := policies.Lister()
+	changed := wakeup.New()
 	var watches kubewatch.Group
 	defer watches.Stop()
 	kubewatch.OnChange(&watches, policies.Informer(), func(before, after *networkingv1.NetworkPolicy) {
 		if before == nil || after == nil || !reflect.DeepEqual(before.Spec, after.Spec) {
+			changed.Send()
 			p := cmp.Or(after, before)
 			e.queueChange(e.changes, func(s *state) { e.updatePolicy(s, p.Namespace, p.Name) })
 		}
@@ -91,6 +94,8 @@ func (e *Enforcer) watchPolicies(ctx context.Context, client kubernetes.Interfac
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { s.watchTable(ctx) })
+	record := func(ctx context.Context) error { e.recordNamespaces(ctx, lister); return nil }
+	wg.Go(func() { _ = poll.Loop{Changed: changed, Settle: writeInterval}.Run(ctx, record) }) // no pass fails
 	return poll.Loop{Changed: e.wakeup}.Run(ctx, s.syncAndPause)
 }
 
