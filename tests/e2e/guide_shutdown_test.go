@@ -48,8 +48,8 @@ func guideShutdown(t *testing.T, s *scenario.Server) {
 	if held := s.MustShell(t, "systemd-inhibit --list --no-legend"); !strings.Contains(held, "kubelet") {
 		t.Fatalf("the kubelet does not delay shutdowns:\n%s", held)
 	}
-	if limit := s.MustShell(t, "busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager InhibitDelayMaxUSec"); limit != "t 30000000" {
-		t.Errorf("logind delays a shutdown by %s, want 30 s", limit)
+	if limit := s.MustShell(t, "busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager InhibitDelayMaxUSec"); limit != "t 55000000" {
+		t.Errorf("logind delays a shutdown by %s, want 30 s for pods and 25 s to leave Services", limit)
 	}
 	if err := s.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
