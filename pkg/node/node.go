@@ -60,6 +60,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 		Labels:     labels.New(cfg, kubeconfig),
 		NFTables:   host.NFTables,
 	}
+	prober.UseEndpoints(n.Proxy.EndpointsOn)
 	in := kubeletInputs(cfg, host, n.Containerd)
 	in.Registered = n.Labels.Reapply // the kubelet may not set all of them
 	n.Kubelet = kubelet.New(cfg, in)

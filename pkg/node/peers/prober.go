@@ -1,10 +1,9 @@
 package peers
 
 import (
-	"cmp"
 	"context"
+	"iter"
 	"net/netip"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/kubernetes/pkg/cluster/ports"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -38,12 +37,14 @@ type Options struct {
 
 // Prober probes the other nodes. It is safe for concurrent use.
 type Prober struct {
-	opts    Options
-	enabled *toggle.Switch
-	silent  latest.Value[sets.Set[string]]
+	opts      Options
+	enabled   *toggle.Switch
+	silent    latest.Value[sets.Set[string]]
+	endpoints func(node string) iter.Seq[netip.AddrPort] // nil without kube-proxy
 
 	mu    sync.Mutex
 	table table
+	nodes map[string]*corev1.Node // by name
 }
 
 // New returns a Prober that is not running.
@@ -72,21 +73,14 @@ func (p *Prober) SilentNodes() (sets.Set[string], <-chan struct{}) {
 	return nodes, changed
 }
 
-// Message returns the text for the status of the component.
-func (p *Prober) Message() string {
-	if !p.enabled.On() {
-		return "disabled"
+// SilentSince returns when a node became Silent, or the zero time if it has another state.
+func (p *Prober) SilentSince(node string) time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if found := p.table.byName[node]; found != nil && found.state == Silent {
+		return found.lost
 	}
-	silent, _ := p.SilentNodes()
-	if len(silent) == 0 {
-		return ""
-	}
-	const shown = 5
-	list := sets.List(silent)
-	if len(list) > shown {
-		list = append(list[:shown], "and others")
-	}
-	return "no response from " + strings.Join(list, ", ")
+	return time.Time{}
 }
 
 // Run probes the other nodes until ctx ends. Without other nodes, it only waits for one.
@@ -103,6 +97,7 @@ func (p *Prober) run(ctx context.Context) error {
 		return err
 	}
 	defer s.close()
+	defer health.Forget(ctx)
 	defer p.silent.Set(nil)
 	defer p.setPeers(nil)
 	var outdated atomic.Bool
@@ -119,6 +114,7 @@ func (p *Prober) run(ctx context.Context) error {
 			peers = p.setPeers(list)
 		}
 		p.runRound(ctx, s, time.Since(last) > stall)
+		health.Report(ctx, health.ProbesUnanswered, p.CheckAnswers())
 		last = time.Now()
 		if peers == 0 {
 			return 0, nil
@@ -135,6 +131,9 @@ func (p *Prober) runRound(ctx context.Context, s *sockets, stalled bool) {
 	p.mu.Unlock()
 	for _, next := range probes {
 		s.send(ctx, next)
+		if pod := p.podFor(next); pod.IsValid() {
+			s.connect(ctx, pod, next.address.Addr())
+		}
 	}
 	before, _ := p.SilentNodes()
 	if silent.Equal(before) {
@@ -147,33 +146,4 @@ func (p *Prober) runRound(ctx context.Context, s *sockets, stalled bool) {
 	for name := range before.Difference(silent) {
 		log.G(ctx).WithField("node", name).Info("no longer avoiding pods of node")
 	}
-}
-
-// setPeers sets the nodes of the cluster, and returns how many are probed.
-func (p *Prober) setPeers(nodes []*corev1.Node) int {
-	addresses := map[string]netip.AddrPort{}
-	for _, n := range nodes {
-		a := p.addressOf(n, corev1.NodeInternalIP)
-		if p.opts.UseExternalIPs {
-			a = cmp.Or(p.addressOf(n, corev1.NodeExternalIP), a)
-		}
-		if a.IsValid() && n.Name != p.opts.Node {
-			addresses[n.Name] = netip.AddrPortFrom(a, uint16(cmp.Or(n.Status.DaemonEndpoints.KubeletEndpoint.Port, ports.KubeletPort)))
-		}
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.table.setPeers(addresses)
-	return len(addresses)
-}
-
-// addressOf returns an address of a Node that can be probed, or the zero value.
-func (p *Prober) addressOf(n *corev1.Node, kind corev1.NodeAddressType) netip.Addr {
-	for _, listed := range n.Status.Addresses {
-		a, _ := netip.ParseAddr(listed.Address)
-		if listed.Type == kind && a.IsGlobalUnicast() && a.Is6() == p.opts.IPv6 {
-			return a
-		}
-	}
-	return netip.Addr{}
 }

@@ -83,13 +83,17 @@ func (s *sockets) send(ctx context.Context, p probe) {
 		to = &unix.SockaddrInet4{Addr: a.As4()}
 	}
 	_ = unix.Sendto(s.fd, s.request, 0, to) // an error is like a lost packet
-	if !p.tcp {
-		return
+	if p.tcp {
+		s.connect(ctx, p.address, a)
 	}
+}
+
+// connect sends a TCP probe to a target, whose answer counts as that of a node.
+func (s *sockets) connect(ctx context.Context, target netip.AddrPort, node netip.Addr) {
 	s.connecting.Go(func() {
-		if answersTCP(ctx, p.address) {
+		if answersTCP(ctx, target) {
 			select {
-			case s.connected <- a:
+			case s.connected <- node:
 			case <-ctx.Done():
 			}
 		}

@@ -28,10 +28,12 @@ const (
 	routineRounds = 2
 	// maxRoutine and maxSuspects limit the probes of a round.
 	maxRoutine, maxSuspects = 16, 8
-	// tcpAfter and silentAfter are numbers of probes in a row without an answer.
-	tcpAfter, silentAfter = 3, 10
+	// tcpAfter, podAfter and silentAfter are numbers of probes in a row without an answer.
+	tcpAfter, podAfter, silentAfter = 3, 5, 10
 	// tcpEvery is how many probes of a peer that is not alive include one with TCP.
 	tcpEvery = 8
+	// patience is the number of rounds in which a new peer should answer. Kubernetes notices a dead one sooner.
+	patience = int(75 * time.Second / interval)
 )
 
 // peer is another node.
@@ -39,14 +41,17 @@ type peer struct {
 	name    string
 	address netip.AddrPort // of its kubelet
 	state   State
-	missed  int // probes since its last answer
-	due     int // the earliest round of its next routine probe
+	missed  int       // probes since its last answer
+	due     int       // the earliest round of its next routine probe
+	added   int       // the round in which it appeared
+	lost    time.Time // when it last became Silent
 }
 
-// probe is an echo request, and possibly a TCP connection.
+// probe is an echo request, and possibly TCP connections to the kubelet and to a pod.
 type probe struct {
-	address netip.AddrPort
-	tcp     bool
+	node     string
+	address  netip.AddrPort
+	tcp, pod bool
 }
 
 func (p *peer) suspect() bool { return p.state == Alive && p.missed > 0 }
@@ -57,6 +62,9 @@ func (p *peer) needsTCP() bool {
 	}
 	return p.missed%tcpEvery == tcpAfter
 }
+
+// needsPod is false for a peer that has never answered: it would fall silent when its pods end.
+func (p *peer) needsPod() bool { return p.state != Unknown && p.missed >= podAfter && p.needsTCP() }
 
 // table decides which peers are probed, and what their states are. It counts probes instead of time,
 // so a peer is not blamed for rounds that did not happen.
@@ -74,7 +82,7 @@ func (t *table) setPeers(addresses map[string]netip.AddrPort) {
 	for name, address := range addresses {
 		p := old[name]
 		if p == nil || p.address != address {
-			p = &peer{name: name, address: address, state: Unknown}
+			p = &peer{name: name, address: address, state: Unknown, added: t.round}
 		}
 		t.peers, t.byName[name] = append(t.peers, p), p
 	}
@@ -92,13 +100,25 @@ func (t *table) record(answered sets.Set[netip.Addr], stalled bool) sets.Set[str
 		case stalled:
 			p.missed = 1
 		case p.missed >= silentAfter:
-			p.state = Silent
+			p.state, p.lost = Silent, time.Now()
 		}
 		if p.state == Silent {
 			silent.Insert(p.name)
 		}
 	}
 	return silent
+}
+
+// unanswered returns the peers whose first answer is overdue, and whether any peer has ever answered.
+func (t *table) unanswered() (names []string, anyAnswer bool) {
+	for _, p := range t.peers {
+		if p.state != Unknown {
+			anyAnswer = true
+		} else if t.round-p.added >= patience && p.missed > tcpAfter+1 {
+			names = append(names, p.name)
+		}
+	}
+	return names, anyAnswer
 }
 
 // nextRound returns the probes for the oldest suspects, and for the other peers in turn.
@@ -120,7 +140,7 @@ func (t *table) nextRound() []probe {
 	}
 	var probes []probe
 	for _, p := range chosen {
-		probes = append(probes, probe{p.address, p.needsTCP()})
+		probes = append(probes, probe{node: p.name, address: p.address, tcp: p.needsTCP(), pod: p.needsPod()})
 		p.missed, p.due = p.missed+1, t.round+routineRounds
 	}
 	return probes

@@ -60,6 +60,8 @@ func TestOnlyLostPeersAreSilent(t *testing.T) {
 		{"no answer ever", 2, 100, never, never, false, 0},
 		{"a process that stalls", 2, 100, always, never, true, 0},
 		{"dropped ICMP", 1000, 1000, always, func(p probe) bool { return p.tcp }, false, 0},
+		{"only pods answer", 1000, 1000, always, func(p probe) bool { return p.pod }, false, 0},
+		{"only pods ever answered, and end", 2, 100, func(p probe) bool { return p.pod }, never, false, 0},
 		{"an hour with 10 % loss in each direction", 5, 14400, always, lossy, false, 0},
 	} {
 		peers := tableOf(c.peers)

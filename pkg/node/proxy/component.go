@@ -33,9 +33,10 @@ const addressTimeout = 30 * time.Second
 
 // Proxy is the kube-proxy of this node.
 type Proxy struct {
-	cfg     config.Config
-	in      Inputs
-	healthz atomic.Pointer[string] // the address of the health server, "" if disabled
+	cfg      config.Config
+	in       Inputs
+	healthz  atomic.Pointer[string]   // the address of the health server, "" if disabled
+	steering atomic.Pointer[steering] // nil until kube-proxy runs
 }
 
 // New returns a Proxy that is not running.
@@ -111,7 +112,11 @@ func (p *Proxy) run(ctx context.Context, o *app.Options) error {
 	defer wg.Wait()
 	defer stop()
 	follow := make(chan func(), 1)
-	if err := beforeRun(o, func(s *app.ProxyServer) { follow <- extend(following, p.cfg, p.in.Silent, s) }); err != nil {
+	if err := beforeRun(o, func(s *app.ProxyServer) {
+		steer := newSteering(s.Proxier)
+		p.steering.Store(steer)
+		follow <- extend(following, p.cfg, p.in.Silent, steer, s)
+	}); err != nil {
 		return err
 	}
 	ended := make(chan error, 1)

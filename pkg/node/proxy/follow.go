@@ -27,8 +27,7 @@ const settleTime = time.Second
 
 // extend puts a provider into kube-proxy, and returns a function that tells it about changes of the
 // host and of the silent nodes until ctx ends.
-func extend(ctx context.Context, cfg config.Config, silent SilentNodes, s *app.ProxyServer) (follow func()) {
-	steer := newSteering(s.Proxier)
+func extend(ctx context.Context, cfg config.Config, silent SilentNodes, steer *steering, s *app.ProxyServer) (follow func()) {
 	p := newProvider(steer, cfg.Node.IPs)
 	s.Proxier = p
 	readAddresses := func() {

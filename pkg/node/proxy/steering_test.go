@@ -1,6 +1,8 @@
 package proxy
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -62,5 +64,21 @@ func TestServiceKeepsItsLastEndpoints(t *testing.T) {
 		check("with the other slice again", kept)
 		s.setSilent(nil)
 		check("when the node is back", 1)
+	}
+}
+
+func TestHiddenEndpointsCanBeProbed(t *testing.T) {
+	t.Parallel()
+	var p Proxy
+	s := newSteering(passedSlices{endpoints: map[string]int{}})
+	p.steering.Store(s)
+	for _, node := range []string{"lost", "alive", "unready"} {
+		s.OnEndpointSliceAdd(sliceOf("web IPv4 http " + node))
+	}
+	s.setSilent(sets.New("lost"))
+	for node, want := range map[string]string{"lost": "[10.42.0.2:80]", "unready": "[]", "empty": "[]"} {
+		if got := fmt.Sprint(slices.Collect(p.EndpointsOn(node))); got != want {
+			t.Errorf("the endpoints on %s are %s, want %s", node, got, want)
+		}
 	}
 }
