@@ -18,7 +18,7 @@ import (
 
 // ComponentNames returns the names of the components that a machine without a kubelet lacks.
 func ComponentNames() []string {
-	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, names.PeerProbes}
+	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy}
 }
 
 // Options are the settings that differ between servers and agents.

@@ -243,7 +243,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 		for _, name := range append(node.ComponentNames(), names.NodeUpgrade, names.NodeRole, names.DefaultServiceAccount, names.KubeletRedirects) {
 			list = append(list, supervisor.Skipped(name, "components.disableAgent is set"))
 		}
-		return list
+		return append(list, probesWithoutNode(s))
 	}
 	role, account := labels.NewRoleLabeler(s.kubeconfig, s.config.Node.Name), serviceaccount.New(s.kubeconfig)
 	list := node.Components(s.config, s.node, volumedir.At(s.config.Paths().LocalStorage).CheckMount, node.Options{

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
+	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -14,13 +15,23 @@ const failoverSetting = "failover.disable"
 func newWitness(s *subsystems) failover.Witness {
 	return failover.Witness{
 		Name: s.config.Node.Name, Started: time.Now(), Machines: s.machines.Machines.List, HasTunnel: s.tunnels.Connected,
-		Probe: func(node string) peers.State {
-			if s.node == nil {
-				return peers.Unknown
-			}
-			return s.node.Peers.State(node)
-		},
+		Probe: s.prober.State, SilentSince: s.prober.SilentSince, CheckAnswers: s.prober.CheckAnswers,
 	}
+}
+
+// newProber returns the prober of the node, or that for probesWithoutNode.
+func newProber(s *subsystems) *peers.Prober {
+	if s.node != nil {
+		return s.node.Peers
+	}
+	p := node.NewProber(s.config, s.nodes)
+	p.Enable(true) // its component has the switch
+	return p
+}
+
+// probesWithoutNode gives a server without a kubelet its vote on dead nodes.
+func probesWithoutNode(s *subsystems) supervisor.Component {
+	return supervisor.Component{Name: names.PeerProbes, After: []string{names.APIServer}, Run: s.prober.Run, Message: s.prober.Message, Enabled: s.failover}
 }
 
 // podFailover replaces the pods of dead nodes.

@@ -35,6 +35,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/floating"
+	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/clock"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -73,6 +74,7 @@ type subsystems struct {
 
 	election   *election.Candidate
 	nodes      *nodecache.Cache
+	prober     *peers.Prober
 	machines   *registry.Controller
 	join       *join.Server
 	tunnels    *tunnel.Hub
@@ -119,6 +121,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.snapshots = save.NewScheduler(cfg, s.kubeconfig, opts.source.File)
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
+	s.prober = newProber(s)
 	s.machines = registry.NewController(cfg, s.documents)
 	s.join = join.NewServer(join.Options{
 		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines, Nodes: s.nodes,

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
@@ -65,8 +66,10 @@ func (c Controller) Run(ctx context.Context) error {
 	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		list, err := nodes.Lister().List(labels.Everything())
 		if err != nil || len(list) < 2 {
+			health.Report(ctx, health.ProbesUnanswered, nil)
 			return 0, err
 		}
+		m.reportVoters(ctx)
 		if err := m.checkNodes(ctx, list); err != nil {
 			return doubtPause, err
 		}
@@ -81,8 +84,9 @@ type monitor struct {
 	servers peer.Client
 	now     func() time.Time
 
-	suspects map[string]*suspect
-	outage   time.Time // when most nodes were last unreachable
+	suspects    map[string]*suspect
+	outage      time.Time // when most nodes were last unreachable
+	votersAsked time.Time
 }
 
 // suspect is a node that this server does not reach, or whose probes fail.
@@ -90,6 +94,7 @@ type suspect struct {
 	name      string
 	heartbeat heartbeat
 	next      time.Time // of the next check
+	checked   bool      // whether this leader has checked it before, also in vain
 }
 
 // dueSuspects updates the suspects, and returns those to check now.
@@ -126,6 +131,7 @@ func (m *monitor) checkNodes(ctx context.Context, nodes []*corev1.Node) error {
 		} else if err := m.checkSilentNode(ctx, s, all, reachable); err != nil {
 			failed = append(failed, fmt.Errorf("node %s: %w", s.name, err))
 		}
+		s.checked = true
 	}
 	return errors.Join(failed...)
 }
@@ -141,6 +147,9 @@ func (m *monitor) checkSilentNode(ctx context.Context, s *suspect, all reports, 
 	s.heartbeat = s.heartbeat.observe(lease, m.now())
 	if before != "" && before != s.heartbeat.version {
 		s.next = m.now().Add(renewInterval)
+	}
+	if !s.checked {
+		s.heartbeat = s.heartbeat.backdate(m.witness.SilentSince(s.name))
 	}
 	if !s.heartbeat.stale(asked) || !all.agreeOnLoss(s.name) {
 		return nil

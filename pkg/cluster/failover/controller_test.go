@@ -32,7 +32,8 @@ type world struct {
 	probes   map[string]peers.State // of the agent, by server; the default is Silent
 	tunnel   string                 // the server to which the agent has one
 	older    []string
-	started  time.Time
+	started  []string  // the servers in their first minute
+	silent   time.Time // since when the agent is
 }
 
 func (w *world) now() time.Time { return time.Unix(int64(1000+w.second), 0) }
@@ -42,7 +43,7 @@ func (w *world) startServers(t *testing.T) *monitor {
 	m := &monitor{client: w.client, now: w.now}
 	for _, name := range []string{"c", "b", "a"} {
 		m.witness = Witness{
-			Name: name, Started: w.started,
+			Name: name, SilentSince: func(string) time.Time { return w.silent },
 			Machines:  func(context.Context) ([]registry.Machine, error) { return machines, nil },
 			HasTunnel: func(node string) bool { return node == "dead" && w.tunnel == name },
 			Probe: func(node string) peers.State {
@@ -51,6 +52,9 @@ func (w *world) startServers(t *testing.T) *monitor {
 				}
 				return cmp.Or(w.probes[name], peers.Silent)
 			},
+		}
+		if slices.Contains(w.started, name) {
+			m.witness.Started = time.Now().Add(time.Hour)
 		}
 		var handler http.Handler = m.witness
 		if slices.Contains(w.older, name) {
@@ -62,6 +66,12 @@ func (w *world) startServers(t *testing.T) *monitor {
 		machines = append(machines, registry.Machine{Name: name, Role: registry.Server, API: server.Listener.Addr().String()})
 	}
 	return m
+}
+
+// setPast sets the seconds in which the Lease was written, and the agent fell silent.
+func (w *world) setPast(written, silent int64) {
+	w.lease.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.Unix(1000+written, 0))}}
+	w.silent = time.Unix(1000+silent, 0)
 }
 
 func (w *world) has(verb string) bool {
@@ -97,22 +107,43 @@ func secondOfDeletion(t *testing.T, change func(*world)) int {
 	return never
 }
 
+func TestWarnsUnlessMostServersGetAnswers(t *testing.T) {
+	t.Parallel()
+	seeing := report{Machines: map[string]opinion{"itself": {Probe: peers.Alive}, "agent": {Probe: peers.Silent}}}
+	blind := report{Machines: map[string]opinion{"itself": {Probe: peers.Alive}, "agent": {Probe: peers.Unknown, Connected: true}}}
+	if err := (reports{seeing, seeing, blind}).checkVoters(); err != nil {
+		t.Error(err)
+	}
+	if (reports{seeing, blind, blind}).checkVoters() == nil {
+		t.Error("no warning with one voter of three")
+	}
+}
+
 func TestPodsAreReplacedOnlyWithAllEvidence(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		want   int
 		change func(*world)
 	}{
-		"dead":                   {20, func(*world) {}},
-		"clock of node is slow":  {20, func(w *world) { w.lease.Spec.RenewTime = &metav1.MicroTime{Time: time.Unix(1, 0)} }},
-		"new leader":             {11, func(w *world) { w.lease.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.Unix(1, 0))}} }},
-		"leader without kubelet": {20, func(w *world) { w.probes["a"] = peers.Unknown }},
-		"one older server":       {20, func(w *world) { w.older = []string{"b"} }},
-		"two older servers":      {never, func(w *world) { w.older = []string{"b", "c"} }},
-		"one server reaches it":  {never, func(w *world) { w.probes["c"] = peers.Alive }},
-		"tunnel":                 {never, func(w *world) { w.tunnel = "c" }},
-		"servers have started":   {never, func(w *world) { w.started = time.Now().Add(time.Hour) }},
-		"lease is renewed":       {never, func(w *world) { w.lease.ResourceVersion = w.now().Truncate(10 * time.Second).String() }},
+		"dead":                    {20, func(*world) {}},
+		"clock of node is slow":   {20, func(w *world) { w.lease.Spec.RenewTime = &metav1.MicroTime{Time: time.Unix(1, 0)} }},
+		"new leader":              {11, func(w *world) { w.lease.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.Unix(1, 0))}} }},
+		"leader without answers":  {20, func(w *world) { w.probes["a"] = peers.Unknown }},
+		"one older server":        {20, func(w *world) { w.older = []string{"b"} }},
+		"two older servers":       {never, func(w *world) { w.older = []string{"b", "c"} }},
+		"one server reaches it":   {never, func(w *world) { w.probes["c"] = peers.Alive }},
+		"tunnel":                  {never, func(w *world) { w.tunnel = "c" }},
+		"servers have started":    {never, func(w *world) { w.started = []string{"a", "b", "c"} }},
+		"two servers restarted":   {20, func(w *world) { w.started = []string{"a", "b"} }},
+		"new leader saw the loss": {2, func(w *world) { w.setPast(-18, -14) }},
+		"renewed while silent":    {11, func(w *world) { w.setPast(-30, -60) }},
+		"clock of server is slow": {11, func(w *world) { w.setPast(-900, 0) }},
+		"API fails at the loss": {41, func(w *world) {
+			if w.setPast(-5, 0); w.second < 30 {
+				w.leaseErr = errors.New("timeout")
+			}
+		}},
+		"lease is renewed": {never, func(w *world) { w.lease.ResourceVersion = w.now().Truncate(10 * time.Second).String() }},
 		"API fails": {36, func(w *world) {
 			if w.second == 15 {
 				w.leaseErr = errors.New("timeout")

@@ -32,11 +32,12 @@ func (all reports) agreeOnLoss(node string) bool {
 		if r.Machines[node].reached() {
 			return false
 		}
-		if r.Settled && r.Machines[node].silent() {
+		if r.Machines[node].silent() {
 			votes++
 		}
 	}
-	return 2*votes > len(all)
+	clusterHasSettled := slices.ContainsFunc(all, func(r report) bool { return r.Settled })
+	return clusterHasSettled && 2*votes > len(all)
 }
 
 // reachable returns the nodes that are known to run. Probes are not enough for that: they take minutes
@@ -59,7 +60,7 @@ func readiness(n *corev1.Node) corev1.ConditionStatus {
 // heartbeat is one version of a node's Lease. It ignores renewTime, which is from the node's clock.
 type heartbeat struct {
 	version string
-	seen    time.Time // when this leader first read it
+	seen    time.Time // when this leader first read it, or saw the node fall silent
 	written time.Time // by the clock of the API server that stored it; zero if unknown
 }
 
@@ -77,9 +78,17 @@ func (h heartbeat) observe(lease *coordinationv1.Lease, now time.Time) heartbeat
 	return h
 }
 
-// stale reports whether the Lease has not changed for staleAfter. The API server's timestamp saves a new
-// leader half of the wait. It always sees one renewal missed itself: the clocks of servers can differ,
-// and the API may have been down.
+// backdate counts the time since a node fell silent as observed, if its Lease was written before that. So a
+// new leader does not start the wait again.
+func (h heartbeat) backdate(silentSince time.Time) heartbeat {
+	if !h.written.IsZero() && h.written.Before(silentSince) && silentSince.Before(h.seen) {
+		h.seen = silentSince
+	}
+	return h
+}
+
+// stale reports whether the Lease has not changed for staleAfter. The API server's timestamp saves only
+// half of the wait: the clocks of servers can differ, and the API may have been down.
 func (h heartbeat) stale(now time.Time) bool {
 	writtenLongAgo := !h.written.IsZero() && now.Sub(h.written) >= staleAfter
 	if writtenLongAgo {

@@ -28,6 +28,9 @@ type Witness struct {
 	Machines  func(context.Context) ([]registry.Machine, error)
 	Probe     func(node string) peers.State
 	HasTunnel func(node string) bool
+	// SilentSince and CheckAnswers are the methods of peers.Prober.
+	SilentSince  func(node string) time.Time
+	CheckAnswers func() error
 }
 
 // opinion is what one server knows about one machine.
