@@ -31,14 +31,7 @@ const failovers = 5
 
 func (b *bench) measureCluster(ctx context.Context) (f *ClusterFigures, err error) {
 	f = &ClusterFigures{}
-	defer func() {
-		for _, h := range b.lab.Hosts() {
-			if err != nil {
-				h.Dump(ctx, os.Stderr)
-			}
-			err = errors.Join(err, h.Stop(ctx))
-		}
-	}()
+	defer func() { err = b.stopHosts(ctx, err) }()
 	took := map[string]float64{}
 	cluster, err := b.lab.BootCluster(ctx, hosts.Plan{
 		Servers: 3, Agents: 1, Kelp: b.kelp, Images: b.archive,
@@ -73,6 +66,17 @@ func (b *bench) measureCluster(ctx context.Context) (f *ClusterFigures, err erro
 	}
 	slices.Sort(f.Failovers)
 	return f, nil
+}
+
+// stopHosts ends a measurement with its error. If there is one, it first prints the state of the hosts.
+func (b *bench) stopHosts(ctx context.Context, err error) error {
+	for _, h := range b.lab.Hosts() {
+		if err != nil {
+			h.Dump(ctx, os.Stderr)
+		}
+		err = errors.Join(err, h.Stop(ctx))
+	}
+	return err
 }
 
 // failover kills the server with the etcd leader during writes through the agent. It returns the

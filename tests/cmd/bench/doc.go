@@ -2,6 +2,7 @@
 // both in one run on new test hosts, so that the ratios are comparable on any machine.
 //
 //	make bench                    all systems: prints a table, and writes .build/bench.json
+//	make bench ONLY=outages       only what visitors see when a server dies or reboots
 //	go run ./tests/cmd/bench -only kelp-sqlite,separate -quick
 //
 // The separate processes are built from the same go.mod and run as systemd units, in the order of

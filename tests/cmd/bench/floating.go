@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -55,14 +54,7 @@ type floatingCluster struct {
 }
 
 func (b *bench) measureFloating(ctx context.Context) (f *FloatingFigures, err error) {
-	defer func() {
-		for _, h := range b.lab.Hosts() {
-			if err != nil {
-				h.Dump(ctx, os.Stderr)
-			}
-			err = errors.Join(err, h.Stop(ctx))
-		}
-	}()
+	defer func() { err = b.stopHosts(ctx, err) }()
 	c := floatingCluster{lab: b.lab}
 	if c.Cluster, err = b.lab.BootCluster(ctx, hosts.Plan{
 		Servers: 3, Kelp: b.kelp, Config: "api: {virtualAddress: " + floatingAPI + "}\nnetwork: {loadBalancerAddresses: [" + floatingSite + "]}",

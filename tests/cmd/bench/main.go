@@ -19,13 +19,14 @@ import (
 )
 
 const (
-	allSystems = "kelp-sqlite,kelp-etcd,separate,cluster,floating"
+	allSystems = "outages,kelp-sqlite,kelp-etcd,separate,cluster,floating"
 	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
 )
 
 // The pages that contain results.
 const (
 	readme         = "README.md"
+	outagesPage    = "docs/grow.md"
 	benchmarksPage = "docs/internals/benchmarks.md"
 )
 
@@ -115,6 +116,10 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 	for _, name := range strings.Split(o.systems, ",") {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", name)
 		switch name {
+		case "outages":
+			if err := b.outages(ctx, report); err != nil {
+				return fmt.Errorf("measure outages: %w", err)
+			}
 		case "cluster":
 			if report.Cluster, err = b.measureCluster(ctx); err != nil {
 				return fmt.Errorf("measure a cluster: %w", err)
@@ -136,6 +141,16 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 		}
 	}
 	return nil
+}
+
+// outages measures and prints the table of outages, which has a page of its own.
+func (b *bench) outages(ctx context.Context, report *Report) (err error) {
+	report.Outages, err = b.measureOutages(ctx)
+	fmt.Println(report.Outages.table())
+	if err != nil || report.Quick {
+		return err
+	}
+	return results.WriteSection(outagesPage, "make bench", report.Outages.table()+"\n"+report.header())
 }
 
 // write writes the report as JSON.

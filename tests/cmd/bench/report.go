@@ -13,6 +13,8 @@ type Report struct {
 	When    string    `json:"when"`
 	Quick   bool      `json:"quick,omitempty"`
 	Figures []Figures `json:"figures"`
+	// Outages has what visitors saw of faults, or is nil.
+	Outages *OutageFigures `json:"outages,omitempty"`
 	// Cluster has the results for three servers and an agent, or is nil.
 	Cluster *ClusterFigures `json:"cluster,omitempty"`
 	// Floating has the results for floating addresses, or is nil.
@@ -145,12 +147,17 @@ func (c *ClusterFigures) table() string {
 
 func (r row) cell(f Figures, base *Figures) string {
 	value := r.value(f)
-	if value == 0 && !r.ratio {
-		return "–"
-	}
-	cell := fmt.Sprintf(r.form, value)
-	if r.ratio && base != nil && f.System != base.System && r.value(*base) > 0 {
+	cell := formatFigure(r.form, value)
+	if r.ratio && value != 0 && base != nil && f.System != base.System && r.value(*base) > 0 {
 		cell += fmt.Sprintf(" (%.2f)", value/r.value(*base))
 	}
 	return cell
+}
+
+// formatFigure returns a dash for 0, which is the value of a figure that was not measured.
+func formatFigure(form string, value float64) string {
+	if value == 0 {
+		return "–"
+	}
+	return fmt.Sprintf(form, value)
 }

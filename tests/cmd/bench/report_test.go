@@ -38,6 +38,14 @@ func TestTableHasClusterFigures(t *testing.T) {
 	}
 }
 
+func TestMissingFigureIsNotShownAsZero(t *testing.T) {
+	t.Parallel()
+	tables := Report{Figures: []Figures{{System: "kelp-sqlite"}}, Scale: []ScaleFigures{{Nodes: 1}}}.Table() + new(OutageFigures).table()
+	if strings.Contains(tables, "| 0") || strings.Count(tables, "| not measured") != 14 {
+		t.Errorf("the tables without figures are\n%s", tables)
+	}
+}
+
 func TestUsageIgnoresCPUTimeOfNewProcesses(t *testing.T) {
 	t.Parallel()
 	before := map[string]process{"1": {group: "daemons", ticks: 100}, "2": {group: "pods", ticks: 7}}

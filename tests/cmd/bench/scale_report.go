@@ -49,7 +49,7 @@ func scaleTable(figures []ScaleFigures) string {
 	for _, row := range scaleRows {
 		line := "| " + row.name
 		for _, f := range figures {
-			line += "\t| " + fmt.Sprintf(row.form, row.value(f))
+			line += "\t| " + formatFigure(row.form, row.value(f))
 		}
 		_, _ = fmt.Fprintf(w, "%s\t|\n", line)
 	}

@@ -52,8 +52,8 @@ func TestScaleTableHasUsageForEachNode(t *testing.T) {
 	}}.Table()
 	table = regexp.MustCompile(` +`).ReplaceAllString(table, " ")
 	for _, want := range []string{
-		"| one server, ten pods per node | 100 nodes | 1000 nodes |", "| pods | 0 | 10000 |",
-		"| idle: anonymous memory for each node, MB | 1.00 | 1.00 |", "| idle: CPU for each node, % of a core | 0.050 | 0.000 |",
+		"| one server, ten pods per node | 100 nodes | 1000 nodes |", "| pods | – | 10000 |",
+		"| idle: anonymous memory for each node, MB | 1.00 | 1.00 |", "| idle: CPU for each node, % of a core | 0.050 | – |",
 	} {
 		if !strings.Contains(table, want) {
 			t.Errorf("no line %q in\n%s", want, table)

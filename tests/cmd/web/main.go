@@ -2,6 +2,8 @@
 //
 //	web serve [PORT]   responds to every request with "hello from HOSTNAME", and logs the path. The
 //	                   response has the headers Path and Client: what a proxy in front of it has sent
+//	web site NAME      responds with NAME and the page at $BACKEND, and finishes its requests at SIGTERM.
+//	                   The header Node is $NODE
 //	web get URL        prints the response
 //	web admit NAME     serves a webhook for this DNS name that rejects objects called "bad", and prints
 //	                   its certificate
@@ -37,6 +39,8 @@ func run(args []string) error {
 	switch command {
 	case "serve":
 		return serve(operand)
+	case "site":
+		return serveSite(operand)
 	case "get":
 		return get(operand)
 	case "admit":

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/kelp-project/kelp/tests/internal/website"
+)
+
+// outageRow is a row of the table of outages.
+type outageRow string
+
+const (
+	twoTiers     outageRow = "a node dies; a site with replicas calls a backend by its Service name"
+	loadBalancer outageRow = "the same through a LoadBalancer Service"
+	withoutAPI   outageRow = "the same while the API is down"
+	oneReplica   outageRow = "a node dies with the only replica of a stateless application"
+	grownCluster outageRow = "a node dies; two replicas were deployed before the other servers joined"
+	plainReboot  outageRow = "`systemctl reboot`, with replicas on other nodes"
+	kelpReboot   outageRow = "`kelp node reboot`, with all replicas on that node"
+)
+
+// OutageFigures are what visitors saw of events on the leader, and on another server.
+type OutageFigures struct {
+	Leader   map[outageRow]website.Outage `json:"leader"`
+	Follower map[outageRow]website.Outage `json:"follower"`
+}
+
+func (f *OutageFigures) table() string {
+	text := "| event | the node is not the leader | the node is the leader |\n|---|---|---|\n"
+	for _, row := range []outageRow{twoTiers, loadBalancer, withoutAPI, oneReplica, grownCluster, plainReboot, kelpReboot} {
+		text += fmt.Sprintf("| %s | %s | %s |\n", row, f.Follower[row], f.Leader[row])
+	}
+	return text
+}

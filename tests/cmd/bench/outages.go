@@ -1,0 +1,125 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/website"
+)
+
+// calmRequests is how many requests in a row must get their page before an outage counts as over.
+const calmRequests = 60
+
+// event is something that happens to a server while sites have visitors.
+type event struct {
+	rows map[outageRow]website.Target
+	// confined has all its replicas on that server. It can be empty.
+	confined website.Site
+	// Only the fault is required.
+	prepare, fault, repair step
+}
+
+func (c outageCluster) events() []event {
+	type rows = map[outageRow]website.Target
+	gateway := func(s website.Site) website.Target {
+		return website.Target{Site: s, Address: floatingSite, Dial: c.lab.Dial}
+	}
+	service := website.Target{Site: front, Address: front.Address, Dial: c.lab.Dial}
+	unplug := func(h *hosts.Host, ctx context.Context) error { return c.lab.Disconnect(ctx, h) }
+	plug := func(h *hosts.Host, ctx context.Context) error { return c.lab.Reconnect(ctx, h) }
+	plugWithAPI := func(h *hosts.Host, ctx context.Context) error { return errors.Join(plug(h, ctx), c.restoreQuorum(ctx)) }
+	return []event{
+		{
+			rows:     rows{twoTiers: gateway(front), loadBalancer: service, oneReplica: gateway(single), grownCluster: gateway(early)},
+			confined: single, fault: unplug, repair: plug,
+		},
+		{rows: rows{plainReboot: gateway(front)}, fault: (*hosts.Host).Reboot},
+		{rows: rows{kelpReboot: gateway(double)}, confined: double, fault: c.rebootWithKelp},
+		{rows: rows{withoutAPI: gateway(front)}, prepare: c.breakQuorum, fault: unplug, repair: plugWithAPI},
+	}
+}
+
+// measureOutages runs each event twice on one cluster. With an error, it returns the figures so far.
+func (b *bench) measureOutages(ctx context.Context) (f *OutageFigures, err error) {
+	defer func() { err = b.stopHosts(ctx, err) }()
+	f = &OutageFigures{Leader: map[outageRow]website.Outage{}, Follower: map[outageRow]website.Outage{}}
+	c, err := b.bootOutageCluster(ctx)
+	if err != nil {
+		return f, err
+	}
+	for _, e := range c.events() {
+		if err := c.measure(ctx, e, c.leader, f.Leader); err != nil {
+			return f, err
+		}
+		if err := c.measure(ctx, e, c.follower, f.Follower); err != nil {
+			return f, err
+		}
+	}
+	return f, nil
+}
+
+// measure runs an event on the server that choose returns, and adds its rows to a column.
+func (c outageCluster) measure(ctx context.Context, e event, choose func(context.Context) (*hosts.Host, error), column map[outageRow]website.Outage) error {
+	if err := hosts.Until(ctx, stepLimit, c.checkSettled); err != nil {
+		return fmt.Errorf("wait for the cluster: %w", err)
+	}
+	victim, err := choose(ctx)
+	if err != nil {
+		return err
+	}
+	if err := c.confine(ctx, e.confined, victim); err != nil {
+		return err
+	}
+	all := visitors{}
+	for row, target := range e.rows {
+		all[row] = target.Visit(ctx)
+		defer all[row].Stop()
+	}
+	if err := errors.Join(e.prepare.run(ctx, victim), all.await(ctx, calmRequests/2)); err != nil {
+		return fmt.Errorf("before the fault of %s: %w", victim.Name, err)
+	}
+	began := time.Now()
+	if err := errors.Join(e.fault.run(ctx, victim), all.await(ctx, calmRequests)); err != nil {
+		return fmt.Errorf("after the fault of %s: %w", victim.Name, err)
+	}
+	for row, v := range all {
+		log := v.Stop()
+		// The loss of a server that did not serve the site would look good, and prove nothing.
+		if slices.ContainsFunc(log, func(r website.Request) bool { return r.Node == victim.Name }) {
+			column[row] = log.Since(began).Outage()
+		}
+		fmt.Fprintf(os.Stderr, "%s %s: %s: %s\n", began.Format(time.TimeOnly), victim.Name, row, column[row])
+		if failed := log.Since(began).Failed(); len(failed) > 0 {
+			fmt.Fprintf(os.Stderr, "  first failure after %.1f s: %v\n", failed[0].Sent.Sub(began).Seconds(), failed[0].Err)
+		}
+	}
+	return e.repair.run(ctx, victim)
+}
+
+// run runs a step, which can be nil.
+func (s step) run(ctx context.Context, h *hosts.Host) error {
+	if s == nil {
+		return nil
+	}
+	return s(h, ctx)
+}
+
+type visitors map[outageRow]*website.Visitor
+
+// await waits until each visitor has got n more pages in a row.
+func (all visitors) await(ctx context.Context, n int) error {
+	now := time.Now()
+	return hosts.Until(ctx, 2*stepLimit, func(context.Context) error { // Kubernetes alone needs six minutes
+		for row, v := range all {
+			if err := v.Log().Since(now).CheckLast(n); err != nil {
+				return fmt.Errorf("%s: %w", row, err)
+			}
+		}
+		return nil
+	})
+}
