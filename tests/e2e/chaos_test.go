@@ -16,18 +16,20 @@ import (
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
+	"github.com/kelp-project/kelp/tests/internal/website"
 )
 
 // chaos is a cluster under random faults, and what the test knows about it.
 type chaos struct {
-	random  *rand.Rand
-	servers []*scenario.Server
-	spare   []*scenario.Server // hosts that can join
-	agent   *scenario.Server
-	writer  *chaosWriter
-	volume  chaosVolume
-	drills  int      // how many have started
-	done    []string // the steps so far
+	random   *rand.Rand
+	servers  []*scenario.Server
+	spare    []*scenario.Server // hosts that can join
+	agent    *scenario.Server
+	writer   *chaosWriter
+	volume   chaosVolume
+	visitors []*website.Visitor
+	drills   int      // how many have started
+	done     []string // the steps so far
 
 	down      *scenario.Server // the server that is stopped or disconnected, if any
 	bringBack func(*testing.T)
@@ -35,8 +37,9 @@ type chaos struct {
 	backups   map[*scenario.Server]bool // servers that have a backup of their machine
 }
 
-// A random sequence of faults and operations loses no acknowledged write, and needs no operator
-// afterwards. KELP_CHAOS_SEED selects the sequence, and KELP_CHAOS_STEPS the number of its random steps.
+// A random sequence of faults and operations loses no acknowledged write, gives no visitor the page of
+// another site, and needs no operator afterwards. KELP_CHAOS_SEED selects the sequence, and
+// KELP_CHAOS_STEPS the number of its random steps.
 func TestChaos(t *testing.T) {
 	seed, count := numberFrom(t, "KELP_CHAOS_SEED", 1), numberFrom(t, "KELP_CHAOS_STEPS", 2)
 	scenario.NeedHosts(t, 6)
@@ -53,6 +56,7 @@ func TestChaos(t *testing.T) {
 	c.checkOneCluster(t)
 	c.checkRecords(t, c.servers[0])
 	c.checkFloating(t)
+	c.awaitSites(t)
 }
 
 // plan returns a function for each step of the sequence, which chooses it when its turn has come. Among
@@ -92,7 +96,7 @@ func pick[T any](c *chaos, from []T) T { return from[c.random.IntN(len(from))] }
 
 // newChaos starts three servers, and an agent with two volumes. One of them and the API have a writer.
 func newChaos(t *testing.T, seed uint64) *chaos {
-	one := scenario.OwnServer(t, scenario.SpecNamed("chaos-1"), "disable: [helm, metrics-server]\n"+withChaosAddresses)
+	one := scenario.OwnServer(t, scenario.SpecNamed("chaos-1"), scenario.WithGateway+"disable: [helm, metrics-server]\n"+withChaosAddresses)
 	c := &chaos{random: rand.New(rand.NewPCG(seed, 0)), servers: []*scenario.Server{one}, backups: map[*scenario.Server]bool{}}
 	one.MustStartKelp(t)
 	c.agent = scenario.OwnHost(t, scenario.SpecNamed("chaos-agent"), "agent", scenario.AgentConfig(one, one.AgentToken(t)))
@@ -112,6 +116,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	one.MustKubectl(t, "-n", "keep", "exec", "db", "--", "sh", "-c", "echo precious >/data/file")
 	c.writer = startChaosWriter(t, one.ClientThrough(t, c.agent))
 	c.awaitRecord(t)
+	c.startVisitors(t)
 	c.backUp(t, one)
 	c.join(t, c.spare[0])
 	c.join(t, c.spare[0])

@@ -54,10 +54,7 @@ func TestPodsOfDeadNodeAreReplaced(t *testing.T) {
 	const node = "replace-dies"
 	dying := join(node)
 	join("replace-rest")
-	awaitNoTaints := func() {
-		s.AwaitOutputWithin(t, scenario.Joined, "kelp kubectl get node "+node+" -o 'jsonpath=taints:{.spec.taints}:'", "taints::")
-	}
-	awaitNoTaints()
+	s.AwaitNoTaints(t, node)
 	s.Apply(t, fmt.Sprintf(loneReplica, "Deployment", "stateless", "", "")+
 		fmt.Sprintf(loneReplica, "StatefulSet", "stateful", "", "")+
 		fmt.Sprintf(loneReplica, "Deployment", "recreate", "strategy: {type: Recreate}", "")+
@@ -77,7 +74,7 @@ func TestPodsOfDeadNodeAreReplaced(t *testing.T) {
 	}
 	all, staying := pods("app"), pods("app!=stateless")
 
-	// A server has no vote in its first minute.
+	// A cluster replaces no pods in its first minute.
 	scenario.WaitUntilElapsed(t, started, 35*time.Second)
 	dying.MustStopKelp(t)
 	scenario.WaitUntilElapsed(t, time.Now(), 30*time.Second)
@@ -86,7 +83,7 @@ func TestPodsOfDeadNodeAreReplaced(t *testing.T) {
 	}
 	dying.MustStartKelp(t)
 	dying.AwaitComponent(t, "kubelet")
-	awaitNoTaints()
+	s.AwaitNoTaints(t, node)
 	scenario.AwaitPage(t, scenario.Joined, s.Dial, url)
 
 	if err := scenario.Env.Lab.Disconnect(t.Context(), dying.Host); err != nil {
@@ -108,7 +105,7 @@ func TestPodsOfDeadNodeAreReplaced(t *testing.T) {
 	if err := scenario.Env.Lab.Reconnect(t.Context(), dying.Host); err != nil {
 		t.Fatal(err)
 	}
-	awaitNoTaints()
+	s.AwaitNoTaints(t, node)
 	s.MustKubectl(t, "delete", "pods", "-l", "app=stateless", "--timeout=2m")
 	awaitAllOnNode()
 	if now := pods("app!=stateless"); now != staying {

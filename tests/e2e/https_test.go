@@ -76,7 +76,7 @@ func (s acmeServer) checkIssued(t *testing.T, want int, when string) {
 	}
 }
 
-const website = `
+const httpsSite = `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: %[1]s, namespace: websites}
@@ -95,7 +95,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 	one := scenario.OwnServer(t, scenario.SpecNamed("https-one"), scenario.WithGateway+withAddresses)
 	one.MustStartKelp(t)
 	acme.start(t, one.Address, app, second, fromChart)
-	one.Apply(t, fmt.Sprintf(scenario.AppManifest, "websites", "ClusterIP", 80)+"---"+fmt.Sprintf(website, app))
+	one.Apply(t, fmt.Sprintf(scenario.AppManifest, "websites", "ClusterIP", 80)+"---"+fmt.Sprintf(httpsSite, app))
 	one.AwaitPod(t, "websites", "app=web", scenario.Ready)
 	hosts.Eventually(t, scenario.PodUp, "the internal CA can be exported", func(ctx context.Context) error {
 		_, err := one.Shell(ctx, "cd /root\n"+scenario.Block(t, "applications.md", "ca"))
@@ -141,7 +141,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 	acme.awaitWebsite(t, app, two.Address, "/root/acme.crt")
 	one.MustKubectl(t, "-n", "kube-system", "patch", "lease", "kelp", "--type=merge", "-p", `{"spec":{"holderIdentity":"https-two"}}`)
 	one.AwaitLog(t, 2*scenario.Soon, "lost leader lease")
-	one.Apply(t, fmt.Sprintf(website, second))
+	one.Apply(t, fmt.Sprintf(httpsSite, second))
 	acme.awaitWebsite(t, second, one.Address, "/root/acme.crt")
 	two.AwaitLog(t, scenario.Soon, "obtained certificate")
 	acme.checkIssued(t, 3, "with another leader and a second website")
