@@ -23,8 +23,11 @@ var deletedListing = listing[volumes.Deleted]{
 		if d.Bytes >= 0 {
 			size = printable.Quantity(d.Bytes)
 		}
-		age, left := human.HumanDuration(time.Since(d.Deleted)), human.HumanDuration(max(time.Until(d.Expires), 0))
-		return []string{orDash(d.Claim), d.ID, d.Node, size, orDash(string(d.Reason)), age, "in " + left, orDash(d.Directory)}
+		age, left := human.HumanDuration(time.Since(d.Deleted)), "never"
+		if d.Expendable() {
+			left = "in " + human.HumanDuration(max(time.Until(d.Expires), 0))
+		}
+		return []string{orDash(d.Claim), d.ID, d.Node, size, orDash(string(d.Reason)), age, left, orDash(d.Directory)}
 	},
 	name: func(d volumes.Deleted) string { return d.ID },
 }

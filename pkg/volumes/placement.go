@@ -30,7 +30,7 @@ func (c *Cluster) place(ctx context.Context, named, previous string, volumes []V
 		}
 		return named, nil
 	}
-	if gone, err := c.Gone(ctx, previous); err != nil || !gone {
+	if gone, err := c.goneOrLost(ctx, previous); err != nil || !gone {
 		return previous, err
 	}
 	machines, err := registry.List(ctx, c.Documents)
@@ -81,7 +81,7 @@ func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
 	return fmt.Sprintf("node %s is ephemeral, and the volume is lost with it: use kelp volume move", node)
 }
 
-// RestoreLost restores the volumes of all nodes that have left the cluster from their newest backups,
+// RestoreLost restores the volumes of all nodes that have left or are lost from their newest backups,
 // or from those of r.Snapshot. The volumes of one node stay together, because a pod may use several.
 func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progress.Func) ([]Result, error) {
 	all, err := c.Repositories.List(ctx)
@@ -96,7 +96,7 @@ func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progre
 	var begun []operation.Operation
 	targets := map[string]string{}
 	for _, v := range volumes {
-		t, err := c.TransferOf(ctx, v)
+		t, err := c.requestedTransferOf(ctx, v)
 		hasNode := err == nil && !t.Lost
 		if v.Ephemeral() || hasNode {
 			continue

@@ -130,7 +130,7 @@ func (c *Cluster) transferInto(ctx context.Context, volumes []Volume, claim, to 
 	case to != "":
 		return operation.Transfer{}, fmt.Errorf("claim %s has a volume already: choose another name", claim)
 	}
-	return c.TransferOf(ctx, volumes[i])
+	return c.requestedTransferOf(ctx, volumes[i])
 }
 
 // TransferOf returns a transfer for a claim that has a volume.

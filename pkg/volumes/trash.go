@@ -58,7 +58,10 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 				trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", node.Name, err))
 			}
 			for _, d := range r.Trash {
-				d.Node, d.Expires = node.Name, d.Deleted.Add(keep)
+				d.Node, d.Expires = node.Name, time.Time{}
+				if d.Expendable() {
+					d.Expires = d.Deleted.Add(keep)
+				}
 				trash.Entries = append(trash.Entries, d)
 			}
 			return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -30,8 +31,13 @@ func deleteNodeAndPods(ctx context.Context, client kubernetes.Interface, documen
 	if err != nil || taken {
 		return err
 	}
+	return ForceDeletePods(ctx, client, pods.Items)
+}
+
+// ForceDeletePods deletes pods without waiting for their kubelet.
+func ForceDeletePods(ctx context.Context, client kubernetes.Interface, pods []corev1.Pod) error {
 	var failed []error
-	for _, p := range pods.Items {
+	for _, p := range pods {
 		// A StatefulSet may have created a pod with this name on another node.
 		options := metav1.NewDeleteOptions(0)
 		options.Preconditions = metav1.NewUIDPreconditions(string(p.UID))

@@ -155,7 +155,7 @@ func TestRetentionKeepsNewestBackupOfExistingVolume(t *testing.T) {
 	w.settle()
 	expectFiles(t, w.dir.Path+"/volumes/*/snapshots/*", 1)
 
-	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Node: "server"}, nil).Err, "kelp node evict agent")
+	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Node: "server"}, nil).Err, "kelp node lost agent")
 	w.evict("agent")
 	results, err := w.RestoreLost(t.Context(), volumes.RestoreRequest{}, nil)
 	must(t, err, results[0].Err)

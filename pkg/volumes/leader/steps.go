@@ -47,7 +47,7 @@ func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Rep
 	defer release()
 	r, err := m.c.Jobs.Run(ctx, node, m.job(kind), nil)
 	if errors.Is(err, job.ErrUnreachable) {
-		err = fmt.Errorf("%w; if it is lost, run kelp node evict %s, then kelp volume restore --lost", err, node)
+		err = fmt.Errorf("%w; if it is lost, run kelp node lost %s", err, node)
 	}
 	return r, err
 }

@@ -85,7 +85,7 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 		return nil
 	}
 	s.listed, s.modified = now, info.ModTime()
-	if s.entries, err = s.trash.List(); err != nil {
+	if s.entries, err = s.trash.ListExpendable(); err != nil {
 		return err
 	}
 	deleted := map[string]time.Time{}

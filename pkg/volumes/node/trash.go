@@ -93,12 +93,17 @@ func (t *task) makeRoom(ctx context.Context, need int64) error {
 		return err
 	}
 	r := t.reclaimer()
-	entries, err := r.trash.List()
+	entries, err := r.trash.ListExpendable()
 	if err != nil {
 		return errors.Join(full, err)
 	}
-	trash, err := measure(ctx, r.trash.Dir())
-	if err != nil || full.Space.Spare()+trash.bytes < need {
+	room := full.Space.Spare()
+	for _, e := range entries {
+		if used, err := measure(ctx, r.trash.Path(e.ID)); err == nil {
+			room += used.bytes
+		}
+	}
+	if room < need {
 		return full
 	}
 	err = r.reclaim(ctx, entries, need)

@@ -42,7 +42,7 @@ func (t Trash) accept(ctx context.Context, dir string, e Entry) error {
 	if !isFull || e.Reason != ClaimDeleted {
 		return err
 	}
-	older, listErr := t.List()
+	older, listErr := t.ListExpendable()
 	if listErr != nil || len(older) > 0 {
 		return errors.Join(err, listErr)
 	}

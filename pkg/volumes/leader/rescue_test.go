@@ -1,0 +1,63 @@
+package leader
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
+	w := newWorld(t)
+	send := w.Jobs.Send
+	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
+		if !strings.HasPrefix(path, volumedir.ServerPath) {
+			return send(ctx, method, path)
+		}
+		found, err := volumedir.At(w.machines["agent"].Paths.LocalStorage).Inventory()
+		must(t, err)
+		text, err := json.Marshal(found)
+		return string(text), err
+	}
+	w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "saved")
+	w.provision("own", "server", "saved")
+	w.backUp("first", 2)
+	w.write(dir, "newer")
+	w.provision("unsaved", "agent", "only")
+
+	all, err := w.Rescues(t.Context())
+	must(t, err, all["agent"][0].Err)
+	expectError(t, all["agent"][1].Err, "no backup")
+	expectError(t, all["server"][0].Err, "on server itself")
+	restore := func() error { return w.RestoreElsewhere(t.Context(), all["agent"][:1], "server", nil)[0].Err }
+	expectError(t, restore(), "no longer lost")
+
+	w.setDown("agent", true)
+	lost := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "agent"}, Spec: corev1.NodeSpec{Taints: []corev1.Taint{machines.LostTaint}}}
+	_, err = w.api.CoreV1().Nodes().Update(t.Context(), lost, metav1.UpdateOptions{})
+	must(t, err, restore())
+	w.write(w.expect("data", "server", "saved"), "changed")
+	expectError(t, restore(), "no longer lost")
+	w.expect("data", "server", "changed")
+
+	w.setDown("agent", false)
+	for range 2 {
+		must(t, w.SetAside(t.Context(), "agent", func(message string) { t.Log(message) }))
+	}
+	w.expect("unsaved", "agent", "only")
+	if trash, err := w.ListTrash(t.Context(), time.Hour); err != nil || len(trash.Entries) != 1 || !trash.Entries[0].Expires.IsZero() {
+		t.Fatalf("the trash is %+v: %v", trash, err)
+	}
+	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	w.expect("data", "agent", "newer")
+}

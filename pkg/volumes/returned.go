@@ -1,0 +1,94 @@
+package volumes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// SetAside moves the directories of a returned node to its trash if their volumes are now on other
+// nodes. They stay there until a person deletes them. It tells where each one is kept.
+func (c *Cluster) SetAside(ctx context.Context, node string, tell func(message string)) error {
+	operations, err := c.Operations.List(ctx) // first, because they change the volumes
+	if err != nil {
+		return err
+	}
+	for _, op := range operations {
+		if op.Active() && isRescue(op, node) {
+			return fmt.Errorf("claim %s is being restored", op.Transfer.Claim)
+		}
+	}
+	volumes, err := c.Volumes(ctx)
+	if err != nil {
+		return err
+	}
+	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.Node() == node })
+	if len(volumes) == 0 {
+		return nil
+	}
+	paths, err := c.directoriesOn(ctx, node)
+	if err != nil {
+		return err
+	}
+	for _, v := range volumes {
+		path, found := paths[v.Directory()]
+		if !found {
+			continue
+		}
+		if op := operations[operation.TransferName(v.Name())]; op.Active() {
+			return operation.BusyError{Running: op}
+		}
+		switch err := c.moveToTrash(ctx, node, v, path); {
+		case job.IsFailure(err):
+			tell(fmt.Sprintf("the node's data of claim %s stays in %s: %v", v.Name(), job.Reason(path), err))
+		case err != nil:
+			return err
+		default:
+			tell(fmt.Sprintf("the node's data of claim %s is in its trash until you purge it: see kelp volume list --deleted", v.Name()))
+		}
+	}
+	return nil
+}
+
+// directoriesOn returns the paths of the volumes that a node has on its disk, by their names.
+func (c *Cluster) directoriesOn(ctx context.Context, node string) (map[string]string, error) {
+	text, err := c.Jobs.Send(ctx, http.MethodGet, volumedir.ServerPath+url.PathEscape(node)+"/")
+	if err != nil {
+		return nil, fmt.Errorf("list volumes: %w", err)
+	}
+	var found volumedir.Inventory
+	if err := json.Unmarshal([]byte(text), &found); err != nil {
+		return nil, fmt.Errorf("decode volumes: %w", err)
+	}
+	paths := map[string]string{}
+	for _, v := range found.Volumes {
+		if v.State == volumedir.Present {
+			paths[filepath.Base(v.Path)] = v.Path
+		}
+	}
+	return paths, nil
+}
+
+func (c *Cluster) moveToTrash(ctx context.Context, node string, v Volume, path string) error {
+	targets := []job.Target{{Directory: v.Directory(), Path: path}}
+	// This job fails on a node of format 3, which has no trash and would delete the data.
+	r, err := c.Jobs.Run(ctx, node, job.Job{Kind: job.Users, Targets: targets}, nil)
+	if err != nil {
+		return err
+	}
+	if r.InUse != "" {
+		return errors.New(job.Reason(r.InUse))
+	}
+	origin := volumedir.Origin{Claim: v.Name(), Reason: volumedir.NodeLost, Shape: v.Shape()}
+	_, err = c.Jobs.Run(ctx, node, job.Job{Kind: job.Remove, Targets: targets, Origin: origin}, nil)
+	return err
+}

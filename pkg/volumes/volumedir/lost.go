@@ -1,0 +1,15 @@
+package volumedir
+
+import "slices"
+
+// NodeLost is the reason for data that a lost node has brought back, after an older backup took its place.
+const NodeLost Reason = "lost"
+
+// Expendable reports whether kelp may delete the entry when it is old or space is short.
+func (e Entry) Expendable() bool { return e.Reason != NodeLost }
+
+// ListExpendable is List without the entries that only a person may delete.
+func (t Trash) ListExpendable() ([]Entry, error) {
+	all, err := t.List()
+	return slices.DeleteFunc(all, func(e Entry) bool { return !e.Expendable() }), err
+}
