@@ -24,6 +24,7 @@ var argumentNames = map[string]func(*cli.Context) []string{
 	"kelp snapshot upload":    snapshotNames,
 	"kelp snapshot verify":    snapshotNames,
 	"kelp node evict":         nodeNames,
+	"kelp node lost":          nodeNames,
 	"kelp node restart":       nodeNames,
 	"kelp node reboot":        nodeNames,
 	"kelp token delete":       tokenNames,

@@ -25,8 +25,7 @@ func yesFlag() cli.Flag {
 // confirm prints what a command is about to replace or delete, and asks whether to continue. It asks
 // only if the input is a terminal, so that scripts keep working.
 func confirm(c *cli.Context, consequence string) error {
-	input, isFile := c.App.Reader.(*os.File)
-	if c.Bool("yes") || !isFile || !isForeground(input) {
+	if !asks(c) {
 		return nil
 	}
 	terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0) // the output may go to a pipe or a file
@@ -34,7 +33,13 @@ func confirm(c *cli.Context, consequence string) error {
 		return fmt.Errorf("ask for confirmation: %w; pass --yes to continue without it", err)
 	}
 	defer terminal.Close()
-	return ask(c.Context, input, terminal, consequence)
+	return ask(c.Context, c.App.Reader.(*os.File), terminal, consequence)
+}
+
+// asks reports whether confirm would ask.
+func asks(c *cli.Context) bool {
+	input, isFile := c.App.Reader.(*os.File)
+	return !c.Bool("yes") && isFile && isForeground(input)
 }
 
 // isForeground reports whether this process can read from a terminal. The kernel stops a background

@@ -17,7 +17,7 @@ import (
 func nodeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "node",
-		Usage: "List, restart and reboot nodes, and evict machines from the cluster",
+		Usage: "List, restart and reboot nodes, declare them lost, and evict machines",
 		Subcommands: []*cli.Command{{
 			Name: "list", Aliases: []string{"ls"}, Usage: "List the nodes and their state",
 			Description: `Also lists servers without a Node and etcd members that have not started. Run this on a server, as
@@ -46,7 +46,7 @@ Examples:
   kelp kubectl delete node worker-2`,
 			Flags:  withConfigFlags(),
 			Action: takesOne("name", "kelp node list shows them", loading(loadAsRoot, evict)),
-		}, nodeRestartCommand(), nodeRebootCommand(), reinstallCommand()},
+		}, nodeLostCommand(), nodeRestartCommand(), nodeRebootCommand(), reinstallCommand()},
 	}
 }
 

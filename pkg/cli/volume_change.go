@@ -19,7 +19,7 @@ func restoreVolume(ctx context.Context, v volumeCall) (err error) {
 		return hint.New("kelp volume restore takes either a claim, or --lost without --to and --namespace", "kelp volume list shows the claims")
 	case lost:
 		if results, err = v.cluster.RestoreLost(ctx, r, progressTo(v.cli.App.ErrWriter)); err == nil && len(results) == 0 {
-			v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node evict first.")
+			v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node lost NAME.")
 		}
 	default:
 		r.Claim, r.To, err = v.claimAndCopy()
@@ -27,6 +27,11 @@ func restoreVolume(ctx context.Context, v volumeCall) (err error) {
 			results = append(results, v.cluster.Restore(ctx, r, progressTo(v.cli.App.ErrWriter)))
 		}
 	}
+	return errors.Join(err, v.printRestored(results))
+}
+
+// printRestored prints the restores that have succeeded, and returns the errors of the others.
+func (v volumeCall) printRestored(results []volumes.Result) (err error) {
 	for _, result := range results {
 		if result.Err != nil {
 			err = errors.Join(err, fmt.Errorf("restore %s: %w", result.Claim, result.Err))

@@ -155,7 +155,7 @@ func snapshotSchedule(s *subsystems) supervisor.Component {
 func leaderComponents(s *subsystems) []supervisor.Component {
 	kind := datastore.Kind(s.config)
 	list := slices.Concat(controllers(s), addons(s), gatewayComponents(s), volumeOperations(s))
-	list = append(list, ephemeralNodes(s), podFailover(s), replicaSpread(s))
+	list = append(list, ephemeralNodes(s), lostNodes(s), podFailover(s), replicaSpread(s))
 	if !s.config.Snapshots.EveryServer {
 		list = append(list, snapshotSchedule(s))
 	}

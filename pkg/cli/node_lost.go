@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	human "k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kelp-project/kelp/pkg/admin/lost"
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+func nodeLostCommand() *cli.Command {
+	return &cli.Command{
+		Name: "lost", Usage: "Move the pods and volumes of a machine that is down", ArgsUsage: "NAME",
+		Description: `Run this on a server, as root, when you know that the machine is off. It refuses one that responds.
+It sets the out-of-service taint, deletes the node's pods, and offers to restore its local volumes on
+another node. It is safe to repeat. If the machine returns, kelp removes the taint, and keeps its data
+of restored volumes in the trash until you purge it.
+
+Examples:
+  # Move the pods, and ask before restoring volumes
+  kelp node lost worker-2
+
+  # Also restore the volumes, without questions
+  kelp node lost --yes --node worker-3 worker-2`,
+		Flags: withConfigFlags(
+			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "Do not ask, and restore the volumes, also without a terminal", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "no-restore", Usage: "Leave the local volumes on the machine", DisableDefaultText: true},
+			&cli.StringFlag{Name: "node", Usage: "Restore the volumes on the node with this `NAME`", DefaultText: "the one with the fewest"},
+		),
+		Action: takesOne("name", "kelp node list shows them", loading(loadOnServer, nodeLost)),
+	}
+}
+
+func nodeLost(c *cli.Context, cfg config.Config) error {
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+	ctx, stop := untilInterrupt(c)
+	defer stop()
+	c.Context = ctx // a signal also ends a question
+	node, err := lost.Find(ctx, cfg, cluster.Documents, cluster.Kube, c.Args().First())
+	if err == nil {
+		err = lostCall{volumeCall{c, cfg, cluster}, node}.run(ctx)
+	}
+	if ctx.Err() != nil {
+		return hint.New("interrupted", "run the command again to continue")
+	}
+	return err
+}
+
+// lostCall is a run of kelp node lost.
+type lostCall struct {
+	volumeCall
+	node lost.Node
+}
+
+func (l lostCall) run(ctx context.Context) error {
+	name := l.node.Name
+	if err := l.node.CheckTarget(ctx, l.cli.String("node")); err != nil {
+		return err
+	}
+	if err := l.node.CheckSilent(ctx, progressTo(l.cli.App.ErrWriter)); err != nil {
+		return err
+	}
+	if err := l.confirm(ctx, "This deletes the pods of node "+name+", so that their controllers start them elsewhere.\n"+
+		"Make sure that the machine is off: behind a broken network, its pods would run twice."); err != nil {
+		return err
+	}
+	pods, err := l.node.Declare(ctx)
+	if err != nil {
+		return err
+	}
+	l.printf("Node %s is out of service until it returns. If it never will, run: kelp node evict %[1]s", name)
+	if l.node.Role == registry.Server {
+		l.printf("It still counts as a server. kelp doctor shows whether the cluster tolerates another failure.")
+	}
+	for _, p := range pods {
+		if metav1.GetControllerOf(&p) == nil {
+			l.printf("Pod %s/%s had no controller: create it again.", p.Namespace, p.Name)
+		}
+	}
+	return l.offerRestore(ctx)
+}
+
+// confirm asks on a terminal, and probes again afterwards, because the machine can boot meanwhile.
+func (l lostCall) confirm(ctx context.Context, consequence string) error {
+	if !asks(l.cli) {
+		return nil
+	}
+	if err := confirm(l.cli, consequence); err != nil {
+		return err
+	}
+	return l.node.CheckSilent(ctx, progressTo(l.cli.App.ErrWriter))
+}
+
+func (l lostCall) offerRestore(ctx context.Context) error {
+	all, err := l.cluster.Rescues(ctx)
+	if err != nil {
+		return err
+	}
+	var restorable []volumes.Rescue
+	for _, r := range all[l.node.Name] {
+		if r.Err == nil {
+			restorable = append(restorable, r)
+			l.printf("Volume %s has a backup that is %s old.", r.Name(), human.HumanDuration(time.Since(r.Backup.Time)))
+			continue
+		}
+		l.printf("Volume %s waits for the machine: %v. To continue with a new claim, and leave the data there:", r.Name(), r.Err)
+		l.printf(`→ kelp kubectl patch pv %s -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`, r.PV.Name)
+		l.printf("→ kelp kubectl -n %s delete pvc %s", r.Claim.Namespace, r.Claim.Name)
+	}
+	if len(restorable) == 0 {
+		return nil
+	}
+	if err := l.restore(ctx, restorable); !errors.Is(err, errDeclined) {
+		return err
+	}
+	l.printf("No volume was restored, so their pods wait for the machine. To restore them: kelp node lost --yes %s", l.node.Name)
+	return nil
+}
+
+func (l lostCall) restore(ctx context.Context, list []volumes.Rescue) error {
+	unattended := !asks(l.cli) && !l.cli.Bool("yes")
+	if unattended || l.cli.Bool("no-restore") {
+		return errDeclined
+	}
+	target, err := l.cluster.RescueTarget(ctx, l.node.Name, l.cli.String("node"))
+	if err != nil {
+		return fmt.Errorf("choose a node for the volumes: %w", err)
+	}
+	if err := l.confirm(ctx, "This restores these backups on node "+target+". The applications continue without newer changes."); err != nil {
+		return err
+	}
+	return l.printRestored(l.cluster.RestoreElsewhere(ctx, list, target, progressTo(l.cli.App.ErrWriter)))
+}
