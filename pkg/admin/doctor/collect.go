@@ -124,6 +124,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 		running.Go(func() { e.Cluster.Tunnels = observeTunnels(ctx, client, found.Nodes) })
 		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
 		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
+		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
 	running.Wait()

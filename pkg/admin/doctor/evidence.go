@@ -45,6 +45,7 @@ type Evidence struct {
 	Writes      []Write
 	Storage     []Storage
 	Volumes     Volumes
+	Failover    Failover
 }
 
 // component returns the status of a component of this machine, or an empty one if it is unknown.

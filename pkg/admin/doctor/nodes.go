@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -130,7 +131,10 @@ func checkUnreachable(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Findi
 		return problem(subjectNodes, text, kubeletCause(e), componentLog(e, names.Kubelet))
 	}
 	doctor := on(n.Name, "kelp doctor")
-	lost := "if it is lost for good: " + command("kelp", "node", "evict", n.Name) + ", then kelp volume restore --lost"
+	lost := declareLost(n.Name)
+	if machines.IsLost(n) {
+		lost = "it is declared lost; if it never returns: " + command("kelp", "node", "evict", n.Name)
+	}
 	i := slices.IndexFunc(e.Connections, func(c Connection) bool { return c.Node == n.Name && !c.PodNetwork })
 	switch {
 	case i < 0:

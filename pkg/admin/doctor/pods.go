@@ -28,7 +28,7 @@ func checkPods(e Evidence) []Finding {
 	if list := g.findings(); len(list) > 0 || e.Cluster.Errs["pods"] != "" {
 		return list
 	}
-	return []Finding{good(subjectPods, "%[1]d of %[1]d pods have no problems", len(e.Cluster.Pods))}
+	return []Finding{countPods(e)}
 }
 
 // owner returns the controller of a pod, or the pod itself if it has none.
@@ -86,7 +86,7 @@ func checkTerminating(e Evidence, p *corev1.Pod) (Finding, string) {
 	case nodeNotReady(e, p):
 		node := p.Spec.NodeName
 		return problem(subjectPods, text, fmt.Sprintf("node %s is not ready", node), "solve the problem of the node first",
-			"if the machine is permanently lost: "+command("kelp", "kubectl", "delete", "node", node)).follows(nodeDown(node)), "terminating"
+			declareLost(node)).follows(nodeDown(node)), "terminating"
 	}
 	running := slices.ContainsFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.State.Running != nil })
 	cause := newestEvent(e, "Pod", p, func(v *corev1.Event) bool { return v.Reason == "FailedKillPod" })

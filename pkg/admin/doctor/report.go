@@ -17,6 +17,7 @@ type Level string
 // The levels of findings.
 const (
 	Good    Level = "good"
+	Note    Level = "note"    // it works, and this is worth knowing
 	Warning Level = "warning" // it works, but needs attention
 	Problem Level = "problem" // something does not work
 	Unknown Level = "unknown" // it could not be checked
@@ -29,6 +30,8 @@ type Finding struct {
 	Text    string   `json:"text"`
 	Cause   string   `json:"cause,omitempty"`
 	Next    []string `json:"next,omitempty"` // commands and instructions
+	// Details are lines that continue the text.
+	Details []string `json:"details,omitempty"`
 	// Code and Object are those of the problem that kelp reports, if the finding is about one.
 	Code   health.Code `json:"code,omitempty"`
 	Object string      `json:"object,omitempty"`
@@ -99,12 +102,15 @@ func (r Report) Summary() string {
 // Print writes the report as a table, with the problems at the end.
 func (r Report) Print(w io.Writer) error {
 	t := printable.NewTable(w)
-	for _, level := range []Level{Good, Unknown, Warning, Problem} {
+	for _, level := range []Level{Good, Note, Unknown, Warning, Problem} {
 		for _, f := range r.Findings {
 			if f.Level != level {
 				continue
 			}
 			t.Row(string(f.Level), f.Subject, f.Text)
+			for _, line := range f.Details {
+				t.Row("", "", "- "+line)
+			}
 			if f.Cause != "" {
 				t.Row("", "", "cause: "+f.Cause)
 			}

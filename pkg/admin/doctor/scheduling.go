@@ -15,6 +15,9 @@ import (
 
 // checkUnscheduled reports why a pod has no node.
 func checkUnscheduled(e Evidence, p *corev1.Pod) (Finding, string) {
+	if f, found := checkStranded(e, p); found {
+		return f, "stranded"
+	}
 	text := podName(p) + " is Pending: it has no node"
 	i := slices.IndexFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodScheduled })
 	switch {

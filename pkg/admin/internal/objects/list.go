@@ -31,6 +31,7 @@ type Cluster struct {
 	Volumes     []corev1.PersistentVolume
 	Classes     []storagev1.StorageClass
 	Deployments []appsv1.Deployment
+	ReplicaSets []appsv1.ReplicaSet
 	Leases      []coordinationv1.Lease // in kube-system
 	DNS         *corev1.Service        // nil if it does not exist
 	DNSSlices   []discoveryv1.EndpointSlice
@@ -46,6 +47,8 @@ type Cluster struct {
 	Charts         []apis.HelmChart
 	Snapshots      []apis.Snapshot
 	Upgrades       []apis.Upgrade
+	// Sites lists, by node, the routes with a backend that runs only there.
+	Sites map[string][]string
 	// Denied lists required permissions that control plane users lack, by user.
 	Denied map[string][]string
 	// Tunnels contains, by node, why the API server cannot reach the kubelet, or "" if it can.
@@ -181,6 +184,7 @@ func (c Client) listWorkloads(ctx context.Context, r *requests, all *Cluster) {
 	r.add("persistentvolumeclaims", listInto(ctx, &all.Claims, c.Kube.CoreV1().PersistentVolumeClaims(""), opts))
 	r.add("persistentvolumes", listInto(ctx, &all.Volumes, c.Kube.CoreV1().PersistentVolumes(), opts))
 	r.add("storageclasses", listInto(ctx, &all.Classes, c.Kube.StorageV1().StorageClasses(), opts))
+	r.add("replicasets", listInto(ctx, &all.ReplicaSets, c.Kube.AppsV1().ReplicaSets(""), opts))
 	r.add("deployments", listInto(ctx, &all.Deployments, c.Kube.AppsV1().Deployments(""), opts))
 }
 

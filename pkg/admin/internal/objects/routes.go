@@ -16,21 +16,22 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// routes returns the problems of Ingresses and of the routes of all kinds that the gateway serves.
-func (c Client) routes(ctx context.Context) ([]RouteProblem, error) {
+// readRoutes sets Routes and Sites, for Ingresses and the routes of all kinds that the gateway serves.
+func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 	documents, err := c.Kube.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.Label + "=" + routing.KindRoute})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	endpoints, err := c.Kube.DiscoveryV1().EndpointSlices("").List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	found := problemsOfDocuments(documents.Items, endpoints.Items)
+	all.Sites = sitesByOnlyNode(documents.Items, endpoints.Items)
+	all.Routes = problemsOfDocuments(documents.Items, endpoints.Items)
 	for resource, kind := range map[string]string{"httproutes": "HTTPRoute", "grpcroutes": "GRPCRoute", "tlsroutes": routing.TLSRouteKind} {
 		list, err := c.custom(ctx, schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource))
 		if err != nil {
-			return found, err
+			return err
 		}
 		for _, o := range list {
 			var route struct {
@@ -38,12 +39,12 @@ func (c Client) routes(ctx context.Context) ([]RouteProblem, error) {
 			}
 			if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &route) == nil {
 				if problems := failedConditions(route.Status); len(problems) > 0 {
-					found = append(found, RouteProblem{kind, o.GetNamespace(), o.GetName(), "", true, problems})
+					all.Routes = append(all.Routes, RouteProblem{kind, o.GetNamespace(), o.GetName(), "", true, problems})
 				}
 			}
 		}
 	}
-	return found, nil
+	return nil
 }
 
 // problemsOfDocuments returns the reports in documents, and the routes to Services without ready pods.

@@ -18,7 +18,7 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 	balancers := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.type", "LoadBalancer").String()}
 	r.add("load balancers", listInto(ctx, &all.LoadBalancers, c.Kube.CoreV1().Services(""), balancers))
 	r.add("certificates", func() (err error) { all.Certificates, err = c.certificates(ctx); return err })
-	r.addUntimed("routes", func() (err error) { all.Routes, err = c.routes(ctx); return err })
+	r.addUntimed("routes", func() error { return c.readRoutes(ctx, all) })
 	r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
 	r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
 }

@@ -1,0 +1,90 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+const (
+	subjectFailover = "failover"
+	// maxMachines limits the findings about outages, and those about possible ones.
+	maxMachines = 5
+	// noticeTime is about how long Kubernetes needs to notice a silent node.
+	noticeTime = time.Minute
+)
+
+// checkFailover says what happens to the pods of machines that are down, and what the loss of each
+// other one would take down.
+func checkFailover(e Evidence) []Finding {
+	var list []Finding
+	if e.Failover.err != nil {
+		list = append(list, unknown(subjectFailover, "the volumes that depend on each machine were not checked: "+e.Failover.err.Error()))
+	}
+	if e.Failover.pods == nil {
+		return list
+	}
+	f := fleetOf(e)
+	list = append(list, firstMachines(checkOutages(e, f), "are down or out of service")...)
+	if e.Cluster.Errs["pods"] != "" || e.Cluster.Errs["replicasets"] != "" {
+		return append(list, unknown(subjectFailover, "single points of failure were not checked: the list of workloads is incomplete"))
+	}
+	return append(list, checkRisks(e, f)...)
+}
+
+// firstMachines returns the first findings. The others become the effects of one, which JSON has in full.
+func firstMachines(list []Finding, predicate string) []Finding {
+	if len(list) <= maxMachines+1 {
+		return list
+	}
+	rest := list[maxMachines:]
+	text := fmt.Sprintf("%d more machines %s", len(rest), predicate)
+	return append(list[:maxMachines:maxMachines], Finding{Level: rest[0].Level, Subject: subjectFailover, Text: text, Effects: rest, Next: []string{"kelp doctor -o json"}})
+}
+
+// namesByFate groups the names of pods, workloads or volumes by what happens to them.
+type namesByFate map[string][]string
+
+func (g namesByFate) add(fate, name string) { g[fate] = append(g[fate], name) }
+
+func (g namesByFate) lines() (lines []string) {
+	for _, fate := range slices.Sorted(maps.Keys(g)) {
+		lines = append(lines, fate+": "+firstNames(slices.Compact(slices.Sorted(slices.Values(g[fate])))))
+	}
+	return lines
+}
+
+func firstNames(names []string) string {
+	const most = 8
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// backupAges describes the backups of a node's volumes, the oldest first.
+func backupAges(e Evidence, node string) []string {
+	list := slices.SortedFunc(slices.Values(e.Failover.volumes[node]), func(a, b volumes.Rescue) int {
+		return cmp.Or(a.Backup.Time.Compare(b.Backup.Time), cmp.Compare(a.Name(), b.Name()))
+	})
+	var saved []string
+	unsaved := namesByFate{}
+	for _, r := range list {
+		if r.Err != nil {
+			unsaved.add("volumes with no backup outside this machine", r.Name())
+			continue
+		}
+		saved = append(saved, fmt.Sprintf("%s (backup %s old)", r.Name(), duration.HumanDuration(max(e.Now.Sub(r.Backup.Time), 0))))
+	}
+	if len(saved) == 0 {
+		return unsaved.lines()
+	}
+	return append(unsaved.lines(), "volumes: "+firstNames(saved))
+}

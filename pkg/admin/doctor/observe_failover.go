@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"context"
+	"sync"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// Failover is what depends on each machine. The maps are by node.
+type Failover struct {
+	pods    map[string][]placedPod
+	volumes map[string][]volumes.Rescue
+	// silent are the machines that have stopped responding. Most servers have seen that of the dead ones.
+	silent, dead map[string]bool
+	err          error
+}
+
+func observeFailover(ctx context.Context, cfg config.Config, c objects.Cluster) Failover {
+	if len(c.Nodes) < 2 {
+		return Failover{}
+	}
+	f := Failover{pods: placePods(c), silent: map[string]bool{}, dead: map[string]bool{}}
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return Failover{err: err}
+	}
+	defer cluster.Close()
+	var running sync.WaitGroup
+	running.Go(func() { f.volumes, f.err = cluster.Rescues(ctx) })
+	survey, _ := reach.Survey(ctx, cfg, cluster.Documents) // without it, heartbeats show an outage
+	for _, n := range c.Nodes {
+		f.silent[n.Name], f.dead[n.Name] = survey.Silent(n.Name), survey.Dead(n.Name)
+	}
+	running.Wait()
+	return f
+}
