@@ -92,6 +92,9 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 		list = append(list, problem(subjectNodes, fmt.Sprintf("node %s is not ready", n.Name), "its kubelet has not reported a status yet", on(n.Name, "kelp doctor")))
 	case c.Status == corev1.ConditionUnknown:
 		list = append(list, ofNode(e, n, checkUnreachable(e, n, c)).shows(machineDown(n.Name)))
+	case e.Failover.silent[n.Name]:
+		const cause = "the machine is down, or the network is interrupted; Kubernetes has not noticed it yet"
+		return []Finding{problem(subjectNodes, "node "+n.Name+" responds to no server", cause, on(n.Name, "kelp doctor")).shows(machineDown(n.Name), nodeDown(n.Name))}
 	case c.Status == corev1.ConditionFalse:
 		list = append(list, ofNode(e, n, checkNotReady(e, n, c)))
 	}
