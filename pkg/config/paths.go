@@ -37,6 +37,7 @@ type Paths struct {
 	Swap           string // pending renames of a restore
 	Restored       string // last restored snapshot
 	Recovery       string // steps of a restore that remain for the running server
+	SecretSettings string // copy of the secret settings that servers share, 0600
 	Snapshots      string // default directory of snapshots
 	Removed        string // exists if the server was removed from its cluster
 	VersionFile    string // last version that wrote to the data directory
@@ -110,6 +111,7 @@ func (c Config) Paths() Paths {
 		Swap:           data("server", "db", "swap.json"),
 		Restored:       data("server", "db", "restored.json"),
 		Recovery:       data("server", "db", "recovery.json"),
+		SecretSettings: data("server", "db", "secret-settings.json"),
 		Snapshots:      data("server", "snapshots"),
 		Removed:        data("server", "removed"),
 		VersionFile:    data("version.json"),

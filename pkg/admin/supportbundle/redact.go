@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -115,7 +116,7 @@ var (
 	userinfo    = regexp.MustCompile(`://([^/\s@]+)@|^[^\s/@]*:([^\s@]+)@`)
 )
 
-// localSecrets returns the secrets in files and settings of this machine: tokens and the
+// localSecrets returns the secrets in files and settings of this machine: tokens, URLs of alerts, and
 // credentials of an external datastore, of registries and of S3.
 func localSecrets(cfg config.Config) []string {
 	p := cfg.Paths()
@@ -150,7 +151,8 @@ func localSecrets(cfg config.Config) []string {
 			secrets = append(secrets, m[1], password, plain)
 		}
 	}
-	return secrets
+	shared := settings.Alerts(cfg)
+	return append(secrets, cfg.Alerts.Webhook, cfg.Alerts.Heartbeat, shared.Webhook, shared.Heartbeat)
 }
 
 // secretValues returns the values of all Secrets in the cluster.

@@ -31,6 +31,7 @@ func WithoutIdentity(cfg config.Config) config.Config {
 	cfg.API.VirtualAddress, cfg.API.TLSSANs = netip.Addr{}, nil
 	cfg.Network.LoadBalancerAddresses = nil
 	cfg.Gateway.ACME.Email = ""
+	cfg.Alerts.Webhook, cfg.Alerts.Heartbeat = "", ""
 	return cfg
 }
 

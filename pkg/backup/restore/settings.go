@@ -175,7 +175,7 @@ func (p *settingsPlan) toWrite() (paths []string) {
 	for _, f := range config.Fields() {
 		origin := p.origins[f.Path]
 		shared := f.Scope == "cluster" && !f.Secret
-		lasting := shared || within([]string{"s3"}, f.Path)
+		lasting := shared || within([]string{"s3", "alerts"}, f.Path)
 		onlyInCommand := lasting && cmp.Or(origin.Flag, origin.Env) != ""
 		if slices.Contains(p.taken, f.Path) || onlyInCommand {
 			paths = append(paths, f.Path)

@@ -117,9 +117,8 @@ func merge(settings, changes map[string][]string, cfg config.Config) (map[string
 	return next, completed, nil
 }
 
-// Change changes settings of a cluster whose first server is lost. While that server exists, its
-// configuration file sets them.
-func Change(ctx context.Context, cfg config.Config, documents *state.Store, changes map[string][]string) error {
+// changePlain changes settings that are not secret.
+func changePlain(ctx context.Context, cfg config.Config, documents *state.Store, changes map[string][]string) error {
 	known, _, err := membership.Read(cfg.Paths())
 	switch {
 	case err != nil:
