@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/counters"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -32,6 +33,9 @@ type Sources struct {
 	Leads         func() bool
 	Balancers     map[string]func() []loadbalancer.ServerStatus
 	Tunnels       func() int
+
+	Findings        func() []health.Problem // about this machine
+	ClusterFindings func() []health.Problem // called only on the leader
 }
 
 // collector converts sources to metrics.
@@ -59,6 +63,7 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	s.put(buildInfo, 1, version.Version, version.KubernetesVersion)
 	s.put(starts, float64(c.Starts))
 	c.components(s)
+	c.findings(s)
 	c.configuration(s)
 	if c.Certificates != nil {
 		for _, st := range c.Certificates() {

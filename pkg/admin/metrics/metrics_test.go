@@ -50,6 +50,10 @@ func full() Sources {
 		Volumes: func() []Volume {
 			return []Volume{{Namespace: "shop", Claim: "data", BackedUp: time.Unix(15, 0), Overdue: true, Used: 16, Requested: 17}}
 		},
+		Findings: func() []health.Problem { return []health.Problem{{Code: "disk-low", Object: "/var/lib/kelp"}} },
+		ClusterFindings: func() []health.Problem { // a duplicate must not fail the scrape
+			return slices.Repeat([]health.Problem{{Code: "site-down", Object: "HTTPRoute/shop/web"}}, 2)
+		},
 		Datastore: "etcd",
 		Usage: func() maintenance.Usage {
 			return maintenance.Usage{Size: 100, InUse: 75, Quota: 1000, DiskFree: 11, DiskSize: 12, HasLeader: true, Voters: 3, Learners: 1}

@@ -43,6 +43,9 @@ var (
 
 	problem = gauge("kelp_problem", "Current problem of this machine as labels; the value is always 1.", "code", "object", "component", "severity")
 
+	finding        = gauge("kelp_finding", "Finding about a disk, a certificate or the upgrade of this machine as labels; the value is always 1.", "code", "object", "severity")
+	clusterFinding = gauge("kelp_cluster_finding", "Finding about the API, a node, a site or an Upgrade as labels; the value is always 1. Only the leader reports them.", "code", "object", "severity")
+
 	configurationValid    = gauge("kelp_configuration_valid", "1 if the configuration files are valid, 0 if changes to them were rejected.")
 	configurationRestart  = gauge("kelp_configuration_restart_settings", "Number of changed settings that need a restart of kelp.")
 	configurationFailures = gauge("kelp_configuration_failures", "Number of components that failed to apply changed settings.")
