@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
+	"github.com/kelp-project/kelp/pkg/admin/alerts"
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
@@ -72,7 +74,10 @@ func newSubsystems(opts options) (*subsystems, error) {
 	})
 	handler := http.NewServeMux()
 	s.tunnels = &tunnel.Agent{Servers: s.balancer.Usable, Addresses: cfg.Node.IPs, TLS: opts.member.TLS, Allow: isLocal(cfg), Handler: handler}
-	s.status = metrics.Endpoints(s.snapshot, metricsSources(s))
+	sources := metricsSources(s)
+	sources.Findings = doctor.MachineSurvey(cfg, s.snapshot, sources.Certificates)
+	s.status = metrics.Endpoints(s.snapshot, sources)
+	handler.Handle(alerts.Path, alerts.Machine{Snapshot: s.snapshot, Findings: sources.Findings})
 	handler.Handle("/", s.status)
 	handler.Handle(provision.NodePath, provision.NewVolumes(cfg.Paths().LocalStorage))
 	s.volumes = volumenode.NewWorker(volumenode.MachineOf(cfg), nil)

@@ -38,7 +38,7 @@ import (
 // components lists what a server runs.
 func components(s *subsystems) []supervisor.Component {
 	return slices.Concat(processComponents(s), drillComponents(s), datastoreComponents(s), afterMigrations(s, slices.Concat(
-		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), restoreComponents(s), volumeJobs(s), leaderComponents(s), nodeComponents(s))))
+		controlPlaneComponents(s), clusterComponents(s), snapshotComponents(s), restoreComponents(s), volumeJobs(s), s.alerts.addTo(leaderComponents(s)), nodeComponents(s))))
 }
 
 func processComponents(s *subsystems) []supervisor.Component {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/helm"
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
+	"github.com/kelp-project/kelp/pkg/admin/alerts"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
@@ -53,6 +54,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		filesEndpoint(s),
 		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},
+		{alerts.Path, onlyServers(s.alerts.sender.Machine), get},
 		{failover.Path, onlyServers(newWitness(s)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
 	}

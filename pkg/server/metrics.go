@@ -3,9 +3,11 @@ package server
 import (
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -14,7 +16,7 @@ import (
 func metricsSources(s *subsystems) metrics.Sources {
 	kind := datastore.Kind(s.config)
 	sources := metrics.Sources{
-		Starts: s.starts, Configuration: s.reloader.State, Requests: s.join.Requests, Tokens: s.join.Tokens,
+		Starts: s.starts, Configuration: func() reload.State { return s.reloader.State() }, Requests: s.join.Requests, Tokens: s.join.Tokens,
 		Datastore: string(kind), Snapshots: s.snapshots.Counts,
 		Volumes: volumeMetrics(s),
 		Tunnels: func() int { return len(s.tunnels.Nodes()) },
@@ -22,6 +24,8 @@ func metricsSources(s *subsystems) metrics.Sources {
 		// The certificates are two dozen files.
 		Certificates: metrics.Cached(time.Minute, func() ([]pki.Status, error) { return pki.List(s.config) }),
 	}
+	sources.Findings = doctor.MachineSurvey(s.config, s.snapshot, sources.Certificates)
+	sources.ClusterFindings = metrics.ClusterFindings(s.config)
 	if kind != config.DatastoreExternal {
 		sources.Usage = s.maintenance.Usage
 	}

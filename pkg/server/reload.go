@@ -35,11 +35,12 @@ const disable = "components.disable"
 // appliers returns the functions that apply changed settings without a restart.
 func appliers(s *subsystems) []reload.Applier {
 	list := append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", disable, volumenode.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", "alerts.format", disable, volumenode.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumenode.KeepSetting}, Apply: s.volumes.trash.Apply},
+		reload.Applier{Name: names.Alerts, Settings: []string{"alerts.webhook", "alerts.heartbeat", "alerts.format"}, Apply: s.alerts.secrets.Apply},
 		virtualAddressApplier(s))
 	return append(list, s.switches...)
 }

@@ -83,6 +83,7 @@ type subsystems struct {
 	encryption *secretsencryption.Controller
 	packaged   *manifests.Packaged
 	websites   *certificates.Controller
+	alerts     alerting
 
 	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm, failover *toggle.Switch
 
@@ -142,8 +143,10 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.encryption = newEncryption(s)
 	s.packaged = manifests.NewPackaged(cfg, s.kubeconfig)
 	s.websites = certificates.New(s.kubeconfig, cfg.Gateway.ACME)
+	sources := metricsSources(s)
+	s.alerts = newAlerting(s, sources)
 	s.reloader = newReloader(s)
-	s.status = metrics.Endpoints(s.snapshot, metricsSources(s))
+	s.status = metrics.Endpoints(s.snapshot, sources)
 
 	api, endpoints := latest.New[listener.API](), apiEndpoints(s)
 	s.listener = newListener(s, api, endpoints)

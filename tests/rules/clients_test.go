@@ -58,6 +58,7 @@ func TestOnePackageCallsOtherMachines(t *testing.T) {
 	onlyIn(t, "pkg/internal/peer", regexp.MustCompile(`^NewRequest(WithContext)?$`), "it limits responses, and tells an old version from a missing object", map[string]string{
 		"pkg/addons/helm/release/registry.go":     "a registry of charts",
 		"pkg/addons/helm/release/source.go":       "a repository of charts",
+		"pkg/admin/alerts/receiver.go":            "a webhook",
 		"pkg/cluster/tunnel/agent.go":             "upgrades its connection",
 		"pkg/controlplane/apiserver/serving.go":   "calls a handler without a connection",
 		"pkg/controlplane/metricsapi/kubelets.go": "upstream's kubelet",

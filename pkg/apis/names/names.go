@@ -43,7 +43,9 @@ const (
 	CertificateRenewal = "certificate-renewal"
 	ClusterUpgrade     = "cluster-upgrade"
 	Failover           = "failover" // replaces the pods of lost nodes
-	Fencing            = "fencing"  // rejoins a cluster that was restored on another server
+	Alerts             = "alerts"
+	SecretSettings     = "secret-settings" // shares them between servers
+	Fencing            = "fencing"         // rejoins a cluster that was restored on another server
 	JoinAPI            = "join-api"
 	JoinToken          = "join-token"
 	KubeletRedirects   = "kubelet-redirects" // pods' connections to kubelets behind tunnels

@@ -1,0 +1,142 @@
+package alerts
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+const (
+	// hold is how long a problem lasts before its alert starts, and is gone before it ends.
+	hold = time.Minute
+	// maxReturns limits how often the time until the end is multiplied by four.
+	maxReturns = 3
+	// keepEnded is how long an ended alert is remembered, to notice that it returns.
+	keepEnded = 2 * time.Hour
+	// keepUntold is how long an ended alert waits for a receiver that is down.
+	keepUntold = 24 * time.Hour
+	// maxPerCode limits the ledger, and keeps one kind of problem from displacing the others.
+	maxPerCode = 500
+)
+
+// alert is a problem that has lasted.
+type alert struct {
+	Code     health.Code     `json:"code"`
+	Object   string          `json:"object"`
+	Node     string          `json:"node,omitempty"` // empty for a problem of the cluster
+	Severity health.Severity `json:"severity"`
+	Cause    string          `json:"cause"`
+	Remedy   string          `json:"remedy,omitempty"`
+	Source   source          `json:"source"`
+	Server   string          `json:"server"` // that noticed it; it tells clusters apart
+
+	Started time.Time `json:"started"`
+	Ended   time.Time `json:"ended,omitzero"`
+	Returns int       `json:"returns,omitempty"` // how often it started again soon after its end
+	Told    string    `json:"told,omitempty"`    // ID of the receiver that knows the current state
+	Version int64     `json:"version"`           // decides between the copies of two servers
+}
+
+func (a alert) key() string  { return string(a.Code) + " " + a.Node + " " + a.Object }
+func (a alert) firing() bool { return a.Ended.IsZero() }
+
+func (a alert) expired(now time.Time) bool {
+	keep := keepEnded
+	if a.Told == "" {
+		keep = keepUntold
+	}
+	return !a.firing() && now.Sub(a.Ended) > keep
+}
+
+// ledger has the alerts by their keys. It changes only when one starts, ends or is delivered.
+type ledger map[string]alert
+
+func (l ledger) put(a alert, now time.Time) {
+	a.Version = max(now.UnixMilli(), l[a.key()].Version+1) // also if this server's clock is behind
+	l[a.key()] = a
+}
+
+// merge takes the newer alerts of another ledger, and drops expired ones.
+func (l ledger) merge(other ledger, now time.Time) {
+	for key, a := range other {
+		if a.Version >= l[key].Version {
+			l[key] = a
+		}
+	}
+	maps.DeleteFunc(l, func(_ string, a alert) bool { return a.expired(now) })
+}
+
+// filter returns some alerts, errors first.
+func (l ledger) filter(selected func(alert) bool) []alert {
+	list := slices.DeleteFunc(slices.Collect(maps.Values(l)), func(a alert) bool { return !selected(a) })
+	slices.SortFunc(list, func(a, b alert) int {
+		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.key(), b.key()))
+	})
+	return list
+}
+
+// timers have the times since which problems are present and absent, by key.
+type timers struct{ present, absent map[string]time.Time }
+
+func newTimers() timers { return timers{map[string]time.Time{}, map[string]time.Time{}} }
+
+// advance starts and ends alerts. One whose source could not be read stays as it is.
+func (t timers) advance(l ledger, v view, now time.Time) {
+	count := map[health.Code]int{}
+	for key, a := range l {
+		if a.firing() {
+			count[a.Code]++
+			t.present[key] = cmp.Or(t.present[key], a.Started)
+		}
+	}
+	for key := range t.present {
+		if _, found := v.problems[key]; !found {
+			t.miss(l, key, v, now)
+		}
+	}
+	for key, a := range v.problems {
+		delete(t.absent, key)
+		t.present[key] = cmp.Or(t.present[key], now)
+		a.Started = t.present[key]
+		switch old, known := l[key]; {
+		case known && old.firing():
+			if old.Severity == health.Warning && a.Severity == health.Error {
+				a.Returns = old.Returns
+				l.put(a, now)
+			}
+		case now.Sub(a.Started) >= hold && count[a.Code] < maxPerCode:
+			if known {
+				a.Returns = min(old.Returns+1, maxReturns)
+			}
+			count[a.Code]++
+			l.put(a, now)
+		}
+	}
+}
+
+// miss handles a problem that was present before, and is not in the view.
+func (t timers) miss(l ledger, key string, v view, now time.Time) {
+	a, known := l[key]
+	firing := known && a.firing()
+	if firing && !v.covers(a) {
+		delete(t.absent, key)
+		return
+	}
+	wait := hold
+	if firing {
+		wait <<= 2 * a.Returns
+	}
+	t.absent[key] = cmp.Or(t.absent[key], now)
+	if now.Sub(t.absent[key]) < wait {
+		return
+	}
+	if firing {
+		a.Ended, a.Told = t.absent[key], ""
+		l.put(a, now)
+	}
+	delete(t.present, key)
+	delete(t.absent, key)
+}

@@ -1,0 +1,161 @@
+package alerts
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// story makes passes with a clock of its own, and sends to a real web server.
+type story struct {
+	t        *testing.T
+	now      time.Time
+	ledger   ledger
+	timers   timers
+	out      outbox
+	to       receiver
+	down     atomic.Bool
+	received chan string
+}
+
+func newStory(t *testing.T, format config.AlertFormat) *story {
+	s := &story{t: t, now: time.Now(), ledger: ledger{}, timers: newTimers(), received: make(chan string, 1000)}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.down.Load() {
+			w.WriteHeader(http.StatusBadGateway)
+			return
+		}
+		body, _ := io.ReadAll(r.Body)
+		s.received <- string(body)
+	}))
+	t.Cleanup(server.Close)
+	s.to = receiver{server.URL, format}
+	return s
+}
+
+func (s *story) minute(e evidence) {
+	for range 4 {
+		s.now = s.now.Add(interval)
+		s.ledger.merge(nil, s.now)
+		s.timers.advance(s.ledger, newView(e, nil), s.now)
+		_ = s.out.deliver(s.t.Context(), s.to, s.ledger, s.now) // fails while the receiver is down
+	}
+}
+
+func agentHas(problems ...health.Problem) evidence {
+	return evidence{self: "one", agents: map[string]Report{"agent": {Problems: problems}}}
+}
+
+// play returns the first word of each message. Each of these letters is a minute: the agent has an error
+// (e), a warning (w), no problem (.) or gives no report (?). The receiver goes down (D), up (U), or is new (N).
+func (s *story) play(script string) string {
+	for _, step := range script {
+		p := health.Problem{Code: "any-new-code", Object: "thing", Cause: "changes at " + s.now.String()}
+		switch step {
+		case 'w':
+			p.Severity = health.Warning
+			s.minute(agentHas(p))
+		case 'e':
+			s.minute(agentHas(p))
+		case '.':
+			s.minute(agentHas())
+		case '?':
+			s.minute(evidence{})
+		case 'N':
+			s.to.url += "/new"
+		default:
+			s.down.Store(step == 'D')
+		}
+	}
+	var words []string
+	for len(s.received) > 0 {
+		words = append(words, strings.Fields(<-s.received)[0])
+	}
+	return strings.Join(words, " ")
+}
+
+func TestMessagesOfOneProblem(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ script, want string }{
+		"starts and ends":           {"eeeeeeeeee.....", "ERROR RESOLVED"},
+		"too short":                 {"e...e...", ""},
+		"flaps fast":                {strings.Repeat("e.", 100) + ".", "ERROR RESOLVED"},
+		"flaps slowly":              {strings.Repeat("eee...", 100) + "..", "ERROR RESOLVED ERROR RESOLVED"},
+		"returns much later":        {"ee" + strings.Repeat(".", 130) + "ee..", "ERROR RESOLVED ERROR RESOLVED"},
+		"silence is no end":         {"ee??????????", "ERROR"},
+		"gets worse":                {"wweewwee", "WARNING ERROR"},
+		"receiver is down":          {"DeeeeeeeeeeUeeeee", "ERROR"},
+		"receiver misses all of it": {"Dee" + strings.Repeat(".", 200) + "U.....", "RESOLVED"},
+		"new receiver":              {"eeNee..N..", "ERROR ERROR RESOLVED"},
+	} {
+		if got := newStory(t, config.AlertText).play(c.script); got != c.want {
+			t.Errorf("%s: got messages %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAlertmanagerGetsRepeatsUntilTheEnd(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, config.AlertAlertmanager)
+	s.play("ee")
+	if s.play("e") == "" {
+		t.Error("a firing alert is not repeated")
+	}
+	s.play("..")
+	if got := s.play("..."); got != "" {
+		t.Errorf("after the end: %s", got)
+	}
+}
+
+func TestManyProblemsAreOneShortMessage(t *testing.T) {
+	t.Parallel()
+	problems := []health.Problem{{Code: "z-rare", Object: "needle"}}
+	for i := range 600 {
+		problems = append(problems, health.Problem{Code: "common", Object: fmt.Sprint(i), Cause: strings.Repeat("long ", 500)})
+	}
+	s := newStory(t, config.AlertText)
+	for range 3 {
+		s.minute(evidence{servers: map[string]Report{"one": {Problems: problems}}})
+	}
+	if len(s.received) != 1 {
+		t.Fatalf("got %d messages", len(s.received))
+	}
+	if got := <-s.received; len(got) > 2000 || !strings.Contains(got, "needle") || !strings.Contains(got, "ERROR common: 497 more") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestNextLeaderContinuesWithoutIdleWrites(t *testing.T) {
+	t.Parallel()
+	connect := kinetest.Start(t)
+	sender := &Sender{Documents: state.New(state.Options{Connect: func() (*clientv3.Client, error) { return connect(), nil }})}
+	s := newStory(t, config.AlertText)
+	var got []string
+	for _, term := range []string{"..", "ee", "eee", "..", ".."} {
+		s.ledger, s.timers, s.out = ledger{}, newTimers(), outbox{}
+		sender.share(t.Context(), s.ledger)
+		messages := s.play(term)
+		sender.share(t.Context(), s.ledger)
+		stored, err := state.Applied(t.Context(), sender.Documents, document)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, fmt.Sprint(messages, stored.Version))
+	}
+	if want := []string{"0", "ERROR1", "1", "RESOLVED2", "2"}; !slices.Equal(got, want) {
+		t.Errorf("messages and writes are %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,127 @@
+package alerts
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"mime"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+const (
+	// validFor is how long Alertmanager keeps an alert that is not repeated. It covers a change of leader.
+	validFor = 15 * time.Minute
+	// The sizes of the two parts of a text in bytes. Discord accepts 2,000 characters, and ntfy 4,096 bytes.
+	maxDetails, maxCounts = 1400, 300
+)
+
+// message is the content of a request.
+type message struct {
+	header http.Header
+	body   []byte
+}
+
+// slackText keeps names from becoming links or mentions, or from ending the code block around them.
+var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "`", "'", "@", "@\u200b")
+
+// message returns one message about a list of alerts, which is not empty.
+func (r receiver) message(list []alert, now time.Time) message {
+	title := "kelp on " + list[0].Server
+	switch r.format {
+	case config.AlertAlertmanager:
+		return jsonMessage(forAlertmanager(list, now))
+	case config.AlertSlack:
+		return jsonMessage(map[string]string{"text": "```\n" + slackText.Replace(title) + "\n" + text(list, slackText.Replace) + "```"})
+	}
+	header := http.Header{"Content-Type": {"text/plain; charset=utf-8"}, "Title": {mime.QEncoding.Encode("utf-8", title)}}
+	return message{header, []byte(text(list, strings.Clone))}
+}
+
+func jsonMessage(value any) message {
+	body, _ := json.Marshal(value) // strings and current times
+	return message{http.Header{"Content-Type": {"application/json"}}, body}
+}
+
+// postableAlert is an alert in version 2 of Alertmanager's API. Its labels identify it.
+type postableAlert struct {
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	StartsAt    time.Time         `json:"startsAt"`
+	EndsAt      time.Time         `json:"endsAt"`
+}
+
+func forAlertmanager(list []alert, now time.Time) (all []postableAlert) {
+	for _, a := range list {
+		p := postableAlert{
+			Labels:      map[string]string{"alertname": string(a.Code), "object": a.Object, "node": a.Node, "severity": string(a.Severity), "server": a.Server},
+			Annotations: map[string]string{"summary": a.subject(), "description": a.Cause, "remedy": a.Remedy},
+			StartsAt:    a.Started, EndsAt: a.Ended,
+		}
+		maps.DeleteFunc(p.Labels, func(_, value string) bool { return value == "" })
+		if a.firing() {
+			p.EndsAt = now.Add(validFor)
+		}
+		if p.EndsAt.Before(p.StartsAt) { // by the clock of another server; Alertmanager would reject it for ever
+			p.StartsAt = p.EndsAt
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// text describes as many alerts as fit, first one of each kind, and counts the others.
+func text(list []alert, escape func(string) string) string {
+	var first, further []alert
+	left := map[string]int{}
+	for _, a := range list {
+		if left[a.kind()]++; left[a.kind()] == 1 {
+			first = append(first, a)
+		} else {
+			further = append(further, a)
+		}
+	}
+	var details, counts strings.Builder
+	for _, a := range append(first, further...) {
+		if lines := escape(a.lines()); details.Len()+len(lines) <= maxDetails {
+			details.WriteString(lines)
+			left[a.kind()]--
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(left)) {
+		if left[kind] > 0 {
+			fmt.Fprintf(&counts, "%s: %d more\n", escape(kind), left[kind])
+		}
+	}
+	return details.String() + printable.Shorten(counts.String(), maxCounts)
+}
+
+func (a alert) state() string {
+	if a.firing() {
+		return strings.ToUpper(string(a.Severity))
+	}
+	return "RESOLVED"
+}
+
+func (a alert) kind() string { return a.state() + " " + string(a.Code) }
+
+func (a alert) subject() string {
+	return strings.TrimSuffix(fmt.Sprintf("%s %s on %s", a.Code, a.Object, a.Node), " on ")
+}
+
+// lines has the cause also at the end, because the receiver may have missed the start.
+func (a alert) lines() string {
+	head := a.state() + " " + a.subject()
+	switch {
+	case !a.firing():
+		return fmt.Sprintf("%s after %s, was: %s\n", head, a.Ended.Sub(a.Started).Round(time.Second), a.Cause)
+	case a.Remedy == "":
+		return fmt.Sprintf("%s: %s\n", head, a.Cause)
+	}
+	return fmt.Sprintf("%s: %s\n→ %s\n", head, a.Cause, a.Remedy)
+}

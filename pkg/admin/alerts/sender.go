@@ -1,0 +1,145 @@
+package alerts
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/toggle"
+)
+
+const (
+	// document is the ledger in the cluster state.
+	document = "alerts"
+	// The pause between passes grows from 15 s to a minute with 1,000 nodes.
+	interval, intervalPerNode = 15 * time.Second, 45 * time.Millisecond
+	shareTimeout              = 3 * time.Second
+	// wellFor is how long a pass vouches for the cluster, so that heartbeats end if the passes hang.
+	wellFor = 3 * time.Minute
+)
+
+// The problems of the sender itself.
+const (
+	webhookFailed   health.Code = "webhook-failed"
+	heartbeatFailed health.Code = "heartbeat-failed"
+)
+
+// Sender sends the alerts and heartbeats of a cluster.
+type Sender struct {
+	Config           config.Config
+	Documents        *state.Store
+	Tunnels          *tunnel.Hub
+	Machine          Machine
+	LeaderComponents []string
+	Drill            bool           // a drill sends nothing
+	Enabled          *toggle.Switch // Configure turns it on while there is a URL
+
+	settings  latest.Value[config.Alerts]
+	wellUntil latest.Value[time.Time]
+}
+
+// Configure sets the URLs and the format.
+func (s *Sender) Configure(settings config.Alerts) {
+	if s.Drill {
+		return
+	}
+	s.settings.Set(settings)
+	s.Enabled.Set(settings.Webhook != "" || settings.Heartbeat != "")
+}
+
+// Run sends until ctx ends.
+func (s *Sender) Run(ctx context.Context) error {
+	defer health.Forget(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { _ = poll.Loop{Every: interval, Warning: "failed to send heartbeat"}.RunTimed(ctx, s.beat) }) // ends with ctx
+	alerts, clock, out := ledger{}, newTimers(), outbox{}
+	return poll.Loop{Every: interval, Warning: "failed to send alerts"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
+		s.share(ctx, alerts)
+		v, acts := s.observe(ctx)
+		if !acts || ctx.Err() != nil {
+			clock, out = newTimers(), outbox{}
+			s.wellUntil.Set(time.Time{})
+			health.Forget(ctx)
+			return 0, nil
+		}
+		now := time.Now()
+		clock.advance(alerts, v, now)
+		if v.well(alerts) {
+			s.wellUntil.Set(now.Add(wellFor))
+		} else {
+			s.wellUntil.Set(time.Time{})
+		}
+		settings, _, _ := s.settings.Peek()
+		err := out.deliver(ctx, newReceiver(settings), alerts, now)
+		s.share(ctx, alerts)
+		warn(ctx, webhookFailed, err)
+		return interval + time.Duration(len(v.survey.Nodes))*intervalPerNode, err
+	})
+}
+
+// observe returns the current problems, unless another server sends.
+func (s *Sender) observe(ctx context.Context) (_ view, acts bool) {
+	self := s.Config.Node.Name
+	e := evidence{self: self, servers: map[string]Report{self: s.Machine.report()}, unreachable: map[string]string{}}
+	if err := e.askServers(ctx, s.Config.Paths()); err != nil { // two senders are better than none
+		log.G(ctx).WithError(err).Debug("failed to ask servers for their problems")
+	}
+	if !e.acts() {
+		return view{}, false
+	}
+	e.agents, e.survey = askAgents(ctx, s.Tunnels), doctor.SurveyCluster(ctx, s.Config)
+	return newView(e, s.LeaderComponents), true
+}
+
+// share merges the ledger with its copy in the cluster state. It writes only if they differ.
+func (s *Sender) share(ctx context.Context, alerts ledger) {
+	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
+	defer cancel()
+	stored, err := state.Get[ledger](ctx, s.Documents, document)
+	alerts.merge(stored, time.Now())
+	if err == nil && !maps.Equal(alerts, stored) {
+		err = state.Update(ctx, s.Documents, document, func(stored *ledger) error {
+			alerts.merge(*stored, time.Now())
+			*stored = alerts
+			return nil
+		})
+	}
+	if err != nil { // the datastore reports its own problems
+		log.G(ctx).WithError(err).Debug("failed to share alerts with other servers")
+	}
+}
+
+// beat requests the heartbeat URL if the cluster is well, and returns the time until the next one.
+func (s *Sender) beat(ctx context.Context) (next time.Duration, err error) {
+	settings, _, _ := s.settings.Peek()
+	until, _, _ := s.wellUntil.Peek()
+	start := time.Now()
+	switch {
+	case settings.Heartbeat == "":
+	case start.After(until):
+		return interval / 3, nil
+	default:
+		err = request(ctx, settings.Heartbeat, message{})
+		next = time.Minute - time.Since(start)
+	}
+	warn(ctx, heartbeatFailed, err)
+	return next, err
+}
+
+func warn(ctx context.Context, code health.Code, err error) {
+	if err != nil {
+		err = health.Problem{Code: code, Severity: health.Warning, Cause: err.Error(), Remedy: "check the URL and its receiver, then run: kelp alert test"}
+	}
+	health.Report(ctx, code, err)
+}

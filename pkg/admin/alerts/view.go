@@ -1,0 +1,130 @@
+package alerts
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+// source says who can tell that a problem has ended.
+type source string
+
+const (
+	fromMachine source = "machine"
+	fromLeader  source = "leader"
+	fromSurvey  source = "survey"
+)
+
+// maxPerAgent limits the problems that an agent can add.
+const maxPerAgent = 50
+
+// evidence is what a server has found out in one pass. Machines that gave no report are missing.
+type evidence struct {
+	self            string
+	servers, agents map[string]Report
+	members         []string          // the names of all other servers
+	unreachable     map[string]string // servers, with the error
+	survey          doctor.Survey
+}
+
+// acts reports whether this server sends: as the leader, or without one as the first that can.
+func (e evidence) acts() bool {
+	if leader := e.leader(); leader != "" {
+		return leader == e.self
+	}
+	return slices.Min(slices.Collect(maps.Keys(e.servers))) == e.self
+}
+
+func (e evidence) leader() string {
+	for name, r := range e.servers {
+		if r.Leads {
+			return name
+		}
+	}
+	return ""
+}
+
+// view has the current problems by their keys.
+type view struct {
+	evidence
+	problems map[string]alert
+}
+
+// newView collects the problems. Those of components that move with the leader belong to no node.
+func newView(e evidence, leaderComponents []string) view {
+	v := view{e, map[string]alert{}}
+	for name, r := range e.agents {
+		v.add(fromMachine, name, r.Problems[:min(len(r.Problems), maxPerAgent)]...)
+	}
+	for name, r := range e.servers {
+		for _, p := range r.Problems {
+			switch {
+			case p.Code == webhookFailed: // over by the time that it arrives
+			case slices.Contains(leaderComponents, p.Component):
+				v.add(fromLeader, "", p)
+			default:
+				v.add(fromMachine, name, p)
+			}
+		}
+	}
+	// This also works without the API, and for servers without a Node.
+	for name, cause := range e.unreachable {
+		v.add(fromSurvey, "", health.Problem{
+			Code: doctor.NodeLost, Object: name, Cause: "the server does not respond to " + e.self + ": " + cause, Remedy: "kelp doctor",
+		})
+	}
+	for _, problems := range e.survey.Problems {
+		v.add(fromSurvey, "", problems...)
+	}
+	return v
+}
+
+func (v view) add(from source, node string, problems ...health.Problem) {
+	clean := func(text string, limit int) string {
+		return printable.Shorten(printable.Line(printable.Redact(text)), limit)
+	}
+	for _, p := range problems {
+		a := alert{
+			Code: health.Code(clean(string(p.Code), 60)), Object: clean(p.Object, 340), Node: node, Severity: health.Error,
+			Cause: clean(p.Cause, 400), Remedy: clean(p.Remedy, 240), Source: from, Server: v.self,
+		}
+		if p.Severity == health.Warning {
+			a.Severity = health.Warning
+		}
+		v.problems[a.key()] = a
+	}
+}
+
+// covers reports whether the view would have the problem of an alert, if that still existed.
+func (v view) covers(a alert) bool {
+	switch a.Source {
+	case fromSurvey:
+		_, checked := v.survey.Problems[a.Code]
+		_, lost := v.problems[alert{Code: doctor.NodeLost, Object: a.Object}.key()]
+		hidden := lost && a.Code == doctor.NodePressure
+		return checked && !hidden
+	case fromLeader:
+		return v.leader() != ""
+	}
+	_, serverReported := v.servers[a.Node]
+	_, agentReported := v.agents[a.Node]
+	_, listed := v.survey.Problems[doctor.NodeLost]
+	removed := listed && !slices.Contains(v.survey.Nodes, a.Node) && !slices.Contains(v.members, a.Node)
+	return serverReported || agentReported || removed
+}
+
+// well reports whether the API works, and no alert with the severity error is still true.
+func (v view) well(l ledger) bool {
+	for key, a := range l {
+		current, found := v.problems[key]
+		unknown := !found && !v.covers(a) && a.Severity == health.Error
+		broken := unknown || current.Severity == health.Error
+		if a.firing() && broken {
+			return false
+		}
+	}
+	return len(v.survey.Problems[doctor.APIUnavailable]) == 0
+}

@@ -1,0 +1,72 @@
+package alerts
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+func TestOneServerSends(t *testing.T) {
+	t.Parallel()
+	for want, servers := range map[string]map[string]Report{
+		"c": {"a": {}, "b": {}, "c": {Leads: true}},
+		"b": {"b": {}, "c": {}},
+	} {
+		for self := range servers {
+			if got := (evidence{self: self, servers: servers}).acts(); got != (self == want) {
+				t.Errorf("%s sends: %t, but the sender is %s", self, got, want)
+			}
+		}
+	}
+}
+
+func TestOnlyServersSpeakForTheLeader(t *testing.T) {
+	t.Parallel()
+	r := Report{Leads: true, Problems: []health.Problem{{Code: "failed", Object: "x", Component: "schedule"}}}
+	v := newView(evidence{servers: map[string]Report{"one": r}, agents: map[string]Report{"agent": r}}, []string{"schedule"})
+	if got := slices.Sorted(maps.Keys(v.problems)); !slices.Equal(got, []string{"failed  x", "failed agent x"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestEndNeedsEvidence(t *testing.T) {
+	t.Parallel()
+	v := newView(evidence{members: []string{"no-kubelet"}, survey: doctor.Survey{Nodes: []string{"lost"}, Problems: map[health.Code][]health.Problem{
+		doctor.NodeLost: {{Code: doctor.NodeLost, Object: "lost"}}, doctor.NodePressure: nil,
+	}}}, nil)
+	for a, want := range map[alert]bool{
+		{Source: fromMachine, Node: "deleted"}:                           true,
+		{Source: fromMachine, Node: "lost"}:                              false,
+		{Source: fromMachine, Node: "no-kubelet"}:                        false,
+		{Source: fromLeader}:                                             false,
+		{Source: fromSurvey, Code: doctor.SiteDown}:                      false,
+		{Source: fromSurvey, Code: doctor.NodePressure, Object: "lost"}:  false,
+		{Source: fromSurvey, Code: doctor.NodePressure, Object: "other"}: true,
+	} {
+		if v.covers(a) != want {
+			t.Errorf("%s %s can end: want %t", a.Source, a.key(), want)
+		}
+	}
+}
+
+func TestWellMeansNoLastingError(t *testing.T) {
+	t.Parallel()
+	broken := newView(agentHas(health.Problem{Code: "x"}), nil)
+	warned := newView(agentHas(health.Problem{Code: "x", Severity: health.Warning}), nil)
+	noAPI := newView(evidence{survey: doctor.Survey{Problems: map[health.Code][]health.Problem{doctor.APIUnavailable: {{}}}}}, nil)
+	for name, right := range map[string]bool{
+		"new error":                 broken.well(nil),
+		"lasting error":             !broken.well(broken.problems),
+		"error of a silent machine": !view{}.well(broken.problems),
+		"repaired error":            newView(agentHas(), nil).well(broken.problems),
+		"warning":                   warned.well(warned.problems),
+		"no API":                    !noAPI.well(nil),
+	} {
+		if !right {
+			t.Errorf("%s: wrong result", name)
+		}
+	}
+}
