@@ -141,6 +141,7 @@ func saveSnapshot(c *cli.Context, cfg config.Config) error {
 	if err != nil {
 		return err
 	}
+	warnOfSnapshot(c, cfg, e)
 	for _, missing := range e.Missing {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the snapshot lacks %s\n", missing)
 	}

@@ -76,6 +76,7 @@ func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []store.
 		}
 		fmt.Fprintf(c.App.Writer, "the backups of volume %s in %s are valid\n", r.Claim, r.Repository)
 	}
+	warnOfBackups(c, cfg, wanted...)
 	return errors.Join(missing, err)
 }
 

@@ -46,16 +46,17 @@ func volumeState(s volumes.Status) string {
 	add(s.Lost && s.Operation == "", "its node has left the cluster")
 	add(s.Failed != "", s.Failed)
 	add(s.Unprotected != "", s.Unprotected)
+	add(s.Caveat() != "", "its last backup is "+s.Caveat())
 	add(s.Oversized(), "larger than requested")
 	add(s.Excluded, "excluded")
 	return cmp.Or(strings.Join(notes, "; "), "ok")
 }
 
 var copyListing = listing[volumes.Copy]{
-	columns: []string{"SNAPSHOT", "CREATED", "SIZE", "METHOD"},
+	columns: []string{"SNAPSHOT", "CREATED", "SIZE", "METHOD", "NOTE"},
 	wide:    []string{"RESTIC ID", "REPOSITORY"},
 	row: func(c volumes.Copy) []string {
-		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), printable.Quantity(c.Bytes), c.Method, c.ID[:min(len(c.ID), 8)], c.Repository.Path}
+		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), printable.Quantity(c.Bytes), c.Method, orDash(c.Caveat()), c.ID[:min(len(c.ID), 8)], c.Repository.Path}
 	},
 	name: func(c volumes.Copy) string { return c.Set },
 }

@@ -73,6 +73,11 @@ func checkVolume(s volumes.Status) (list []Finding) {
 	case s.Unprotected != "":
 		list = append(list, warning(subjectVolumes, name+" has no recent backup", s.Unprotected, "correct the cause, then: "+command("kelp", "volume", "backup", s.Claim)))
 	}
+	if s.FreezeFailed() {
+		list = append(list, warning(subjectVolumes, "the last backup of "+name+" is not consistent", s.Last.NotConsistent,
+			"correct the cause, then: "+command("kelp", "volume", "backup", s.Claim),
+			`or accept such backups: give its pods the annotation backup.kelp.io/freeze: "false"`))
+	}
 	if s.Oversized() {
 		list = append(list, warning(subjectVolumes, name+" is larger than requested",
 			fmt.Sprintf("it uses %s on node %s, and the claim requests %s", printable.Quantity(s.Used), s.Node, printable.Quantity(s.Requested)),

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 func TestVolumeBackupsAreDiagnosed(t *testing.T) {
@@ -17,6 +18,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 		"kelp volume restore --lost": {Lost: true, Last: &volumes.Backup{}},
 		"it has no backup":           {Lost: true},
 		"kelp volume cancel":         {Lost: true, Operation: "restore"},
+		"is not consistent":          {Last: &volumes.Backup{Consistency: repository.Consistency{NotConsistent: "db changed"}}},
 		"it uses 2Ki":                {Used: 2048, Requested: 1024},
 	} {
 		s.Claim = "shop/data"

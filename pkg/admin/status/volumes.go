@@ -21,6 +21,8 @@ type Volumes struct {
 	Oversized   int `json:"oversized,omitempty"`   // at their last backup
 	Busy        int `json:"busy,omitempty"`        // being restored or moved
 	Lost        int `json:"lost,omitempty"`        // on a node that has left the cluster
+	// NotConsistent counts those whose files changed during their last backup.
+	NotConsistent int `json:"notConsistent,omitempty"`
 }
 
 // getVolumes returns the zero value if volumes are not backed up, or if that cannot be read.
@@ -41,6 +43,7 @@ func countVolumes(list []volumes.Status) Volumes {
 	for _, s := range list {
 		for count, applies := range map[*int]bool{
 			&v.BackedUp: s.Last != nil, &v.Unprotected: s.Unprotected != "", &v.Oversized: s.Oversized(), &v.Busy: s.Operation != "", &v.Lost: s.Lost && s.Operation == "",
+			&v.NotConsistent: s.Last != nil && s.Last.NotConsistent != "",
 		} {
 			if applies {
 				*count++
@@ -58,6 +61,7 @@ func (v Volumes) line() string {
 		}
 	}
 	add(v.Unprotected, "without a recent backup")
+	add(v.NotConsistent, "not consistent")
 	add(v.Oversized, "larger than requested")
 	add(v.Busy, "being restored or moved")
 	add(v.Lost, "on a node that has left")

@@ -156,6 +156,8 @@ func (b *backupRun) add(ctx context.Context, v volumes.Volume, result outcome) {
 	if result.err != nil {
 		log.G(ctx).WithError(result.err).WithField("name", v.Name()).WithField("node", v.Node()).Warn("failed to back up volume")
 		b.event(ctx, v.Name(), true, "VolumeBackupFailed", fmt.Sprintf("snapshot %s lacks this volume: %v", b.request.Name, result.err))
+	} else if result.backup.FreezeFailed() {
+		b.event(ctx, v.Name(), true, "VolumeBackupNotConsistent", "the backup in "+b.request.Name+" is "+result.backup.Caveat())
 	} else if requested := v.Shape().Bytes; result.backup.Used > requested {
 		b.event(ctx, v.Name(), true, "VolumeLargerThanRequested", fmt.Sprintf("the volume uses %s, and its claim requests %s", printable.Quantity(result.backup.Used), printable.Quantity(requested)))
 	}

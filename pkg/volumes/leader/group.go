@@ -26,8 +26,8 @@ func mounts(pod *corev1.Pod, claim string) bool {
 	})
 }
 
-// groupOf returns the first volume with those that must be copied with it, because a pod with hooks or
-// a freeze uses them together. It also returns the pods that can write to them.
+// groupOf returns the first volume with those that must be copied with it, because a pod uses them
+// together. It also returns the pods that can write to them.
 func groupOf(list []volumes.Volume, pods []corev1.Pod) (members []volumes.Volume, plans []hook.Plan, err error) {
 	members = []volumes.Volume{list[0]}
 	for i := 0; i < len(members); i++ {
@@ -36,17 +36,17 @@ func groupOf(list []volumes.Volume, pods []corev1.Pod) (members []volumes.Volume
 			if pod.Spec.NodeName != v.Node() || !mounts(pod, v.Claim.Name) || slices.ContainsFunc(plans, func(p hook.Plan) bool { return p.Name == pod.Name }) {
 				continue
 			}
-			plan := hook.Plan{Name: pod.Name, UID: string(pod.UID)}
+			plan := hook.PlanOfStarting(pod)
 			if pod.Status.Phase == corev1.PodRunning {
 				if plan, err = hook.PlanOf(pod); err != nil {
 					return members, nil, job.Failf("%w", err)
 				}
-			} else if !slices.ContainsFunc(pod.Status.InitContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Running != nil }) {
+			} else if !slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), func(c corev1.ContainerStatus) bool { return c.State.Running != nil }) {
 				continue
 			}
 			plans = append(plans, plan)
 			for _, other := range list {
-				if plan.Active() && other.Claim.Namespace == pod.Namespace && mounts(pod, other.Claim.Name) && !slices.Contains(members, other) {
+				if other.Claim.Namespace == pod.Namespace && mounts(pod, other.Claim.Name) && !slices.Contains(members, other) {
 					members = append(members, other)
 				}
 			}
@@ -193,6 +193,10 @@ func copyAt(r job.Report, i int, jobErr error) (job.Copied, error) {
 		return r.Copies[i], job.Failf("%s", job.Reason(r.Copies[i].Error))
 	}
 	c := r.Copies[i]
+	c.Backup.NotConsistent = job.Reason(c.Backup.NotConsistent)
+	if !restic.ValidID(c.Backup.Base) {
+		c.Backup.Base = ""
+	}
 	if !restic.ValidID(c.Backup.ID) || len(c.Backup.Method) > 20 || c.Backup.Bytes < 0 || c.Backup.Used < 0 {
 		return job.Copied{}, job.Failf("the node reported an invalid backup")
 	}

@@ -112,10 +112,10 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 	if err != nil {
 		return err
 	}
-	_, err = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Prune, Targets: []job.Target{at}, IDs: idsOf(r.Backups)}, nil)
+	_, err = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Prune, Targets: []job.Target{at}, IDs: idsOf(r.Backups), Spare: r.Bases()}, nil)
 	return c.revoke(ctx, r, err, func(now *repository.Record) {
 		if err == nil {
-			now.Forgotten, now.Untidy = nil, false
+			now.Forgotten, now.Untidy = r.Bases(), false
 		}
 	})
 }

@@ -113,6 +113,9 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")
 	case !t.Kept:
 		entry.Info("restored volume")
+		if caveat := t.Backup.Caveat(); caveat != "" {
+			c.event(ctx, t.Claim, true, "VolumeBackupNotConsistent", "the restored backup is "+caveat)
+		}
 		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s", t.Backup.Set, t.Target))
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 )
 
@@ -26,16 +27,18 @@ func TestAnnotationsOfPods(t *testing.T) {
 		want  hook.Plan
 		err   string
 	}{
-		{given: annotations{"backup.kelp.io/freeze": "false"}},
+		{given: annotations{"backup.kelp.io/freeze": "false"}, want: hook.Plan{NoFreeze: true}},
+		{want: hook.Plan{Pause: 3 * time.Second}},
+		{given: annotations{"backup.kelp.io/freeze-timeout": "1m"}, want: hook.Plan{Pause: time.Minute}},
 		{given: annotations{"backup.kelp.io/freeze": "true", "backup.kelp.io/freeze-timeout": "2m"}, want: hook.Plan{Freeze: 2 * time.Minute}},
-		{given: annotations{"backup.kelp.io/pre-command": "[ -e a ] && sync"}, want: hook.Plan{Pre: pre("main-id", 30*time.Second, false, "sh", "-c", "[ -e a ] && sync")}},
-		{given: annotations{"hook.backup.velero.io/command": "/bin/my sync"}, want: hook.Plan{Pre: pre("main-id", 30*time.Second, false, "/bin/my sync")}},
+		{given: annotations{"backup.kelp.io/pre-command": "[ -e a ] && sync"}, want: hook.Plan{Pause: 3 * time.Second, Pre: pre("main-id", 30*time.Second, false, "sh", "-c", "[ -e a ] && sync")}},
+		{given: annotations{"hook.backup.velero.io/command": "/bin/my sync"}, want: hook.Plan{Pause: 3 * time.Second, Pre: pre("main-id", 30*time.Second, false, "/bin/my sync")}},
 		{
 			given: annotations{
 				"pre.hook.backup.velero.io/command": `["/bin/lock", "/data"]`, "pre.hook.backup.velero.io/container": "side",
 				"pre.hook.backup.velero.io/on-error": "Continue", "pre.hook.backup.velero.io/timeout": "3m",
 			},
-			want: hook.Plan{Pre: pre("side-id", 3*time.Minute, true, "/bin/lock", "/data")},
+			want: hook.Plan{Pause: 3 * time.Second, Pre: pre("side-id", 3*time.Minute, true, "/bin/lock", "/data")},
 		},
 		{given: annotations{"backup.kelp.io/freeze": "yes"}, err: `want "true" or "false"`},
 		{given: annotations{"backup.kelp.io/post-command": `["sync",]`}, err: "post-command: want a JSON array"},
@@ -74,9 +77,14 @@ func expectContent(t *testing.T, file, want string) {
 func TestPodThawsWhenCopyTakesTooLong(t *testing.T) {
 	t.Parallel()
 	m, control := withCgroup(t)
-	expectError(t, m.whileFrozen(t.Context(), []hook.Plan{{UID: "db-uid"}}, time.Millisecond, func(ctx context.Context) error {
-		expectContent(t, control, "1")
-		<-ctx.Done()
+	expectError(t, m.whileFrozen(t.Context(), []hook.Plan{{UID: "db-uid"}}, time.Second, func(ctx context.Context) error {
+		// A copy that hangs does not keep the pod frozen.
+		must(t, poll.Until(t.Context(), time.Minute, func(context.Context) error {
+			if state, _ := os.ReadFile(control); string(state) != "0" { // the guard adds a newline
+				return errors.New("kelp has not thawed the pod")
+			}
+			return nil
+		}))
 		return ctx.Err()
 	}), hook.FreezeTimeoutAnnotation)
 	expectContent(t, control, "0")

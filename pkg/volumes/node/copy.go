@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/shadow"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
@@ -20,7 +21,7 @@ import (
 // The methods of backups.
 const (
 	methodIdle   = "idle" // no pod was running
-	methodLive   = "live" // pods may have written meanwhile
+	methodLive   = "live" // pods were running
 	methodHooks  = "hooks"
 	methodFreeze = "freeze"
 )
@@ -30,6 +31,7 @@ type source struct {
 	path   string
 	repo   restic.Repository
 	result *job.Copied
+	watch  *shadow.Watch // nil unless changes are looked for
 }
 
 // backUp copies the targets. The pods that use them are prepared once for all, so that the copies of a
@@ -55,7 +57,7 @@ func (t *task) backUp(ctx context.Context) []job.Copied {
 		if err != nil && s.result.Error == "" {
 			s.result.Error = err.Error()
 		}
-		s.result.Backup.Method = method
+		s.result.Backup.Method, s.result.Backup.Checked = method, true
 	}
 	return results
 }
@@ -108,8 +110,15 @@ func (t *task) copyConsistently(ctx context.Context, sources []source, pods []ho
 			limit = min(p.Freeze, cmp.Or(limit, p.Freeze))
 		}
 	}
-	last := func() error { return t.pass(ctx, sources, t.Since) }
-	if limit > 0 {
+	frozen := limit > 0
+	last := func() (err error) {
+		frozen, err = t.copyAndCatchUp(ctx, sources, pods)
+		return err
+	}
+	if t.Set == string(operation.Move) { // it stops the pods for its second pass
+		last = func() error { return t.pass(ctx, sources, t.Since) }
+	}
+	if frozen {
 		started := time.Now()
 		for _, s := range sources {
 			// It only shortens the second pass, which reports the errors that matter.
@@ -125,11 +134,11 @@ func (t *task) copyConsistently(ctx context.Context, sources []source, pods []ho
 	}
 	hooked, err := t.withHooks(ctx, slices.DeleteFunc(slices.Clone(pods), func(p hook.Plan) bool { return !p.Active() }), last)
 	switch {
-	case hooked && limit > 0:
+	case hooked && frozen:
 		return methodHooks + "+" + methodFreeze, err
 	case hooked:
 		return methodHooks, err
-	case limit > 0:
+	case frozen:
 		return methodFreeze, err
 	case len(pods) > 0:
 		return methodLive, err
@@ -141,17 +150,7 @@ func (t *task) copyConsistently(ctx context.Context, sources []source, pods []ho
 // started at since, no pod may write.
 func (t *task) pass(ctx context.Context, sources []source, since time.Time) error {
 	for _, s := range sources {
-		var snapshot restic.Snapshot
-		var err error
-		if !since.IsZero() {
-			err = markRecent(ctx, s.path, since)
-		}
-		if err == nil {
-			snapshot, err = s.repo.Backup(ctx, s.path, t.Set)
-		}
-		if err == nil && !since.IsZero() && !t.Urgent { // for the next backup: the pages are still dirty after the thaw
-			err = markRecent(ctx, s.path, since)
-		}
+		snapshot, err := t.save(ctx, s, since)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -161,4 +160,19 @@ func (t *task) pass(ctx context.Context, sources []source, since time.Time) erro
 		s.result.Backup.ID, s.result.Backup.Bytes = snapshot.ID, snapshot.Bytes
 	}
 	return nil
+}
+
+// save is pass for one source.
+func (t *task) save(ctx context.Context, s source, since time.Time) (restic.Snapshot, error) {
+	if since.IsZero() {
+		return s.repo.Backup(ctx, s.path, t.Set)
+	}
+	if err := markRecent(ctx, s.path, since); err != nil {
+		return restic.Snapshot{}, err
+	}
+	snapshot, err := s.repo.Backup(ctx, s.path, t.Set)
+	if err == nil && !t.Urgent { // for the next backup: the pages are still dirty after the thaw
+		err = markRecent(ctx, s.path, since)
+	}
+	return snapshot, err
 }

@@ -55,6 +55,14 @@ func (f freezer) cgroupOf(pod hook.Plan) (found string, err error) {
 	return found, nil
 }
 
+// stillRunning returns the pods that have not ended since the backup began.
+func (m Machine) stillRunning(pods []hook.Plan) []hook.Plan {
+	return slices.DeleteFunc(slices.Clone(pods), func(p hook.Plan) bool {
+		_, err := freezerAt(m.Cgroups).cgroupOf(p)
+		return err != nil
+	})
+}
+
 // thawScript thaws cgroups when its input ends, which also happens if kelp is killed, or after a
 // time, in case kelp hangs. Its arguments are the seconds, the value to write, and the files.
 const thawScript = `trap '' HUP INT TERM; timeout -s KILL "$1" cat; [ $? != 127 ] || read -r _; value=$2; shift 2; for file; do echo "$value" >"$file"; done`
@@ -76,7 +84,7 @@ func (m Machine) whileFrozen(ctx context.Context, pods []hook.Plan, limit time.D
 		return err
 	}
 	defer os.Remove(record)
-	guard := exec.Command("/bin/sh", slices.Concat([]string{"-c", thawScript, "kelp-thaw", strconv.Itoa(int(limit.Seconds()) + 5), f.thaw}, controls)...)
+	guard := exec.Command("/bin/sh", slices.Concat([]string{"-c", thawScript, "kelp-thaw", strconv.Itoa(int(limit.Seconds()) + 2), f.thaw}, controls)...)
 	guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	alive, err := guard.StdinPipe()
 	if err == nil {
@@ -93,6 +101,8 @@ func (m Machine) whileFrozen(ctx context.Context, pods []hook.Plan, limit time.D
 	tooLong := fmt.Errorf("the copy of the frozen pod took longer than %s: raise its annotation %s", limit, hook.FreezeTimeoutAnnotation)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, tooLong)
 	defer cancel()
+	// The pods do not wait for a system call that hangs, or for the end of restic.
+	defer context.AfterFunc(ctx, func() { f.thawAll(controls) })()
 	if err := poll.Forever(ctx, func(context.Context) error {
 		for _, file := range controls { // version 1 needs another write if a process was busy
 			if err := os.WriteFile(file, []byte(f.freeze), 0); err != nil {
@@ -101,7 +111,7 @@ func (m Machine) whileFrozen(ctx context.Context, pods []hook.Plan, limit time.D
 		}
 		return f.checkFrozen(cgroups)
 	}); err != nil {
-		return fmt.Errorf("freeze pod: %w", err)
+		return fmt.Errorf("the pod did not freeze within %s: %w; raise its annotation %s", limit, err, hook.FreezeTimeoutAnnotation)
 	}
 	if err := do(ctx); ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -177,5 +177,5 @@ func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) 
 		return err
 	}
 	repository.RemovePartial(files)
-	return repo.Prune(ctx, t.IDs)
+	return repo.Prune(ctx, t.IDs, t.Spare...)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 const (
@@ -57,6 +58,7 @@ func NewWorker(m Machine, stores *repository.Stores) *Worker {
 // Run runs jobs until ctx is done. First it ends the backups that a crash has interrupted.
 func (w *Worker) Run(ctx context.Context) error {
 	w.machine.finishInterrupted(ctx)
+	_ = volumedir.At(w.machine.Paths.LocalStorage).DropShadows(ctx) // the next backup tries again
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
 	for {

@@ -57,6 +57,9 @@ type Backup struct {
 	Bytes  int64  `json:"bytes"`            // the size of the files
 	Used   int64  `json:"used"`             // the space that they took on the disk
 	Sparse bool   `json:"sparse,omitempty"` // some files have holes
+	// Base is the restic snapshot of the first pass, if only that has the inodes and ctimes of the volume.
+	Base string `json:"base,omitempty"`
+	Consistency
 }
 
 // Record is a restic repository with the backups of one volume.

@@ -33,16 +33,21 @@ type Snapshot struct {
 // Backup saves a directory under its own name, with its owner and mode. Files that are deleted
 // meanwhile are left out. It returns an error if it cannot read any other file.
 func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Snapshot, error) {
+	var flags []string
+	if r.ReadAll {
+		flags = append(flags, "--force")
+	}
+	for _, tag := range tags {
+		flags = append(flags, "--tag="+tag)
+	}
+	return r.backup(ctx, dir, flags...)
+}
+
+func (r Repository) backup(ctx context.Context, dir string, flags ...string) (Snapshot, error) {
 	// With a constant host, the previous snapshot is the parent also after a move to another node.
 	// confine hides other mounts. --one-file-system would also skip the subvolumes of btrfs, and all
 	// files on some overlay file systems.
-	args := []string{"backup", "--json", "--host=kelp"}
-	if r.ReadAll {
-		args = append(args, "--force")
-	}
-	for _, tag := range tags {
-		args = append(args, "--tag="+tag)
-	}
+	args := append([]string{"backup", "--json", "--host=kelp"}, flags...)
 	out, err := r.run(ctx, command{args: append(args, "--", filepath.Base(dir)), dir: filepath.Dir(dir), confined: dir, readOnly: true})
 	switch {
 	case errors.Is(err, errIncomplete) && out.unreadable != "":
@@ -103,14 +108,15 @@ func Except(ids, others []string) []string {
 }
 
 // Prune deletes all snapshots but those in keep, and the data that no snapshot needs. If one in keep is
-// missing, it deletes nothing, because the others may be all that is left.
-func (r Repository) Prune(ctx context.Context, keep []string) error {
+// missing, it deletes nothing, because the others may be all that is left. Those in spare stay if they
+// exist.
+func (r Repository) Prune(ctx context.Context, keep []string, spare ...string) error {
 	ids, err := r.snapshots(ctx, keep)
 	if err != nil {
 		return err
 	}
 	args := []string{"prune"}
-	if others := Except(ids, keep); len(others) > 0 {
+	if others := Except(ids, slices.Concat(keep, spare)); len(others) > 0 {
 		args = append([]string{"forget", "--prune"}, others...)
 	}
 	_, err = r.run(ctx, command{args: args})

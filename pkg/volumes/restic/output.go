@@ -52,6 +52,8 @@ type message struct {
 	SnapshotID string `json:"snapshot_id"`
 	Message    string `json:"message"`
 	Item       string `json:"item"`
+	Path       string `json:"path"`
+	Modifier   string `json:"modifier"`
 	During     string `json:"during"`
 	Error      struct {
 		Message string        `json:"message"`
@@ -64,6 +66,7 @@ type output struct {
 	dir      string // restic's working directory
 	target   string // of a restore; its long path would hide the cause of an error
 	progress func(done, total int64)
+	each     func(message)
 	summary  message
 	ids      []string // the lines that are IDs
 
@@ -83,6 +86,8 @@ func (o *output) result(line []byte) {
 	case fullID.Match(line):
 		o.ids = append(o.ids, string(line))
 	case json.Unmarshal(line, &m) != nil:
+	case o.each != nil:
+		o.each(m)
 	case m.Type == "summary":
 		o.summary = m
 	case m.Type == "status" && o.progress != nil:

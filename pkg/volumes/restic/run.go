@@ -40,6 +40,8 @@ type command struct {
 	// confined is a directory in which restic must not follow links, or "".
 	confined string
 	readOnly bool // whether restic only reads there
+	// each is called with the messages on the standard output. It may be nil.
+	each func(message)
 }
 
 // errIncomplete reports a backup for which restic could not read all files.
@@ -49,7 +51,7 @@ var errIncomplete = errors.New("some files could not be read")
 const exitIncomplete = 3
 
 func (r Repository) run(ctx context.Context, c command) (*output, error) {
-	out := &output{dir: c.dir, progress: r.Progress}
+	out := &output{dir: c.dir, progress: r.Progress, each: c.each}
 	if c.args[0] == "restore" {
 		out.target = c.confined
 	}

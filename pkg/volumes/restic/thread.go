@@ -47,6 +47,17 @@ func View(dir string, read func() error) error {
 	})
 }
 
+// Open opens dir as Backup sees it: without the file systems that are mounted in it.
+func Open(dir string) (top *os.File, err error) {
+	err = onOwnThread(func() (err error) {
+		if err = confine(dir, false); err == nil {
+			top, err = os.Open(dir)
+		}
+		return err
+	})
+	return top, err
+}
+
 // confine gives this thread a view of dir in which the kernel follows no links, opens no devices and
 // shows no other mounts. restic follows no links itself, but a pod can replace a directory with one
 // between two of restic's system calls. Linux before 5.10 ignores the flag for links.

@@ -2,6 +2,7 @@ package volumedir
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -83,4 +84,30 @@ func (g Staging) returnToTrash() error {
 		return err
 	}
 	return errors.Join(atomicfile.Remove(filepath.Join(dir, entryFile)), atomicfile.Remove(dir))
+}
+
+// shadowsDir has the copies of changed files during backups. It is on the disk of the volumes, so that
+// files can be cloned.
+const shadowsDir = ".shadows"
+
+// keyOf returns a file name for a path.
+func keyOf(path string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(path))) }
+
+// MakeShadow returns an empty directory for temporary copies of the volume at a path.
+func (s Storage) MakeShadow(ctx context.Context, path string) (string, error) {
+	if err := errors.Join(s.Make(), s.DropShadow(ctx, path)); err != nil {
+		return "", err
+	}
+	dir := filepath.Join(s.dir, shadowsDir, keyOf(path))
+	return dir, os.MkdirAll(dir, 0o700)
+}
+
+// DropShadow deletes the directory of MakeShadow.
+func (s Storage) DropShadow(ctx context.Context, path string) error {
+	return deleteTree(ctx, filepath.Join(s.dir, shadowsDir, keyOf(path)))
+}
+
+// DropShadows deletes the temporary copies of all volumes.
+func (s Storage) DropShadows(ctx context.Context) error {
+	return deleteTree(ctx, filepath.Join(s.dir, shadowsDir))
 }

@@ -14,7 +14,7 @@ import (
 
 // Annotations of pods.
 const (
-	freezeAnnotation        = "backup.kelp.io/freeze"
+	FreezeAnnotation        = "backup.kelp.io/freeze"
 	FreezeTimeoutAnnotation = "backup.kelp.io/freeze-timeout"
 )
 
@@ -28,6 +28,8 @@ var hookPrefixes = map[string][]string{
 const (
 	DefaultTimeout       = 30 * time.Second // as in Velero
 	DefaultFreezeTimeout = 30 * time.Second
+	// DefaultPause limits the freeze of a pod that has not asked for one.
+	DefaultPause = 3 * time.Second
 	// MaxTimeout limits one hook or freeze. namespaceHookTime limits the sum of the hooks.
 	MaxTimeout = time.Hour
 )
@@ -40,6 +42,9 @@ type Plan struct {
 	Post *Hook  `json:"post,omitempty"`
 	// Freeze is how long the pod may be frozen, 0 if it does not ask for that.
 	Freeze time.Duration `json:"freeze,omitempty"`
+	// Pause is how long another pod may be frozen if files change, unless it opts out with NoFreeze.
+	Pause    time.Duration `json:"pause,omitempty"`
+	NoFreeze bool          `json:"noFreeze,omitempty"`
 }
 
 // Hook is a command in a container.
@@ -70,16 +75,37 @@ func PlanOf(pod *corev1.Pod) (p Plan, err error) {
 	if err := p.CheckDiskFreeze(); err != nil {
 		return p, err
 	}
-	freeze, err := strconv.ParseBool(cmp.Or(pod.Annotations[freezeAnnotation], strconv.FormatBool(replaced)))
+	err = p.readFreeze(pod, replaced)
+	return p, err
+}
+
+// PlanOfStarting is PlanOf for a pod of which only some containers run. It has no hooks, and is frozen
+// only if files change.
+func PlanOfStarting(pod *corev1.Pod) Plan {
+	p := Plan{Name: pod.Name, UID: string(pod.UID)}
+	_ = p.readFreeze(pod, false) // reported when the pod runs
+	p.Pause, p.Freeze = cmp.Or(p.Freeze, p.Pause, DefaultPause), 0
+	return p
+}
+
+// readFreeze sets when the pod is frozen. Always applies to one without the annotation.
+func (p *Plan) readFreeze(pod *corev1.Pod, always bool) error {
+	text := pod.Annotations[FreezeAnnotation]
+	always, err := strconv.ParseBool(cmp.Or(text, strconv.FormatBool(always)))
+	switch {
+	case err != nil:
+		err = fmt.Errorf(`annotation %s: want "true" or "false"`, FreezeAnnotation)
+	case always:
+		p.Freeze, err = timeoutOf(pod, FreezeTimeoutAnnotation, DefaultFreezeTimeout)
+	case text == "":
+		p.Pause, err = timeoutOf(pod, FreezeTimeoutAnnotation, DefaultPause)
+	default:
+		p.NoFreeze = true
+	}
 	if err != nil {
-		return p, fmt.Errorf(`pod %s: annotation %s: want "true" or "false"`, pod.Name, freezeAnnotation)
+		return fmt.Errorf("pod %s: %w", pod.Name, err)
 	}
-	if freeze {
-		if p.Freeze, err = timeoutOf(pod, FreezeTimeoutAnnotation, DefaultFreezeTimeout); err != nil {
-			return p, fmt.Errorf("pod %s: %w", pod.Name, err)
-		}
-	}
-	return p, nil
+	return nil
 }
 
 // hookOf returns the hook of a pod for a phase, or nil.

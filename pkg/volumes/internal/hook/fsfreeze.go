@@ -79,7 +79,7 @@ func (p *Plan) dropDiskFreeze() (dropped bool) {
 func (p Plan) CheckDiskFreeze() error {
 	if p.Pre.freezesDisk() || p.Post.freezesDisk() {
 		return fmt.Errorf(`pod %s: its hooks use fsfreeze, which would stop the whole disk of the node: remove that command, and set the annotation %s: "true"`,
-			p.Name, freezeAnnotation)
+			p.Name, FreezeAnnotation)
 	}
 	return nil
 }

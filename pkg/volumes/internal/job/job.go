@@ -86,6 +86,8 @@ type Job struct {
 	Overrule bool `json:"overrule,omitempty"`
 	// IDs are the restic snapshots that a prune keeps, or that a check expects, or entries of the trash.
 	IDs []string `json:"ids,omitempty"`
+	// Spare are restic snapshots that a prune keeps if they exist.
+	Spare []string `json:"spare,omitempty"`
 	// IfMissing makes a swap keep a directory that exists.
 	IfMissing bool `json:"ifMissing,omitempty"`
 	// Origin describes the data that the job moves to the trash.

@@ -136,6 +136,9 @@ func (v *View) actionOfStep() Action {
 
 func (v *View) advance(to Step) Decision {
 	v.Step = to
+	if caveat := v.Backup.Caveat(); to == StepBind && caveat != "" && !v.Kept {
+		v.AddNote("the backup is " + caveat)
+	}
 	if to == StepDone {
 		v.Pods, v.Saved = nil, nil
 	}

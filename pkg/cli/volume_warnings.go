@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// warnOfSnapshot names the volumes that a new snapshot may not bring back.
+func warnOfSnapshot(c *cli.Context, cfg config.Config, e store.Entry) {
+	if e.Volumes != nil {
+		warnOfBackups(c, cfg, e.Volumes.Name)
+	}
+}
+
+// warnOfBackups names the backups in some sets, or in all, that are not consistent.
+func warnOfBackups(c *cli.Context, cfg config.Config, sets ...string) {
+	warnOfVolumes(c, cfg, func(ctx context.Context, cluster *volumes.Cluster) ([]string, error) {
+		return cluster.Caveats(ctx, sets...)
+	})
+}
+
+func warnOfVolumes(c *cli.Context, cfg config.Config, find func(context.Context, *volumes.Cluster) ([]string, error)) {
+	ctx, cancel := context.WithTimeout(c.Context, requestTimeout)
+	defer cancel()
+	var warnings []string
+	cluster, err := volumes.Open(cfg)
+	if err == nil {
+		defer cluster.Close()
+		warnings, err = find(ctx, cluster)
+	}
+	if err != nil {
+		warnings = append(warnings, "failed to read the state of the volumes: "+err.Error())
+	}
+	for _, text := range warnings {
+		fmt.Fprintln(c.App.ErrWriter, "warning: "+text)
+	}
+}

@@ -1,0 +1,33 @@
+package volumes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// Caveats returns a sentence for each backup in the sets that is not consistent. Without sets, it
+// covers all backups.
+func (c *Client) Caveats(ctx context.Context, sets ...string) (list []string, err error) {
+	all, err := c.Repositories.List(ctx)
+	for _, b := range repository.BackupsOf(all, func(repository.Record) bool { return true }) {
+		wanted := len(sets) == 0 || slices.Contains(sets, b.Set)
+		if wanted && b.Caveat() != "" {
+			list = append(list, fmt.Sprintf("the backup of %s in %s is %s", b.Repository.Claim, b.Set, b.Caveat()))
+		}
+	}
+	return list, err
+}
+
+// Caveat returns why the files of the last backup may not fit together, or "".
+func (s Status) Caveat() string {
+	if s.Last == nil {
+		return ""
+	}
+	return s.Last.Caveat()
+}
+
+// FreezeFailed reports whether the last backup is not consistent although nobody has chosen that.
+func (s Status) FreezeFailed() bool { return s.Last != nil && s.Last.FreezeFailed() && !s.Excluded }

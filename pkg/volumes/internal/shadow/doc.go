@@ -1,0 +1,8 @@
+// Package shadow finds the files of a volume that change during a backup, and keeps their state of one
+// moment.
+//
+// A shadow is a directory with all names and attributes of the volume. Files that have changed since
+// the first pass began are copies. The others are stubs without data: they have the size and time that
+// the first pass saw, so restic takes their content from it. Pods are frozen only while the shadow is
+// updated, and nothing that they write later can reach the backup.
+package shadow
