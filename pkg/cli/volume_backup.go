@@ -29,11 +29,14 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 		if !slices.ContainsFunc(all, func(s volumes.Status) bool { return s.Claim == claim }) {
 			return hint.Wrap(fmt.Errorf("claim %s has no local volume", claim), "kelp volume list shows the claims")
 		}
+		if err := volumes.CheckIncluded(all, claim); err != nil {
+			return err
+		}
 		r.Claims = append(r.Claims, claim)
 	}
 	if namespace := v.cli.String("namespace"); namespace != "" && len(r.Claims) == 0 {
 		for _, s := range all {
-			if strings.HasPrefix(s.Claim, namespace+"/") && !s.Excluded {
+			if strings.HasPrefix(s.Claim, namespace+"/") && !s.Excluded && s.Omitted == "" {
 				r.Claims = append(r.Claims, s.Claim)
 			}
 		}
@@ -56,6 +59,9 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 		return err
 	}
 	total := set.Volumes + len(set.Lacking)
+	if v.cli.NArg() == 0 {
+		total += warnOfOmissions(v.cli, v.config, v.cli.String("namespace"))
+	}
 	v.printf("Backed up %d of %d volumes (%s) to %s as %s.", set.Volumes, total, printable.Quantity(set.Bytes), set.Location.Path, set.Name)
 	warnOfBackups(v.cli, v.config, set.Name)
 	var failed []error

@@ -30,7 +30,7 @@ var volumeListing = listing[volumes.Status]{
 		if s.Last != nil {
 			age, last = human.HumanDuration(time.Since(s.Last.Time))+" ago", *s.Last
 		}
-		return []string{s.Claim, s.Node, used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set)}
+		return []string{s.Claim, orDash(s.Node), used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set)}
 	},
 	name: func(s volumes.Status) string { return s.Claim },
 }
@@ -44,6 +44,9 @@ func volumeState(s volumes.Status) string {
 	}
 	add(s.Operation != "", s.Operation)
 	add(s.Lost && s.Operation == "", "its node has left the cluster")
+	add(s.Missing != "", s.Missing)
+	add(s.Unmeasured, "its node did not report on it")
+	add(s.Omitted != "" && !s.Excluded, "not backed up: "+s.Omitted)
 	add(s.Failed != "", s.Failed)
 	add(s.Unprotected != "", s.Unprotected)
 	add(s.Caveat() != "", "its last backup is "+s.Caveat())
@@ -90,6 +93,8 @@ func listVolumes(ctx context.Context, v volumeCall) error {
 		limited, cancel := context.WithTimeout(ctx, measureTimeout)
 		defer cancel()
 		v.cluster.Measure(limited, list)
+	} else { // scripts pass the names to kelp volume backup
+		list = slices.DeleteFunc(list, func(s volumes.Status) bool { return s.Omitted != "" })
 	}
 	return volumeListing.print(v.cli.App.Writer, format, list)
 }

@@ -15,6 +15,7 @@ import (
 func warnOfSnapshot(c *cli.Context, cfg config.Config, e store.Entry) {
 	if e.Volumes != nil {
 		warnOfBackups(c, cfg, e.Volumes.Name)
+		warnOfOmissions(c, cfg, "")
 	}
 }
 
@@ -25,7 +26,15 @@ func warnOfBackups(c *cli.Context, cfg config.Config, sets ...string) {
 	})
 }
 
-func warnOfVolumes(c *cli.Context, cfg config.Config, find func(context.Context, *volumes.Cluster) ([]string, error)) {
+// warnOfOmissions names the claims of a namespace, or of all, that kelp does not back up.
+func warnOfOmissions(c *cli.Context, cfg config.Config, namespace string) int {
+	return warnOfVolumes(c, cfg, func(ctx context.Context, cluster *volumes.Cluster) ([]string, error) {
+		return cluster.Omissions(ctx, namespace)
+	})
+}
+
+// warnOfVolumes prints warnings, and returns how many it has found.
+func warnOfVolumes(c *cli.Context, cfg config.Config, find func(context.Context, *volumes.Cluster) ([]string, error)) int {
 	ctx, cancel := context.WithTimeout(c.Context, requestTimeout)
 	defer cancel()
 	var warnings []string
@@ -35,9 +44,10 @@ func warnOfVolumes(c *cli.Context, cfg config.Config, find func(context.Context,
 		warnings, err = find(ctx, cluster)
 	}
 	if err != nil {
-		warnings = append(warnings, "failed to read the state of the volumes: "+err.Error())
+		fmt.Fprintf(c.App.ErrWriter, "warning: failed to read the state of the volumes: %v\n", err)
 	}
 	for _, text := range warnings {
 		fmt.Fprintln(c.App.ErrWriter, "warning: "+text)
 	}
+	return len(warnings)
 }

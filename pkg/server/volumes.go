@@ -77,7 +77,7 @@ func volumeMetrics(s *subsystems) func() []metrics.Volume {
 		}
 		found, err := cluster.ListIfUsed(ctx, s.snapshots.Settings())
 		for _, v := range found {
-			m := metrics.Volume{Overdue: v.Unprotected != "", NotConsistent: v.FreezeFailed(), Used: v.Used, Requested: v.Requested}
+			m := metrics.Volume{Overdue: v.Unprotected != "", NotConsistent: v.FreezeFailed(), Omitted: v.Omitted != "" && !v.Excluded, Used: v.Used, Requested: v.Requested}
 			if m.Namespace, m.Claim, _ = strings.Cut(v.Claim, "/"); v.Last != nil {
 				m.BackedUp = v.Last.Time
 			}

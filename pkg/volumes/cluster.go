@@ -62,7 +62,7 @@ func Open(cfg config.Config) (*Cluster, error) {
 // Close closes the connection to the datastore.
 func (c *Cluster) Close() error { return c.Documents.Close() }
 
-// Volume is a local volume with its claim.
+// Volume is a PersistentVolume with its claim.
 type Volume struct {
 	PV    *corev1.PersistentVolume
 	Claim *corev1.PersistentVolumeClaim
@@ -77,8 +77,13 @@ func (v Volume) Node() string { return volumedir.NodeOf(v.PV) }
 // Path returns the path of the directory.
 func (v Volume) Path() string { return volumedir.PathOf(v.PV) }
 
-// Directory returns the name of the directory.
-func (v Volume) Directory() string { return filepath.Base(v.Path()) }
+// Directory returns the name of the directory, or the path of a static volume.
+func (v Volume) Directory() string {
+	if volumedir.IsStatic(v.PV) {
+		return v.Path()
+	}
+	return filepath.Base(v.Path())
+}
 
 // Ephemeral reports whether the claim is deleted with its pod.
 func (v Volume) Ephemeral() bool {
@@ -102,8 +107,14 @@ func isLocal(pv *corev1.PersistentVolume) bool {
 	return volumedir.NodeOf(pv) != "" && pv.Spec.ClaimRef != nil && volumedir.ValidName(dir) && strings.HasPrefix(dir, pv.Name+"_")
 }
 
-// Volumes returns the local volumes that have a claim, sorted by claim.
+// Volumes returns the volumes that kelp can back up, sorted by claim.
 func (c *Cluster) Volumes(ctx context.Context) ([]Volume, error) {
+	all, err := c.bound(ctx)
+	return slices.DeleteFunc(all, func(v Volume) bool { return v.omitted() != "" }), err
+}
+
+// bound returns the volumes of all types that have a claim, sorted by claim.
+func (c *Cluster) bound(ctx context.Context) ([]Volume, error) {
 	pvs, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list PersistentVolumes: %w", err)
@@ -118,7 +129,7 @@ func (c *Cluster) Volumes(ctx context.Context) ([]Volume, error) {
 	}
 	var list []Volume
 	for i := range pvs.Items {
-		if pv := &pvs.Items[i]; isLocal(pv) && byUID[pv.Spec.ClaimRef.UID] != nil {
+		if pv := &pvs.Items[i]; pv.Spec.ClaimRef != nil && byUID[pv.Spec.ClaimRef.UID] != nil {
 			list = append(list, Volume{pv, byUID[pv.Spec.ClaimRef.UID]})
 		}
 	}

@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,9 +15,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// Status is a local volume with its backups.
+// Status is the volume of a claim with its backups.
 type Status struct {
 	Claim     string `json:"claim"` // namespace/name
 	Volume    string `json:"volume"`
@@ -27,6 +29,11 @@ type Status struct {
 	Excluded bool    `json:"excluded,omitempty"`
 	Lost     bool    `json:"lost,omitempty"` // its node has left the cluster
 	Last     *Backup `json:"lastBackup,omitempty"`
+	// Omitted is why kelp does not back up this kind of volume, or "". Then it has no node.
+	Omitted string `json:"omitted,omitempty"`
+	// Missing is set by Measure if the node lacks the data, and Unmeasured if it has not answered.
+	Missing    string `json:"missing,omitempty"`
+	Unmeasured bool   `json:"unmeasured,omitempty"`
 	// Unprotected is why the volume has no recent backup although it should, or "".
 	Unprotected string `json:"unprotected,omitempty"`
 	// Operation is the progress of a restore or move, and Failed why the last one failed.
@@ -52,7 +59,7 @@ func (c *Cluster) ListIfUsed(ctx context.Context, cfg config.Snapshots) ([]Statu
 
 // List returns the volumes, sorted by claim. It sends no requests to nodes.
 func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
-	volumes, err := c.Volumes(ctx)
+	volumes, err := c.bound(ctx)
 	if err != nil || len(volumes) == 0 {
 		return nil, err
 	}
@@ -73,6 +80,10 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 	var list []Status
 	gone := map[string]bool{}
 	for _, v := range volumes {
+		if reason := v.omitted(); reason != "" {
+			list = append(list, Status{Claim: v.Name(), Volume: v.PV.Name, Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(), Omitted: reason})
+			continue
+		}
 		if _, known := gone[v.Node()]; !known {
 			if gone[v.Node()], err = c.Gone(ctx, v.Node()); err != nil {
 				return nil, err
@@ -80,6 +91,11 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 		}
 		s := h.statusOf(v)
 		s.Lost = gone[v.Node()]
+		elsewhere, err := c.usedElsewhere(ctx, v)
+		if err != nil {
+			return nil, err
+		}
+		s.Unprotected = cmp.Or(elsewhere, s.Unprotected)
 		list = append(list, s)
 	}
 	return list, nil
@@ -151,17 +167,22 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 			byNode[s.Node] = append(byNode[s.Node], s)
 		}
 	}
+	delete(byNode, "")
 	var mu sync.Mutex
 	problems := map[string]string{}
 	var nodes errgroup.Group
 	nodes.SetLimit(32)
 	for node, volumes := range byNode {
 		nodes.Go(func() error {
-			r, _ := hasty.Run(ctx, node, job.Job{Kind: job.Measure}, nil) // the sizes of the last backups remain
+			j := job.Job{Kind: job.Measure}
 			for _, s := range volumes {
-				if used, found := r.Used[s.directory]; found {
-					s.Used = used
+				if volumedir.IsStaticName(s.directory) {
+					j.Static = append(j.Static, s.directory)
 				}
+			}
+			r, err := hasty.Run(ctx, node, j, nil)
+			for _, s := range volumes {
+				s.measured(r, err)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -173,4 +194,22 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 	}
 	_ = nodes.Wait() // none fails
 	return problems
+}
+
+// measured adds the report of the volume's node. Without a size, that of the last backup remains.
+func (s *Status) measured(r job.Report, err error) {
+	switch used, found := r.Used[s.directory]; {
+	case found:
+		s.Used = used
+	case s.Operation != "":
+	case err != nil:
+		s.Unmeasured = true
+	default:
+		s.Missing = cmp.Or(job.Reason(r.Unusable[s.directory]), "its directory is missing")
+	}
+}
+
+// Static reports whether the volume is a static one that kelp backs up, and returns its path.
+func (s Status) Static() (path string, ok bool) {
+	return s.directory, volumedir.IsStaticName(s.directory)
 }

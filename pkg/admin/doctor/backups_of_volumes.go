@@ -12,7 +12,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Volumes are the local volumes of the cluster, with their sizes and backups.
@@ -23,7 +22,7 @@ type Volumes struct {
 }
 
 func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.PersistentVolume) (v Volumes) {
-	if !slices.ContainsFunc(all, func(pv corev1.PersistentVolume) bool { return volumedir.NodeOf(&pv) != "" }) {
+	if len(all) == 0 {
 		return v
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
@@ -52,7 +51,13 @@ func checkVolumeBackups(e Evidence) (list []Finding) {
 			list = append(list, problem(subjectVolumes, "node "+node+" cannot back up or restore its volumes", e.Volumes.Restic[node], on(node, "apt-get install restic")))
 		}
 	}
+	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Last != nil })
 	for _, s := range e.Volumes.List {
+		if backsUp && s.Omitted != "" && !s.Excluded {
+			namespace, claim, _ := strings.Cut(s.Claim, "/")
+			list = append(list, warning(subjectVolumes, "PersistentVolumeClaim "+s.Claim+" is not backed up", s.Omitted,
+				"if it needs no backup by kelp: "+command("kelp", "kubectl", "-n", namespace, "annotate", "pvc", claim, "backup.kelp.io/exclude=true")))
+		}
 		list = append(list, checkVolume(s)...)
 	}
 	return list
@@ -60,6 +65,7 @@ func checkVolumeBackups(e Evidence) (list []Finding) {
 
 func checkVolume(s volumes.Status) (list []Finding) {
 	name := "the volume of PersistentVolumeClaim " + s.Claim
+	_, static := s.Static() // checkStorage reports the others if they are missing
 	switch {
 	case s.Operation != "":
 		list = append(list, warning(subjectVolumes, name+" is being restored or moved", s.Operation, "to cancel that: "+command("kelp", "volume", "cancel", s.Claim)))
@@ -70,6 +76,9 @@ func checkVolume(s volumes.Status) (list []Finding) {
 		list = append(list, warning(subjectVolumes, name+" is on node "+s.Node+", which has left the cluster", "it has no backup",
 			"join a machine with that name and the volume's directory",
 			"or continue without the data: "+command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim)))
+	case static && s.Missing != "":
+		list = append(list, warning(subjectVolumes, name+" cannot be backed up on node "+s.Node, s.Missing,
+			"if it has lost its data, mount its disk, or: "+command("kelp", "volume", "restore", s.Claim)))
 	case s.Unprotected != "":
 		list = append(list, warning(subjectVolumes, name+" has no recent backup", s.Unprotected, "correct the cause, then: "+command("kelp", "volume", "backup", s.Claim)))
 	}

@@ -28,3 +28,15 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 		}
 	}
 }
+
+func TestOmittedClaimIsNamedIfVolumesAreBackedUp(t *testing.T) {
+	t.Parallel()
+	e := Evidence{Volumes: Volumes{List: []volumes.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
+	if got := checkVolumeBackups(e); len(got) > 0 {
+		t.Errorf("without backups of volumes: %v", got)
+	}
+	e.Config.Snapshots.Volumes = true
+	if got := checkVolumeBackups(e); len(got) != 1 || !strings.Contains(fmt.Sprint(got), "shop/photos is not backed up") {
+		t.Errorf("got %v", got)
+	}
+}

@@ -67,6 +67,7 @@ var (
 	volumeBackupTime  = gauge("kelp_volume_backup_timestamp_seconds", "Time of the newest backup of the local volume, as a Unix timestamp; 0 without one. Only the leader reports volumes.", "namespace", "persistentvolumeclaim")
 	volumeUnprotected = gauge("kelp_volume_backup_overdue", "1 if the last backup of the volume failed, its repository is damaged, or it missed two scheduled snapshots.", "namespace", "persistentvolumeclaim")
 	volumeTorn        = gauge("kelp_volume_backup_not_consistent", "1 if files changed during the newest backup of the volume, and a freeze did not help. 0 if a pod has opted out.", "namespace", "persistentvolumeclaim")
+	volumeOmitted     = gauge("kelp_volume_backup_omitted", "1 if kelp does not back up this kind of volume, and the claim is not excluded.", "namespace", "persistentvolumeclaim")
 	volumeUsed        = gauge("kelp_volume_used_bytes", "Space that the volume used at its newest backup, in bytes.", "namespace", "persistentvolumeclaim")
 	volumeRequested   = gauge("kelp_volume_requested_bytes", "Size that the claim of the volume requests, in bytes.", "namespace", "persistentvolumeclaim")
 

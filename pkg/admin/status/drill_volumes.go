@@ -36,11 +36,14 @@ func recoveredVolumes(ctx context.Context, cfg config.Config, kube kubernetes.In
 		}
 		name := claim.Namespace + "/" + claim.Name
 		i := slices.IndexFunc(local, func(s volumes.Status) bool { return s.Claim == name })
-		if i < 0 {
-			list = append(list, recovered("", name, "it is not bound to a local-path volume, and kelp restores no others"))
+		if i < 0 || local[i].Omitted != "" {
+			list = append(list, recovered("", name, "kelp does not back it up: see kelp volume list"))
 			continue
 		}
 		onDisk, err := storage.Inspect(volumedir.Name(local[i].Volume, claim.Namespace, claim.Name))
+		if path, isStatic := local[i].Static(); isStatic {
+			onDisk, _ = storage.InspectStatic(path) // its restore reports the error
+		}
 		if err != nil {
 			return list, err
 		}

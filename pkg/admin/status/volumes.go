@@ -13,7 +13,7 @@ import (
 // volumesTimeout limits the requests for volumes, which are a small part of the status.
 const volumesTimeout = 3 * time.Second
 
-// Volumes counts the local volumes of a cluster that backs them up.
+// Volumes counts the volumes of a cluster that backs them up.
 type Volumes struct {
 	Total       int `json:"total"`
 	BackedUp    int `json:"backedUp"`
@@ -23,6 +23,8 @@ type Volumes struct {
 	Lost        int `json:"lost,omitempty"`        // on a node that has left the cluster
 	// NotConsistent counts those whose files changed during their last backup.
 	NotConsistent int `json:"notConsistent,omitempty"`
+	// Without are the claims that have no backup, and are not excluded.
+	Without []string `json:"without,omitempty"`
 }
 
 // getVolumes returns the zero value if volumes are not backed up, or if that cannot be read.
@@ -41,6 +43,9 @@ func getVolumes(ctx context.Context, cfg config.Config) Volumes {
 func countVolumes(list []volumes.Status) Volumes {
 	v := Volumes{Total: len(list)}
 	for _, s := range list {
+		if s.Last == nil && !s.Excluded {
+			v.Without = append(v.Without, s.Claim)
+		}
 		for count, applies := range map[*int]bool{
 			&v.BackedUp: s.Last != nil, &v.Unprotected: s.Unprotected != "", &v.Oversized: s.Oversized(), &v.Busy: s.Operation != "", &v.Lost: s.Lost && s.Operation == "",
 			&v.NotConsistent: s.Last != nil && s.Last.NotConsistent != "",
@@ -53,8 +58,16 @@ func countVolumes(list []volumes.Status) Volumes {
 	return v
 }
 
+// maxNamed is how many claims fit into the line.
+const maxNamed = 3
+
 func (v Volumes) line() string {
 	parts := []string{fmt.Sprintf("%d of %d have a backup", v.BackedUp, v.Total)}
+	if len(v.Without) > maxNamed {
+		parts = append(parts, fmt.Sprintf("none for %s and %d more", strings.Join(v.Without[:maxNamed], ", "), len(v.Without)-maxNamed))
+	} else if len(v.Without) > 0 {
+		parts = append(parts, "none for "+strings.Join(v.Without, ", "))
+	}
 	add := func(count int, text string) {
 		if count > 0 {
 			parts = append(parts, fmt.Sprint(count, " ", text))

@@ -21,15 +21,15 @@ const (
 )
 
 // VolumeCheck reports whether a path belongs to a local volume, and returns an error if pods must not
-// use that volume.
-type VolumeCheck func(ctx context.Context, path string) (ours bool, err error)
+// use it. The PersistentVolume is nil for a host path in a pod.
+type VolumeCheck func(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error)
 
 // volumeGuard is a VolumeCheck for the plugins, which pass no context.
-type volumeGuard func(path string) (ours bool, err error)
+type volumeGuard func(*volume.Spec) (ours bool, err error)
 
 // guardVolumes makes the plugins for host paths and local volumes reject what check rejects.
 func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, check VolumeCheck) error {
-	g := func(path string) (bool, error) { return check(ctx, path) }
+	g := func(spec *volume.Spec) (bool, error) { return check(ctx, directoryOf(spec), spec.PersistentVolume) }
 	for i, p := range plugins {
 		switch p.GetPluginName() {
 		case hostPathPluginName:
@@ -65,14 +65,14 @@ type guardedHostPaths struct {
 
 // NewMounter returns an error if the volume is missing.
 func (p guardedHostPaths) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	if _, err := p.guard(directoryOf(spec)); err != nil {
+	if _, err := p.guard(spec); err != nil {
 		return nil, err
 	}
 	mounter, err := p.VolumePlugin.NewMounter(spec, pod)
 	if err != nil {
 		return nil, err
 	}
-	return missingVolumeDirectory{mounter, p.guard}, nil
+	return missingVolumeDirectory{mounter, p.guard, spec}, nil
 }
 
 // missingVolumeDirectory checks a host path again for each container, because nothing is mounted that
@@ -81,12 +81,13 @@ func (p guardedHostPaths) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume
 type missingVolumeDirectory struct {
 	volume.Mounter
 	guard volumeGuard
+	spec  *volume.Spec
 }
 
 // GetPath returns "" if the volume is missing. Then the kubelet does not create the container.
 func (m missingVolumeDirectory) GetPath() string {
 	path := m.Mounter.GetPath()
-	if _, err := m.guard(path); err == nil {
+	if _, err := m.guard(m.spec); err == nil {
 		return path
 	}
 	return ""
@@ -108,7 +109,7 @@ type guardedLocalVolumes struct {
 // NewMounter returns an error if the volume is missing or held, unless the pod has it mounted already.
 // After a restart, the kubelet unmounts a local volume only once it has mounted it again.
 func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	ours, refusal := p.guard(directoryOf(spec))
+	ours, refusal := p.guard(spec)
 	mounter, err := p.localPlugin.NewMounter(spec, pod)
 	if err != nil {
 		return nil, cmp.Or(refusal, err)

@@ -19,7 +19,7 @@ import (
 
 // create records a new repository with a key of its own. The first job creates its files.
 func (c *controller) create(ctx context.Context, r repository.Record) (_ repository.Record, err error) {
-	r.Name, r.Epoch = r.Volume+"-"+job.NewID(), c.epoch.ID
+	r.Name, r.Epoch = repository.NameFor(r.Volume, job.NewID()), c.epoch.ID
 	if r.Password, err = c.Documents.Seal(r.Document(), repository.PasswordField, []byte(rand.Text()+rand.Text())); err != nil {
 		return r, err
 	}

@@ -35,7 +35,7 @@ func (m *mover) restoreBackup(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	j := job.Job{Backup: m.Backup, Overrule: !m.Recovery && m.Source == m.Target}
+	j := job.Job{Backup: m.Backup, Unattended: m.Recovery, Overrule: !m.Recovery && m.Source == m.Target}
 	return m.stage(ctx, r, j, "restoring snapshot "+m.Backup.Set+" on node "+m.Target)
 }
 

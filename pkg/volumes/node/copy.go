@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/shadow"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // The methods of backups.
@@ -92,6 +93,9 @@ func (t *task) prepare(ctx context.Context, at job.Target, s *source) (pods []ho
 
 // sourcePath returns the directory of a volume that is read.
 func (t *task) sourcePath(at job.Target) (string, error) {
+	if volumedir.IsStaticName(at.Directory) {
+		return at.Directory, t.checkStatic(at.Directory)
+	}
 	v, err := t.own(at)
 	if err != nil {
 		return "", err

@@ -83,7 +83,7 @@ func (t *task) prepareEmpty(ctx context.Context, program restic.Program, dir str
 	if !program.RestoresHoles() {
 		need = max(need, t.Backup.Bytes)
 	}
-	return t.makeRoom(ctx, need)
+	return t.checkRoom(ctx, dir, need)
 }
 
 // keepPlainFiles removes all from an earlier copy but directories, and regular files with one link.

@@ -39,7 +39,7 @@ func (t *task) check() error {
 		switch {
 		case onServer && !mayHaveRepository:
 			return fmt.Errorf("%s has no repository %q", t.Name, at.Repository)
-		case !onServer && !volumedir.ValidName(at.Directory):
+		case !onServer && !volumedir.ValidName(at.Directory) && !volumedir.IsStaticName(at.Directory):
 			return fmt.Errorf("invalid volume name %q", at.Directory)
 		}
 	}
@@ -56,6 +56,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		return t.purge(ctx)
 	}
 	at := t.Targets[0]
+	if volumedir.IsStaticName(at.Directory) && t.Kind != job.Backup {
+		return t.restoreStatic(ctx, at, result)
+	}
 	switch t.Kind {
 	case job.Backup:
 		result.Copies = t.backUp(ctx)
@@ -135,6 +138,7 @@ func (t *task) measureAll(ctx context.Context, result *job.Report) error {
 	}
 	list, err := t.storage().List()
 	result.Used = map[string]int64{}
+	t.measureStatic(ctx, result)
 	for _, v := range list {
 		if v.State != volumedir.Present {
 			continue

@@ -12,6 +12,7 @@ import (
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -23,6 +24,8 @@ const (
 	// abandonAfter is how long a job continues without a request. Then the leader is gone, and the
 	// next one starts the step again.
 	abandonAfter = time.Minute
+	// staticInterval is the time between looks at static volumes that were empty.
+	staticInterval = 10 * time.Second
 )
 
 // ServerPath is where API servers accept jobs for any machine, and Path where a Worker serves them.
@@ -58,9 +61,13 @@ func NewWorker(m Machine, stores *repository.Stores) *Worker {
 // Run runs jobs until ctx is done. First it ends the backups that a crash has interrupted.
 func (w *Worker) Run(ctx context.Context) error {
 	w.machine.finishInterrupted(ctx)
-	_ = volumedir.At(w.machine.Paths.LocalStorage).DropShadows(ctx) // the next backup tries again
+	storage := volumedir.At(w.machine.Paths.LocalStorage)
+	_ = storage.DropShadows(ctx) // the next backup tries again
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
+	jobs.Go(func() {
+		_ = poll.Loop{Every: staticInterval}.Run(ctx, func(context.Context) error { storage.NoteStaticData(); return nil }) // ends with ctx
+	})
 	for {
 		select {
 		case <-ctx.Done():

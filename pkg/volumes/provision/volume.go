@@ -98,7 +98,7 @@ func released(pv *corev1.PersistentVolume) bool {
 // did not create the directory, or another PersistentVolume uses it.
 func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) error {
 	path := volumedir.PathOf(pv)
-	if volumedir.NodeOf(pv) == "" || !strings.HasPrefix(filepath.Base(path), pv.Name+"_") {
+	if pv.Annotations[volumedir.NodeAnnotation] == "" || !strings.HasPrefix(filepath.Base(path), pv.Name+"_") {
 		return fmt.Errorf("directory %q was not created by kelp; remove it manually, then delete the PersistentVolume", path)
 	}
 	for _, other := range all {

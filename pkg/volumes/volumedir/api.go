@@ -31,8 +31,14 @@ func (s Storage) Inventory() (Inventory, error) {
 	return Inventory{Dir: s.dir, Volumes: list}, err
 }
 
-// NodeOf returns the node on which the provisioner created a PersistentVolume, or "".
-func NodeOf(pv *corev1.PersistentVolume) string { return pv.Annotations[NodeAnnotation] }
+// NodeOf returns the node on which the provisioner created a PersistentVolume, that of a static one which
+// is backed up, or "".
+func NodeOf(pv *corev1.PersistentVolume) string {
+	if IsStatic(pv) {
+		return pv.Annotations[StaticAnnotation]
+	}
+	return pv.Annotations[NodeAnnotation]
+}
 
 // PathOf returns the directory of a PersistentVolume on its node, or "".
 func PathOf(pv *corev1.PersistentVolume) string {
@@ -55,6 +61,9 @@ func Name(pv, namespace, claim string) string {
 // IsPathOf reports whether a path that a node has sent is one of the volume with a name. The data
 // directory can differ between nodes.
 func IsPathOf(path, name string) bool {
+	if IsStaticName(name) {
+		return path == name
+	}
 	return filepath.Clean(path) == path && filepath.IsAbs(path) && filepath.Base(path) == name
 }
 
@@ -63,7 +72,12 @@ func IsPathOf(path, name string) bool {
 // not use the current value of the label, because a node could change it to provide a path to pods on
 // other nodes.
 func Place(pv *corev1.PersistentVolume, node, path string) {
-	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, NodeAnnotation, node)
+	annotation := NodeAnnotation
+	if IsIncluded(pv) && PathOf(pv) == path {
+		annotation = StaticAnnotation
+	}
+	delete(pv.Annotations, StaticAnnotation)
+	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, annotation, node)
 	if pv.Spec.HostPath != nil {
 		pv.Spec.HostPath.Path = path
 	} else {

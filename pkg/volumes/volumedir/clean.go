@@ -111,3 +111,5 @@ func (s Storage) DropShadow(ctx context.Context, path string) error {
 func (s Storage) DropShadows(ctx context.Context) error {
 	return deleteTree(ctx, filepath.Join(s.dir, shadowsDir))
 }
+
+func (s Static) dropStaging(ctx context.Context) error { return deleteTree(ctx, s.staging().path(".")) }

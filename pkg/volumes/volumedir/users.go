@@ -25,7 +25,10 @@ func (s Storage) CheckUnused(name string) error {
 // checkUnmounted returns ErrInUse if any mount namespace has a mount of dir or of a part of it. The
 // kernel knows this of all containers, whatever the API says about their pods. A mount of a parent,
 // such as the host's root in a monitoring pod, does not count.
-func checkUnmounted(proc, dir string) error {
+func checkUnmounted(proc, dir string) error { return checkUsers(proc, dir, false) }
+
+// checkUsers is checkUnmounted. If dir may be the mount point of its own disk, that mount does not count.
+func checkUsers(proc, dir string, mayBeDisk bool) error {
 	resolved, err := filepath.EvalSymlinks(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -33,7 +36,7 @@ func checkUnmounted(proc, dir string) error {
 	if err != nil {
 		return fmt.Errorf("find users of %s: %w", dir, err)
 	}
-	user, err := findUser(proc, resolved)
+	user, err := findUser(proc, resolved, mayBeDisk)
 	if err != nil {
 		return fmt.Errorf("find users of %s: %w", dir, err)
 	}
@@ -61,14 +64,18 @@ func checkNothingMountedIn(dir string) error {
 }
 
 // findUser describes one mount of a directory, or returns "".
-func findUser(proc, dir string) (string, error) {
+func findUser(proc, dir string, mayBeDisk bool) (string, error) {
 	own, err := readMounts(filepath.Join(proc, "self"))
 	if err != nil {
 		return "", err
 	}
-	source, err := sourceOf(own, dir)
+	data, err := sourceOf(own, dir)
 	if err != nil {
 		return "", err
+	}
+	var home source
+	if mayBeDisk {
+		home = placeOf(own, dir)
 	}
 	processes, err := os.ReadDir(proc)
 	if err != nil {
@@ -92,12 +99,12 @@ func findUser(proc, dir string) (string, error) {
 			return "", err
 		}
 		seen[namespace] = true
-		if point := source.mountedAt(mounts); point != "" {
+		if point := data.mountedAt(mounts, home); point != "" {
 			command, _ := os.ReadFile(filepath.Join(process, "comm")) // the ID is enough without it
 			return fmt.Sprintf("process %s (%s) has it at %s", p.Name(), strings.TrimSpace(string(command)), point), nil
 		}
 	}
-	if point := source.mountedAt(own); point != "" {
+	if point := data.mountedAt(own, home); point != "" {
 		return "it is mounted at " + point, nil
 	}
 	return "", nil
@@ -147,10 +154,17 @@ func sourceOf(mounts []*mountinfo.Info, dir string) (source, error) {
 	return source{holder.Major, holder.Minor, filepath.Join(holder.Root, strings.TrimPrefix(dir, holder.Mountpoint))}, nil
 }
 
-// mountedAt returns where the directory or a part of it is mounted, or "".
-func (s source) mountedAt(mounts []*mountinfo.Info) string {
+// placeOf returns the directory that a mount at a path covers.
+func placeOf(mounts []*mountinfo.Info, path string) source {
+	s, _ := sourceOf(mounts, filepath.Dir(path)) // without a device, it equals no other
+	s.path = filepath.Join(s.path, filepath.Base(path))
+	return s
+}
+
+// mountedAt returns where the directory or a part of it is mounted, except at home, or "".
+func (s source) mountedAt(mounts []*mountinfo.Info, home source) string {
 	for _, m := range mounts {
-		if m.Major == s.major && m.Minor == s.minor && contains(s.path, m.Root) {
+		if m.Major == s.major && m.Minor == s.minor && contains(s.path, m.Root) && placeOf(mounts, m.Mountpoint) != home {
 			return m.Mountpoint
 		}
 	}

@@ -86,6 +86,10 @@ type Job struct {
 	Overrule bool `json:"overrule,omitempty"`
 	// IDs are the restic snapshots that a prune keeps, or that a check expects, or entries of the trash.
 	IDs []string `json:"ids,omitempty"`
+	// Unattended is set for the stage of a recovery, which no user has asked for.
+	Unattended bool `json:"unattended,omitempty"`
+	// Static are the paths of the static volumes to measure.
+	Static []string `json:"static,omitempty"`
 	// Spare are restic snapshots that a prune keeps if they exist.
 	Spare []string `json:"spare,omitempty"`
 	// IfMissing makes a swap keep a directory that exists.
@@ -96,7 +100,7 @@ type Job struct {
 
 // Target is a volume, a repository, or both.
 type Target struct {
-	Directory  string              `json:"directory,omitempty"` // the name of the volume's directory
+	Directory  string              `json:"directory,omitempty"` // the name of the volume's directory, or the path of a static one
 	Path       string              `json:"path,omitempty"`      // where the PersistentVolume expects it
 	Repository string              `json:"repository,omitempty"`
 	Location   repository.Location `json:"location,omitzero"`
@@ -128,6 +132,8 @@ type Report struct {
 	IDs     []string         `json:"ids,omitempty"`
 	Used    map[string]int64 `json:"used,omitempty"`   // bytes, by directory
 	Restic  string           `json:"restic,omitempty"` // why the machine cannot run restic
+	// Unusable is why static volumes cannot be backed up, by path.
+	Unusable map[string]string `json:"unusable,omitempty"`
 
 	InUse string    `json:"inUse,omitempty"` // what has the volume mounted
 	Kept  bool      `json:"kept,omitempty"`  // because of IfMissing

@@ -98,6 +98,9 @@ func (v *View) readReport() error {
 		v.Path = found.Path
 	}
 	mustKeep := inspected && v.KeepsExisting(v.Now)
+	if inspected && !mustKeep && volumedir.IsStaticName(v.Directory) {
+		return v.checkStatic(found)
+	}
 	swapRefused := v.Last == Swap && v.Report.Kept
 	switch {
 	case !mustKeep && !swapRefused:
@@ -107,6 +110,17 @@ func (v *View) readReport() error {
 		v.Kept = true
 	case swapRefused:
 		return fmt.Errorf("the directory on node %s has changed during the swap", v.Target)
+	}
+	return nil
+}
+
+// checkStatic returns a failure unless the transfer fills an empty static volume from a backup.
+func (v *View) checkStatic(found volumedir.Volume) error {
+	switch {
+	case v.Kind != Restore:
+		return job.Failf("kelp does not %s static volumes: use kelp volume restore", v.Kind)
+	case found.State == volumedir.Present:
+		return job.Failf("directory %s on node %s is not empty, and %w", v.Path, v.Target, volumedir.ErrHasData)
 	}
 	return nil
 }
@@ -159,7 +173,7 @@ func (v *View) givesUp(err error) bool {
 	case !v.Reversible():
 		return errors.Is(err, ErrNoClaim)
 	case v.Recovery:
-		final := []error{ErrCanceled, ErrRestored, job.ErrGone, errForeign, repository.ErrDeleted}
+		final := []error{ErrCanceled, ErrRestored, job.ErrGone, errForeign, volumedir.ErrHasData, repository.ErrDeleted}
 		return slices.ContainsFunc(final, func(target error) bool { return errors.Is(err, target) })
 	}
 	return job.IsFailure(err) || v.Attempt >= MaxAttempts

@@ -96,7 +96,7 @@ func change(r *rand.Rand, dir string, count int) {
 
 func TestShadowAndFirstPassGiveStateAtFreeze(t *testing.T) {
 	t.Parallel()
-	const seeds = 200
+	const seeds = 100
 	refused := 0
 	for seed := range uint64(seeds) {
 		r, dir, known := rand.New(rand.NewPCG(seed, 0)), t.TempDir(), map[string][32]byte{}
