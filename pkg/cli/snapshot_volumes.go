@@ -85,7 +85,7 @@ func checkSetsExist(sets []volumes.Set, names []string) error {
 	var missing []error
 	for _, name := range names {
 		if !slices.ContainsFunc(sets, func(s volumes.Set) bool { return s.Name == name }) {
-			missing = append(missing, fmt.Errorf("the volumes of %s were not verified: they were deleted, or the cluster was restored to an earlier time", name))
+			missing = append(missing, fmt.Errorf("the volumes of %s were not verified: they were deleted, or kelp volume scan has not found them yet", name))
 		}
 	}
 	return errors.Join(missing...)

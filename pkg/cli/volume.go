@@ -50,7 +50,27 @@ kelp volume forget. Exits with status 1 if a volume failed.
 Examples:
   # Back up a volume before a change
   kelp volume backup shop/data`,
-			Flags: flags(), Action: withVolumes(0, -1, backUpVolumes),
+			Flags:  flags(&cli.BoolFlag{Name: "start-over", Usage: "Back up to a directory or bucket that has lost all earlier backups", DisableDefaultText: true}),
+			Action: withVolumes(0, -1, backUpVolumes),
+		}, {
+			Name: "scan", Usage: "Find backups of volumes that the cluster does not know", ArgsUsage: "[DIRECTORY | s3://BUCKET/FOLDER]",
+			Description: `Adds the backups next to the snapshots to kelp volume list, by default those in the configured
+bucket or directory. It changes no file there. The first start after a restore does this by itself.
+
+Examples:
+  # Find the backups of a lost cluster with its server token
+  kelp volume scan s3://backups/old --token-file /root/old-token`,
+			Flags:  withConfigFlags(&ownFlag{&cli.StringFlag{Name: "token-file", Usage: "Also open backups with the server token in this `FILE`"}}),
+			Action: withVolumes(0, 1, scanVolumes),
+		}, {
+			Name: "accept", Usage: "Confirm that a volume was meant to lose most of its data", ArgsUsage: "CLAIM",
+			Description: `Ends the problem volume-shrank. The last full backup then expires with its snapshot, or at once if
+that is gone.
+
+Examples:
+  # Confirm a cleanup
+  kelp volume accept shop/data`,
+			Flags: flags(yesFlag()), Action: withVolumes(1, 1, acceptLoss),
 		}, {
 			Name: "forget", Usage: "Delete backups that kelp volume backup has made", ArgsUsage: "NAME...",
 			Description: `The newest backup of a volume that still exists is kept until there is another one. The volumes

@@ -16,7 +16,7 @@ import (
 )
 
 func backUpVolumes(ctx context.Context, v volumeCall) error {
-	r := volumes.BackupRequest{Standalone: true}
+	r := volumes.BackupRequest{Standalone: true, StartOver: v.cli.Bool("start-over")}
 	all, err := v.cluster.List(ctx, v.config.Snapshots)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func checkForget(sets []volumes.Set, names []string, force bool) error {
 		if i < 0 {
 			return hint.Wrap(fmt.Errorf("there is no backup %q", name), "kelp volume list CLAIM shows the backups of a claim")
 		}
-		if !sets[i].Standalone && !force {
+		if !sets[i].Standalone && !sets[i].Found && !force {
 			return hint.Wrap(
 				fmt.Errorf("the volume backups of %s belong to a snapshot", name),
 				"kelp snapshot delete removes them with the snapshot; use --force if that is lost, or if you no longer need its volumes",

@@ -21,7 +21,7 @@ const measureTimeout = 10 * time.Second
 
 var volumeListing = listing[volumes.Status]{
 	columns: []string{"CLAIM", "NODE", "USED", "REQUESTED", "LAST BACKUP", "METHOD", "STATUS"},
-	wide:    []string{"VOLUME", "SNAPSHOT"},
+	wide:    []string{"VOLUME", "SNAPSHOT", "CHECKED", "DATA CHECKED"},
 	row: func(s volumes.Status) []string {
 		used, age, last := "-", "never", volumes.Backup{}
 		if s.Used >= 0 {
@@ -30,7 +30,7 @@ var volumeListing = listing[volumes.Status]{
 		if s.Last != nil {
 			age, last = human.HumanDuration(time.Since(s.Last.Time))+" ago", *s.Last
 		}
-		return []string{s.Claim, orDash(s.Node), used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set)}
+		return []string{s.Claim, orDash(s.Node), used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set), checkedAgo(s.Checked), checkedAgo(s.DataChecked)}
 	},
 	name: func(s volumes.Status) string { return s.Claim },
 }
@@ -42,6 +42,8 @@ func volumeState(s volumes.Status) string {
 			notes = append(notes, text)
 		}
 	}
+	add(s.Deleted, "claim deleted, backups remain")
+	add(s.LastFull != nil, "lost most of its data")
 	add(s.Operation != "", s.Operation)
 	add(s.Lost && s.Operation == "", "its node has left the cluster")
 	add(s.Missing != "", s.Missing)
@@ -57,9 +59,9 @@ func volumeState(s volumes.Status) string {
 
 var copyListing = listing[volumes.Copy]{
 	columns: []string{"SNAPSHOT", "CREATED", "SIZE", "METHOD", "NOTE"},
-	wide:    []string{"RESTIC ID", "REPOSITORY"},
+	wide:    []string{"RESTIC ID", "REPOSITORY", "VOLUME"},
 	row: func(c volumes.Copy) []string {
-		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), printable.Quantity(c.Bytes), c.Method, orDash(c.Caveat()), c.ID[:min(len(c.ID), 8)], c.Repository.Path}
+		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), printable.Quantity(c.Bytes), c.Method, copyNote(c), c.ID[:min(len(c.ID), 8)], c.Repository.Path, c.Volume}
 	},
 	name: func(c volumes.Copy) string { return c.Set },
 }
@@ -86,6 +88,11 @@ func listVolumes(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return explainTimeout(err)
 	}
+	if format != "name" { // scripts pass these names to commands that need a claim
+		if list, err = v.cluster.WithDeleted(ctx, list); err != nil {
+			return explainTimeout(err)
+		}
+	}
 	if namespace := v.cli.String("namespace"); namespace != "" {
 		list = slices.DeleteFunc(list, func(s volumes.Status) bool { return !strings.HasPrefix(s.Claim, namespace+"/") })
 	}
@@ -95,6 +102,9 @@ func listVolumes(ctx context.Context, v volumeCall) error {
 		v.cluster.Measure(limited, list)
 	} else { // scripts pass the names to kelp volume backup
 		list = slices.DeleteFunc(list, func(s volumes.Status) bool { return s.Omitted != "" })
+	}
+	if format != "name" && format != "json" {
+		defer v.noteRecoveries(list)
 	}
 	return volumeListing.print(v.cli.App.Writer, format, list)
 }

@@ -7,24 +7,28 @@ type Code string
 
 // The codes. docs/reference/problems.md describes them.
 const (
-	ComponentFailed    Code = "component-failed"
-	ComponentNotReady  Code = "component-not-ready"
-	ConfigInvalid      Code = "config-invalid"
-	Crashed            Code = "crashed"
-	DataMismatch       Code = "data-mismatch"
-	DatastoreDamaged   Code = "datastore-damaged"
-	DatastoreDiskLow   Code = "datastore-disk-low"
-	DatastoreNearQuota Code = "datastore-near-quota"
-	DatastoreReadOnly  Code = "datastore-read-only"
-	DiskFailing        Code = "disk-failing"
-	DiskFull           Code = "disk-full"
-	DiskReadOnly       Code = "disk-read-only"
-	MachineCopied      Code = "machine-copied"
-	ProbesUnanswered   Code = "probes-unanswered"
-	ServerOutdated     Code = "server-outdated"
-	SnapshotFailed     Code = "snapshot-failed"
-	StartFailed        Code = "start-failed"
-	WatchFailing       Code = "watch-failing"
+	ComponentFailed     Code = "component-failed"
+	ComponentNotReady   Code = "component-not-ready"
+	ConfigInvalid       Code = "config-invalid"
+	Crashed             Code = "crashed"
+	DataMismatch        Code = "data-mismatch"
+	DatastoreDamaged    Code = "datastore-damaged"
+	DatastoreDiskLow    Code = "datastore-disk-low"
+	DatastoreNearQuota  Code = "datastore-near-quota"
+	DatastoreReadOnly   Code = "datastore-read-only"
+	DiskFailing         Code = "disk-failing"
+	DiskFull            Code = "disk-full"
+	DiskReadOnly        Code = "disk-read-only"
+	MachineCopied       Code = "machine-copied"
+	ProbesUnanswered    Code = "probes-unanswered"
+	ServerOutdated      Code = "server-outdated"
+	SnapshotFailed      Code = "snapshot-failed"
+	StartFailed         Code = "start-failed"
+	VolumeBackupDamaged Code = "volume-backup-damaged"
+	VolumeBackupFailed  Code = "volume-backup-failed"
+	VolumeCheckFailed   Code = "volume-check-failed"
+	VolumeShrank        Code = "volume-shrank"
+	WatchFailing        Code = "watch-failing"
 )
 
 // defaults has what a problem does not say itself. The severity is Error unless it is set here.
@@ -39,6 +43,9 @@ var defaults = map[Code]Problem{
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},
+	VolumeBackupFailed: {Severity: Warning},
+	VolumeCheckFailed:  {Severity: Warning},
+	VolumeShrank:       {Severity: Warning},
 }
 
 // Remedy returns what usually helps, or "".

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/leader"
 	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -21,6 +22,7 @@ import (
 // volumeBackups are the parts of a server that back up, restore and move volumes.
 type volumeBackups struct {
 	stores   *repository.Stores
+	catalogs *catalog.Catalogs
 	worker   *volumenode.Worker
 	trash    *volumenode.Sweeper
 	endpoint *repository.Endpoint
@@ -30,8 +32,10 @@ func newVolumeBackups(s *subsystems) volumeBackups {
 	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
 		return store.VolumeBucket(ctx, s.configured.S3, s.connect)
 	})
+	catalogs := catalog.New(s.config.Paths(), s.documents, stores)
+	stores.SyncCatalog, stores.Spool = catalogs.Sync, s.config.DataDir
 	return volumeBackups{
-		stores: stores, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),
+		stores: stores, catalogs: catalogs, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),
 		endpoint: &repository.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
 	}
 }
@@ -47,7 +51,12 @@ func volumeJobs(s *subsystems) []supervisor.Component {
 		{Name: names.VolumeTrash, Run: s.volumes.trash.Run},
 		// It is not Once, because the server is ready also while a claim waits for its backup.
 		{Name: names.VolumeRecovery, Waits: s.waitForServing(), Run: func(ctx context.Context) error {
-			err := leader.Recover(ctx, s.config, s.documents, s.volumes.stores)
+			err := leader.Recover(ctx, s.config, s.documents, leader.Storage{
+				Stores: s.volumes.stores, Catalogs: s.volumes.catalogs,
+				Destination: func(ctx context.Context) (volumes.Location, error) {
+					return store.OwnerOf(s.configured).VolumeLocation(ctx, s.connect)
+				},
+			})
 			if err == nil {
 				<-ctx.Done()
 			}
@@ -59,7 +68,7 @@ func volumeJobs(s *subsystems) []supervisor.Component {
 func volumeOperations(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.VolumeOperations, After: []string{names.APIServer},
-		Run: func(ctx context.Context) error { return leader.Run(ctx, s.config, s.documents) },
+		Run: func(ctx context.Context) error { return leader.Run(ctx, s.config, s.documents, s.snapshots.Settings) },
 	}}
 }
 

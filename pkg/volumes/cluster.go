@@ -98,6 +98,7 @@ func (v Volume) Wanted() bool { return !excluded(v.Claim) && !v.Ephemeral() }
 func (v Volume) Shape() volumedir.Shape {
 	s := volumedir.ShapeOf(v.PV)
 	s.Bytes = v.Claim.Spec.Resources.Requests.Storage().Value()
+	s.OfClaim = volumedir.MetadataOf(v.Claim.ObjectMeta)
 	return s
 }
 

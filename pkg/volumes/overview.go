@@ -39,6 +39,7 @@ type Status struct {
 	// Operation is the progress of a restore or move, and Failed why the last one failed.
 	Operation string `json:"operation,omitempty"`
 	Failed    string `json:"failed,omitempty"`
+	Evidence
 
 	directory string
 }
@@ -78,7 +79,7 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 		h.newest[b.Repository.Volume] = b
 	}
 	var list []Status
-	gone := map[string]bool{}
+	gone, backups := map[string]bool{}, repository.ByVolume(all)
 	for _, v := range volumes {
 		if reason := v.omitted(); reason != "" {
 			list = append(list, Status{Claim: v.Name(), Volume: v.PV.Name, Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(), Omitted: reason})
@@ -90,6 +91,7 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 			}
 		}
 		s := h.statusOf(v)
+		s.Evidence = evidenceOf(backups[v.PV.Name], h.operations[operation.TransferName(s.Claim)], h.now)
 		s.Lost = gone[v.Node()]
 		elsewhere, err := c.usedElsewhere(ctx, v)
 		if err != nil {
@@ -163,7 +165,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 	hasty.Patience = 0
 	byNode := map[string][]*Status{}
 	for i := range list {
-		if s := &list[i]; !s.Lost {
+		if s := &list[i]; !s.Lost && !s.Deleted {
 			byNode[s.Node] = append(byNode[s.Node], s)
 		}
 	}

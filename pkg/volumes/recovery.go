@@ -3,6 +3,8 @@ package volumes
 import (
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -15,13 +17,14 @@ const RollBackPeriod = 12 * time.Hour
 type Recovery struct {
 	// Epoch is the ID of the epoch that the restore starts. Under another one, the restore has failed.
 	Epoch string `json:"epoch"`
-	// Snapshot is the name of its set, or "". Volumes that it lacks come from their newest backup.
-	Snapshot string `json:"snapshot,omitempty"`
+	// Snapshot is the name of its set, or "", and Saved is when it was saved.
+	Snapshot string    `json:"snapshot,omitempty"`
+	Saved    time.Time `json:"saved,omitzero"`
 	// From is where the snapshot file was. Repositories that are there are used from there.
 	From Location `json:"from"`
 	// Lost are the machines that the restore removes. Their volumes come to this node.
 	Lost []string `json:"lost,omitempty"`
-	// RollBack also replaces the volumes that still exist.
+	// RollBack takes the backups of the snapshot instead of the newest, also for volumes that still exist.
 	RollBack bool `json:"rollBack,omitempty"`
 	// Expires is when RollBack ends. Recover derives it from the time of the restore.
 	Expires time.Time `json:"-"`
@@ -38,3 +41,10 @@ func RequestRecovery(paths config.Paths, r Recovery) error {
 // InheritAfter is how long after a restore the repositories of earlier epochs are left alone. If the
 // original cluster still runs, it adds a backup in that time, which shows that it uses them.
 const InheritAfter = 7 * 24 * time.Hour
+
+// AwaitsOwnVolume reports whether a claim is pending, and names no volume but the one that the
+// provisioner would create for it.
+func AwaitsOwnVolume(claim *corev1.PersistentVolumeClaim) bool {
+	own := claim.Spec.VolumeName == "" || claim.Spec.VolumeName == "pvc-"+string(claim.UID)
+	return own && claim.Status.Phase == corev1.ClaimPending
+}

@@ -1,7 +1,6 @@
 package volumes
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,7 +77,7 @@ func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t operatio
 	if err != nil {
 		return t, err
 	}
-	t, err = c.transferInto(ctx, volumes, r.Claim, r.To, b.Repository.Shape)
+	t, err = c.transferInto(ctx, volumes, r.Claim, r.To, b.Repository.Shape.Continuing(b.Repository.Volume))
 	if err != nil {
 		return t, err
 	}
@@ -87,40 +86,12 @@ func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t operatio
 	return t, err
 }
 
-// choose returns the backup of a snapshot, or without a name the newest one whose server still exists.
-func (c *Cluster) choose(ctx context.Context, backups []repository.Stored, snapshot string) (repository.Stored, error) {
-	backups, lost := inSnapshot(backups, snapshot)
-	for _, b := range backups {
-		at := b.Repository.Location
-		if gone, err := c.Gone(ctx, at.Server); err != nil || !gone || at.InBucket() {
-			return b, err
-		}
-		lost = fmt.Errorf("its backup is in %s on server %s, which %w", at.Path, at.Server, job.ErrGone)
-	}
-	return repository.Stored{}, lost
-}
-
-// inSnapshot returns the backups that belong to a snapshot, or all without a name. It returns an error if
-// there are none.
-func inSnapshot(backups []repository.Stored, snapshot string) ([]repository.Stored, error) {
-	if len(backups) == 0 {
-		return nil, errors.New("it has no backup")
-	}
-	short := func(name string) string { name, _, _ = strings.Cut(name, ".snapshot"); return name }
-	found := slices.DeleteFunc(slices.Clone(backups), func(b repository.Stored) bool { return snapshot != "" && short(b.Set) != short(snapshot) })
-	if len(found) > 0 {
-		return found, nil
-	}
-	if i := slices.IndexFunc(backups, func(b repository.Stored) bool { return strings.HasPrefix(b.Set, snapshot+"-") }); i >= 0 {
-		return nil, fmt.Errorf("%s is only the beginning of a name: use a full one, such as %s", snapshot, backups[i].Set)
-	}
-	return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].Repository.Claim)
-}
-
 // transferInto returns a transfer for a claim, or for the new claim to if that is set. A claim without a
 // volume gets one with the shape.
 func (c *Cluster) transferInto(ctx context.Context, volumes []Volume, claim, to string, s volumedir.Shape) (operation.Transfer, error) {
-	claim = cmp.Or(to, claim)
+	if to != "" && to != claim { // a copy does not belong to the chart or the operator of the original
+		claim, s.OfClaim, s.OfVolume = to, volumedir.Metadata{}, volumedir.Metadata{}
+	}
 	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
 	switch {
 	case i < 0:
@@ -156,6 +127,9 @@ func (c *Cluster) transferToNew(ctx context.Context, claim string, s volumedir.S
 		if apierrors.IsNotFound(err) {
 			err = fmt.Errorf("%w: create it with kelp kubectl create namespace %s", err, namespace)
 		}
+	case err == nil && existing.Spec.VolumeName != "" && AwaitsOwnVolume(existing): // a recovery has reserved it
+		t.Volume = existing.Spec.VolumeName
+		t.Directory = volumedir.Name(t.Volume, namespace, name)
 	case err == nil && existing.Spec.VolumeName != "":
 		err = fmt.Errorf("claim %s is bound to %s, which is not a local volume: use --to with another name", claim, existing.Spec.VolumeName)
 	}

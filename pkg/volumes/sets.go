@@ -27,7 +27,9 @@ const SetsDir = "volumes/sets"
 type Set struct {
 	Name     string   `json:"name"`
 	Location Location `json:"location"`
-	// Standalone is set if kelp volume backup made it. It has no snapshot file.
+	// Found is set if it comes from the catalogs of repositories. Its snapshot may never have arrived.
+	Found bool `json:"found,omitempty"`
+	// Standalone is set if it does not expire with a snapshot file, as those of kelp volume backup.
 	Standalone bool      `json:"standalone,omitempty"`
 	Started    time.Time `json:"started"`
 	Finished   time.Time `json:"finished,omitzero"` // zero while volumes are being backed up
@@ -107,10 +109,12 @@ type Copy struct {
 	Backup
 	Claim      string   `json:"claim"`
 	Repository Location `json:"repository"`
+	Volume     string   `json:"volume"`
+	Problem    string   `json:"problem,omitempty"` // of the repository
 }
 
 func copyOf(b repository.Stored) Copy {
-	return Copy{b.Backup, b.Repository.Claim, Location{Server: b.Repository.Location.Server, Path: b.Repository.Path()}}
+	return Copy{b.Backup, b.Repository.Claim, Location{Server: b.Repository.Location.Server, Path: b.Repository.Path()}, b.Repository.Volume, b.Repository.Problem}
 }
 
 // Copies returns the backups of a claim, the newest first. They include those of earlier claims with

@@ -20,9 +20,11 @@ func TestRecoveryFromBucket(t *testing.T) {
 	old.MustWriteFile(t, scenario.ManifestsDir+"/site.yaml", scenario.SiteWithVolume)
 	old.MustStartKelp(t)
 	store.CreateSecret(t, old)
-	old.WriteSite(t, "precious")
+	old.WriteSite(t, "older")
 	name := store.SaveWithVolumes(t, old, 1)
 	token := old.ServerToken(t)
+	old.WriteSite(t, "precious")
+	old.MustShell(t, "kelp token rotate --role=server; kelp volume backup pages") // no snapshot knows either
 	scenario.Destroy(t, old)
 
 	s, _ := store.Recover(t, "found", token)

@@ -35,6 +35,18 @@ func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
 	t.Run("undelete", func(t *testing.T) { checkUndelete(t, s) })
 }
 
+// checkClaimComesBackAsItWas checks that the tool which manages a claim can continue after an undelete.
+func checkClaimComesBackAsItWas(t *testing.T, s *scenario.Server) {
+	const apply = `echo '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "disk", "labels": {"chart": "%s"}}}' |
+		kelp kubectl -n keep apply --server-side --field-manager=helm -f -`
+	s.MustShell(t, fmt.Sprintf(apply, "one"))
+	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
+	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name | wc -l", "2")
+	s.MustShell(t, "kelp volume undelete keep/disk")
+	s.AwaitOutput(t, "kelp kubectl -n keep get pvc -l chart=one -o name", "persistentvolumeclaim/disk")
+	s.MustShell(t, fmt.Sprintf(apply, "two"))
+}
+
 // checkUndelete deletes a claim. The application creates it again, and gets its data back from the trash.
 func checkUndelete(t *testing.T, s *scenario.Server) {
 	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
@@ -49,6 +61,7 @@ func checkUndelete(t *testing.T, s *scenario.Server) {
 	if got := s.MustShell(t, "kelp volume list --deleted keep/disk"); !strings.Contains(got, "replaced") {
 		t.Errorf("the trash lacks the replaced volume:\n%s", got)
 	}
+	checkClaimComesBackAsItWas(t, s)
 	s.MustShell(t, "kelp volume purge keep/disk")
 	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name", "")
 }

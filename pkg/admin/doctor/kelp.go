@@ -31,7 +31,9 @@ func checkKelp(e Evidence) []Finding {
 			problems = append(problems, c.InferProblem())
 		}
 		for _, p := range problems {
-			list = append(list, checkProblem(e, p))
+			if p.Code != health.VolumeBackupFailed { // checkVolume reports it on each server
+				list = append(list, checkProblem(e, p))
+			}
 		}
 	}
 	if len(list) == 0 && !st.Ready {

@@ -37,6 +37,9 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	if c.Volumes.Total > 0 {
 		t.Row("volumes", c.Volumes.line())
 	}
+	if c.Volumes.BackedUp > 0 {
+		t.Row("", c.Volumes.checksLine(now))
+	}
 	if c.Upgrade.Name != "" {
 		t.Row("cluster upgrade", c.Upgrade.line())
 	}

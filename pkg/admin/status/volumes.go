@@ -15,6 +15,10 @@ const volumesTimeout = 3 * time.Second
 
 // Volumes counts the volumes of a cluster that backs them up.
 type Volumes struct {
+	// Checked and DataChecked are the oldest checks of the structure and of all data of their backups.
+	Checked     time.Time `json:"checked,omitzero"`
+	DataChecked time.Time `json:"dataChecked,omitzero"`
+
 	Total       int `json:"total"`
 	BackedUp    int `json:"backedUp"`
 	Unprotected int `json:"unprotected,omitempty"` // without a recent backup
@@ -42,6 +46,7 @@ func getVolumes(ctx context.Context, cfg config.Config) Volumes {
 
 func countVolumes(list []volumes.Status) Volumes {
 	v := Volumes{Total: len(list)}
+	v.Checked, v.DataChecked = volumes.OldestChecks(list)
 	for _, s := range list {
 		if s.Last == nil && !s.Excluded {
 			v.Without = append(v.Without, s.Claim)

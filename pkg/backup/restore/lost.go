@@ -140,7 +140,7 @@ func (m lostMachine) deleteAddons(ctx context.Context, paths config.Paths) error
 }
 
 // requestVolumes makes the first start in a restore generation restore the volumes that are missing.
-func (m *setup) requestVolumes(next fencing.Epoch) error {
+func (m *setup) requestVolumes(ctx context.Context, next fencing.Epoch) error {
 	dir, err := filepath.Abs(filepath.Dir(m.snapshot.File))
 	if err != nil {
 		return fmt.Errorf("find directory of the snapshot: %w", err)
@@ -151,6 +151,10 @@ func (m *setup) requestVolumes(next fencing.Epoch) error {
 	}
 	if v := m.snapshot.Volumes; v != nil {
 		r.Snapshot = v.Name
+	}
+	r.Saved = m.snapshot.Created
+	if !r.RollBack || next.Drill != nil {
+		m.report.Newest = m.newestBackups(ctx, r.From)
 	}
 	return volumes.RequestRecovery(m.cfg.Paths(), r)
 }

@@ -20,6 +20,7 @@ type Report struct {
 	FilesDir   string   // has the files of all servers, "" if the snapshot has none
 	LeftOut    []string // settings and files, each with the reason
 	Missing    []string // what the snapshot lacks
+	Newest     []string // the backup of each volume next to the snapshot
 	Volumes    *snapshotfile.Volumes
 	Images     []string       // imported ones, if this machine is new and so lacks them
 	RollBack   bool           // volumes that exist are replaced
@@ -64,6 +65,7 @@ func (r Report) String() string {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
 	}
 	b.WriteString(r.volumes())
+	list("The newest backups next to the snapshot (for a claim that it lacks, run kelp volume restore CLAIM after the start)", r.Newest)
 	if r.Drill != nil {
 		return b.String() + r.drill()
 	}
@@ -98,11 +100,11 @@ func (r Report) volumes() string {
 	case r.Volumes != nil && r.RollBack:
 		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start replaces their data."+progress, r.Volumes.Count)
 	case r.Volumes != nil:
-		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start restores those that are lost, and the others keep their data."+progress, r.Volumes.Count)
+		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start restores those that are lost from their newest backups, and the others keep their data."+progress, r.Volumes.Count)
 	case r.RollBack:
 		return "\nThe snapshot has no volumes. The next start replaces the data of each volume by its last backup before the snapshot, if it has one." + progress
 	case len(r.Removed) > 0:
-		return "\nThe snapshot has no volumes. The next start restores each lost volume from its last backup before the snapshot, if it has one.\n"
+		return "\nThe snapshot has no volumes. The next start restores each lost volume from its newest backup, if it has one.\n"
 	}
 	return ""
 }

@@ -187,7 +187,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 	if len(m.lost) > 0 {
 		err = atomicfile.WriteJSON(cfg.Paths().Recovery, removal{Epoch: next.ID, Machines: m.lost})
 	}
-	return revision, next, errors.Join(err, m.requestVolumes(next))
+	return revision, next, errors.Join(err, m.requestVolumes(ctx, next))
 }
 
 // saveCurrent saves a snapshot of the data that a restore replaces, if that is possible. It fails only

@@ -132,8 +132,9 @@ func (p places) written(sets []volumes.Set) map[string]bool {
 // unused reports whether this server can tell that the snapshot of a set is gone.
 func (p places) unused(set volumes.Set, now time.Time) bool {
 	own := set.Location.Server == p.server
-	// The file is written after its volumes.
-	awaitsFile := !p.seen[set.Name] && now.Sub(set.Finished) <= saveTimeout
+	// The file is written after its volumes, and may have been lost with its server.
+	mayLackFile := set.Found || now.Sub(set.Finished) <= saveTimeout
+	awaitsFile := !p.seen[set.Name] && mayLackFile
 	pending := set.Finished.IsZero() || awaitsFile
 	switch {
 	case set.Standalone || pending || p.names[set.Name]:

@@ -28,6 +28,8 @@ type backupRun struct {
 	request operation.BackupRequest
 	total   int
 	hooks   *hookClock
+	// usedBefore is set if this cluster has backups at the destination.
+	usedBefore bool
 
 	mu    sync.Mutex
 	set   volumes.Set
@@ -90,6 +92,9 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volumes.Volume, erro
 	done := map[string]repository.Backup{}
 	for _, r := range repositories {
 		b.known[r.Volume] = append(b.known[r.Volume], r)
+		if b.atDestination(r) && r.HasBackups() {
+			b.usedBefore = true
+		}
 		if backup, found := r.InSet(b.set.Name); found {
 			done[r.Volume] = backup
 		}

@@ -193,8 +193,8 @@ func TestRecoveryRestoresOnlyWhatIsMissing(t *testing.T) {
 	w.setDown("agent", true)
 
 	recoverIn := func(epoch string, rollBack bool) (stop func()) {
-		r := recovery{volumes.Recovery{Epoch: epoch, Snapshot: "first", From: repository.Location{Path: moved}, Lost: []string{"agent"}, RollBack: rollBack, Submitted: map[string]bool{}}, w.Cluster, w.stores, w.dir, true}
-		must(t, r.submitAll(t.Context()), r.submitAll(t.Context()))
+		r := w.recovery(volumes.Recovery{Epoch: epoch, Snapshot: "first", From: repository.Location{Path: moved}, Lost: []string{"agent"}, RollBack: rollBack})
+		must(t, r.run(t.Context()), r.run(t.Context()))
 		stop = w.lead(fencing.Epoch{ID: epoch, At: time.Now().Add(-2 * volumes.InheritAfter)})
 		w.settle()
 		return stop

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -45,7 +46,27 @@ func (m *mover) bind(ctx context.Context) error {
 	if _, err := api.Create(ctx, pv, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create PersistentVolume: %w", err)
 	}
+	restoreManagers(ctx, m, api, pv.Name, m.Shape.OfVolume.Managers)
 	return nil
+}
+
+type patcher[T any] interface {
+	Patch(context.Context, string, types.PatchType, []byte, metav1.PatchOptions, ...string) (T, error)
+}
+
+// restoreManagers gives the fields of an object that kelp has created again back to their managers.
+// Otherwise the next server-side apply that changes one, as by helm upgrade, conflicts with kelp.
+func restoreManagers[T any](ctx context.Context, m *mover, api patcher[T], name string, managers []metav1.ManagedFieldsEntry) {
+	if len(managers) == 0 {
+		return
+	}
+	patch, err := json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ManagedFields: managers}})
+	if err == nil {
+		_, err = api.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
+	}
+	if err != nil {
+		m.AddNote(fmt.Sprintf("%s has lost its field managers: %v", name, err))
+	}
 }
 
 // deleteVolume saves and deletes a PersistentVolume. Its data stays, because it is never released.
@@ -77,6 +98,9 @@ func (m *mover) claimVolume(ctx context.Context) (*corev1.PersistentVolume, erro
 	switch {
 	case apierrors.IsNotFound(err):
 		claim, err = api.Create(ctx, m.NewClaim(), metav1.CreateOptions{})
+		if err == nil {
+			restoreManagers(ctx, m, api, name, m.Shape.OfClaim.Managers)
+		}
 	case err == nil && claim.Spec.VolumeName == "":
 		claim.Spec.VolumeName = m.Volume
 		claim, err = api.Update(ctx, claim, metav1.UpdateOptions{})
@@ -90,12 +114,13 @@ func (m *mover) claimVolume(ctx context.Context) (*corev1.PersistentVolume, erro
 		return nil, operation.ErrNoClaim
 	}
 	pv := &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: m.Volume, Annotations: map[string]string{volumedir.ProvisionedBy: volumedir.Provisioner}},
+		ObjectMeta: m.Shape.OfVolume.Named("", m.Volume),
 		Spec: corev1.PersistentVolumeSpec{
 			PersistentVolumeReclaimPolicy: m.Shape.Policy, AccessModes: claim.Spec.AccessModes, Capacity: claim.Spec.Resources.Requests,
 			ClaimRef: &corev1.ObjectReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Namespace: namespace, Name: name, UID: claim.UID},
 		},
 	}
+	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, volumedir.ProvisionedBy, volumedir.Provisioner)
 	if class := claim.Spec.StorageClassName; class != nil {
 		pv.Spec.StorageClassName = *class
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
@@ -32,8 +34,9 @@ const (
 	orderLife = time.Hour
 )
 
-// Run performs the operations of the cluster until ctx is done. Only the leader may call it.
-func Run(ctx context.Context, cfg config.Config, documents *state.Store) error {
+// Run performs the operations of the cluster and checks its backups until ctx is done. Only the leader
+// may call it.
+func Run(ctx context.Context, cfg config.Config, documents *state.Store, settings func() config.Snapshots) error {
 	cluster, err := volumes.Connect(documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 	if err != nil {
 		return err
@@ -46,7 +49,14 @@ func Run(ctx context.Context, cfg config.Config, documents *state.Store) error {
 	if err != nil {
 		return err
 	}
-	return newController(cluster, own, epoch).run(ctx)
+	c := newController(cluster, own, epoch)
+	tasks, ctx := errgroup.WithContext(ctx)
+	tasks.Go(func() error { return c.run(ctx) })
+	if epoch.Drill == nil { // the original looks after its backups
+		u := &upkeep{controller: c, paths: cfg.Paths(), settings: settings}
+		tasks.Go(func() error { return u.run(ctx) })
+	}
+	return tasks.Wait()
 }
 
 // controller performs operations on the leader.
@@ -57,13 +67,14 @@ type controller struct {
 
 	locks   locks
 	staging chan struct{} // limits the restores
+	changed wakeup.Signal // an operation or a check has ended
 
 	mu      sync.Mutex
 	cancels map[string]context.CancelCauseFunc // of the operations that run, by ID
 }
 
 func newController(c *volumes.Cluster, own repository.Location, epoch fencing.Epoch) *controller {
-	return &controller{Cluster: c, own: own, epoch: epoch, staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{}}
+	return &controller{Cluster: c, own: own, epoch: epoch, changed: wakeup.New(), staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{}}
 }
 
 func (c *controller) run(ctx context.Context) error {
@@ -140,6 +151,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 			o.Error = err.Error()
 		}
 	}) == nil {
+		c.changed.Send()
 		c.deleteFinished(ctx)
 	}
 }

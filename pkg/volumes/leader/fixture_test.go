@@ -38,6 +38,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/servehttp2"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -52,6 +53,7 @@ type world struct {
 	t        *testing.T
 	api      *fake.Clientset
 	stores   *repository.Stores
+	catalogs *catalog.Catalogs
 	dir      repository.Location
 	url      string
 	machines map[string]node.Machine
@@ -118,6 +120,9 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		f(w)
 	}
 
+	w.setToken(firstToken)
+	w.catalogs = catalog.New(keys, documents, w.stores)
+	w.stores.SyncCatalog = w.catalogs.Sync
 	mux, serving := http.NewServeMux(), certificate(t, "kube-apiserver")
 	(&repository.Endpoint{Documents: documents, Stores: w.stores, Identify: func(r *http.Request) string {
 		if len(r.TLS.PeerCertificates) == 0 {

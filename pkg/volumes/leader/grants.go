@@ -34,15 +34,16 @@ func (c *controller) reach(ctx context.Context, at repository.Location) (reposit
 	if at.Server == c.own.Server {
 		return at, nil
 	}
+	if !at.InBucket() {
+		gone, err := c.GoneWithServer(ctx, at)
+		if gone {
+			err = job.Failf("the backup is in %s on server %s, which %w", at.Path, at.Server, job.ErrGone)
+		}
+		return at, err
+	}
 	gone, err := c.Gone(ctx, at.Server)
 	if err != nil {
 		return at, err
-	}
-	if !at.InBucket() {
-		if gone {
-			return at, job.Failf("the backup is in %s on server %s, which %w", at.Path, at.Server, job.ErrGone)
-		}
-		return at, nil
 	}
 	node, err := c.Kube.CoreV1().Nodes().Get(ctx, at.Server, metav1.GetOptions{})
 	down := err == nil && !volumes.IsReady(node)

@@ -115,7 +115,11 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		repositories[i].Shape = v.Shape()
 		result, copyErr := copyAt(answer, i, jobErr)
 		result.Backup.Set, result.Backup.Time = b.request.Name, started
-		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); result.Missing {
+		result.Backup.BeforeLoss = false // not for the node to say
+		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); copyErr == nil {
+			copyErr = b.finish(ctx, repositories[i])
+		}
+		if result.Missing {
 			err = errors.New(copyErr.Error()) // the next attempt starts a new repository
 		} else if copyErr == nil || job.IsFailure(copyErr) {
 			results[v.PV.Name] = outcome{result.Backup, copyErr}
@@ -157,29 +161,6 @@ func (b *backupRun) checkAtRest(ctx context.Context, v volumes.Volume) error {
 		return job.Failf("the volume has moved to node %s meanwhile", node)
 	}
 	return nil
-}
-
-// repositoryOf returns the repository for a new backup of a volume.
-func (b *backupRun) repositoryOf(ctx context.Context, v volumes.Volume) (repository.Record, error) {
-	b.mu.Lock()
-	candidates := b.known[v.PV.Name]
-	b.mu.Unlock()
-	for _, known := range candidates {
-		if known.Move != "" || known.Epoch != b.epoch.ID || !known.Location.Same(b.request.To) {
-			continue
-		}
-		r, err := b.Repositories.Get(ctx, known.Name)
-		usable := r.Created && r.Problem == ""
-		if err != nil || usable {
-			r.Location = b.request.To
-			return r, err
-		}
-	}
-	r, err := b.create(ctx, repository.Record{Volume: v.PV.Name, Claim: v.Name(), Shape: v.Shape(), Location: b.request.To})
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.known[v.PV.Name] = append(candidates, r)
-	return r, err
 }
 
 // copyAt returns the result for one target of a backup job.

@@ -107,13 +107,11 @@ func (c *controller) lastBackups(ctx context.Context, names []string) (ids []str
 		}
 	}
 	for i, b := range repository.BackupsOf(all, func(repository.Record) bool { return true }) {
-		at := b.Repository.Location
-		gone, err := c.Gone(ctx, at.Server)
+		gone, err := c.GoneWithServer(ctx, b.Repository.Location)
 		if err != nil {
 			return nil, err
 		}
-		reachable := at.InBucket() || !gone
-		if reachable && b.Repository.Problem == "" {
+		if !gone && b.Repository.Problem == "" {
 			return append(ids, b.ID), nil
 		}
 		if i == 0 {

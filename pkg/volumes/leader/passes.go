@@ -23,6 +23,11 @@ func (m *mover) restoreBackup(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+	if m.Recovery && m.IfMissing {
+		if err := m.takeNewest(ctx); err != nil {
+			return err
+		}
+	}
 	r, err := m.c.Repositories.Get(ctx, m.Repository)
 	if err != nil {
 		return err
@@ -54,7 +59,11 @@ func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activ
 	if err == nil && answer.ChangedLink != "" {
 		m.AddNote("check the target of link " + job.Reason(answer.ChangedLink) + ": restic before 0.16 replaces bytes that are not UTF-8")
 	}
-	return m.c.revoke(ctx, r, err, nil)
+	return m.c.revoke(ctx, r, err, func(now *repository.Record) {
+		if err == nil && now.Missing() {
+			now.Problem = ""
+		}
+	})
 }
 
 // round is one copy of a move.

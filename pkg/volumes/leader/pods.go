@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func hasEnded(pod *corev1.Pod) bool {
@@ -75,6 +76,7 @@ func templateOf(pod corev1.Pod) corev1.Pod {
 	pod.Spec.EphemeralContainers = nil
 	return corev1.Pod{Spec: pod.Spec, ObjectMeta: metav1.ObjectMeta{
 		Name: pod.Name, Namespace: pod.Namespace, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
+		GenerateName: pod.GenerateName, Finalizers: pod.Finalizers, ManagedFields: volumedir.MetadataOf(pod.ObjectMeta).Managers,
 	}}
 }
 
@@ -87,6 +89,8 @@ func (m *mover) createPods(ctx context.Context, node string) error {
 		api := m.c.Kube.CoreV1().Pods(pod.Namespace)
 		_, err := api.Create(ctx, &pod, metav1.CreateOptions{})
 		switch {
+		case err == nil:
+			restoreManagers(ctx, m, api, pod.Name, pod.ManagedFields)
 		case apierrors.IsAlreadyExists(err):
 			if now, err := api.Get(ctx, pod.Name, metav1.GetOptions{}); err != nil || now.DeletionTimestamp != nil {
 				return fmt.Errorf("pod %s is still being deleted", pod.Name)
@@ -94,7 +98,7 @@ func (m *mover) createPods(ctx context.Context, node string) error {
 		case apierrors.IsNotFound(err), apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause): // its namespace was deleted
 		case apierrors.IsForbidden(err) && m.canceled(ctx), apierrors.IsInvalid(err):
 			m.AddNote(fmt.Sprintf("pod %s was not created again: %v", pod.Name, err))
-		case err != nil:
+		default:
 			return fmt.Errorf("create pod %s again: %w", pod.Name, err)
 		}
 	}

@@ -40,7 +40,7 @@ func (c *controller) prune(ctx context.Context) error {
 	var failed []error
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		r := all[name]
-		if n.tidy(r) {
+		if r.Lost || n.tidy(r) {
 			continue
 		}
 		if err := c.pruneOne(ctx, r, byVolume[r.Volume]); err != nil {
@@ -72,9 +72,12 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 			return false, err
 		}
 	}
+	listed := idsOf(r.Backups) // the set of a backup that a scan has added since may not be in n
 	err = c.Repositories.Change(ctx, *r, func(now *repository.Record) {
 		now.Backups = slices.DeleteFunc(now.Backups, func(b repository.Backup) bool {
-			expired := now.Move != "" || !n.keeps(b)
+			held := wanted && b.BeforeLoss
+			kept := held || n.keeps(b) || !slices.Contains(listed, b.ID)
+			expired := now.Move != "" || !kept
 			if expired {
 				now.Forgotten, now.Untidy = append(now.Forgotten, b.ID), true
 			}
@@ -82,7 +85,8 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 		})
 		*r = *now
 	})
-	return err == nil && !n.tidy(*r), ignoreDeleted(err)
+	untidy = r.Untidy || len(r.Backups) == 0
+	return err == nil && untidy, ignoreDeleted(err)
 }
 
 func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings []string) error {
@@ -93,6 +97,14 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 	defer release()
 	if untidy, err := c.expire(ctx, &r, siblings); err != nil || !untidy {
 		return err
+	}
+	complete := false
+	if c.writes(r) { // the datastore may be older than the repository
+		found, err := c.survey(ctx, &r, job.Survey{Inventory: true})
+		if err != nil && !errors.Is(err, job.ErrGone) {
+			return err
+		}
+		complete = found.Inventory == r.Inventory
 	}
 	inherited := r.Epoch != c.epoch.ID && r.Move == ""
 	mayBeInUse := len(r.Backups) > 0 || time.Since(c.epoch.At) < volumes.InheritAfter
@@ -113,11 +125,15 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 		return err
 	}
 	_, err = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Prune, Targets: []job.Target{at}, IDs: idsOf(r.Backups), Spare: r.Bases()}, nil)
-	return c.revoke(ctx, r, err, func(now *repository.Record) {
+	err = c.revoke(ctx, r, err, func(now *repository.Record) {
 		if err == nil {
 			now.Forgotten, now.Untidy = r.Bases(), false
 		}
 	})
+	if err != nil {
+		return err
+	}
+	return c.conclude(ctx, r, complete)
 }
 
 func ignoreDeleted(err error) error {
@@ -176,7 +192,7 @@ func logKept(ctx context.Context, r repository.Record) {
 // findAgain ends the problem of a repository that was missing, if its storage has all its backups again,
 // for example because its disk is mounted. The caller must have the repository's lock.
 func (c *controller) findAgain(ctx context.Context, r *repository.Record) error {
-	if !wasMissing(r.Problem) {
+	if !r.Missing() {
 		return nil
 	}
 	at, err := c.reach(ctx, r.Location)

@@ -4,66 +4,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"time"
 
-	"github.com/kelp-project/kelp/pkg/cluster/state"
-	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
-// Recover submits the restores of a requested Recovery, if there is one. It tries until it succeeds or
-// ctx is done.
-func Recover(ctx context.Context, cfg config.Config, documents *state.Store, stores *repository.Stores) error {
-	paths := cfg.Paths()
-	r := recovery{stores: stores, hasNode: !cfg.Components.DisableAgent}
-	if found, err := atomicfile.ReadJSON(paths.VolumeRecovery, &r.Recovery); err != nil || !found {
-		return err
-	}
-	epoch, err := fencing.Current(paths)
+// locateAll records where the repositories of the snapshot are now.
+func (r recovery) locateAll(ctx context.Context) error {
+	all, err := r.Repositories.List(ctx)
 	if err != nil {
 		return err
 	}
-	if epoch.ID != r.Epoch {
-		return atomicfile.Remove(paths.VolumeRecovery)
-	}
-	if r.own, err = volumes.DirectoryOf(cfg); err != nil {
-		return err
-	}
-	r.Expires = epoch.At.Add(volumes.RollBackPeriod)
-	if r.Submitted == nil {
-		r.Submitted = map[string]bool{}
-	}
-	saved := len(r.Submitted)
-	err = poll.Retry(ctx, "failed to start restore of volumes, retrying", poll.Backoff{Min: time.Second}, func(ctx context.Context) (err error) {
-		r.Cluster, err = volumes.Connect(documents, pki.KubeconfigOf(paths, pki.Kelp))
-		if err == nil {
-			err = r.submitAll(ctx)
+	for _, repo := range all {
+		if repo.Epoch == r.Epoch || r.Submitted[repo.Claim] {
+			continue // a job may be using it
 		}
-		if len(r.Submitted) > saved && volumes.RequestRecovery(paths, r.Recovery) == nil {
-			saved = len(r.Submitted)
+		at, err := r.locate(ctx, repo)
+		if err != nil {
+			return fmt.Errorf("find backups of %s: %w", repo.Claim, err)
 		}
-		return err
-	})
-	if err != nil || ctx.Err() != nil {
-		return nil // kelp stops
+		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Location, now.Grant = at, nil }); ignoreDeleted(err) != nil {
+			return err
+		}
 	}
-	return atomicfile.Remove(paths.VolumeRecovery)
-}
-
-// recovery is a Recovery on the server that restored the snapshot.
-type recovery struct {
-	volumes.Recovery
-	*volumes.Cluster
-	stores  *repository.Stores
-	own     repository.Location // the snapshot directory of this server
-	hasNode bool
+	return nil
 }
 
 // submitAll submits a restore for each volume with a backup. It is safe to repeat.
@@ -75,22 +42,15 @@ func (r recovery) submitAll(ctx context.Context) error {
 	if gone, err := r.Gone(ctx, r.own.Server); gone || err != nil {
 		return errors.Join(errors.New("this server is not registered yet"), err)
 	}
-	for name, repo := range all {
-		if repo.Location, err = r.locate(ctx, repo); err != nil {
-			return fmt.Errorf("find backups of %s: %w", repo.Claim, err)
-		}
-		all[name] = repo
-		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Location, now.Grant = repo.Location, nil }); ignoreDeleted(err) != nil {
-			return err
-		}
-	}
 	list, err := r.Volumes(ctx)
 	if err != nil {
 		return err
 	}
+	maps.DeleteFunc(all, func(_ string, repo repository.Record) bool { return repo.Epoch == r.Epoch }) // made since the restore
+	byVolume := repository.ByVolume(all)
 	var failed []error
 	for _, v := range list {
-		if backups := repository.BackupsOf(all, func(x repository.Record) bool { return x.Volume == v.PV.Name }); len(backups) > 0 && !v.Ephemeral() && !r.Submitted[v.Name()] {
+		if backups := byVolume[v.PV.Name]; len(backups) > 0 && !v.Ephemeral() && !r.Submitted[v.Name()] {
 			if err := r.submitOne(ctx, v, backups); err != nil {
 				failed = append(failed, err)
 			} else {
@@ -98,14 +58,17 @@ func (r recovery) submitAll(ctx context.Context) error {
 			}
 		}
 	}
-	return errors.Join(failed...)
+	if len(failed) > 0 || r.RollBack {
+		return errors.Join(failed...)
+	}
+	return r.submitUnbound(ctx, byVolume)
 }
 
 // locate returns where a repository is now.
 func (r recovery) locate(ctx context.Context, repo repository.Record) (repository.Location, error) {
 	at, from := repo.Location, repository.Location{Server: r.own.Server, Path: r.From.Path}
 	if from.Path != "" && !from.Same(at) && repo.Move == "" {
-		if found, err := r.stores.Has(ctx, from, repo.Name); found || err != nil {
+		if found, err := r.Stores.Has(ctx, from, repo.Name); found || err != nil {
 			return from, err
 		}
 	}
@@ -118,12 +81,21 @@ func (r recovery) locate(ctx context.Context, repo repository.Record) (repositor
 	return at, nil
 }
 
-// mayReplace reports whether a backup may replace a volume that exists. InSnapshot is whether it belongs
-// to the restored snapshot.
-func (r recovery) mayReplace(inSnapshot bool, now time.Time) bool {
-	snapshotLacksVolume := r.Snapshot != "" && !inSnapshot // its backup is older than the snapshot
-	expired := !r.Expires.IsZero() && now.After(r.Expires)
-	return r.RollBack && !snapshotLacksVolume && !expired
+// pick returns the backup for a volume, and whether it may replace existing data until the order
+// expires. Both lists are the newest first, and all is not empty.
+func (r recovery) pick(all, usable []repository.Stored) (_ repository.Stored, replace bool) {
+	preferred := slices.Concat(usable, all)
+	if !r.RollBack || r.drill { // a drill rolls back only to replace the data of the previous one
+		return preferred[0], r.RollBack
+	}
+	for _, b := range preferred {
+		before := r.Saved.IsZero() || !b.Time.After(r.Saved)
+		standsIn := r.Snapshot == "" && before
+		if b.Set == r.Snapshot || standsIn {
+			return b, true
+		}
+	}
+	return preferred[0], false
 }
 
 func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []repository.Stored) error {
@@ -136,10 +108,13 @@ func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []rep
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(backups, func(b repository.Stored) bool { return b.Set == r.Snapshot })
-	b := backups[max(i, 0)]
+	usable, err := usableOf(ctx, r.Cluster, backups)
+	if err != nil {
+		return err
+	}
+	b, replace := r.pick(backups, usable)
 	t.Recovery, t.Repository, t.Backup, t.Target = true, b.Repository.Name, b.Backup, t.Source
-	t.IfMissing, t.Expires = !r.mayReplace(i >= 0, time.Now()), r.Expires
+	t.IfMissing, t.Expires = !replace, r.Expires
 	t.Lost = t.Lost || slices.Contains(r.Lost, t.Source)
 	if t.Lost {
 		t.Target = r.own.Server

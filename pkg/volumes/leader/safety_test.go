@@ -105,10 +105,12 @@ func (w *world) finishLongAgo(claim string) {
 
 func TestResultOfRestoreExpiresAndRecoveryDoesNotRepeatIt(t *testing.T) {
 	w := newWorld(t)
-	w.lead(fencing.Epoch{})
+	stop := w.lead(fencing.Epoch{})
 	dir := w.provision("data", "agent", "old")
 	w.backUp("first", 1)
-	r := recovery{volumes.Recovery{Snapshot: "first", RollBack: true, Submitted: map[string]bool{}}, w.Cluster, w.stores, w.dir, true}
+	stop()
+	w.lead(fencing.Epoch{ID: "restored"})
+	r := w.recovery(volumes.Recovery{Epoch: "restored", Snapshot: "first", RollBack: true})
 	must(t, r.submitAll(t.Context()))
 	w.settle()
 	w.write(dir, "new")
@@ -138,22 +140,28 @@ func TestDeletionOfOldResultSparesNextOperation(t *testing.T) {
 	}
 }
 
-func TestWhenARecoveryMayReplaceAVolume(t *testing.T) {
+func TestWhichBackupARecoveryTakes(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	soon, past := now.Add(time.Minute), now.Add(-time.Minute)
+	var all []repository.Stored
+	for i, set := range []string{"damaged", "newest", "older", "oldest"} {
+		all = append(all, repository.Stored{Backup: repository.Backup{Set: set, Time: now.Add(-time.Duration(i) * time.Hour)}})
+	}
 	for name, c := range map[string]struct {
-		recovery         volumes.Recovery
-		inSnapshot, want bool
+		recovery volumes.Recovery
+		drill    bool
+		want     string
+		replace  bool
 	}{
-		"requested":                 {volumes.Recovery{RollBack: true, Snapshot: "s", Expires: soon}, true, true},
-		"not requested":             {volumes.Recovery{Snapshot: "s", Expires: soon}, true, false},
-		"requested long ago":        {volumes.Recovery{RollBack: true, Snapshot: "s", Expires: past}, true, false},
-		"snapshot lacks the volume": {volumes.Recovery{RollBack: true, Snapshot: "s", Expires: soon}, false, false},
-		"snapshot without volumes":  {volumes.Recovery{RollBack: true, Expires: soon}, false, true},
+		"by default":                {volumes.Recovery{Snapshot: "older"}, false, "newest", false},
+		"rollback":                  {volumes.Recovery{RollBack: true, Snapshot: "oldest"}, false, "oldest", true},
+		"snapshot lacks the volume": {volumes.Recovery{RollBack: true, Snapshot: "other"}, false, "newest", false},
+		"snapshot without volumes":  {volumes.Recovery{RollBack: true, Saved: now.Add(-90 * time.Minute)}, false, "older", true},
+		"snapshot before all":       {volumes.Recovery{RollBack: true, Saved: now.Add(-9 * time.Hour)}, false, "newest", false},
+		"second drill":              {volumes.Recovery{RollBack: true, Snapshot: "oldest"}, true, "newest", true},
 	} {
-		if got := (recovery{Recovery: c.recovery}).mayReplace(c.inSnapshot, now); got != c.want {
-			t.Errorf("%s: got %v", name, got)
+		if b, replace := (recovery{Recovery: c.recovery, drill: c.drill}).pick(all, all[1:]); b.Set != c.want || replace != c.replace {
+			t.Errorf("%s: got %s, %v", name, b.Set, replace)
 		}
 	}
 }

@@ -112,11 +112,11 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 		entry.Warn("did not roll back volume, because the restore of the cluster is too long ago")
 		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")
 	case !t.Kept:
-		entry.Info("restored volume")
+		entry.WithField("version", t.Backup.Set).Info("restored volume")
 		if caveat := t.Backup.Caveat(); caveat != "" {
 			c.event(ctx, t.Claim, true, "VolumeBackupNotConsistent", "the restored backup is "+caveat)
 		}
-		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s", t.Backup.Set, t.Target))
+		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s, backed up at %s", t.Backup.Set, t.Target, t.Backup.Time.UTC().Format(time.RFC3339)))
 	}
 	return nil
 }

@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
+
+	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -22,21 +25,25 @@ func (c *controller) verify(ctx context.Context, op *operation.Operation) error 
 	for i, r := range list {
 		c.show(ctx, op, "%d of %d repositories done, verifying that of %s", i, len(list), r.Claim)
 		result := operation.Verified{Claim: r.Claim, Repository: r.Path()}
-		switch err := c.retry(ctx, func() error { return c.check(ctx, r) }); {
+		var read *repository.Part
+		if r.Damage() != "" { // a sample cannot show that it is repaired
+			read = &repository.AllData
+		}
+		switch err := c.retry(ctx, func() error { return c.check(ctx, r, read) }); {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, repository.ErrDeleted):
 			continue
 		case err != nil:
 			result.Problem = err.Error()
-			c.event(ctx, r.Claim, true, "VolumeBackupInvalid", "verification of "+r.Path()+" failed: "+result.Problem)
 		}
 		results = append(results, result)
 	}
 	return c.record(ctx, op, func(o *operation.Operation) { o.Verified = results })
 }
 
-func (c *controller) check(ctx context.Context, r repository.Record) error {
+// check checks the structure of a repository and a part of its data, or a sample for nil.
+func (c *controller) check(ctx context.Context, r repository.Record, read *repository.Part) error {
 	release, err := c.locks.acquire(ctx, lockKey(r))
 	if err != nil {
 		return err
@@ -48,37 +55,48 @@ func (c *controller) check(ctx context.Context, r repository.Record) error {
 	if len(r.Backups) == 0 {
 		return repository.ErrDeleted
 	}
-	at, err := c.grant(ctx, r, repository.Grant{Access: repository.AccessRead})
-	if err != nil {
+	return c.checkLocked(ctx, &r, read)
+}
+
+// checkLocked is check for a caller with the repository's lock. It stores the result, and the problem
+// also in r.
+func (c *controller) checkLocked(ctx context.Context, r *repository.Record, read *repository.Part) error {
+	var result job.Report
+	at, failed := c.grant(ctx, *r, repository.Grant{Access: repository.AccessRead})
+	if failed == nil {
+		result, failed = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Check, Targets: []job.Target{at}, IDs: idsOf(r.Backups), Read: read}, nil)
+		failed = c.revoke(ctx, *r, failed, nil)
+	}
+	if err := c.Repositories.Change(ctx, *r, func(now *repository.Record) {
+		recordCheck(now, result, failed, time.Now())
+		r.Problem = now.Problem
+	}); err != nil {
 		return err
 	}
-	result, checkErr := c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Check, Targets: []job.Target{at}, IDs: idsOf(r.Backups)}, nil)
-	err = c.revoke(ctx, r, checkErr, nil)
+	if job.IsFailure(failed) && failed.Error() != r.Checks.Error {
+		log.G(ctx).WithError(failed).WithField("name", r.Claim).WithField("path", r.Path()).Warn("check of volume backups failed")
+		c.event(ctx, r.Claim, true, "VolumeBackupInvalid", "verification of "+r.Path()+" failed: "+failed.Error())
+	}
+	return failed
+}
+
+// recordCheck adds the result of a check to a record.
+func recordCheck(r *repository.Record, result job.Report, failed error, now time.Time) {
+	if failed == nil {
+		read := *cmp.Or(result.Read, &repository.Part{}) // a sample proves only the structure
+		r.Checks.Passed(read, now)
+		if r.Problem = r.Damage(); read == repository.AllData {
+			r.Problem = ""
+		}
+		return
+	}
+	r.Checks.Failed, r.Checks.Error = now, failed.Error()
 	// A server of an earlier version reports each failure as damage.
-	damaged := result.Damaged && checkErr != nil && repository.ShowsDamage(checkErr.Error())
+	damaged := result.Damaged && repository.ShowsDamage(failed.Error()) && !errors.As(failed, new(storageError))
 	switch {
-	case damaged && !errors.As(err, new(storageError)):
-		return errors.Join(err, c.Repositories.Change(ctx, r, func(now *repository.Record) { now.Problem = problemOf(checkErr, now.Problem) }))
-	case err == nil && r.Problem != "" && disprovedByCheck(r.Problem):
-		return c.Repositories.Change(ctx, r, func(now *repository.Record) { now.Problem = "" })
+	case damaged && strings.Contains(failed.Error(), repository.ErrMissing.Error()):
+		r.Problem = cmp.Or(r.Problem, repository.ErrMissing.Error()) // it still has its damage when it is back
+	case damaged:
+		r.Problem = failed.Error()
 	}
-	return err
-}
-
-// wasMissing reports whether the problem of a repository is that its storage did not have it.
-func wasMissing(problem string) bool { return strings.Contains(problem, repository.ErrMissing.Error()) }
-
-// problemOf returns the problem to store for the error of a check that shows damage. A repository that is
-// missing keeps its known problem, which it still has when it is back.
-func problemOf(checkErr error, known string) string {
-	if wasMissing(checkErr.Error()) {
-		return cmp.Or(known, repository.ErrMissing.Error())
-	}
-	return checkErr.Error()
-}
-
-// disprovedByCheck reports whether a good check ends the problem of a repository. Damaged data may be
-// outside its sample. Earlier versions also stored errors that were no damage.
-func disprovedByCheck(problem string) bool {
-	return wasMissing(problem) || !repository.ShowsDamage(problem)
 }

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"path/filepath"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
-	"github.com/kelp-project/kelp/pkg/volumes/restic"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -150,9 +148,6 @@ func (t *task) measureAll(ctx context.Context, result *job.Report) error {
 	return err
 }
 
-// samplePercent is how much of a repository's data a check reads.
-const samplePercent = 10
-
 // maintain does a job for a repository.
 func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) error {
 	files, err := t.stores.Open(ctx, at.Location, at.Repository, repository.AccessDelete)
@@ -163,12 +158,12 @@ func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) 
 	case job.Destroy:
 		return files.Destroy(ctx)
 	case job.List:
-		return files.List(ctx, "snapshots", func(name string, _ int64) error {
-			if id := path.Base(name); restic.ValidID(id) {
-				result.IDs = append(result.IDs, id)
-			}
-			return nil
-		})
+		if t.Survey != nil {
+			result.Surveyed, err = t.survey(ctx, at, files)
+		} else {
+			result.IDs, err = repository.SnapshotIDs(ctx, files)
+		}
+		return err
 	}
 	repo, _, err := t.open(ctx, at)
 	if err != nil {
@@ -176,7 +171,8 @@ func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) 
 		return err
 	}
 	if t.Kind == job.Check {
-		err := repo.Check(ctx, t.IDs, samplePercent)
+		err := repo.Check(ctx, t.IDs, subsetOf(t.Read))
+		result.Read = t.Read
 		result.Damaged = err != nil && repository.ShowsDamage(err.Error())
 		return err
 	}

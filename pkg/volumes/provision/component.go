@@ -57,8 +57,12 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	local := &provisioner{client: client, volumes: volumes.Lister(), nodes: &nodes{client: nodeAPI}}
+	if err := local.rememberDeleted(claims.Informer()); err != nil {
+		return err
+	}
 	var workers sync.WaitGroup
-	c := controller.NewProvisionController(ctx, client, volumedir.Provisioner, &provisioner{client: client, volumes: volumes.Lister(), nodes: &nodes{client: nodeAPI}},
+	c := controller.NewProvisionController(ctx, client, volumedir.Provisioner, local,
 		controller.LeaderElection(false), // only the leader runs this component
 		controller.ClaimsInformer(claims.Informer()), controller.VolumesInformer(volumes.Informer()), controller.ClassesInformer(classes.Informer()),
 		controller.RateLimiter(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),

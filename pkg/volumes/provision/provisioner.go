@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strconv"
 
@@ -28,6 +27,7 @@ import (
 type provisioner struct {
 	client  kubernetes.Interface
 	volumes corelisters.PersistentVolumeLister
+	deleted deletedClaims
 	nodes   interface {
 		create(ctx context.Context, node, volume string, others bool) (path string, err error)
 		remove(ctx context.Context, node, volume, path string, origin volumedir.Origin) error
@@ -74,8 +74,8 @@ func (p *provisioner) Delete(ctx context.Context, cached *corev1.PersistentVolum
 	if err := removable(pv, all); err != nil {
 		return err
 	}
-	node, path := volumedir.NodeOf(pv), volumedir.PathOf(pv)
-	err = p.nodes.remove(ctx, node, filepath.Base(path), path, originOf(pv))
+	node := volumedir.NodeOf(pv)
+	err = p.discard(ctx, pv)
 	if errors.Is(err, peer.ErrUnreachable) {
 		if _, gone := p.client.CoreV1().Nodes().Get(ctx, node, metav1.GetOptions{}); apierrors.IsNotFound(gone) {
 			log.G(ctx).WithField("name", pv.Name).WithField("node", node).Info("deleted volume of removed node without its data")

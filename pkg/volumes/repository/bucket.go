@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
@@ -22,6 +23,7 @@ type Bucket struct {
 type objects struct {
 	client         *minio.Client
 	bucket, prefix string
+	spool          string // the directory for uploads that wait for their checksum
 }
 
 // explain adds the object to an error. The result is never fs.ErrNotExist.
@@ -51,14 +53,6 @@ func (o objects) confirm(ctx context.Context, name string, err error) error {
 		return ctx.Err()
 	}
 	return fmt.Errorf("s3://%s/%s: %w", o.bucket, key, fs.ErrNotExist)
-}
-
-func (o objects) Put(ctx context.Context, name string, content io.Reader, size int64) error {
-	// One request without a buffer. restic repeats it if it fails.
-	_, err := o.client.PutObject(ctx, o.bucket, o.prefix+name, content, size, minio.PutObjectOptions{
-		ContentType: "application/octet-stream", DisableMultipart: true, DisableContentSha256: true,
-	})
-	return o.explain(name, err)
 }
 
 func (o objects) Get(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
@@ -93,6 +87,18 @@ func (o objects) List(ctx context.Context, dir string, each func(string, int64) 
 		}
 	}
 	return ctx.Err() // the iterator ends without an error then
+}
+
+func (o objects) Children(ctx context.Context) (names []string, err error) {
+	for object := range o.client.ListObjectsIter(ctx, o.bucket, minio.ListObjectsOptions{Prefix: o.prefix}) {
+		if object.Err != nil {
+			return nil, o.explain("", object.Err)
+		}
+		if name, _, isDir := strings.Cut(strings.TrimPrefix(object.Key, o.prefix), "/"); isDir {
+			names = append(names, name)
+		}
+	}
+	return slices.Compact(names), ctx.Err()
 }
 
 func (o objects) Remove(ctx context.Context, name string) error {

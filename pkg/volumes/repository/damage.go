@@ -32,10 +32,22 @@ var ErrMissing = errors.New("the repository is missing")
 // ToVerify returns the repositories with a backup of one of the sets, or of any, sorted by claim.
 func ToVerify(all map[string]Record, sets []string) (list []Record) {
 	for _, r := range all {
-		if r.Move == "" && slices.ContainsFunc(r.Backups, func(b Backup) bool { return len(sets) == 0 || slices.Contains(sets, b.Set) }) {
+		if r.HasBackups() && slices.ContainsFunc(r.Backups, func(b Backup) bool { return len(sets) == 0 || slices.Contains(sets, b.Set) }) {
 			list = append(list, r)
 		}
 	}
 	slices.SortFunc(list, func(a, b Record) int { return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(a.Name, b.Name)) })
 	return list
+}
+
+// Missing reports whether the problem of a repository is that its storage did not have it.
+func (r Record) Missing() bool { return strings.Contains(r.Problem, ErrMissing.Error()) }
+
+// Damage returns the problem of a repository if that is wrong or missing data in it, else "". Earlier
+// versions also stored errors that were no damage.
+func (r Record) Damage() string {
+	if r.Missing() || !ShowsDamage(r.Problem) {
+		return ""
+	}
+	return r.Problem
 }

@@ -52,6 +52,8 @@ type Backup struct {
 	Set  string    `json:"snapshot"`
 	ID   string    `json:"id"` // of the restic snapshot
 	Time time.Time `json:"time"`
+	// BeforeLoss is set if the next backup had lost most of the data. It does not expire then.
+	BeforeLoss bool `json:"beforeLoss,omitempty"`
 	// Method is how the copy was kept consistent: idle, live, hooks, freeze or hooks+freeze.
 	Method string `json:"method"`
 	Bytes  int64  `json:"bytes"`            // the size of the files
@@ -85,7 +87,15 @@ type Record struct {
 	// Problem is set if it was found damaged or missing. Then new backups go to another repository.
 	Problem string `json:"problem,omitempty"`
 	Grant   *Grant `json:"grant,omitempty"`
+	// Inventory describes the files when they were last known to be complete.
+	Inventory string `json:"inventory,omitempty"`
+	Checks    Checks `json:"checks,omitzero"`
+	// Lost is set if it was on the disk of an earlier machine with the name of its server.
+	Lost bool `json:"lost,omitempty"`
 }
+
+// HasBackups reports whether the repository has backups that users can see.
+func (r Record) HasBackups() bool { return r.Move == "" && !r.Lost && len(r.Backups) > 0 }
 
 // Grant allows one machine to use a repository for one job.
 type Grant struct {
@@ -121,7 +131,7 @@ type Stored struct {
 func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
 	var list []Stored
 	for _, r := range all {
-		if r.Move == "" && match(r) {
+		if r.HasBackups() && match(r) {
 			for _, b := range r.Backups {
 				list = append(list, Stored{b, r})
 			}

@@ -22,6 +22,8 @@ type Store interface {
 	Size(ctx context.Context, name string) (int64, error)
 	// List calls each with the files in a directory and below it, by their names in the repository.
 	List(ctx context.Context, dir string, each func(name string, size int64) error) error
+	// Children returns the names of the directories at the top.
+	Children(ctx context.Context) ([]string, error)
 	// Remove removes a file, if it exists.
 	Remove(ctx context.Context, name string) error
 	// Destroy removes all files.
@@ -107,6 +109,19 @@ func (d directory) List(_ context.Context, dir string, each func(string, int64) 
 		}
 		return err
 	})
+}
+
+func (d directory) Children(context.Context) (names []string, err error) {
+	entries, err := os.ReadDir(d.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, e := range entries {
+		if !e.Type().IsRegular() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
 }
 
 func (d directory) Remove(_ context.Context, name string) error {

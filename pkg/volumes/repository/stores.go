@@ -16,6 +16,11 @@ const bucketAge = time.Minute
 
 // Stores opens the repositories that a server can reach.
 type Stores struct {
+	// SyncCatalog is catalog.Catalogs.Sync. The jobs of a server need it.
+	SyncCatalog func(ctx context.Context, at Location, name string, write bool) error
+	// Spool is the directory through which uploads to a bucket pass, or "" for that of temporary files.
+	Spool string
+
 	open func(context.Context) (Bucket, error)
 	// writable is the only directory whose repositories may change, or "" if all may.
 	writable string
@@ -43,7 +48,7 @@ func (s *Stores) unrestricted(ctx context.Context, at Location, name string, a A
 		}
 		s.bucket, s.opened = b, time.Now()
 	}
-	return objects{client: s.bucket.Client, bucket: bucket, prefix: path.Join(folder, Folder, name) + "/"}, nil
+	return objects{client: s.bucket.Client, bucket: bucket, prefix: path.Join(folder, Folder, name) + "/", spool: s.Spool}, nil
 }
 
 // errReadOnly is the result of a write of a drill to the backups of the original.

@@ -124,12 +124,16 @@ func (r Repository) Prune(ctx context.Context, keep []string, spare ...string) e
 }
 
 // Check returns an error if one of the snapshots in want is missing, or if the structure of the
-// repository or a random sample of its data is damaged. The sample is a percentage.
-func (r Repository) Check(ctx context.Context, want []string, sample int) error {
+// repository or a subset of its data is damaged. The subset is like "10%" or "2/30", or "" for none.
+func (r Repository) Check(ctx context.Context, want []string, subset string) error {
 	r.CacheDir = "" // it would hide damage
 	if _, err := r.snapshots(ctx, want); err != nil {
 		return err
 	}
-	_, err := r.run(ctx, command{args: []string{"check", noLock, fmt.Sprintf("--read-data-subset=%d%%", sample)}})
+	args := []string{"check", noLock}
+	if subset != "" {
+		args = append(args, "--read-data-subset="+subset)
+	}
+	_, err := r.run(ctx, command{args: args})
 	return err
 }

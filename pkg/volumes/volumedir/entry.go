@@ -29,6 +29,9 @@ type Origin struct {
 
 // Shape is what is needed to create a claim and its PersistentVolume again.
 type Shape struct {
+	OfClaim  Metadata `json:"ofClaim,omitzero"`
+	OfVolume Metadata `json:"ofVolume,omitzero"`
+
 	Node        string                               `json:"node"`
 	Class       string                               `json:"class"`
 	Bytes       int64                                `json:"bytes"` // requested
@@ -42,6 +45,7 @@ func ShapeOf(pv *corev1.PersistentVolume) Shape {
 	return Shape{
 		Node: NodeOf(pv), Class: pv.Spec.StorageClassName, Bytes: pv.Spec.Capacity.Storage().Value(),
 		AccessModes: pv.Spec.AccessModes, Policy: pv.Spec.PersistentVolumeReclaimPolicy, HostPath: pv.Spec.HostPath != nil,
+		OfVolume: MetadataOf(pv.ObjectMeta),
 	}
 }
 

@@ -78,6 +78,9 @@ type Job struct {
 	RawLink string `json:"rawLink,omitempty"`
 	// Digest is what a digest job reads.
 	Digest *DigestRequest `json:"digest,omitempty"`
+	// Read is the data that a check reads. Without it, that is a sample.
+	Read   *repository.Part `json:"read,omitempty"`
+	Survey *Survey          `json:"survey,omitempty"`
 	// Urgent is set while pods are stopped for the job.
 	Urgent bool `json:"urgent,omitempty"`
 	// Since is the start of the first pass, by the clock of the node, if this backup is the second.
@@ -116,6 +119,9 @@ type Report struct {
 	Lost bool `json:"lost,omitempty"`
 	// Damaged is set if a check has failed because of the repository itself.
 	Damaged bool `json:"damaged,omitempty"`
+	// Read is that of the job, unless the server has format 3.
+	Read     *repository.Part `json:"read,omitempty"`
+	Surveyed Surveyed         `json:"surveyed,omitzero"`
 	// Bytes of Total are copied.
 	Bytes int64 `json:"bytes,omitempty"`
 	Total int64 `json:"total,omitempty"`

@@ -85,6 +85,8 @@ type BackupRequest struct {
 	// Claims limits the set to these claims, as namespace/name, even if they are excluded.
 	Claims     []string `json:"claims,omitempty"`
 	Standalone bool     `json:"standalone,omitempty"`
+	// StartOver accepts a location that has lost all earlier backups.
+	StartOver bool `json:"startOver,omitempty"`
 }
 
 // Verified is the result of the verification of a repository.

@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -99,7 +98,7 @@ func (t *Transfer) AddNote(note string) {
 func (t Transfer) NewClaim() *corev1.PersistentVolumeClaim {
 	namespace, name, _ := strings.Cut(t.Claim, "/")
 	return &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		ObjectMeta: t.Shape.OfClaim.Named(namespace, name),
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: t.Shape.AccessModes, StorageClassName: &t.Shape.Class, VolumeName: t.Volume,
 			Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: *resource.NewQuantity(t.Shape.Bytes, resource.BinarySI)}},

@@ -1,0 +1,97 @@
+package volumes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// Evidence is what is known about the stored backups of a volume.
+type Evidence struct {
+	// Checked is when the structure of the repository with the newest backup was last found valid.
+	// All data that it had at DataChecked was read since.
+	Checked     time.Time `json:"checked,omitzero"`
+	DataChecked time.Time `json:"dataChecked,omitzero"`
+	// LastFull is the backup from before the volume lost most of its data, if it has.
+	LastFull *Backup `json:"lastFullBackup,omitempty"`
+	// RecoveredFrom is the backup that a recovery has restored, for a day.
+	RecoveredFrom *Backup `json:"recoveredFrom,omitempty"`
+	// Deleted is set if the cluster has backups of the volume, but no claim.
+	Deleted bool `json:"deleted,omitempty"`
+}
+
+// evidenceOf returns the evidence for a volume with its backups, the newest first, and its last transfer.
+func evidenceOf(backups []repository.Stored, op operation.Operation, now time.Time) (e Evidence) {
+	if len(backups) > 0 {
+		checks := backups[0].Repository.Checks
+		e.Checked, e.DataChecked = checks.Structure, checks.Data
+	}
+	if full, found := repository.LastFull(backups); found {
+		e.LastFull = &full.Backup
+	}
+	succeeded := op.Transfer != nil && op.Error == "" && now.Sub(op.Finished) < operation.KeepFinished
+	if succeeded && op.Transfer.Recovery && !op.Transfer.Kept {
+		e.RecoveredFrom = &op.Transfer.Backup
+	}
+	return e
+}
+
+// WithDeleted adds the volumes that have only backups to the result of List.
+func (c *Cluster) WithDeleted(ctx context.Context, list []Status) ([]Status, error) {
+	all, err := c.Repositories.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	existing, err := c.Volumes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	shown := map[string]bool{}
+	for _, s := range list {
+		shown[s.Volume] = true
+	}
+	for _, v := range existing {
+		shown[v.Shape().FirstName(v.PV.Name)] = true
+	}
+	for _, b := range repository.BackupsOf(all, func(r repository.Record) bool { return !shown[r.Volume] }) {
+		if r := b.Repository; !shown[originOf(r)] {
+			shown[originOf(r)] = true
+			e := Evidence{Checked: r.Checks.Structure, DataChecked: r.Checks.Data, Deleted: true}
+			list = append(list, Status{Claim: r.Claim, Volume: r.Volume, Node: r.Shape.Node, Requested: r.Shape.Bytes, Used: b.Used, Last: &b.Backup, Evidence: e})
+		}
+	}
+	return list, nil
+}
+
+// AcceptLoss ends the report that a claim has lost most of its data, and lets its last full backup expire.
+func (c *Client) AcceptLoss(ctx context.Context, claim string) error {
+	all, err := c.Repositories.List(ctx)
+	if err != nil {
+		return err
+	}
+	backups := repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == claim })
+	if _, found := repository.LastFull(backups); !found {
+		return hint.Wrap(fmt.Errorf("the backups of claim %s show no loss of data", claim), "kelp volume list shows the claims")
+	}
+	for _, b := range backups {
+		if err := c.Repositories.MarkLoss(ctx, b, false); err != nil {
+			return err
+		}
+	}
+	return c.Operations.Submit(ctx, operation.New(operation.Prune))
+}
+
+// OldestChecks returns since when all volumes with a backup were checked. A time is zero if one never was.
+func OldestChecks(list []Status) (structure, data time.Time) {
+	list = slices.DeleteFunc(slices.Clone(list), func(s Status) bool { return s.Last == nil })
+	if len(list) == 0 {
+		return structure, data
+	}
+	return slices.MinFunc(list, func(a, b Status) int { return a.Checked.Compare(b.Checked) }).Checked,
+		slices.MinFunc(list, func(a, b Status) int { return a.DataChecked.Compare(b.DataChecked) }).DataChecked
+}

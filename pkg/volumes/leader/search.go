@@ -1,0 +1,155 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// scannedDocument has the ID of the epoch in which each location was last scanned.
+const scannedDocument = "volumes/scanned"
+
+// search adds the backups that a restore or reset has taken from the datastore. It scans each location
+// of this server once in an epoch, because a second scan would bring back what has expired since.
+func (r recovery) search(ctx context.Context) error {
+	all, err := r.Repositories.List(ctx)
+	if err != nil {
+		return err
+	}
+	configured, err := r.Destination(ctx)
+	places, failed := []string{r.From.Path, r.own.Path, configured.Path}, []error{err}
+	for _, repo := range all {
+		if repo.Location.Server == r.own.Server && !repo.Location.InBucket() {
+			places = append(places, repo.Location.Path)
+		}
+	}
+	for i, place := range places {
+		if place == "" || slices.Index(places, place) < i {
+			continue
+		}
+		if err := r.scanOnce(ctx, repository.Location{Server: r.own.Server, Path: place}); err != nil {
+			failed = append(failed, fmt.Errorf("search %s for backups of volumes: %w", place, err))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
+	key := at.Path
+	if !at.InBucket() {
+		key = at.Server + ":" + at.Path
+	}
+	scanned, err := state.Get[scans](ctx, r.Documents, scannedDocument)
+	if err != nil || scanned.Epochs[key] == r.Epoch {
+		return err
+	}
+	found, err := r.Catalogs.Scan(ctx, r.Cluster, at)
+	if err != nil {
+		return err
+	}
+	if len(found.Added) > 0 {
+		log.G(ctx).WithField("path", at.Path).WithField("count", len(found.Added)).Info("found volume backups that the datastore lacked")
+	}
+	for _, e := range found.Unreadable {
+		if e.Unexpected() {
+			log.G(ctx).WithError(e.Err).WithField("path", e.Record.Path()).Warn("failed to read volume backups")
+		}
+	}
+	return state.Update(ctx, r.Documents, scannedDocument, func(now *scans) error {
+		if now.Epochs == nil {
+			now.Epochs = map[string]string{}
+		}
+		now.Epochs[key] = r.Epoch
+		return nil
+	})
+}
+
+type scans struct {
+	Epochs map[string]string `json:"epochs"`
+}
+
+// markLost hides the backups that were on the disk of an earlier machine with the name of this server.
+// Their records stay, because the user may still have a copy.
+func (r recovery) markLost(ctx context.Context) error {
+	all, err := r.Repositories.List(ctx)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	self, err := registry.Get(ctx, r.Documents, r.own.Server)
+	if err != nil {
+		return err
+	}
+	for _, repo := range all {
+		if !predates(repo, self) {
+			continue
+		}
+		found, err := r.Stores.Has(ctx, repo.Location, repo.Name)
+		if err != nil {
+			return err
+		}
+		op, err := r.Operations.Get(ctx, operation.TransferName(repo.Claim))
+		if err != nil {
+			return err
+		}
+		awaited := op.Active() && op.Transfer.Repository == repo.Name // the user is asked to copy it here
+		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Lost = !found && !awaited }); ignoreDeleted(err) != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// predates reports whether a repository is in a directory of a machine, but has no backup since that joined.
+func predates(r repository.Record, m registry.Machine) bool {
+	onDisk := r.Location.Server == m.Name && !r.Location.InBucket()
+	return onDisk && len(r.Backups) > 0 && r.Backups[len(r.Backups)-1].Time.Before(m.Joined)
+}
+
+// takeNewest lets a recovery use a backup that was found after its start, for example because the bucket
+// or another server was down then.
+func (m *mover) takeNewest(ctx context.Context) error {
+	all, err := m.c.Repositories.List(ctx)
+	if err != nil {
+		return err
+	}
+	if r, found := all[m.Repository]; found {
+		release, err := m.c.locks.acquire(ctx, lockKey(r))
+		if err != nil {
+			return err
+		}
+		defer release()
+		if _, err := m.c.survey(ctx, &r, job.Survey{}); err != nil && !errors.Is(err, job.ErrGone) {
+			return err
+		}
+		all[r.Name] = r
+	}
+	usable, err := usableOf(ctx, m.c.Cluster, repository.BackupsOf(all, func(r repository.Record) bool { return r.Volume == m.Volume }))
+	if len(usable) > 0 && usable[0].Time.After(m.Backup.Time) {
+		m.Repository, m.Backup = usable[0].Repository.Name, usable[0].Backup
+	}
+	return err
+}
+
+// usableOf returns the backups that are not known to be damaged or gone.
+func usableOf(ctx context.Context, c *volumes.Cluster, backups []repository.Stored) (usable []repository.Stored, err error) {
+	for _, b := range backups {
+		gone, err := c.GoneWithServer(ctx, b.Repository.Location)
+		if err != nil {
+			return nil, err
+		}
+		if !gone && b.Repository.Problem == "" {
+			usable = append(usable, b)
+		}
+	}
+	return usable, nil
+}

@@ -1,0 +1,48 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// deletedClaims has the metadata of deleted claims by their UID, until their data is in the trash. A
+// released PersistentVolume has only the name of its claim.
+type deletedClaims struct{ byUID sync.Map }
+
+// rememberDeleted makes the provisioner follow an informer of claims that has not started.
+func (p *provisioner) rememberDeleted(claims cache.SharedIndexInformer) error {
+	kubewatch.OnChange(nil, claims, p.claimChanged)
+	return claims.SetTransform(nil) // the field managers are part of the metadata
+}
+
+func (p *provisioner) claimChanged(claim, after *corev1.PersistentVolumeClaim) {
+	if after != nil {
+		return
+	}
+	pv, err := p.volumes.Get(claim.Spec.VolumeName)
+	if err == nil && volumedir.NodeOf(pv) != "" && pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete {
+		p.deleted.byUID.Store(claim.UID, volumedir.MetadataOf(claim.ObjectMeta))
+	}
+}
+
+// discard moves the data of a released PersistentVolume to the trash, with the metadata of its claim.
+func (p *provisioner) discard(ctx context.Context, pv *corev1.PersistentVolume) error {
+	origin, dir, claim := originOf(pv), volumedir.PathOf(pv), cmp.Or(pv.Spec.ClaimRef, &corev1.ObjectReference{})
+	origin.Shape = origin.Shape.Continuing(pv.Name)
+	if m, found := p.deleted.byUID.Load(claim.UID); found {
+		origin.Shape.OfClaim = m.(volumedir.Metadata)
+	}
+	err := p.nodes.remove(ctx, volumedir.NodeOf(pv), filepath.Base(dir), dir, origin)
+	if err == nil {
+		p.deleted.byUID.Delete(claim.UID)
+	}
+	return err
+}

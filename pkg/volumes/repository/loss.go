@@ -1,0 +1,47 @@
+package repository
+
+import (
+	"context"
+	"slices"
+)
+
+// minLoss is the least loss that counts unless a volume is empty afterwards, in bytes.
+const minLoss = 1 << 20
+
+// LostMostOf reports whether a backup has less than half the data of an earlier one.
+func (b Backup) LostMostOf(earlier Backup) bool {
+	matters := b.Bytes == 0 || earlier.Bytes-b.Bytes >= minLoss
+	return matters && b.Bytes < earlier.Bytes-b.Bytes
+}
+
+// LastFull returns the backup from before a volume has lost most of its data, if it has. Its backups
+// are the newest first.
+func LastFull(backups []Stored) (Stored, bool) {
+	for _, b := range slices.Backward(backups) {
+		if b.BeforeLoss {
+			return b, true
+		}
+	}
+	return Stored{}, false
+}
+
+// ByVolume returns the backups of each volume, the newest first.
+func ByVolume(all map[string]Record) map[string][]Stored {
+	found := map[string][]Stored{}
+	for _, b := range BackupsOf(all, func(Record) bool { return true }) {
+		found[b.Repository.Volume] = append(found[b.Repository.Volume], b)
+	}
+	return found
+}
+
+// MarkLoss sets BeforeLoss of a backup.
+func (s Records) MarkLoss(ctx context.Context, b Stored, beforeLoss bool) error {
+	if b.BeforeLoss == beforeLoss {
+		return nil
+	}
+	return s.Change(ctx, b.Repository, func(now *Record) {
+		if i := slices.IndexFunc(now.Backups, func(other Backup) bool { return other.ID == b.ID }); i >= 0 {
+			now.Backups[i].BeforeLoss = beforeLoss
+		}
+	})
+}
