@@ -3,9 +3,7 @@ package imagestore
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -20,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
@@ -43,6 +42,10 @@ type blobs struct {
 
 	mu    sync.Mutex
 	store content.Store // nil until the first write
+}
+
+func newBlobs(dir string, damaged func()) *blobs {
+	return &blobs{directory: directory{dir, disk.Measure}, verified: cache.NewExpiring(), unreadable: cache.NewExpiring(), damaged: damaged}
 }
 
 // blobFile returns the file of a blob in a content store. The digest must be valid.
@@ -131,7 +134,7 @@ func (b *blobs) walk(ctx context.Context, image imported.Image, visit func(ocisp
 		if err := visit(m.Descriptor()); err != nil {
 			return err
 		}
-		children, err := b.children(ctx, m)
+		children, err := b.opener().children(ctx, m)
 		if errors.Is(err, fs.ErrNotExist) {
 			missing = err
 		} else if err != nil {
@@ -146,18 +149,7 @@ func (b *blobs) walk(ctx context.Context, image imported.Image, visit func(ocisp
 	return missing
 }
 
-func (b *blobs) children(ctx context.Context, m imported.Manifest) ([]ocispec.Descriptor, error) {
-	if m.Platform == "" {
-		return nil, nil
-	}
-	file, err := b.read(ctx, m.Digest)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	var manifest ocispec.Manifest
-	if err := json.NewDecoder(file).Decode(&manifest); err != nil {
-		return nil, fmt.Errorf("decode manifest %s: %w", m.Digest, err)
-	}
-	return append(manifest.Layers, manifest.Config), nil
+// opener is read as an Opener.
+func (b *blobs) opener() Opener {
+	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) { return b.read(ctx, d) }
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -46,6 +45,10 @@ type Authenticator interface {
 
 // Server stores the imported images on one server, and serves them.
 type Server struct {
+	// Backup has the blobs that no server has. It may be nil, and must be set before Run.
+	Backup         Opener
+	damagedBackups *cache.Expiring // errors by digest
+
 	cfg       config.Config
 	documents *state.Store
 	clients   Authenticator
@@ -65,7 +68,7 @@ type Server struct {
 // NewServer returns a Server. It starts nothing and changes no files.
 func NewServer(cfg config.Config, documents *state.Store, clients Authenticator) *Server {
 	s := &Server{cfg: cfg, documents: documents, clients: clients, client: client{cfg.Paths(), pki.Kelp}, changed: wakeup.New(), now: time.Now}
-	s.blobs = &blobs{directory: directory{cfg.Paths().ImageStore, disk.Measure}, verified: cache.NewExpiring(), unreadable: cache.NewExpiring(), damaged: s.changed.Send}
+	s.blobs, s.damagedBackups = newBlobs(cfg.Paths().ImageStore, s.changed.Send), cache.NewExpiring()
 	return s
 }
 

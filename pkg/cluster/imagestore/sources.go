@@ -18,12 +18,14 @@ import (
 type sources struct {
 	client client
 	peers  []target // in the order in which they are asked
+
+	backupFirst bool // a blob was only in the backup
 }
 
 // sources returns the other servers, starting with the one that has a name.
 func (s *Server) sources(first string) (*sources, error) {
 	peers, err := otherServers(s.cfg, false)
-	from := &sources{s.client, peers}
+	from := &sources{client: s.client, peers: peers}
 	if i := slices.IndexFunc(peers, func(p target) bool { return p.name == first }); i >= 0 {
 		from.prefer(i)
 	}

@@ -71,7 +71,7 @@ func (s *Server) keepInSync(ctx context.Context) {
 	})
 }
 
-// copyMissing copies blobs from other servers. It continues after an error, and returns the first.
+// copyMissing copies blobs from other servers or the backup. It continues after an error, and returns the first.
 func (s *Server) copyMissing(ctx context.Context) (first error) {
 	c, err := s.catalog(ctx)
 	if err != nil {
@@ -89,12 +89,12 @@ func (s *Server) copyMissing(ctx context.Context) (first error) {
 				return nil
 			}
 			copied = true
-			return from.copy(ctx, d, s.blobs, nil)
+			return s.fetch(ctx, from, d)
 		})
 		if err != nil {
 			first = cmp.Or(first, fmt.Errorf("image %s: %w", image.Name, err))
 		} else if copied {
-			log.G(ctx).WithField("name", image.Name).Info("copied imported image from another server")
+			log.G(ctx).WithField("name", image.Name).Info("copied imported image")
 		}
 	}
 	return first
@@ -105,7 +105,7 @@ func (s *Server) copyMissing(ctx context.Context) (first error) {
 func (s *Server) copyManifests(ctx context.Context, from *sources, image imported.Image) {
 	for _, m := range image.Manifests {
 		if !s.blobs.has(m.Descriptor()) {
-			_ = from.copy(ctx, m.Descriptor(), s.blobs, nil)
+			_ = s.fetch(ctx, from, m.Descriptor())
 		}
 	}
 }
