@@ -149,10 +149,13 @@ func (k Keyring) openKeys(s *snapshotfile.Snapshot, why string) (bundle.Keys, er
 	case !given:
 		return nil, fmt.Errorf("snapshot %s: %s: %w", s.File, why, ErrNoToken)
 	case t.Hash != "" && t.Hash != s.CAHash:
-		return nil, fmt.Errorf("snapshot %s and the token belong to different clusters: CA hash %.12s… in the snapshot, %.12s… in the token", s.File, s.CAHash, t.Hash)
+		return nil, fmt.Errorf("snapshot %s and the token belong to different clusters: CA hash %.12s… in the snapshot, %.12s… in the token; a snapshot from before kelp certificate rotate-ca --distrust-old needs the token of its time", s.File, s.CAHash, t.Hash)
 	}
 	keys, err := bundle.Open(s.Sealed, t.Secret)
 	if err != nil {
+		if later := laterKeys(s, t.Secret); later != nil {
+			return later, nil
+		}
 		return nil, fmt.Errorf("snapshot %s: %w: pass the server token from the time of the snapshot with --token-file", s.File, err)
 	}
 	return keys, nil

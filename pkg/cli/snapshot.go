@@ -32,8 +32,9 @@ func snapshotCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "save", Usage: "Save and verify a snapshot",
-				Description: `The snapshot is kept until you delete it. kelp also saves scheduled snapshots: see the settings
-below "snapshots" in the configuration.
+				Description: `The snapshot is kept until you delete it. With a bucket, the command uploads it with the imported
+images, and fails if it cannot. kelp also saves scheduled snapshots: see the settings below
+"snapshots" in the configuration.
 
 Examples:
   # Save a snapshot before a change
@@ -44,6 +45,7 @@ Examples:
 				Flags: withConfigFlags(
 					&cli.StringFlag{Name: "name", Usage: "Prefix of the snapshot's name", DefaultText: "on-demand"},
 					&cli.BoolFlag{Name: "volumes", Usage: "Add the data of all local-path volumes", DisableDefaultText: true},
+					&cli.BoolFlag{Name: "no-wait", Usage: "Leave the upload to the running server", DisableDefaultText: true},
 					outputFlag("table", "json")),
 				Action: loading(loadForSnapshots, saveSnapshot),
 			},
@@ -95,7 +97,8 @@ Examples:
 				Name: "verify", Usage: "Restore snapshots to a temporary directory and check them", ArgsUsage: "[NAME|FILE...]",
 				Description: `Without a name, verifies all snapshots. Does not affect the running cluster. Needs as much free
 space in the data directory as the datastore uses. While kelp runs, also checks the backups of
-volumes, and reads a sample of their data.
+volumes, and reads a sample of their data. Downloads the copies in the bucket and their imported
+images, to check them, too.
 
 Examples:
   # Verify all snapshots
@@ -145,10 +148,11 @@ func saveSnapshot(c *cli.Context, cfg config.Config) error {
 	for _, missing := range e.Missing {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the snapshot lacks %s\n", missing)
 	}
+	e, uploadErr := uploadSaved(c, cfg, e)
 	if given(c, "output") == "json" {
-		return cmp.Or(printJSON(c.App.Writer, e), checkVolumesSaved(c, e))
+		return cmp.Or(printJSON(c.App.Writer, e), errors.Join(checkVolumesSaved(c, e), uploadErr))
 	}
-	return cmp.Or(printEntry(c.App.Writer, e), checkVolumesSaved(c, e))
+	return cmp.Or(printEntry(c.App.Writer, e), errors.Join(checkVolumesSaved(c, e), uploadErr))
 }
 
 func printEntry(w io.Writer, e store.Entry) error {
@@ -232,7 +236,7 @@ func verifySnapshots(c *cli.Context, cfg config.Config) error {
 	names := c.Args().Slice()
 	if len(names) == 0 {
 		list, err := snapshotDir(cfg).List()
-		if err != nil {
+		if err := cmp.Or(err, store.OwnerOf(cfg).CheckDir()); err != nil {
 			return err
 		}
 		for _, e := range list {
@@ -255,5 +259,5 @@ func verifySnapshots(c *cli.Context, cfg config.Config) error {
 		fmt.Fprintf(c.App.Writer, "%s is valid: restored revision %d with %d keys\n", name, e.Revision, e.Summary.Keys)
 		valid = append(valid, e)
 	}
-	return errors.Join(append(problems, verifySnapshotVolumes(c, cfg, valid))...)
+	return errors.Join(append(problems, verifyCopies(c, cfg, valid), verifySnapshotVolumes(c, cfg, valid))...)
 }

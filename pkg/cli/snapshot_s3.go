@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -11,7 +13,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -50,11 +56,11 @@ func uploadSnapshots(c *cli.Context, cfg config.Config) error {
 		return errors.New("this cluster is a drill, and does not write to the bucket")
 	}
 	return eachSnapshot(c, cfg, func(b *store.Bucket, name string) error {
-		url, err := snapshotDir(cfg).Upload(c.Context, b, name)
+		e, err := store.OwnerOf(cfg).Upload(c.Context, b, name, true)
 		if err == nil {
-			fmt.Fprintf(c.App.Writer, "uploaded %s to %s\n", name, url)
+			fmt.Fprintf(c.App.Writer, "uploaded %s to %s\n", name, e.Uploaded)
 		}
-		return err
+		return cmp.Or(err, e.ImagesError())
 	})
 }
 
@@ -83,4 +89,57 @@ func eachSnapshot(c *cli.Context, cfg config.Config, do func(*store.Bucket, stri
 		}
 	}
 	return nil
+}
+
+// uploadSaved uploads a new snapshot. Without a bucket, it names the imported images that have no backup.
+func uploadSaved(c *cli.Context, cfg config.Config, e store.Entry) (store.Entry, error) {
+	if !cfg.S3.Enabled() {
+		warnOfImages(c, cfg)
+		return e, nil
+	}
+	if c.Bool("no-wait") {
+		fmt.Fprintln(c.App.ErrWriter, "note: the snapshot is not in the bucket yet: kelp uploads it in the background")
+		return e, nil
+	}
+	progressTo(c.App.ErrWriter).Step("Uploading snapshot")
+	var uploaded store.Entry
+	b, err := openBucket(c, cfg)
+	if err == nil {
+		uploaded, err = store.OwnerOf(cfg).Upload(c.Context, b, e.Name, false)
+	}
+	if err != nil {
+		return e, hint.Wrap(fmt.Errorf("snapshot %s was saved, but not uploaded: %w", e.Name, err), "kelp tries again by itself, and kelp status shows the result")
+	}
+	return uploaded, uploaded.ImagesError()
+}
+
+func warnOfImages(c *cli.Context, cfg config.Config) {
+	if !atomicfile.Exists(cfg.Paths().ImageStore) {
+		return
+	}
+	documents := state.Open(cfg)
+	defer documents.Close()
+	ctx, cancel := context.WithTimeout(c.Context, 5*time.Second)
+	defer cancel()
+	names, _ := imagestore.Names(ctx, documents) // fails without a quorum, of which the user was warned
+	for _, name := range names {
+		fmt.Fprintf(c.App.ErrWriter, "warning: the imported image %s is left out, because there is no bucket\n", name)
+	}
+}
+
+// verifyCopies checks what some snapshots have in the bucket.
+func verifyCopies(c *cli.Context, cfg config.Config, list []store.Entry) error {
+	if !cfg.S3.Enabled() {
+		return nil
+	}
+	b, err := openBucket(c, cfg)
+	if err != nil { // a Secret cannot be read while kelp is stopped
+		fmt.Fprintf(c.App.ErrWriter, "warning: the copies in the bucket were not verified: %v\n", err)
+		return nil
+	}
+	valid, err := store.OwnerOf(cfg).VerifyCopies(c.Context, b, list)
+	for _, url := range valid {
+		fmt.Fprintf(c.App.Writer, "the copy %s is valid\n", url)
+	}
+	return err
 }

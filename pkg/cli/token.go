@@ -231,7 +231,7 @@ func (s tokenStore) opensKeys() bool { return datastore.Kind(s.cfg) == config.Da
 
 // saveTokenNote follows a rotation of the server token, which encrypts the keys in snapshots.
 const saveTokenNote = "note: a token that you have saved does not open snapshots from now on. Save the new one outside the cluster, " +
-	"and keep the old one for the snapshots that exist."
+	"and keep the old one for the snapshots that exist outside a bucket."
 
 func rotateToken(c *cli.Context) error {
 	role, err := roleOf(given(c, "role"))

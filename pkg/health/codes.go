@@ -23,6 +23,11 @@ const (
 	ProbesUnanswered    Code = "probes-unanswered"
 	ServerOutdated      Code = "server-outdated"
 	SnapshotFailed      Code = "snapshot-failed"
+	SnapshotIncomplete  Code = "snapshot-incomplete"
+	SnapshotLost        Code = "snapshot-lost"
+	SnapshotOverdue     Code = "snapshot-overdue"
+	SnapshotUnchecked   Code = "snapshot-unchecked"
+	SnapshotUpload      Code = "snapshot-upload"
 	StartFailed         Code = "start-failed"
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
@@ -43,6 +48,11 @@ var defaults = map[Code]Problem{
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},
+	SnapshotIncomplete: {Remedy: "fix the cause; kelp tries again by itself"},
+	SnapshotLost:       {Remedy: "check the disk, or the lifecycle rules of the bucket; then run: kelp snapshot verify"},
+	SnapshotOverdue:    {Remedy: "kelp doctor shows why snapshots fail"},
+	SnapshotUnchecked:  {Remedy: "check that the keys may list and read the bucket", Severity: Warning},
+	SnapshotUpload:     {Remedy: "check the settings below s3, and the credentials; kelp tries again by itself"},
 	VolumeBackupFailed: {Severity: Warning},
 	VolumeCheckFailed:  {Severity: Warning},
 	VolumeShrank:       {Severity: Warning},

@@ -139,6 +139,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	}
 	s.tunnels = tunnel.NewHub(s.tunnelOwner)
 	s.images = imagestore.NewServer(cfg, s.documents, s.join)
+	s.images.Backup = imageBackup(s)
 	s.announcer = newAnnouncer(s)
 	s.encryption = newEncryption(s)
 	s.packaged = manifests.NewPackaged(cfg, s.kubeconfig)

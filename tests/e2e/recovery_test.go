@@ -21,13 +21,31 @@ func TestRecoveryFromBucket(t *testing.T) {
 	old.MustStartKelp(t)
 	store.CreateSecret(t, old)
 	old.WriteSite(t, "older")
+	importImage(t, old, "shop:1", "one")
+	old.MustShell(t, `kelp kubectl create deployment tied --image=shop:1 --replicas=0
+kelp kubectl patch deployment tied -p '{"spec":{"template":{"spec":{"nodeSelector":{"kubernetes.io/hostname":"lost"}}}}}'`)
 	name := store.SaveWithVolumes(t, old, 1)
+	old.AwaitOutput(t, "kelp status | grep -o 'all data read'", "all data read")
+	// The CAs and the token are newer than the only snapshot.
+	const keys = "/var/tmp/store/backups/clusters/one/cluster-keys/*"
+	old.MustWriteFile(t, scenario.ConfigFile+".d/schedule.yaml", "snapshots: {disable: true}\n")
+	for _, rotate := range []string{"kelp certificate rotate-ca", "kelp token rotate --role=server"} {
+		store.MustShell(t, "cp "+keys+" /root/keys")
+		old.MustShell(t, rotate)
+		store.AwaitOutput(t, "cmp -s "+keys+" /root/keys || echo changed", "changed")
+	}
+	t.Log(old.MustShell(t, "kelp status || true"))
 	token := old.ServerToken(t)
 	old.WriteSite(t, "precious")
-	old.MustShell(t, "kelp token rotate --role=server; kelp volume backup pages") // no snapshot knows either
+	old.MustShell(t, "kelp volume backup pages") // no snapshot knows it
 	scenario.Destroy(t, old)
 
-	s, _ := store.Recover(t, "found", token)
+	s, report := store.Recover(t, "found", token)
+	if !strings.Contains(report, "deployment default/tied fits node lost") {
+		t.Error("the recovery does not name the workload that is tied to the lost node")
+	}
+	awaitCopies(t, s, "shop:1", 1)
+	s.MustShell(t, "kelp crictl pull shop:1")
 	s.AwaitSite(t, "precious")
 	s.AwaitOutput(t, "kelp kubectl get nodes -o name", "node/found")
 	if out := s.MustShell(t, "kelp snapshot verify "+name); !strings.Contains(out, "the backups of volume default/pages") {

@@ -38,7 +38,8 @@ func TestSnapshotsInS3(t *testing.T) {
 	s.MustWriteFile(t, "/etc/kelp/s3-ca.crt", ca+"\n")
 	s.MustStartKelp(t)
 	s.MustKubectl(t, "create", "configmap", "kept")
-	file := s.SaveSnapshot(t, "one")
+	s.MustShell(t, "if kelp snapshot save --name=one 2>/root/error; then exit 1; fi; grep 'was saved, but not uploaded' /root/error")
+	file := s.MustShell(t, "ls "+scenario.SnapshotsDir+"/one-*.zst")
 
 	s.AwaitComponentError(t, "snapshot-upload", `secrets "s3" not found`)
 	hosts.Eventually(t, scenario.Soon, "an event reports the failed upload", func(ctx context.Context) error {
@@ -58,7 +59,7 @@ func TestSnapshotsInS3(t *testing.T) {
 
 	store.MustShell(t, "systemctl kill --signal=STOP s3")
 	// The command cannot wait for the S3 server, because it never connects to it.
-	second, _, _ := strings.Cut(s.MustShell(t, "strace -f -qq --seccomp-bpf -e trace=connect -o /root/connects kelp snapshot save --name=two"), ":")
+	second, _, _ := strings.Cut(s.MustShell(t, "strace -f -qq --seccomp-bpf -e trace=connect -o /root/connects kelp snapshot save --no-wait --name=two"), ":")
 	if connects := s.MustShell(t, "cat /root/connects"); !strings.Contains(connects, "connect(") || strings.Contains(connects, store.Address+`"`) {
 		t.Errorf("kelp snapshot save has made these connections:\n%s", connects)
 	}
@@ -81,8 +82,8 @@ func TestSnapshotsInS3(t *testing.T) {
 	other.MustWriteFile(t, "/etc/kelp/s3-ca.crt", ca+"\n")
 	other.MustWriteFile(t, "/etc/kelp/s3", "[default]\naws_access_key_id = "+scenario.S3Access+"\naws_secret_access_key = "+scenario.S3Secret+"\n")
 	other.MustWriteFile(t, "/root/token", s.ServerToken(t)+"\n")
-	store.MustShell(t, "rm /var/tmp/store/backups/clusters/one/"+filepath.Base(second)+"*")
 	s.MustStopKelp(t)
+	store.MustShell(t, "rm /var/tmp/store/backups/clusters/one/"+filepath.Base(second)+"*")
 	other.RunCommands(t, "recover.md", "s3", nil)
 	if !other.HasConfigMap(t, "kept") || other.HasConfigMap(t, "meanwhile") {
 		t.Error("the datastore does not have the data of the snapshot")

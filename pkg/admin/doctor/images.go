@@ -77,5 +77,5 @@ func lostImage(image imagestore.Status) Finding {
 			"no response from "+strings.Join(unreachable, ", "), slices.Insert(next, 0, "start these servers")...)
 	}
 	return problem(subjectImages, fmt.Sprintf("imported image %s is missing on all servers", image.Name),
-		"snapshots contain only the names of images, and servers delete damaged files", next...)
+		"without a copy in the bucket, snapshots contain only the names of images, and servers delete damaged files", next...)
 }

@@ -27,6 +27,7 @@ type Cluster struct {
 	Certificate Certificate `json:"certificate,omitzero"`
 	Snapshots   Snapshots   `json:"snapshot,omitzero"`
 	Volumes     Volumes     `json:"volumes,omitzero"`
+	Stored      Stored      `json:"stored,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes
 	// Floating says which machine has each floating address.
@@ -75,6 +76,10 @@ type Snapshots struct {
 	Node   string    `json:"node,omitempty"`  // that has it
 	Valid  int       `json:"good"`
 	Failed int       `json:"failed,omitempty"`
+
+	Incomplete string    `json:"incomplete,omitempty"`    // what the newest one lacks
+	Uploaded   time.Time `json:"newestUploaded,omitzero"` // creation of the newest one with a copy
+	Read       time.Time `json:"dataChecked,omitzero"`    // each valid file was read since
 }
 
 // Upgrade is an upgrade of the cluster.
@@ -108,11 +113,7 @@ func (c *Cluster) add(found objects.Cluster, members []voters.Member) {
 	c.addNewestRequests(found.Upgrades)
 	c.Snapshots.Newest, c.Snapshots.Node = objects.NewestSnapshot(found.Snapshots)
 	for _, s := range found.Snapshots {
-		if s.Status.State == apis.SnapshotGood {
-			c.Snapshots.Valid++
-		} else {
-			c.Snapshots.Failed++
-		}
+		c.Snapshots.add(s)
 	}
 }
 

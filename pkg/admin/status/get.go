@@ -58,6 +58,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		running.Go(func() { found, c.Problem = list(ctx, cfg, server) })
 		if server {
 			running.Go(func() { c.Volumes = getVolumes(ctx, cfg) })
+			running.Go(func() { c.Stored = getStored(ctx, cfg) })
 		}
 	}
 	running.Wait()

@@ -34,6 +34,12 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	if c.Datastore.Kind != "" && c.Problem == "" || c.Snapshots != (Snapshots{}) {
 		t.Row("snapshots", c.Snapshots.line(now))
 	}
+	if c.Snapshots.Incomplete != "" {
+		t.Row("", c.Snapshots.Incomplete)
+	}
+	if c.Drill == nil {
+		c.Stored.print(t, c.Snapshots.Uploaded, now)
+	}
 	if c.Volumes.Total > 0 {
 		t.Row("volumes", c.Volumes.line())
 	}
@@ -130,6 +136,9 @@ func (s Snapshots) line(now time.Time) string {
 	text := "none"
 	if !s.Newest.IsZero() {
 		text = fmt.Sprintf("%d valid, newest from %s ago on %s", s.Valid, duration.HumanDuration(max(0, now.Sub(s.Newest))), s.Node)
+	}
+	if !s.Read.IsZero() {
+		text += ", files read in the last " + since(s.Read, now)
 	}
 	if s.Failed > 0 {
 		text += fmt.Sprintf(", %d unusable", s.Failed)

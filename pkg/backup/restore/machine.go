@@ -61,7 +61,7 @@ func (m *setup) plan(last Record) (err error) {
 		if err := m.planSettings(machines); err != nil {
 			return err
 		}
-		m.report.Images = m.original.images
+		m.report.Images, m.report.HasBucket = m.original.images, m.cfg.S3.Enabled()
 	}
 	m.lost = chooseLost(machines, m.cfg.Node.Name, m.opts, func(server string) bool {
 		// A second restore brings back the servers that the first one has removed.
@@ -70,7 +70,8 @@ func (m *setup) plan(last Record) (err error) {
 		return m.drill != nil || m.isNew || removed
 	})
 	m.report.addMachines(machines, m.lost, m.cfg.Node.Name, registry.APIAddress(m.cfg))
-	return nil
+	m.report.Tied, err = tiedWorkloads(m.snapshot.Keys(), m.original.nodes, lostNames(m.lost), m.ownNode())
+	return err
 }
 
 func (m *setup) planSettings(machines []registry.Machine) (err error) {

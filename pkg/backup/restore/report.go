@@ -23,6 +23,8 @@ type Report struct {
 	Newest     []string // the backup of each volume next to the snapshot
 	Volumes    *snapshotfile.Volumes
 	Images     []string       // imported ones, if this machine is new and so lacks them
+	HasBucket  bool           // from which the images can come
+	Tied       []string       // workloads that can run only on lost machines, each with the reason
 	RollBack   bool           // volumes that exist are replaced
 	Drill      *fencing.Drill // nil unless the restore is one
 
@@ -60,15 +62,21 @@ func (r Report) String() string {
 	}
 	list("Left out", r.LeftOut)
 	list("The snapshot lacks", r.Missing)
-	list("Snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", r.Images)
+	if r.HasBucket {
+		list("The next start gets these imported images from the bucket, and kelp doctor names those that it lacks", r.Images)
+	} else {
+		list("Without a bucket, snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", r.Images)
+	}
 	if r.FilesDir != "" {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
 	}
 	b.WriteString(r.volumes())
 	list("The newest backups next to the snapshot (for a claim that it lacks, run kelp volume restore CLAIM after the start)", r.Newest)
 	if r.Drill != nil {
+		list("These workloads are tied to nodes of the original. The drill ignores that, but a recovery does not", r.Tied)
 		return b.String() + r.drill()
 	}
+	list("These workloads are tied to lost nodes. They start when you change them, or label a node with kelp kubectl label node", r.Tied)
 	if r.RollBack {
 		fmt.Fprintf(&b, "A volume that is not replaced within %.0f hours keeps its data.\n", volumes.RollBackPeriod.Hours())
 	}

@@ -30,16 +30,16 @@ const serverLabel = "node-role.kubernetes.io/control-plane"
 type original struct {
 	machines []registry.Machine // in any state
 	members  []registry.Machine // those with a record that belong to the cluster
-	images   []string           // the names of imported ones
-	labels   []string           // that users have given its Nodes, as KEY=VALUE; each key once
-	settings config.Config      // of the cluster
+	nodes    []corev1.Node
+	images   []string      // the names of imported ones
+	labels   []string      // that users have given its Nodes, as KEY=VALUE; each key once
+	settings config.Config // of the cluster
 }
 
 // survey reads the machines of a snapshot. Without a record, as in format 1, their Nodes describe them.
 func survey(s *snapshotfile.Snapshot) (o original, err error) {
 	// The settings of a newer version are reported when a new machine gets them.
 	o.settings, _ = config.Default().WithClusterSettings(s.Settings, nil)
-	var nodes []corev1.Node
 	for kv, err := range s.Keys() {
 		if err != nil {
 			return o, err
@@ -56,11 +56,11 @@ func survey(s *snapshotfile.Snapshot) (o original, err error) {
 				o.images = append(o.images, image.Name)
 			}
 		case strings.HasPrefix(key, nodesKey) && backup.DecodeObject(kv, &node) == nil:
-			nodes = append(nodes, node)
+			o.nodes = append(o.nodes, node)
 		}
 	}
 	o.members = slices.DeleteFunc(slices.Clone(o.machines), func(m registry.Machine) bool { return m.State != registry.Joined })
-	for _, node := range nodes {
+	for _, node := range o.nodes {
 		o.addLabels(node.Labels)
 		if !slices.ContainsFunc(o.machines, func(m registry.Machine) bool { return m.Name == node.Name }) {
 			o.machines = append(o.machines, machineOf(node))

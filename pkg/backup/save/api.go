@@ -78,8 +78,21 @@ func stateOf(e store.Entry) string {
 	return apis.SnapshotGood
 }
 
+// messageOf returns why a snapshot is unusable, or which volumes or images a usable one lacks.
+func messageOf(e store.Entry) string {
+	switch {
+	case e.Problem != "":
+		return e.Problem
+	case e.LacksVolumes():
+		return errIncomplete(e).Error()
+	case len(e.LacksImages) > 0:
+		return e.ImagesError().Error()
+	}
+	return ""
+}
+
 func upToDate(o apis.Snapshot, e store.Entry) bool {
-	return o.Status.State == stateOf(e) && o.Status.Message == e.Problem &&
+	return o.Status.State == stateOf(e) && o.Status.Message == messageOf(e) &&
 		o.Status.Verified.Equal(apiTime(e.Verified)) && o.Status.Uploaded == e.Uploaded && o.Spec.Location == e.Location
 }
 
@@ -97,7 +110,7 @@ func (c *apiClient) apply(ctx context.Context, e store.Entry) error {
 		Node: e.Node, Location: e.Location, Reason: e.Reason, Pinned: e.Pinned, Created: apiTime(e.Created),
 	}})
 	status, statusErr := apis.Encode(apis.SnapshotKind, apis.Snapshot{ObjectMeta: meta, Status: apis.SnapshotStatus{
-		State: stateOf(e), Message: e.Problem, Size: e.Size, Revision: e.Revision, Keys: int64(e.Summary.Keys),
+		State: stateOf(e), Message: messageOf(e), Size: e.Size, Revision: e.Revision, Keys: int64(e.Summary.Keys),
 		SHA256: e.SHA256, Verified: apiTime(e.Verified), Uploaded: e.Uploaded,
 	}})
 	if err := cmp.Or(specErr, statusErr); err != nil {

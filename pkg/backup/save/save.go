@@ -56,6 +56,10 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 		// Earlier versions apply the retention in the object store by names only.
 		return store.Entry{}, fmt.Errorf("name %q is reserved for scheduled snapshots: choose another name", r.Name)
 	}
+	// A snapshot before a risky step is better in the wrong place than not at all.
+	if err := from.CheckDir(); err != nil && !r.Pinned {
+		return store.Entry{}, err
+	}
 	ds := from.Datastore.Live()
 	client, local, err := connectSource(ctx, ds, r)
 	if err != nil {
@@ -71,7 +75,11 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 		ctx, cancel = context.WithTimeout(ctx, saveTimeout)
 		defer cancel()
 	}
-	return save(ctx, from, ds, client, r)
+	e, err := save(ctx, from, ds, client, r)
+	if err == nil && !r.Pinned { // a rejected upgrade deletes its snapshot, and leaves no files
+		_ = from.MarkDir() // the server repeats it
+	}
+	return e, err
 }
 
 // fileName returns the name of the snapshot's file.
@@ -95,6 +103,7 @@ func save(ctx context.Context, from Source, ds *datastore.Datastore, client *cli
 	m := snapshotfile.Metadata{
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: from.Node,
 		Reason: r.Reason, Pinned: r.Pinned, Created: time.Now().UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
+		VolumesFailed: r.Volumes && r.volumes == nil,
 	}
 	source := ds.Source(client)
 	source.Local = r.local

@@ -1,15 +1,15 @@
 package save
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/containerd/log"
-	"github.com/robfig/cron/v3"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -40,12 +40,15 @@ type Scheduler struct {
 	wakeSync, wakeRun wakeup.Signal
 
 	mu      sync.Mutex
-	saveErr error       // of the last scheduled snapshot
-	newest  store.Entry // the newest valid snapshot of this server
+	saveErr error // of the last scheduled snapshot
+	outcome outcome
 	api     *apiClient
 	counts  Counts
 
-	uploadErr error // of the last upload
+	uploadErr  error  // of the last upload
+	bucketErr  error  // that prevents the next one
+	uploading  string // the scheduled snapshot that is counted after its upload
+	scheduling bool   // this server saves the scheduled snapshots
 }
 
 // NewScheduler returns a Scheduler. The kubeconfig is that of kelp itself.
@@ -92,7 +95,7 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.setNewest(list)
+		s.checkDir(ctx, list)
 		text, _ := json.Marshal(list) // the entries were decoded from JSON
 		now := string(text)
 		if now != synced {
@@ -121,16 +124,16 @@ func (s *Scheduler) connect() (*apiClient, error) {
 	return s.api, nil
 }
 
-// setNewest stores the newest valid snapshot of the list.
-func (s *Scheduler) setNewest(list []store.Entry) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.newest, s.counts.Valid = store.Entry{}, 0
-	for _, e := range list {
-		if e.Problem == "" {
-			s.newest = e
-			s.counts.Valid++
-		}
+// checkDir compares the directory with what the server knows about it, and reads a snapshot if it is time.
+func (s *Scheduler) checkDir(ctx context.Context, list []store.Entry) {
+	from, o := s.source(), s.observe(list)
+	health.Report(ctx, health.SnapshotLost, cmp.Or(from.CheckDir(), o.damaged))
+	err := from.AdoptDir()
+	if slices.ContainsFunc(list, func(e store.Entry) bool { return e.Problem == "" && !e.Pinned }) {
+		err = cmp.Or(err, from.MarkDir())
+	}
+	if err := cmp.Or(err, from.ReadOldest(list, s.now())); err != nil { // snapshots then fail, too
+		log.G(ctx).WithError(err).Debug("failed to check snapshot directory")
 	}
 }
 
@@ -138,12 +141,12 @@ func (s *Scheduler) setNewest(list []store.Entry) {
 func (s *Scheduler) Summary() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.newest.Name == "" {
+	if s.outcome.newest.Name == "" {
 		return "none on this server"
 	}
-	text := fmt.Sprintf("newest %s, %s old", s.newest.Name, s.now().Sub(s.newest.Created).Round(time.Second))
-	if len(s.newest.Missing) > 0 {
-		text += ", lacks " + s.newest.Lacks()
+	text := fmt.Sprintf("newest %s, %s old", s.outcome.newest.Name, s.now().Sub(s.outcome.newest.Created).Round(time.Second))
+	if len(s.outcome.newest.Missing) > 0 {
+		text += ", lacks " + s.outcome.newest.Lacks()
 	}
 	return text
 }
@@ -155,126 +158,5 @@ func (s *Scheduler) Ready(context.Context) error {
 	return health.SnapshotFailed.Wrap(s.saveErr)
 }
 
-// Run saves snapshots as scheduled until ctx ends. If one was due while kelp was not running, it is
-// saved after the start.
-func (s *Scheduler) Run(ctx context.Context) error {
-	c, err := s.connect()
-	if err != nil {
-		return err
-	}
-	var spec string
-	var due time.Time
-	return poll.Loop{Every: checkInterval, Changed: s.wakeRun}.Run(ctx, func(ctx context.Context) error {
-		settings := s.Settings()
-		schedule, err := cron.ParseStandard(settings.Schedule)
-		switch {
-		case err != nil:
-			return poll.Permanent(fmt.Errorf("parse snapshots.schedule: %w", err))
-		case spec == "": // a snapshot must not slow down the start
-			spec, due = settings.Schedule, s.firstDue(schedule)
-			return nil
-		case spec != settings.Schedule:
-			spec, due = settings.Schedule, s.withJitter(schedule.Next(s.now()))
-		}
-		// If the clock was set back, the next snapshot must not wait for the old time.
-		next := s.withJitter(schedule.Next(s.now()))
-		if due.After(next.Add(time.Duration(settings.Jitter))) {
-			due = next
-		}
-		if s.now().Before(due) {
-			return nil
-		}
-		err = s.saveScheduled(ctx, c)
-		due = s.withJitter(schedule.Next(s.now()))
-		again := s.now().Add(retryInterval)
-		if err != nil && again.Before(due) {
-			due = again
-		}
-		return nil
-	})
-}
-
-// firstDue returns when the first snapshot after a start is due: soon if one was missed.
-func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
-	now, last := s.now(), time.Time{}
-	list, _ := s.dir.List() // saving a snapshot reports the error
-	for _, e := range list {
-		if e.Reason == store.Scheduled && e.Created.Before(now) {
-			last = e.Created
-		}
-	}
-	if !last.IsZero() && schedule.Next(last).Before(now) {
-		return s.withJitter(now)
-	}
-	return s.withJitter(schedule.Next(now))
-}
-
-// withJitter adds a random delay of up to the configured jitter.
-func (s *Scheduler) withJitter(at time.Time) time.Time {
-	return at.Add(rand.N(max(time.Duration(s.source().Snapshots.Jitter), 1)))
-}
-
-// saveScheduled saves a snapshot, and reports the result in the log and as an event.
-func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
-	started, from := s.now(), s.source()
-	r := Request{Name: from.Snapshots.Name, Reason: store.Scheduled, Volumes: from.Snapshots.Volumes, volumesTimeout: saveTimeout}
-	// A volume that takes days must not stop the snapshots of the datastore.
-	if schedule, err := cron.ParseStandard(from.Snapshots.Schedule); err == nil {
-		r.volumesTimeout = max(saveTimeout, schedule.Next(started).Sub(started))
-	}
-	e, err := s.save(ctx, from, r)
-	if ctx.Err() != nil {
-		return nil
-	}
-	s.count(s.now().Sub(started), err)
-	if err != nil {
-		log.G(ctx).WithError(err).WithField("retry", retryInterval).Error("scheduled snapshot failed")
-		c.recordEvent(ctx, true, "SnapshotFailed", "scheduled snapshot failed: "+err.Error())
-		return err
-	}
-	log.G(ctx).WithField("path", e.Location).WithField("revision", e.Revision).WithField("size", e.Size).
-		WithField("duration", s.now().Sub(started).Round(time.Millisecond).String()).Info("saved snapshot")
-	c.recordEvent(ctx, false, "SnapshotSaved", fmt.Sprintf("saved snapshot %s at revision %d", e.Name, e.Revision))
-	if len(e.Missing) > 0 {
-		log.G(ctx).WithField("path", e.Location).WithField("count", len(e.Missing)).WithField("reason", e.Missing[0]).Warn("snapshot is incomplete")
-		c.recordEvent(ctx, true, "SnapshotIncomplete", fmt.Sprintf("snapshot %s lacks %s", e.Name, e.Lacks()))
-	}
-	return nil
-}
-
 // Settings returns the current settings of snapshots.
 func (s *Scheduler) Settings() config.Snapshots { return s.source().Snapshots }
-
-// Counts are statistics of this server's snapshots since the start of kelp.
-type Counts struct {
-	Valid  int // existing valid snapshots
-	Saved  int // scheduled snapshots
-	Failed int // scheduled snapshots that failed
-	// Duration is how long the last scheduled snapshot took, 0 if there was none.
-	Duration time.Duration
-	Newest   time.Time // creation time of the newest valid snapshot, zero if there is none
-	Size     int64     // of the newest valid snapshot, in bytes
-	// Failing is whether the last scheduled snapshot failed.
-	Failing bool
-}
-
-// Counts returns the statistics. It is safe for concurrent use.
-func (s *Scheduler) Counts() Counts {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	c := s.counts
-	c.Newest, c.Size, c.Failing = s.newest.Created, s.newest.Size, s.saveErr != nil
-	return c
-}
-
-func (s *Scheduler) count(duration time.Duration, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.saveErr = err
-	if err != nil {
-		s.counts.Failed++
-		return
-	}
-	s.counts.Saved++
-	s.counts.Duration = duration
-}

@@ -2,15 +2,18 @@ package save
 
 import (
 	"context"
+	"errors"
 
 	"github.com/containerd/log"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// Upload uploads new snapshots to the object store, and deletes old ones there, until ctx ends.
+// Upload uploads new snapshots to the object store, deletes old ones there and checks the others, until
+// ctx ends.
 func (s *Scheduler) Upload(ctx context.Context) error {
 	c, err := s.connect()
 	if err != nil {
@@ -22,31 +25,85 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 		defer documents.Close()
 		return serverNames(ctx, documents)
 	}
+	var published store.Proof
 	poll.Pause(ctx, checkInterval)
 	return poll.Loop{Every: checkInterval}.Run(ctx, func(ctx context.Context) error {
-		for {
-			more, err := u.Step(ctx, s.source().Owner)
-			if ctx.Err() != nil {
-				return nil
-			}
-			s.mu.Lock()
-			first := err != nil && s.uploadErr == nil
-			s.uploadErr = err
-			s.mu.Unlock()
-			if first {
-				log.G(ctx).WithError(err).Error("failed to upload snapshots")
-				c.recordEvent(ctx, true, "SnapshotUploadFailed", err.Error())
-			}
-			if !more {
-				return nil
-			}
+		for s.uploadNext(ctx, c, u) {
+			s.wakeSync.Send()
 		}
+		// New snapshots must not wait for a long row of checks.
+		var found store.Findings
+		for more, started := true, s.now(); more && s.now().Sub(started) < checkInterval; {
+			more, found = u.Check(ctx, s.source().Owner)
+		}
+		s.report(ctx, found)
+		if found.Proof == published || ctx.Err() != nil {
+			return nil
+		}
+		if err := s.publish(ctx, found.Proof); err != nil {
+			return err
+		}
+		if cause := found.Proof.Problem; cause != "" && cause != published.Problem {
+			log.G(ctx).WithField("reason", cause).Error("bucket has lost backups")
+			c.recordEvent(ctx, true, "SnapshotLost", cause)
+		}
+		published = found.Proof
+		return nil
 	})
+}
+
+// uploadNext reports whether there may be more to upload.
+func (s *Scheduler) uploadNext(ctx context.Context, c *apiClient, u *store.Uploader) bool {
+	more, err := u.Step(ctx, s.source().Owner)
+	if ctx.Err() != nil {
+		return false
+	}
+	s.mu.Lock()
+	first := err != nil && s.uploadErr == nil
+	s.uploadErr = err
+	s.mu.Unlock()
+	if first {
+		log.G(ctx).WithError(err).Error("failed to upload snapshots")
+		c.recordEvent(ctx, true, "SnapshotUploadFailed", err.Error())
+	}
+	return more
+}
+
+// report reports the problems that leave the server ready. One cause gives one problem.
+func (s *Scheduler) report(ctx context.Context, f store.Findings) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.bucketErr = f.Unwritable
+	if s.uploadErr != nil {
+		f.Unwritable, f.Unchecked = nil, nil
+	}
+	if f.Unwritable != nil {
+		f.Unchecked = nil
+	}
+	var lost error
+	if f.Proof.Problem != "" {
+		lost = errors.New(f.Proof.Problem)
+	}
+	health.Report(ctx, health.SnapshotUpload, f.Unwritable)
+	health.Report(ctx, health.SnapshotUnchecked, f.Unchecked)
+	health.Report(ctx, health.SnapshotLost, lost)
+}
+
+func (s *Scheduler) publish(ctx context.Context, p store.Proof) error {
+	ctx, cancel := context.WithTimeout(ctx, quorumTimeout)
+	defer cancel()
+	documents := s.source().Datastore.State()
+	defer documents.Close()
+	servers, err := serverNames(ctx, documents)
+	if err != nil {
+		return err
+	}
+	return p.Publish(ctx, documents, s.source().Node, servers)
 }
 
 // UploadError returns the error of the last upload, nil if all snapshots are uploaded.
 func (s *Scheduler) UploadError(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.uploadErr
+	return health.SnapshotUpload.Wrap(s.uploadErr)
 }

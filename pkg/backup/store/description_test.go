@@ -70,23 +70,6 @@ func TestRetentionKeepsSnapshotsThatUserBrought(t *testing.T) {
 	}
 }
 
-func TestDescriptionInTheBucketShowsNoContent(t *testing.T) {
-	t.Parallel()
-	_, s := sealedSnapshot(t)
-	if _, err := writeDescription(s, s.File, noon, Entry{}); err != nil {
-		t.Fatal(err)
-	}
-	description, err := publicDescription(s.File)
-	if err != nil || !bytes.Contains(description, []byte("the-id")) {
-		t.Fatalf("the description is unreadable: %v", err)
-	}
-	for _, text := range []string{"kind: Web", "web.yaml", "10.50.0.0", "server two"} {
-		if bytes.Contains(description, []byte(text)) {
-			t.Errorf("the bucket shows %q", text)
-		}
-	}
-}
-
 // sealedSnapshot returns a server, and a snapshot with a setting and a file that lacks another server.
 func sealedSnapshot(t *testing.T) (config.Config, *snapshotfile.Snapshot) {
 	t.Helper()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // The reasons of snapshots.
@@ -50,15 +51,33 @@ type Entry struct {
 	Problem  string    `json:"problem,omitempty"`
 	// Missing says what could not be added to the snapshot.
 	Missing []string `json:"missing,omitempty"`
+	// LacksImages are the imported images that could not be uploaded with the copy.
+	LacksImages []string `json:"lacksImages,omitempty"`
+	// Expired is set if the retention of the bucket has deleted the copy.
+	Expired bool `json:"expired,omitempty"`
 }
 
 // Lacks returns the first thing that is missing, and how many more there are.
-func (e Entry) Lacks() string {
-	if len(e.Missing) > 1 {
-		return fmt.Sprintf("%s (and %d more)", e.Missing[0], len(e.Missing)-1)
+func (e Entry) Lacks() string { return firstOf(e.Missing) }
+
+func firstOf(list []string) string {
+	if len(list) > 1 {
+		return fmt.Sprintf("%s (and %d more)", list[0], len(list)-1)
 	}
-	return strings.Join(e.Missing, "")
+	return strings.Join(list, "")
 }
+
+// ImagesError returns an error if the copy lacks imported images.
+func (e Entry) ImagesError() error {
+	if len(e.LacksImages) == 0 {
+		return nil
+	}
+	return hint.New(fmt.Sprintf("the copy of snapshot %s lacks the imported image %s", e.Name, firstOf(e.LacksImages)),
+		"if kelp image list shows that servers lack it, import or delete it; then run: kelp snapshot save")
+}
+
+// save writes the description.
+func (e Entry) save() error { return atomicfile.WriteJSON(e.Location+descriptionSuffix, e) }
 
 // Dir is a directory of snapshots.
 type Dir string
@@ -173,7 +192,8 @@ func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time, befo
 		Size: info.Size(), Verified: now.UTC().Truncate(time.Second), Location: strings.TrimSuffix(path, partialSuffix),
 	}
 	e.Pinned, e.Uploaded = e.Pinned || before.Pinned, before.Uploaded
-	return e, atomicfile.WriteJSON(e.Location+descriptionSuffix, e)
+	e.Expired, e.LacksImages = before.Expired, before.LacksImages
+	return e, e.save()
 }
 
 // Delete removes a snapshot and its description.

@@ -139,8 +139,9 @@ func ForgetEpochs(p config.Paths) error { return atomicfile.Remove(historyFile(p
 
 // retention limits the scheduled snapshots of a server.
 type retention struct {
-	Keep   int           // the number of snapshots, 0 for no limit
-	MaxAge time.Duration // 0 for no limit; the newest minKept always stay
+	Keep     int           // the number of snapshots, 0 for no limit
+	MaxAge   time.Duration // 0 for no limit; the newest minKept always stay
+	calendar               // keeps more, regardless of these limits
 }
 
 // minKept is how many of the newest snapshots stay regardless of their age, in case the clock jumps
@@ -150,16 +151,26 @@ const minKept = 3
 // surplus returns the scheduled snapshots of a server that exceed the retention. The list must start
 // with the oldest one.
 func (r retention) surplus(list []Entry, o origin, now time.Time) []Entry {
-	var surplus []Entry
-	mine := scheduledOn(list, o)
-	for i, e := range mine {
-		newer := len(mine) - 1 - i
+	return r.exceeding(scheduledOn(list, o), now)
+}
+
+// exceeding is like surplus for a list of only such snapshots. One that lacks volumes never displaces a
+// complete one.
+func (r retention) exceeding(list []Entry, now time.Time) (surplus []Entry) {
+	kept, complete := r.keeps(list), 0
+	for i, e := range slices.Backward(list) {
+		newer := len(list) - 1 - i
+		if !e.LacksVolumes() {
+			newer, complete = complete, complete+1
+		}
 		tooMany := r.Keep > 0 && newer >= r.Keep
 		tooOld := r.MaxAge > 0 && now.Sub(e.Created) > r.MaxAge && newer >= minKept
-		if tooMany || tooOld {
+		exceeds := tooMany || tooOld
+		if exceeds && !kept[e.Name] {
 			surplus = append(surplus, e)
 		}
 	}
+	slices.Reverse(surplus)
 	return surplus
 }
 
@@ -185,7 +196,7 @@ func (d Dir) Prune(owner Owner, now time.Time) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.prune(retention{Keep: owner.Snapshots.Retain, MaxAge: time.Duration(owner.Snapshots.MaxAge)}, o, now)
+	return d.prune(retention{Keep: owner.Snapshots.Retain, MaxAge: time.Duration(owner.Snapshots.MaxAge), calendar: calendarOf(owner.Snapshots)}, o, now)
 }
 
 func (d Dir) prune(r retention, o origin, now time.Time) ([]Entry, error) {

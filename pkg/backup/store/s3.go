@@ -1,14 +1,13 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -23,7 +22,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -59,6 +57,8 @@ func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Inte
 	if !cfg.Enabled() {
 		return nil, errors.New("no object store is configured: set s3.bucket")
 	}
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
 	keys, cfg, ca, err := readCredentials(ctx, cfg, kube)
 	if err != nil {
 		return nil, err
@@ -116,43 +116,6 @@ func (b *Bucket) key(name string) string { return path.Join(b.cfg.Folder, name) 
 // URL returns the URL of a copy.
 func (b *Bucket) URL(name string) string { return "s3://" + b.cfg.Bucket + "/" + b.key(name) }
 
-// Upload uploads a snapshot. Its description comes first, because a copy needs one.
-func (b *Bucket) Upload(ctx context.Context, file, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
-	defer cancel()
-	info, err := os.Stat(file)
-	if err != nil {
-		return fmt.Errorf("get size of snapshot: %w", err)
-	}
-	description, err := publicDescription(file)
-	if err != nil {
-		return err
-	}
-	// The store verifies the checksum, so the keys need no permission to read the copy.
-	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
-	if _, err := b.client.PutObject(ctx, b.cfg.Bucket, b.key(name+descriptionSuffix), bytes.NewReader(description), int64(len(description)), opts); err != nil {
-		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name+descriptionSuffix), err)
-	}
-	if _, err := b.client.FPutObject(ctx, b.cfg.Bucket, b.key(name), file, opts); err != nil {
-		if info.Size() > partSize {
-			b.removeParts(ctx, name)
-		}
-		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name), err)
-	}
-	return nil
-}
-
-// publicDescription returns the description of a snapshot for the bucket, where it is not encrypted:
-// without settings and names of objects.
-func publicDescription(file string) ([]byte, error) {
-	var e Entry
-	if _, err := atomicfile.ReadJSON(file+descriptionSuffix, &e); err != nil {
-		return nil, err
-	}
-	e.Settings, e.Missing = nil, nil
-	return json.MarshalIndent(e, "", "  ")
-}
-
 // removeParts removes the parts of failed uploads. minio-go tries that with the context of the upload,
 // which may have ended.
 func (b *Bucket) removeParts(ctx context.Context, name string) {
@@ -165,23 +128,11 @@ func (b *Bucket) removeParts(ctx context.Context, name string) {
 
 // List returns the copies, the oldest first according to their names.
 func (b *Bucket) List(ctx context.Context) ([]Copy, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
-	defer cancel()
-	prefix := b.key("")
-	if prefix != "" {
-		prefix += "/"
-	}
-	var list []Copy
-	for o := range b.client.ListObjects(ctx, b.cfg.Bucket, minio.ListObjectsOptions{Prefix: prefix}) {
-		if o.Err != nil {
-			return nil, fmt.Errorf("list s3://%s/%s: %w", b.cfg.Bucket, prefix, o.Err)
-		}
-		if name := strings.TrimPrefix(o.Key, prefix); isSnapshot(name) {
-			list = append(list, Copy{Name: name, URL: b.URL(name), Size: o.Size, Copied: o.LastModified.UTC()})
-		}
-	}
-	slices.SortFunc(list, func(a, b Copy) int { return cmp.Compare(nameTime(a.Name), nameTime(b.Name)) })
-	return list, nil
+	all, err := b.objects(ctx, "")
+	maps.DeleteFunc(all, func(name string, _ Copy) bool { return !isSnapshot(name) })
+	return slices.SortedFunc(maps.Values(all), func(a, b Copy) int {
+		return cmp.Or(cmp.Compare(nameTime(a.Name), nameTime(b.Name)), cmp.Compare(a.Name, b.Name))
+	}), err
 }
 
 // nameTime returns the last part of a snapshot's name, which is its time.
@@ -200,7 +151,7 @@ func noAPI() (kubernetes.Interface, error) {
 func (owner Owner) VolumeLocation(ctx context.Context, kube func() (kubernetes.Interface, error)) (volumes.Location, error) {
 	if !owner.S3.Enabled() {
 		dir, err := filepath.Abs(string(owner.Dir))
-		return volumes.Location{Server: owner.Node, Path: dir}, err
+		return volumes.Location{Server: owner.Node, Path: dir}, cmp.Or(err, owner.CheckDir())
 	}
 	b, err := OpenBucket(ctx, owner.S3, kube)
 	if err != nil {

@@ -41,6 +41,12 @@ func (b *Bucket) Download(ctx context.Context, ring backup.Keyring, name string,
 		return Entry{}, err
 	}
 	s, keys, err := ring.Decrypt(partial)
+	if errors.Is(err, bundle.ErrWrongSecret) { // the token may be newer than the snapshot
+		keysErr := b.downloadKeys(ctx, ring.ClusterHash(), to)
+		if s, keys, err = ring.Decrypt(partial); err != nil {
+			err = errors.Join(err, keysErr)
+		}
+	}
 	if err == nil && isServer {
 		_, err = ring.Authenticate(s, keys)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -24,6 +25,7 @@ func TestCopiesOfLostServerExpireWhenReplaced(t *testing.T) {
 		"its server is only down":   {func(old, _, _ *metadata) { old.Node = "two" }, false},
 		"it is of another cluster":  {func(old, _, _ *metadata) { old.Cluster = "b" }, false},
 		"it has no description":     {func(old, _, _ *metadata) { *old = metadata{} }, false},
+		"it is a monthly one":       {func(old, _, _ *metadata) { old.Created = noon.AddDate(0, -1, 0) }, false},
 		"it is pinned":              {func(old, _, _ *metadata) { old.Pinned = true }, false},
 		"a user has saved it":       {func(old, _, _ *metadata) { old.Reason = OnDemand }, false},
 		"it is of another restore":  {func(old, _, _ *metadata) { old.Epoch.ID = "drill" }, false},
@@ -61,7 +63,9 @@ func TestCopiesOfLostServerExpireWhenReplaced(t *testing.T) {
 		}
 		o := serverOne
 		o.epoch, o.former = restored, []string{""}
-		err = b.pruneLost(t.Context(), "kelp-", o, newest, []string{"one", "two"})
+		cfg.Snapshots.KeepMonthly = 3
+		surplus, err := b.surplusOfLost(t.Context(), cfg.Snapshots, o, newest, []string{"one", "two"})
+		err = errors.Join(err, b.delete(t.Context(), surplus))
 		s.mu.Lock()
 		if err != nil || !slices.Equal(s.keys, want) {
 			t.Errorf("%s: the bucket has %q, want %q: %v", name, s.keys, want, err)

@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/json"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -114,7 +115,8 @@ func TestPruneDeletesOnlyOwnScheduledCopies(t *testing.T) {
 	if list, err := b.List(t.Context()); err != nil || len(list) != 7600 {
 		t.Fatalf("listed %d copies, %v", len(list), err)
 	}
-	if err := b.prune(t.Context(), "kelp-one-", serverOne, "a", 4990); err != nil {
+	surplus, err := b.surplus(t.Context(), "kelp-one-", serverOne, "a", retention{Keep: 4990})
+	if err := errors.Join(err, b.delete(t.Context(), surplus)); err != nil {
 		t.Fatal(err)
 	}
 	existing := map[string]bool{}
@@ -165,7 +167,8 @@ func TestPruneKeepsCopiesOfOtherClustersWithTheSameNames(t *testing.T) {
 	}
 	o := serverOne
 	o.epoch = newest.Epoch
-	if err := b.prune(t.Context(), "kelp-one-", o, "a", 1); err != nil || !slices.Equal(s.keys, want) {
+	surplus, err := b.surplus(t.Context(), "kelp-one-", o, "a", retention{Keep: 1})
+	if err := errors.Join(err, b.delete(t.Context(), surplus)); err != nil || !slices.Equal(s.keys, want) {
 		t.Errorf("got %v, and the copies %q, want %q", err, s.keys, want)
 	}
 }

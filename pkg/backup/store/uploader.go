@@ -3,7 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -12,7 +12,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -52,111 +51,90 @@ type Uploader struct {
 	failed   map[string]attempt // by name
 	unpruned bool               // there was an upload since old copies were deleted
 	pruning  attempt
+	// validBlobs says which blobs of images were uploaded, or were found damaged.
+	validBlobs map[string]bool
+	checks
 }
+
+// configure forgets what was known about another store.
+func (u *Uploader) configure(s3 config.S3) {
+	if u.failed == nil || u.store != s3 {
+		u.store, u.failed, u.pruning, u.validBlobs = s3, map[string]attempt{}, attempt{}, map[string]bool{}
+		u.checks = checks{unchecked: true, reads: map[string]attempt{}, repaired: map[string]time.Time{}}
+	}
+}
+
+// open returns the bucket with its current credentials, and reads its ledger.
+func (u *Uploader) open(ctx context.Context, owner Owner) (*Bucket, error) {
+	b, err := OpenBucket(ctx, owner.S3, u.Kube)
+	if err == nil && u.ledger.URL != b.URL("") {
+		u.ledger, u.keysVersion = readLedger(owner.Paths, b.URL("")), ""
+	}
+	return b, err
+}
+
+// waitingOf returns the snapshots to upload, the newest first. Only that one gets more attempts for its
+// images, which the server may be copying from another one.
+func waitingOf(list []Entry) (waiting []Entry) {
+	for i, e := range slices.Backward(list) {
+		lacksImages := i == len(list)-1 && len(e.LacksImages) > 0
+		undone := e.Uploaded == "" || lacksImages
+		if undone && e.Problem == "" && !e.Expired {
+			waiting = append(waiting, e)
+		}
+	}
+	return waiting
+}
+
+// errImagesGone delays the next attempt. It is no error of the upload: Entry.ImagesError reports it.
+var errImagesGone = errors.New("this server lacks images of the snapshot")
 
 // Step uploads one snapshot, or else deletes old copies. It returns whether there may be more to do at
 // once, and an error while anything is left undone.
 func (u *Uploader) Step(ctx context.Context, owner Owner) (more bool, err error) {
-	if u.failed == nil || u.store != owner.S3 {
-		u.store, u.failed, u.pruning = owner.S3, map[string]attempt{}, attempt{}
-	}
+	u.configure(owner.S3)
+	owner.Dir = u.Dir
 	list, err := u.Dir.List()
 	if err != nil {
 		return false, err
 	}
-	waiting := slices.DeleteFunc(slices.Clone(list), func(e Entry) bool { return e.Problem != "" || e.Uploaded != "" })
-	slices.Reverse(waiting)
+	waiting := waitingOf(list)
 	maps.DeleteFunc(u.failed, func(name string, _ attempt) bool {
 		return !slices.ContainsFunc(waiting, func(e Entry) bool { return e.Name == name })
 	})
 	next := slices.IndexFunc(waiting, func(e Entry) bool { return u.failed[e.Name].due(u.Now()) })
 	pruneDue := u.unpruned && u.pruning.due(u.Now())
 	if next >= 0 || pruneDue {
-		b, err := OpenBucket(ctx, owner.S3, u.Kube)
+		b, err := u.open(ctx, owner)
 		switch {
 		case err != nil:
 			return false, err
 		case next >= 0:
-			more = u.upload(ctx, b, waiting[next])
+			more = u.upload(ctx, b, owner, waiting[next])
 		default:
 			u.prune(ctx, b, owner, list)
 		}
 	}
 	for _, e := range waiting {
-		err = cmp.Or(err, u.failed[e.Name].err)
+		if failure := u.failed[e.Name].err; failure != errImagesGone {
+			err = cmp.Or(err, failure)
+		}
 	}
 	return more, cmp.Or(err, u.pruning.err)
 }
 
 // upload uploads a snapshot and reports whether it succeeded.
-func (u *Uploader) upload(ctx context.Context, b *Bucket, e Entry) bool {
-	url, err := u.Dir.Upload(ctx, b, e.Name)
-	u.failed[e.Name] = u.failed[e.Name].after(err, u.Now())
-	if err != nil {
-		return false
+func (u *Uploader) upload(ctx context.Context, b *Bucket, owner Owner, before Entry) bool {
+	e, err := owner.upload(ctx, b, before.Name, false, u.validBlobs)
+	if before.Uploaded == "" && e.Uploaded != "" {
+		log.G(ctx).WithField("path", e.Location).WithField("address", e.Uploaded).Info("uploaded snapshot")
+		// The bucket works, so nothing needs to wait. Fresh keys also replace damaged ones.
+		u.unpruned, u.unchecked, u.bucket, u.keysVersion = true, true, b, ""
+		u.keys, u.structure = attempt{}, attempt{}
 	}
-	log.G(ctx).WithField("path", e.Location).WithField("address", url).Info("uploaded snapshot")
-	u.unpruned = true
-	return true
-}
-
-func (u *Uploader) prune(ctx context.Context, b *Bucket, owner Owner, list []Entry) {
-	err := u.deleteOld(ctx, b, owner, list)
-	if err != nil {
-		err = fmt.Errorf("delete old snapshots in the bucket; with keys that may only write, set s3.retain to 0: %w", err)
+	if err == nil && len(e.LacksImages) > 0 {
+		err = errImagesGone
 	}
-	u.pruning, u.unpruned = u.pruning.after(err, u.Now()), err != nil
-}
-
-// deleteOld deletes the old copies of this server, and those of former servers. List has the snapshots in
-// the directory.
-func (u *Uploader) deleteOld(ctx context.Context, b *Bucket, owner Owner, list []Entry) error {
-	o, err := originOf(owner)
-	if err != nil {
-		return err
-	}
-	own := scheduledOn(list, o)
-	if len(own) == 0 || b.cfg.Retain == 0 {
-		return nil
-	}
-	newest := own[len(own)-1].Metadata
-	if err := b.prune(ctx, owner.Snapshots.Name+"-"+owner.Node+"-", o, newest.Cluster, b.cfg.Retain); err != nil {
-		return err
-	}
-	servers, err := u.Servers(ctx)
-	if err != nil || !o.current(newest) {
-		return nil // after the next upload
-	}
-	return b.pruneLost(ctx, owner.Snapshots.Name+"-", o, newest, servers)
-}
-
-// hasForeign reports whether the bucket has a copy of another cluster with the name of a snapshot. Keys that
-// may only write cannot tell, and must still upload.
-func (b *Bucket) hasForeign(ctx context.Context, e Entry) bool {
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
-	defer cancel()
-	there, err := b.describe(ctx, e.Name)
-	if err != nil || there.Cluster == "" {
-		return false
-	}
-	return there.Cluster != e.Cluster || there.Epoch.ID != e.Epoch.ID
-}
-
-// Upload uploads one snapshot of the directory, and returns the URL of the copy.
-func (d Dir) Upload(ctx context.Context, b *Bucket, name string) (url string, err error) {
-	if !isSnapshot(name) {
-		return "", fmt.Errorf("snapshot %q does not exist: list snapshots with: kelp snapshot list", name)
-	}
-	e := d.entry(name)
-	if e.Problem != "" {
-		return "", fmt.Errorf("snapshot %s cannot be uploaded: %s", name, e.Problem)
-	}
-	if b.hasForeign(ctx, e) {
-		return "", fmt.Errorf("snapshot %s cannot be uploaded: another cluster has one with that name in %s: give each cluster a folder of its own", name, b.URL(""))
-	}
-	if err := b.Upload(ctx, e.Location, e.Name); err != nil {
-		return "", err
-	}
-	e.Uploaded = b.URL(name)
-	return e.Uploaded, atomicfile.WriteJSON(e.Location+descriptionSuffix, e)
+	u.failed[before.Name] = u.failed[before.Name].after(err, u.Now())
+	return err == nil
 }

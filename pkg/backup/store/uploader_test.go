@@ -1,12 +1,12 @@
 package store
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -110,15 +110,11 @@ func TestInterruptedUploadLeavesNoParts(t *testing.T) {
 			w.WriteHeader(http.StatusNoContent)
 		}
 	})
-	e := drop(t, Dir(t.TempDir()), entry("large", OnDemand, "one", 0))
-	if err := os.Truncate(e.Location, partSize+1); err != nil {
-		t.Fatal(err)
-	}
 	b, err := OpenBucket(t.Context(), cfg.S3, noAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := b.Upload(ctx, e.Location, e.Name); err == nil || q.count("DELETE large") != 1 {
+	if err := b.put(ctx, "large"+Compressed, bytes.NewReader(make([]byte, partSize+1)), partSize+1); err == nil || q.count("DELETE large") != 1 {
 		t.Errorf("got %v after the requests %q", err, q.all)
 	}
 }

@@ -54,6 +54,16 @@ type Metadata struct {
 	Epoch fencing.Epoch `json:"epoch,omitzero"`
 	// Volumes is nil if the snapshot was saved without volumes.
 	Volumes *Volumes `json:"volumes,omitempty"`
+	// VolumesFailed is set if the snapshot was to have volumes, and their backup failed as a whole.
+	VolumesFailed bool `json:"volumesFailed,omitempty"`
+}
+
+// LacksVolumes reports whether the snapshot has fewer volumes than it was to have.
+func (m Metadata) LacksVolumes() bool {
+	if m.Volumes == nil {
+		return m.VolumesFailed
+	}
+	return m.Volumes.Lacking > 0
 }
 
 // Volumes describes the backups of volumes that belong to a snapshot. Their data is not in the file.

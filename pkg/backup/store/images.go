@@ -1,0 +1,81 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// imagesDir is the folder next to the snapshots with the encrypted blobs of imported images.
+const imagesDir = "images"
+
+// Images opens the blobs of imported images in the bucket, with the keys of a server.
+func (b *Bucket) Images(p config.Paths) imagestore.Opener { return openImages(p, b.get) }
+
+// Images is like that of a Bucket, for a directory to which a user has copied its folder.
+func (d Dir) Images(p config.Paths) imagestore.Opener {
+	return openImages(p, func(_ context.Context, name string) (io.ReadCloser, error) {
+		return os.Open(filepath.Join(string(d), name))
+	})
+}
+
+func openImages(p config.Paths, get func(context.Context, string) (io.ReadCloser, error)) imagestore.Opener {
+	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
+		keys, err := backup.BlobKeys(p)
+		for _, key := range keys {
+			var file io.ReadCloser
+			if file, err = get(ctx, path.Join(imagesDir, key.Name(d))); err == nil {
+				return &decrypted{file: recorded{ReadCloser: file}, key: key}, nil
+			}
+		}
+		return nil, err
+	}
+}
+
+// recorded remembers whether a transfer has failed.
+type recorded struct {
+	io.ReadCloser
+	err error
+}
+
+// Read implements io.Reader.
+func (r *recorded) Read(p []byte) (int, error) {
+	n, err := r.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		r.err = err
+	}
+	return n, err
+}
+
+// decrypted is the content of a blob. Its errors tell damage from a failed transfer.
+type decrypted struct {
+	file  recorded
+	key   backup.BlobKey
+	plain io.Reader
+}
+
+// Read implements io.Reader.
+func (d *decrypted) Read(p []byte) (n int, err error) {
+	if d.plain == nil {
+		d.plain, err = d.key.Decrypt(&d.file)
+	}
+	if err == nil {
+		n, err = d.plain.Read(p)
+	}
+	if err == nil || err == io.EOF {
+		return n, err
+	}
+	return n, cmp.Or(d.file.err, imagestore.ErrDamaged)
+}
+
+// Close implements io.Closer.
+func (d *decrypted) Close() error { return d.file.Close() }

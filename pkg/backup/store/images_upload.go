@@ -1,0 +1,107 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+)
+
+// imageUpload has the imported images of a snapshot.
+type imageUpload struct {
+	key     backup.BlobKey
+	stored  imagestore.Opener
+	blobs   map[string][]ocispec.Descriptor // by the name of the image
+	sizes   map[string]int64                // by the name in imagesDir
+	lacking []string                        // images that neither this server nor the bucket has
+}
+
+// planImages reads which blobs a snapshot needs.
+func (b *Bucket) planImages(ctx context.Context, p config.Paths, e Entry) (*imageUpload, error) {
+	u := &imageUpload{stored: imagestore.Stored(p), blobs: map[string][]ocispec.Descriptor{}, sizes: map[string]int64{}}
+	if !atomicfile.Exists(p.ImageStore) || !readable(p, e.Metadata) {
+		return u, nil
+	}
+	keys, err := backup.BlobKeys(p)
+	if err != nil {
+		return u, err
+	}
+	u.key = keys[0]
+	s, err := backup.Keyring{Paths: p}.Open(e.Location)
+	if err != nil {
+		return u, err
+	}
+	catalog, err := backup.ImagesOf(s)
+	for _, image := range catalog.Images {
+		blobs, err := u.stored.Or(b.Images(p)).Blobs(ctx, image)
+		if err != nil {
+			u.lacking = append(u.lacking, image.Name)
+		}
+		u.blobs[image.Name] = blobs
+		for _, d := range blobs {
+			if _, u.sizes[u.key.Name(d.Digest)], err = u.key.Encrypt(nil, d.Size); err != nil {
+				return u, err
+			}
+		}
+	}
+	return u, err
+}
+
+// putImages uploads the blobs that the bucket lacks. Valid says which ones this process has uploaded
+// or found damaged, and is updated.
+func (b *Bucket) putImages(ctx context.Context, u *imageUpload, valid map[string]bool) error {
+	if len(u.sizes) == 0 {
+		return nil
+	}
+	there, err := b.objects(ctx, imagesDir)
+	writeOnly := denied(err)
+	if err != nil && !writeOnly {
+		return err
+	}
+	for name := range u.sizes {
+		wasValid, known := valid[name]
+		damaged := known && !wasValid
+		if !writeOnly {
+			valid[name] = there[name].Size == u.sizes[name] && !damaged
+		}
+	}
+	for image, blobs := range u.blobs {
+		for _, d := range blobs {
+			name := u.key.Name(d.Digest)
+			if valid[name] {
+				continue
+			}
+			err := b.putBlob(ctx, u, d)
+			if errors.Is(err, fs.ErrNotExist) {
+				u.lacking = append(u.lacking, image)
+				break
+			}
+			if err != nil {
+				return fmt.Errorf("image %s: %w", image, err)
+			}
+			valid[name] = true
+		}
+	}
+	return nil
+}
+
+func (b *Bucket) putBlob(ctx context.Context, u *imageUpload, d ocispec.Descriptor) error {
+	blob, err := u.stored(ctx, d.Digest)
+	if err != nil {
+		return err
+	}
+	defer blob.Close()
+	encrypted, size, err := u.key.Encrypt(blob, d.Size)
+	if err != nil {
+		return err
+	}
+	return b.put(ctx, path.Join(imagesDir, u.key.Name(d.Digest)), encrypted, size)
+}

@@ -1,0 +1,95 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+// Upload uploads a snapshot of the directory with its imported images. With again, it also replaces a
+// copy that was uploaded before.
+func (owner Owner) Upload(ctx context.Context, b *Bucket, name string, again bool) (Entry, error) {
+	return owner.upload(ctx, b, name, again, map[string]bool{})
+}
+
+func (owner Owner) upload(ctx context.Context, b *Bucket, name string, again bool, validBlobs map[string]bool) (Entry, error) {
+	if !isSnapshot(name) {
+		return Entry{}, fmt.Errorf("snapshot %q does not exist: list snapshots with: kelp snapshot list", name)
+	}
+	file, err := openLocked(ctx, owner.Dir.Path(name))
+	if err != nil {
+		return Entry{}, fmt.Errorf("snapshot %s cannot be uploaded: %w", name, err)
+	}
+	defer file.Close()
+	e := owner.Dir.entry(name)
+	if e.Problem != "" {
+		return e, fmt.Errorf("snapshot %s cannot be uploaded: %s", name, e.Problem)
+	}
+	hasFile := e.Uploaded == b.URL(name) && !again
+	if hasFile && len(e.LacksImages) == 0 {
+		return e, nil
+	}
+	images, planErr := b.planImages(ctx, owner.Paths, e)
+	if errors.As(planErr, new(*snapshotfile.InvalidError)) {
+		return e, planErr
+	}
+	if err := b.announce(ctx, description{e, maps.Clone(images.sizes)}); err != nil {
+		return e, err
+	}
+	// A snapshot without its images is better than none.
+	imagesErr := cmp.Or(planErr, b.putImages(ctx, images, validBlobs))
+	if !hasFile {
+		if err := b.put(ctx, name, file, e.Size); err != nil {
+			return e, err
+		}
+	}
+	if imagesErr != nil {
+		images.lacking = slices.Collect(maps.Keys(images.blobs))
+	}
+	slices.Sort(images.lacking)
+	e.Uploaded, e.Expired, e.LacksImages = b.URL(name), false, images.lacking
+	return e, cmp.Or(e.save(), imagesErr)
+}
+
+// announce writes the description of a copy. It comes first: a copy needs one, and it keeps other
+// servers from deleting the images.
+func (b *Bucket) announce(ctx context.Context, d description) error {
+	limited, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	there, _ := b.description(limited, d.Name) // keys that may only write must still upload
+	same := there.Cluster == d.Cluster && there.Epoch.ID == d.Epoch.ID
+	if there.Cluster != "" && !same {
+		return fmt.Errorf("snapshot %s cannot be uploaded: another cluster has one with that name in %s: give each cluster a folder of its own", d.Name, b.URL(""))
+	}
+	maps.Copy(d.Images, there.Images)
+	if there.Cluster != "" && there.SHA256 == d.SHA256 && there.Pinned == d.Pinned && maps.Equal(there.Images, d.Images) {
+		return nil // a bucket with versioning would keep each attempt
+	}
+	return b.putDescription(ctx, d)
+}
+
+// openLocked opens a snapshot when no other process uploads it. Without locks, both do.
+func openLocked(ctx context.Context, name string) (*os.File, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	if err := poll.Forever(ctx, func(context.Context) error {
+		if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+			return err
+		}
+		return nil
+	}); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
