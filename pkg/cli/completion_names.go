@@ -21,6 +21,7 @@ var argumentNames = map[string]func(*cli.Context) []string{
 	"kelp certificate rotate": certificateNames,
 	"kelp snapshot delete":    snapshotNames,
 	"kelp snapshot restore":   snapshotNames,
+	"kelp snapshot show":      snapshotNames,
 	"kelp snapshot upload":    snapshotNames,
 	"kelp snapshot verify":    snapshotNames,
 	"kelp node evict":         nodeNames,

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
+	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
@@ -45,6 +46,7 @@ var jsonOutputs = map[string]any{
 	"kelp snapshot list":          []store.Entry{},
 	"kelp snapshot list --s3":     []store.Copy{},
 	"kelp snapshot save":          store.Entry{},
+	"kelp snapshot show":          []objects.Entry{},
 	"kelp status":                 statusOutput{},
 	"kelp token list":             []token.Record{},
 	"kelp upgrade":                bootguard.Outcome{},

@@ -105,6 +105,7 @@ Examples:
   kelp snapshot verify`,
 				Flags: withConfigFlags(), Action: loading(loadForSnapshots, verifySnapshots),
 			},
+			snapshotShowCommand(),
 			restoreCommand(),
 		},
 	}

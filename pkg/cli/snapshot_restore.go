@@ -23,8 +23,13 @@ import (
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
-		Name: "restore", Usage: "Restore a snapshot while kelp is stopped", ArgsUsage: "NAME|FILE|s3://BUCKET/FOLDER[/NAME]",
-		Description: `Replaces the datastore, and keeps a backup and a snapshot of the old one. Start kelp afterwards.
+		Name: "restore", Usage: "Restore the cluster or one namespace from a snapshot", ArgsUsage: "NAME|FILE|s3://BUCKET/FOLDER[/NAME]",
+		Description: `With --namespace, creates the missing objects and volumes of that namespace in the running cluster.
+Objects that exist are kept, and listed as conflicts if they differ. It is safe to repeat, and exits
+with status 1 if an object or a volume failed.
+
+Otherwise kelp must be stopped. The restore replaces the datastore, and keeps a backup and a
+snapshot of the old one. Start kelp afterwards.
 With several servers: stop kelp on all of them, restore on one and start it, then start the others,
 which rejoin.
 
@@ -37,6 +42,9 @@ With --drill, a spare machine gets a copy that cannot touch the running cluster.
 The next start restores volumes that are missing or were on lost machines, if they have a backup.
 
 Examples:
+  # Get a deleted namespace back
+  kelp snapshot restore before-change-server-1-20270102t030405z.snapshot.zst --namespace shop
+
   # Restore a snapshot on this server
   systemctl stop kelp
   kelp snapshot restore before-change-server-1-20270102t030405z.snapshot.zst
@@ -48,6 +56,9 @@ Examples:
   # Try the recovery on a spare machine while the cluster runs
   kelp snapshot restore --drill --token-file /root/token /root/cluster.snapshot.zst`,
 		Flags: withConfigFlags(
+			&cli.StringFlag{Name: "namespace", Aliases: []string{"n"}, Usage: "Restore only this `NAMESPACE`, while kelp runs"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "With --namespace, only list what the restore would do", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "allow-empty-volumes", Usage: "With --namespace, give empty volumes to claims whose data is gone", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "keep-servers", Usage: "On a new machine, keep the other servers in the cluster, because they still exist", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost, and restore their volumes on this node", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true},
@@ -75,12 +86,18 @@ func resolveTokenFile(c *cli.Context) error {
 }
 
 func restoreSnapshot(c *cli.Context) error {
+	if err := checkRestoreScope(c); err != nil {
+		return err
+	}
 	cfg, err := checkSnapshotAccess(validConfig(c))
 	if err != nil {
 		return err
 	}
 	if c.NArg() != 1 {
 		return hint.New("kelp snapshot restore takes one snapshot", "kelp snapshot list shows them")
+	}
+	if c.IsSet("namespace") {
+		return loading(loadOnServer, restoreNamespace)(c)
 	}
 	opts, err := restoreOptions(c)
 	if err != nil {

@@ -24,6 +24,8 @@ const (
 	finalizerK3s = "wrangler.cattle.io/on-helm-chart-remove"
 	// unmanaged is the annotation of k3s for HelmCharts to leave alone.
 	unmanaged = "helmcharts.helm.cattle.io/unmanaged"
+	// restoreRetry is how often a HelmChart checks whether its namespace is restored.
+	restoreRetry = 5 * time.Second
 )
 
 // reconcile does what a HelmChart demands. Without an error, it returns the time after which to check
@@ -49,6 +51,8 @@ func (c *Controller) reconcile(ctx context.Context, key types.NamespacedName) (a
 	switch {
 	case ctx.Err() != nil:
 		return 0, ctx.Err()
+	case errors.Is(err, release.ErrRestoring):
+		return restoreRetry, c.report(ctx, &chart, withState(done, chart.Generation, reasonInstalling, err.Error()))
 	case err == nil && chart.Status.ObjectsRevision != done.ObjectsRevision:
 		return maxRetry, nil // during an upgrade of kelp, the definition can still lack the field
 	case err == nil:
@@ -85,6 +89,9 @@ func (c *Controller) install(ctx context.Context, chart *apis.HelmChart) (apis.H
 	}
 	r, err := desired(*chart, config, namespaceReader{ctx, c.kube, chart.Namespace})
 	if err != nil {
+		return status, err
+	}
+	if err := release.CheckNotRestoring(ctx, c.kube, r.Namespace); err != nil {
 		return status, err
 	}
 	now, err := installed(ctx, c.metadata, r.Namespace, r.Name)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
+	"github.com/kelp-project/kelp/pkg/internal/arguments"
 )
 
 const encryptionArg = "encryption-provider-config"
@@ -19,6 +20,16 @@ const encryptionPollInterval = 2 * time.Second
 // UserManagesEncryption reports whether the user has configured the encryption of Secrets.
 func UserManagesEncryption(cfg config.Config) bool {
 	return flags.HasArg(cfg.Args.APIServer, encryptionArg)
+}
+
+// UserEncryptionFile returns the path of the user's EncryptionConfiguration, or "".
+func UserEncryptionFile(cfg config.Config) string {
+	s := arguments.NewSet("kube-apiserver")
+	if s.Merge(cfg.Args.APIServer, func(string) bool { return true }) != nil {
+		return "" // the API server does not start with them
+	}
+	file, _ := s.Get(encryptionArg)
+	return file
 }
 
 // LoadedEncryptionHash returns the hash of the encryption configuration that the API server has

@@ -45,7 +45,7 @@ func (r Request) run(ctx context.Context) (Response, error) {
 	var response Response
 	if err = r.renameManagers(ctx, c.metadata, objects); err == nil && !r.Inspect {
 		r.Chart.services = &services{client: c.kube, namespace: r.Chart.Namespace, domain: r.Chart.ClusterDomain}
-		response, err = r.apply(ctx, c.helm, history)
+		response, err = r.apply(ctx, c, history)
 		history, listErr := revisions(c.helm, r.Name)
 		objects, err = Union(objects, objectsOf(c.helm.KubeClient, history)), errors.Join(err, listErr)
 	}
@@ -59,8 +59,12 @@ func revisionOf(rel *v1.Release) revision {
 }
 
 // apply installs or upgrades the release.
-func (r Request) apply(ctx context.Context, cfg *action.Configuration, history []*v1.Release) (Response, error) {
+func (r Request) apply(ctx context.Context, c *cluster, history []*v1.Release) (Response, error) {
+	cfg := c.helm
 	loaded, err := r.load(ctx)
+	if err == nil {
+		err = CheckNotRestoring(ctx, c.kube, r.Namespace) // it can have begun during the download
+	}
 	if err != nil {
 		return Response{}, err
 	}

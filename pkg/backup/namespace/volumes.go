@@ -1,0 +1,82 @@
+package namespace
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// fillVolumes gives the claims that exist by now their volumes, and waits until they are bound.
+func (r *run) fillVolumes(ctx context.Context) {
+	var started, refilled []*item
+	var refills []volumes.Refill
+	for _, it := range r.items {
+		v := it.volume
+		if v == nil || it.uid == "" {
+			continue
+		}
+		ref := &corev1.ObjectReference{APIVersion: "v1", Kind: it.GetKind(), Namespace: it.Namespace, Name: it.Name, UID: it.uid}
+		switch v.action {
+		case rebind:
+			v.Err = r.rebind(ctx, it, ref)
+		case recreate:
+			v.PV.Spec.ClaimRef = ref
+			_, v.Err = r.API.Kube.CoreV1().PersistentVolumes().Create(ctx, v.PV, metav1.CreateOptions{})
+		case refill:
+			v.PV.Spec.ClaimRef = ref
+			refilled, refills = append(refilled, it), append(refills, v.Refill)
+		default:
+			continue
+		}
+		started = append(started, it)
+	}
+	for i, result := range r.Volumes.Refill(ctx, refills, r.Progress) {
+		refilled[i].volume.Err = result.Err
+		if result.Note != "" {
+			refilled[i].note("%s", result.Note)
+		}
+	}
+	for _, it := range started {
+		v := it.volume
+		if v.Err == nil {
+			v.Err = r.awaitBound(ctx, it)
+		}
+		v.action = nothing
+		if v.Err != nil {
+			v.action = fail
+		}
+	}
+}
+
+// rebind reserves a retained PersistentVolume for the new claim, unless it has changed since the plan.
+func (r *run) rebind(ctx context.Context, claim *item, ref *corev1.ObjectReference) error {
+	api := r.API.Kube.CoreV1().PersistentVolumes()
+	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		pv, err := api.Get(ctx, claim.volume.PV.Name, metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		if action, err := decideExisting(claim, pv); action != rebind {
+			return err
+		}
+		pv.Spec.ClaimRef = ref
+		_, err = api.Update(ctx, pv, metav1.UpdateOptions{})
+		return err
+	})
+}
+
+func (r *run) awaitBound(ctx context.Context, it *item) error {
+	return poll.Until(ctx, patience, func(ctx context.Context) error {
+		claim, err := r.API.Kube.CoreV1().PersistentVolumeClaims(it.Namespace).Get(ctx, it.Name, metav1.GetOptions{})
+		if err == nil && claim.Status.Phase != corev1.ClaimBound {
+			err = fmt.Errorf("the claim is %s", claim.Status.Phase)
+		}
+		return err
+	})
+}

@@ -1,0 +1,163 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/addons/helm/charttest"
+	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+const databasesImage = "example.test/databases:1"
+
+// databasesChart runs Debian's SQLite and PostgreSQL from the host's /usr. Both write without a pause,
+// in transactions that keep a sum. Nothing has an annotation for backups.
+var databasesChart = map[string]string{
+	"templates/settings.yaml": `{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {version: "{{ .Chart.Version }}"}}`,
+	"templates/password.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: password},
+  data: {word: "{{ dig "data" "word" (randAlpha 12 | b64enc) (lookup "v1" "Secret" .Release.Namespace "password") }}"}}`,
+	"templates/databases.yaml": `{{ range $name, $script := .Values.scripts }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: {{ $name }}, labels: {version: "{{ $.Chart.Version }}"}}
+spec:
+  selector: {matchLabels: {app: {{ $name }}}}
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
+  template:
+    metadata: {labels: {app: {{ $name }}}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      securityContext: {runAsUser: 65534}
+      volumes: [{name: usr, hostPath: {path: /usr}}, {name: users, hostPath: {path: /etc/passwd}}]
+      containers:
+      - name: database
+        image: ` + databasesImage + `
+        command: [sh, -euc, {{ toJson $script }}]
+        env: [{name: PGDATA, value: /data/pg}, {name: PGHOST, value: /dev/shm}, {name: PGDATABASE, value: postgres}]
+        readinessProbe: {exec: {command: [test, -e, /dev/shm/ready]}, periodSeconds: 2, timeoutSeconds: 10}
+        volumeMounts:
+        - {name: data, mountPath: /data}
+        - {name: users, mountPath: /etc/passwd, readOnly: true}
+        - {name: usr, mountPath: /usr, readOnly: true}
+        - {name: usr, mountPath: /lib, subPath: lib, readOnly: true}
+        - {name: usr, mountPath: /lib64, subPath: lib64, readOnly: true}
+{{ end }}`,
+	"values.yaml": `scripts:
+  sqlite: |
+    test -e /data/db || ` + sqliteShell + ` "create table marks(text); create table t(k, balance, filler); create index i on t(k);
+      insert into t select random(), 0, randomblob(1000) from generate_series(1, 20000)"
+    touch /dev/shm/ready
+    change='update t set k = random(), balance = balance'; row='where rowid = (select 1 + abs(random()) % 20000)'
+    while sleep 0.05; do echo "begin immediate; $change + 1 $row; $change - 1 $row; commit;"; done | ` + sqliteShell + `
+  postgres: |
+    ` + postgresPath + `
+    new=; test -e $PGDATA || { new=true; initdb --data-checksums --no-sync; }
+    rm -f $PGDATA/postmaster.pid
+    pg_ctl start --timeout=300 -o '-k /dev/shm -c shared_buffers=1MB -c checkpoint_timeout=30s'
+    test -z "$new" || { pgbench --initialize; psql -c 'create table marks(text text); create extension amcheck'; }
+    touch /dev/shm/ready
+    exec pgbench --no-vacuum --rate=20 --time=9999
+`,
+}
+
+const (
+	sqliteShell  = "/usr/bin/sqlite3 -cmd '.timeout 60000' /data/db"
+	postgresPath = "PATH=$PATH:/usr/bin:$(ls -d /usr/lib/postgresql/*/bin | tail -n 1); "
+)
+
+// Two databases under writes come back intact: after the deletion of their namespace, and after the loss
+// of all machines.
+func TestDatabasesSurviveDeletionAndLoss(t *testing.T) {
+	scenario.NeedHosts(t, 2)
+	store := scenario.BootBucket(t)
+	s := store.OwnServer(t, "db-lost", store.Config()+scenario.SiteLabel)
+	s.MustWriteFile(t, scenario.ManifestsDir+"/site.yaml", scenario.SiteWithVolume)
+	s.MustStartKelp(t)
+	store.CreateSecret(t, s)
+	importImage(t, s, databasesImage, "databases")
+	s.MakeNamespace(t, "shop")
+	deployDatabases(t, s, 1)
+	const password = "kelp kubectl -n shop get secret password -o jsonpath={.data.word}"
+	word := s.MustShell(t, password)
+	markDatabases(t, s, "saved")
+	s.WriteSite(t, "saved")
+	name := store.SaveWithVolumes(t, s, 3)
+
+	markDatabases(t, s, "unsaved")
+	s.WriteSite(t, "newer")
+	s.Apply(t, scenario.ConfigMap("later", "newer"))
+	s.MustShell(t, "kelp kubectl delete namespace shop --wait=false; kelp snapshot delete "+name) // the bucket still has it
+	t.Log(s.RunBlock(t, "recover.md", "namespace", scenario.Placeholders{"$SNAPSHOT", name}))
+	checkDatabases(t, s, "saved")
+	s.AwaitSite(t, "newer")
+	s.AwaitValue(t, scenario.Soon, "later", "newer")
+	deployDatabases(t, s, 2)
+	s.AwaitOutput(t, password, word)
+
+	markDatabases(t, s, "upgraded")
+	store.SaveWithVolumes(t, s, 3)
+	token := s.ServerToken(t)
+	scenario.Destroy(t, s)
+	s, _ = store.Recover(t, "db-found", token)
+	s.AwaitSite(t, "newer")
+	checkDatabases(t, s, "saved upgraded")
+	deployDatabases(t, s, 3)
+	s.AwaitOutput(t, password, word)
+}
+
+// deployDatabases makes a revision of the release. Like the helm command, it fails if another field
+// manager owns a field that changes.
+func deployDatabases(t *testing.T, s *scenario.Server, revision int) {
+	t.Helper()
+	version := fmt.Sprintf("%d.0.0", revision)
+	archive, err := charttest.Archive("shop", version, databasesChart)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Apply(t, `apiVersion: helm.cattle.io/v1
+kind: HelmChart
+metadata: {name: shop, namespace: kube-system}
+spec: {targetNamespace: shop, forceConflicts: false, failurePolicy: abort, chartContent: `+base64.StdEncoding.EncodeToString(archive)+`}`)
+	s.AwaitChart(t, "shop", version)
+	s.AwaitOutput(t, "kelp kubectl -n shop get secrets -l owner=helm,status=deployed -o name", fmt.Sprint("secret/sh.helm.release.v1.shop.v", revision))
+	s.AwaitOutput(t, "kelp kubectl -n shop get configmap settings -o jsonpath={.data.version}", version)
+}
+
+// inDatabase runs a script in the pod of a database when that writes, and returns its output on one line.
+func inDatabase(t *testing.T, s *scenario.Server, name, script string) string {
+	t.Helper()
+	exec := []string{"-n", "shop", "exec", name + "-0", "--", "sh", "-euc"}
+	s.AwaitPod(t, "shop", "app="+name, scenario.VolumesBack)
+	hosts.Eventually(t, scenario.VolumesBack, name+" runs", func(ctx context.Context) error { // a restored pod has its old status
+		_, err := s.Kubectl(ctx, append(exec, "test -e /dev/shm/ready")...)
+		return err
+	})
+	return strings.Join(strings.Fields(s.MustKubectl(t, append(exec, script)...)), " ")
+}
+
+func markDatabases(t *testing.T, s *scenario.Server, text string) {
+	t.Helper()
+	insert := ` "insert into marks values ('` + text + `')"`
+	inDatabase(t, s, "sqlite", sqliteShell+insert)
+	inDatabase(t, s, "postgres", postgresPath+"psql -c"+insert)
+}
+
+// checkDatabases checks the files, that there were writes, that no transaction is there in part, and
+// the marks.
+func checkDatabases(t *testing.T, s *scenario.Server, marks string) {
+	t.Helper()
+	if got := inDatabase(t, s, "sqlite", sqliteShell+` 'pragma integrity_check; select sum(balance) = 0 and max(balance) > 0 from t; select * from marks'`); got != "ok 1 "+marks {
+		t.Errorf("SQLite printed %.300q, want it intact with the marks %q", got, marks)
+	}
+	const balanced = "select (select sum(abalance) from pgbench_accounts) = (select sum(delta) from pgbench_history)"
+	if got := inDatabase(t, s, "postgres", postgresPath+"pg_amcheck --heapallindexed; psql -At -c '"+balanced+"' -c 'table marks'"); got != "t "+marks {
+		t.Errorf("PostgreSQL printed %.300q, want it intact with the marks %q", got, marks)
+	}
+}
