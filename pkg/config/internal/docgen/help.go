@@ -15,24 +15,26 @@ import (
 )
 
 // Help returns the doc comments of the fields of the struct Config and its nested structs, which
-// the Go file declares, by the path of the setting or section. A field without a comment is an
+// the Go files declare, by the path of the setting or section. A field without a comment is an
 // error.
-func Help(file string) (map[string]string, error) {
-	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
-	if err != nil {
-		return nil, fmt.Errorf("parse %s: %w", file, err)
-	}
+func Help(files ...string) (map[string]string, error) {
 	structs := map[string]*ast.StructType{}
-	ast.Inspect(parsed, func(n ast.Node) bool {
-		if t, ok := n.(*ast.TypeSpec); ok {
-			if s, ok := t.Type.(*ast.StructType); ok {
-				structs[t.Name.Name] = s
-			}
+	for _, file := range files {
+		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
+		if err != nil {
+			return nil, fmt.Errorf("parse %s: %w", file, err)
 		}
-		return true
-	})
+		ast.Inspect(parsed, func(n ast.Node) bool {
+			if t, ok := n.(*ast.TypeSpec); ok {
+				if s, ok := t.Type.(*ast.StructType); ok {
+					structs[t.Name.Name] = s
+				}
+			}
+			return true
+		})
+	}
 	if structs["Config"] == nil {
-		return nil, fmt.Errorf("parse %s: struct Config not found", file)
+		return nil, fmt.Errorf("parse %s: struct Config not found", strings.Join(files, ", "))
 	}
 	help := map[string]string{}
 	return help, addHelp(help, structs, "Config", "")
