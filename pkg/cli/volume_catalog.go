@@ -100,6 +100,9 @@ func (v volumeCall) noteRecoveries(list []volumes.Status) {
 // copyNote returns what the user must know about one backup.
 func copyNote(c volumes.Copy) string {
 	var notes []string
+	if caveat := c.Caveat(); caveat != "" {
+		notes = append(notes, caveat)
+	}
 	if c.Problem != "" {
 		notes = append(notes, "its repository is damaged or missing")
 	}

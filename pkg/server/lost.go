@@ -9,5 +9,5 @@ import (
 // lostNodes puts lost nodes back into service when they return.
 func lostNodes(s *subsystems) supervisor.Component {
 	c := lost.Controller{Kubeconfig: s.kubeconfig, Documents: s.documents, Nodes: s.nodes}
-	return supervisor.Component{Name: lost.Component, After: []string{names.APIServer}, Run: c.Run}
+	return supervisor.Component{Name: names.LostNodes, After: []string{names.APIServer}, Run: c.Run}
 }

@@ -17,7 +17,7 @@ import (
 // snapshotSettings are the settings of snapshots that change without a restart.
 var snapshotSettings = []string{
 	"snapshots.schedule", "snapshots.jitter", "snapshots.retain", "snapshots.maxAge", "snapshots.name", "snapshots.compress",
-	"snapshots.volumes",
+	"snapshots.volumes", "snapshots.keepDaily", "snapshots.keepWeekly", "snapshots.keepMonthly", "snapshots.checkDataEvery",
 }
 
 // gatewaySettings are the settings that the manifest of the gateway contains.

@@ -72,11 +72,11 @@ func (c *Cluster) PlanRefills(ctx context.Context, pvs []*corev1.PersistentVolum
 // reachableBackups returns the backups of a PersistentVolume that were not lost with a server.
 func (c *Cluster) reachableBackups(ctx context.Context, records map[string]repository.Record, pv string) (list []repository.Stored, err error) {
 	for _, b := range repository.BackupsOf(records, func(r repository.Record) bool { return r.Volume == pv }) {
-		gone, err := c.Gone(ctx, b.Repository.Location.Server)
+		gone, err := c.GoneWithServer(ctx, b.Repository.Location)
 		if err != nil {
 			return nil, err
 		}
-		if !gone || b.Repository.Location.InBucket() {
+		if !gone {
 			list = append(list, b)
 		}
 	}

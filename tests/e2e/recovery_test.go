@@ -34,7 +34,6 @@ kelp kubectl patch deployment tied -p '{"spec":{"template":{"spec":{"nodeSelecto
 		old.MustShell(t, rotate)
 		store.AwaitOutput(t, "cmp -s "+keys+" /root/keys || echo changed", "changed")
 	}
-	t.Log(old.MustShell(t, "kelp status || true"))
 	token := old.ServerToken(t)
 	old.WriteSite(t, "precious")
 	old.MustShell(t, "kelp volume backup pages") // no snapshot knows it

@@ -93,7 +93,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		"node lost|shop/data (backup 5h old)":  {volume(nil)},
 		"no backup outside|shop/data":          {volume(errors.New("none"))},
 		"loses quorum|until worker returns":    {servers("worker")},
-		"alone: main, third|about 6m":          {servers("worker", "third")}, // the third has no kubelet
+		"alone: main, third|about 30s":         {servers("worker", "third")}, // the third has no kubelet
 		"if main fails|loses quorum":           {servers("worker", "third"), dead},
 
 		"1 of 1 pods are on unreachable|move within about 30s: shop/web-0|worker responds to no server": {dead},

@@ -59,8 +59,7 @@ func (f fleet) whyAPIStops(name string) string {
 	return ""
 }
 
-// canFailOver reports whether enough machines are left for kelp to replace the pods of one. Only servers
-// with a kubelet send probes.
+// canFailOver reports whether enough machines are left for kelp to replace the pods of one.
 func (f fleet) canFailOver(name string) bool {
-	return 2*f.left(f.servers.Intersection(f.nodes), name) > len(f.servers) && 2*f.left(f.nodes, name) >= len(f.nodes)
+	return 2*f.left(f.servers, name) > len(f.servers) && 2*f.left(f.nodes, name) >= len(f.nodes)
 }

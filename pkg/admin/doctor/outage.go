@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/lost"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -19,7 +20,7 @@ func checkOutages(e Evidence, f fleet) (list []Finding) {
 		switch n := &e.Cluster.Nodes[i]; {
 		case lost.HasReturned(n):
 			list = append(list, warning(subjectFailover, "node "+n.Name+" has returned, but is still out of service",
-				"kelp removes the taint when its old pods have stopped, and the restores of its volumes have ended", "on the leader: "+componentLog(e, lost.Component)))
+				"kelp removes the taint when its old pods have stopped, and the restores of its volumes have ended", "on the leader: "+componentLog(e, names.LostNodes)))
 		case isDown(e, n):
 			if found := outageOf(e, f, n); len(found.Details) > 0 {
 				list = append(list, found)

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/kubernetes/pkg/util/taints"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
@@ -25,9 +26,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
-
-// Component is the name of the component that runs the Controller.
-const Component = "lost-nodes"
 
 const (
 	// retryPause is the pause while a node is not fit for service.
@@ -87,7 +85,7 @@ func readmit(ctx context.Context, cluster *volumes.Cluster, n *corev1.Node) erro
 	object := corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: n.Name, UID: n.UID}
 	if err := cluster.SetAside(ctx, n.Name, func(message string) {
 		log.G(ctx).WithField("node", n.Name).WithField("reason", message).Warn("kept data of returned node")
-		kubeclient.Record(ctx, cluster.Kube, kubeclient.Event{Object: object, Warning: true, Component: Component, Reason: "VolumeDataKept", Message: message})
+		kubeclient.Record(ctx, cluster.Kube, kubeclient.Event{Object: object, Warning: true, Component: names.LostNodes, Reason: "VolumeDataKept", Message: message})
 	}); err != nil {
 		return err
 	}

@@ -51,6 +51,7 @@ const (
 	KubeletRedirects   = "kubelet-redirects" // pods' connections to kubelets behind tunnels
 	LeaderElection     = "leader-election"
 	LoadBalancer       = "loadbalancer" // an agent's connections to the API servers
+	LostNodes          = "lost-nodes"   // puts them back into service
 	MachineRegistry    = "machine-registry"
 	EphemeralNodes     = "ephemeral-nodes"
 	NodeFinalizers     = "node-finalizers" // releases the Nodes of etcd members after a restore into SQLite

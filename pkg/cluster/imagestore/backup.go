@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -82,34 +81,6 @@ func Names(ctx context.Context, documents *state.Store) (names []string, err err
 		names = append(names, image.Name)
 	}
 	return names, err
-}
-
-// Restore brings back the name of an image, if a backup has all its blobs. The servers then copy them
-// from their Backup. It never changes a name that exists, and reports whether it has added one.
-func Restore(ctx context.Context, documents *state.Store, image imported.Image, from Opener) (added bool, err error) {
-	names, err := Names(ctx, documents)
-	if err != nil || slices.Contains(names, image.Name) {
-		return false, err
-	}
-	all, err := from.Blobs(ctx, image)
-	if err != nil {
-		return false, fmt.Errorf("restore image %s: %w", image.Name, err)
-	}
-	for _, d := range all {
-		blob, err := from(ctx, d.Digest)
-		if err != nil {
-			return false, fmt.Errorf("restore image %s: %w", image.Name, err)
-		}
-		_ = blob.Close() // it was only read
-	}
-	err = state.Update(ctx, documents, document, func(c *Catalog) error {
-		_, exists := c.Find(image.Name)
-		if added = !exists; exists {
-			return nil
-		}
-		return c.add([]imported.Image{image})
-	})
-	return added, err
 }
 
 // retryBackupAfter is the pause after a blob of the backup has turned out to be damaged. Downloads can

@@ -32,7 +32,9 @@ func (c Client) routesAndGateway(ctx context.Context) ([]RouteProblem, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := c.routes(ctx)
+	var all Cluster
+	err = c.readRoutes(ctx, &all)
+	found := all.Routes
 	hasPods := slices.ContainsFunc(list.Items, func(s discoveryv1.EndpointSlice) bool { return len(s.Endpoints) > 0 })
 	if hasPods && ReadyEndpoints(list.Items...) == 0 {
 		found = append(found, RouteProblem{
