@@ -29,5 +29,5 @@ func (s Status) Caveat() string {
 	return s.Last.Caveat()
 }
 
-// FreezeFailed reports whether the last backup is not consistent although nobody has chosen that.
+// FreezeFailed reports whether the last backup is not consistent although no pod has opted out.
 func (s Status) FreezeFailed() bool { return s.Last != nil && s.Last.FreezeFailed() && !s.Excluded }
