@@ -137,6 +137,9 @@ journalctl >journal; kelp config show >config; kelp kubectl get events -A -o yam
 	s.CheckNoFileContains(t, alertSecret, "/root/out", scenario.DataDir+"/server/db/sqlite", "/backups")
 	agent.CheckNoFileContains(t, alertSecret, "/etc/kelp", "/root/journal", scenario.DataDir+"/agent/*.*")
 	inbox.await(t, "resolved disk-low "+storage, "resolved site-down Ingress/default/shop", "resolved upgrade-failed broken")
+
+	agent.MustStopKelp(t)
+	inbox.await(t, "firing node-lost alerts-2")
 }
 
 // checkAlertRules gives the current metrics of two machines to the documented rules.
