@@ -103,6 +103,11 @@ func TestBackupWithoutFreezeIsKeptAndCalledNotConsistent(t *testing.T) {
 			w.changeAfterFirstPass(dir)
 			w.backUp("busy", 1)
 			expectContent(t, control, "0")
+			if annotations[hook.FreezeAnnotation] == "" {
+				w.expectProblems("warning volume-backup-failed")
+			} else {
+				w.expectProblems()
+			}
 			caveats, err := w.Caveats(t.Context(), "busy")
 			r := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil)
 			must(t, err, r.Err)

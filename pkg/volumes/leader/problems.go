@@ -45,6 +45,12 @@ func problemsOf(list []volumes.Status, backups map[string][]repository.Stored, e
 				Remedy: "correct the cause, then run: kelp volume backup " + s.Claim,
 			})
 		}
+		if s.FreezeFailed() && s.Unprotected == "" {
+			found = append(found, health.Problem{
+				Code: health.VolumeBackupFailed, Object: s.Claim, Cause: "the last backup of " + s.Claim + " is " + s.Caveat(),
+				Remedy: "correct the cause, then run: kelp volume backup " + s.Claim,
+			})
+		}
 		if s.LastFull != nil && s.Last != nil {
 			found = append(found, health.Problem{
 				Code: health.VolumeShrank, Object: s.Claim, Cause: "the volume of " + s.Claim + " " + describeLoss(*s.LastFull, *s.Last),
