@@ -142,6 +142,9 @@ func (r *run) setVolume(it *item, v *volume) {
 		it.note("data from the trash, because the snapshot has no backup of it")
 	default:
 		it.note("data from %s, backed up at %s", v.Backup.Set, v.Backup.Time.UTC().Format(time.RFC3339))
+		if caveat := v.Backup.Caveat(); caveat != "" {
+			it.note("the backup is %s", caveat)
+		}
 		if v.Trash.Deleted.After(v.Backup.Time) {
 			it.note("the trash has newer data: kelp volume undelete %s/%s --id %s", it.Namespace, it.Name, v.Trash.ID)
 		}

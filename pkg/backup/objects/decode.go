@@ -14,22 +14,30 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// decode decodes a stored object: protobuf for the built-in kinds, and JSON for the others.
-func decode(stored []byte) (content map[string]any, err error) {
-	o, kind, err := scheme.Codecs.UniversalDeserializer().Decode(stored, nil, nil)
-	switch {
-	case err == nil:
-		o.GetObjectKind().SetGroupVersionKind(*kind)
-		content, err = runtime.DefaultUnstructuredConverter.ToUnstructured(o)
-	case kind != nil && kind.Group == apiextensionsv1.GroupName:
+// decode decodes a stored object. The group of its key decides how, because Helm and other libraries
+// add kinds to the scheme of client-go.
+func decode(group string, stored []byte) (content map[string]any, err error) {
+	switch group {
+	case "":
+		content, err = decodeBuiltIn(stored)
+	case apiextensionsv1.GroupName:
 		content, err = decodeDefinition(stored)
-	case runtime.IsNotRegisteredError(err):
+	default:
 		err = json.Unmarshal(stored, &content)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("decode object: %w", err)
 	}
 	return content, nil
+}
+
+func decodeBuiltIn(stored []byte) (map[string]any, error) {
+	o, kind, err := scheme.Codecs.UniversalDeserializer().Decode(stored, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	o.GetObjectKind().SetGroupVersionKind(*kind)
+	return runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 }
 
 // decodeDefinition converts a CustomResourceDefinition. The API server stores v1beta1, but serves only v1.

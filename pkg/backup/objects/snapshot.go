@@ -71,7 +71,7 @@ func (s *Snapshot) each(ctx context.Context, wanted func(Ref) bool, take func(Ob
 		o := Object{Ref: ref, Unstructured: &unstructured.Unstructured{}}
 		var plain []byte
 		if plain, o.Err = keys.decrypt(ctx, kv); o.Err == nil {
-			o.Object, o.Err = decode(plain)
+			o.Object, o.Err = decode(ref.Group, plain)
 		}
 		if o.Err != nil {
 			o.SetGroupVersionKind(builtInKinds()[ref.Resource])

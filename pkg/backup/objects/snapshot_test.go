@@ -39,7 +39,7 @@ func TestAllObjectsOfEveryReleaseAreRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, o := range all {
-			if o.Err != nil || o.GetName() != o.Name || o.GetNamespace() != o.Namespace || o.GroupVersionKind().Version == "v1beta1" {
+			if o.Err != nil || o.GetName() != o.Name || o.GetNamespace() != o.Namespace || o.GetAPIVersion() == "apiextensions.k8s.io/v1beta1" {
 				t.Errorf("format %d: %+v is %s %s/%s: %v", format, o.Ref, o.GetAPIVersion(), o.GetNamespace(), o.GetName(), o.Err)
 			}
 		}
@@ -61,7 +61,7 @@ func TestObjectsAreFoundByTheNamesOfKubectl(t *testing.T) {
 		{"Endpoints/kubernetes", "default", "endpoints/kubernetes"},
 		{"deployments.apps/coredns", "", "deployment.apps/coredns"},
 		{"ns/old", "old", "namespace/old"},
-		{"addon/app", "", "addon.kelp.io/app"},
+		{"addon/coredns", "", "addon.kelp.io/coredns"},
 		{"sa/default", "", "serviceaccount/default --namespace old"},
 		{"secret/precious", "old", "has no secret/precious in namespace old"},
 		{"deployment.batch/coredns", "", "has no"},
