@@ -21,8 +21,8 @@ func nodeLostCommand() *cli.Command {
 	return &cli.Command{
 		Name: "lost", Usage: "Move the pods and volumes of a machine that is down", ArgsUsage: "NAME",
 		Description: `Run this on a server, as root, when you know that the machine is off. It refuses one that responds.
-It sets the out-of-service taint, deletes the node's pods, and offers to restore its local volumes on
-another node. It is safe to repeat. If the machine returns, kelp removes the taint, and keeps its
+It sets the out-of-service taint, deletes the node's pods, and offers to restore its local volumes
+on another node. It is safe to repeat. If the machine returns, kelp removes the taint, and keeps its
 data of restored volumes in the trash until you purge it.
 
 Examples:
