@@ -67,6 +67,7 @@ type Paths struct {
 	NRI                string // directory for NRI plugins, always empty
 	KubeletRoot        string // root directory of the kubelet; CSI drivers expect /var/lib/kubelet
 	KubeletConfig      string // generated KubeletConfiguration
+	PolicyNamespaces   string // the namespaces with network policies
 	StaticPods         string // manifests of static pods
 	Flannel            string // subnet file of flannel
 	Floating           string // floating addresses, their candidates and who has them; lost on reboot
@@ -141,6 +142,7 @@ func (c Config) Paths() Paths {
 		NRI:                data("agent", "nri"),
 		KubeletRoot:        "/var/lib/kubelet",
 		KubeletConfig:      data("agent", "kubelet.yaml"),
+		PolicyNamespaces:   data("agent", "policy-namespaces.json"),
 		StaticPods:         data("agent", "static-pods"),
 		Flannel:            run("flannel"),
 		Floating:           run("floating.json"),

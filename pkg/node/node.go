@@ -67,7 +67,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	n.NetworkPolicy = networkpolicy.New(cfg, networkpolicy.Inputs{
 		Kubeconfig: kubeconfig, Socket: cfg.Paths().NRISocket, Plugin: containerd.PolicyPlugin,
 		NFTables: host.NFTables, WaitUntilReady: n.WaitUntilReady,
-		Record: filepath.Join(cfg.DataDir, "agent", "policy-namespaces.json"),
+		Record: cfg.Paths().PolicyNamespaces,
 	})
 	return n, err
 }

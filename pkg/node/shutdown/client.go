@@ -41,7 +41,7 @@ type podClient struct {
 // Patch reports the status of a pod.
 func (c podClient) Patch(ctx context.Context, name string, kind types.PatchType, data []byte, opts metav1.PatchOptions, sub ...string) (*corev1.Pod, error) {
 	if p := c.c.plan.Load(); p != nil && !p.admits(data) {
-		if p.alone { // saves time; the response only serves to complete deletions, for which nobody waits
+		if p.alone { // saves time; the response only serves to complete deletions, which can wait
 			return &corev1.Pod{}, nil
 		}
 		opts.DryRun = []string{metav1.DryRunAll}
