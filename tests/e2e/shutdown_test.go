@@ -34,10 +34,10 @@ func awaitRecord(t *testing.T, s *scenario.Server, pod, want string) {
 
 func rebootWithKelp(t *testing.T, s *scenario.Server) {
 	t.Helper()
-	s.MustShell(t, "systemctl enable -q kelp")
 	if err := s.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	s.MustShell(t, "systemctl start --no-block kelp") // without a server, the start does not complete
 }
 
 func TestShutdownStopsPodsInOrder(t *testing.T) {
