@@ -41,6 +41,10 @@ func portable(resource string, from *unstructured.Unstructured) *unstructured.Un
 			remove(field[map[string]any](spec, "template", "metadata", "labels"), "controller-uid", batchv1.ControllerUidLabel)
 			remove(field[map[string]any](o.Object, "metadata", "labels"), "controller-uid", batchv1.ControllerUidLabel)
 		}
+	case "statefulsets":
+		for _, claim := range elements(spec, "volumeClaimTemplates") {
+			remove(claim, "apiVersion", "kind") // the API serves them, but does not store them
+		}
 	case "priorityclasses":
 		remove(o.Object, "globalDefault")
 	}
