@@ -103,7 +103,8 @@ images, to check them, too.
 Examples:
   # Verify all snapshots
   kelp snapshot verify`,
-				Flags: withConfigFlags(), Action: loading(loadForSnapshots, verifySnapshots),
+				Flags:  withConfigFlags(&cli.BoolFlag{Name: "all-data", Usage: "Read all data of the volumes, not a sample", DisableDefaultText: true}),
+				Action: loading(loadForSnapshots, verifySnapshots),
 			},
 			snapshotShowCommand(),
 			restoreCommand(),

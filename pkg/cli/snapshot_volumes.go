@@ -68,13 +68,17 @@ func verifySnapshotVolumes(c *cli.Context, cfg config.Config, snapshots []store.
 	if !c.Args().Present() {
 		wanted = nil
 	}
-	results, err := client.Verify(c.Context, wanted, progressTo(c.App.ErrWriter))
+	results, err := client.Verify(c.Context, wanted, c.Bool("all-data"), progressTo(c.App.ErrWriter))
 	for _, r := range results {
 		if r.Problem != "" {
 			err = errors.Join(err, fmt.Errorf("the backups of volume %s in %s are invalid: %s", r.Claim, r.Repository, r.Problem))
 			continue
 		}
-		fmt.Fprintf(c.App.Writer, "the backups of volume %s in %s are valid\n", r.Claim, r.Repository)
+		scope := " in their structure and a tenth of their data; --all-data reads all"
+		if r.AllData {
+			scope = ""
+		}
+		fmt.Fprintf(c.App.Writer, "the backups of volume %s in %s are valid%s\n", r.Claim, r.Repository, scope)
 	}
 	warnOfBackups(c, cfg, wanted...)
 	return errors.Join(missing, err)

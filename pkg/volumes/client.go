@@ -77,13 +77,13 @@ func (c *Client) Forget(ctx context.Context, name string) error {
 
 // Verify checks the repositories with backups of the sets, or all of them, and reads a sample of their
 // data. Progress may be nil.
-func (c *Client) Verify(ctx context.Context, sets []string, show progress.Func) ([]Verified, error) {
+func (c *Client) Verify(ctx context.Context, sets []string, allData bool, show progress.Func) ([]Verified, error) {
 	all, err := c.Repositories.List(ctx)
 	if err != nil || len(repository.ToVerify(all, sets)) == 0 {
 		return nil, err
 	}
 	op := operation.New(operation.Verify)
-	op.Sets = sets
+	op.Sets, op.AllData = sets, allData
 	if op, err = c.perform(ctx, op, show); err != nil {
 		return nil, fmt.Errorf("verify volume backups: %w", err)
 	}

@@ -162,12 +162,12 @@ func TestRetentionKeepsNewestBackupOfExistingVolume(t *testing.T) {
 	w.expect("data", "server", "second")
 
 	// Damage is found, and later backups do not build on it.
-	if found, err := w.Verify(t.Context(), nil, nil); err != nil || len(found) != 1 || found[0].Problem != "" {
+	if found, err := w.Verify(t.Context(), nil, false, nil); err != nil || len(found) != 1 || found[0].Problem != "" {
 		t.Errorf("verification of a good repository: %+v, %v", found, err)
 	}
 	packs, _ := filepath.Glob(w.dir.Path + "/volumes/*/data/*/*")
 	must(t, os.Remove(packs[0]))
-	if found, err := w.Verify(t.Context(), []string{"second"}, nil); err != nil || len(found) != 1 || !strings.Contains(found[0].Problem, "restic check") {
+	if found, err := w.Verify(t.Context(), []string{"second"}, false, nil); err != nil || len(found) != 1 || !strings.Contains(found[0].Problem, "restic check") {
 		t.Errorf("verification of a damaged repository: %+v, %v", found, err)
 	}
 	w.backUp("fourth", 1)

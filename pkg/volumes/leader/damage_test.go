@@ -29,7 +29,7 @@ func TestCheckThatCouldNotFinishMarksNothing(t *testing.T) {
 	w.provision("data", "agent", "first")
 	w.backUp("first", 1)
 	verify := func() string {
-		found, err := w.Verify(t.Context(), nil, nil)
+		found, err := w.Verify(t.Context(), nil, false, nil)
 		must(t, err)
 		return found[0].Problem
 	}
@@ -57,7 +57,7 @@ func TestRepositoryIsPrunedWhenItsDiskIsBack(t *testing.T) {
 	w.backUp("second", 1)
 	away := w.dir.Path + "-unmounted"
 	must(t, os.Rename(w.dir.Path, away))
-	_, err := w.Verify(t.Context(), nil, nil)
+	_, err := w.Verify(t.Context(), nil, false, nil)
 	must(t, err, os.Rename(away, w.dir.Path))
 	if w.onlyRepository().Problem == "" {
 		t.Error("the missing repository has no problem")

@@ -41,7 +41,12 @@ func (m *mover) restoreBackup(ctx context.Context) error {
 	}
 	defer release()
 	j := job.Job{Backup: m.Backup, Unattended: m.Recovery, Overrule: !m.Recovery && m.Source == m.Target}
-	return m.stage(ctx, r, j, "restoring snapshot "+m.Backup.Set+" on node "+m.Target)
+	err = m.stage(ctx, r, j, "restoring snapshot "+m.Backup.Set+" on node "+m.Target)
+	if err != nil && r.NeedsReadAfter(err) { // the word of a node does not condemn a repository
+		m.c.show(ctx, m.op, "the restore has failed, checking all data of the backups")
+		_ = m.c.checkLocked(ctx, &r, &repository.AllData) // the record gets the result
+	}
+	return err
 }
 
 // stage runs a job that restores a backup beside the directory on the target.

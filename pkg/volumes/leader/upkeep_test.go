@@ -88,9 +88,13 @@ func TestScheduledCheckFindsChangedByte(t *testing.T) {
 	expectError(t, checkAfter(31), "restic check")
 	w.expectProblems("error volume-backup-damaged")
 	flip()
-	_, err := w.Verify(ctx, nil, nil)
+	_, err := w.Verify(ctx, nil, false, nil)
 	must(t, err)
 	w.expectProblems()
+
+	flip()
+	expectError(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data"}, nil).Err, "verification failed")
+	w.expectProblems("error volume-backup-damaged")
 }
 
 func TestMissingDestinationIsNotNew(t *testing.T) {

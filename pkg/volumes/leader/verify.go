@@ -26,8 +26,8 @@ func (c *controller) verify(ctx context.Context, op *operation.Operation) error 
 		c.show(ctx, op, "%d of %d repositories done, verifying that of %s", i, len(list), r.Claim)
 		result := operation.Verified{Claim: r.Claim, Repository: r.Path()}
 		var read *repository.Part
-		if r.Damage() != "" { // a sample cannot show that it is repaired
-			read = &repository.AllData
+		if op.AllData || r.Small() || r.Damage() != "" { // a sample cannot show that it is repaired
+			read, result.AllData = &repository.AllData, true
 		}
 		switch err := c.retry(ctx, func() error { return c.check(ctx, r, read) }); {
 		case ctx.Err() != nil:

@@ -76,8 +76,13 @@ func (r Record) DueCheck(every time.Duration, now time.Time) (read Part, due boo
 
 // parts returns into how many parts a new round divides the data: one for each day.
 func (r Record) parts(every time.Duration) int {
-	if !slices.ContainsFunc(r.Backups, func(b Backup) bool { return b.Bytes >= smallVolume }) {
+	if r.Small() {
 		return 1
 	}
 	return min(max(int(every/structureEvery), 1), maxParts)
+}
+
+// Small reports whether a check of all data costs little.
+func (r Record) Small() bool {
+	return !slices.ContainsFunc(r.Backups, func(b Backup) bool { return b.Bytes >= smallVolume })
 }

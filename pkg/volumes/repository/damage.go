@@ -26,13 +26,21 @@ func ShowsDamage(problem string) bool {
 	return slices.ContainsFunc(signsOfDamage, has) && !slices.ContainsFunc(signsOfFault, has)
 }
 
+// NeedsReadAfter reports whether the error of a restore is a reason to read all data of the repository.
+// Otherwise new backups would build on changed bytes, which leave names and sizes as they are.
+func (r Record) NeedsReadAfter(restore error) bool {
+	changed := strings.Contains(restore.Error(), "ciphertext verification failed") || strings.Contains(restore.Error(), "invalid data returned")
+	return changed && r.Problem == ""
+}
+
 // ErrMissing reports a repository that is no longer in its storage.
 var ErrMissing = errors.New("the repository is missing")
 
 // ToVerify returns the repositories with a backup of one of the sets, or of any, sorted by claim.
 func ToVerify(all map[string]Record, sets []string) (list []Record) {
+	wanted := func(b Backup) bool { return len(sets) == 0 || slices.Contains(sets, b.Set) }
 	for _, r := range all {
-		if r.HasBackups() && slices.ContainsFunc(r.Backups, func(b Backup) bool { return len(sets) == 0 || slices.Contains(sets, b.Set) }) {
+		if r.HasBackups() && slices.ContainsFunc(r.Backups, wanted) {
 			list = append(list, r)
 		}
 	}

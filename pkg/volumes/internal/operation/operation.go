@@ -52,6 +52,7 @@ type Operation struct {
 	Backup   *BackupRequest `json:"backup,omitempty"`
 	Transfer *Transfer      `json:"transfer,omitempty"` // of a restore or move
 	Sets     []string       `json:"sets,omitempty"`     // to verify
+	AllData  bool           `json:"allData,omitempty"`  // instead of a sample
 	Verified []Verified     `json:"verified,omitempty"`
 }
 
@@ -91,6 +92,7 @@ type BackupRequest struct {
 
 // Verified is the result of the verification of a repository.
 type Verified struct {
+	AllData    bool   `json:"allData,omitempty"` // was read
 	Claim      string `json:"claim"`
 	Repository string `json:"repository"`
 	Problem    string `json:"problem,omitempty"`
