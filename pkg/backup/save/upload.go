@@ -81,8 +81,10 @@ func (s *Scheduler) report(ctx context.Context, f store.Findings) {
 		f.Unchecked = nil
 	}
 	var lost error
-	if f.Proof.Problem != "" {
+	if f.Proof.Damaged {
 		lost = errors.New(f.Proof.Problem)
+	} else if f.Proof.Problem != "" {
+		lost = health.Problem{Code: health.SnapshotLost, Severity: health.Warning, Cause: f.Proof.Problem}
 	}
 	health.Report(ctx, health.SnapshotUpload, f.Unwritable)
 	health.Report(ctx, health.SnapshotUnchecked, f.Unchecked)

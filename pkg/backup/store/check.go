@@ -69,11 +69,15 @@ func (u *Uploader) repair(in inventory, e Entry) error {
 			intact = intact && len(e.LacksImages) > 0 // another upload would not help
 		}
 	}
-	// A store that damages each upload must not keep the line busy.
-	if intact || !due(u.repaired[e.Name], u.Now(), time.Hour) {
+	if intact {
 		return nil
 	}
-	u.repaired[e.Name], e.Uploaded = u.Now(), ""
+	// A store that damages each upload must not keep the line busy.
+	last, again := u.repaired[e.Name]
+	u.repaired[e.Name], e.Uploaded = last.after(fmt.Errorf("the bucket has lost snapshot %s again", e.Name), u.Now()), ""
+	if again {
+		u.failed[e.Name] = u.repaired[e.Name]
+	}
 	return e.save()
 }
 

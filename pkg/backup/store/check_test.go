@@ -179,3 +179,21 @@ func TestDirectoryIsChecked(t *testing.T) {
 	owner.Dir += "-new"
 	s.must(owner.CheckDir())
 }
+
+func TestSnapshotThatIsLostTwiceDoesNotCountAsUploaded(t *testing.T) {
+	t.Parallel()
+	s := newBackedUp(t)
+	name := s.save().Name
+	s.after(0)
+	for range 2 {
+		s.locked(func() { clear(s.content) })
+		s.uploader.unchecked = true // as after the upload of another snapshot
+		s.uploader.Check(t.Context(), OwnerOf(s.cfg))
+		if url := s.uploader.Dir.entry(name).Uploaded; url != "" {
+			t.Fatalf("%s counts as uploaded", url)
+		}
+		if f := s.after(time.Minute); f.Proof.Objects != 1 || f.Proof.Damaged {
+			t.Fatalf("it was not uploaded again: %+v", f)
+		}
+	}
+}

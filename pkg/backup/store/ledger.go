@@ -121,6 +121,7 @@ type Proof struct {
 	Objects int       `json:"objects"`
 	Unread  int       `json:"unread,omitempty"`
 	Problem string    `json:"problem,omitempty"` // what is or was missing or damaged
+	Damaged bool      `json:"damaged,omitempty"` // some of that still is
 }
 
 func (l *ledger) proof(now time.Time) Proof {
@@ -138,7 +139,7 @@ func (l *ledger) proof(now time.Time) Proof {
 		}
 	}
 	slices.Sort(damaged)
-	if len(damaged) > 0 {
+	if p.Damaged = len(damaged) > 0; p.Damaged {
 		p.Problem = fmt.Sprintf("missing or damaged in %s: %s", l.URL, firstOf(damaged))
 	} else if !due(l.LostAt, now, lossShownFor) {
 		p.Problem = fmt.Sprintf("found missing or damaged in %s: %s; kelp uploads again what this server still has", l.URL, firstOf(l.Lost))

@@ -32,6 +32,7 @@ func ClusterProof(ctx context.Context, documents *state.Store) (sum Proof, err e
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		p := all[name]
 		sum.URL, sum.Problem = p.URL, cmp.Or(sum.Problem, p.Problem)
+		sum.Damaged = sum.Damaged || p.Damaged
 		if p.Objects > 0 {
 			sum.Checked, sum.Read = earlier(sum.Checked, p.Checked), earlier(sum.Read, p.Read)
 			sum.Objects, sum.Unread = sum.Objects+p.Objects, sum.Unread+p.Unread

@@ -60,7 +60,7 @@ type Uploader struct {
 func (u *Uploader) configure(s3 config.S3) {
 	if u.failed == nil || u.store != s3 {
 		u.store, u.failed, u.pruning, u.validBlobs = s3, map[string]attempt{}, attempt{}, map[string]bool{}
-		u.checks = checks{unchecked: true, reads: map[string]attempt{}, repaired: map[string]time.Time{}}
+		u.checks = checks{unchecked: true, reads: map[string]attempt{}, repaired: map[string]attempt{}}
 	}
 }
 

@@ -26,8 +26,8 @@ type checks struct {
 	unchecked   bool   // the bucket has changed since the last check of its structure
 	keys        attempt
 	structure   attempt
-	reads       map[string]attempt   // by the name of the object
-	repaired    map[string]time.Time // by the name of the snapshot
+	reads       map[string]attempt // by the name of the object
+	repaired    map[string]attempt // by the name of the snapshot
 }
 
 // Findings are the results of checks.
