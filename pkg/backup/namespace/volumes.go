@@ -3,6 +3,7 @@ package namespace
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,6 +31,7 @@ func (r *run) fillVolumes(ctx context.Context) {
 			_, v.Err = r.API.Kube.CoreV1().PersistentVolumes().Create(ctx, v.PV, metav1.CreateOptions{})
 		case refill:
 			v.PV.Spec.ClaimRef = ref
+			r.Progress.Stepf("%s: %s", it.Entry(), strings.Join(it.notes, "; ")) // the copy continues after an interruption
 			refilled, refills = append(refilled, it), append(refills, v.Refill)
 		default:
 			continue
