@@ -126,7 +126,8 @@ func ofNode(e Evidence, n *corev1.Node, f Finding) Finding {
 
 // checkUnreachable reports why a kubelet stopped sending heartbeats.
 func checkUnreachable(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Finding {
-	text := fmt.Sprintf("node %s is not ready: no heartbeat from its kubelet for %s", n.Name, duration.HumanDuration(e.Now.Sub(c.LastHeartbeatTime.Time)))
+	// Heartbeats renew the Lease. The one in the condition can be five minutes older.
+	text := fmt.Sprintf("node %s is not ready: no heartbeat from its kubelet for over %s", n.Name, duration.HumanDuration(e.Now.Sub(c.LastTransitionTime.Time)))
 	if n.Name == e.Config.Node.Name {
 		if e.Status == nil {
 			return problem(subjectNodes, text, kelpState(e)+" on this machine", "solve the problem of kelp first")

@@ -22,7 +22,7 @@ func TestNodes(t *testing.T) {
 	other := func(status corev1.ConditionStatus, message string, connections ...Connection) func(*Evidence) {
 		return func(e *Evidence) {
 			n := readyNode("b")
-			n.Status.Conditions[0] = corev1.NodeCondition{Type: corev1.NodeReady, Status: status, Message: message, LastHeartbeatTime: ago(5 * time.Minute)}
+			n.Status.Conditions[0] = corev1.NodeCondition{Type: corev1.NodeReady, Status: status, Message: message, LastTransitionTime: ago(5 * time.Minute)}
 			e.Cluster.Nodes, e.Connections = append(e.Cluster.Nodes, n), connections
 		}
 	}
@@ -36,7 +36,7 @@ func TestNodes(t *testing.T) {
 		return func(e *Evidence) { e.Cluster.Nodes[0].Status.NodeInfo.KubeletVersion = v }
 	}
 	for name, f := range map[string]fault{
-		"unreachable, kelp is down": {other(corev1.ConditionUnknown, "", Connection{Node: "b", Address: "10.0.0.9:10250", Err: "connect: connection refused"}), Problem, []string{"nodes: node b is not ready: no heartbeat from its kubelet for 5m", "the machine is up, but kelp is not running on it", "on b: systemctl start kelp-agent;"}},
+		"unreachable, kelp is down": {other(corev1.ConditionUnknown, "", Connection{Node: "b", Address: "10.0.0.9:10250", Err: "connect: connection refused"}), Problem, []string{"nodes: node b is not ready: no heartbeat from its kubelet for over 5m", "the machine is up, but kelp is not running on it", "on b: systemctl start kelp-agent;"}},
 		"unreachable server": {func(e *Evidence) {
 			other(corev1.ConditionUnknown, "", Connection{Node: "b", Address: "10.0.0.9:10250", Err: "connect: connection refused"})(e)
 			e.Cluster.Nodes[len(e.Cluster.Nodes)-1].Labels = map[string]string{"node-role.kubernetes.io/control-plane": "true"}
@@ -62,7 +62,7 @@ func TestNodes(t *testing.T) {
 		}, Problem, []string{"nodes: node b reports that it is not ready", "install a CNI plugin"}},
 		"containerd down": {other(corev1.ConditionFalse, "container runtime is down"), Problem, []string{"nodes: node b", "containerd does not respond: container runtime is down", "kelp crictl info"}},
 		"this node": {func(e *Evidence) {
-			e.Cluster.Nodes[0].Status.Conditions[0] = corev1.NodeCondition{Type: corev1.NodeReady, Status: corev1.ConditionUnknown, LastHeartbeatTime: ago(time.Minute)}
+			e.Cluster.Nodes[0].Status.Conditions[0] = corev1.NodeCondition{Type: corev1.NodeReady, Status: corev1.ConditionUnknown, LastTransitionTime: ago(time.Minute)}
 			e.Status.Components[3] = supervisor.Status{Name: "kubelet", State: supervisor.Degraded, LastError: "healthz fails"}
 		}, Problem, []string{"nodes: node main is not ready", "kubelet is degraded: healthz fails", "grep kubelet"}},
 		"new node":            {func(e *Evidence) { e.Cluster.Nodes[0].Status.Conditions = nil }, Problem, []string{"nodes: node main is not ready", "has not reported a status yet"}},
