@@ -114,7 +114,8 @@ func evict(ctx context.Context, client kubernetes.Interface, node string, p pace
 		return "waiting for the list of pods: " + errors.Join(errs...).Error(), nil
 	}
 	if len(errs) > 0 {
-		return "", errors.Join(errs...)
+		// The text names a flag of kubectl.
+		return "", errors.New(strings.ReplaceAll(errors.Join(errs...).Error(), "use --force to override", "delete them, or do without the drain"))
 	}
 	var blocked, replacing, stopping []string
 	leaving := map[workload][]corev1.Pod{}

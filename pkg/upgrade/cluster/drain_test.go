@@ -105,7 +105,7 @@ func TestDrainStep(t *testing.T) {
 		"evicted":              {"web", nil, "Draining: waiting for pod shop/web to stop"},
 		"blocked":              {"db", nil, "Draining: waiting for pod shop/db: " + budget},
 		"blocked for long":     {"db", func(v *View) { v.Now = now.Add(time.Hour) }, "Failed: drain node a1: timed out after 10m0s, waiting for pod shop/db: " + budget},
-		"no controller":        {"bare", nil, "Failed: drain node a1: cannot delete Pods that declare no controller (use --force to override): shop/bare"},
+		"no controller":        {"bare", nil, "Failed: drain node a1: cannot delete Pods that declare no controller (delete them, or do without the drain): shop/bare"},
 		"the only node":        {"db", func(v *View) { v.Nodes = v.Nodes[:1] }, "Restarting: "},
 		"the others are down":  {"db", func(v *View) { v.Nodes[1].Ready = false }, "Draining: waiting for pod shop/db: " + budget},
 		"etcd fails meanwhile": {"", func(v *View) { v.EtcdProblem = "no leader" }, "Draining: waiting for etcd: no leader"},
