@@ -109,7 +109,7 @@ func (c *Client) wait(ctx context.Context, op operation.Operation, show progress
 		now, err := c.Operations.Get(ctx, op.Name)
 		switch {
 		case err != nil:
-			now.Progress = "waiting for the datastore"
+			now.Progress = "waiting for the datastore: if kelp is stopped, start it to continue, or press Ctrl-C"
 		case now.ID != op.ID:
 			failed = operation.ErrReplaced
 			return nil
