@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/addons/helm/charttest"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -102,11 +103,14 @@ func TestDatabasesSurviveDeletionAndLoss(t *testing.T) {
 	s.AwaitOutput(t, password, word)
 
 	markDatabases(t, s, "upgraded")
+	s.SaveSnapshot(t, "local")
+	s.AwaitOutput(t, "kelp kubectl get snapshots -o name | grep -c /local-", "1")
 	store.SaveWithVolumes(t, s, 3)
 	token := s.ServerToken(t)
 	scenario.Destroy(t, s)
 	s, _ = store.Recover(t, "db-found", token)
 	s.AwaitSite(t, "newer")
+	s.AwaitOutput(t, "kelp kubectl get snapshots -o name -l "+apis.SnapshotNodeLabel+"=db-lost", "")
 	checkDatabases(t, s, "saved upgraded")
 	deployDatabases(t, s, 3)
 	s.AwaitOutput(t, password, word)

@@ -102,22 +102,24 @@ func (m lostMachine) remove(ctx context.Context, paths config.Paths, documents *
 		return err
 	}
 	log.G(ctx).WithField("node", m.Name).Info("removed lost machine")
-	return m.deleteAddons(ctx, paths)
+	clients, err := kubeclient.Connect(pki.KubeconfigOf(paths, pki.Kelp), "kelp")
+	if err != nil {
+		return err
+	}
+	// Its files are gone, and must not count as valid snapshots.
+	own := metav1.ListOptions{LabelSelector: apis.SnapshotNodeLabel + "=" + m.Name}
+	err = clients.Dynamic.Resource(apis.Snapshots).DeleteCollection(ctx, metav1.DeleteOptions{}, own)
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsBadRequest(err) { // a long name is no label
+		return fmt.Errorf("delete snapshot objects: %w", err)
+	}
+	return m.deleteAddons(ctx, clients)
 }
 
 // deleteAddons deletes the Addons of the manifests that have moved to this server, without their
 // objects. Otherwise no change of the files could prune these.
-func (m lostMachine) deleteAddons(ctx context.Context, paths config.Paths) error {
+func (m lostMachine) deleteAddons(ctx context.Context, clients kubeclient.Set) error {
 	if len(m.Manifests) == 0 {
 		return nil
-	}
-	rest, err := kubeclient.Config(pki.KubeconfigOf(paths, pki.Kelp))
-	if err != nil {
-		return err
-	}
-	clients, err := kubeclient.For(rest)
-	if err != nil {
-		return err
 	}
 	addons := clients.Dynamic.Resource(apis.Addons).Namespace(metav1.NamespaceSystem)
 	list, err := addons.List(ctx, metav1.ListOptions{})

@@ -213,7 +213,11 @@ func swap(ctx context.Context, to Target, next fencing.Epoch, r Record) (_ Recor
 	if r.Kept, err = to.Datastore.SwapTo(next); err != nil {
 		return Record{}, err
 	}
-	log.G(ctx).WithField("path", strings.Join(r.Kept, " ")).WithField("name", kind).Info("restored snapshot, old data is in the backup directories")
+	if len(r.Kept) > 0 {
+		log.G(ctx).WithField("path", strings.Join(r.Kept, " ")).WithField("name", kind).Info("restored snapshot, old data is in the backup directories")
+	} else {
+		log.G(ctx).WithField("name", kind).Info("restored snapshot")
+	}
 	// The snapshot can be that of a cluster with other settings.
 	if err := atomicfile.Remove(to.Paths.LastConfig); err != nil {
 		return r, err
