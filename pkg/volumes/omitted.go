@@ -70,7 +70,8 @@ func (c *Cluster) usedElsewhere(ctx context.Context, v Volume) (string, error) {
 	}
 	for _, p := range pods.Items {
 		if p.Status.Phase == corev1.PodRunning && p.Spec.NodeName != v.Node() && slices.ContainsFunc(p.Spec.Volumes, isClaim) {
-			return fmt.Sprintf("pod %s uses it on node %s, but %s of its PersistentVolume is %s", p.Name, p.Spec.NodeName, volumedir.StaticAnnotation, v.Node()), nil
+			return fmt.Sprintf("pod %s uses it on node %s, but %s of its PersistentVolume is %s: kelp kubectl annotate pv %s --overwrite %[3]s=%[2]s",
+				p.Name, p.Spec.NodeName, volumedir.StaticAnnotation, v.Node(), v.PV.Name), nil
 		}
 	}
 	return "", nil

@@ -139,7 +139,7 @@ func (r *run) setVolume(it *item, v *volume) {
 		it.note("PersistentVolume %s is created again for the same storage, whose data kelp has not checked", v.PV.Name)
 	case v.action == fail:
 	case v.Backup.ID == "":
-		it.note("data from the trash, because the snapshot has no backup of it")
+		it.note("data from the trash, because the snapshot has no intact backup of it")
 	default:
 		it.note("data from %s, backed up at %s", v.Backup.Set, v.Backup.Time.UTC().Format(time.RFC3339))
 		if caveat := v.Backup.Caveat(); caveat != "" {

@@ -119,6 +119,9 @@ func (v *View) checkStatic(found volumedir.Volume) error {
 	switch {
 	case v.Kind != Restore:
 		return job.Failf("kelp does not %s static volumes: use kelp volume restore", v.Kind)
+	case found.State == volumedir.Present && v.Source != v.Target: // a manifest can have set the old node again
+		return job.Failf("directory %s on node %s is not empty; if that is the data, run kelp kubectl annotate pv %s --overwrite %s=%[2]s; otherwise: %[5]w",
+			v.Path, v.Target, v.Volume, volumedir.StaticAnnotation, volumedir.ErrHasData)
 	case found.State == volumedir.Present:
 		return job.Failf("directory %s on node %s is not empty, and %w", v.Path, v.Target, volumedir.ErrHasData)
 	}
