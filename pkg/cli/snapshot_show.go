@@ -51,6 +51,9 @@ func showSnapshot(c *cli.Context, cfg config.Config) error {
 		if err != nil {
 			return err
 		}
+		if len(list) == 0 {
+			fmt.Fprintln(c.App.ErrWriter, "note: the snapshot has no such objects")
+		}
 		return listing[objects.Entry]{
 			columns: []string{"NAMESPACE", "NAME"}, wide: []string{"KIND", "APIVERSION"},
 			row:  func(e objects.Entry) []string { return []string{orDash(e.Namespace), e.String(), e.Kind, e.APIVersion} },
