@@ -41,6 +41,9 @@ func (s *Supervisor) supervise(starting context.Context, p *part) error {
 			s.set(p, func(st *Status) { st.State = Stopped })
 			return nil
 		}
+		if p.revision() != revision {
+			p.firstError = nil
+		}
 	}
 }
 
@@ -108,6 +111,11 @@ func (s *Supervisor) returned(p *part, err error) error {
 		s.set(p, func(st *Status) { st.State, st.LastError = Stopped, "" })
 		return nil
 	}
+	ranForLong := p.Ready == nil && time.Since(s.status(p).Started) > lastPause
+	if p.firstError == nil || ranForLong || s.passedProbe(p) {
+		p.firstError = err
+	}
+	err = withFirst(err, p.firstError)
 	failed := Failed
 	if s.retries(p, err) {
 		failed = Failing

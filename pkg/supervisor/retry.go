@@ -58,13 +58,10 @@ func needsRestart(err error) bool { return errors.As(err, new(restartError)) }
 // pause returns the time until a failed component is retried, given the next pause of its back-off
 // and how long the last run took.
 func (s *Supervisor) pause(p *part, err error, backoff, lasted time.Duration) time.Duration {
-	s.mu.Lock()
-	worked := p.Ready != nil && p.worked
-	s.mu.Unlock()
 	switch {
 	case !needsRestart(err):
 		return backoff
-	case worked:
+	case s.passedProbe(p):
 		// Its configuration is valid. Restart at most once a minute.
 		return max(minRestartDelay, lastPause-lasted)
 	case p.RestartDelay > 0:

@@ -63,6 +63,8 @@ type Supervisor struct {
 // part is a component and its runtime state.
 type part struct {
 	Component
+	firstError error // since it last worked or its configuration changed; only for supervise
+
 	status Status
 	probed time.Time       // when the running readiness probe was called, or zero
 	ctx    context.Context // of Run

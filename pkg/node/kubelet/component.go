@@ -47,6 +47,7 @@ type Kubelet struct {
 
 	upstreams upstreams // of CoreDNS
 	rejection rejection // of the Node
+	attempts  attempts
 
 	mu     sync.Mutex
 	client kubernetes.Interface

@@ -147,7 +147,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 			log.G(ctx).WithError(err).Error("failed to watch node; it is not registered again when it is deleted")
 		}
 	})
-	if err := app.Run(ctx, server, deps, utilfeature.DefaultFeatureGate); err != nil {
+	if err := k.attempts.run(func() error { return app.Run(ctx, server, deps, utilfeature.DefaultFeatureGate) }); err != nil {
 		return fmt.Errorf("run kubelet: %w", err)
 	}
 	return nil
