@@ -421,15 +421,16 @@ stage_proxy() {
 	stage "$work/environment" "$environment" 600
 }
 
-# check_host fails if kelp cannot run on this machine.
+# check_host prints warnings, and fails if kelp cannot run on this machine.
 check_host() {
 	if runs $service; then return; fi
 	if [ "$role" = agent ]; then set -- --agent "$@"; fi
 	if [ -f "$(next $token_file)" ]; then KELP_TOKEN_FILE=$(next $token_file); fi
-	"$kelp" check "$@" >"$work/check" 2>&1 || {
-		cat "$work/check" >&2
-		die "kelp cannot run on this machine yet"
-	}
+	passed=yes
+	"$kelp" check "$@" >"$work/check" 2>&1 || passed=no
+	sed -e '/^good /d' -e '/^Run as root: /d' "$work/check" >&2
+	host_remedy=$(sed -n '/^Run as root: /p' "$work/check") # clean_up prints it last
+	[ $passed = yes ] || die "kelp cannot run on this machine yet"
 	if [ -f "$(next $token_file)" ]; then KELP_TOKEN_FILE=$token_file; fi
 }
 
@@ -591,6 +592,7 @@ clean_up() {
 		for dir in $created; do rmdir "$dir" 2>/dev/null || true; done
 		[ $status = 0 ] || [ $reran = yes ] || [ $upgraded = yes ] || info "nothing was changed"
 	fi
+	[ -z "${host_remedy:-}" ] || printf '%s\n' "$host_remedy" >&2
 	rm -rf "$work" "$(next "$bin/kelp")".*
 	exit $status
 }

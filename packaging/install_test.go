@@ -48,6 +48,19 @@ Add a server:     kelp token create --role=server
 	}
 }
 
+func TestInstallShowsWarningsAndEndsRefusalWithCommand(t *testing.T) {
+	t.Parallel()
+	const check = `runs() { false; }; kelp=fake service=kelp role=server changing=no complete=yes staged=""; trap clean_up EXIT; check_host`
+	for fake, want := range map[string]string{
+		"echo good disk; echo warning ufw":                   "warning ufw\n",
+		"echo error nft; echo Run as root: apk add x; false": "error nft\ninstall.sh: kelp cannot run on this machine yet\nRun as root: apk add x\n",
+	} {
+		if got, err := runInstall(t, "fake() { "+fake+"; }; "+check); got != want {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+	}
+}
+
 func TestInstallOverPlainHTTPRequiresChecksumOrKey(t *testing.T) {
 	t.Parallel()
 	for settings, allowed := range map[string]bool{

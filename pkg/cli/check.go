@@ -74,5 +74,8 @@ func printReport(w io.Writer, report preflight.Report) error {
 			fmt.Fprintf(t, "\t\t→ %s\n", f.Fix)
 		}
 	}
+	if command := report.Command(); command != "" {
+		fmt.Fprintf(t, "Run as root: %s\n", command)
+	}
 	return t.Flush()
 }

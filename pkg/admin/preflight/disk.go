@@ -130,6 +130,7 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 	if d.NoExec && !cfg.Components.DisableAgent {
 		f := failure(check, dir+" is on a file system that is mounted with noexec, but containers need the programs in it", "remount it with mount -o remount,exec and change /etc/fstab, or "+move)
 		f.node = true
+		f.Command = fmt.Sprintf(`mount -o remount,exec "$(stat -c %%m %q)"`, d.Path+"/")
 		found = append(found, f)
 	}
 	if d.Free < max(lowFree, d.Reserve) {
@@ -138,7 +139,7 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 		found = append(found, good(check, fmt.Sprintf("%s has %s of free space", dir, printable.Size(d.Free))))
 	}
 	if name, bad := noOverlay[d.Magic]; bad && !cfg.Components.DisableAgent && cfg.Containerd.Snapshotter == config.SnapshotterOverlayFS {
-		found = append(found, failure(check, fmt.Sprintf("%s is on %s, which overlayfs does not support", dir, name), "use a directory on a local disk, or --snapshotter=native"))
+		found = append(found, failure(check, fmt.Sprintf("%s is on %s, which overlayfs does not support", dir, name), "use a directory on a local disk, or --snapshotter=native").withCommand(useNativeSnapshotter))
 	}
 	return found
 }

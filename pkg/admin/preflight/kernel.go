@@ -100,7 +100,7 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 	case k.Overlay:
 		found = append(found, good(check, "overlayfs is available"))
 	default:
-		found = append(found, failure(check, "overlayfs is not available", "load the module overlay, or use --snapshotter=native, which needs more disk space"))
+		found = append(found, failure(check, "overlayfs is not available", "load the module overlay, or use --snapshotter=native, which needs more disk space").withCommand(useNativeSnapshotter))
 	}
 	if k.Namespace != nil {
 		return append(found, failure(check, fmt.Sprintf("cannot create network namespaces: %v", k.Namespace), "run kelp with all capabilities, not in an unprivileged container"))
@@ -112,9 +112,9 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 		case err == nil:
 			found = append(found, good(check, kind+" interfaces are available"))
 		case kind == "vxlan" || kind == "wireguard":
-			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which the network between nodes needs: %v", kind, err), "load the module "+kind+", or choose another --network"))
+			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which the network between nodes needs: %v", kind, err), "load the module "+kind+", or choose another --network").withCommand("modprobe "+kind))
 		default:
-			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which pods need: %v", kind, err), "load the module "+kind))
+			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which pods need: %v", kind, err), "load the module "+kind).withCommand("modprobe "+kind))
 		}
 	}
 	return found
@@ -141,7 +141,7 @@ func checkPacketFilters(p PacketFilters) []Finding {
 	const check = "packet filter"
 	switch old := p.Linux != nil && p.Linux.LessThan(nftablesKernel); {
 	case old && !p.IPTables:
-		return []Finding{failure(check, fmt.Sprintf("kube-proxy needs iptables, because Linux %s is older than %s", p.Linux, nftablesKernel), "install iptables")}
+		return []Finding{failure(check, fmt.Sprintf("kube-proxy needs iptables, because Linux %s is older than %s", p.Linux, nftablesKernel), "install iptables").withCommand(installCommand("iptables"))}
 	case old && p.NFT == nil:
 		return []Finding{good(check, fmt.Sprintf("kube-proxy will use iptables, because Linux %s is older than %s", p.Linux, nftablesKernel))}
 	case p.NFT == nil:
@@ -153,5 +153,5 @@ func checkPacketFilters(p PacketFilters) []Finding {
 		}
 		return []Finding{warning(check, "kube-proxy will use iptables, because nftables does not work: "+why, "install nftables: it is faster, and pods with network policies do not start without it")}
 	}
-	return []Finding{failure(check, fmt.Sprintf("neither nft nor iptables works: %v", p.NFT), "install nftables")}
+	return []Finding{failure(check, fmt.Sprintf("neither nft nor iptables works: %v", p.NFT), "install nftables").withCommand(installCommand("nftables"))}
 }

@@ -143,7 +143,7 @@ func checkSecurity(cfg config.Config, s Security) []Finding {
 	switch {
 	case s.SELinux:
 		return []Finding{warning(check, "SELinux is enforcing, but kelp does not label containers: access to files may be denied",
-			"check ausearch -m avc -ts recent; label volumes with chcon -Rt container_file_t, and "+cfg.DataDir+" with semanage fcontext -t container_var_lib_t")}
+			"check ausearch -m avc -ts recent; install container-selinux, label volumes with chcon -Rt container_file_t, and run semanage fcontext -a -t container_var_lib_t '"+cfg.DataDir+"(/.*)?' && restorecon -R "+cfg.DataDir+"; kelp is not tested with SELinux")}
 	case s.AppArmor && !s.Parser:
 		return []Finding{warning(check, "AppArmor is enabled, but apparmor_parser is missing: containers run without a profile", "install the package apparmor")}
 	case s.AppArmor:

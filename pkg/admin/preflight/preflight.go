@@ -49,7 +49,11 @@ func RunAfter(cfg config.Config, last *config.Config, role Role) (Report, error)
 	if establishedServer || agentAwaitsAddress {
 		r = r.tolerateNode()
 	}
-	return r, r.Err()
+	firstStart := !establishedServer && !atomicfile.Exists(cfg.Paths().ContainerdRoot)
+	if firstStart && r.Err() == nil {
+		r.Findings = append(r.Findings, tryNode(cfg)...)
+	}
+	return r, r.refusal()
 }
 
 // onlyAddresses reports whether the machine lacks nothing but an address, which it may get later.
@@ -79,6 +83,9 @@ func Inspect(cfg config.Config, role Role) Report {
 		return r
 	}
 	add := func(found ...Finding) { r.Findings = append(r.Findings, found...) }
+	if r.Holder == 0 && r.Err() == nil { // a running kelp reports what fails
+		add(tryNode(cfg)...)
+	}
 	if !cfg.Components.DisableAgent {
 		if cfg.KubeProxyEnabled() {
 			add(checkPacketFilters(observePacketFilters())...)
@@ -142,6 +149,7 @@ func inspect(cfg config.Config, role Role) Report {
 		before := len(r.Findings)
 		add(checkDamaged(cfg.Paths().ContainerdDamaged)...)
 		add(checkKernel(cfg, observeKernel(cfg.Network.Backend))...)
+		add(checkKernelLog("/dev/kmsg", readText("/proc/self/uid_map"))...)
 		add(checkCgroups(observeCgroups("/proc", "/sys/fs/cgroup"))...)
 		for i := range r.Findings[before:] {
 			r.Findings[before+i].node = true
@@ -168,6 +176,9 @@ func checkDatabase(cfg config.Config) []Finding {
 	if err := kine.Intact(file); err != nil {
 		return []Finding{failure("database", err.Error(), hint.Of(err)).withCode(health.From(err, "").Code)}
 	}
+	if !atomicfile.Exists(file) {
+		return nil
+	}
 	return []Finding{good("database", file+" is valid")}
 }
 
@@ -182,7 +193,7 @@ func checkClockSet(now, built time.Time) []Finding {
 		return nil
 	}
 	return []Finding{failure("clock", fmt.Sprintf("the clock says %s, but this kelp was built on %s: new certificates would expire as soon as the clock is set", now.UTC().Format(time.DateOnly), built.UTC().Format(time.DateOnly)),
-		"set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp")}
+		"set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp").withCommand("timedatectl set-ntp true")}
 }
 
 // checkCertificates reports CAs that are damaged or not valid yet, so that no certificates can be
@@ -195,6 +206,9 @@ func checkCertificates(cfg config.Config, now time.Time) []Finding {
 	}
 	if err != nil {
 		return []Finding{failure("certificates", err.Error(), "")}
+	}
+	if found[pki.ServerCA].Chain == nil {
+		return nil
 	}
 	return []Finding{good("certificates", "the CAs are valid")}
 }

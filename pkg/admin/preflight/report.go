@@ -8,6 +8,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // Level is the severity of a finding.
@@ -22,12 +23,13 @@ const (
 
 // Finding is the result of a check.
 type Finding struct {
-	Level Level       `json:"level"`
-	Check string      `json:"check"` // name of the check, such as "port 6443"
-	Text  string      `json:"text"`
-	Fix   string      `json:"fix,omitempty"` // what to do
-	Code  health.Code `json:"-"`             // of the problem, if it has one of its own
-	node  bool        // it affects only the components of the node part
+	Level   Level       `json:"level"`
+	Check   string      `json:"check"` // name of the check, such as "port 6443"
+	Text    string      `json:"text"`
+	Fix     string      `json:"fix,omitempty"`     // what to do
+	Command string      `json:"command,omitempty"` // that does it, in a shell of root
+	Code    health.Code `json:"-"`                 // of the problem, if it has one of its own
+	node    bool        // it affects only the components of the node part
 }
 
 // Line returns the text and what to do.
@@ -70,6 +72,15 @@ func (r Report) Err() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// refusal is like Err, with Command as its hint if that fixes all errors.
+func (r Report) refusal() error {
+	partial := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level == Error && f.Command == "" })
+	if command := r.Command(); command != "" && !partial {
+		return hint.Wrap(r.Err(), command)
+	}
+	return r.Err()
 }
 
 // newErrors returns the errors of checks that another report does not have, as one error or nil.

@@ -21,6 +21,23 @@ func dropForged(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("use nft: %w", err)
 	}
+	if err := nft.Run(ctx, antispoofRules(nft)); err != nil {
+		return fmt.Errorf("set rules against forged source addresses, which need CONFIG_NFT_FIB_INET: %w", err)
+	}
+	return nil
+}
+
+// CheckRules returns an error if the kernel rejects the rules against forged source addresses. It
+// changes nothing, and returns nil without a working nft, because kelp then does not set them.
+func CheckRules(ctx context.Context) error {
+	nft, err := knftables.New(knftables.InetFamily, antispoofTable)
+	if err != nil {
+		return nil
+	}
+	return nft.Check(ctx, antispoofRules(nft))
+}
+
+func antispoofRules(nft knftables.Interface) *knftables.Transaction {
 	const chain = "prerouting"
 	tx := nft.NewTransaction()
 	tx.Add(&knftables.Table{Comment: knftables.PtrTo("kelp: pods can send only from their own addresses")})
@@ -32,8 +49,5 @@ func dropForged(ctx context.Context) error {
 	for _, forged := range []string{"fib saddr . iif oif missing", "ip daddr 127.0.0.0/8"} {
 		tx.Add(&knftables.Rule{Chain: chain, Rule: `iifname "` + podlink.Prefix + `*" ` + forged + " drop"})
 	}
-	if err := nft.Run(ctx, tx); err != nil {
-		return fmt.Errorf("set rules against forged source addresses: %w", err)
-	}
-	return nil
+	return tx
 }
