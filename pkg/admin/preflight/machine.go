@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/inotify"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -23,6 +24,7 @@ type Machine struct {
 	Swap      uint64 // bytes
 	Instances uint64 // maximum of inotify instances per user
 	Watches   uint64 // maximum of inotify watches per user
+	WillRaise bool   // the next start raises low inotify limits
 	Synced    bool   // the clock is synchronized
 	ClockErr  error
 }
@@ -62,13 +64,6 @@ func memory(meminfo, name string) uint64 {
 // minMemory is the recommended memory in bytes. On a server, it is enough for a small site.
 const minMemory = 512 << 20
 
-// Recommended inotify limits. kelp uses about 30 instances, other programs of root some dozens, and
-// pods that run as root count, too.
-const (
-	minInstances = 256
-	minWatches   = 65536
-)
-
 func checkMachine(m Machine, role Role) []Finding {
 	found := append(checkMemory(m, role), checkSwap(m)...)
 	return append(append(found, checkInotify(m)...), checkClock(m)...)
@@ -95,13 +90,16 @@ func checkSwap(m Machine) []Finding {
 func checkInotify(m Machine) []Finding {
 	const check = "inotify"
 	var short []string
-	if m.Instances != 0 && m.Instances < minInstances {
-		short = append(short, fmt.Sprintf("fs.inotify.max_user_instances=%d", minInstances*2))
+	if m.Instances != 0 && m.Instances < inotify.MinInstances {
+		short = append(short, fmt.Sprintf("fs.inotify.max_user_instances=%d", inotify.MinInstances*2))
 	}
-	if m.Watches != 0 && m.Watches < minWatches {
-		short = append(short, fmt.Sprintf("fs.inotify.max_user_watches=%d", minWatches*2))
+	if m.Watches != 0 && m.Watches < inotify.MinWatches {
+		short = append(short, fmt.Sprintf("fs.inotify.max_user_watches=%d", inotify.MinWatches*2))
 	}
 	text := fmt.Sprintf("limits per user: %d instances, %d watches", m.Instances, m.Watches)
+	if len(short) > 0 && m.WillRaise {
+		return []Finding{good(check, text+"; kelp will raise them")}
+	}
 	if len(short) > 0 {
 		return []Finding{warning(check, text+"; pods that watch files may fail with \"too many open files\"", "sysctl -w "+strings.Join(short, " ")+", and add the settings to /etc/sysctl.d/90-kelp.conf")}
 	}

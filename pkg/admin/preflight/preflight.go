@@ -138,7 +138,9 @@ func inspect(cfg config.Config, role Role) Report {
 	needed := ports(cfg, role)
 	listeners, err := observeListeners("/proc", func(l Listener) bool { return slices.ContainsFunc(needed, l.conflicts) })
 	add(checkPorts(needed, listeners, err, r.Holder)...)
-	add(checkMachine(observeMachine("/proc"), role)...)
+	machine := observeMachine("/proc")
+	machine.WillRaise = r.Holder == 0 && !cfg.Components.DisableAgent && !cfg.Kubelet.ProtectKernelDefaults
+	add(checkMachine(machine, role)...)
 	interfaces, err := observeInterfaces(cfg.Paths())
 	add(checkInterfaces(cfg, interfaces, err)...)
 	add(checkRanges(cfg, interfaces.Host, config.Reachable())...)

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/inotify"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
@@ -113,6 +114,11 @@ func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck, stop shutdow
 	}
 	if err := shareMounts(); err != nil {
 		log.G(ctx).WithError(err).Warn("pods with mountPropagation cannot start")
+	}
+	if !server.ProtectKernelDefaults {
+		if err := inotify.Raise(inotify.Dir); err != nil {
+			log.G(ctx).WithError(err).Warn("failed to raise inotify limits")
+		}
 	}
 	if k.cfg.Profile == config.ProfileHardened {
 		restrictUnits(ctx, unitFiles)
