@@ -9,6 +9,10 @@ import (
 	"github.com/flannel-io/flannel/pkg/trafficmngr/iptables"
 )
 
+// forwardResyncSeconds is how often the rules in iptables are checked. A reload of firewalld removes
+// them, which stops all traffic of pods, and legacy iptables reports no changes.
+const forwardResyncSeconds = 5
+
 // openOtherFirewall allows pods' packets in iptables if it drops forwarded packets, as Docker
 // configures it. An nftables rule that accepts a packet has no effect on other tables. flannel
 // restores the rules until ctx ends.
@@ -28,7 +32,7 @@ func (t *packetRules) openOtherFirewall(ctx context.Context) {
 		log.G(ctx).WithError(err).Warn("failed to use iptables, which may drop packets of pods")
 		return
 	}
-	m.SetupAndEnsureForwardRules(ctx, t.conf.Network, t.conf.IPv6Network, int(resync.Seconds()))
+	m.SetupAndEnsureForwardRules(ctx, t.conf.Network, t.conf.IPv6Network, forwardResyncSeconds)
 }
 
 // dropsForwarded reports whether iptables drops forwarded packets by default.
