@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
+	"github.com/kelp-project/kelp/pkg/process/clock"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -56,6 +57,7 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	if err := identity.Admit(role.Identity); err != nil {
 		return false, err
 	}
+	clock.Resume(ctx, cfg.DataDir, version.Made())
 	report, err := role.Check(ctx)
 	if err != nil {
 		return false, err

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/version"
 )
 
 const (
@@ -139,7 +140,7 @@ func (i *issuer) template(e Entry) *x509.Certificate {
 		BasicConstraintsValid: true,
 	}
 	if e.Usage == CA {
-		c.NotBefore = i.now.Add(-caBackdate).UTC()
+		c.NotBefore = caValidFrom(i.now, version.Made())
 		c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign|x509.KeyUsageDigitalSignature
 		// The name must be unique: clients that know the CAs of two clusters select one by name.
 		c.Subject.CommonName = fmt.Sprintf("%s@%d", e.CN, i.now.Unix())

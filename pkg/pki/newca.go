@@ -4,9 +4,19 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
+
+// caValidFrom returns when a new CA becomes valid. The clock can be far ahead, but the true time is
+// not before kelp was built. Built is zero if it is unknown.
+func caValidFrom(now, built time.Time) time.Time {
+	if !built.IsZero() && built.Before(now) {
+		now = built
+	}
+	return now.Add(-caBackdate).UTC()
+}
 
 // draftKey returns where the key of a new CA is until its certificate exists. Half a CA counts as
 // damaged, so a power failure between the two files would need a person.

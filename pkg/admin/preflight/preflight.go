@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/process/clock"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -184,14 +185,11 @@ func checkDatabase(cfg config.Config) []Finding {
 	return []Finding{good("database", file+" is valid")}
 }
 
-// buildClockSkew is how far the clock of the build machine may have been ahead.
-const buildClockSkew = 24 * time.Hour
-
 // checkClockSet reports a clock that is behind the build time of kelp: it was not set yet, on a
 // machine without a battery. CAs that are created now would be expired once it is set. built is
 // zero if it is unknown.
 func checkClockSet(now, built time.Time) []Finding {
-	if now.After(built.Add(-buildClockSkew)) {
+	if !clock.Unset(now, built) {
 		return nil
 	}
 	return []Finding{failure("clock", fmt.Sprintf("the clock says %s, but this kelp was built on %s: new certificates would expire as soon as the clock is set", now.UTC().Format(time.DateOnly), built.UTC().Format(time.DateOnly)),

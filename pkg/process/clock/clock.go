@@ -1,4 +1,4 @@
-// Package clock detects when the system clock is set back.
+// Package clock sets a system clock that has lost the time, and detects when it is set back.
 //
 // Tokens that controllers have requested are then not valid yet. The API server rejects them, and
 // the controllers request no others before these expire. So a server has to restart.
