@@ -374,7 +374,7 @@ stage_settings() {
 		printf '%s\n' "$KELP_TOKEN" >"$work/token"
 		stage "$work/token" $token_file 600
 		KELP_TOKEN_FILE=$token_file # installed later
-	elif [ -z "${KELP_TOKEN_FILE:-}" ] && [ -f $token_file ]; then
+	elif [ -z "${KELP_TOKEN_FILE:-}" ] && [ -f $token_file ] && ! token_removed; then
 		KELP_TOKEN_FILE=$token_file
 	fi
 	if [ -n "${KELP_TOKEN_FILE:-}" ]; then export KELP_TOKEN_FILE; fi
@@ -391,6 +391,10 @@ stage_settings() {
 	} >"$work/settings"
 	stage "$work/settings" $settings 600
 }
+
+# token_removed returns true if the settings of an installed server name no token file, as after a
+# rotation of the token. The file then has the old one.
+token_removed() { [ "$role" = server ] && installed kelp && ! grep -qs '^tokenFile:' $settings; }
 
 # keep_cluster adds the installed settings that can never change to the given ones, such as the data
 # directory. It fails if the given ones contradict the cluster that this machine belongs to, or if

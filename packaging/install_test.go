@@ -202,3 +202,14 @@ func TestInstallChoosesAndKeepsItsDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestInstallDoesNotRestoreRemovedToken(t *testing.T) {
+	t.Parallel()
+	const stage = `given=yes role=server kelp=true settings=$work/old token_file=$work/stored; touch $token_file $work/given
+stage() { :; }; installed() { test -e $settings; }; `
+	for before, want := range map[string]string{":": "set\n", "echo tokenFile: x >$settings": "set\n", "touch $settings": "\n"} {
+		if got, err := runInstall(t, stage+before+"; stage_settings; echo ${KELP_TOKEN_FILE:+set}"); got != want {
+			t.Errorf("%s: got %q, %v; want %q", before, got, err, want)
+		}
+	}
+}
