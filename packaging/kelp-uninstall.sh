@@ -205,6 +205,15 @@ wipe_node() {
 	[ ! -d /usr/libexec/kubernetes ] || find /usr/libexec/kubernetes -xdev -depth -type d -empty -delete 2>/dev/null || true
 }
 
+# wipe_settings DIRECTORY deletes it. Behind a link to one with another name, which may have files
+# of others, it deletes only those of kelp.
+wipe_settings() {
+	for name in token kubeconfig.yaml identity.json kelp.env registries.yaml config.yaml config.yaml.d kubelet.conf.d containerd.conf.d; do
+		remove "$1/$name"
+	done
+	if [ -n "$(ls -A "$1/" 2>/dev/null)" ]; then wipe "$1"; else finish "$1"; fi
+}
+
 # remove_kubeconfig PATH deletes the kubeconfig of the administrator, unless other clusters were added.
 remove_kubeconfig() {
 	case $1 in /*) [ -f "$1" ] || return 0 ;; *) return 0 ;; esac
@@ -251,7 +260,7 @@ main() {
 	remove_services
 	wipe_data
 	wipe_node
-	wipe /etc/kelp
+	wipe_settings /etc/kelp
 	remove_kubeconfig "$kubeconfig"
 	remove_program
 	case $snapshots in /*) [ ! -d "$snapshots" ] || say "kept snapshots in $snapshots" ;; esac

@@ -160,3 +160,9 @@ func TestPurgeKeepsTheDataOfAKelpThatRunsOrIsInstalled(t *testing.T) {
 		}
 	}
 }
+
+func TestUninstallDeletesOnlyItsSettingsBehindALink(t *testing.T) {
+	m := newMachine(t, "disk/token", "disk/kubeconfig.yaml", "disk/config.yaml.d/00-install.yaml", "disk/notes")
+	m.run("kelp-uninstall.sh", `ln -s disk etc; kept=''; wipe_settings "$PWD/etc"`)
+	m.wantFiles("disk/notes")
+}

@@ -91,6 +91,7 @@ main() {
 	fi
 	purge_data
 	purge_node
+	rm -f /etc/kelp/token /etc/kelp/kubeconfig.yaml /etc/kelp/kelp.env # secrets, also behind a link
 	if can_purge /etc/kelp; then delete /etc/kelp; fi
 }
 
