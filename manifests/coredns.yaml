@@ -84,6 +84,8 @@ spec:
     metadata:
       labels:
         k8s-app: kube-dns
+      annotations: # by default, a pod in kube-system keeps its node from being scaled down
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
     spec:
       priorityClassName: system-cluster-critical
       serviceAccountName: coredns

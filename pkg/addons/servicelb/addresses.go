@@ -2,6 +2,7 @@ package servicelb
 
 import (
 	"net/netip"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	nodeutil "k8s.io/kubernetes/pkg/util/node"
@@ -30,7 +31,13 @@ func (v view) nodesFor(s *corev1.Service) []*corev1.Node {
 	return nodes
 }
 
+// scaleDownTaint marks a node that the cluster autoscaler is about to terminate.
+const scaleDownTaint = "ToBeDeletedByClusterAutoscaler"
+
 func eligible(n *corev1.Node) bool {
+	if slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == scaleDownTaint }) {
+		return false
+	}
 	if _, excluded := n.Labels[corev1.LabelNodeExcludeBalancers]; excluded || n.DeletionTimestamp != nil {
 		return false
 	}
