@@ -25,7 +25,6 @@ const probeTimeout = 2 * time.Second
 var (
 	errHeard   = errors.New("it was in contact a moment ago")
 	errVolumes = errors.New("it has volumes")
-	errOutage  = errors.New("most nodes are unreachable")
 )
 
 // Displace removes the ephemeral machines that have an address of a machine that joins, if they are
@@ -50,16 +49,14 @@ func (e *Ephemeral) Displace(ctx context.Context, want registry.Request, provide
 		switch {
 		case !unreachable(c.nodes[m.Name]) || e.now().Sub(m.Since).Abs() < noticeDelay: // kelp may be starting there
 			err = errHeard
-		case mostUnreachable(c.nodes):
-			err = errOutage
-		default:
+		default: // also if most nodes are unreachable: the join shows that the network works
 			err = c.remove(ctx, m, noticeDelay, "node "+want.Name+" joins with its address")
 		}
 		taken := fmt.Sprintf("ephemeral node %s has the address of this machine and does not respond, but %v", m.Name, err)
 		switch {
 		case errors.Is(err, errHeard):
 			return &registry.RejectedError{Temporary: true, Reason: taken + ": wait a minute"}
-		case errors.Is(err, errVolumes), errors.Is(err, errOutage):
+		case errors.Is(err, errVolumes):
 			return &registry.RejectedError{Reason: taken + ": if it is lost, run kelp node evict " + m.Name + " on a server"}
 		case err != nil:
 			return err

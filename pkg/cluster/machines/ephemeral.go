@@ -61,6 +61,7 @@ func (e *Ephemeral) Run(ctx context.Context) error {
 				return r.check(ctx, list)
 			}
 			e.message.Set("")
+			r.group = lostGroup{}
 			select {
 			case <-ctx.Done():
 				return nil
@@ -74,6 +75,7 @@ func (e *Ephemeral) Run(ctx context.Context) error {
 type remover struct {
 	*Ephemeral
 	silence silence
+	group   lostGroup
 	// kept are the machines that are due but have volumes, with the time of that finding. They can stay
 	// for weeks, so it is not repeated at each check.
 	kept map[incarnation]time.Time
@@ -90,6 +92,9 @@ func (r *remover) check(ctx context.Context, list []registry.Machine) error {
 	now, before := r.now(), r.kept
 	r.kept = map[incarnation]time.Time{}
 	silent, due := r.silence.observe(list, c.nodes, now)
+	if r.group.observe(silent, c.nodes, now) {
+		due = silent
+	}
 	var failed []error
 	for _, m := range due {
 		if at, known := before[incarnationOf(m)]; known && now.Sub(at) < time.Minute {

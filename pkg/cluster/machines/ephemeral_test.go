@@ -18,7 +18,7 @@ func TestWhichSilentMachinesAreRemoved(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		prepare            func(*testing.T, *fleet)
-		removed            bool
+		removed, displaced bool // displaced: removed only for a new machine
 		message, rejection string
 	}{
 		"gone":             {prepare: func(*testing.T, *fleet) {}, removed: true},
@@ -31,7 +31,7 @@ func TestWhichSilentMachinesAreRemoved(t *testing.T) {
 		"local volume":  {prepare: func(t *testing.T, f *fleet) { f.add(t, volumeAt(corev1.LabelHostname, "spot")) }, message: "because of their volumes: spot", rejection: "it has volumes"},
 		"volume of CSI": {prepare: func(t *testing.T, f *fleet) { f.add(t, volumeAt("topology.topolvm.io/node", "spot")) }, message: "volumes", rejection: "volumes"},
 		"volume moves":  {prepare: func(_ *testing.T, f *fleet) { f.moving = []string{"spot"} }, message: "volumes", rejection: "volumes"},
-		"outage":        {prepare: func(t *testing.T, f *fleet) { f.add(t, nodeWith("a", corev1.ConditionUnknown)) }, message: "most nodes are unreachable: spot", rejection: "most nodes"},
+		"outage":        {prepare: func(t *testing.T, f *fleet) { f.add(t, nodeWith("a", corev1.ConditionUnknown)) }, message: "most nodes are unreachable: spot", displaced: true},
 		"responds":      {prepare: func(_ *testing.T, f *fleet) { f.responds.Store(true) }},
 		"now a server":  {prepare: func(t *testing.T, f *fleet) { f.change(t, func(m *registry.Machine) { m.Role = registry.Server }) }},
 		"other token":   {prepare: func(t *testing.T, f *fleet) { f.change(t, func(m *registry.Machine) { m.Token = "agent" }) }},
@@ -70,11 +70,12 @@ func TestWhichSilentMachinesAreRemoved(t *testing.T) {
 			f.elapsed.Store(int64(silenceLimit))
 			want := request("spot", "second key") // clouds derive the name from the address
 			want.NodeExists = true
+			removed := c.removed || c.displaced
 			err := f.Displace(t.Context(), want, "")
-			if (err == nil) != (c.rejection == "") || !strings.Contains(fmt.Sprint(err), c.rejection) || f.removed(t) != c.removed {
-				t.Errorf("got %v, removed: %t; want %q, %t", err, f.removed(t), c.rejection, c.removed)
+			if (err == nil) != (c.rejection == "") || !strings.Contains(fmt.Sprint(err), c.rejection) || f.removed(t) != removed {
+				t.Errorf("got %v, removed: %t; want %q, %t", err, f.removed(t), c.rejection, removed)
 			}
-			if err := registry.Register(t.Context(), f.opts.Documents, want, f.now()); (err == nil) != c.removed {
+			if err := registry.Register(t.Context(), f.opts.Documents, want, f.now()); (err == nil) != removed {
 				t.Errorf("register the new machine: %v", err)
 			}
 		})
