@@ -2,6 +2,9 @@
 # Installs kelp and joins a cluster. The arguments are the URL of a server, the URL of install.sh's
 # directory or - for the server, and the arguments of install.sh.
 set -eu
+case $* in
+*CI_MISSING_JINJA_VAR*) echo "cloud-init does not know a variable in: $*" >&2 && exit 1 ;;
+esac
 umask 077
 dir=$(dirname "$0")
 KELP_URL=$1 from=$2

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,7 +87,14 @@ func (o Options) CloudConfig(t token.Token) string {
 	// cloud-init passes the items of a list as they are, without a shell's expansions.
 	b.WriteString("runcmd:\n  - - sh\n")
 	for _, argument := range slices.Concat([]string{dir + "/join.sh", "https://" + o.Server, from, string(t.Role)}, o.Flags) {
-		fmt.Fprintf(&b, "    - %s\n", strconv.Quote(argument))
+		fmt.Fprintf(&b, "    - %s\n", quote(argument))
 	}
 	return b.String()
+}
+
+// quote returns a YAML string. Jinja expressions stay as they are: cloud-init replaces them before it
+// parses YAML, and Jinja rejects escaped quotes.
+func quote(argument string) string {
+	unescape := strings.NewReplacer(`\"`, `"`, `\\`, `\`)
+	return regexp.MustCompile(`\{\{.*?\}\}`).ReplaceAllStringFunc(strconv.Quote(argument), unescape.Replace)
 }
