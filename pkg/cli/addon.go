@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -37,7 +36,7 @@ Examples:
 
 func deleteAddons(c *cli.Context, cfg config.Config) error {
 	if os.Geteuid() != 0 {
-		return errors.New("deleting add-ons requires root: use sudo")
+		return errNotRoot
 	}
 	names := c.Args().Slice()
 	orphans, err := doctor.Orphans(c.Context, cfg)

@@ -85,6 +85,9 @@ func prepare(commands []*cli.Command) {
 		if c.ArgsUsage == "" && !c.SkipFlagParsing {
 			c.Action = withoutArguments(c.Action)
 		}
+		if !c.SkipFlagParsing { // kubectl has other remedies
+			c.Action = advisingSudo(c.Action)
+		}
 		prepare(c.Subcommands)
 	}
 }

@@ -91,7 +91,7 @@ func checkCertificates(c *cli.Context, cfg config.Config) error {
 func loadAsRoot(c *cli.Context) (config.Config, error) {
 	cfg, err := runningConfig(c)
 	if err == nil && os.Geteuid() != 0 {
-		err = errors.New("reading certificates and keys requires root: use sudo")
+		err = errNotRoot
 	}
 	return cfg, cmp.Or(formats.CheckMigrated(cfg.Paths()), err)
 }

@@ -28,6 +28,9 @@ func crictlCommand() *cli.Command {
 			if err := setDefaults(defaults); err != nil {
 				return err
 			}
+			if err := checkRuntimeAccess(os.Getenv("CONTAINER_RUNTIME_ENDPOINT"), c.Args().Slice()); err != nil {
+				return err
+			}
 			os.Args = append([]string{"crictl"}, c.Args().Slice()...)
 			crictl.Main()
 			return nil

@@ -24,6 +24,9 @@ func ctrCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			if err := checkRuntimeAccess(os.Getenv("CONTAINERD_ADDRESS"), c.Args().Slice()); err != nil {
+				return err
+			}
 			// The shell completion of ctr reads os.Args.
 			os.Args = append([]string{"ctr"}, c.Args().Slice()...)
 			return app.New().Run(c.Context, os.Args)

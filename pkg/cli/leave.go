@@ -31,6 +31,9 @@ func leave(c *cli.Context, cfg config.Config) error {
 	if keepNode && cfg.Components.DisableAgent {
 		return errors.New("this server has no Node to keep: omit --" + keepNodeFlag)
 	}
+	if os.Geteuid() != 0 {
+		return errNotRoot
+	}
 	if err := machines.Leave(c.Context, cfg, keepNode); err != nil {
 		return err
 	}

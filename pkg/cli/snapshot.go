@@ -121,7 +121,7 @@ func loadForSnapshots(c *cli.Context) (config.Config, error) {
 // checkSnapshotAccess returns a loaded configuration, with an error if this user cannot use snapshots.
 func checkSnapshotAccess(cfg config.Config, err error) (config.Config, error) {
 	if err == nil && os.Geteuid() != 0 {
-		err = errors.New("snapshots contain the cluster's secrets and require root: use sudo")
+		err = errNotRoot
 	}
 	return cfg, cmp.Or(datadir.CheckFormat(cfg.Paths()), err)
 }

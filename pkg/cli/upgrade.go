@@ -106,7 +106,7 @@ func checkUpgradeFlags(c *cli.Context) error {
 	case c.Duration("timeout") <= 0:
 		return errors.New("--timeout must be greater than 0")
 	case os.Geteuid() != 0:
-		return errors.New("upgrading kelp requires root: use sudo")
+		return errNotRoot
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func Inspect(cfg config.Config, role Role) Report {
 func inspect(cfg config.Config, role Role) Report {
 	if os.Geteuid() != 0 {
 		// Other users cannot see everything.
-		return Report{Findings: []Finding{failure("root", "kelp must run as root to create containers and networks", "use sudo")}}
+		return Report{Findings: []Finding{failure("root", "this command requires root", "use sudo")}}
 	}
 	var r Report
 	add := func(found ...Finding) { r.Findings = append(r.Findings, found...) }

@@ -20,8 +20,8 @@ import (
 var (
 	// ErrNotRunning is returned when no process listens on the socket.
 	ErrNotRunning = errors.New("kelp is not running on this machine")
-	// ErrNotRoot is returned to users without access to the socket.
-	ErrNotRoot = errors.New("permission denied on kelp's status socket: run as root")
+	// ErrNotRoot is returned to users without access to the socket, or to the files of kelp.
+	ErrNotRoot = errors.New("this command requires root: use sudo")
 )
 
 // statusTimeout is generous: the server answers from memory.
