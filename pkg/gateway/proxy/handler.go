@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/rule"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 const challengePrefix = "/.well-known/acme-challenge/"
@@ -28,15 +29,15 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		recorder.Header()["Connection"] = closeConnection // the next request goes to another pod
 	}
 	if r.Method == http.MethodConnect || r.Method == http.MethodTrace { // for forward proxies, and insecure
-		rule.Respond(recorder, http.StatusMethodNotAllowed)
+		rule.Reject(recorder, http.StatusMethodNotAllowed, routing.BadRequest)
 		return
 	}
 	if r.URL.Opaque != "" { // such as GET x:admin, whose path no rule could check
-		rule.Respond(recorder, http.StatusBadRequest)
+		rule.Reject(recorder, http.StatusBadRequest, routing.BadRequest)
 		return
 	}
 	if !validHost(r.Host) {
-		rule.Respond(recorder, http.StatusBadRequest)
+		rule.Reject(recorder, http.StatusBadRequest, routing.BadRequest)
 		return
 	}
 	delete(r.Header, "Host") // HTTP/3 keeps it, and steps would take it for a new host
@@ -48,7 +49,7 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	t := s.table.Port(p.number)
 	if t == nil {
-		rule.Respond(recorder, http.StatusNotFound)
+		rule.Reject(recorder, http.StatusNotFound, routing.NoRoute)
 		return
 	}
 	if r.TLS != nil && r.ProtoMajor < 3 {
@@ -59,7 +60,7 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if status == http.StatusMisdirectedRequest && r.ProtoMajor == 1 {
 			recorder.Header()["Connection"] = closeConnection
 		}
-		rule.Respond(recorder, status)
+		rule.Reject(recorder, status, unmatched[status])
 		return
 	}
 	recorder.SetRoute(m.Route.Metrics)
@@ -70,3 +71,8 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 var closeConnection = []string{"close"}
+
+// unmatched has the reasons for the statuses of table.Port.Find.
+var unmatched = map[int]routing.Reason{
+	http.StatusBadRequest: routing.BadRequest, http.StatusNotFound: routing.NoRoute, http.StatusMisdirectedRequest: routing.Misdirected,
+}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
 )
 
@@ -86,11 +87,12 @@ func (p *port) passThrough(hello *tls.ClientHelloInfo, s *snapshot, host *table.
 	defer accepted.Conn.Close()
 	p.active.Add(1)
 	defer p.active.Add(-1)
-	backend, err := host.Stream.Dial(hello.Context(), host.Stream.Terminates)
+	upstream, err := host.Stream.Dial(hello.Context(), host.Stream.Terminates)
 	if err != nil {
+		host.Stream.Route.Metrics.Fail(backend.ReasonOf(err), err)
 		return true
 	}
-	defer backend.Close()
+	defer upstream.Close()
 	var client net.Conn = replayed{accepted.Conn, io.MultiReader(bytes.NewReader(start), accepted.Conn)}
 	if host.Stream.Terminates {
 		ended := tls.Server(client, &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{*s.tls.certificate(host, hello)}})
@@ -100,7 +102,7 @@ func (p *port) passThrough(hello *tls.ClientHelloInfo, s *snapshot, host *table.
 		client = ended
 	}
 	_ = client.SetDeadline(time.Time{}) // that of the handshake
-	relay(client, backend)
+	relay(client, upstream)
 	return true
 }
 

@@ -69,7 +69,7 @@ func (u *users) check(r *http.Request) bool {
 func (u *users) step(x *exchange) bool {
 	if !u.check(x.r) {
 		x.w.Header().Set("Www-Authenticate", u.challenge)
-		return x.reject(http.StatusUnauthorized)
+		return x.reject(http.StatusUnauthorized, routing.LoginDenied)
 	}
 	if u.UserHeader != "" {
 		name, _, _ := x.r.BasicAuth()

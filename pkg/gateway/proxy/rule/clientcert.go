@@ -24,7 +24,7 @@ func clientCertificate(c *routing.ClientCertificate) (step, error) {
 		var chain []*x509.Certificate
 		if state := x.r.TLS; state != nil {
 			if chain = state.PeerCertificates; len(chain) == 0 && state.ServerName != "" && table.NameOf(state.ServerName) != table.NameOf(x.host) {
-				return x.reject(http.StatusMisdirectedRequest) // browsers then open a connection for this name
+				return x.reject(http.StatusMisdirectedRequest, routing.Misdirected) // browsers then open a connection for this name
 			}
 		}
 		result := verifyClient(chain, roots)
@@ -32,10 +32,10 @@ func clientCertificate(c *routing.ClientCertificate) (step, error) {
 			if c.ErrorPage != "" {
 				return x.redirect(http.StatusFound, c.ErrorPage)
 			}
-			return x.reject(http.StatusBadRequest)
+			return x.reject(http.StatusBadRequest, routing.CertificateDenied)
 		}
 		describeClient(x.r.Header, chain, result, c.Pass)
-		return subject.MatchString(x.r.Header.Get("Ssl-Client-Subject-Dn")) || x.reject(http.StatusForbidden)
+		return subject.MatchString(x.r.Header.Get("Ssl-Client-Subject-Dn")) || x.reject(http.StatusForbidden, routing.CertificateDenied)
 	}, err
 }
 

@@ -135,8 +135,8 @@ func (c *changing) WriteHeader(status int) {
 }
 
 // reject answers the request with a status, and returns false as a step must then.
-func (x *exchange) reject(status int) bool {
-	Respond(x.w, status)
+func (x *exchange) reject(status int, reason routing.Reason) bool {
+	Reject(x.w, status, reason)
 	return false
 }
 
@@ -146,5 +146,6 @@ func (x *exchange) redirect(status int, location string) bool {
 		location = x.variable("scheme") + "://" + x.host + location
 	}
 	x.w.Header().Set("Location", location)
-	return x.reject(status)
+	writeStatus(x.w, status)
+	return false
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/telemetry"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // StatusClosed is the status in logs and metrics if the client did not wait for the response.
@@ -77,7 +79,9 @@ func (f *forwarder) change(h http.Header) {
 // fail answers a request for which there is no response of the backend.
 func (f *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 	f.change(w.Header())
-	Respond(w, statusOf(r.Context(), err))
+	status, reason := statusOf(r.Context(), err)
+	telemetry.Explain(w, reason, err)
+	writeStatus(w, status)
 }
 
 // forwardedHeaders are those that ReverseProxy removes. The gateway has set them already.
@@ -98,26 +102,31 @@ func keepRequest(r *httputil.ProxyRequest) {
 	r.Out.URL.RawQuery = strings.ReplaceAll(r.In.URL.RawQuery, " ", "%20")
 }
 
-func statusOf(ctx context.Context, err error) int {
+func statusOf(ctx context.Context, err error) (int, routing.Reason) {
 	var tooLarge *http.MaxBytesError
 	var timeout interface{ Timeout() bool }
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return http.StatusGatewayTimeout
+		return http.StatusGatewayTimeout, routing.BackendTimeout
 	case ctx.Err() != nil:
-		return StatusClosed
+		return StatusClosed, routing.ClientClosed
 	case errors.As(err, &tooLarge):
-		return http.StatusRequestEntityTooLarge
+		return http.StatusRequestEntityTooLarge, routing.BodyTooLarge
 	case errors.Is(err, backend.ErrNoEndpoint):
-		return http.StatusServiceUnavailable
+		return http.StatusServiceUnavailable, routing.NoEndpoint
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return http.StatusGatewayTimeout
+		return http.StatusGatewayTimeout, backend.ReasonOf(err)
 	}
-	return http.StatusBadGateway
+	return http.StatusBadGateway, backend.ReasonOf(err)
 }
 
-// Respond answers a request with a status.
-func Respond(w http.ResponseWriter, status int) {
+// Reject answers a request with an error, and records the reason.
+func Reject(w http.ResponseWriter, status int, reason routing.Reason) {
+	telemetry.Explain(w, reason, nil)
+	writeStatus(w, status)
+}
+
+func writeStatus(w http.ResponseWriter, status int) {
 	text := strconv.Itoa(status) + " " + http.StatusText(status) + "\n"
 	h := w.Header()
 	h.Set("Content-Type", "text/plain; charset=utf-8")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/telemetry"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
@@ -40,9 +41,9 @@ func (a *forwardAuth) step(x *exchange) bool {
 	response, body, err := a.ask(x)
 	switch {
 	case x.r.Context().Err() != nil:
-		return x.reject(StatusClosed)
+		return x.reject(StatusClosed, routing.ClientClosed)
 	case err != nil:
-		return x.reject(http.StatusInternalServerError)
+		return authFailed(x, err)
 	case response.StatusCode/100 != 2:
 		return a.deny(x, response, body)
 	}
@@ -135,7 +136,14 @@ func (a *forwardAuth) deny(x *exchange, response *http.Response, body []byte) bo
 	case status == http.StatusUnauthorized:
 		h["Www-Authenticate"] = response.Header["Www-Authenticate"]
 	case status != http.StatusForbidden:
-		status = http.StatusInternalServerError
+		return authFailed(x, fmt.Errorf("the service responded with the status %d", status))
 	}
-	return x.reject(status)
+	return x.reject(status, routing.LoginDenied)
+}
+
+// authFailed answers a request about which the service has not decided.
+func authFailed(x *exchange, err error) bool {
+	telemetry.Explain(x.w, routing.AuthFailed, err)
+	writeStatus(x.w, http.StatusInternalServerError)
+	return false
 }

@@ -41,13 +41,13 @@ func (c *Compiler) rateLimit(from *routing.RateLimit) (step, error) {
 		key := maphash.String(l.seed, choose(l.Key == "", networkOf(x.r), x.expand(l.Key)))
 		if l.Period == 0 {
 			x.after = append(x.after, func() { l.count(key, -1) })
-			return l.count(key, 1) <= l.Requests || x.reject(l.Status)
+			return l.count(key, 1) <= l.Requests || x.reject(l.Status, routing.RateLimited)
 		}
 		if l.allow(key, time.Now()) {
 			return true
 		}
 		x.w.Header().Set("Retry-After", strconv.Itoa(int(math.Ceil(l.Period.Seconds()/float64(l.Requests)))))
-		return x.reject(l.Status)
+		return x.reject(l.Status, routing.RateLimited)
 	}, err
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // Serve implements table.Handler.
@@ -39,11 +40,11 @@ func (h *rule) forward(w http.ResponseWriter, r *http.Request, m *table.Match) {
 		if t != nil {
 			status = t.status
 		}
-		Respond(w, status)
+		Reject(w, status, reasonWithoutBackend(status))
 		return
 	}
 	if t.external && !noteHop(r.Header) {
-		Respond(w, http.StatusLoopDetected)
+		Reject(w, http.StatusLoopDetected, routing.Loop)
 		return
 	}
 	if h.RequestTimeout > 0 && r.Header["Upgrade"] == nil { // a WebSocket has no end
@@ -55,7 +56,7 @@ func (h *rule) forward(w http.ResponseWriter, r *http.Request, m *table.Match) {
 	h.filters.change(r, m)
 	t.filters.change(r, m)
 	if r.URL.Path != matched && table.HasDots(r.URL.Path) { // it could lead out of the new prefix
-		Respond(w, http.StatusBadRequest)
+		Reject(w, http.StatusBadRequest, routing.BadRequest)
 		return
 	}
 	for _, mirrors := range [][]mirror{h.filters.mirrors, t.filters.mirrors} {
@@ -64,6 +65,13 @@ func (h *rule) forward(w http.ResponseWriter, r *http.Request, m *table.Match) {
 		}
 	}
 	t.ServeHTTP(w, r)
+}
+
+func reasonWithoutBackend(status int) routing.Reason {
+	if status < http.StatusInternalServerError {
+		return routing.FixedResponse
+	}
+	return routing.InvalidRoute
 }
 
 // Dial implements table.Dialer.

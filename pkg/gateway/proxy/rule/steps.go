@@ -103,7 +103,7 @@ func respond(r *routing.Response) step {
 		case r.Location != "":
 			return x.redirect(r.Status, x.expand(r.Location))
 		case r.Body == "" && r.Status >= http.StatusBadRequest:
-			return x.reject(r.Status)
+			return x.reject(r.Status, routing.FixedResponse)
 		}
 		x.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		x.w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -139,7 +139,7 @@ func responseHeaders(edits []routing.HeaderEdit) step {
 func limitBody(size int64) step {
 	return func(x *exchange) bool {
 		if x.r.ContentLength > size {
-			return x.reject(http.StatusRequestEntityTooLarge)
+			return x.reject(http.StatusRequestEntityTooLarge, routing.BodyTooLarge)
 		}
 		if x.r.ContentLength < 0 {
 			x.r.Body = http.MaxBytesReader(x.w, x.r.Body, size)
@@ -150,7 +150,9 @@ func limitBody(size int64) step {
 
 func allowSources(cidrs []string) (step, error) {
 	sources, err := table.ParseSources(cidrs)
-	return func(x *exchange) bool { return sources.Contains(x.r) || x.reject(http.StatusForbidden) }, err
+	return func(x *exchange) bool {
+		return sources.Contains(x.r) || x.reject(http.StatusForbidden, routing.AddressDenied)
+	}, err
 }
 
 // networkOf returns what identifies a client for limits. One with IPv6 has a whole network.

@@ -73,5 +73,5 @@ func setURI(target routing.Template) step {
 // setPath replaces the path. With dot segments, such as from /app../x, it could lead out of its prefix.
 func (x *exchange) setPath(escaped string) bool {
 	setPath(x.r.URL, "/"+strings.TrimPrefix(escaped, "/"))
-	return !table.HasDots(x.r.URL.Path) || x.reject(http.StatusBadRequest)
+	return !table.HasDots(x.r.URL.Path) || x.reject(http.StatusBadRequest, routing.BadRequest)
 }

@@ -11,6 +11,7 @@ type Stream struct {
 	Dialer
 	// Terminates is set if the gateway decrypts them.
 	Terminates bool
+	Route      *Route
 }
 
 // findStream gives the connections of a host to its oldest route, if that asks for them. So a new route
@@ -19,7 +20,7 @@ func (h *Host) findStream() {
 	for _, m := range h.matches {
 		older := func(other Match) bool { return other.Route.Created.Before(m.Route.Created) }
 		if dialer, ok := m.Route.handlers[m.rule].(Dialer); ok && m.Route.Rules[m.rule].Passthrough && !slices.ContainsFunc(h.matches, older) {
-			h.Stream = &Stream{dialer, m.Listener.TLSMode == routing.Terminate}
+			h.Stream = &Stream{dialer, m.Listener.TLSMode == routing.Terminate, m.Route}
 			break
 		}
 	}

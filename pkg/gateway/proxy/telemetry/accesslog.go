@@ -31,6 +31,7 @@ type entry struct {
 	Duration  float64   `json:"duration"` // in seconds
 	Route     string    `json:"route"`
 	Endpoint  string    `json:"endpoint,omitempty"`
+	Reason    string    `json:"reason,omitempty"` // of an error of the gateway
 	UserAgent string    `json:"userAgent,omitempty"`
 	Referer   string    `json:"referer,omitempty"`
 }
@@ -61,6 +62,7 @@ func newEntry(r *http.Request, began time.Time) *entry {
 
 func (l *AccessLog) write(r *Recorder, duration time.Duration) {
 	e := r.entry
+	e.Reason = string(r.reason)
 	e.Status, e.Size, e.Duration, e.Route, e.Endpoint = r.status, r.size, duration.Seconds(), r.route.name, r.Endpoint
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -4,10 +4,13 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // noRoute is the label of requests that match no route. Their number is not limited by the routes, so
@@ -19,6 +22,7 @@ const noRoute = "none"
 type Metrics struct {
 	registry  *prometheus.Registry
 	requests  *prometheus.CounterVec
+	errors    *prometheus.CounterVec
 	durations *prometheus.HistogramVec
 	active    *prometheus.GaugeVec
 	invalid   prometheus.Gauge
@@ -34,6 +38,11 @@ type Route struct {
 	requests  *prometheus.CounterVec
 	durations prometheus.Observer
 	active    prometheus.Gauge
+	errors    *prometheus.CounterVec
+	created   time.Time
+
+	mu        sync.Mutex
+	histories map[routing.Reason]*history
 }
 
 // NewMetrics returns metrics without requests.
@@ -43,6 +52,9 @@ func NewMetrics() *Metrics {
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "kelp_gateway_requests_total", Help: "Requests by route and status. The status 499 means that the client closed the connection.",
 		}, []string{"route", "code"}),
+		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "kelp_gateway_errors_total", Help: "Errors that come from the gateway and not from a backend, by route and reason.",
+		}, []string{"route", "reason"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "kelp_gateway_request_duration_seconds", Help: "Time until the end of the response, by route, without WebSockets.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
@@ -54,7 +66,7 @@ func NewMetrics() *Metrics {
 			Name: "kelp_gateway_invalid_routes", Help: "Routes with a rule that cannot be served. The log of the gateway has the reason.",
 		}),
 	}
-	m.registry.MustRegister(m.requests, m.durations, m.active, m.invalid, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.registry.MustRegister(m.requests, m.errors, m.durations, m.active, m.invalid, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.none = m.Route(noRoute)
 	return m
 }
@@ -73,6 +85,7 @@ func (m *Metrics) Route(name string) *Route {
 		r = &Route{
 			name: name, requests: m.requests.MustCurryWith(prometheus.Labels{"route": name}),
 			durations: m.durations.WithLabelValues(name), active: m.active.WithLabelValues(name),
+			errors: m.errors.MustCurryWith(prometheus.Labels{"route": name}), created: time.Now(), histories: map[routing.Reason]*history{},
 		}
 		m.routes[name] = r
 	}
@@ -84,6 +97,7 @@ func (m *Metrics) Remove(name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.requests.DeletePartialMatch(prometheus.Labels{"route": name})
+	m.errors.DeletePartialMatch(prometheus.Labels{"route": name})
 	m.durations.DeleteLabelValues(name)
 	m.active.DeleteLabelValues(name)
 	delete(m.routes, name)

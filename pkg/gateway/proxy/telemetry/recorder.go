@@ -3,6 +3,8 @@ package telemetry
 import (
 	"net/http"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // Recorder is a response that records its status and size.
@@ -15,6 +17,7 @@ type Recorder struct {
 	entry    *entry // nil without access log
 	status   int
 	size     int64
+	reason   routing.Reason
 	Endpoint string // address of the backend, for the access log
 }
 
