@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -115,6 +116,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 		return
 	}
 	e.Cluster, e.API.ListLatency = client.List(limited, e.Config.Node.Name, e.Server)
+	e.Cluster.DropUnusedLease(before(ctx, func() config.DatastoreKind { return datastore.Kind(e.Config) }, ""))
 	found := e.Cluster // the checks add to it
 	var running sync.WaitGroup
 	running.Go(func() { e.DNS = observeDNS(ctx, e.Config) })

@@ -102,6 +102,7 @@ func nextExpiry(list []pki.Status) Certificate {
 
 // add adds the objects of the API and the members of etcd to the summary.
 func (c *Cluster) add(found objects.Cluster, members []voters.Member) {
+	found.DropUnusedLease(c.Datastore.Kind)
 	c.Leader = objects.Leader(found.Leases)
 	for i := range found.Nodes {
 		c.Nodes = append(c.Nodes, newNode(&found.Nodes[i]))

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"slices"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -9,6 +10,7 @@ import (
 	nodeutil "k8s.io/component-helpers/node/util"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 )
 
@@ -24,6 +26,14 @@ func Leader(leases []coordinationv1.Lease) string {
 		}
 	}
 	return ""
+}
+
+// DropUnusedLease removes the leader lease if the datastore has no election. A snapshot of several
+// servers brings their lease into SQLite, where nothing renews it.
+func (c *Cluster) DropUnusedLease(kind config.DatastoreKind) {
+	if kind == config.DatastoreSQLite {
+		c.Leases = slices.DeleteFunc(c.Leases, func(l coordinationv1.Lease) bool { return l.Name == LeaderLease })
+	}
 }
 
 // Field returns a string field of an object, or "" if it is not set.
