@@ -38,7 +38,11 @@ func Diagnose(e Evidence) Report {
 		r.Findings = append(r.Findings, unknown(subjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
 		return r.causesFirst(e)
 	}
-	for _, check := range []func(Evidence) []Finding{checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover, checkServed, checkOtherLoadBalancers, checkWebsites, checkManifests, checkCharts, checkSnapshots, checkRequests} {
+	for _, check := range []func(Evidence) []Finding{
+		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkSearchDomains,
+		checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover,
+		checkServed, checkOtherLoadBalancers, checkWebsites, checkManifests, checkCharts, checkSnapshots, checkRequests,
+	} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	return r.causesFirst(e)

@@ -128,6 +128,7 @@ type DNS struct {
 	Latency time.Duration
 
 	OutsideErr string // for names outside the cluster, if the host resolves them
+	Wildcard   Wildcard
 }
 
 // Connection is an attempt to connect to another node.

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,6 +57,8 @@ func observeDNS(ctx context.Context, cfg config.Config) DNS {
 		return d
 	}
 	d.OutsideErr = compareOutsideDNS(ctx, net.DefaultResolver, resolver)
+	ofPods, _ := os.ReadFile(filepath.Join(cfg.Paths().RunDir, "resolv.conf")) // missing until the kubelet starts
+	d.Wildcard = findWildcard(ctx, string(ofPods), resolver.LookupNetIP)
 	return d
 }
 
