@@ -29,6 +29,7 @@ const (
 
 // Diagnose returns what is wrong according to the evidence.
 func Diagnose(e Evidence) Report {
+	e = e.withoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
 	for _, check := range []func(Evidence) []Finding{checkKelp, checkCertificates, checkDatastore, checkAPI, checkPeers, checkFloating} {

@@ -23,7 +23,7 @@ func checkNodes(e Evidence) []Finding {
 		return []Finding{checkNoNodes(e).shows(noReadyNode).follows(kubeletDown, kelpDown)}
 	}
 	var list []Finding
-	healthy := 0
+	healthy, leaving := 0, 0
 	rejected := writeError(e, heartbeats)
 	var silent []string // nodes whose heartbeats the API server rejects
 	for i := range nodes {
@@ -32,7 +32,9 @@ func checkNodes(e Evidence) []Finding {
 			continue
 		}
 		found := checkNode(e, &nodes[i])
-		if !slices.ContainsFunc(found, func(f Finding) bool { return f.Level == Problem }) {
+		if isLeaving(&nodes[i], e.Now) {
+			leaving++
+		} else if !slices.ContainsFunc(found, func(f Finding) bool { return f.Level == Problem }) {
 			healthy++
 		}
 		list = append(list, found...)
@@ -44,8 +46,8 @@ func checkNodes(e Evidence) []Finding {
 		}
 		list = append(list, problem(subjectNodes, "the API server rejects the heartbeats of nodes, so they are not ready: "+names, rejected, "solve the problem of the API server first: the kubelets are running"))
 	}
-	if healthy == len(nodes) && healthy > 0 {
-		list = append(list, good(subjectNodes, "%d of %d nodes are ready", healthy, healthy))
+	if healthy+leaving == len(nodes) && healthy > 0 {
+		list = append(list, good(subjectNodes, "%d of %d nodes are ready", healthy, len(nodes)))
 	}
 	return list
 }
@@ -85,6 +87,9 @@ var pressures = []struct {
 }
 
 func checkNode(e Evidence, n *corev1.Node) []Finding {
+	if isLeaving(n, e.Now) {
+		return []Finding{{Level: Note, Subject: subjectNodes, Text: "node " + n.Name + " is about to be removed: an autoscaler has scaled it down"}}
+	}
 	var list []Finding
 	c := objects.Condition(n, corev1.NodeReady)
 	switch {
@@ -103,7 +108,7 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 			list = append(list, problem(subjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, on(n.Name, p.command)))
 		}
 	}
-	if n.Spec.Unschedulable {
+	if n.Spec.Unschedulable && !machines.IsScaledDown(n) {
 		list = append(list, warning(subjectNodes, fmt.Sprintf("node %s is cordoned: it accepts no new pods", n.Name), "", "kelp kubectl uncordon "+n.Name))
 	}
 	if err := e.Cluster.Tunnels[n.Name]; err != "" && (c == nil || c.Status == corev1.ConditionTrue) {

@@ -21,7 +21,7 @@ func checkOutages(e Evidence, f fleet) (list []Finding) {
 		case lost.HasReturned(n):
 			list = append(list, warning(subjectFailover, "node "+n.Name+" has returned, but is still out of service",
 				"kelp removes the taint when its old pods have stopped, and the restores of its volumes have ended", "on the leader: "+componentLog(e, names.LostNodes)))
-		case isDown(e, n):
+		case isDown(e, n) && !isLeaving(n, e.Now):
 			if found := outageOf(e, f, n); len(found.Details) > 0 {
 				list = append(list, found)
 			}

@@ -31,11 +31,10 @@ func unreachable(n *corev1.Node) bool {
 func mostUnreachable(nodes map[string]*corev1.Node) bool {
 	balance := 0
 	for _, n := range nodes {
-		terminated := slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(scaleDownTaints, t.Key) })
 		switch {
 		case !unreachable(n):
 			balance--
-		case !terminated:
+		case !IsScaledDown(n):
 			balance++
 		}
 	}

@@ -1,0 +1,36 @@
+package doctor
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
+)
+
+// removalTime is how long a terminated node may stay. After that, nothing is going to remove it.
+const removalTime = 15 * time.Minute
+
+// isLeaving reports whether a node is in a normal scale-down.
+func isLeaving(n *corev1.Node, now time.Time) bool {
+	c := objects.Condition(n, corev1.NodeReady)
+	overdue := c != nil && c.Status != corev1.ConditionTrue && now.Sub(c.LastTransitionTime.Time) > removalTime
+	return machines.IsScaledDown(n) && !objects.IsServer(n) && !overdue
+}
+
+// withoutLeaving drops the connections to nodes in a scale-down, and the pods of the terminated ones.
+func (e Evidence) withoutLeaving() Evidence {
+	leaving, terminated := map[string]bool{}, map[string]bool{}
+	for i := range e.Cluster.Nodes {
+		if n := &e.Cluster.Nodes[i]; isLeaving(n, e.Now) {
+			leaving[n.Name], terminated[n.Name] = true, !objects.IsReady(n)
+		}
+	}
+	if len(leaving) > 0 {
+		e.Connections = slices.DeleteFunc(slices.Clone(e.Connections), func(c Connection) bool { return leaving[c.Node] })
+		e.Cluster.Pods = slices.DeleteFunc(slices.Clone(e.Cluster.Pods), func(p corev1.Pod) bool { return terminated[p.Spec.NodeName] })
+	}
+	return e
+}

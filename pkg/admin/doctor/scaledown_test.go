@@ -1,0 +1,23 @@
+package doctor
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestScaleDownIsNoProblem(t *testing.T) {
+	t.Parallel()
+	for age, want := range map[time.Duration]string{time.Minute: "no problems found", time.Hour: "1 problem"} {
+		e, n := healthy(), readyNode("spot")
+		n.Spec = corev1.NodeSpec{Unschedulable: true, Taints: []corev1.Taint{{Key: "ToBeDeletedByClusterAutoscaler"}}}
+		n.Status.Conditions[0].Status, n.Status.Conditions[0].LastTransitionTime = corev1.ConditionUnknown, ago(age)
+		e.Cluster.Nodes = append(e.Cluster.Nodes, n)
+		e.Connections = []Connection{{Node: "spot", Address: "10.0.0.9:10250", Err: "timeout"}}
+		r, alerts := Diagnose(e), surveyObjects(e.Cluster, noon).Problems[NodeLost]
+		if r.Summary() != want || len(alerts) != r.Count(Problem) {
+			t.Errorf("after %s: want %s, got %+v and the alerts %v", age, want, r.Findings, alerts)
+		}
+	}
+}
