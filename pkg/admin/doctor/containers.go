@@ -27,19 +27,23 @@ func checkWaiting(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (Finding,
 	case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
 		return problem(subjectPods, text, cmp.Or(w.Message, w.Reason), describe("pod", p)), w.Reason
 	case "CrashLoopBackOff":
-		return checkCrash(p, s, s.LastTerminationState.Terminated)
+		return checkCrash(e, p, s, s.LastTerminationState.Terminated)
 	}
 	return Finding{}, ""
 }
 
 // checkCrash reports a container that crashed. A single crash is only a warning: it happens when
 // something that the container needs starts later. t may be nil.
-func checkCrash(p *corev1.Pod, s corev1.ContainerStatus, t *corev1.ContainerStateTerminated) (Finding, string) {
-	cause := ""
+func checkCrash(e Evidence, p *corev1.Pod, s corev1.ContainerStatus, t *corev1.ContainerStateTerminated) (Finding, string) {
+	cause := failedProbe(e, p, "Liveness", "Startup")
 	switch {
 	case t == nil:
 	case t.Reason == "OOMKilled":
 		cause = "OOMKilled: it used more memory than its limit"
+	case cause != "":
+		cause = fmt.Sprintf("it exited with status %d after: %s", t.ExitCode, cause)
+	case t.ExitCode == 0:
+		cause = "it exited with status 0: keep its command in the foreground, or use a Job"
 	default:
 		cause = fmt.Sprintf("it exited with status %d", t.ExitCode)
 	}

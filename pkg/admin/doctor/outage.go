@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/lost"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -95,17 +96,25 @@ func checkStranded(e Evidence, p *corev1.Pod) (_ Finding, found bool) {
 
 // countPods is the finding for pods without known problems. Those of unreachable nodes report nothing.
 func countPods(e Evidence) Finding {
-	down, unseen := map[string]bool{}, 0
+	down, unseen, working, starting := map[string]bool{}, 0, 0, []string{}
 	for i := range e.Cluster.Nodes {
 		down[e.Cluster.Nodes[i].Name] = isDown(e, &e.Cluster.Nodes[i])
 	}
 	for i := range e.Cluster.Pods {
-		if down[e.Cluster.Pods[i].Spec.NodeName] {
+		switch p := &e.Cluster.Pods[i]; {
+		case down[p.Spec.NodeName]:
 			unseen++
+		case podutil.IsPodReady(p), p.Status.Phase == corev1.PodSucceeded:
+			working++
+		case p.DeletionTimestamp == nil && p.Status.Phase != corev1.PodFailed:
+			starting = append(starting, p.Namespace+"/"+p.Name)
 		}
 	}
 	if unseen > 0 {
 		return unknown(subjectPods, fmt.Sprintf("%d of %d pods are on unreachable nodes", unseen, len(e.Cluster.Pods)))
 	}
-	return good(subjectPods, "%[1]d of %[1]d pods have no problems", len(e.Cluster.Pods))
+	if len(starting) > 0 {
+		return Finding{Level: Note, Subject: subjectPods, Text: fmt.Sprintf("%d of %d pods are not ready yet: %s", len(starting), len(e.Cluster.Pods), firstNames(starting))}
+	}
+	return good(subjectPods, "%d of %d pods are ready or have completed", working, len(e.Cluster.Pods))
 }

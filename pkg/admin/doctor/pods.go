@@ -25,6 +25,7 @@ func checkPods(e Evidence) []Finding {
 		}
 	}
 	checkCreation(e, &g)
+	checkWorkloads(e, &g)
 	if list := g.findings(); len(list) > 0 || e.Cluster.Errs["pods"] != "" {
 		return list
 	}
@@ -45,8 +46,10 @@ func checkPod(e Evidence, p *corev1.Pod) (f Finding, kind string) {
 	switch {
 	case p.DeletionTimestamp != nil: // first, because finished pods can be stuck, too
 		return checkTerminating(e, p)
-	case p.Status.Phase == corev1.PodSucceeded, p.Status.Phase == corev1.PodFailed:
-		return Finding{}, "" // its owner handles failures
+	case p.Status.Phase == corev1.PodSucceeded:
+		return Finding{}, ""
+	case p.Status.Phase == corev1.PodFailed:
+		return checkFailed(p)
 	case p.Spec.NodeName == "":
 		f, kind = checkUnscheduled(e, p)
 		return f.follows(noReadyNode), kind
@@ -58,11 +61,17 @@ func checkPod(e Evidence, p *corev1.Pod) (f Finding, kind string) {
 				return f, kind
 			}
 		case t != nil && t.ExitCode != 0 && s.RestartCount > 0: // the kubelet reports the back-off a moment later
-			return checkCrash(p, s, t)
+			return checkCrash(e, p, s, t)
+		case t != nil && !s.Ready && p.Spec.RestartPolicy == corev1.RestartPolicyAlways && s.RestartCount > 0: // a completed init container is ready
+			return checkCrash(e, p, s, t)
 		}
 	}
 	if p.Status.Phase == corev1.PodPending && e.Now.Sub(p.CreationTimestamp.Time) > podGracePeriod {
 		return checkStarting(e, p)
+	}
+	if p.Status.Phase == corev1.PodRunning {
+		f, kind = checkRunning(e, p)
+		return f.follows(nodeDown(p.Spec.NodeName)), kind
 	}
 	return Finding{}, ""
 }

@@ -93,7 +93,7 @@ func TestUnscheduledPods(t *testing.T) {
 		"wrong scheduler": {unschedulable("", func(_ *Evidence, p *corev1.Pod) { p.Status.Conditions, p.Spec.SchedulerName = nil, "mine" }), Problem, []string{`it requests the scheduler "mine"`}},
 		"new pod": {unschedulable("", func(_ *Evidence, p *corev1.Pod) {
 			p.Status.Conditions, p.CreationTimestamp = nil, ago(time.Second)
-		}), Good, []string{"pods: 1 of 1 pods have no problems"}},
+		}), Note, []string{"pods: 1 of 1 pods are not ready yet"}},
 	} {
 		f.check(t, name)
 	}
@@ -142,7 +142,7 @@ func TestScheduledPods(t *testing.T) {
 		"no volume":                      {with(creating(20*time.Second), event("Pod", "web", "FailedMount", `configmap "c" not found`, time.Second)), Problem, []string{"pod shop/web is Pending on node main", `configmap "c" not found`}},
 		"no sandbox":                     {with(creating(20*time.Second), event("Pod", "web", "FailedCreatePodSandBox", "plugin bridge failed", time.Second)), Problem, []string{"plugin bridge failed"}},
 		"slow":                           {with(creating(3 * time.Minute)), Warning, []string{"pod shop/web is Pending on node main for 3m"}},
-		"starting":                       {with(creating(20 * time.Second)), Good, []string{"pods: 1 of 1 pods have no problems"}},
+		"starting":                       {with(creating(20 * time.Second)), Note, []string{"pods: 1 of 1 pods are not ready yet"}},
 		"node not ready": {func(e *Evidence) {
 			with(creating(time.Minute))(e)
 			e.Cluster.Nodes[0].Status.Conditions[0].Status = corev1.ConditionUnknown
@@ -150,7 +150,7 @@ func TestScheduledPods(t *testing.T) {
 		"terminating":                  {with(deleted), Problem, []string{"pod shop/web is stuck in Terminating", "its containers do not stop"}},
 		"finished pod with finalizers": {with(heldEnded), Problem, []string{"pod shop/web is stuck in Terminating", "finalizers"}},
 		"finalizers":                   {with(held), Problem, []string{"pod shop/web is stuck in Terminating", "finalizers", "example.test/hold"}},
-		"deployment complete":          {with(creating(time.Second), event("ReplicaSet", "web-5d4f", "FailedCreate", `Error creating: pods "web-5d4f-x" is forbidden: exceeded quota: small, requested: cpu=1, used: cpu=1, limited: cpu=1`, time.Minute)), Good, []string{"pods:"}},
+		"deployment complete":          {with(creating(time.Second), event("ReplicaSet", "web-5d4f", "FailedCreate", `Error creating: pods "web-5d4f-x" is forbidden: exceeded quota: small, requested: cpu=1, used: cpu=1, limited: cpu=1`, time.Minute)), Note, []string{"pods:"}},
 		"quota of a deployment": {func(e *Evidence) {
 			e.Cluster.Deployments = append(e.Cluster.Deployments, appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}, Spec: appsv1.DeploymentSpec{Replicas: ptr.To(int32(2))}, Status: appsv1.DeploymentStatus{Replicas: 1}})
 			e.Cluster.Events = []corev1.Event{event("ReplicaSet", "web-5d4f", "FailedCreate", `Error creating: pods "web-5d4f-x" is forbidden: exceeded quota: small, requested: cpu=1, used: cpu=1, limited: cpu=1`, time.Minute)}
@@ -165,7 +165,7 @@ func TestScheduledPods(t *testing.T) {
 			p := creating(time.Second)
 			p.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: "web"}}
 			with(p, event("StatefulSet", "web", "FailedCreate", "exceeded quota: small", time.Minute))(e)
-		}, Good, []string{"pods:"}},
+		}, Note, []string{"pods:"}},
 		"old event": {func(e *Evidence) {
 			e.Cluster.Events = []corev1.Event{event("StatefulSet", "web", "FailedCreate", "exceeded quota: small", time.Hour)}
 		}, Good, []string{"pods:"}},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -24,17 +25,21 @@ import (
 // Cluster contains the objects that were read. An agent can read only its own node and the pods on
 // it.
 type Cluster struct {
-	Nodes       []corev1.Node
-	Pods        []corev1.Pod
-	Events      []corev1.Event // warnings
-	Claims      []corev1.PersistentVolumeClaim
-	Volumes     []corev1.PersistentVolume
-	Classes     []storagev1.StorageClass
-	Deployments []appsv1.Deployment
-	ReplicaSets []appsv1.ReplicaSet
-	Leases      []coordinationv1.Lease // in kube-system
-	DNS         *corev1.Service        // nil if it does not exist
-	DNSSlices   []discoveryv1.EndpointSlice
+	Nodes        []corev1.Node
+	Pods         []corev1.Pod
+	Events       []corev1.Event // warnings
+	Claims       []corev1.PersistentVolumeClaim
+	Volumes      []corev1.PersistentVolume
+	Classes      []storagev1.StorageClass
+	Deployments  []appsv1.Deployment
+	ReplicaSets  []appsv1.ReplicaSet
+	StatefulSets []appsv1.StatefulSet
+	DaemonSets   []appsv1.DaemonSet
+	Jobs         []batchv1.Job
+	CronJobs     []batchv1.CronJob
+	Leases       []coordinationv1.Lease // in kube-system
+	DNS          *corev1.Service        // nil if it does not exist
+	DNSSlices    []discoveryv1.EndpointSlice
 	// LoadBalancers are the Services of type LoadBalancer.
 	LoadBalancers  []corev1.Service
 	Ingresses      []networkingv1.Ingress
@@ -186,6 +191,10 @@ func (c Client) listWorkloads(ctx context.Context, r *requests, all *Cluster) {
 	r.add("storageclasses", listInto(ctx, &all.Classes, c.Kube.StorageV1().StorageClasses(), opts))
 	r.add("replicasets", listInto(ctx, &all.ReplicaSets, c.Kube.AppsV1().ReplicaSets(""), opts))
 	r.add("deployments", listInto(ctx, &all.Deployments, c.Kube.AppsV1().Deployments(""), opts))
+	r.add("statefulsets", listInto(ctx, &all.StatefulSets, c.Kube.AppsV1().StatefulSets(""), opts))
+	r.add("daemonsets", listInto(ctx, &all.DaemonSets, c.Kube.AppsV1().DaemonSets(""), opts))
+	r.add("jobs", listInto(ctx, &all.Jobs, c.Kube.BatchV1().Jobs(""), opts))
+	r.add("cronjobs", listInto(ctx, &all.CronJobs, c.Kube.BatchV1().CronJobs(""), opts))
 }
 
 func (c Client) listDNS(ctx context.Context, r *requests, all *Cluster) {

@@ -1,0 +1,89 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+)
+
+const (
+	// readyDelay is how long a container may run without being ready, after the delays of its probes.
+	readyDelay = time.Minute
+	// stableAfter is the run time after which the kubelet, too, forgets the crashes of a container.
+	stableAfter = 10 * time.Minute
+)
+
+// checkRunning reports a pod that runs, but restarts often or is not ready.
+func checkRunning(e Evidence, p *corev1.Pod) (Finding, string) {
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if s.State.Running == nil {
+			continue
+		}
+		age := e.Now.Sub(s.State.Running.StartedAt.Time)
+		switch {
+		case restartsOften(s) && age < readyDelay:
+			return checkCrash(e, p, s, s.LastTerminationState.Terminated)
+		case !s.Ready && age > readyDelay+probeDelays(p, s):
+			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
+			text := fmt.Sprintf("%s: container %s runs, but is not ready", podName(p), s.Name)
+			return problem(subjectPods, text, cause, kubectl(p, "logs", p.Name, "-c", s.Name), describe("pod", p)), "unready"
+		case restartsOften(s) && age < stableAfter:
+			f, _ := checkCrash(e, p, s, s.LastTerminationState.Terminated)
+			f.Level, f.Text = Warning, fmt.Sprintf("%s: container %s runs again after %d restarts", podName(p), s.Name, s.RestartCount)
+			return f, "restarts"
+		}
+	}
+	c := podutil.GetPodReadyCondition(p.Status) // for all other causes, such as a readiness gate
+	unready := c != nil && c.Status == corev1.ConditionFalse && e.Now.Sub(c.LastTransitionTime.Time) > stableAfter
+	if unready && p.Spec.RestartPolicy == corev1.RestartPolicyAlways {
+		return warning(subjectPods, podName(p)+" is not ready", c.Message, describe("pod", p)), "condition"
+	}
+	return Finding{}, ""
+}
+
+// restartsOften reports whether the last of several runs was short. A reboot has the reason Unknown.
+func restartsOften(s corev1.ContainerStatus) bool {
+	last := s.LastTerminationState.Terminated
+	return s.RestartCount >= 3 && last != nil && last.Reason != "Unknown" && last.FinishedAt.Sub(last.StartedAt.Time) < stableAfter
+}
+
+// probeDelays returns the time that the probes of a container allow for its start.
+func probeDelays(p *corev1.Pod, s corev1.ContainerStatus) time.Duration {
+	var seconds int32
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		if probe := c.ReadinessProbe; c.Name == s.Name && probe != nil {
+			seconds += probe.InitialDelaySeconds + probe.PeriodSeconds
+		}
+		if probe := c.StartupProbe; c.Name == s.Name && probe != nil {
+			seconds += probe.InitialDelaySeconds + probe.PeriodSeconds*probe.FailureThreshold
+		}
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+// failedProbe returns the last recent failure of a probe of one of these kinds, or "".
+func failedProbe(e Evidence, p *corev1.Pod, kinds ...string) string {
+	return newestEvent(e, "Pod", p, func(v *corev1.Event) bool {
+		kind, _, _ := strings.Cut(v.Message, " ")
+		return v.Reason == "Unhealthy" && slices.Contains(kinds, kind) && e.Now.Sub(eventTime(v)) < maxEventAge
+	})
+}
+
+// checkFailed reports a pod that has failed for good. A controller would handle that.
+func checkFailed(p *corev1.Pod) (Finding, string) {
+	if len(p.OwnerReferences) > 0 {
+		return Finding{}, ""
+	}
+	cause := p.Status.Message
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if t := s.State.Terminated; t != nil && t.ExitCode != 0 {
+			cause = cmp.Or(cause, fmt.Sprintf("container %s exited with status %d (%s)", s.Name, t.ExitCode, t.Reason))
+		}
+	}
+	return warning(subjectPods, podName(p)+" has failed", cause, describe("pod", p), "to dismiss it: "+kubectl(p, "delete", "pod", p.Name)), "failed"
+}
