@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -41,6 +42,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 			problem("machine", "the checks of this machine did not finish", errDisk.Error(), "dmesg --level=err,warn | tail"),
 		})
 	})
+	running.Go(func() { e.Disks = before(ctx, func() []health.Problem { return surveyDisks(dataDirs(cfg)...) }, nil) })
 	running.Go(func() { e.Unit = observeUnit(ctx, e.Server, cfg.Paths().Exits) })
 	running.Go(func() {
 		e.Servers = before(ctx, func() []Connection { return observeServers(ctx, cfg) }, nil)
@@ -127,6 +129,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
 		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
 		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
+		running.Go(func() { e.Traffic = observeTraffic(ctx, e.Config, client, found) })
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
 	running.Wait()

@@ -32,7 +32,7 @@ func Diagnose(e Evidence) Report {
 	e = e.withoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkCertificates, checkDatastore, checkAPI, checkPeers, checkFloating} {
+	for _, check := range []func(Evidence) []Finding{checkKelp, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkFloating} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	if !e.API.Available() {
@@ -42,7 +42,8 @@ func Diagnose(e Evidence) Report {
 	for _, check := range []func(Evidence) []Finding{
 		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkSearchDomains,
 		checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover,
-		checkServed, checkOtherLoadBalancers, checkWebsites, checkManifests, checkCharts, checkSnapshots, checkRequests,
+		checkServed, checkOtherLoadBalancers, checkSites, checkWebsites, checkTLSSecrets,
+		checkManifests, checkCharts, checkSnapshots, checkUpgradeRequests, checkRequests,
 	} {
 		r.Findings = append(r.Findings, check(e)...)
 	}

@@ -31,6 +31,7 @@ type Evidence struct {
 	Servers []Connection
 	Peers   []reach.Peer // what the other servers report about themselves
 	Load    Load
+	Disks   []health.Problem // that are filling
 
 	Certificates    []pki.Status
 	CertificatesErr string
@@ -46,6 +47,7 @@ type Evidence struct {
 	Storage     []Storage
 	Volumes     Volumes
 	Failover    Failover
+	Traffic     Traffic
 }
 
 // component returns the status of a component of this machine, or an empty one if it is unknown.

@@ -21,7 +21,11 @@ func checkPods(e Evidence) []Finding {
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
 		if f, kind := checkPod(e, p); kind != "" {
-			g.add(owner(p)+" "+kind, f)
+			key := owner(p) + " " + kind
+			if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
+				key, f.name = p.Namespace+" "+kind, owner(p)
+			}
+			g.add(key, f.shows(podsDown(p)))
 		}
 	}
 	checkCreation(e, &g)

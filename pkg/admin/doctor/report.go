@@ -39,6 +39,7 @@ type Finding struct {
 	Effects []Finding `json:"effects,omitempty"`
 
 	facts, needs []fact // what it shows, and what would explain it
+	name         string // of its object, for the list of a group
 }
 
 func good(subject, format string, values ...any) Finding {
@@ -159,9 +160,11 @@ func (g *groups) add(key string, f Finding) {
 // maxGroups limits the findings of one subject.
 const maxGroups = 15
 
-// findings returns the first finding of each group.
+// findings returns the first finding of each group. Problems come first, so that the limit hides warnings.
 func (g *groups) findings() []Finding {
 	var list []Finding
+	rank := func(key string) int { return slices.Index([]Level{Warning, Problem}, g.byKey[key][0].Level) }
+	slices.SortStableFunc(g.keys, func(a, b string) int { return rank(b) - rank(a) })
 	for i, key := range g.keys {
 		group := g.byKey[key]
 		if i == maxGroups {
@@ -169,6 +172,16 @@ func (g *groups) findings() []Finding {
 			break
 		}
 		f := group[0]
+		var names []string
+		for _, other := range group[1:] {
+			f.facts = append(f.facts, other.facts...)
+			if other.name != f.name && !slices.Contains(names, other.name) {
+				names = append(names, other.name)
+			}
+		}
+		if len(names) > 0 {
+			f.Details = append(f.Details, "also "+firstNames(names))
+		}
 		if others := len(group) - 1; others > 0 {
 			f.Text += fmt.Sprintf(", and %d more like this", others)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -65,8 +66,11 @@ func surveyObjects(c objects.Cluster, now time.Time) Survey {
 		findings := slices.DeleteFunc(checkNode(Evidence{Now: now}, &n), func(f Finding) bool { return f.Level != Problem })
 		add(nodeCode(&n), n.Name, findings...)
 	}
-	for i, r := range c.Routes {
-		add(SiteDown, r.Kind+"/"+r.Namespace+"/"+r.Name, checkRoutes(Evidence{Cluster: objects.Cluster{Routes: c.Routes[i : i+1]}})...)
+	for _, r := range c.Routes {
+		add(SiteDown, siteID(routing.Report(r)), checkRoute(r))
+	}
+	for _, secret := range c.TLSSecrets {
+		add(SiteCertificate, secret.Source, checkExpiry(secret, now)...)
 	}
 	for i, cert := range c.Certificates {
 		add(SiteCertificate, cert.Host, checkWebsites(Evidence{Cluster: objects.Cluster{Certificates: c.Certificates[i : i+1]}})...)
@@ -82,6 +86,9 @@ func surveyObjects(c objects.Cluster, now time.Time) Survey {
 			delete(s.Problems, code)
 		}
 	}
+	if c.Errs["routes"] != "" { // TLS Secrets are read with them
+		delete(s.Problems, SiteCertificate)
+	}
 	return s
 }
 
@@ -90,6 +97,13 @@ func nodeCode(n *corev1.Node) health.Code {
 		return NodePressure
 	}
 	return NodeLost
+}
+
+func checkUpgradeRequests(e Evidence) (list []Finding) {
+	for _, u := range e.Cluster.Upgrades {
+		list = append(list, checkUpgradeRequest(u, e.Cluster.Upgrades)...)
+	}
+	return list
 }
 
 // checkUpgradeRequest reports an upgrade, restart or reboot that failed, unless a newer one replaces it.

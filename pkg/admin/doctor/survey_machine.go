@@ -34,7 +34,7 @@ func MachineSurvey(cfg config.Config, snapshot func() supervisor.Snapshot, certi
 	survey := func() (any, error) {
 		status := &localapi.Status{Snapshot: snapshot(), Upgrade: bootguard.Store{Dir: p.Upgrade}.State()}
 		found := surveyProcess(Evidence{Now: time.Now(), Status: status, Certificates: certificates()})
-		return append(found, surveyDisks(p.DataDir, p.Etcd, p.SQLite, p.LocalStorage, p.ContainerdRoot, p.KubeletRoot, cfg.SnapshotDir())...), nil
+		return append(found, surveyDisks(dataDirs(cfg)...)...), nil
 	}
 	var running singleflight.Group // a disk that hangs keeps only one thread
 	return func() []health.Problem {
@@ -62,6 +62,18 @@ func surveyProcess(e Evidence) (found []health.Problem) {
 		found = append(found, asProblems(UpgradeFailed, subjectKelp, warning(subjectKelp, "the upgrade "+upgrade.Line(e.Now), "", "kelp status"))...)
 	}
 	return found
+}
+
+func dataDirs(cfg config.Config) []string {
+	p := cfg.Paths()
+	return []string{p.DataDir, p.Etcd, p.SQLite, p.LocalStorage, p.ContainerdRoot, p.KubeletRoot, cfg.SnapshotDir()}
+}
+
+func checkDisks(e Evidence) (list []Finding) {
+	for _, p := range e.Disks {
+		list = append(list, warning(subjectKelp, p.Object+": "+p.Cause, "", p.Remedy).of(p).follows(diskUnusable))
+	}
+	return list
 }
 
 // surveyDisks reports each filling disk once, before kelp refuses to write or the kubelet evicts pods.

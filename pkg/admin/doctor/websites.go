@@ -8,23 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// checkRoutes reports Ingresses and routes whose requests the gateway rejects.
-func checkRoutes(e Evidence) []Finding {
-	var found groups
-	for _, r := range e.Cluster.Routes {
-		name, cause := fmt.Sprintf("%s %s/%s", r.Kind, r.Namespace, r.Name), strings.Join(r.Problems, "; ")
-		next := command("kelp", "kubectl", "-n", r.Namespace, "describe", strings.TrimSuffix(strings.ToLower(r.Kind)+"."+r.Group, "."), r.Name)
-		if r.Failing {
-			found.add(name, problem(subjectServices, name+" cannot serve some or all requests", cause, next))
-		} else { // an application can be stopped on purpose
-			found.add(name, warning(subjectServices, name+" answers with the status 503", cause, next))
-		}
-	}
-	return found.findings()
-}
-
-// checkWebsites reports routes that cannot serve, and host names for which the ACME server has issued no
-// certificate.
+// checkWebsites reports host names for which the ACME server has issued no certificate.
 func checkWebsites(e Evidence) []Finding {
 	var found groups
 	for _, c := range e.Cluster.Certificates {
@@ -44,5 +28,5 @@ func checkWebsites(e Evidence) []Finding {
 			found.add("renewal: "+c.Failure.Reason, warning(subjectServices, fmt.Sprintf("the certificate for %s was not renewed", c.Host), c.Failure.Reason, next...))
 		}
 	}
-	return append(checkRoutes(e), found.findings()...)
+	return found.findings()
 }

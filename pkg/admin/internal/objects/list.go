@@ -46,12 +46,19 @@ type Cluster struct {
 	IngressClasses []networkingv1.IngressClass
 	Certificates   []Certificate // for host names of the gateway
 	Routes         []RouteProblem
+	Websites       []Website
+	TLSSecrets     []SiteCertificate // of users
+	Services       []corev1.Service
+	Policies       []networkingv1.NetworkPolicy
+	ChartConfigs   []apis.HelmChartConfig
 	Webhooks       []Webhook
 	APIServices    []unstructured.Unstructured // of aggregated APIs
 	Addons         []apis.Addon
 	Charts         []apis.HelmChart
 	Snapshots      []apis.Snapshot
 	Upgrades       []apis.Upgrade
+	// GatewayNamespace has one item if the gateway is deployed.
+	GatewayNamespace []corev1.Namespace
 	// Sites lists, by node, the routes with a backend that runs only there.
 	Sites map[string][]string
 	// Denied lists required permissions that control plane users lack, by user.
@@ -134,8 +141,8 @@ func (c Client) List(ctx context.Context, node string, server bool) (Cluster, ti
 		c.listWorkloads(ctx, r, &all)
 		c.listDNS(ctx, r, &all)
 		c.listServed(ctx, r, &all)
-		r.addUntimed("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
-		r.addUntimed("helmcharts", func() (err error) { all.Charts, err = own[apis.HelmChart](ctx, c, apis.HelmCharts); return err })
+		r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
+		r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
 		r.addUntimed("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
 	} else {
 		c.listOwn(ctx, r, &all, node)

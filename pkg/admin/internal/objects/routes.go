@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -13,12 +14,16 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// readRoutes sets Routes and Sites, for Ingresses and the routes of all kinds that the gateway serves.
+// NoGateway is the cause of an outage of all sites.
+const NoGateway = "no pod of the gateway is ready"
+
+// readRoutes sets Routes, Sites, Websites and TLSSecrets from the documents of the gateway.
 func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
-	documents, err := c.Kube.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.Label + "=" + routing.KindRoute})
+	documents, err := c.Kube.CoreV1().Secrets(routing.Namespace).List(ctx, metav1.ListOptions{LabelSelector: routing.Label})
 	if err != nil {
 		return err
 	}
@@ -27,7 +32,9 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 		return err
 	}
 	all.Sites = sitesByOnlyNode(documents.Items, endpoints.Items)
-	all.Routes = problemsOfDocuments(documents.Items, endpoints.Items)
+	all.Routes = append(problemsOfGateway(endpoints.Items), problemsOfDocuments(documents.Items, endpoints.Items)...)
+	certificates := certificatesOf(documents.Items, time.Now())
+	all.Websites, all.TLSSecrets = websitesOf(documents.Items, endpoints.Items, certificates), certificates.secrets()
 	for resource, kind := range map[string]string{"httproutes": "HTTPRoute", "grpcroutes": "GRPCRoute", "tlsroutes": routing.TLSRouteKind} {
 		list, err := c.custom(ctx, schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource))
 		if err != nil {
@@ -45,6 +52,20 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 		}
 	}
 	return nil
+}
+
+// problemsOfGateway returns a problem if the gateway has pods, and none is ready.
+func problemsOfGateway(endpoints []discoveryv1.EndpointSlice) []RouteProblem {
+	pods, ready := 0, 0
+	for _, s := range endpoints {
+		if s.Namespace == routing.Namespace && s.Labels[discoveryv1.LabelServiceName] == names.Gateway {
+			pods, ready = pods+len(s.Endpoints), ready+ReadyEndpoints(s)
+		}
+	}
+	if pods == 0 || ready > 0 {
+		return nil
+	}
+	return []RouteProblem{{Kind: "Service", Namespace: routing.Namespace, Name: names.Gateway, Failing: true, Problems: []string{NoGateway}}}
 }
 
 // problemsOfDocuments returns the reports in documents, and the routes to Services without ready pods.

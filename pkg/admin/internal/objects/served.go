@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -19,8 +20,16 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 	r.add("load balancers", listInto(ctx, &all.LoadBalancers, c.Kube.CoreV1().Services(""), balancers))
 	r.add("certificates", func() (err error) { all.Certificates, err = c.certificates(ctx); return err })
 	r.addUntimed("routes", func() error { return c.readRoutes(ctx, all) })
-	r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
-	r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
+	r.add("backends", listInto(ctx, &all.Services, c.Kube.CoreV1().Services(""), opts))
+	r.add("networkpolicies", listInto(ctx, &all.Policies, c.Kube.NetworkingV1().NetworkPolicies(""), opts))
+	ofGateway := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, routing.Namespace).String()}
+	r.add("namespaces", listInto(ctx, &all.GatewayNamespace, c.Kube.CoreV1().Namespaces(), ofGateway))
+	r.addUntimed("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
+	r.addUntimed("helmcharts", func() (err error) { all.Charts, err = own[apis.HelmChart](ctx, c, apis.HelmCharts); return err })
+	r.addUntimed("helmchartconfigs", func() (err error) {
+		all.ChartConfigs, err = own[apis.HelmChartConfig](ctx, c, apis.HelmChartConfigs)
+		return err
+	})
 }
 
 // Certificate is the status of an automatic certificate for a host name, without its key.

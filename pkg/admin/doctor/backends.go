@@ -1,0 +1,119 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+// What clients of a site get. The name of the site precedes these texts.
+const (
+	answers502 = "answers with the status 502"
+	answers503 = "answers with the status 503"
+)
+
+// backends is the evidence with its pods, Services and workloads by namespace.
+type backends struct {
+	Evidence
+	pods      map[string][]*corev1.Pod
+	services  map[string][]*corev1.Service
+	workloads map[string][]workload
+	gateways  []*corev1.Pod
+}
+
+func backendsOf(e Evidence) *backends {
+	x := &backends{e, map[string][]*corev1.Pod{}, map[string][]*corev1.Service{}, map[string][]workload{}, readyGateways(e.Cluster)}
+	for i := range e.Cluster.Pods {
+		p := &e.Cluster.Pods[i]
+		x.pods[p.Namespace] = append(x.pods[p.Namespace], p)
+	}
+	for i := range e.Cluster.Services {
+		s := &e.Cluster.Services[i]
+		x.services[s.Namespace] = append(x.services[s.Namespace], s)
+	}
+	for _, w := range workloadsOf(e.Cluster) {
+		x.workloads[w.Namespace] = append(x.workloads[w.Namespace], w)
+	}
+	return x
+}
+
+// named returns the object with a name, or nil.
+func named[T interface{ GetName() string }](list []T, name string) (found T) {
+	if i := slices.IndexFunc(list, func(o T) bool { return o.GetName() == name }); i >= 0 {
+		return list[i]
+	}
+	return found
+}
+
+// check returns why a backend cannot serve, if none of its endpoints can. The gateway avoids single
+// ones. unreachable is whether the gateway has failed to connect.
+func (x *backends) check(b objects.Backend, unreachable bool) (found []Finding) {
+	s := named(x.services[b.Namespace], b.Service)
+	if s == nil { // the report of the route says so
+		return nil
+	}
+	// Another CNI plugin may ignore policies.
+	enforced := x.Config.Network.Backend != config.BackendNone && !x.Config.Disabled(names.NetworkPolicy)
+	for _, to := range b.Endpoints {
+		if !to.Ready {
+			continue
+		}
+		pod := named(x.pods[b.Namespace], to.Pod)
+		if pod == nil {
+			return nil
+		}
+		found = x.checkPort(s, b.PortName, pod, to)
+		if len(found) > 0 {
+			continue
+		}
+		if enforced || unreachable {
+			found = x.checkPolicies(s, pod, to.Port)
+		}
+		if len(found) == 0 {
+			return nil
+		}
+	}
+	if len(found) == 0 {
+		return []Finding{x.withoutEndpoints(s)}
+	}
+	return found
+}
+
+func (x *backends) checkPort(s *corev1.Service, portName string, pod *corev1.Pod, to objects.Endpoint) []Finding {
+	i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == portName })
+	open := to.Port != 0 && !x.Traffic.Refused[to]
+	if i < 0 || open {
+		return nil
+	}
+	cause := fmt.Sprintf("the Service %s/%s has the targetPort %s, but pod %s ", s.Namespace, s.Name, s.Spec.Ports[i].TargetPort.String(), pod.Name)
+	f := problem(subjectServices, answers502, cause+"does not listen there, or only on localhost")
+	if to.Port == 0 {
+		f.Text, f.Cause = answers503, cause+"has no port with this name"
+	}
+	advice, port := "set the port of the application: ", "PORT"
+	if declared := tcpPorts(pod); len(declared) == 1 && declared[0].ContainerPort != to.Port {
+		advice, port = "use the port that the pod declares: ", fmt.Sprint(declared[0].ContainerPort)
+	}
+	patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/ports/%d/targetPort","value":%s}]`, i, port)
+	f.Next = []string{kubectl(pod, "logs", pod.Name), advice + kubectl(s, "patch", "service", s.Name, "--type=json", "-p", patch)}
+	return []Finding{f.follows(podsDown(pod))}
+}
+
+func (x *backends) checkPolicies(s *corev1.Service, pod *corev1.Pod, port int32) []Finding {
+	if pod.Spec.HostNetwork || len(x.Cluster.GatewayNamespace) == 0 {
+		return nil
+	}
+	for _, gateway := range x.gateways[:min(len(x.gateways), maxNodes)] {
+		if denying := (flow{gateway, pod, x.Cluster.GatewayNamespace[0].Labels, port}).deniedBy(x.Cluster.Policies); len(denying) > 0 {
+			cause := fmt.Sprintf("NetworkPolicy %s/%s does not admit the gateway, which runs in the namespace %s", s.Namespace, strings.Join(denying, ", "), gateway.Namespace)
+			return []Finding{problem(subjectServices, answers502, cause, kubectl(s, "describe", "networkpolicy", denying[0]), "to admit it: "+admitGateway(s, pod, port))}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,86 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+// mistakenSite has several mistakes, each of which hides the next one.
+const mistakenSite = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: mistakes}
+spec:
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers: [{name: c, image: ` + scenario.WebImage + `, ports: [{containerPort: 8080}]}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web, namespace: mistakes}
+spec: {selector: {app: wbe}, ports: [{port: 81}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: web, namespace: mistakes}
+spec: {rules: [{host: mistakes.test, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 81}}}}]}}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: closed, namespace: mistakes}
+spec: {podSelector: {}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: unready, namespace: mistakes-probe}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers: [{name: c, image: ` + scenario.WebImage + `, readinessProbe: {tcpSocket: {port: 81}, periodSeconds: 2}}]
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: dump, namespace: mistakes}
+spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never, containers: [{name: c, image: ` + scenario.WebImage + `, command: [sh, -c, exit 1]}]}}}
+`
+
+// followAdvice waits for a finding, and runs all commands that it suggests.
+func followAdvice(t *testing.T, s *scenario.Server, level string, parts ...string) {
+	t.Helper()
+	for _, f := range s.AwaitDiagnoses(t, scenario.PodUp, level, parts).Answers {
+		if !(scenario.Diagnosis{Answers: []scenario.Finding{f}}).Contains(level, parts...) {
+			continue
+		}
+		for _, next := range f.Next {
+			if _, command, explained := strings.Cut(next, ": "); explained {
+				next = command
+			}
+			s.MustShell(t, next)
+		}
+	}
+}
+
+func TestAdviceOfDoctorMendsSite(t *testing.T) {
+	s := scenario.SharedServer(t)
+	s.Namespace(t, "mistakes")
+	s.Namespace(t, "mistakes-probe")
+	s.Apply(t, mistakenSite)
+	visit := "curl -s -m 5 -o /dev/null -w '%{http_code}' -H 'Host: mistakes.test' http://" + s.Node(t).Status.Addresses[0].Address
+	followAdvice(t, s, "problem", "Job mistakes/dump has failed")
+	followAdvice(t, s, "problem", "Ingress mistakes/web", "selector app=wbe")
+	s.AwaitOutput(t, visit, "502")
+	followAdvice(t, s, "problem", "Ingress mistakes/web", "targetPort 81")
+	followAdvice(t, s, "problem", "Ingress mistakes/web", "NetworkPolicy mistakes/closed")
+	s.AwaitOutput(t, visit, "200")
+	followAdvice(t, s, "warning", "the gateway reports backend-unreachable")
+	s.MustKubectl(t, "-n", "mistakes", "scale", "deployment", "web", "--replicas=0")
+	followAdvice(t, s, "warning", "Deployment mistakes/web is scaled to 0")
+	s.AwaitOutput(t, visit, "200")
+	followAdvice(t, s, "problem", "pod mistakes-probe/unready", "Readiness probe failed")
+}
