@@ -17,8 +17,8 @@ import (
 func ingressCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "ingress",
-		Usage: "Check and serve Ingresses that were written for other controllers",
-		Subcommands: []*cli.Command{{
+		Usage: "List sites, and check and serve Ingresses of other controllers",
+		Subcommands: []*cli.Command{ingressListCommand(), {
 			Name: "check", Usage: "Print what would differ for the Ingresses, IngressRoutes and Middlewares in files", ArgsUsage: "FILE...",
 			Description: `Needs no cluster. Assumes that the Services, Secrets and ConfigMaps exist which the files lack.
 Exits with status 0 if nothing differs, 3 if something does, and 1 if it cannot read a file.

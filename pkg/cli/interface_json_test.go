@@ -41,6 +41,7 @@ var jsonOutputs = map[string]any{
 	"kelp etcd members":           []voters.Member{},
 	"kelp image list":             []imagestore.Status{},
 	"kelp ingress check":          ingressOutput{},
+	"kelp ingress list":           []doctor.Site{},
 	"kelp node list":              []status.Node{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},
 	"kelp snapshot list":          []store.Entry{},

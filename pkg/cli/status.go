@@ -23,10 +23,10 @@ func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
 		Usage: "Show cluster and component status",
-		Description: `Shows a summary of the cluster, its nodes, and the components of this machine that are not ready.
-Works when the API server is down. Run this as root.
+		Description: `Shows your sites, workloads, volumes and backups, then the nodes, and the components of this
+machine that are not ready. Works when the API server is down. Run this as root.
 Exits with status 0 if all components of this machine are ready, 3 if some are not, and 1 if kelp is
-not running.
+not running. Sites and workloads change neither the exit status nor --wait.
 
 Examples:
   # Show the status
@@ -99,6 +99,7 @@ func clusterStatus(c *cli.Context, st localapi.Status) status.Cluster {
 		return status.Cluster{Problem: "invalid configuration: " + err.Error()}
 	}
 	cluster := status.Get(c.Context, cfg, st.Components)
+	cluster.AddApplications(c.Context, cfg)
 	cluster.Hostname = newHostname(c)
 	return cluster
 }

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -30,6 +31,8 @@ type Cluster struct {
 	Stored      Stored      `json:"stored,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes
+	// Applications is nil on agents, and without the API.
+	Applications *doctor.Applications `json:"applications,omitempty"`
 	// Floating says which machine has each floating address.
 	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.

@@ -70,10 +70,10 @@ func TestPrintCluster(t *testing.T) {
 	if err := c.Print(&out, noon); err != nil {
 		t.Fatal(err)
 	}
-	want := `cluster          4 servers, 1 agent, 3 of 5 ready, v1.37.2+kelp1
+	want := `snapshots        2 valid, newest from 120m ago on server-1, 1 unusable
+cluster          4 servers, 1 agent, 3 of 5 ready, v1.37.2+kelp1
 datastore        etcd: 3 voters, 1 learner, leader server-1, 4.0 MiB
 leader           server-2 runs the controllers
-snapshots        2 valid, newest from 120m ago on server-1, 1 unusable
 cluster upgrade  new to v1.37.3: failed: server-1: no space
 certificates     next expiry on this machine: kubelet, in 20 days
 

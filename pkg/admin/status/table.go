@@ -21,6 +21,7 @@ import (
 func (c Cluster) Print(w io.Writer, now time.Time) error {
 	t := printable.NewTable(w)
 	c.Drill.printSummary(t, now)
+	c.printOwned(t, now)
 	if len(c.Nodes) > 0 {
 		t.Row("cluster", c.counts())
 	}
@@ -30,21 +31,6 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	}
 	if c.Leader != "" {
 		t.Row("leader", c.Leader+" runs the controllers")
-	}
-	if c.Datastore.Kind != "" && c.Problem == "" || c.Snapshots != (Snapshots{}) {
-		t.Row("snapshots", c.Snapshots.line(now))
-	}
-	if c.Snapshots.Incomplete != "" {
-		t.Row("", c.Snapshots.Incomplete)
-	}
-	if c.Drill == nil {
-		c.Stored.print(t, c.Snapshots.Uploaded, now)
-	}
-	if c.Volumes.Total > 0 {
-		t.Row("volumes", c.Volumes.line())
-	}
-	if c.Volumes.BackedUp > 0 {
-		t.Row("", c.Volumes.checksLine(now))
 	}
 	if c.Upgrade.Name != "" {
 		t.Row("cluster upgrade", c.Upgrade.line())

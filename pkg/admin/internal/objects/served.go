@@ -11,6 +11,18 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
+// ListApplications reads the objects of users, and the nodes.
+func (c Client) ListApplications(ctx context.Context) Cluster {
+	var all Cluster
+	r := &requests{errs: map[string]string{}}
+	r.add("nodes", func() (err error) { all.Nodes, err = c.Nodes(ctx); return err })
+	c.listWorkloads(ctx, r, &all)
+	c.listServed(ctx, r, &all)
+	r.running.Wait()
+	all.Errs = r.errs
+	return all
+}
+
 // listServed reads the objects that need a controller, such as Ingresses, and what serves them.
 func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 	opts := metav1.ListOptions{}

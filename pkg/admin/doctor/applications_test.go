@@ -1,0 +1,26 @@
+package doctor
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestSummaryCountsWhatUsersOwn(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(*Evidence){
+		"ready, workloads {1 []}, 0 problems":    func(*Evidence) {},
+		"degraded, workloads {1 []}, 1 problems": func(e *Evidence) { e.Cluster.Websites[0].Problems = []string{"x has no effect"} },
+		"failing, workloads {1 []}, 1 problems":  func(e *Evidence) { e.Cluster.Pods[1].Status = waitingPod("", "CrashLoopBackOff", "").Status },
+		"failing, workloads {1 [shop/web]}, 1 problems": func(e *Evidence) {
+			e.Cluster.Websites[0].Backends[0].Endpoints, e.Cluster.Pods[0].Status = nil, waitingPod("", "CrashLoopBackOff", "").Status
+		},
+	} {
+		e := healthy()
+		addSite(&e)
+		change(&e)
+		a := summarize(e)
+		if got := fmt.Sprintf("%s, workloads %v, %d problems", listSites(e)[0].State, a.Workloads, a.Problems); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

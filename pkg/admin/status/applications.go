@@ -1,0 +1,76 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+// AddApplications adds what users run, if this machine is a server whose API has responded.
+func (c *Cluster) AddApplications(ctx context.Context, cfg config.Config) {
+	if c.Problem == "" {
+		c.Applications = new(doctor.SummarizeApplications(ctx, cfg))
+	}
+}
+
+// printOwned adds the rows about sites, workloads, volumes and backups.
+func (c Cluster) printOwned(t printable.Table, now time.Time) {
+	a := c.Applications
+	known := a != nil && a.Unknown == ""
+	if known {
+		t.Row("sites", tallyLine(a.Sites, "ready", "kelp ingress list"))
+		t.Row("workloads", tallyLine(a.Workloads, "ready", "kelp doctor"))
+		t.Row("volumes", tallyLine(a.Claims, "bound", "kelp kubectl get pvc -A"))
+	}
+	if c.Volumes.Total > 0 {
+		t.Row("volume backups", c.Volumes.line())
+	} else if known && a.Claims.Total > 0 {
+		t.Row("volume backups", "none found")
+	}
+	if c.Volumes.BackedUp > 0 {
+		t.Row("", c.Volumes.checksLine(now))
+	}
+	c.printSnapshots(t, now)
+	switch {
+	case a == nil:
+	case !known:
+		t.Row("problems", "sites and workloads were not checked: "+a.Unknown)
+	case a.Problems > 0:
+		t.Row("problems", fmt.Sprintf("%d in applications: run kelp doctor", a.Problems))
+	default:
+		t.Row("problems", "none found in applications")
+	}
+}
+
+func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
+	listed := c.Datastore.Kind != "" && c.Problem == ""
+	if listed || c.Snapshots != (Snapshots{}) {
+		t.Row("snapshots", c.Snapshots.line(now))
+	}
+	if c.Snapshots.Incomplete != "" {
+		t.Row("", c.Snapshots.Incomplete)
+	}
+	if c.Drill == nil {
+		c.Stored.print(t, c.Snapshots.Uploaded, now)
+	}
+}
+
+func tallyLine(t doctor.Tally, state, command string) string {
+	if t.Total == 0 {
+		return "none"
+	}
+	text := fmt.Sprintf("%d of %d %s", t.Total-len(t.NotReady), t.Total, state)
+	if len(t.NotReady) == 0 {
+		return text
+	}
+	text += ", but not " + strings.Join(t.NotReady[:min(len(t.NotReady), maxNamed)], ", ")
+	if more := len(t.NotReady) - maxNamed; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text + ": see " + command
+}

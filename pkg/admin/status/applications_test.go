@@ -1,0 +1,26 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
+)
+
+func TestStatusStartsWithApplications(t *testing.T) {
+	t.Parallel()
+	for want, a := range map[string]doctor.Applications{
+		"problems  sites and workloads were not checked: timeout\ncluster ": {Unknown: "timeout"},
+		`sites           1 of 2 ready, but not shop/web: see kelp ingress list
+workloads       none
+volumes         1 of 1 bound
+volume backups  none found
+problems        1 in applications: run kelp doctor
+cluster `: {Sites: doctor.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: doctor.Tally{Total: 1}, Problems: 1},
+	} {
+		var out strings.Builder
+		if err := (Cluster{Applications: &a, Nodes: []Node{{}}}).Print(&out, noon); err != nil || !strings.HasPrefix(out.String(), want) {
+			t.Errorf("got %v and\n%s\nwant\n%s", err, &out, want)
+		}
+	}
+}

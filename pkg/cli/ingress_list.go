@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+func ingressListCommand() *cli.Command {
+	return &cli.Command{
+		Name: "list", Aliases: []string{"ls"}, Usage: "List sites with their backends, certificates and recent errors",
+		Description: `Lists Ingresses, IngressRoutes and the routes of the Gateway API, without those of other controllers.
+The errors are those of the gateway in the last ten minutes. Run this as root on a server.
+
+Examples:
+  # List the sites, with the causes of their problems
+  kelp ingress list -o wide`,
+		Flags: withConfigFlags(listFlag()), Action: loading(loadAsRoot, listSites),
+	}
+}
+
+func listSites(c *cli.Context, cfg config.Config) error {
+	sites, notes, err := doctor.Sites(c.Context, cfg)
+	if err != nil {
+		return err
+	}
+	for _, note := range notes {
+		fmt.Fprintln(c.App.ErrWriter, "note: "+printable.Line(note))
+	}
+	return siteListing.print(c.App.Writer, given(c, "output"), sites)
+}
+
+var siteListing = listing[doctor.Site]{
+	columns: []string{"SITE", "KIND", "HOSTS", "STATE", "BACKENDS", "CERTIFICATE", "ERRORS"},
+	wide:    []string{"PROBLEMS"},
+	name:    func(s doctor.Site) string { return s.Namespace + "/" + s.Name },
+	row: func(s doctor.Site) []string {
+		var hosts, certificates, recent []string
+		for _, h := range s.Hosts {
+			hosts = append(hosts, h.Name)
+			if c := h.Certificate; c.Source != "" {
+				certificates = append(certificates, c.Source+" until "+c.NotAfter.Format(time.DateOnly))
+			}
+		}
+		for _, reason := range slices.Sorted(maps.Keys(s.Errors)) {
+			recent = append(recent, fmt.Sprintf("%d %s", s.Errors[reason], reason))
+		}
+		return []string{
+			s.Namespace + "/" + s.Name, s.Kind, orDash(strings.Join(hosts, ",")), string(s.State), fmt.Sprintf("%d/%d", s.ReadyBackends, s.Backends),
+			orDash(strings.Join(slices.Compact(certificates), ", ")), orDash(strings.Join(recent, ", ")), orDash(strings.Join(s.Problems, "; ")),
+		}
+	},
+}
