@@ -42,7 +42,7 @@ Examples:
 
 func runDoctor(c *cli.Context) error {
 	if os.Geteuid() != 0 {
-		return errors.New("reading keys, sockets and logs requires root: use sudo")
+		return errNotRoot
 	}
 	cfg, _, err := LoadConfig(c)
 	invalid := ""
