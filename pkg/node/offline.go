@@ -40,14 +40,14 @@ func TolerateNoServer(list []supervisor.Component, api supervisor.Wait, hasStati
 		return ctx.Err()
 	}
 	for i, c := range list {
-		if c.Name == names.Kubelet || c.Name == names.NetworkPolicy { // the load balancer is ready only with a server
+		if c.Name == names.Kubelet || c.Name == names.Network || c.Name == names.NetworkPolicy { // the load balancer is ready only with a server
 			list[i].After = slices.DeleteFunc(slices.Clone(c.After), func(name string) bool { return name == api.For })
 		}
 		at := slices.IndexFunc(c.Waits, func(w supervisor.Wait) bool { return w.For == api.For })
 		if at < 0 {
 			continue
 		}
-		if c.Name == names.Kubelet || c.Name == names.Images {
+		if c.Name == names.Kubelet || c.Name == names.Images || c.Name == names.Network { // host ports need its kernel settings
 			list[i].Waits = slices.Clone(c.Waits)
 			list[i].Waits[at] = either
 		}

@@ -73,6 +73,7 @@ func TestShutdownStopsPodsInOrder(t *testing.T) {
 	rebootWithKelp(t, agent)
 	awaitRecord(t, agent, "static", "start,hook,start,hook,start,")
 	agent.AwaitComponentError(t, "kubelet", "waiting for a server")
+	agent.AwaitOutput(t, "cat /proc/sys/net/ipv4/ip_forward", "1")
 	s.MustStartKelp(t)
 	awaitRecord(t, agent, "bare", "start,hook,start,hook,start,")
 }
