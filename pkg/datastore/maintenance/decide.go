@@ -34,6 +34,8 @@ type Member struct {
 
 func (m Member) free() int64 { return m.Size - m.InUse }
 
+func (m Member) tooLargeToDisarm() bool { return m.Quota > 0 && m.Size*100 >= m.Quota*disarmPercent }
+
 // due reports whether to defragment the database now.
 func (m Member) due(alarm bool, now time.Time) bool {
 	full := m.Quota > 0 && m.Size*100 >= m.Quota*warnPercent
@@ -60,7 +62,7 @@ func rank(m Member) int {
 // leader must be among them.
 func belowQuota(members []Member) bool {
 	for _, m := range members {
-		if m.Quota > 0 && m.Size*100 >= m.Quota*disarmPercent {
+		if m.tooLargeToDisarm() {
 			return false
 		}
 	}
