@@ -37,7 +37,8 @@ func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
 
 // checkClaimComesBackAsItWas checks that the tool which manages a claim can continue after an undelete.
 func checkClaimComesBackAsItWas(t *testing.T, s *scenario.Server) {
-	const apply = `echo '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "disk", "labels": {"chart": "%s"}}}' |
+	const apply = `echo '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "disk", "labels": {"chart": "%s"}},
+		"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Mi"}}}}' |
 		kelp kubectl -n keep apply --server-side --field-manager=helm -f -`
 	s.MustShell(t, fmt.Sprintf(apply, "one"))
 	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
