@@ -80,7 +80,8 @@ func checkDisks(e Evidence) (list []Finding) {
 func surveyDisks(dirs ...string) (found []health.Problem) {
 	for i, dir := range dirs {
 		space, err := disk.Measure(dir)
-		if err != nil || slices.ContainsFunc(dirs[:i], func(other string) bool { return atomicfile.Exists(other) && disk.Same(dir, other) }) {
+		onSameDisk := func(other string) bool { return atomicfile.Exists(other) && disk.Same(dir, other) }
+		if err != nil || slices.ContainsFunc(dirs[:i], onSameDisk) {
 			continue
 		}
 		if short, _ := disk.Short(dir, space.Total/100*noticePercent); short { // fails for a directory that this role lacks
