@@ -126,7 +126,7 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"config", "--node-nmae", "a"}, "error: kelp config: unknown flag --node-nmae\nhint: did you mean --node-name?\n"},
 		{[]string{"config", "show", "--clustercidr", "a"}, "error: kelp config show: unknown flag --clustercidr\nhint: did you mean --cluster-cidr?\n"},
 		{[]string{"config", "validate", "--zebra"}, "error: kelp config validate: unknown flag --zebra\nhint: kelp config validate --help lists the flags\n"},
-		{[]string{"config", "--docker"}, "error: kelp config: unknown flag --docker\nhint: kelp uses its embedded containerd; remove the setting\n"},
+		{[]string{"config", "--docker"}, "error: kelp config: unknown flag --docker\nhint: kelp has no cri-dockerd; remove the setting, or set container-runtime-endpoint\n"},
 		{[]string{"config", "--debug=maybe"}, "error: kelp config: invalid boolean value \"maybe\" for -debug: parse error\n"},
 		{[]string{"config", "-o", "xml"}, "error: output \"xml\" is not one of table, yaml, json\n"},
 		{[]string{"config", "validate"}, "error: kelp config validate takes one file\nhint: kelp config validate /etc/kelp/config.yaml\n"},

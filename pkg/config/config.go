@@ -219,36 +219,6 @@ type Components struct {
 	DisableAgent bool `yaml:"disableAgent" flag:"disable-agent" scope:"node" change:"restart"`
 }
 
-// Gateway configures the pods that serve Ingresses and Gateways.
-type Gateway struct {
-	// Log each request in the gateway pods.
-	AccessLog bool `yaml:"accessLog" flag:"gateway-access-log" scope:"cluster" change:"live"`
-
-	// CIDRs of proxies in front of the nodes, from which the gateway accepts X-Forwarded-For.
-	TrustedProxies []netip.Prefix `yaml:"trustedProxies" flag:"gateway-trusted-proxies" scope:"cluster" change:"live"`
-
-	// CIDRs of load balancers in front of the nodes, from which the gateway accepts the PROXY protocol.
-	ProxyProtocol []netip.Prefix `yaml:"proxyProtocol" flag:"gateway-proxy-protocol" scope:"cluster" change:"live"`
-
-	// HTTPS certificates from an ACME server. They are enabled by setting gateway.acme.email.
-	ACME ACME `yaml:"acme"`
-}
-
-// ACME configures where the gateway gets certificates for host names.
-type ACME struct {
-	// Email address for the ACME account. By setting it, you accept the terms of the ACME server.
-	Email string `yaml:"email" flag:"acme-email" scope:"cluster" change:"live"`
-
-	// Directory URL of the ACME server.
-	Server string `yaml:"server" flag:"acme-server" scope:"cluster" change:"live"`
-
-	// CA certificate of a private ACME server (default: the system's CAs).
-	CAFile string `yaml:"caFile" flag:"acme-ca-file" scope:"node" change:"live"`
-
-	// Secret in kube-system with an external account binding: keyID and hmacKey.
-	AuthFrom string `yaml:"authFrom" flag:"acme-auth-from" scope:"cluster" change:"live"`
-}
-
 // Kubeconfig describes the administrator's kubeconfig.
 type Kubeconfig struct {
 	// Path of the administrator's kubeconfig.
@@ -283,6 +253,12 @@ type Containerd struct {
 
 	// Runtime of pods without a runtimeClassName, such as nvidia or crun (default: runc).
 	DefaultRuntime string `yaml:"defaultRuntime" flag:"default-runtime" scope:"node" change:"restart"`
+
+	// Socket of the host's containerd or CRI-O, which then replaces the embedded containerd.
+	Endpoint string `yaml:"endpoint" flag:"container-runtime-endpoint" scope:"node" change:"restart"`
+
+	// Socket of a separate image service (default: that of the container runtime).
+	ImageEndpoint string `yaml:"imageEndpoint" flag:"image-service-endpoint" scope:"node" change:"restart"`
 }
 
 // Args contains additional arguments for components, as name=value or --name=value.

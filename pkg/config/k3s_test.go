@@ -42,7 +42,7 @@ func TestConfigurationFilesOfK3sLoad(t *testing.T) {
 func TestK3sSettingsThatKelpCannotHonour(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"docker: true":                        "docker: kelp uses its embedded containerd",
+		"docker: true":                        "docker: kelp has no cri-dockerd",
 		"embedded-registry: true":             "use image archives, or a mirror in registries.yaml",
 		"default-local-storage-path: /data":   "volumes are in the directory storage of the data directory",
 		"disable-etcd: true":                  "use disable-agent for a server without pods",
