@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -61,7 +62,7 @@ type Paths struct {
 	ContainerdRoot     string // images and snapshots of containerd
 	ContainerdDamaged  string // backup of a corrupt containerd root
 	ContainerdState    string // runtime state of containerd, on a tmpfs
-	ContainerdSocket   string // gRPC and CRI socket of containerd, 0600
+	ContainerdSocket   string // CRI socket of the embedded containerd (0600), or of the runtime of the host
 	ContainerdHosts    string // hosts.toml per registry, generated from registries.yaml
 	NRISocket          string // socket for NRI plugins, only for root
 	NRI                string // directory for NRI plugins, always empty
@@ -136,7 +137,7 @@ func (c Config) Paths() Paths {
 		ContainerdRoot:     data("agent", "containerd"),
 		ContainerdDamaged:  data("agent", "containerd-damaged"),
 		ContainerdState:    run("containerd"),
-		ContainerdSocket:   run("containerd", "containerd.sock"),
+		ContainerdSocket:   cmp.Or(c.Containerd.Socket(), run("containerd", "containerd.sock")),
 		ContainerdHosts:    data("agent", "containerd-hosts"),
 		NRISocket:          run("containerd", "nri.sock"),
 		NRI:                data("agent", "nri"),
