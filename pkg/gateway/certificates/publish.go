@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/containerd/log"
@@ -50,7 +51,7 @@ func (c *Controller) publishAffected(ctx context.Context) error {
 	c.publishing.Lock()
 	defer c.publishing.Unlock()
 	v := c.now()
-	all := v.now.Sub(c.checked.at) >= resyncInterval || v.acme != c.checked.acme
+	all := v.now.Sub(c.checked.at) >= resyncInterval || !reflect.DeepEqual(v.acme, c.checked.acme)
 	if all {
 		c.checked.at, c.checked.acme = v.now, v.acme
 	}
