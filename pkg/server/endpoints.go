@@ -141,7 +141,7 @@ func onlyServers(next http.Handler) http.Handler {
 
 // forward sends a request to an agent.
 func (p *nodeProxy) forward(w http.ResponseWriter, r *http.Request, node, path string) {
-	response, err := p.tunnels.Do(r.Context(), r.Method, node, path, r.URL.RawQuery)
+	response, err := p.tunnels.Forward(r, node, path)
 	switch {
 	case errors.Is(err, tunnel.ErrNoTunnel):
 		http.Error(w, "node "+node+" has no tunnel to this server: it is unreachable, not an agent, or unknown", http.StatusNotFound)

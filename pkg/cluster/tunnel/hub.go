@@ -178,11 +178,19 @@ func (h *Hub) Dial(ctx context.Context, node, address string) (io.ReadWriteClose
 
 // Do sends a request without a body to kelp on a node. The caller must close the response's body.
 func (h *Hub) Do(ctx context.Context, method, node, path, query string) (*http.Response, error) {
+	return h.Forward((&http.Request{Method: method, URL: &url.URL{RawQuery: query}}).WithContext(ctx), node, path)
+}
+
+// Forward is like Do, with the method, query and body of a request. It sends none of its headers.
+func (h *Hub) Forward(r *http.Request, node, path string) (*http.Response, error) {
 	client := h.client(node)
 	if client == nil {
 		return nil, ErrNoTunnel
 	}
-	req := (&http.Request{Method: method, URL: &url.URL{Scheme: "http", Host: node, Path: path, RawQuery: query}, Host: node, Header: http.Header{}}).WithContext(ctx)
+	req := (&http.Request{Method: r.Method, URL: &url.URL{Scheme: "http", Host: node, Path: path, RawQuery: r.URL.RawQuery}, Host: node, Header: http.Header{}}).WithContext(r.Context())
+	if r.ContentLength > 0 {
+		req.Body, req.ContentLength = r.Body, r.ContentLength
+	}
 	res, err := client.RoundTrip(req)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoTunnel, err) // the tunnel was just closed

@@ -76,11 +76,16 @@ func (c Client) At(address string) Client {
 	return c
 }
 
+// raw is a request that is sent as it is.
+type raw []byte
+
 // Open sends a request, as JSON unless it is nil, and returns a successful response. The caller closes
 // its body. Other responses are a *StatusError. No error contains the URL, which can have a grant.
 func (c Client) Open(ctx context.Context, method, path string, request any) (*http.Response, error) {
 	var text bytes.Buffer
-	if request != nil {
+	if data, isRaw := request.(raw); isRaw {
+		text.Write(data)
+	} else if request != nil {
 		if err := json.NewEncoder(&text).Encode(request); err != nil {
 			return nil, fmt.Errorf("encode request: %w", err)
 		}

@@ -16,7 +16,7 @@ import (
 // serversAge is how long the list of servers is used. Many requests can follow each other.
 const serversAge = 5 * time.Second
 
-// Nodes sends requests to any node. They have no body, because tunnels forward only the URL.
+// Nodes sends requests to any node.
 type Nodes struct {
 	own     Client // for this server, which is tried first
 	servers func(context.Context) ([]string, error)
@@ -34,9 +34,14 @@ func NewNodes(config *rest.Config, servers func(context.Context) ([]string, erro
 }
 
 // Do is like Open, and returns the whole body of the response.
-func (n *Nodes) Do(ctx context.Context, method, path string) (answer string, err error) {
+func (n *Nodes) Do(ctx context.Context, method, path string) (string, error) {
+	return n.Send(ctx, method, path, nil)
+}
+
+// Send is Do with a body. A server of format 3 does not forward that.
+func (n *Nodes) Send(ctx context.Context, method, path string, body []byte) (answer string, err error) {
 	err = n.try(ctx, func(server Client) error {
-		text, err := server.Read(ctx, method, path, nil)
+		text, err := server.Read(ctx, method, path, raw(body))
 		if err == nil {
 			answer = strings.TrimSpace(string(text))
 		}
