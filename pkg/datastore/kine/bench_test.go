@@ -17,7 +17,7 @@ import (
 func BenchmarkCreate(b *testing.B) {
 	value := make([]byte, 1500) // a small Pod
 	for _, mode := range []string{"FULL", "NORMAL"} {
-		for _, writers := range []int{1, 8} {
+		for _, writers := range []int{1, 8, 64} {
 			b.Run(fmt.Sprintf("%s/%d", mode, writers), func(b *testing.B) {
 				opts := options(shortDir(b))
 				opts.synchronous = mode

@@ -12,7 +12,6 @@ import (
 	// Package endpoint would import all drivers, also those of databases that no setting selects.
 	_ "github.com/k3s-io/kine/pkg/drivers/mysql"
 	_ "github.com/k3s-io/kine/pkg/drivers/pgsql"
-	_ "github.com/k3s-io/kine/pkg/drivers/sqlite"
 )
 
 // Remote is an SQL database on another machine.
@@ -47,7 +46,7 @@ func (o Options) dsn() string {
 		// Free space is reused anyway, and VACUUM rewrites the whole file.
 		"_kine_disable_startup_vacuum": {"1"},
 	}
-	return "sqlite://" + o.File + "?" + params.Encode()
+	return o.File + "?" + params.Encode()
 }
 
 const (
@@ -65,7 +64,7 @@ const (
 // only, so every field is set here.
 func (o Options) driverConfig() *drivers.Config {
 	cfg := &drivers.Config{
-		Endpoint: o.dsn(),
+		DataSourceName: o.dsn(),
 		ConnectionPoolConfig: generic.ConnectionPoolConfig{
 			MaxIdle:     20,
 			MaxIdleTime: 2 * time.Minute,

@@ -14,10 +14,14 @@ import (
 
 // newServer returns a gRPC server with the options of kine's own, and with interceptors. Unlike
 // kine's own server it can be stopped quickly. The interceptors log to the logger of ctx.
-func newServer(ctx context.Context) *grpc.Server {
+func newServer(ctx context.Context, o Options) *grpc.Server {
 	const overhead = 512 * 1024 // kine's allowance for the rest of the message
+	interceptors := []grpc.UnaryServerInterceptor{withLogger(log.G(ctx))}
+	if o.Remote != nil {
+		interceptors = append(interceptors, serializeTxns(), correctTxn)
+	}
 	return grpc.NewServer(
-		grpc.ChainUnaryInterceptor(withLogger(log.G(ctx)), serializeTxns(), correctTxn),
+		grpc.ChainUnaryInterceptor(interceptors...),
 		grpc.StreamInterceptor(cancelWatches),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{
@@ -37,9 +41,8 @@ func withLogger(logger *log.Entry) grpc.UnaryServerInterceptor {
 	}
 }
 
-// serializeTxns runs one transaction at a time. SQLite has a single writer, and waiting writers
-// would sleep for up to 100 ms: with eight writers the queue reduces the p99 latency from 80 to 12
-// ms.
+// serializeTxns runs one transaction at a time, so that kine's cached revision includes each
+// acknowledged write.
 func serializeTxns() grpc.UnaryServerInterceptor {
 	turn := make(chan struct{}, 1)
 	return func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	"github.com/k3s-io/kine/pkg/drivers"
 	"github.com/k3s-io/kine/pkg/server"
 	"google.golang.org/grpc"
 
@@ -66,7 +65,7 @@ type instance struct {
 func (s *Store) listen(ctx context.Context) (*instance, error) {
 	// kine must run until pending requests are finished, so its context outlives ctx.
 	kineCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	l := &instance{server: newServer(kineCtx), cancel: cancel}
+	l := &instance{server: newServer(kineCtx, s.opts), cancel: cancel}
 	if err := s.serve(kineCtx, l); err != nil {
 		cancel()
 		l.running.Wait()
@@ -77,7 +76,7 @@ func (s *Store) listen(ctx context.Context) (*instance, error) {
 
 // serve opens the database and serves it on the socket in the background.
 func (s *Store) serve(ctx context.Context, l *instance) error {
-	_, backend, err := drivers.New(ctx, &l.running, s.opts.driverConfig())
+	backend, err := s.opts.open(ctx, &l.running)
 	if err != nil {
 		return err
 	}

@@ -130,7 +130,7 @@ func TestDurable(t *testing.T) {
 func TestDatabaseIsDurableAndPrivate(t *testing.T) {
 	opts := options(shortDir(t))
 	start(t, opts)
-	path, params, _ := strings.Cut(strings.TrimPrefix(opts.dsn(), "sqlite://"), "?")
+	path, params, _ := strings.Cut(opts.dsn(), "?")
 	if _, err := url.ParseQuery(params); err != nil {
 		t.Fatal(err)
 	}

@@ -19,12 +19,9 @@ var errNotWritten = status.Error(codes.Internal, "the database rejected the writ
 // start and accept it immediately afterwards; a full disk rejects every attempt.
 const maxAttempts = 3
 
-// correctTxn corrects kine's response to transactions (0.17.5). If the database rejects a row, for
-// example on a full disk, kine reports a new key as written and any other one as a conflict: the
-// first loses an acknowledged write, the second is retried forever. If a deleted key is created
-// again, kine reports the current revision of the datastore instead of the key's, which the API
-// server uses as resourceVersion. Remove it when kine returns the database's errors and the
-// revision of such a key.
+// correctTxn corrects kine's response to transactions on an external database (0.17.8). If the
+// database skips a row without an error, as MySQL's INSERT IGNORE can, kine reports a conflict,
+// which the API server retries forever. Remove it when kine tells the two apart.
 func correctTxn(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (answer any, err error) {
 	for attempt := 1; ; attempt++ {
 		if answer, err = runTxn(ctx, request, info, handler); !errors.Is(err, errNotWritten) {
@@ -50,11 +47,11 @@ func runTxn(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle
 	}
 	key, expected, known := comparedKey(req)
 	switch {
-	case !known:
+	case !known, res.Succeeded:
 		return answer, nil
 	case expected == 0 && puts(req):
-		err = checkCreated(ctx, info.Server, key, res)
-	case !res.Succeeded && expected != 0 && foundRevision(res) == expected:
+		err = checkExists(ctx, info.Server, key)
+	case expected != 0 && foundRevision(res) == expected:
 		err = errNotWritten // the key is unchanged, so there was no conflict
 	}
 	if err != nil {
@@ -84,9 +81,8 @@ func foundRevision(res *etcdserverpb.TxnResponse) int64 {
 	return 0
 }
 
-// checkCreated checks that a created key exists, and corrects its revision in the response.
-// Transactions run one at a time, so on SQLite the key has not changed since.
-func checkCreated(ctx context.Context, server any, key []byte, res *etcdserverpb.TxnResponse) error {
+// checkExists checks that a key exists, which kine has refused to create for that reason.
+func checkExists(ctx context.Context, server any, key []byte) error {
 	kv, ok := server.(etcdserverpb.KVServer)
 	if !ok {
 		return fmt.Errorf("unexpected type %T of kine's server", server)
@@ -94,17 +90,9 @@ func checkCreated(ctx context.Context, server any, key []byte, res *etcdserverpb
 	now, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: key, KeysOnly: true})
 	switch {
 	case err != nil:
-		return fmt.Errorf("read created key: %w", err)
+		return fmt.Errorf("read existing key: %w", err)
 	case len(now.Kvs) == 0:
-		return errNotWritten // whether kine reports success or a conflict
-	case !res.Succeeded:
-		return nil // the key existed before
-	}
-	res.Header.Revision = now.Kvs[0].CreateRevision
-	for _, r := range res.Responses {
-		if put := r.GetResponsePut(); put != nil {
-			put.Header.Revision = now.Kvs[0].CreateRevision
-		}
+		return errNotWritten
 	}
 	return nil
 }
