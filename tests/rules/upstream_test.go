@@ -47,6 +47,9 @@ var ties = map[string][]tie{
 		{"kubernetes/pkg/kubelet/nodeshutdown/nodeshutdown_manager_linux.go", `"Shutdown manager detected shutdown cancellation"`, true},
 		{"kubernetes/pkg/kubelet/nodeshutdown/nodeshutdown_manager_linux.go", `cancellation") } m.nodeShuttingDownMutex.Lock()`, false},
 	},
+	"pkg/node/shutdown/boot.go": {
+		{"kubernetes/pkg/kubelet/kuberuntime/kuberuntime_sandbox.go", "m.osInterface.MkdirAll(podSandboxConfig.LogDirectory", false},
+	},
 	"pkg/process/expected.go": {
 		{"apimachinery/pkg/api/errors/errors.go", "the server is currently unable to handle the request", true},
 		{"apiserver/pkg/endpoints/filters/authentication.go", "Unable to authenticate the request", true},

@@ -5,5 +5,5 @@
 // Upstream's kubelet stops pods while they still get requests, and reports them as Failed: bare pods
 // never start again, and those of ReplicaSets pile up. So the Coordinator makes the kubelet wait until
 // the node has left its Services, and withholds its reports. After the boot, the kubelet starts the
-// same pods again, and needs no controller or scheduler for that.
+// same pods again, and needs no controller or scheduler for that. DNS and the gateway start first.
 package shutdown

@@ -22,6 +22,25 @@ func lingers(namespace, container string) bool {
 
 // killLingering kills those containers as soon as no others run, which could need them.
 func killLingering(ctx context.Context, socket string) error {
+	return untilContainers(ctx, socket, func(runtime cri.RuntimeServiceClient, running []*cri.Container) error {
+		for _, c := range running {
+			if !lingers(kubelettypes.GetPodNamespace(c.Labels), kubelettypes.GetContainerName(c.Labels)) {
+				return fmt.Errorf("container %s still runs", c.Id)
+			}
+		}
+		var group errgroup.Group
+		for _, c := range running {
+			group.Go(func() error {
+				_, err := runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: c.Id})
+				return err
+			})
+		}
+		return group.Wait()
+	})
+}
+
+// untilContainers calls try with the running containers until it succeeds.
+func untilContainers(ctx context.Context, socket string, try func(cri.RuntimeServiceClient, []*cri.Container) error) error {
 	conn, err := grpc.NewClient("unix://"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return fmt.Errorf("connect to containerd: %w", err)
@@ -34,18 +53,6 @@ func killLingering(ctx context.Context, socket string) error {
 		if err != nil {
 			return err
 		}
-		for _, c := range list.Containers {
-			if !lingers(kubelettypes.GetPodNamespace(c.Labels), kubelettypes.GetContainerName(c.Labels)) {
-				return fmt.Errorf("container %s still runs", c.Id)
-			}
-		}
-		var group errgroup.Group
-		for _, c := range list.Containers {
-			group.Go(func() error {
-				_, err := runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: c.Id})
-				return err
-			})
-		}
-		return group.Wait()
+		return try(runtime, list.Containers)
 	})
 }
