@@ -61,6 +61,8 @@ data:
         import /etc/coredns/custom/*.override
     }
     import /etc/coredns/custom/*.server
+  empty: |
+    # CoreDNS warns at each reload if an import matches no file.
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -156,7 +158,7 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/coredns, readOnly: true}
             - {name: nodes, mountPath: /etc/coredns/nodes, readOnly: true}
-            - {name: custom, mountPath: /etc/coredns/custom, readOnly: true}
+            - {name: imports, mountPath: /etc/coredns/custom, readOnly: true}
       volumes:
         - name: config
           configMap:
@@ -167,10 +169,16 @@ spec:
           configMap:
             name: coredns-nodes
             optional: true
-        - name: custom
-          configMap:
-            name: coredns-custom
-            optional: true
+        - name: imports
+          projected:
+            sources:
+              - configMap: {name: coredns-custom, optional: true}
+              - configMap:
+                  name: coredns
+                  optional: true
+                  items:
+                    - {key: empty, path: kelp-empty.override}
+                    - {key: empty, path: kelp-empty.server}
 ---
 apiVersion: v1
 kind: Service

@@ -24,6 +24,7 @@ import (
 	"k8s.io/kubernetes/cmd/kube-apiserver/app"
 	"k8s.io/kubernetes/cmd/kube-apiserver/app/options"
 	controlplane "k8s.io/kubernetes/pkg/controlplane/apiserver"
+	"k8s.io/kubernetes/pkg/controlplane/reconcilers"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -183,6 +184,10 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 		// API servers publish their addresses for each other every 10 s, which would be another third of
 		// the writes of an idle cluster.
 		cfg.KubeAPIs.ControlPlane.Extra.PeerEndpointReconcileInterval = 24 * time.Hour
+		// The only API server needs no lease to know the endpoints of the Service kubernetes.
+		if extra := &cfg.KubeAPIs.Extra; extra.EndpointReconcilerType == reconcilers.LeaseEndpointReconcilerType {
+			extra.EndpointReconcilerType = reconcilers.MasterCountReconcilerType
+		}
 	}
 	disableSlowHooks(cfg)
 	deferOpenAPI(cfg.KubeAPIs.ControlPlane.Generic)

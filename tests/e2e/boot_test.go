@@ -1,0 +1,41 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+func TestDNSAndGatewayStartFirst(t *testing.T) {
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("boot-order"), "")
+	s.MustStartKelp(t)
+	s.Apply(t, fmt.Sprintf(recordingPod, "application", ""))
+	s.MustShell(t, "kelp kubectl create ingress site --rule='site.test/*=site:80'")
+	awaitRecord(t, s, "application", "start,")
+	s.AwaitOutputWithin(t, scenario.PodUp, "kelp crictl ps -q --name='^(coredns|gateway)$' | wc -l", "2")
+
+	rebootWithKelp(t, s)
+	awaitRecord(t, s, "application", "start,hook,start,")
+	if strings.Contains(s.Log(t), "starting pods before DNS and the gateway") {
+		return // on a busy machine, the application has waited as long as it may
+	}
+	s.MustShell(t, `
+created() { kelp crictl "$1" --name="$2" --state="$3" -o json | sed -n 's/.*"createdAt": *"\([0-9]*\)".*/\1/p'; }
+sandbox=$(created pods application ready)
+test "$(created ps coredns running)" -lt "$sandbox"
+test "$(created ps gateway running)" -lt "$sandbox"`)
+}
+
+func TestLoneServerIsQuiet(t *testing.T) {
+	s := scenario.SharedServer(t)
+	s.MustShell(t, "kelp kubectl -n kube-system rollout status deploy/coredns")
+	if logs := s.MustShell(t, "kelp kubectl -n kube-system logs deploy/coredns"); strings.Contains(logs, "/etc/coredns/custom") {
+		t.Errorf("CoreDNS warns about its imports:\n%s", logs)
+	}
+	s.CheckNoFileContains(t, "/registry/masterleases/", "/var/lib/kelp/server/db/sqlite")
+}
