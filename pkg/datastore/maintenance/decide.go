@@ -38,6 +38,14 @@ func (m Member) tooLargeToDisarm() bool { return m.Quota > 0 && m.Size*100 >= m.
 
 // due reports whether to defragment the database now.
 func (m Member) due(alarm bool, now time.Time) bool {
+	pause := defragInterval
+	if m.Learner { // serves no clients, and does not know when the leader has compacted
+		pause = interval
+	}
+	// Freed pages can count as used until the next write, and the alarm prevents writes.
+	if alarm && m.tooLargeToDisarm() && now.Sub(m.Defragmented) >= pause {
+		return true
+	}
 	full := m.Quota > 0 && m.Size*100 >= m.Quota*warnPercent
 	gain := m.free() >= minFreeBytes && m.free()*2 >= m.Size || full && m.free()*10 >= m.Size
 	return gain && (alarm || now.Sub(m.Defragmented) >= defragInterval)

@@ -35,6 +35,8 @@ func TestNextMember(t *testing.T) {
 		"with an alarm":                {[]Member{recent}, true, "half"},
 		"nearly full, some of it free": {[]Member{{Name: "full", Size: 6 * gb, InUse: 5 * gb, Quota: 8 * gb}}, false, "full"},
 		"nearly full, nothing free":    {[]Member{{Name: "full", Size: 6 * gb, InUse: 6*gb - mb, Quota: 8 * gb}}, false, ""},
+		"keeps the alarm, seems full":  {[]Member{{Name: "full", Size: gb, InUse: gb, Quota: gb}}, true, "full"},
+		"keeps the alarm, is full":     {[]Member{{Size: gb, InUse: gb, Quota: gb, Defragmented: now}}, true, ""},
 		"unknown quota":                {[]Member{{Size: 6 * gb, InUse: 5 * gb}}, false, ""},
 	} {
 		var got []string

@@ -20,11 +20,8 @@ func DefragmentLearner(ctx context.Context, server *etcdserver.EtcdServer) {
 			return nil
 		}
 		db := server.Backend()
-		own := Member{Name: server.Cfg.Name, Size: db.Size(), InUse: db.SizeInUse(), Quota: server.Cfg.QuotaBackendBytes, Defragmented: last}
-		alarm := len(server.Alarms()) > 0
-		// Freed pages can count as used until the next write, and the alarm prevents writes.
-		keepsAlarm := alarm && own.tooLargeToDisarm() && time.Since(last) >= interval
-		if !keepsAlarm && !own.due(alarm, time.Now()) {
+		own := Member{Name: server.Cfg.Name, Learner: true, Size: db.Size(), InUse: db.SizeInUse(), Quota: server.Cfg.QuotaBackendBytes, Defragmented: last}
+		if !own.due(len(server.Alarms()) > 0, time.Now()) {
 			return nil
 		}
 		last = time.Now()
