@@ -24,7 +24,10 @@ var snapshotSettings = []string{
 var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies", "gateway.proxyProtocol", failoverSetting}
 
 // acmeSettings are the settings of certificates for host names that all nodes share.
-var acmeSettings = []string{"gateway.acme.email", "gateway.acme.server", "gateway.acme.authFrom"}
+var acmeSettings = []string{
+	"gateway.acme.email", "gateway.acme.server", "gateway.acme.authFrom", "gateway.acme.dns.provider", "gateway.acme.dns.authFrom",
+	"gateway.acme.dns.nameserver", "gateway.acme.dns.zones", "gateway.acme.dns.resolvers",
+}
 
 // coreDNS is the name of the packaged component that the component cluster-dns adapts.
 const coreDNS = "coredns"
@@ -36,7 +39,7 @@ const disable = "components.disable"
 func appliers(s *subsystems) []reload.Applier {
 	list := append(node.Appliers(s.node),
 		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", "alerts.format", disable, volumenode.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
-		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile"}, acmeSettings...), Apply: s.websites.Apply},
+		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile", "gateway.acme.dns.hook"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumenode.KeepSetting}, Apply: s.volumes.trash.Apply},

@@ -48,7 +48,13 @@ func bootACMEServer(t *testing.T) acmeServer {
 func (s acmeServer) start(t *testing.T, address string, websites ...string) {
 	t.Helper()
 	s.MustShell(t, fmt.Sprintf("echo %s %s >>/etc/hosts", address, strings.Join(websites, " ")))
-	s.MustShell(t, "systemd-run -q --unit=acme -E PEBBLE_VA_NOSLEEP=1 /usr/local/bin/pebble -config /etc/db/pebble.json")
+	s.run(t, "")
+}
+
+// run starts the ACME server with further flags.
+func (s acmeServer) run(t *testing.T, flags string) {
+	t.Helper()
+	s.MustShell(t, "systemd-run -q --unit=acme -E PEBBLE_VA_NOSLEEP=1 /usr/local/bin/pebble -config /etc/db/pebble.json "+flags)
 	hosts.Eventually(t, scenario.Soon, "the ACME server responds", func(ctx context.Context) error {
 		_, err := s.Shell(ctx, "curl -sSfk --max-time 5 https://"+s.Address+":15000/roots/0 >/root/acme.crt")
 		return err

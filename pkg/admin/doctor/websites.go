@@ -19,7 +19,7 @@ func checkWebsites(e Evidence) []Finding {
 			fmt.Sprintf("kelp tries again at %s; to try now: %s", c.Failure.Retry.Format(time.RFC3339), command("kelp", "kubectl", "-n", routing.Namespace, "delete", "secret", c.Secret)),
 		}
 		if !strings.Contains(c.Failure.Reason, "rateLimited") {
-			next = append([]string{fmt.Sprintf("check that %s resolves to the nodes, and that %s can reach them on port 80", c.Host, c.Failure.Server)}, next...)
+			next = append([]string{c.Failure.Advice(c.Host)}, next...)
 		}
 		if c.Server == "" {
 			text := fmt.Sprintf("browsers reject https://%s, because it has only a certificate of the internal CA", c.Host)

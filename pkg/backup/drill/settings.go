@@ -30,7 +30,7 @@ func Restrict(cfg config.Config) config.Config {
 func WithoutIdentity(cfg config.Config) config.Config {
 	cfg.API.VirtualAddress, cfg.API.TLSSANs = netip.Addr{}, nil
 	cfg.Network.LoadBalancerAddresses = nil
-	cfg.Gateway.ACME.Email = ""
+	cfg.Gateway.ACME.Email, cfg.Gateway.ACME.DNS = "", config.ACMEDNS{}
 	cfg.Alerts.Webhook, cfg.Alerts.Heartbeat = "", ""
 	return cfg
 }

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -72,16 +73,21 @@ func (s *acmeServer) updateContact(ctx context.Context, account acme.Account, kn
 }
 
 func (s *acmeServer) storeAccount(ctx context.Context, account storedAccount) error {
-	text, err := json.Marshal(account)
+	return storeJSON(ctx, s.secrets, accountSecret, accountKey, account)
+}
+
+// storeJSON creates or replaces a Secret with one key.
+func storeJSON(ctx context.Context, secrets typedcorev1.SecretInterface, name, key string, value any) error {
+	text, err := json.Marshal(value)
 	if err != nil {
-		return fmt.Errorf("encode ACME account: %w", err)
+		return fmt.Errorf("encode secret %s: %w", name, err)
 	}
-	wanted := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: accountSecret}, Data: map[string][]byte{accountKey: text}}
-	if _, err = s.secrets.Update(ctx, wanted, metav1.UpdateOptions{}); apierrors.IsNotFound(err) {
-		_, err = s.secrets.Create(ctx, wanted, metav1.CreateOptions{})
+	wanted := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string][]byte{key: text}}
+	if _, err = secrets.Update(ctx, wanted, metav1.UpdateOptions{}); apierrors.IsNotFound(err) {
+		_, err = secrets.Create(ctx, wanted, metav1.CreateOptions{})
 	}
 	if err != nil {
-		return fmt.Errorf("store ACME account: %w", err)
+		return fmt.Errorf("store secret %s: %w", name, err)
 	}
 	return nil
 }

@@ -25,12 +25,11 @@ type acmeServer struct {
 	client   *acme.Client
 	limits   *limits
 	secrets  typedcorev1.SecretInterface // of kube-system
-	solver   acmez.Solver
 }
 
-// obtain orders a certificate.
-func (s *acmeServer) obtain(ctx context.Context, o order) (certificate, error) {
-	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
+// obtain orders a certificate with one type of challenge.
+func (s *acmeServer) obtain(ctx context.Context, o order, challenge string, solver acmez.Solver, timeout time.Duration) (certificate, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	account, err := s.account(ctx, false)
 	if err != nil {
@@ -51,7 +50,7 @@ func (s *acmeServer) obtain(ctx context.Context, o order) (certificate, error) {
 	if o.last.Server == s.settings.Server && o.last.Failure == nil {
 		params.Replaces = o.last.leaf // the rate limits of Let's Encrypt do not apply to renewals
 	}
-	client := acmez.Client{Client: s.client, ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeHTTP01: s.solver}}
+	client := acmez.Client{Client: s.client, ChallengeSolvers: map[string]acmez.Solver{challenge: solver}}
 	s.limits.created.Store(false) // of the account
 	chains, err := client.ObtainCertificate(ctx, params)
 	if isProblem(err, acme.ProblemTypeAccountDoesNotExist) {

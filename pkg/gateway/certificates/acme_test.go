@@ -107,7 +107,7 @@ func (c *cluster) lead(t *testing.T, settings config.ACME) (stop func()) {
 	controller.client = c.kube
 	controller.objects = metadatafake.NewSimpleMetadataClient(scheme, &metav1.PartialObjectMetadata{
 		TypeMeta:   metav1.TypeMeta{APIVersion: networkingv1.SchemeGroupVersion.String(), Kind: "Ingress"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: "blocked.example.com", UID: "1234"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: "blocked.example.net", UID: "1234"},
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -153,7 +153,7 @@ func (c *cluster) await(t *testing.T, host, what string, ok func(certificate) bo
 func TestCertificatesOfACMEServer(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	server := startPebble(t, c.port())
+	server := startPebble(t, c.port(), startDNS(t))
 	server.settings.AuthFrom = "zerossl"
 	ordered := func(cert certificate) bool { return cert.Server == server.settings.Server }
 
@@ -173,10 +173,10 @@ func TestCertificatesOfACMEServer(t *testing.T) {
 	stop()
 
 	// Another leader does not order the certificate again, and reports a failure.
-	c.publish(t, app, "second.example.com", "blocked.example.com")
+	c.publish(t, app, "second.example.com", "blocked.example.net")
 	stop = c.lead(t, server.settings)
 	c.await(t, "second.example.com", "the next leader orders a certificate", ordered)
-	c.await(t, "blocked.example.com", "a failure is stored", func(cert certificate) bool { return cert.Failure != nil })
+	c.await(t, "blocked.example.net", "a failure is stored", func(cert certificate) bool { return cert.Failure != nil })
 	// The server's log can arrive later than its responses.
 	if err := poll.Until(t.Context(), limit, func(context.Context) error {
 		if n := server.issued(); n != 2 {
@@ -250,7 +250,7 @@ func (p *pebble) renewNow(t *testing.T, cert certificate) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := newServer(p.settings, fake.NewClientset(), nil)
+	server, err := newServer(p.settings, fake.NewClientset())
 	if err != nil {
 		t.Fatal(err)
 	}

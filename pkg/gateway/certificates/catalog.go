@@ -78,6 +78,9 @@ func (c *catalog) affected(now time.Time, all bool) (hosts []string, strays map[
 			affected[name] = true
 		}
 	}
+	for _, name := range slices.Collect(maps.Keys(affected)) {
+		maps.Copy(affected, c.index.covered[name]) // the names that can share a wildcard
+	}
 	for name := range affected {
 		h, needed := c.index.host(name, now)
 		cert, exists := c.stored[name]
@@ -120,8 +123,10 @@ func (c *catalog) toOrder(set map[string]bool) {
 func (c *catalog) view(base view, hosts ...string) view {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	base.hosts, base.stored = nil, map[string]certificate{}
+	base.hosts, base.stored, base.wildcards = nil, map[string]certificate{}, map[string]wildcard{}
 	for _, name := range hosts {
+		w := wildcardOf(name)
+		base.wildcards[name] = wildcard{c.hosts[w], c.stored[w]}
 		if h, needed := c.hosts[name]; needed {
 			base.hosts = append(base.hosts, h)
 		}

@@ -92,6 +92,7 @@ func TestHostsAfterChangesEqualThoseOfAllSecrets(t *testing.T) {
 			case 1:
 				name = fmt.Sprint("route-", random.IntN(5))
 				r := routing.Route{Kind: "Ingress", Namespace: []string{"shop", "bank"}[i%2], Name: name, Created: time.Unix(random.Int64N(3), 0), Issuer: issuers[random.IntN(len(issuers))]}
+				r.Domains = some("*.example.com", "*.a.example.com")
 				for _, parent := range append(some(parents...), parents[i]) {
 					r.Attachments = append(r.Attachments, routing.Attachment{Parent: parent, Listener: "https", Hostnames: some(hostnames...)})
 				}

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mholt/acmez/v3"
 	"github.com/mholt/acmez/v3/acme"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
@@ -23,7 +22,7 @@ import (
 const requestTimeout = 30 * time.Second
 
 // newServer returns the configured ACME server. It does not connect yet.
-func newServer(settings config.ACME, kube kubernetes.Interface, solver acmez.Solver) (*acmeServer, error) {
+func newServer(settings config.ACME, kube kubernetes.Interface) (*acmeServer, error) {
 	transport, ok := http.DefaultTransport.(*http.Transport) // with the proxy of the environment
 	if !ok {
 		return nil, errors.New("create HTTP client: the default transport was replaced")
@@ -40,7 +39,7 @@ func newServer(settings config.ACME, kube kubernetes.Interface, solver acmez.Sol
 		}
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
 	}
-	s := &acmeServer{settings: settings, limits: &limits{next: transport}, secrets: kube.CoreV1().Secrets(metav1.NamespaceSystem), solver: solver}
+	s := &acmeServer{settings: settings, limits: &limits{next: transport}, secrets: kube.CoreV1().Secrets(metav1.NamespaceSystem)}
 	s.client = &acme.Client{
 		Directory: settings.Server, UserAgent: "kelp", PollTimeout: orderTimeout, HTTPClient: &http.Client{Transport: s.limits, Timeout: requestTimeout},
 	}

@@ -49,6 +49,7 @@ type Controller struct {
 
 	// The remaining fields belong to the loop that orders certificates.
 
+	records  *dnsRecords
 	renewals map[string]renewInfo // by host name
 	pending  map[string]bool      // host names that may need a request before the next check of all
 	result   *change              // of the last order, nil if it is stored
@@ -113,6 +114,7 @@ func (c *Controller) run(ctx context.Context) error {
 // reset forgets the state of the last run.
 func (c *Controller) reset() {
 	c.catalog, c.solver, c.checked = newCatalog(), newSolver(c.client), check{}
+	c.records = newDNSRecords(c.client)
 	c.renewals, c.pending, c.result = map[string]renewInfo{}, map[string]bool{}, nil
 }
 

@@ -36,6 +36,7 @@ type view struct {
 	ca     *x509.Certificate // the internal CA
 	// suggested contains when the ACME server recommends to renew a certificate, by host name.
 	suggested map[string]time.Time
+	wildcards map[string]wildcard // by the host names that they match
 }
 
 // certificates returns the certificates to store, by host name, and whether they differ from the
@@ -45,13 +46,16 @@ func (v view) certificates() (next map[string]certificate, changed bool) {
 	needed := map[string]host{}
 	for _, h := range v.hosts {
 		needed[h.name] = h
-		if _, exists := v.stored[h.name]; !exists {
+		if _, exists := v.stored[h.name]; !exists && !v.hidesWildcard(h) {
 			next[h.name], changed = certificate{Status: Status{Host: h.name}}, true
 		}
 	}
 	for name, c := range v.stored {
 		before := c.Status
-		if h, used := needed[name]; used {
+		if h, used := needed[name]; used && v.hidesWildcard(h) {
+			changed = true
+			continue
+		} else if used {
 			c.UnusedSince = time.Time{}
 			if !v.orders(h) {
 				c.Failure = nil
@@ -59,7 +63,7 @@ func (v view) certificates() (next map[string]certificate, changed bool) {
 			if v.needsInternal(h, c) {
 				c = certificate{Status: Status{Host: name, Failure: c.Failure}}
 			}
-		} else if c.Server == "" && c.Failure == nil { // others are free
+		} else if keepFailure := c.Failure != nil && !v.hasWildcard(name); c.Server == "" && !keepFailure { // others are free
 			changed = true
 			continue
 		} else if c.UnusedSince.IsZero() {
@@ -92,9 +96,13 @@ func renewal(c *x509.Certificate) time.Time {
 	return c.NotAfter.Add(-c.NotAfter.Sub(c.NotBefore) / 3)
 }
 
-// orders reports whether the certificate for a name comes from the ACME server.
-func (v view) orders(h host) bool {
-	enabled := h.issuer == routing.IssuerACME || h.issuer == routing.IssuerDefault && v.acme.Email != ""
+// orders reports whether a name gets a certificate of its own from the ACME server.
+func (v view) orders(h host) bool { return v.wantsACME(h) && !v.sharesWildcard(h) }
+
+// wantsACME reports whether the certificate for a name comes from the ACME server.
+func (v view) wantsACME(h host) bool {
+	byDefault := h.issuer == routing.IssuerDefault && v.acme.Email != ""
+	enabled := h.issuer == routing.IssuerACME || byDefault
 	return enabled && canValidate(v.acme, h.name)
 }
 
@@ -124,7 +132,8 @@ func (v view) nextOrder() (order, bool) {
 	}), true
 }
 
-// orderTime returns when a certificate must be ordered. Failures of another ACME server do not count.
+// orderTime returns when a certificate must be ordered. Failures of another ACME server, or with other
+// settings of DNS-01, do not count.
 func (v view) orderTime(c certificate) time.Time {
 	var at time.Time
 	if c.leaf != nil && c.Server == v.acme.Server {
@@ -133,7 +142,7 @@ func (v view) orderTime(c certificate) time.Time {
 			at = suggested
 		}
 	}
-	if c.Failure != nil && c.Failure.Server == v.acme.Server {
+	if c.Failure != nil && c.Failure.Server == v.acme.Server && c.Failure.DNS == dnsMethod(v.acme.DNS, c.Host) {
 		return later(at, c.Failure.Retry)
 	}
 	return at

@@ -3,7 +3,8 @@
 //
 // Each name gets a certificate of an internal CA at once, so that HTTPS always works. If an ACME
 // server is configured, the package orders a certificate from it, which then replaces the first one.
-// The gateway pods serve the responses to the challenges of the ACME server.
+// The gateway pods serve the responses to HTTP-01 challenges, and dns01 writes those to DNS-01
+// challenges. Each certificate has one name. That of a wildcard also serves the names that it matches.
 //
 // The certificates are Secrets in the namespace of the gateway pods, together with the state of the
 // last order. So a restart or another leader continues where the last one stopped. Keys that the pods

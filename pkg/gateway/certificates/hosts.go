@@ -22,6 +22,8 @@ type host struct {
 	name   string
 	issuer routing.Issuer
 	object object // the first object with this name, which gets the events
+	// asksForWildcard is set if that object or its listener also has the wildcard that matches the name.
+	asksForWildcard bool
 }
 
 // hostsOf returns the host names of HTTPS listeners for which covered returns false, sorted by name.
@@ -40,7 +42,7 @@ func hostsOf(listeners []routing.Listener, routes []routing.Route, covered func(
 			if old.object.namespace != h.object.namespace {
 				return
 			}
-			h.object, h.issuer = old.object, cmp.Or(old.issuer, h.issuer)
+			h.object, h.issuer, h.asksForWildcard = old.object, cmp.Or(old.issuer, h.issuer), old.asksForWildcard
 		}
 		found[h.name] = h
 	}
@@ -49,8 +51,11 @@ func hostsOf(listeners []routing.Listener, routes []routing.Route, covered func(
 	})
 	for _, r := range routes {
 		for _, l := range listeners {
-			for _, name := range hostnamesOn(l, r) {
-				add(l, host{name: name, issuer: cmp.Or(r.Issuer, l.Issuer), object: object{r.Kind, r.Namespace, r.Name}})
+			names := hostnamesOn(l, r)
+			wildcards := slices.DeleteFunc(append([]string{l.Hostname}, names...), func(name string) bool { return !strings.HasPrefix(name, "*.") })
+			for _, name := range names {
+				asks := len(wildcards) > 0 && slices.Contains(wildcards, wildcardOf(name))
+				add(l, host{name: name, issuer: cmp.Or(r.Issuer, l.Issuer), object: object{r.Kind, r.Namespace, r.Name}, asksForWildcard: asks})
 			}
 		}
 	}
@@ -63,20 +68,23 @@ func hostsOf(listeners []routing.Listener, routes []routing.Route, covered func(
 	return slices.SortedFunc(maps.Values(found), func(a, b host) int { return cmp.Compare(a.name, b.name) })
 }
 
-// hostnamesOn returns the names that a route has on a listener.
+// hostnamesOn returns the names for which a route needs certificates on a listener.
 func hostnamesOn(l routing.Listener, r routing.Route) []string {
 	var names []string
 	for _, a := range r.Attachments {
 		if a.Parent == l.Parent && a.Listener == l.Name {
-			names = append(names, a.Hostnames...)
+			names = slices.Concat(names, a.Hostnames, r.Domains)
 		}
 	}
 	return names
 }
 
-// canValidate reports whether an ACME server can validate a name with an HTTP request. Public servers
+// canValidate reports whether an ACME server can validate a name. Wildcards need DNS-01. Public servers
 // accept only names below a public suffix, so neither web nor web.local.
 func canValidate(acme config.ACME, name string) bool {
+	if usesDNS(acme.DNS, name) {
+		name = strings.TrimPrefix(name, "*.")
+	}
 	if _, err := netip.ParseAddr(name); err == nil || strings.Contains(name, "*") {
 		return false
 	}

@@ -31,6 +31,7 @@ type route struct {
 	Created     time.Time            `json:"created"`
 	Issuer      routing.Issuer       `json:"issuer"`
 	Attachments []routing.Attachment `json:"attachments"`
+	Domains     []string             `json:"domains"`
 }
 
 // index contains the listeners, routes and provided certificates. It decodes each Secret once, and
@@ -135,7 +136,7 @@ func (x *index) link(name string, present bool) {
 	if r := x.routes[name]; r != nil {
 		for _, a := range r.Attachments {
 			x.attached.Set(listenerKey{a.Parent, a.Listener}, name, present)
-			for _, host := range a.Hostnames {
+			for _, host := range slices.Concat(a.Hostnames, r.Domains) {
 				x.use(host, name, present)
 			}
 		}
@@ -208,5 +209,5 @@ func (x *index) covers(l *listener, host string, now time.Time) bool {
 }
 
 func (r *route) document() routing.Route {
-	return routing.Route{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name, Created: r.Created, Issuer: r.Issuer, Attachments: r.Attachments}
+	return routing.Route{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name, Created: r.Created, Issuer: r.Issuer, Attachments: r.Attachments, Domains: r.Domains}
 }

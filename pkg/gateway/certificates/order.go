@@ -8,12 +8,18 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"github.com/mholt/acmez/v3/acme"
+
+	"github.com/kelp-project/kelp/pkg/gateway/certificates/dns01"
 )
 
 // order stores the result of the last order, and places the next one if it is due. It returns when to
 // call it again, or 0 for the next change.
 func (c *Controller) order(ctx context.Context) (again time.Duration, err error) {
 	if err := c.store(ctx); err != nil {
+		return 0, err
+	}
+	if err := c.records.sweep(ctx, c.now().acme.DNS, time.Now()); err != nil {
 		return 0, err
 	}
 	v := c.pendingView()
@@ -82,12 +88,25 @@ func (c *Controller) pendingView() view {
 	return v
 }
 
+// obtain orders a certificate with the challenge that the settings select for its name.
+func (c *Controller) obtain(ctx context.Context, server *acmeServer, o order) (certificate, error) {
+	if !usesDNS(server.settings.DNS, o.host.name) {
+		return server.obtain(ctx, o, acme.ChallengeTypeHTTP01, c.solver, orderTimeout)
+	}
+	solver, err := c.records.solverFor(ctx, server.settings.DNS, o.host.name)
+	if err != nil {
+		return certificate{}, err
+	}
+	obtained, err := server.obtain(ctx, o, acme.ChallengeTypeDNS01, solver, dns01.HookTimeout+propagationTimeout+orderTimeout)
+	return obtained, solver.explain(err)
+}
+
 // place orders a certificate, and returns the result.
 func (c *Controller) place(ctx context.Context, v view, o order) *change {
-	server, err := newServer(v.acme, c.client, c.solver)
+	server, err := newServer(v.acme, c.client)
 	var obtained certificate
 	if err == nil {
-		obtained, err = server.obtain(ctx, o)
+		obtained, err = c.obtain(ctx, server, o)
 	}
 	host := o.host.name
 	switch {
@@ -99,7 +118,9 @@ func (c *Controller) place(ctx context.Context, v view, o order) *change {
 		return nil
 	}
 	failure := o.failed(v.acme.Server, reasonOf(err), time.Now(), server.notBefore())
+	failure.DNS = dnsMethod(v.acme.DNS, host)
 	if !server.counts(err) {
+		failure.Count = max(failure.Count-1, 1) // a Secret that was missing for a while must not lengthen later pauses
 		failure.Retry = later(time.Now().Add(localRetry), server.notBefore()).UTC().Truncate(time.Second)
 	}
 	log.G(ctx).WithField("name", host).WithField("reason", failure.Reason).WithField("retry", time.Until(failure.Retry).Round(time.Second)).Warn("failed to obtain certificate")

@@ -47,8 +47,8 @@ func (p *pebble) issued() int {
 	return strings.Count(p.log.String(), "Issued certificate serial")
 }
 
-// startPebble starts an ACME server that sends its challenges for all names to a port of this machine.
-func startPebble(t *testing.T, challengePort int) *pebble {
+// startPebble starts an ACME server that asks a DNS server, and sends its HTTP challenges to a port.
+func startPebble(t *testing.T, challengePort int, resolver string) *pebble {
 	t.Helper()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "pebble")
@@ -69,7 +69,8 @@ func startPebble(t *testing.T, challengePort int) *pebble {
 	settings, err := json.Marshal(map[string]any{"pebble": map[string]any{
 		"listenAddress": fmt.Sprintf("localhost:%d", ports[0]), "managementListenAddress": fmt.Sprintf("localhost:%d", ports[1]),
 		"certificate": filepath.Join(dir, "tls.crt"), "privateKey": filepath.Join(dir, "tls.key"), "httpPort": challengePort, "tlsPort": challengePort,
-		"domainBlocklist": []string{"blocked.example.com"}, "keyAlgorithm": "ecdsa", "retryAfter": map[string]int{"authz": 1, "order": 1},
+		// Pebble 2.10 panics at an order for a parent of a blocked name.
+		"domainBlocklist": []string{"blocked.example.net"}, "keyAlgorithm": "ecdsa", "retryAfter": map[string]int{"authz": 1, "order": 1},
 		"externalAccountBindingRequired": true, "externalAccountMACKeys": map[string]string{"kid-1": "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W"},
 		"profiles": map[string]any{"default": map[string]any{"description": "default", "validityPeriod": 7776000}},
 	}})
@@ -81,7 +82,7 @@ func startPebble(t *testing.T, challengePort int) *pebble {
 			t.Fatal(err)
 		}
 	}
-	server := exec.CommandContext(t.Context(), program, "-config", filepath.Join(dir, "config.json"), "-dnsserver", startDNS(t))
+	server := exec.CommandContext(t.Context(), program, "-config", filepath.Join(dir, "config.json"), "-dnsserver", resolver)
 	server.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=100")
 	server.Stdout, server.Stderr = p, p
 	if err := server.Start(); err != nil {

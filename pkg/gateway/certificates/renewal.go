@@ -79,7 +79,7 @@ func (c *Controller) askTime(v view, h host) (at time.Time, asks bool) {
 func (c *Controller) ask(ctx context.Context, v view, cert certificate, info *renewInfo) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	server, err := newServer(v.acme, c.client, c.solver)
+	server, err := newServer(v.acme, c.client)
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,8 @@ type Failure struct {
 	Count  int       `json:"count"`
 	Reason string    `json:"reason"` // of the last one
 	Retry  time.Time `json:"retry"`
+	// DNS contains the settings of DNS-01 that the last order used. Empty is HTTP-01.
+	DNS string `json:"dns,omitempty"`
 }
 
 // certificate is an automatic certificate with its key, in PEM. If leaf is nil, it must be issued.

@@ -98,6 +98,7 @@ func (c *compiler) compile() (routing.Route, []string) {
 	if len(c.route.Rules) == 0 && !c.failing {
 		c.problemf("it serves no request, because it has no path")
 	}
+	c.requestCertificates(c.domains())
 	c.attach(listeners)
 	c.checkCertificates()
 	c.reportUnsupported(c.class)

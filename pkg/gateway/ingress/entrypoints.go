@@ -29,9 +29,6 @@ func (a *annotations) routerTLS() bool {
 	a.read(prefix + ".certresolver") // kelp gets a certificate for each host
 	found := false
 	for name := range a.all {
-		if strings.HasPrefix(name, prefix+".domains.") {
-			a.read(name)
-		}
 		found = found || name == prefix || strings.HasPrefix(name, prefix+".")
 	}
 	text := a.read(prefix)

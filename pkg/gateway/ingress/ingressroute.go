@@ -71,6 +71,7 @@ func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 		}
 		c.addRoute(i+1, route)
 	}
+	c.requestCertificates(r.Spec.TLS.Names())
 	c.attach(c.listenersOf(r.Spec.EntryPoints, r.Spec.TLS != nil))
 	c.checkCertificates()
 	c.limitToClass()

@@ -108,6 +108,8 @@ type Route struct {
 	// applies to a hostname if all its routes have it, and else only to the requests that no rule
 	// without this field or TraefikPriority gets.
 	AcrossHosts bool `json:"acrossHosts,omitempty"`
+	// Domains need certificates like the hostnames, but select no requests. The pods ignore them.
+	Domains []string `json:"domains,omitempty"`
 }
 
 // Attachment makes a Route available on a Listener.

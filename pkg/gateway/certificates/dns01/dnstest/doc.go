@@ -1,0 +1,2 @@
+// Package dnstest runs BIND for tests.
+package dnstest
