@@ -8,6 +8,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/kelp-project/kelp/tests/internal/hosts"
 )
 
 // ChangeFigures are the costs of one change of a kind, with few objects and with ten times as many.
@@ -36,7 +38,7 @@ func (b *bench) changes(ctx context.Context, o options, report *Report) error {
 	for i, kind := range changeKinds {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", kind.name)
 		few, f := max(o.changes/kind.fewer, 1), ChangeFigures{Change: kind.name}
-		if err := b.on(ctx, fmt.Sprint("changes-", i), kelp{"sqlite", kind.config}, func(m *subject) (err error) {
+		if err := b.on(ctx, hosts.Spec{Name: fmt.Sprint("changes-", i)}, kelp{"sqlite", kind.config}, func(m *subject) (err error) {
 			// Work that a server does once, in its first minute, must not count as its idle load.
 			if err := m.start(ctx, &Figures{}, m.settle); err != nil {
 				return err
@@ -144,7 +146,7 @@ func changesTable(figures []ChangeFigures) string {
 			if few > 0 && many > 0 {
 				ratio = fmt.Sprintf("%.1f", many/few)
 			}
-			_, _ = fmt.Fprintf(w, "| %s\t| %d\t| %.1f\t| %d\t| %.1f\t| %s\t|\n", name, f.Few.Objects, few, f.Many.Objects, many, ratio)
+			_, _ = fmt.Fprintf(w, "| %s\t| %d\t| %s\t| %d\t| %s\t| %s\t|\n", name, f.Few.Objects, formatFigure("%.1f", few), f.Many.Objects, formatFigure("%.1f", many), ratio)
 		}
 		line(f.Change, f.Few.Daemon, f.Many.Daemon)
 		if f.Few.Pods != 0 || f.Many.Pods != 0 {

@@ -3,6 +3,7 @@
 //
 //	make bench                    all systems: prints a table, and writes .build/bench.json
 //	make bench ONLY=outages       only what visitors see when a server dies or reboots
+//	make bench ONLY=reboot,idle   only these parts, see docs/internals/benchmarks.md
 //	go run ./tests/cmd/bench -only kelp-sqlite,separate -quick
 //
 // The separate processes are built from the same go.mod and run as systemd units, in the order of

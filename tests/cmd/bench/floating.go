@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
-	"text/tabwriter"
 	"time"
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
@@ -29,19 +27,15 @@ type FloatingFigures struct {
 }
 
 func (f *FloatingFigures) table() string {
-	var text strings.Builder
-	w := tabwriter.NewWriter(&text, 0, 0, 1, ' ', 0)
-	line := func(name string, value float64) { _, _ = fmt.Fprintf(w, "| %s\t| %.2f\t|\n", name, value) }
-	_, _ = fmt.Fprintln(w, "| floating addresses\t| kelp\t|\n|---\t|---\t|")
-	line("API, the holder loses power: gap, s", f.APIPowerLoss)
-	line("API, kelp restarts: gap, s", f.APIRestart)
-	line("site, the holder loses power: gap, s", f.SitePowerLoss)
-	line("site, the holder loses its cable: gap, s", f.SiteCable)
-	line("site, kelp restarts: gap, s", f.SiteRestart)
-	line("site, the holder shuts down: gap, s", f.SiteShutdown)
-	line("site, after a partition: two holders, s", f.TwoHolders)
-	_ = w.Flush()
-	return text.String()
+	return column("floating addresses", []figure{
+		{"API, the holder loses power: gap, s", "%.2f", f.APIPowerLoss},
+		{"API, kelp restarts: gap, s", "%.2f", f.APIRestart},
+		{"site, the holder loses power: gap, s", "%.2f", f.SitePowerLoss},
+		{"site, the holder loses its cable: gap, s", "%.2f", f.SiteCable},
+		{"site, kelp restarts: gap, s", "%.2f", f.SiteRestart},
+		{"site, the holder shuts down: gap, s", "%.2f", f.SiteShutdown},
+		{"site, after a partition: two holders, s", "%.2f", f.TwoHolders},
+	})
 }
 
 // step is something that happens to a host.

@@ -18,11 +18,6 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/results"
 )
 
-const (
-	allSystems = "outages,kelp-sqlite,kelp-etcd,separate,cluster,floating"
-	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
-)
-
 // The pages that contain results.
 const (
 	readme         = "README.md"
@@ -39,7 +34,7 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.systems, "only", allSystems, "the systems to measure")
+	flag.StringVar(&o.systems, "only", allSystems, "the systems or steps to measure")
 	flag.StringVar(&o.nodes, "nodes", "", "measure one server with these numbers of fake nodes instead, such as "+scaleNodes)
 	flag.IntVar(&o.changes, "changes", 0, fmt.Sprintf("measure single changes instead, among this many Ingresses, such as %d, and ten times as many", scaleChanges))
 	flag.StringVar(&o.output, "o", ".build/bench.json", "file for the results in JSON")
@@ -56,6 +51,9 @@ func main() {
 
 // run measures, prints the results, and writes those of complete runs into the documentation.
 func run(ctx context.Context, o options) (err error) {
+	if o, err = o.selected(); err != nil {
+		return err
+	}
 	b, err := openBench(ctx, o.quick)
 	if err != nil {
 		return err
@@ -119,6 +117,10 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 		case "outages":
 			if err := b.outages(ctx, report); err != nil {
 				return fmt.Errorf("measure outages: %w", err)
+			}
+		case "slow-disk", "disk-wear", "reboot":
+			if err := b.measureSingle(ctx, name, &report.Single); err != nil {
+				return fmt.Errorf("measure %s: %w", name, err)
 			}
 		case "cluster":
 			if report.Cluster, err = b.measureCluster(ctx); err != nil {

@@ -22,23 +22,23 @@ import (
 // Figures are the results for one system. Times are in seconds since systemctl start.
 type Figures struct {
 	System        string  `json:"system"`
-	APIReady      float64 `json:"apiReadySeconds"`
-	NodeReady     float64 `json:"nodeReadySeconds"`
-	FirstPod      float64 `json:"firstPodRunningSeconds"`
+	APIReady      float64 `json:"apiReadySeconds,omitzero"`
+	NodeReady     float64 `json:"nodeReadySeconds,omitzero"`
+	FirstPod      float64 `json:"firstPodRunningSeconds,omitzero"`
 	PackagedReady float64 `json:"packagedReadySeconds,omitempty"`
-	RestartReady  float64 `json:"restartReadySeconds"`
+	RestartReady  float64 `json:"restartReadySeconds,omitzero"`
 	Failures      int     `json:"processesThatFailedWhileStarting"`
 
-	Peak float64 `json:"peakAnonymousMegabytes"` // of the daemons, in the first minute
+	Peak float64 `json:"peakAnonymousMegabytes,omitzero"` // of the daemons, in the first minute
 
-	Daemons Usage `json:"daemons"` // the process, or the separate processes
-	Shims   Usage `json:"shims"`   // containerd shims
-	Pods    Usage `json:"pods"`    // containers of the packaged components
+	Daemons Usage `json:"daemons,omitzero"` // the process, or the separate processes
+	Shims   Usage `json:"shims,omitzero"`   // containerd shims
+	Pods    Usage `json:"pods,omitzero"`    // containers of the packaged components
 
-	DatastoreWrites float64 `json:"datastoreWritesPerSecondIdle"`
-	FortyPods       float64 `json:"fortyPodsReadySeconds"`
-	WriteP50        float64 `json:"apiWriteP50Milliseconds"`
-	WriteP99        float64 `json:"apiWriteP99Milliseconds"`
+	DatastoreWrites float64 `json:"datastoreWritesPerSecondIdle,omitzero"`
+	FortyPods       float64 `json:"fortyPodsReadySeconds,omitzero"`
+	WriteP50        float64 `json:"apiWriteP50Milliseconds,omitzero"`
+	WriteP99        float64 `json:"apiWriteP99Milliseconds,omitzero"`
 
 	Gateway GatewayFigures `json:"gateway,omitzero"`
 	Volume  VolumeFigures  `json:"volume,omitzero"`
@@ -65,7 +65,7 @@ func (b *bench) measure(ctx context.Context, name string) (f Figures, err error)
 	if err != nil {
 		return f, err
 	}
-	err = b.on(ctx, name, s, func(m *subject) error { return m.measure(ctx, &f) })
+	err = b.on(ctx, hosts.Spec{Name: name}, s, func(m *subject) error { return m.measure(ctx, &f) })
 	return f, err
 }
 

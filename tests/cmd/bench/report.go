@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -13,6 +14,8 @@ type Report struct {
 	When    string    `json:"when"`
 	Quick   bool      `json:"quick,omitempty"`
 	Figures []Figures `json:"figures"`
+	// Single has the results for the disk and the reboot of a single node.
+	Single SingleFigures `json:"single,omitzero"`
 	// Outages has what visitors saw of faults, or is nil.
 	Outages *OutageFigures `json:"outages,omitempty"`
 	// Cluster has the results for three servers and an agent, or is nil.
@@ -71,6 +74,9 @@ func (r Report) Table() string {
 	if len(r.Figures) > 0 {
 		text += r.table(slices.Concat(rows, volumeRows))
 	}
+	if r.Single != (SingleFigures{}) {
+		text += "\n" + r.Single.table()
+	}
 	if r.Cluster != nil {
 		text += "\n" + r.Cluster.table()
 	}
@@ -127,20 +133,36 @@ func (r Report) table(rows []row) string {
 
 // table returns the results for a cluster as a Markdown table.
 func (c *ClusterFigures) table() string {
+	var median, longest float64
+	if n := len(c.Failovers); n > 0 {
+		median, longest = c.Failovers[n/2], c.Failovers[n-1]
+	}
+	return column("three servers and an agent", []figure{
+		{"second server, with the migration from SQLite to etcd: Ready, s", "%.2f", c.SecondServer},
+		{"third server: Ready, s", "%.2f", c.ThirdServer},
+		{"agent: Ready, s", "%.2f", c.Agent},
+		{"leader killed: writes through the agent pause, p50, s", "%.2f", median},
+		{"leader killed: writes through the agent pause, max, s", "%.2f", longest},
+		{"agent, idle: PSS, MB", "%.0f", c.AgentUsage.PSS},
+		{"agent, idle: anonymous memory, MB", "%.0f", c.AgentUsage.Anonymous},
+		{"agent, idle: CPU, % of a core", "%.1f", c.AgentUsage.CPU},
+	})
+}
+
+// figure is a row of a table with one column.
+type figure struct {
+	name, form string
+	value      float64
+}
+
+// column returns figures of kelp as a Markdown table.
+func column(title string, figures []figure) string {
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 1, ' ', 0)
-	line := func(name, form string, value float64) { _, _ = fmt.Fprintf(w, "| %s\t| "+form+"\t|\n", name, value) }
-	_, _ = fmt.Fprintln(w, "| three servers and an agent\t| kelp\t|\n|---\t|---\t|")
-	line("second server, with the migration from SQLite to etcd: Ready, s", "%.2f", c.SecondServer)
-	line("third server: Ready, s", "%.2f", c.ThirdServer)
-	line("agent: Ready, s", "%.2f", c.Agent)
-	if n := len(c.Failovers); n > 0 {
-		line("leader killed: writes through the agent pause, p50, s", "%.2f", c.Failovers[n/2])
-		line("leader killed: writes through the agent pause, max, s", "%.2f", c.Failovers[n-1])
+	_, _ = fmt.Fprintf(w, "| %s\t| kelp\t|\n|---\t|---\t|\n", title)
+	for _, f := range figures {
+		_, _ = fmt.Fprintf(w, "| %s\t| %s\t|\n", f.name, formatFigure(f.form, f.value))
 	}
-	line("agent, idle: PSS, MB", "%.0f", c.AgentUsage.PSS)
-	line("agent, idle: anonymous memory, MB", "%.0f", c.AgentUsage.Anonymous)
-	line("agent, idle: CPU, % of a core", "%.1f", c.AgentUsage.CPU)
 	_ = w.Flush()
 	return text.String()
 }
@@ -154,9 +176,10 @@ func (r row) cell(f Figures, base *Figures) string {
 	return cell
 }
 
-// formatFigure returns a dash for 0, which is the value of a figure that was not measured.
+// formatFigure returns a dash for 0, which is the value of a figure that was not measured, and for
+// the ratio of two such figures.
 func formatFigure(form string, value float64) string {
-	if value == 0 {
+	if value == 0 || math.IsNaN(value) {
 		return "–"
 	}
 	return fmt.Sprintf(form, value)

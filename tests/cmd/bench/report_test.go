@@ -41,7 +41,8 @@ func TestTableHasClusterFigures(t *testing.T) {
 func TestMissingFigureIsNotShownAsZero(t *testing.T) {
 	t.Parallel()
 	tables := Report{Figures: []Figures{{System: "kelp-sqlite"}}, Scale: []ScaleFigures{{Nodes: 1}}}.Table() + new(OutageFigures).table()
-	if strings.Contains(tables, "| 0") || strings.Count(tables, "| not measured") != 14 {
+	tables += Report{Single: SingleFigures{Shutdown: 3}, Cluster: &ClusterFigures{}, Floating: &FloatingFigures{}}.Table()
+	if strings.Contains(tables, "| 0") || strings.Contains(tables, "NaN") || strings.Count(tables, "| not measured") != 14 {
 		t.Errorf("the tables without figures are\n%s", tables)
 	}
 }

@@ -48,7 +48,7 @@ const (
 // nodes, which is measured first if it is zero.
 func (b *bench) measureScale(ctx context.Context, nodes int, empty Usage) (ScaleFigures, error) {
 	f := ScaleFigures{Nodes: nodes, Pods: nodes * podsOnNode, Empty: empty}
-	err := b.on(ctx, fmt.Sprintf("scale-%d", nodes), kelp{"sqlite", scaleConfig}, func(m *subject) error {
+	err := b.on(ctx, hosts.Spec{Name: fmt.Sprintf("scale-%d", nodes)}, kelp{"sqlite", scaleConfig}, func(m *subject) error {
 		return m.measureScale(ctx, &f)
 	})
 	return f, err
@@ -183,8 +183,9 @@ func progress(ctx context.Context, what string, want int, count func(context.Con
 
 // on boots a host, installs a system there, and calls do. Then it stops the host. After an error it
 // prints the state of the system.
-func (b *bench) on(ctx context.Context, name string, s system, do func(*subject) error) (err error) {
-	h, err := b.lab.Boot(ctx, hosts.Spec{Name: name, Bind: map[string]string{hosts.KelpPath: b.kelp}})
+func (b *bench) on(ctx context.Context, spec hosts.Spec, s system, do func(*subject) error) (err error) {
+	spec.Bind = map[string]string{hosts.KelpPath: b.kelp}
+	h, err := b.lab.Boot(ctx, spec)
 	if err != nil {
 		return err
 	}

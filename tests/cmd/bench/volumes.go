@@ -18,20 +18,21 @@ const (
 
 // VolumeFigures compares kelp's backups of a volume with restic alone.
 type VolumeFigures struct {
-	Backup        float64 `json:"firstBackupSeconds"`
-	ResticBackup  float64 `json:"resticFirstBackupSeconds"`
-	SecondBackup  float64 `json:"secondBackupSeconds"`
-	ResticSecond  float64 `json:"resticSecondBackupSeconds"`
-	Restore       float64 `json:"restoreSeconds"`
-	ResticRestore float64 `json:"resticRestoreSeconds"`
+	Backup        float64 `json:"firstBackupSeconds,omitzero"`
+	ResticBackup  float64 `json:"resticFirstBackupSeconds,omitzero"`
+	SecondBackup  float64 `json:"secondBackupSeconds,omitzero"`
+	ResticSecond  float64 `json:"resticSecondBackupSeconds,omitzero"`
+	Restore       float64 `json:"restoreSeconds,omitzero"`
+	ResticRestore float64 `json:"resticRestoreSeconds,omitzero"`
 	// Growth is that of kelp's anonymous memory, and GrowthWithMore that with ten times the files.
-	Growth         float64 `json:"memoryGrowthMB"`
-	GrowthWithMore float64 `json:"memoryGrowthWithTenTimesTheFilesMB"`
+	Growth         float64 `json:"memoryGrowthMB,omitzero"`
+	GrowthWithMore float64 `json:"memoryGrowthWithTenTimesTheFilesMB,omitzero"`
 }
 
 var volumeRows = []row{
 	{"volume of 2 GB: first backup, s", func(f Figures) float64 { return f.Volume.Backup }, "%.1f", false},
 	{"restic alone: first backup, s", func(f Figures) float64 { return f.Volume.ResticBackup }, "%.1f", false},
+	{"first backup: ratio to restic alone", func(f Figures) float64 { return f.Volume.Backup / f.Volume.ResticBackup }, "%.2f", false},
 	{"volume of 2 GB: backup without changes, s", func(f Figures) float64 { return f.Volume.SecondBackup }, "%.1f", false},
 	{"restic alone: backup without changes, s", func(f Figures) float64 { return f.Volume.ResticSecond }, "%.1f", false},
 	{"volume of 2 GB: restore, s", func(f Figures) float64 { return f.Volume.Restore }, "%.1f", false},

@@ -10,19 +10,22 @@ import (
 
 // Throttle limits the rate at which the host writes to a block device, MAJOR:MINOR, in bytes per
 // second. With 0 it removes the limit.
-func (h *Host) Throttle(device string, bytes int) error {
+func (h *Host) Throttle(device string, bytes int) error { return h.throttle(device, "bps", bytes) }
+
+// throttle limits writes in the unit bps or iops.
+func (h *Host) throttle(device, unit string, rate int) error {
 	if unified() {
 		limit := "max"
-		if bytes > 0 {
-			limit = fmt.Sprint(bytes)
+		if rate > 0 {
+			limit = fmt.Sprint(rate)
 		}
-		return setLimit(filepath.Join(h.cgroups[0], "io.max"), device+" wbps="+limit)
+		return setLimit(filepath.Join(h.cgroups[0], "io.max"), device+" w"+unit+"="+limit)
 	}
 	// In version 1, limits do not apply to child cgroups.
 	root := filepath.Join(cgroupRoot, "blkio", h.lab.Name, h.Name)
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() {
-			err = setLimit(filepath.Join(path, "blkio.throttle.write_bps_device"), fmt.Sprintf("%s %d", device, bytes))
+			err = setLimit(filepath.Join(path, "blkio.throttle.write_"+unit+"_device"), fmt.Sprintf("%s %d", device, rate))
 		}
 		if errors.Is(err, fs.ErrNotExist) && path != root {
 			return nil // the cgroup was just removed

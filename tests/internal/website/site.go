@@ -13,6 +13,8 @@ type Site struct {
 	Replicas int    // with 0, each node has one
 	Prefers  string // the name of a node, or ""
 	Address  string // of its Service, which then has the type LoadBalancer
+	// NoPreStop ends its pods at once, without time for other nodes to notice.
+	NoPreStop bool
 }
 
 // page returns what the site responds with.
@@ -51,7 +53,7 @@ spec:
         - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
         - {name: BACKEND, value: "{{with .Backend}}http://{{.}}/{{end}}"}
         readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10}
-        lifecycle: {preStop: {sleep: {seconds: 2}}}
+        {{if not .NoPreStop}}lifecycle: {preStop: {sleep: {seconds: 2}}}{{end}}
 ---
 apiVersion: v1
 kind: Service
