@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-.PHONY: deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-soak test-hosts test-vm test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -75,6 +75,10 @@ test-e2e: deps-test build ## run all scenarios on test hosts, as root; for one o
 
 test-chaos: deps-test build ## run a random sequence of faults on a cluster; set SEED and STEPS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
+
+test-soak: deps-test build ## keep three servers busy for 45 minutes, and fail if their use of a resource keeps growing; set DURATION
+	@go build -o .build/run-soak ./tests/cmd/soak
+	@exec .build/run-soak $(if $(DURATION),-duration=$(DURATION))
 
 test-hosts: deps-test build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/internal/hosts ./pkg/node ./pkg/node/floating
