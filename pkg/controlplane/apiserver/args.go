@@ -115,8 +115,6 @@ func identityArgs(s *arguments.Set, cfg config.Config, p config.Paths) {
 	s.Owned("service-account-key-file", public, ownCerts)
 	s.Owned("service-account-signing-key-file", private, ownCerts)
 	s.Config("service-account-issuer", issuer)
-	// Upstream extends pods' tokens from an hour to a year, for clients older than 2021.
-	s.Default("service-account-extend-token-expiration", "false")
 	s.Config("api-audiences", issuer, "kelp")
 	if !flags.HasArg(cfg.Args.APIServer, "authorization-config") {
 		s.Default("authorization-mode", "Node", "RBAC")

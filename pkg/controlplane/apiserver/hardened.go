@@ -36,6 +36,8 @@ func hardenedArgs(s *arguments.Set, cfg config.Config, p config.Paths) {
 	s.Profile("audit-log-maxage", "30") // days
 	s.Profile("audit-log-maxbackup", "10")
 	s.Profile("audit-log-maxsize", "100") // megabytes
+	// Upstream extends the tokens of pods from an hour to a year, for programs that read them once.
+	s.Profile("service-account-extend-token-expiration", "false")
 	s.Profile("enable-admission-plugins", "DenyServiceExternalIPs")
 	if !flags.HasArg(cfg.Args.APIServer, admissionArg) {
 		s.Profile(admissionArg, admissionFile(p))

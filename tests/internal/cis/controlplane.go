@@ -49,7 +49,7 @@ func apiServer() []Control {
 		{"1.2.27", "Secrets are encrypted at rest", Passes, "see [encryption](../secure.md#manage-the-encryption-of-secrets)", given(name, "encryption-provider-config")},
 		{"1.2.28", "The encryption provider is a recommended one", Passes, "`secretbox`", recommendedProvider},
 		{"1.2.29", "TLS uses only strong ciphers", Passes, "", strongCiphers(func(e Evidence) []string { return strings.Split(e.Args[name]["tls-cipher-suites"], ",") })},
-		{"1.2.30", "The validity of service-account tokens is not extended", Passes, "", argument(name, "service-account-extend-token-expiration", "false")},
+		{"1.2.30", "The validity of service-account tokens is not extended", Hardened, "`service-account-extend-token-expiration=false`; programs that read their token once, such as Multus, fail after an hour", argument(name, "service-account-extend-token-expiration", "false")},
 	}
 }
 
