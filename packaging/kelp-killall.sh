@@ -102,6 +102,32 @@ stop_pods() {
 	wait_until_gone shims 10 || die "a container shim did not stop"
 }
 
+# pod_namespaces prints the names of the network namespaces that kelp's containerd has recorded. Other
+# runtimes use the same directory, and names of the same form.
+pod_namespaces() {
+	cat "$data/agent/containerd/io.containerd.metadata.v1.bolt/meta.db" $run/containerd/io.containerd.*/k8s.io/*/config.json 2>/dev/null |
+		LC_ALL=C tr -cs 'a-z0-9/-' '\n' | sed -n 's#^/var/run/netns/\(cni-[0-9a-f-]\{36\}\)$#\1#p' | sort -u
+}
+
+# namespaces removes the network namespaces of pods, and what CNI has cached about them.
+namespaces() {
+	for name in $(pod_namespaces); do
+		while umount -l "/run/netns/$name" 2>/dev/null; do :; done
+		rm -f "/run/netns/$name" || say "cannot delete network namespace $name"
+		grep -lF "/netns/$name" /var/lib/cni/results/* 2>/dev/null | while IFS= read -r file; do rm -f "$file"; done
+	done
+	rmdir /run/netns 2>/dev/null || true
+}
+
+# socket_links removes the usual names of the sockets, unless another runtime has taken them.
+socket_links() {
+	for link in /run/containerd/containerd.sock /run/nri/nri.sock; do
+		ours=$(stat -c %d:%i "$run/containerd/${link##*/}.linked" 2>/dev/null) || continue
+		[ "$(stat -c %d:%i $link 2>/dev/null)" != "$ours" ] || rm -f $link
+	done
+	rmdir /run/nri 2>/dev/null || true
+}
+
 # runtime_state removes the state of kelp's containers and unused sockets from the directories that
 # runc and the shims share with every other containerd.
 runtime_state() {
@@ -113,6 +139,7 @@ runtime_state() {
 	for file in "$shared"/s/*; do
 		if [ -S "$file" ] && ! grep -q " $file$" /proc/net/unix; then rm -f "$file"; fi
 	done
+	[ ! -S "$shared/containerd.sock" ] || return 0 # another containerd needs its directories
 	find "$shared" -xdev -depth -type d -empty -delete 2>/dev/null || true # keep mount points
 }
 
@@ -238,6 +265,8 @@ main() {
 	limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
 	stop_pods
 	unmount
+	namespaces
+	socket_links
 	runtime_state
 	interfaces
 	routes

@@ -11,6 +11,8 @@ say() { printf 'kelp-uninstall: %s\n' "$*" >&2; }
 
 bin=/usr/local/bin
 kelp=$bin/kelp
+cni_bin=/opt/cni/bin
+cni_conf=/etc/cni/net.d
 ask=yes
 nl='
 '
@@ -162,6 +164,27 @@ finish() {
 	fi
 }
 
+# release_cni removes kelp's plugins and network from the usual directories of CNI. Files that other
+# software has written through the link stay at their path.
+release_cni() {
+	for link in "$cni_bin"/*; do
+		[ "$(readlink "$link" || true)" != .kelp-plugins ] || rm -f "$link"
+	done
+	if [ -f "$cni_bin/.kelp-plugins" ]; then
+		rm -f "$cni_bin/.kelp-plugins"
+		rmdir "$cni_bin" "${cni_bin%/*}" 2>/dev/null || true
+	fi
+	[ ! -f "$cni_conf/10-kelp.conflist" ] || rm -f "$cni_conf/10-kelp.conflist"
+	own=$data/agent/cni/net.d
+	[ "$(readlink "$cni_conf" || true)" = "$own" ] || return 0
+	rm -f "$cni_conf"
+	if [ -n "$(ls -A "$own" 2>/dev/null)" ]; then
+		cp -a "$own" "$cni_conf"
+		say "kept $cni_conf, because it contains other files"
+	fi
+	rmdir "${cni_conf%/*}" 2>/dev/null || true
+}
+
 # wipe_data deletes kelp's files in the data directory, and the directory if it is empty then.
 wipe_data() {
 	wipe "$data/server/db/etcd" "$data/server/db/sqlite" "$data/server/db" "$data/server/tls" "$data/server"
@@ -258,6 +281,7 @@ main() {
 	}
 	find_kept
 	remove_services
+	release_cni
 	wipe_data
 	wipe_node
 	wipe_settings /etc/kelp

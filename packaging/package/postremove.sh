@@ -5,6 +5,8 @@ set -e
 
 data=/var/lib/kelp
 run=/run/kelp
+cni_bin=/opt/cni/bin
+cni_conf=/etc/cni/net.d
 services="/etc/systemd/system/kelp.service /etc/systemd/system/kelp-agent.service /etc/init.d/kelp /etc/init.d/kelp-agent"
 
 say() { echo "kelp: $*" >&2; }
@@ -34,6 +36,27 @@ delete() {
 		[ -e "$path" ] || [ -L "$path" ] || continue
 		find "$path" -xdev -delete 2>/dev/null || true # a mount point stays
 	done
+}
+
+# release_cni removes kelp's plugins and network from the usual directories of CNI. Files that other
+# software has written through the link stay at their path.
+release_cni() {
+	for link in "$cni_bin"/*; do
+		[ "$(readlink "$link" || true)" != .kelp-plugins ] || rm -f "$link"
+	done
+	if [ -f "$cni_bin/.kelp-plugins" ]; then
+		rm -f "$cni_bin/.kelp-plugins"
+		rmdir "$cni_bin" "${cni_bin%/*}" 2>/dev/null || true
+	fi
+	[ ! -f "$cni_conf/10-kelp.conflist" ] || rm -f "$cni_conf/10-kelp.conflist"
+	own=$data/agent/cni/net.d
+	[ "$(readlink "$cni_conf" || true)" = "$own" ] || return 0
+	rm -f "$cni_conf"
+	if [ -n "$(ls -A "$own" 2>/dev/null)" ]; then
+		cp -a "$own" "$cni_conf"
+		say "kept $cni_conf, because it contains other files"
+	fi
+	rmdir "${cni_conf%/*}" 2>/dev/null || true
 }
 
 # purge_data deletes kelp's files in the data directory. It keeps snapshots outside their default directory.
@@ -89,6 +112,7 @@ main() {
 		say "kept the settings and $data, because kelp or its pods still run, or another installation has a service"
 		return
 	fi
+	release_cni
 	purge_data
 	purge_node
 	rm -f /etc/kelp/token /etc/kelp/kubeconfig.yaml /etc/kelp/kelp.env # secrets, also behind a link

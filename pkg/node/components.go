@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
+	"github.com/kelp-project/kelp/pkg/node/links"
 	"github.com/kelp-project/kelp/pkg/node/payload"
 	"github.com/kelp-project/kelp/pkg/node/proxy"
 	"github.com/kelp-project/kelp/pkg/node/shutdown"
@@ -18,7 +19,7 @@ import (
 
 // ComponentNames returns the names of the components that a machine without a kubelet lacks.
 func ComponentNames() []string {
-	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy}
+	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, links.Name}
 }
 
 // Options are the settings that differ between servers and agents.
@@ -65,11 +66,18 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 		removeRules := func(ctx context.Context) error { return proxy.RemoveRules(ctx, cfg.Paths()) }
 		kubeProxy = supervisor.Component{Name: names.KubeProxy, Once: true, Run: removeRules, Message: func() string { return "disabled" }}
 	}
-	runContainerd := func(ctx context.Context) error { return n.Containerd.Run(ctx, opts.Images) }
+	usual := links.New(cfg)
+	runContainerd := func(ctx context.Context) error {
+		if err := usual.Release(); err != nil {
+			return err
+		}
+		return n.Containerd.Run(ctx, opts.Images)
+	}
 	withContainerd := append([]string{names.Containerd}, opts.After...)
 	list := []supervisor.Component{
 		{Name: names.Binaries, Once: true, Run: func(ctx context.Context) error { return UnpackBinaries(ctx, cfg.Paths()) }},
 		{Name: names.Containerd, After: []string{names.Binaries}, Run: runContainerd, Ready: n.Containerd.Ready, Revision: n.Containerd.Revision},
+		{Name: links.Name, After: []string{names.Containerd}, Run: usual.Run, Ready: usual.Ready, Message: usual.Message},
 		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
 		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
 		kubeProxy,

@@ -94,23 +94,23 @@ const (
 	PluginTimeout = 5 * time.Second
 )
 
-// nri configures the interface that only kelp's own plugin uses. The plugin is connected also
+// nri configures the interface for plugins. With kelp's network, its own plugin is connected also
 // while network policies are disabled, because they can be enabled without a restart.
 func nri(cfg config.Config) map[string]any {
-	if cfg.Network.Backend == config.BackendNone {
-		return map[string]any{"disable": true}
-	}
 	p := cfg.Paths()
-	return map[string]any{
+	table := map[string]any{
 		"disable":                false,
 		"socket_path":            p.NRISocket,
 		"plugin_path":            filepath.Join(p.NRI, "plugins"),
 		"plugin_config_path":     filepath.Join(p.NRI, "conf.d"),
 		"plugin_request_timeout": PluginTimeout.String(),
+	}
+	if cfg.Network.Backend != config.BackendNone {
 		// containerd ignores a missing plugin otherwise, and would start containers before
 		// the rules of their network policies are in place.
-		"default_validator": map[string]any{"enable": true, "required_plugins": []string{PolicyPlugin}},
+		table["default_validator"] = map[string]any{"enable": true, "required_plugins": []string{PolicyPlugin}}
 	}
+	return table
 }
 
 func criServer() map[string]any {
@@ -143,8 +143,6 @@ func criRuntime(cfg config.Config, in Inputs) map[string]any {
 		// Any container may listen on port 80 and use ping in its own network namespace.
 		"enable_unprivileged_ports": true,
 		"enable_unprivileged_icmp":  true,
-		// Other software mounts network namespaces in /var/run/netns.
-		"netns_mounts_under_state_dir": true,
 	}
 }
 

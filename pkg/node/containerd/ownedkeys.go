@@ -48,7 +48,6 @@ func ownedKeys(cfg config.Config) []ownedKey {
 		{key: "plugins/io.containerd.server.v1.metrics", advice: "kelp serves the metrics of containerd"},
 		{key: "plugins/" + pluginShim + "/socket_dir", advice: "it is below /run/kelp"},
 		{key: "plugins/" + pluginTransfer + "/config_path", advice: registryAdvice},
-		{key: runtime + "/netns_mounts_under_state_dir", old: []string{cri + "/netns_mounts_under_state_dir"}, advice: "they are below /run/kelp"},
 		{key: images + "/snapshotter", old: []string{cri + "/containerd/snapshotter"}, advice: "set containerd.snapshotter"},
 	}
 	for _, name := range []string{"config_path", "mirrors", "configs", "auths"} {
