@@ -14,7 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// renumberTimeout is how long renumberPods waits for containerd to stop a sandbox.
+// renumberTimeout limits one attempt to stop a sandbox.
 const renumberTimeout = 2 * time.Minute
 
 // renumberPods stops the sandboxes whose address is from an earlier pod CIDR, which no other node
@@ -25,12 +25,15 @@ func renumberPods(ctx context.Context, node Node, reserved, socket string) {
 	if err != nil {
 		log.G(ctx).WithError(err).Warn("failed to look for pods with addresses from an earlier pod CIDR")
 	}
-	for _, id := range sandboxes {
+	for len(sandboxes) > 0 {
+		id := sandboxes[0]
+		sandboxes = sandboxes[1:]
 		entry := log.G(ctx).WithField("name", id)
 		if err := poll.Until(ctx, renumberTimeout, func(ctx context.Context) error { return stopSandbox(ctx, socket, id) }); err == nil {
 			entry.Info("stopped pod sandbox with an address from an earlier pod CIDR")
 		} else if ctx.Err() == nil {
 			entry.WithError(err).Warn("failed to stop pod sandbox with an address from an earlier pod CIDR")
+			sandboxes = append(sandboxes, id)
 		}
 	}
 }
