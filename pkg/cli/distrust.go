@@ -43,9 +43,9 @@ func distrustOld(c *cli.Context, cfg config.Config, documents *state.Store, clie
 	if err != nil {
 		return err
 	}
-	if err := unready(behind, tokens, time.Now()); err != nil {
+	if err := errors.Join(unready(behind, tokens, time.Now()), rotation.CheckPods(c.Context, documents, client)); err != nil {
 		if !c.Bool("force") {
-			return hint.Wrap(err, "wait, or use --force")
+			return hint.Wrap(err, "try again afterwards, or use --force")
 		}
 		fmt.Fprintln(c.App.Writer, "warning:", err)
 	}
