@@ -3,11 +3,9 @@ package kubelet
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 
 	"github.com/containerd/log"
-	containerdhandler "github.com/google/cadvisor/lib/container/containerd"
 	corev1 "k8s.io/api/core/v1"
 	utilfeature "k8s.io/apiserver/pkg/util/feature"
 	"k8s.io/component-base/configz"
@@ -101,7 +99,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 	if err := moveStaleState(ctx, server); err != nil {
 		return err
 	}
-	*containerdhandler.ArgContainerdEndpoint = strings.TrimPrefix(server.ContainerRuntimeEndpoint, "unix://")
+	if connectCAdvisor(ctx, k.cfg.Paths().ContainerdSocket) != nil {
+		return nil // ctx has ended
+	}
 	deps, err := app.UnsecuredDependencies(ctx, server, utilfeature.DefaultFeatureGate)
 	if err != nil {
 		return fmt.Errorf("prepare kubelet: %w", err)
