@@ -102,6 +102,19 @@ stop_pods() {
 	wait_until_gone shims 10 || die "a container shim did not stop"
 }
 
+# pod_processes prints the IDs of the processes in the cgroups of pods.
+pod_processes() {
+	find /sys/fs/cgroup/kubepods* /sys/fs/cgroup/pids/kubepods* -name cgroup.procs -exec cat {} + 2>/dev/null || true
+}
+
+# remove_host_pods removes the pods from a runtime of the host, if kelp has used one. Its other
+# containers, such as those of Docker, are no pods.
+remove_host_pods() {
+	[ -f $run/runtime-socket ] || return 0
+	reason=$(PATH=${0%/*}:$PATH kelp crictl --runtime-endpoint "unix://$(cat $run/runtime-socket)" --timeout 1m rmp --all --force 2>&1) && return
+	[ -z "$(pod_processes)" ] || die "cannot remove the pods: start the container runtime of the host, or reboot: $reason"
+}
+
 # pod_namespaces prints the names of the network namespaces that kelp's containerd has recorded. Other
 # runtimes use the same directory, and names of the same form.
 pod_namespaces() {
@@ -263,6 +276,7 @@ main() {
 	stop_kelp
 	floating_addresses
 	limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
+	remove_host_pods
 	stop_pods
 	unmount
 	namespaces

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/cli/crictl"
+	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 )
 
 // crictlFile is crictl's configuration file. crictl prints a warning if it does not exist.
@@ -20,8 +22,12 @@ func crictlCommand() *cli.Command {
 		SkipFlagParsing: true,
 		HideHelp:        true,
 		Action: func(c *cli.Context) error {
-			socket := "unix://" + toolConfig(c).Paths().ContainerdSocket
-			defaults := map[string]string{"CONTAINER_RUNTIME_ENDPOINT": socket, "IMAGE_SERVICE_ENDPOINT": socket}
+			cfg := toolConfig(c)
+			socket := hostruntime.SocketInUse(cfg.Paths())
+			defaults := map[string]string{
+				"CONTAINER_RUNTIME_ENDPOINT": "unix://" + socket,
+				"IMAGE_SERVICE_ENDPOINT":     "unix://" + cmp.Or(cfg.Containerd.ImageSocket(), socket),
+			}
 			if _, err := os.Stat(crictlFile); errors.Is(err, fs.ErrNotExist) {
 				defaults["CRI_CONFIG_FILE"] = os.DevNull
 			}

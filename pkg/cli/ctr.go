@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 )
 
 func ctrCommand() *cli.Command {
@@ -18,7 +19,7 @@ func ctrCommand() *cli.Command {
 		HideHelp:        true,
 		Action: func(c *cli.Context) error {
 			err := setDefaults(map[string]string{
-				"CONTAINERD_ADDRESS":   toolConfig(c).Paths().ContainerdSocket,
+				"CONTAINERD_ADDRESS":   hostruntime.SocketInUse(toolConfig(c).Paths()),
 				"CONTAINERD_NAMESPACE": "k8s.io",
 			})
 			if err != nil {

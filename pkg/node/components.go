@@ -67,16 +67,10 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 		kubeProxy = supervisor.Component{Name: names.KubeProxy, Once: true, Run: removeRules, Message: func() string { return "disabled" }}
 	}
 	usual := links.New(cfg)
-	runContainerd := func(ctx context.Context) error {
-		if err := usual.Release(); err != nil {
-			return err
-		}
-		return n.Containerd.Run(ctx, opts.Images)
-	}
 	withContainerd := append([]string{names.Containerd}, opts.After...)
 	list := []supervisor.Component{
 		{Name: names.Binaries, Once: true, Run: func(ctx context.Context) error { return UnpackBinaries(ctx, cfg.Paths()) }},
-		{Name: names.Containerd, After: []string{names.Binaries}, Run: runContainerd, Ready: n.Containerd.Ready, Revision: n.Containerd.Revision},
+		n.runtimeComponent(cfg, usual, opts.Images),
 		{Name: links.Name, After: []string{names.Containerd}, Run: usual.Run, Ready: usual.Ready, Message: usual.Message},
 		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
 		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
+	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/node/network"
@@ -29,6 +30,7 @@ const readyTimeout = 2 * time.Second
 // Node contains the components of this machine's node.
 type Node struct {
 	Containerd    *containerd.Containerd
+	HostRuntime   *hostruntime.Runtime // replaces Containerd if it is not nil
 	Network       *network.Network
 	Kubelet       *kubelet.Kubelet
 	Proxy         *proxy.Proxy
@@ -63,9 +65,14 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	prober.UseEndpoints(n.Proxy.EndpointsOn)
 	in := kubeletInputs(cfg, host, n.Containerd)
 	in.Registered = n.Labels.Reapply // the kubelet may not set all of them
+	nri := cfg.Paths().NRISocket
+	if cfg.Containerd.External() {
+		n.HostRuntime, nri = hostruntime.New(cfg), ""
+		in.HostCgroupDriver = func() string { return n.HostRuntime.Info().CgroupDriver }
+	}
 	n.Kubelet = kubelet.New(cfg, in)
 	n.NetworkPolicy = networkpolicy.New(cfg, networkpolicy.Inputs{
-		Kubeconfig: kubeconfig, Socket: cfg.Paths().NRISocket, Plugin: containerd.PolicyPlugin,
+		Kubeconfig: kubeconfig, Socket: nri, Plugin: containerd.PolicyPlugin,
 		NFTables: host.NFTables, WaitUntilReady: n.WaitUntilReady,
 		Record: cfg.Paths().PolicyNamespaces,
 	})

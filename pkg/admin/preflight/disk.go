@@ -138,7 +138,7 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 	} else {
 		found = append(found, good(check, fmt.Sprintf("%s has %s of free space", dir, printable.Size(d.Free))))
 	}
-	if name, bad := noOverlay[d.Magic]; bad && !cfg.Components.DisableAgent && cfg.Containerd.Snapshotter == config.SnapshotterOverlayFS {
+	if name, bad := noOverlay[d.Magic]; bad && !cfg.Components.DisableAgent && usesOverlay(cfg) {
 		found = append(found, failure(check, fmt.Sprintf("%s is on %s, which overlayfs does not support", dir, name), "use a directory on a local disk, or --snapshotter=native").withCommand(useNativeSnapshotter))
 	}
 	return found

@@ -96,7 +96,7 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 	const check = "kernel"
 	var found []Finding
 	switch {
-	case cfg.Containerd.Snapshotter != config.SnapshotterOverlayFS:
+	case !usesOverlay(cfg):
 	case k.Overlay:
 		found = append(found, good(check, "overlayfs is available"))
 	default:

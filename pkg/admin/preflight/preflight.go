@@ -50,9 +50,10 @@ func RunAfter(cfg config.Config, last *config.Config, role Role) (Report, error)
 	if establishedServer || agentAwaitsAddress {
 		r = r.tolerateNode()
 	}
-	firstStart := !establishedServer && !atomicfile.Exists(cfg.Paths().ContainerdRoot)
+	nodeHasRun := atomicfile.Exists(cfg.Paths().ContainerdRoot) || atomicfile.Exists(cfg.Paths().KubeletConfig)
+	firstStart := !establishedServer && !nodeHasRun
 	if firstStart && r.Err() == nil {
-		r.Findings = append(r.Findings, tryNode(cfg)...)
+		r.Findings = slices.Concat(r.Findings, tryNode(cfg), tryHostRuntime(cfg))
 	}
 	return r, r.refusal()
 }
@@ -95,6 +96,7 @@ func Inspect(cfg config.Config, role Role) Report {
 		add(checkSecurity(cfg, observeSecurity("/"))...)
 	}
 	add(checkSoftware(cfg, observeSoftware("/proc", "/etc"))...)
+	add(tryHostRuntime(cfg)...)
 	add(checkRestic(cfg)...)
 	add(checkProxies(observeProxies("/proc", r.Holder))...)
 	dir := datastoreDir(cfg, role)
@@ -146,10 +148,11 @@ func inspect(cfg config.Config, role Role) Report {
 	add(checkInterfaces(cfg, interfaces, err)...)
 	add(checkRanges(cfg, interfaces.Host, config.Reachable())...)
 	if !cfg.Components.DisableAgent {
-		if r.Holder == 0 {
+		if r.Holder == 0 && !cfg.Containerd.External() {
 			add(checkSocket(cfg, inUse(cfg.Paths().ContainerdSocket))...)
 		}
 		before := len(r.Findings)
+		add(checkRuntimeSwitch(cfg.Paths())...)
 		add(checkDamaged(cfg.Paths().ContainerdDamaged)...)
 		add(checkKernel(cfg, observeKernel(cfg.Network.Backend))...)
 		add(checkKernelLog("/dev/kmsg", readText("/proc/self/uid_map"))...)

@@ -23,7 +23,7 @@ func tryNode(cfg config.Config) []Finding {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	var found []Finding
-	if cfg.Containerd.Snapshotter == config.SnapshotterOverlayFS {
+	if usesOverlay(cfg) {
 		found = tryOverlay(cfg.Paths().ContainerdRoot)
 	}
 	if cfg.Network.Backend != config.BackendNone {

@@ -25,6 +25,9 @@ func (c *Containerd) Effective() (*srvconfig.Config, error) {
 
 // Check returns what is wrong with the drop-ins.
 func (c *Containerd) Check() error {
+	if c.cfg.Containerd.External() {
+		return nil // kelp check reports them as ignored
+	}
 	_, err := c.Effective()
 	return err
 }

@@ -18,7 +18,7 @@ type Importer struct {
 	dir      string // of users' archives
 	record   string // the file that lists the imported ones
 	embedded fs.FS
-	connect  func() (store, error)
+	connect  func(context.Context) (store, error)
 	interval time.Duration // between checks for removed images
 	ready    readiness.Result
 }
@@ -48,16 +48,14 @@ func New(cfg config.Config) *Importer {
 		record:   p.ImagesImported,
 		embedded: sub,
 		interval: checkInterval,
-		connect: func() (store, error) {
-			return dial(p.ContainerdSocket, string(cfg.Containerd.Snapshotter))
-		},
+		connect:  func(ctx context.Context) (store, error) { return open(ctx, cfg) },
 	}
 }
 
 // Run imports the embedded images, then the archives in the images directory, also new ones,
 // until ctx ends. It returns an error if an embedded image cannot be imported.
 func (i *Importer) Run(ctx context.Context) error {
-	s, err := i.connect()
+	s, err := i.connect(ctx)
 	if err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func newImporter(t *testing.T, s store, src fs.FS) *Importer {
 	dir := t.TempDir()
 	return &Importer{
 		dir: filepath.Join(dir, "images"), record: filepath.Join(dir, "agent", "imported.json"),
-		embedded: src, interval: checkInterval, connect: func() (store, error) { return s, nil },
+		embedded: src, interval: checkInterval, connect: func(context.Context) (store, error) { return s, nil },
 	}
 }
 

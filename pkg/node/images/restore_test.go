@@ -32,7 +32,7 @@ func TestRemovedImagesComeBack(t *testing.T) {
 	a := newArchives(t, s)
 	data, _ := makeArchive(t, own, "1")
 	drop(t, a, "shop.tar", data)
-	i := &Importer{dir: a.dir, record: filepath.Join(t.TempDir(), "record"), embedded: makeEmbedded(t), interval: 10 * time.Millisecond, connect: func() (store, error) { return s, nil }}
+	i := &Importer{dir: a.dir, record: filepath.Join(t.TempDir(), "record"), embedded: makeEmbedded(t), interval: 10 * time.Millisecond, connect: func(context.Context) (store, error) { return s, nil }}
 	ctx, cancel := context.WithCancel(testContext(t))
 	done := make(chan error, 1)
 	go func() { done <- i.Run(ctx) }()

@@ -27,7 +27,7 @@ const (
 // containerd is the image store of a running containerd. Contexts must contain the namespace.
 type containerd struct {
 	client      *client.Client
-	snapshotter string
+	snapshotter string // "" if it is unknown
 
 	// importing allows one import at a time: all use the same name for their index in
 	// containerd, which returns an error for the second one.
@@ -117,6 +117,9 @@ func (c *containerd) nameByID(ctx context.Context, img images.Image) error {
 }
 
 func (c *containerd) unpack(ctx context.Context, ref string) error {
+	if c.snapshotter == "" {
+		return nil // containerd unpacks the image for its first container
+	}
 	img, err := c.client.GetImage(ctx, ref)
 	if err != nil {
 		return fmt.Errorf("find image %s: %w", ref, err)

@@ -77,7 +77,7 @@ var removedFlags = map[string]struct{ release, replacement string }{
 	"cni-bin-dir":               {"v1.24", "install plugins in /opt/cni/bin"},
 	"cni-conf-dir":              {"v1.24", "use --network=none and /etc/cni/net.d"},
 	"container-runtime":         {"v1.27", "only remote is supported"},
-	"containerd":                {"v1.37", "kelp uses the embedded containerd"},
+	"containerd":                {"v1.37", "set containerd.endpoint"},
 	"docker-endpoint":           {"v1.24", "the kubelet no longer supports Docker"},
 	"dynamic-config-dir":        {"v1.24", "add a drop-in to kubelet.configDir"},
 	"network-plugin":            {"v1.24", "containerd runs the CNI plugins"},

@@ -96,6 +96,10 @@ func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck, stop shutdow
 	if err != nil {
 		return err
 	}
+	if k.in.HostCgroupDriver != nil { // upstream asks the runtime only after cAdvisor was created
+		server.CgroupDriver = k.in.HostCgroupDriver()
+		effective.CgroupDriver = server.CgroupDriver
+	}
 	for dir, mode := range map[string]os.FileMode{p.StaticPods: 0o700, p.KubeletRoot: 0o755, filepath.Dir(p.KubeletConfig): 0o700} {
 		if err := os.MkdirAll(dir, mode); err != nil {
 			return fmt.Errorf("create directories of the kubelet: %w", err)

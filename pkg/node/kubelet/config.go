@@ -27,6 +27,8 @@ type Inputs struct {
 	ResolvConf string
 	// CgroupDriver is containerd's cgroup driver, systemd or cgroupfs.
 	CgroupDriver string
+	// HostCgroupDriver replaces it when the kubelet runs. It is nil for the embedded containerd.
+	HostCgroupDriver func() string
 	// OOMScoreAdj is the process's score if it cannot be lowered, otherwise nil.
 	OOMScoreAdj *int32
 	// MaxOpenFiles is the limit of open files if it cannot be raised, otherwise 0.
@@ -74,6 +76,10 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 	if !cfg.KubeProxyEnabled() {
 		chains = ptr.To(false) // its replacement may not use iptables
 	}
+	var imageService string
+	if socket := cfg.Containerd.ImageSocket(); socket != "" {
+		imageService = "unix://" + socket
+	}
 	return &kubeletv1beta1.KubeletConfiguration{
 		TypeMeta: metav1.TypeMeta{
 			APIVersion: kubeletv1beta1.SchemeGroupVersion.String(),
@@ -110,6 +116,7 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 		MakeIPTablesUtilChains: chains,
 
 		ContainerRuntimeEndpoint: "unix://" + p.ContainerdSocket,
+		ImageServiceEndpoint:     imageService,
 		StaticPodPath:            p.StaticPods,
 		VolumePluginDir:          filepath.Join(p.KubeletRoot, "volumeplugins"), // the default is below /usr
 		SerializeImagePulls:      ptr.To(false),

@@ -133,7 +133,7 @@ func TestOwnedArgumentsAreRejected(t *testing.T) {
 	for argument, want := range map[string]string{
 		"hostname-override=x":            "hostname-override is set by kelp; set node.name instead",
 		"network-plugin=cni":             "network-plugin was removed in v1.24; containerd runs the CNI plugins",
-		"containerd=/x.sock":             "containerd was removed in v1.37; kelp uses the embedded containerd",
+		"containerd=/x.sock":             "containerd was removed in v1.37; set containerd.endpoint",
 		"max-podz=3":                     "did you mean max-pods?",
 		"runonce=true":                   "runonce is not supported by kelp",
 		"v=4":                            "v is not supported by kelp: set log.level and log.format",

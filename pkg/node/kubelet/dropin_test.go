@@ -31,7 +31,7 @@ func TestGuideConfiguration(t *testing.T) {
 guide.conf:7: authentication.x509.clientCAFile is set by kelp; kelp issues the certificates: see kelp certificate
 guide.conf:22: tlsCertFile is set by kelp; kelp issues the certificates: see kelp certificate
 guide.conf:23: tlsPrivateKeyFile is set by kelp; kelp issues the certificates: see kelp certificate
-guide.conf:10: containerRuntimeEndpoint is set by kelp; kelp uses the embedded containerd: configure it in containerd.configDir
+guide.conf:10: containerRuntimeEndpoint is set by kelp; for a runtime of the host, set containerd.endpoint and containerd.imageEndpoint
 guide.conf:18: logging is set by kelp; set log.level and log.format
 guide.conf:16: feature gate PodSecurity was removed in v1.28: pod security admission is always on
 guide.conf:11: enforceNodeAllocatable: kube-reserved requires kubeReservedCgroup, the cgroup to limit; pods cannot use the reserved resources without it, too

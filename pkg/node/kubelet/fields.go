@@ -4,7 +4,7 @@ package kubelet
 const (
 	certificateAdvice = "kelp issues the certificates: see kelp certificate"
 	renewalAdvice     = "kelp renews the certificates, and the kubelet reloads them"
-	runtimeAdvice     = "kelp uses the embedded containerd: configure it in containerd.configDir"
+	runtimeAdvice     = "for a runtime of the host, set containerd.endpoint and containerd.imageEndpoint"
 	cgroupAdvice      = "set SystemdCgroup of the runtime in containerd.configDir"
 	logAdvice         = "set log.level and log.format"
 )

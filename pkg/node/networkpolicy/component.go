@@ -34,7 +34,7 @@ const (
 type Inputs struct {
 	// Kubeconfig is the kubelet's.
 	Kubeconfig string
-	// Socket is where containerd accepts NRI plugins.
+	// Socket is where containerd accepts NRI plugins. If it is empty, containers do not wait for their rules.
 	Socket string
 	// Plugin is the name of the NRI plugin without which containerd creates no containers.
 	Plugin string
@@ -89,7 +89,7 @@ var (
 
 // Ready returns nil while new containers can start and the rules match the policies.
 func (e *Enforcer) Ready(context.Context) error {
-	if !e.connected.Load() {
+	if e.in.Socket != "" && !e.connected.Load() {
 		return errNotConnected
 	}
 	if !e.enabled.On() {
@@ -123,7 +123,9 @@ func (e *Enforcer) Run(ctx context.Context, waitForAPI func(context.Context) err
 	var plugin sync.WaitGroup
 	defer plugin.Wait()
 	defer cancel()
-	plugin.Go(func() { e.runPlugin(ctx) })
+	if e.in.Socket != "" {
+		plugin.Go(func() { e.runPlugin(ctx) })
+	}
 	enforce := func(ctx context.Context) error {
 		loop := poll.Loop{Every: retryInterval, Report: func(err error) { e.setFailure(ctx, err) }}
 		return loop.Run(ctx, func(ctx context.Context) error {
