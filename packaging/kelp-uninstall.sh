@@ -178,11 +178,17 @@ release_cni() {
 	own=$data/agent/cni/net.d
 	[ "$(readlink "$cni_conf" || true)" = "$own" ] || return 0
 	rm -f "$cni_conf"
-	if [ -n "$(ls -A "$own" 2>/dev/null)" ]; then
-		cp -a "$own" "$cni_conf"
-		say "kept $cni_conf, because it contains other files"
-	fi
 	rmdir "${cni_conf%/*}" 2>/dev/null || true
+	[ -d "$own" ] || return 0
+	[ -n "$(ls -A "$own")" ] || [ -S /run/containerd/containerd.sock ] || return 0
+	if [ -e "${cni_conf%/*}" ]; then
+		cp -a "$own" "$cni_conf"
+	else
+		# Another containerd exits if the directory that it watches is renamed, but not if its parent is.
+		find "${own%/*}" -maxdepth 1 -type f -delete
+		mv "${own%/*}" "${cni_conf%/*}"
+	fi
+	say "kept $cni_conf for other software"
 }
 
 # wipe_data deletes kelp's files in the data directory, and the directory if it is empty then.

@@ -27,7 +27,7 @@ ip link add other0 type veth peer name other1
 ip link add docker0 type bridge
 nft add table ip other
 nft add chain ip other KUBE-LOOKALIKE
-ip netns add cni-other
+ip netns add cni-01234567-89ab-cdef-0123-456789abcdef
 ip link add kelpvpn type veth peer name kelpvpn-peer
 `
 

@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -47,7 +48,7 @@ func (l *Links) configurationIsLinked() bool {
 func (l *Links) linkConfiguration(shared bool) error {
 	usual := l.at(CNIConf)
 	if l.configurationIsLinked() || sameFile(usual, l.paths.CNIConf) {
-		return nil
+		return checkFirstNetwork(usual)
 	}
 	stale := l.at(CNIConf, conflist) // the copy for a runtime of the host
 	if target, _ := os.Readlink(usual); strings.HasSuffix(target, strings.TrimPrefix(l.paths.CNIConf, l.paths.DataDir)) {
@@ -87,8 +88,10 @@ func (l *Links) copyConfiguration() error {
 	return checkFirstNetwork(l.at(CNIConf))
 }
 
-// checkFirstNetwork returns an error unless the file that runtimes use has kelp's network, or refers to
-// it, as that of Multus does.
+var errOtherNetwork = errors.New("move that file away and delete the pods of this node, or set network.backend to none")
+
+// checkFirstNetwork returns an error unless the file that runtimes use has kelp's network, or is that
+// of Multus, which delegates.
 func checkFirstNetwork(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -97,10 +100,10 @@ func checkFirstNetwork(dir string) error {
 		}
 		path := filepath.Join(dir, e.Name())
 		text, err := os.ReadFile(path)
-		if err != nil || bytes.Contains(text, []byte("kelp")) {
+		if err != nil || bytes.Contains(text, []byte("kelp")) || bytes.Contains(text, []byte("multus")) {
 			return err
 		}
-		return fmt.Errorf("the container runtime uses %s instead of kelp's network: move that file away and delete the pods of this node, or set network.backend to none", path)
+		return fmt.Errorf("the container runtime uses %s instead of kelp's network: %w", path, errOtherNetwork)
 	}
 	return err
 }

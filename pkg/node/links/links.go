@@ -55,14 +55,14 @@ func (l *Links) Run(ctx context.Context) error {
 	return errors.Join(err, l.sockets(false))
 }
 
-// Ready returns an error if a runtime of the host cannot use kelp's network. The embedded containerd
-// needs none of the paths.
+// Ready returns an error if new pods do not get kelp's network. The embedded containerd needs none of
+// the paths, but other software can add a network through the link.
 func (l *Links) Ready(context.Context) error {
 	failure := l.failure.Load()
 	switch {
 	case failure == nil:
 		return errors.New("the paths have not been linked yet")
-	case l.external:
+	case l.external, errors.Is(*failure, errOtherNetwork):
 		return *failure
 	}
 	return nil
