@@ -11,6 +11,7 @@ import (
 
 	"github.com/containerd/log"
 	"github.com/urfave/cli/v2"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
@@ -19,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 )
 
 func importImages(c *cli.Context, cfg config.Config) error {
@@ -27,10 +29,11 @@ func importImages(c *cli.Context, cfg config.Config) error {
 		return err
 	}
 	defer archive.Close()
-	architectures, err := nodeArchitectures(c.Context, cfg)
+	nodes, err := importTargets(c.Context, cfg)
 	if err != nil {
 		return hint.Wrap(err, "kelp status shows whether kelp server runs")
 	}
+	architectures := nodeArchitectures(nodes)
 	log.L.Logger.SetLevel(log.ErrorLevel) // containerd's content store warns of features that a disk lacks
 	printer := &progress.Printer{To: c.App.ErrWriter, Terminal: isTerminal(c.App.ErrWriter)}
 	opts := imagestore.ImportOptions{Name: c.String("name")}
@@ -52,6 +55,9 @@ func importImages(c *cli.Context, cfg config.Config) error {
 		for _, architecture := range image.Lacks(architectures) {
 			fmt.Fprintf(c.App.ErrWriter, "warning: nodes with the architecture %s cannot run %s\n", printable.Line(architecture), image.Name)
 		}
+	}
+	if others := hostruntime.Nodes(nodes); len(others) > 0 {
+		fmt.Fprintf(c.App.ErrWriter, "warning: nodes with containerd.endpoint cannot get imported images: %s; copy the archive to %s there\n", strings.Join(others, ", "), cfg.Paths().Images)
 	}
 	if result.Copies < result.Servers {
 		fmt.Fprintf(c.App.Writer, "Stored on %d of %d servers; the others copy it in the background\n", result.Copies, result.Servers)
@@ -76,8 +82,8 @@ func openArchive(name string, stdin io.Reader) (io.ReadCloser, error) {
 	return os.Open(name)
 }
 
-// nodeArchitectures returns the architectures of the nodes, sorted.
-func nodeArchitectures(ctx context.Context, cfg config.Config) ([]string, error) {
+// importTargets returns all nodes.
+func importTargets(ctx context.Context, cfg config.Config) ([]corev1.Node, error) {
 	client, err := apiClient(cfg)
 	if err != nil {
 		return nil, err
@@ -86,12 +92,17 @@ func nodeArchitectures(ctx context.Context, cfg config.Config) ([]string, error)
 	if err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
+	return nodes.Items, nil
+}
+
+// nodeArchitectures returns the architectures of the nodes, sorted.
+func nodeArchitectures(nodes []corev1.Node) []string {
 	var list []string
-	for _, n := range nodes.Items {
+	for _, n := range nodes {
 		if a := n.Status.NodeInfo.Architecture; a != "" && !slices.Contains(list, a) {
 			list = append(list, a)
 		}
 	}
 	slices.Sort(list)
-	return list, nil
+	return list
 }
