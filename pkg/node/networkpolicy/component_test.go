@@ -71,7 +71,7 @@ func follow(t *testing.T, e *Enforcer, client *fake.Clientset) {
 
 func TestReadyReportsThatPoliciesAreNotEnforced(t *testing.T) {
 	t.Parallel()
-	e := New(testConfig(), Inputs{})
+	e := New(testConfig(), Inputs{Socket: "nri.sock"})
 	e.done.Set(progress{})
 	if err := e.Ready(t.Context()); !errors.Is(err, errNotConnected) {
 		t.Errorf("Ready returns %v without a connection to containerd", err)

@@ -1,0 +1,39 @@
+package images
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/config"
+)
+
+func TestPodmanImportsThePackagedImages(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("podman"); err != nil || os.Geteuid() != 0 {
+		t.Skip("needs podman and root")
+	}
+	dir, err := os.MkdirTemp("", "podman") // it rejects long paths
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	s := podman{flags: []string{"--root", dir + "/root", "--runroot", dir + "/run", "--tmpdir", dir + "/tmp", "--network-config-dir", dir, "--storage-driver=vfs"}}
+	if err := New(config.Default()).importEmbedded(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+	if have, err := s.digests(t.Context()); err != nil || len(have) != len(Names) {
+		t.Errorf("the store has %v, %v; want %v", have, err, Names)
+	}
+	if _, err := s.load(t.Context(), strings.NewReader("no archive")); err == nil {
+		t.Error("an invalid archive was imported")
+	}
+}
+
+func TestUnknownRuntimeIsRefused(t *testing.T) {
+	t.Parallel()
+	if err := CheckRuntime("docker"); err == nil || !strings.Contains(err.Error(), "use containerd or CRI-O") {
+		t.Errorf("got %v", err)
+	}
+}
