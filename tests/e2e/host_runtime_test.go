@@ -48,7 +48,7 @@ spec: {podSelector: {}}
 func TestNodeSwitchesToTheRuntimeOfTheHostAndBack(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	const (
-		visit    = "kelp kubectl -n shop exec client -- timeout 5 wget -q -O /dev/null http://web:8088/ 2>&1 | grep -o 'exit code 143'"
+		visit    = "kelp kubectl -n shop exec client -- timeout 5 wget -q -O /dev/null http://web:8088/ 2>&1 | grep -o 'No route to host'"
 		served   = "kelp kubectl -n shop exec client -- timeout 5 wget -q -O /dev/null http://web:8088/ && echo served"
 		usual    = "kelp crictl -r unix:///run/containerd/containerd.sock "
 		clients  = usual + "ps -q --name client >/tmp/ids; wc -l </tmp/ids"
@@ -90,7 +90,7 @@ func TestNodeSwitchesToTheRuntimeOfTheHostAndBack(t *testing.T) {
 	}
 	s.MustShell(t, "kelp image import "+scenario.ImagesDir+"/web.tar --name example.test/web:1 2>&1 | grep 'cannot get imported images: runtime'")
 	s.Apply(t, denyShop)
-	s.AwaitOutput(t, visit, "exit code 143") // of timeout
+	s.AwaitOutput(t, visit, "No route to host")
 	s.MustShell(t, "kelp kubectl -n shop delete networkpolicy deny")
 	switchTo("{}\n", "0")
 }
