@@ -659,12 +659,12 @@ wait_for_unit() {
 }
 
 wait_until_ready() {
-	left=$((deadline - $(date +%s)))
-	[ $left -gt 0 ] || left=1
-	"$bin/kelp" status --wait --timeout=${left}s >"$work/status" 2>&1 || {
+	ready=yes
+	wait_for_status || ready=no
+	if [ $ready = no ] && ! grep -q ' is not ready: \([0-9]*\) of \1 components ready' "$work/status"; then
 		cat "$work/status" >&2
 		failed "kelp is not ready after ${INSTALL_KELP_TIMEOUT:-300} seconds"
-	}
+	fi
 	if grep 'invalid, ignored' "$work/status" >&2; then
 		case "$placed " in
 		' ' | *" $bin/kelp "*) ;; # the old program may not open the data any more
@@ -675,6 +675,22 @@ wait_until_ready() {
 	if grep -q ', PID ' "$work/status" && ! grep -qF "kelp $version, PID " "$work/status"; then
 		die "the service runs another version than $version: see $(service_file $service) and what overrides it"
 	fi
+	sed -n '/^PROBLEM /,$p' "$work/status" >&2
+	[ $ready = no ] || return 0
+	if [ $changing = yes ]; then end_change 0; fi
+	changing=no
+	die "kelp is installed and runs, but its pods do not work yet: fix the problem above, then run kelp status --wait"
+}
+
+# wait_for_status fails at the deadline, or as soon as kelp is sure that a path of pods is blocked.
+wait_for_status() {
+	while :; do
+		left=$((deadline - $(date +%s)))
+		"$bin/kelp" status --wait --timeout=$((left < 1 ? 1 : left > 15 ? 15 : left))s >"$work/status" 2>&1 && return
+		[ "$(date +%s)" -lt $deadline ] || return 1
+		"$bin/kelp" status >"$work/known" 2>&1 || ! grep -q '^path-blocked ' "$work/known" || return 1
+		sleep 1
+	done
 }
 
 failed() {

@@ -79,7 +79,7 @@ func (s *start) plan(p daemon.Process) (daemon.Plan, error) {
 	if err != nil {
 		return daemon.Plan{}, err
 	}
-	return daemon.Plan{Config: s.config, APIURL: "https://" + apiAddress, Components: components(sys), Reloader: sys.reloader, Status: sys.status}, nil
+	return daemon.Plan{Config: s.config, APIURL: "https://" + apiAddress, Components: components(sys), Reloader: sys.reloader, Status: s.node.WithPaths(sys.status)}, nil
 }
 
 // joinCluster gets the cluster's settings and the certificates of this node from a server. It

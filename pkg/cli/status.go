@@ -27,6 +27,7 @@ func statusCommand() *cli.Command {
 machine that are not ready. Works when the API server is down. Run this as root.
 Exits with status 0 if all components of this machine are ready, 3 if some are not, and 1 if kelp is
 not running. Sites and workloads change neither the exit status nor --wait.
+A blocked path from pods to the API, DNS, the gateway or other nodes also gives status 3.
 
 Examples:
   # Show the status
@@ -39,7 +40,7 @@ Examples:
   kelp status --wait --timeout 5m`,
 		Flags: withConfigFlags(
 			&cli.BoolFlag{Name: "components", Usage: "List all components, not only those that are not ready", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "wait", Usage: "Wait until all components are ready", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "wait", Usage: "Wait until all components are ready and the pod network works", DisableDefaultText: true},
 			durationFlag("timeout", 2*time.Minute, "Wait at most this `DURATION`"),
 			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "Refresh the output every two seconds", DisableDefaultText: true},
 			outputFlag("table", "wide", "json"),
@@ -144,7 +145,7 @@ func watchStatus(c *cli.Context, format string) error {
 		if isTerminal(c.App.Writer) {
 			screen.WriteString(clearScreen)
 		}
-		st, err := localapi.Ask(ctx, config.Default().Paths().StatusSocket)
+		st, err := status.Ask(ctx, config.Default().Paths().StatusSocket)
 		switch {
 		case errors.Is(err, localapi.ErrNotRoot):
 			return err
@@ -168,22 +169,11 @@ func watchStatus(c *cli.Context, format string) error {
 	return nil
 }
 
-// askStatus returns the status of kelp, if wait is set as soon as all components are ready. It
+// askStatus returns the status of kelp, if wait is set as soon as components and paths are ready. It
 // returns the last status, and no error, if they are not ready in time.
 func askStatus(ctx context.Context, socket string, wait bool, limit time.Duration) (localapi.Status, error) {
-	st, err := localapi.Ask(ctx, socket)
-	if !wait || errors.Is(err, localapi.ErrNotRoot) {
-		return st, err
+	if wait {
+		return status.Wait(ctx, socket, limit)
 	}
-	_ = poll.Until(ctx, limit, func(ctx context.Context) error {
-		now, askErr := localapi.Ask(ctx, socket)
-		if askErr == nil || ctx.Err() == nil {
-			st, err = now, askErr
-		}
-		if err == nil && !st.Ready {
-			return errors.New("not ready")
-		}
-		return err
-	})
-	return st, err
+	return status.Ask(ctx, socket)
 }

@@ -87,7 +87,8 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 		enforce := func(ctx context.Context) error { return n.NetworkPolicy.Run(ctx, opts.API.Until) }
 		list = append(list,
 			supervisor.Component{Name: names.NetworkPolicy, After: withContainerd, Run: enforce, Ready: n.NetworkPolicy.Ready, Message: n.NetworkPolicy.Message},
-			supervisor.Component{Name: names.Network, After: opts.After, Waits: api, Run: n.Network.Run, Ready: n.Network.Ready})
+			supervisor.Component{Name: names.Network, After: opts.After, Waits: api, Run: n.Network.Run, Ready: n.Network.Ready},
+			n.pathProbes())
 	}
 	for i := range list {
 		list[i].Essential, list[i].RestartDelay = opts.Essential, restartDelay

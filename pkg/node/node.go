@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/node/network"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy"
+	"github.com/kelp-project/kelp/pkg/node/paths"
 	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/node/proxy"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -37,7 +38,8 @@ type Node struct {
 	NetworkPolicy *networkpolicy.Enforcer
 	Labels        *labels.Client
 	Peers         *peers.Prober
-	NFTables      bool // whether nft works on this host
+	Paths         *paths.Checker // nil with the CNI plugin of a user
+	NFTables      bool           // whether nft works on this host
 }
 
 // WaitUntilReady waits until the node is ready, or for 2 seconds.
@@ -63,6 +65,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 		NFTables:   host.NFTables,
 	}
 	prober.UseEndpoints(n.Proxy.EndpointsOn)
+	n.Paths = n.newPathChecker(cfg, nodes, kubeconfig)
 	in := kubeletInputs(cfg, host, n.Containerd)
 	in.Registered = n.Labels.Reapply // the kubelet may not set all of them
 	nri := cfg.Paths().NRISocket

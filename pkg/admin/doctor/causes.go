@@ -88,6 +88,9 @@ func (r Report) causesFirst(e Evidence) Report {
 		if f.Level == Problem {
 			list[i] = f.follows(needsOfSubjects[f.Subject]...)
 		}
+		if f.Level == Warning && f.Subject == subjectFirewall {
+			list[i] = f.follows(pathBlocked)
+		}
 		if f.Level == Problem && isDiskCheck(f) {
 			list[i] = f.shows(diskUnusable)
 		}

@@ -53,7 +53,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		if st, err := localapi.Ask(limited, cfg.Paths().StatusSocket); err != nil {
 			e.StatusErr = err.Error()
 		} else {
-			e.Status = &st
+			e.Status, e.Paths = &st, observePaths(limited, cfg)
 		}
 	})
 	running.Go(func() {
@@ -121,6 +121,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	e.Cluster.DropUnusedLease(before(ctx, func() config.DatastoreKind { return datastore.Kind(e.Config) }, ""))
 	found := e.Cluster // the checks add to it
 	var running sync.WaitGroup
+	running.Go(func() { e.OpenPorts = observeOpenPorts(ctx, e.Config, client, found) })
 	running.Go(func() { e.DNS = observeDNS(ctx, e.Config) })
 	running.Go(func() { e.Connections = observeConnections(ctx, e.Config, found.Nodes) })
 	running.Go(func() { e.Storage = observeStorage(ctx, e.Config, client, found.Nodes) })

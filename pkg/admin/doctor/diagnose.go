@@ -32,7 +32,7 @@ func Diagnose(e Evidence) Report {
 	e = e.withoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkFloating} {
+	for _, check := range []func(Evidence) []Finding{checkKelp, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts, checkFloating} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	if !e.API.Available() {

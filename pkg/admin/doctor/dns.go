@@ -46,7 +46,7 @@ func checkDNS(e Evidence) []Finding {
 		}
 	}
 	cause, next := dnsCause(e, d)
-	f := problem(subjectDNS, text, cause, next...)
+	f := problem(subjectDNS, text, cause, next...).follows(pathBlocked)
 	if strings.HasPrefix(cause, lostResponses) {
 		f = f.follows(podNetwork)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/floating"
+	"github.com/kelp-project/kelp/pkg/node/paths"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -41,6 +42,8 @@ type Evidence struct {
 	Cluster     objects.Cluster
 	DNS         DNS
 	Connections []Connection
+	Paths       *paths.Report
+	OpenPorts   []OpenPort
 	Images      Images
 	Floating    []floating.Status
 	Writes      []Write

@@ -31,7 +31,7 @@ func checkKelp(e Evidence) []Finding {
 			problems = append(problems, c.InferProblem())
 		}
 		for _, p := range problems {
-			if p.Code != health.VolumeBackupFailed { // checkVolume reports it on each server
+			if p.Code != health.VolumeBackupFailed && p.Code != health.PathBlocked { // checkVolume and checkPaths report these
 				list = append(list, checkProblem(e, p))
 			}
 		}

@@ -26,14 +26,14 @@ func checkNetwork(e Evidence) []Finding {
 		case !c.PodNetwork && tunnel:
 			list = append(list, warning(subjectNetwork, fmt.Sprintf("node %s is unreachable at %s; the API server reaches it through its tunnel", c.Node, c.Address), c.Err, "nothing, if the node is behind a firewall on purpose"))
 		case !c.PodNetwork:
-			list = append(list, problem(subjectNetwork, fmt.Sprintf("node %s is unreachable at %s", c.Node, c.Address), c.Err, command("ping", host(c.Address)), "allow 10250/tcp between nodes in the firewalls").about(c.Node))
+			list = append(list, problem(subjectNetwork, fmt.Sprintf("node %s is unreachable at %s", c.Node, c.Address), c.Err, command("ping", host(c.Address)), "if the machine runs, allow 10250/tcp between nodes in the firewalls").about(c.Node))
 		case direct[c.Node] || tunnel:
 			cause := "connections between pods on different nodes fail: " + c.Err
 			if strings.Contains(c.Err, "timeout") || strings.Contains(c.Err, "deadline") {
 				cause = "packets between pods on different nodes are dropped: " + c.Err
 			}
 			list = append(list, problem(subjectNetwork, fmt.Sprintf("the pod network of node %s is unreachable at %s", c.Node, c.Address), cause,
-				"allow in the firewalls: "+podTraffic(e.Config.Network.Backend), "ip route; ip -d link show flannel.1").shows(podNetwork).follows(nodeDown(c.Node)))
+				"allow in the firewalls: "+podTraffic(e.Config.Network.Backend), "ip route; ip -d link show flannel.1").shows(podNetwork).follows(nodeDown(c.Node), pathBlocked))
 		}
 	}
 	if len(list) == 0 && reachable > 0 {

@@ -25,7 +25,7 @@ func checkPods(e Evidence) []Finding {
 			if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
 				key, f.name = p.Namespace+" "+kind, owner(p)
 			}
-			g.add(key, f.shows(podsDown(p)))
+			g.add(key, f.shows(podsDown(p)).follows(needsPaths(e, p)...))
 		}
 	}
 	checkCreation(e, &g)

@@ -222,11 +222,9 @@ func TestCheckSoftware(t *testing.T) {
 		software      Software
 		warns, errors string
 	}{
-		"nothing":   {},
-		"k3s":       {software: Software{Processes: []Process{{9, "k3s-server"}, {10, "k3s-server"}}}, errors: "k3s is running (process 9) and conflicts with kelp over ports, /var/lib/kubelet and the network: k3s-killall.sh, then k3s-uninstall.sh"},
-		"two":       {software: Software{Processes: []Process{{9, "k0s"}, {10, "kubelet"}}}, errors: "k0s reset\na kubelet is running"},
-		"firewalld": {software: Software{Processes: []Process{{9, "firewalld"}}}, warns: "firewalld is active and may drop packets of pods and other nodes: trust 10.42.0.0/16 and 10.43.0.0/16"},
-		"ufw":       {software: Software{UFW: true}, warns: "6443/tcp, 10250/tcp, 8472/udp from the other nodes; or ufw disable"},
+		"nothing": {},
+		"k3s":     {software: Software{Processes: []Process{{9, "k3s-server"}, {10, "k3s-server"}}}, errors: "k3s is running (process 9) and conflicts with kelp over ports, /var/lib/kubelet and the network: k3s-killall.sh, then k3s-uninstall.sh"},
+		"two":     {software: Software{Processes: []Process{{9, "k0s"}, {10, "kubelet"}}}, errors: "k0s reset\na kubelet is running"},
 	} {
 		found := checkSoftware(cfg, c.software)
 		if got := texts(found, Warning); !strings.Contains(got, c.warns) || (c.warns == "") != (got == "") {
@@ -243,7 +241,7 @@ func TestCheckSoftware(t *testing.T) {
 
 func TestObserveSoftware(t *testing.T) {
 	t.Parallel()
-	proc, etc := t.TempDir(), t.TempDir()
+	proc := t.TempDir()
 	add := func(pid, name, namespace string) {
 		dir := filepath.Join(proc, pid)
 		if err := errors.Join(os.MkdirAll(filepath.Join(dir, "ns"), 0o755), os.Symlink(namespace, filepath.Join(dir, "ns", "net"))); err != nil {
@@ -257,11 +255,8 @@ func TestObserveSoftware(t *testing.T) {
 	add("7", "k3s-server", "net:[1]")
 	add("8", "kubelet", "net:[2]") // in a container
 	add("9", "bash", "net:[1]")
-	if err := errors.Join(os.MkdirAll(filepath.Join(etc, "ufw"), 0o755), os.WriteFile(filepath.Join(etc, "ufw", "ufw.conf"), []byte("# ENABLED=no?\nENABLED=yes\n"), 0o644)); err != nil {
-		t.Fatal(err)
-	}
-	s := observeSoftware(proc, etc)
-	if len(s.Processes) != 1 || s.Processes[0] != (Process{7, "k3s-server"}) || !s.UFW {
+	s := observeSoftware(proc)
+	if len(s.Processes) != 1 || s.Processes[0] != (Process{7, "k3s-server"}) {
 		t.Errorf("got %+v", s)
 	}
 }

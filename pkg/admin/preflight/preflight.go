@@ -95,7 +95,8 @@ func Inspect(cfg config.Config, role Role) Report {
 		add(checkKernelBuild(observeKernelBuild("/"))...)
 		add(checkSecurity(cfg, observeSecurity("/"))...)
 	}
-	add(checkSoftware(cfg, observeSoftware("/proc", "/etc"))...)
+	add(checkSoftware(cfg, observeSoftware("/proc"))...)
+	add(inspectFirewall(cfg)...)
 	add(tryHostRuntime(cfg)...)
 	add(checkRestic(cfg)...)
 	add(checkProxies(observeProxies("/proc", r.Holder))...)

@@ -5,9 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -22,7 +20,6 @@ type Process struct {
 // Software describes programs that may conflict with kelp.
 type Software struct {
 	Processes []Process
-	UFW       bool // enabled
 }
 
 // distributions are the processes of other Kubernetes distributions, with how to remove them.
@@ -36,11 +33,9 @@ var distributions = map[string]struct{ product, fix string }{
 	"kubelet":    {"a kubelet", "systemctl disable --now kubelet"},
 }
 
-const firewalld = "firewalld"
-
 // observeSoftware returns the known processes in this network namespace. Those in containers do not
 // conflict.
-func observeSoftware(proc, etc string) Software {
+func observeSoftware(proc string) Software {
 	var s Software
 	own, _ := os.Readlink(filepath.Join(proc, "self", "ns", "net"))
 	names, err := filepath.Glob(filepath.Join(proc, "[0-9]*", "comm"))
@@ -49,7 +44,7 @@ func observeSoftware(proc, etc string) Software {
 	}
 	for _, path := range names {
 		name := readText(path) // the process may have exited
-		if _, known := distributions[name]; !known && name != firewalld {
+		if _, known := distributions[name]; !known {
 			continue
 		}
 		dir := filepath.Dir(path)
@@ -60,8 +55,6 @@ func observeSoftware(proc, etc string) Software {
 			s.Processes = append(s.Processes, Process{pid, name})
 		}
 	}
-	settings := readText(etc, "ufw", "ufw.conf") // empty if ufw is not installed
-	s.UFW = slices.Contains(strings.Fields(settings), "ENABLED=yes")
 	return s
 }
 
@@ -74,7 +67,7 @@ func inUse(socket string) bool {
 	return err == nil
 }
 
-// checkSoftware reports other Kubernetes distributions and active firewalls.
+// checkSoftware reports other Kubernetes distributions.
 func checkSoftware(cfg config.Config, s Software) []Finding {
 	const check = "other software"
 	var found []Finding
@@ -89,7 +82,7 @@ func checkSoftware(cfg config.Config, s Software) []Finding {
 	if len(found) == 0 {
 		found = append(found, good(check, "no other Kubernetes distribution is running"))
 	}
-	return append(found, checkFirewall(cfg, s)...)
+	return found
 }
 
 // checkSocket reports another process on containerd's socket. Call it only while kelp is not
@@ -100,21 +93,4 @@ func checkSocket(cfg config.Config, inUse bool) []Finding {
 	}
 	socket := cfg.Paths().ContainerdSocket
 	return []Finding{failure("other software", "another process listens on "+socket+", which containerd needs", "find it with ss -xlp, and stop it")}
-}
-
-func checkFirewall(cfg config.Config, s Software) []Finding {
-	const check = "firewall"
-	ranges := strings.Join(config.Texts(slices.Concat(cfg.Network.ClusterCIDRs, cfg.Network.ServiceCIDRs)), " and ")
-	ports := fmt.Sprintf("%d/tcp, 10250/tcp", cfg.API.HTTPSPort)
-	if cfg.Network.Backend == config.BackendVXLAN {
-		ports += ", 8472/udp"
-	}
-	const text = " is active and may drop packets of pods and other nodes"
-	switch {
-	case slices.ContainsFunc(s.Processes, func(p Process) bool { return p.Name == firewalld }):
-		return []Finding{warning(check, firewalld+text, fmt.Sprintf("trust %s (firewall-cmd --permanent --zone=trusted --add-source=RANGE for each), open %s between nodes, and firewall-cmd --reload; or systemctl disable --now firewalld", ranges, ports))}
-	case s.UFW:
-		return []Finding{warning(check, "ufw"+text, fmt.Sprintf("allow %s (ufw allow from RANGE to any, and ufw route allow from RANGE) and %s from the other nodes; or ufw disable", ranges, ports))}
-	}
-	return []Finding{good(check, "neither firewalld nor ufw is active")}
 }

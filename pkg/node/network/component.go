@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/containerd/log"
 	"github.com/flannel-io/flannel/pkg/backend"
@@ -23,6 +24,7 @@ type Network struct {
 	cfg   config.Config
 	in    Inputs
 	ready readiness.Result
+	node  atomic.Pointer[Node]
 }
 
 // New returns a Network that is not running.
@@ -75,7 +77,7 @@ func (n *Network) run(ctx context.Context) error {
 	if err := n.recordAddresses(ctx, cidrs); err != nil {
 		return err
 	}
-	node := Node{PodCIDRs: cidrs, MTU: ext.Iface.MTU - overhead(n.cfg)}
+	node := Node{PodCIDRs: cidrs, MTU: ext.Iface.MTU - overhead(n.cfg), Uplink: ext.IfaceName, UplinkMTU: ext.Iface.MTU}
 	if err := n.writeConflist(node); err != nil {
 		return err
 	}
@@ -104,9 +106,13 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 	return n.runFlannel(ctx, conf, ext, func(mtu int) error {
 		defer n.ready.Set(nil)
 		node.MTU = min(node.MTU, mtu)
+		n.node.Store(new(node))
 		return n.writeConflist(node)
 	})
 }
+
+// Node returns the pod network of this node, or nil until it has been ready.
+func (n *Network) Node() *Node { return n.node.Load() }
 
 // Ready returns nil while the CNI configuration, the packet rules and flannel's backend are in
 // place.

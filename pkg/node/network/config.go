@@ -27,6 +27,9 @@ type Node struct {
 	PodCIDRs []netip.Prefix
 	// MTU is the MTU of pods' interfaces in bytes.
 	MTU int
+	// Uplink is the interface for packets to other nodes, and UplinkMTU its MTU at the start.
+	Uplink    string
+	UplinkMTU int
 }
 
 // conflistName is the name of the CNI configuration. containerd uses the first file in the

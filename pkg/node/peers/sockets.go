@@ -125,9 +125,15 @@ func (s *sockets) answers() sets.Set[netip.Addr] {
 	return answered
 }
 
-// answersTCP reports whether a connection is accepted or refused. It sends a reset in place of the last
-// packet of the handshake, because the kubelet logs each connection that ends without a request.
+// answersTCP reports whether a connection is accepted or refused.
 func answersTCP(ctx context.Context, address netip.AddrPort) bool {
+	err := Connect(ctx, address)
+	return err == nil || errors.Is(err, unix.ECONNREFUSED)
+}
+
+// Connect returns nil if a port accepts a connection within 2 seconds. It sends a reset in place of the
+// last packet of the handshake, because servers log each connection that ends without a request.
+func Connect(ctx context.Context, address netip.AddrPort) error {
 	dialer := net.Dialer{Timeout: connectTimeout, KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { // the probe also works without these options
 			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0)
@@ -136,8 +142,7 @@ func answersTCP(ctx context.Context, address netip.AddrPort) bool {
 	}}
 	c, err := dialer.DialContext(ctx, "tcp", address.String())
 	if err != nil {
-		return errors.Is(err, unix.ECONNREFUSED)
+		return err
 	}
-	_ = c.Close()
-	return true
+	return c.Close()
 }

@@ -25,6 +25,7 @@ type steering struct {
 	mu       sync.Mutex
 	silent   sets.Set[string]
 	services map[types.NamespacedName][]*slice
+	objects  map[types.NamespacedName]*corev1.Service
 }
 
 // slice is an EndpointSlice as the API has it, and as it was passed on.
@@ -38,7 +39,7 @@ type servicePort struct {
 }
 
 func newSteering(rules upstream.Provider) *steering {
-	return &steering{Provider: rules, services: map[types.NamespacedName][]*slice{}}
+	return &steering{Provider: rules, services: map[types.NamespacedName][]*slice{}, objects: map[types.NamespacedName]*corev1.Service{}}
 }
 
 // OnEndpointSliceAdd passes on a new EndpointSlice.

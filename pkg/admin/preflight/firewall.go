@@ -1,0 +1,44 @@
+package preflight
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/firewall"
+)
+
+const firewallCheck = "firewall"
+
+// inspectFirewall reports the rules of any program that would drop packets of pods or of visitors.
+func inspectFirewall(cfg config.Config) []Finding {
+	if cfg.Components.DisableAgent {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	rules, err := firewall.Read(ctx)
+	blocking := func(packets []firewall.Packet) []firewall.Block {
+		return slices.DeleteFunc(firewall.Certain(rules.Blocks(packets...)), firewall.Block.OpenedByKelp)
+	}
+	var blocks []firewall.Block
+	whose := "visitors of sites"
+	for _, h := range firewall.Hosts(cfg) {
+		found := blocking(h.Internal())
+		if len(found) > 0 {
+			whose = "pods"
+		} else if !cfg.Disabled(names.Gateway) {
+			found = blocking(h.Visit("tcp", 443, 443))
+		}
+		blocks = append(blocks, rules.Complete(h, found)...)
+	}
+	switch {
+	case len(blocks) > 0:
+		return []Finding{warning(firewallCheck, "the firewall drops packets of "+whose+" with "+blocks[0].String(), firewall.Command(blocks))}
+	case err != nil:
+		return []Finding{warning(firewallCheck, "cannot read all rules of the firewall: "+err.Error(), "")}
+	}
+	return []Finding{good(firewallCheck, "found no rule that drops packets of pods")}
+}
