@@ -102,6 +102,7 @@ func clusterStatus(c *cli.Context, st localapi.Status) status.Cluster {
 	cluster := status.Get(c.Context, cfg, st.Components)
 	cluster.AddApplications(c.Context, cfg)
 	cluster.Hostname = newHostname(c)
+	cluster.AddBlockedPaths(st)
 	return cluster
 }
 

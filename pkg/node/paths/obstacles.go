@@ -126,7 +126,7 @@ func (t trial) inMTU(size int) obstacle {
 			certain: true,
 		}
 	}
-	carried := size + node.UplinkMTU - node.MTU
+	carried := size + t.tunnel().overhead
 	return obstacle{
 		cause:  fmt.Sprintf("%s has the MTU %d, but only packets up to %d bytes arrive", node.Uplink, node.UplinkMTU, carried),
 		remedy: fmt.Sprintf("ip link set dev %s mtu %d # on all nodes; also add this to their network configuration", node.Uplink, carried),

@@ -17,8 +17,9 @@ const maxAllowed = 10
 
 // tunnel is the way to the pods of other nodes.
 type tunnel struct {
-	link string
-	port uint16 // 0 if packets are not encapsulated
+	link     string
+	port     uint16 // 0 if packets are not encapsulated
+	overhead int    // the fewest bytes that it adds
 }
 
 // String says what a firewall between nodes must allow.
@@ -31,8 +32,8 @@ func (t tunnel) String() string {
 
 func (t trial) tunnel() tunnel {
 	families, found := map[config.NetworkBackend][2]tunnel{
-		config.BackendVXLAN:     {{"flannel.1", 8472}, {"flannel-v6.1", 8472}},
-		config.BackendWireGuard: {{"flannel-wg", 51820}, {"flannel-wg-v6", 51821}},
+		config.BackendVXLAN:     {{"flannel.1", 8472, 50}, {"flannel-v6.1", 8472, 70}},
+		config.BackendWireGuard: {{"flannel-wg", 51820, 60}, {"flannel-wg-v6", 51821, 60}},
 	}[t.cfg.Network.Backend]
 	switch {
 	case !found:
@@ -68,7 +69,7 @@ func (t trial) encapsulated(other peer, length int) []firewall.Packet {
 		return nil
 	}
 	own, remote := netip.AddrPortFrom(t.host.Address, port), netip.AddrPortFrom(other.kubelet.Addr(), port)
-	length += node.UplinkMTU - node.MTU
+	length += t.tunnel().overhead
 	return []firewall.Packet{
 		{Protocol: "udp", From: own, To: remote, Out: node.Uplink, Length: length, Class: firewall.Class{To: only(remote.Addr()), UDPPort: port}},
 		{Protocol: "udp", From: remote, To: own, In: node.Uplink, Length: length, Class: firewall.Class{From: only(remote.Addr()), UDPPort: port}},

@@ -97,6 +97,8 @@ func (t trial) tryPeer(ctx context.Context, p peer) Result {
 	}
 	if r.obstacle.cause == "" {
 		r.obstacle.remedy = fmt.Sprintf("run kelp doctor on %s, and allow %s in firewalls between the machines", p.name, t.tunnel())
+	} else if !r.obstacle.certain {
+		r.obstacle.cause += fmt.Sprintf(", or a firewall elsewhere drops %s", t.tunnel())
 	}
 	return r.is(Fails, err.Error())
 }

@@ -1,0 +1,38 @@
+package doctor
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/node/paths"
+)
+
+func TestBlockedPathIsTheCauseOfDNSProblems(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	e.DNS = DNS{Server: "10.43.0.10", Err: "timeout"}
+	e.Host = []Finding{warning(subjectFirewall, "the firewall drops packets", "")}
+	e.Paths = &paths.Report{Confirmed: true, Problem: &health.Problem{Code: health.PathBlocked, Severity: health.Error, Remedy: "ufw allow"}}
+	r := Diagnose(e)
+	if f := r.Findings[0]; r.Count(Problem) != 1 || f.Code != health.PathBlocked || len(f.Effects) != 2 || f.Next[0] != "ufw allow" {
+		t.Errorf("got %+v", r.Findings)
+	}
+}
+
+func TestSourceRangesLeaveTheNodePortOpen(t *testing.T) {
+	t.Parallel()
+	s := corev1.Service{Spec: corev1.ServiceSpec{ClusterIPs: []string{"10.43.0.5"}, Ports: []corev1.ServicePort{{Port: 5432, NodePort: 30432, Protocol: "TCP"}}}}
+	s.Namespace, s.Name, s.Status.LoadBalancer.Ingress = "shop", "db", []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
+	want := []string{"5432/tcp: Service shop/db", "30432/tcp: node port of Service shop/db"}
+	for i, ranges := range [][]string{nil, {"10.0.0.0/8"}} {
+		s.Spec.LoadBalancerSourceRanges = ranges
+		f := checkOpenPorts(Evidence{OpenPorts: servicePorts([]corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))})[0]
+		if f.Level != Warning || !slices.Equal(f.Details, want[i:]) {
+			t.Errorf("ranges %v: got %+v", ranges, f)
+		}
+	}
+}
