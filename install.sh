@@ -675,7 +675,7 @@ wait_until_ready() {
 	if grep -q ', PID ' "$work/status" && ! grep -qF "kelp $version, PID " "$work/status"; then
 		die "the service runs another version than $version: see $(service_file $service) and what overrides it"
 	fi
-	sed -n '/^PROBLEM /,$p' "$work/status" >&2
+	sed -n -e '/^error: /d' -e '/^PROBLEM /,$p' "$work/status" >&2
 	[ $ready = no ] || return 0
 	if [ $changing = yes ]; then end_change 0; fi
 	changing=no

@@ -89,7 +89,7 @@ func showStatus(c *cli.Context) error {
 		return fmt.Errorf("print status: %w", err)
 	}
 	if !st.Ready {
-		return quiet{errors.New(st.Line(time.Now())), notReady}
+		return quiet{status.WhyNotReady(st), notReady}
 	}
 	return nil
 }

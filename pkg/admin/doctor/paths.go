@@ -55,3 +55,11 @@ func needsPaths(e Evidence, p *corev1.Pod) []fact {
 	}
 	return nil
 }
+
+// ofService returns a finding about a Service. That of the gateway has no ready pods without the paths.
+func (f Finding) ofService(namespace string) Finding {
+	if namespace == routing.Namespace {
+		return f.follows(pathBlocked)
+	}
+	return f
+}

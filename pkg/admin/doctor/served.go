@@ -35,7 +35,7 @@ func checkServed(e Evidence) []Finding {
 	for i := range e.Cluster.LoadBalancers {
 		o := &e.Cluster.LoadBalancers[i]
 		if cause, next := unservedService(e, o); cause != "" {
-			services.add(cause, problem(subjectServices, fmt.Sprintf("Service %s/%s of type LoadBalancer has no address", o.Namespace, o.Name), cause, next...))
+			services.add(cause, problem(subjectServices, fmt.Sprintf("Service %s/%s of type LoadBalancer has no address", o.Namespace, o.Name), cause, next...).ofService(o.Namespace))
 		}
 	}
 	for i := range e.Cluster.Claims {

@@ -55,7 +55,7 @@ func checkRoute(p objects.RouteProblem) Finding {
 	if !r.Failing { // an application can be stopped on purpose
 		f.Level, f.Text = Warning, answers503
 	}
-	return f.ofSite(r)
+	return f.ofSite(r).ofService(r.Namespace)
 }
 
 // checkSite returns why requests of a site fail now, and what else is wrong with it.

@@ -43,7 +43,10 @@ func Wait(ctx context.Context, socket string, limit time.Duration) (st localapi.
 
 func withPaths(ctx context.Context, socket string, st localapi.Status) localapi.Status {
 	report, err := paths.Ask(ctx, socket)
-	st.Ready = err == nil && !report.NotReady
+	if after, err := localapi.Ask(ctx, socket); err == nil { // a trial can take seconds
+		st = after
+	}
+	st.Ready = st.Ready && err == nil && !report.NotReady
 	st.Problems = slices.DeleteFunc(st.Problems, isPath)
 	notReady := func(object, cause string) {
 		st.Problems = append(st.Problems, health.Problem{Code: health.ComponentNotReady, Object: object, Cause: cause}.Complete(paths.Component, time.Now()))
@@ -70,4 +73,12 @@ func (c *Cluster) AddBlockedPaths(st localapi.Status) {
 		summary, _, _ := strings.Cut(st.Problems[i].Cause, ":")
 		c.addProblems(st.Node, c.Datastore.Kind != "", []string{summary})
 	}
+}
+
+// WhyNotReady returns the error for a status that is not ready.
+func WhyNotReady(st localapi.Status) error {
+	if st.Snapshot.Ready() {
+		return errors.New("not ready: a path of pods does not work")
+	}
+	return errors.New(st.Line(time.Now()))
 }

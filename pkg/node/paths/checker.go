@@ -79,10 +79,11 @@ func (c *Checker) Run(ctx context.Context) error {
 		return err
 	}
 	defer nodes.Close()
+	defer health.Forget(ctx)
 	defer func() { c.pod.close(); c.pod = nil }()
 	c.running.Store(true)
 	defer c.running.Store(false)
-	loop := poll.Loop{Every: interval, Changed: c.wake, Warning: "pod network does not work"}
+	loop := poll.Loop{Backoff: poll.Backoff{Min: retryInterval, Max: interval}, Changed: c.wake, Warning: "pod network does not work"}
 	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		before, _, _ := c.last.Peek()
 		requests := c.requests.Load()
