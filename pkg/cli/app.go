@@ -57,6 +57,7 @@ func App() *cli.App {
 		ExitErrHandler: func(*cli.Context, error) {},
 		OnUsageError:   usageError,
 	}
+	allowKubeconfig(app.Commands, "")
 	prepare(app.Commands)
 	return app
 }

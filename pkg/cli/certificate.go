@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
@@ -23,7 +24,9 @@ func certificateCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "list", Aliases: []string{"ls"}, Usage: "List this machine's certificates and when they expire",
-				Description: `Examples:
+				Description: `"kelp ingress list" shows the certificates of sites.
+
+Examples:
   # List all certificates
   kelp certificate list
 
@@ -73,7 +76,7 @@ func checkCertificates(c *cli.Context, cfg config.Config) error {
 		return err
 	}
 	due := slices.DeleteFunc(list, func(s pki.Status) bool { return s.Due == "" })
-	if format := given(c, "output"); len(due) == 0 && (format == "table" || format == "wide") {
+	if format := given(c, "output"); len(due) == 0 && isTable(format) {
 		_, err := fmt.Fprintln(c.App.Writer, "all certificates are valid")
 		return err
 	}
@@ -81,7 +84,7 @@ func checkCertificates(c *cli.Context, cfg config.Config) error {
 		return err
 	}
 	if len(due) > 0 {
-		return quiet{errors.New("some certificates must be renewed: kelp certificate rotate"), notReady}
+		return hint.Wrap(quiet{errors.New("some certificates must be renewed"), notReady}, "kelp certificate rotate")
 	}
 	return nil
 }

@@ -120,6 +120,9 @@ func TestUsageErrors(t *testing.T) {
 		want string
 	}{
 		{[]string{"confg"}, "error: kelp: unknown command \"confg\"\nhint: did you mean kelp config?\n"},
+		{[]string{"get", "pods"}, "error: kelp: unknown command \"get\"\nhint: did you mean kelp kubectl get?\n"},
+		{[]string{"uninstall"}, "error: kelp: unknown command \"uninstall\"\nhint: install.sh installs a script for that: kelp-uninstall.sh\n"},
+		{[]string{"doctor", "--kubeconfig=a", "--bundle=b"}, "error: --bundle cannot be used with a kubeconfig\nhint: use sudo on a server\n"},
 		{[]string{"zebra"}, "error: kelp: unknown command \"zebra\"\nhint: kelp --help lists the commands\n"},
 		{[]string{"config", "shwo"}, "error: kelp config: unknown command \"shwo\"\nhint: did you mean kelp config show?\n"},
 		{[]string{"--versoin"}, "error: kelp: unknown flag --versoin\nhint: did you mean --version?\n"},

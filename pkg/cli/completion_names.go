@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -31,6 +32,14 @@ var argumentNames = map[string]func(*cli.Context) []string{
 	"kelp token delete":       tokenNames,
 	"kelp addon delete":       addonNames,
 	"kelp image delete":       imageNames,
+	"kelp volume list":        claimNames,
+	"kelp volume backup":      claimNames,
+	"kelp volume accept":      claimNames,
+	"kelp volume restore":     claimNames,
+	"kelp volume move":        claimNames,
+	"kelp volume undelete":    claimNames,
+	"kelp volume cancel":      claimNames,
+	"kelp volume credentials": claimNames,
 }
 
 func certificateNames(c *cli.Context) (names []string) {
@@ -83,5 +92,24 @@ func addonNames(c *cli.Context) []string {
 		return nil
 	}
 	names, _ := doctor.Orphans(c.Context, cfg)
+	return names
+}
+
+func claimNames(c *cli.Context) (names []string) {
+	cfg, err := loadOnServer(c)
+	if err != nil {
+		return nil
+	}
+	client, err := apiClient(cfg)
+	if err != nil {
+		return nil
+	}
+	claims, err := client.CoreV1().PersistentVolumeClaims("").List(c.Context, metav1.ListOptions{})
+	if err != nil {
+		return nil
+	}
+	for _, claim := range claims.Items {
+		names = append(names, claim.Namespace+"/"+claim.Name)
+	}
 	return names
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/server"
 )
@@ -22,12 +23,16 @@ import (
 // cluster, it returns an error whenever the next start would reject the file.
 func validateConfig(c *cli.Context) error {
 	file := c.Args().First()
-	cfg, origins, err := buildConfig(config.LoadOptions{File: file})
+	opts := config.LoadOptions{File: file}
+	if _, err := os.Lstat(file); errors.Is(err, os.ErrNotExist) && atomicfile.Exists(config.DropIns(file)) {
+		opts.Replacement = &config.Text{Name: file} // kelp starts with drop-ins alone
+	}
+	cfg, origins, err := buildConfig(opts)
 	var missing *config.MissingAddressError
 	if err != nil && !errors.As(err, &missing) {
 		return err
 	}
-	err = checkRunning(c, file)
+	err = checkRunning(c, opts)
 	if errors.Is(err, localapi.ErrNotRunning) {
 		err = checkNextStart(c.Context, cfg, origins)
 	}
@@ -47,13 +52,15 @@ func validateConfig(c *cli.Context) error {
 
 // checkRunning lets the kelp that runs on this machine check a file. It returns
 // localapi.ErrNotRunning if there is none that this user can ask.
-func checkRunning(c *cli.Context, file string) error {
+func checkRunning(c *cli.Context, opts config.LoadOptions) (err error) {
 	if os.Geteuid() != 0 {
 		return localapi.ErrNotRunning
 	}
-	text, err := readConfigFile(file)
-	if err != nil {
-		return err
+	text := opts.Replacement
+	if text == nil {
+		if text, err = readConfigFile(opts.File); err != nil {
+			return err
+		}
 	}
 	answer, err := callReload(c.Context, http.MethodPost, reload.DiffPath, reload.Request{Text: text})
 	if err == nil && answer.Problem != "" {

@@ -24,7 +24,7 @@ func doctorCommand() *cli.Command {
 		Name:  "doctor",
 		Usage: "Diagnose problems and suggest fixes",
 		Description: `Checks this machine, the datastore, the API server, nodes, pods, controllers, DNS, certificates and
-the network between nodes. Works when the API server or kelp is down. Run this as root.
+the network between nodes. As root, it also works when the API server or kelp is down.
 Exits with status 0 if it finds no problems, 3 if it finds some, and 1 if it cannot check.
 
 Examples:
@@ -35,7 +35,7 @@ Examples:
   kelp doctor --bundle /root/bundle.tar.gz`,
 		Flags: withConfigFlags(&cli.StringFlag{
 			Name: "bundle", Usage: "Write a support bundle with findings and logs to `FILE`, a .tar.gz or .tar.zst",
-		}, outputFlag("table", "json")),
+		}, outputFlag("table", "yaml", "json")),
 		Action: runDoctor,
 	}
 }
@@ -68,14 +68,14 @@ func runDoctor(c *cli.Context) error {
 		}
 		fmt.Fprintf(c.App.ErrWriter, "wrote %s: review it before you share it\n", file)
 	}
-	if given(c, "output") == "json" {
-		err = printJSON(c.App.Writer, report)
-	} else {
-		err = report.Print(c.App.Writer)
-	}
-	if err != nil {
+	if err := printAs(c.App.Writer, given(c, "output"), report, report.Print); err != nil {
 		return fmt.Errorf("print report: %w", err)
 	}
+	return problemsOf(report)
+}
+
+// problemsOf returns an error if a report has problems.
+func problemsOf(report doctor.Report) error {
 	if report.Count(doctor.Problem) > 0 {
 		return quiet{errors.New(report.Summary()), notReady}
 	}

@@ -73,8 +73,31 @@ func unknownCommand(name string, commands []*cli.Command, parent string) error {
 		}
 	}
 	err := fmt.Errorf("%s: unknown command %q", parent, name)
+	if advice := adviceForCommand(name); parent == "kelp" && advice != "" {
+		return hint.Wrap(err, advice)
+	}
 	if near := nearest.Name(name, known); near != "" {
 		return hint.Wrap(err, "did you mean "+parent+" "+near+"?")
 	}
 	return hint.Wrap(err, parent+" --help lists the commands")
+}
+
+// adviceForCommand returns what replaces a command of kubectl, k3s or another tool, or "".
+func adviceForCommand(name string) string {
+	switch name {
+	case "get", "describe", "apply", "create", "delete", "edit", "patch", "exec", "run", "top", "scale", "rollout",
+		"label", "annotate", "taint", "cordon", "uncordon", "drain", "port-forward", "cp", "explain", "events":
+		return "did you mean kelp kubectl " + name + "?"
+	case "helm":
+		return "kelp installs charts from HelmChart objects: kelp kubectl get helmcharts -A; helm itself works with the output of kelp kubeconfig"
+	case "uninstall", "killall":
+		return "install.sh installs a script for that: kelp-" + name + ".sh"
+	case "check-config":
+		return "kelp check checks this machine, and kelp config validate checks a file"
+	case "start", "stop", "restart":
+		return "kelp runs as a service: systemctl " + name + " kelp, or kelp-agent on an agent"
+	case "backup", "restore":
+		return "see kelp snapshot --help for the cluster, and kelp volume --help for volumes"
+	}
+	return ""
 }

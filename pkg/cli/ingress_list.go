@@ -18,7 +18,7 @@ func ingressListCommand() *cli.Command {
 	return &cli.Command{
 		Name: "list", Aliases: []string{"ls"}, Usage: "List sites with their backends, certificates and recent errors",
 		Description: `Lists Ingresses, IngressRoutes and Gateway API routes, without those of other controllers.
-The errors are those of the gateway in the last ten minutes. Run this as root on a server.
+The errors are those of the gateway in the last ten minutes.
 
 Examples:
   # List the sites, with the causes of their problems

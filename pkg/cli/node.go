@@ -20,8 +20,7 @@ func nodeCommand() *cli.Command {
 		Usage: "List, restart and reboot nodes, declare them lost, and evict machines",
 		Subcommands: []*cli.Command{{
 			Name: "list", Aliases: []string{"ls"}, Usage: "List the nodes and their state",
-			Description: `Also lists servers without a Node and etcd members that have not started. Run this on a server, as
-root.
+			Description: `Also lists servers without a Node and etcd members that have not started.
 
 Examples:
   # List the nodes

@@ -14,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
+	human "k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
@@ -78,6 +79,28 @@ func (l listing[T]) print(w io.Writer, format string, items []T) error {
 		t.Row(l.row(item)[:len(headings)]...)
 	}
 	return t.Flush()
+}
+
+// isTable reports whether a format is for people.
+func isTable(format string) bool { return format == "table" || format == "wide" }
+
+// printAs prints a value as JSON or YAML, and with table in other formats.
+func printAs(w io.Writer, format string, v any, table func(io.Writer) error) error {
+	switch format {
+	case "json":
+		return printJSON(w, v)
+	case "yaml":
+		return printYAML(w, v)
+	}
+	return table(w)
+}
+
+// ageAt returns a cell of the column AGE.
+func ageAt(now, created time.Time) string {
+	if created.IsZero() {
+		return "-"
+	}
+	return human.HumanDuration(max(0, now.Sub(created)))
 }
 
 // printJSON prints a value, with control characters in its strings escaped.

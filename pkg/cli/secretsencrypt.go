@@ -102,7 +102,7 @@ func printKeys(w io.Writer, s secretsencryption.Status) error {
 		fmt.Fprintf(w, "not loaded yet, or not running: %s\n", strings.Join(behind, ", "))
 	}
 	t := newTable(w)
-	fmt.Fprintln(t, "KEY\tCREATED\tUSE\tSECRETS")
+	fmt.Fprintln(t, "KEY\tAGE\tUSE\tSECRETS")
 	for _, k := range s.Keys {
 		use := "read"
 		switch k.Name {
@@ -111,7 +111,7 @@ func printKeys(w io.Writer, s secretsencryption.Status) error {
 		case s.Next:
 			use = "next"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%d\n", k.Name, k.Created.Local().Format(time.DateTime), use, k.Secrets)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%d\n", k.Name, ageAt(time.Now(), k.Created), use, k.Secrets)
 	}
 	if s.Plain > 0 || s.Write == "" {
 		fmt.Fprintf(t, "(none)\t\t\t%d\n", s.Plain)

@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
 
 func snapshotCommand() *cli.Command {
@@ -134,6 +135,10 @@ func saveSnapshot(c *cli.Context, cfg config.Config) error {
 	if !config.ValidSnapshotName(name) {
 		return fmt.Errorf("name %q is invalid: use lower-case letters, digits and dashes", name)
 	}
+	_, err := localapi.Ask(c.Context, cfg.Paths().StatusSocket)
+	if errors.Is(err, localapi.ErrNotRunning) && cfg.Datastore.Endpoint == "" { // an external etcd responds without kelp
+		return hint.Wrap(fmt.Errorf("save snapshot: %w", err), "start it, or find out why it does not start: kelp doctor")
+	}
 	lowerPriority(c.Context)
 	warn := func(reason error) {
 		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
@@ -199,10 +204,10 @@ func snapshotListing(now time.Time) listing[store.Entry] {
 			case e.Problem != "":
 				verified = "invalid: " + e.Problem
 			case !e.Verified.IsZero():
-				verified = e.Verified.Local().Format(time.DateTime)
+				verified = ageAt(now, e.Verified) + " ago"
 			}
 			return []string{
-				e.Name, now.Sub(e.Created).Round(time.Second).String(), printable.Size(e.Size), strconv.FormatInt(e.Revision, 10),
+				e.Name, ageAt(now, e.Created), printable.Size(e.Size), strconv.FormatInt(e.Revision, 10),
 				fmt.Sprint(e.Summary.Keys), e.Reason, verified, e.Location, volumesOf(e), orDash(e.Uploaded), orDash(strings.Join(e.Missing, "; ")),
 			}
 		},

@@ -24,7 +24,7 @@ func statusCommand() *cli.Command {
 		Name:  "status",
 		Usage: "Show cluster and component status",
 		Description: `Shows your sites, workloads, volumes and backups, then the nodes, and the components of this
-machine that are not ready. Works when the API server is down. Run this as root.
+machine that are not ready. As root, it also works when the API server is down.
 Exits with status 0 if all components of this machine are ready, 3 if some are not, and 1 if kelp is
 not running. Sites and workloads change neither the exit status nor --wait.
 A blocked path from pods to the API, DNS, the gateway or other nodes also gives status 3.
@@ -43,7 +43,7 @@ Examples:
 			&cli.BoolFlag{Name: "wait", Usage: "Wait until all components are ready and the pod network works", DisableDefaultText: true},
 			durationFlag("timeout", 2*time.Minute, "Wait at most this `DURATION`"),
 			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "Refresh the output every two seconds", DisableDefaultText: true},
-			outputFlag("table", "wide", "json"),
+			outputFlag("table", "wide", "yaml", "json"),
 		),
 		Action: showStatus,
 	}
@@ -73,10 +73,17 @@ func showStatus(c *cli.Context) error {
 		format = "wide"
 	}
 	if c.Bool("watch") {
-		if format == "json" {
-			return errors.New("--watch cannot be used with --output=json")
-		}
-		return watchStatus(c, format)
+		return watchStatus(c, func(ctx context.Context, screen io.Writer) error {
+			st, err := status.Ask(ctx, config.Default().Paths().StatusSocket)
+			switch {
+			case errors.Is(err, localapi.ErrNotRoot):
+				return err
+			case err != nil:
+				fmt.Fprintln(screen, err)
+				return nil
+			}
+			return printStatus(screen, format, st, clusterStatus(c, st))
+		})
 	}
 	st, err := askStatus(c.Context, config.Default().Paths().StatusSocket, c.Bool("wait"), c.Duration("timeout"))
 	if errors.Is(err, localapi.ErrNotRunning) {
@@ -121,14 +128,13 @@ func newHostname(c *cli.Context) string {
 }
 
 func printStatus(w io.Writer, format string, st localapi.Status, cluster status.Cluster) error {
-	if format == "json" {
-		return printJSON(w, statusOutput{st, cluster})
-	}
-	if err := cluster.Print(w, time.Now()); err != nil {
-		return err
-	}
-	fmt.Fprintln(w)
-	return status.PrintMachine(w, st, format == "wide", time.Now())
+	return printAs(w, format, statusOutput{st, cluster}, func(w io.Writer) error {
+		if err := cluster.Print(w, time.Now()); err != nil {
+			return err
+		}
+		fmt.Fprintln(w)
+		return status.PrintMachine(w, st, format == "wide", time.Now())
+	})
 }
 
 const (
@@ -138,7 +144,10 @@ const (
 
 // watchStatus prints the status repeatedly until it is interrupted, also while kelp is not running.
 // It writes each update at once to avoid flicker.
-func watchStatus(c *cli.Context, format string) error {
+func watchStatus(c *cli.Context, draw func(context.Context, io.Writer) error) error {
+	if format := given(c, "output"); !isTable(format) {
+		return errors.New("--watch cannot be used with --output=" + format)
+	}
 	ctx, cancel := untilInterrupt(c)
 	defer cancel()
 	for ; ctx.Err() == nil; poll.Pause(ctx, watchInterval) {
@@ -146,16 +155,8 @@ func watchStatus(c *cli.Context, format string) error {
 		if isTerminal(c.App.Writer) {
 			screen.WriteString(clearScreen)
 		}
-		st, err := status.Ask(ctx, config.Default().Paths().StatusSocket)
-		switch {
-		case errors.Is(err, localapi.ErrNotRoot):
+		if err := draw(ctx, &screen); err != nil {
 			return err
-		case err != nil:
-			fmt.Fprintln(&screen, err)
-		default:
-			if err := printStatus(&screen, format, st, clusterStatus(c, st)); err != nil {
-				return fmt.Errorf("print status: %w", err)
-			}
 		}
 		if !isTerminal(c.App.Writer) {
 			screen.WriteString("\n")

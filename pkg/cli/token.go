@@ -168,9 +168,9 @@ func listTokens(c *cli.Context) error {
 
 func tokenListing(now time.Time) listing[token.Record] {
 	return listing[token.Record]{
-		columns: []string{"ID", "ROLE", "CREATED", "EXPIRES", "USES", "FOR", "DESCRIPTION"},
+		columns: []string{"ID", "ROLE", "AGE", "EXPIRES", "USES", "FOR", "DESCRIPTION"},
 		row: func(r token.Record) []string {
-			return []string{r.ID, string(r.Role), r.Created.Local().Format(time.DateTime), expiry(r, now), uses(r), cmp.Or(r.Node, "any"), r.Description}
+			return []string{r.ID, string(r.Role), ageAt(now, r.Created), expiry(r, now), uses(r), cmp.Or(r.Node, "any"), r.Description}
 		},
 		name: func(r token.Record) string { return r.ID },
 	}

@@ -100,7 +100,7 @@ func checkUpgradeFlags(c *cli.Context) error {
 	case !rollback && c.NArg() != 1:
 		return hint.New("kelp upgrade takes one file or URL", "kelp upgrade ./kelp-amd64.zst, or kelp upgrade https://kelp.example/")
 	case rollback && c.Bool("cluster"):
-		return errors.New("--rollback cannot be used with --cluster: run it on each machine, or run kelp upgrade --cluster with the previous version")
+		return hint.New("--rollback cannot be used with --cluster", "run it on each machine, or run kelp upgrade --cluster with the previous version")
 	case !c.Bool("cluster") && (c.Bool("cordon") || c.Bool("drain")):
 		return errors.New("--cordon and --drain require --cluster")
 	case c.Duration("timeout") <= 0:

@@ -29,7 +29,7 @@ func volumeCommand() *cli.Command {
 		Name: "volume", Usage: "List, back up, restore, move and undelete local volumes",
 		Subcommands: []*cli.Command{{
 			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, the backups of one, or the trash", ArgsUsage: "[CLAIM]",
-			Description: `A claim is NAMESPACE/NAME, or NAME with --namespace. Run this on a server, as root.
+			Description: `A claim is NAMESPACE/NAME, or NAME with --namespace.
 
 Examples:
   # List the volumes with their size and last backup

@@ -20,7 +20,7 @@ import (
 const measureTimeout = 10 * time.Second
 
 var volumeListing = listing[volumes.Status]{
-	columns: []string{"CLAIM", "NODE", "USED", "REQUESTED", "LAST BACKUP", "METHOD", "STATUS"},
+	columns: []string{"CLAIM", "NODE", "USED", "REQUESTED", "LAST BACKUP", "METHOD", "STATE"},
 	wide:    []string{"VOLUME", "SNAPSHOT", "CHECKED", "DATA CHECKED"},
 	row: func(s volumes.Status) []string {
 		used, age, last := "-", "never", volumes.Backup{}
@@ -58,10 +58,10 @@ func volumeState(s volumes.Status) string {
 }
 
 var copyListing = listing[volumes.Copy]{
-	columns: []string{"SNAPSHOT", "CREATED", "SIZE", "METHOD", "NOTE"},
-	wide:    []string{"RESTIC ID", "REPOSITORY", "VOLUME"},
+	columns: []string{"SNAPSHOT", "AGE", "SIZE", "METHOD", "NOTE"},
+	wide:    []string{"RESTIC ID", "REPOSITORY", "VOLUME", "TIME"},
 	row: func(c volumes.Copy) []string {
-		return []string{c.Set, c.Time.UTC().Format(time.RFC3339), printable.Quantity(c.Bytes), c.Method, copyNote(c), c.ID[:min(len(c.ID), 8)], c.Repository.Path, c.Volume}
+		return []string{c.Set, ageAt(time.Now(), c.Time), printable.Quantity(c.Bytes), c.Method, copyNote(c), c.ID[:min(len(c.ID), 8)], c.Repository.Path, c.Volume, c.Time.UTC().Format(time.RFC3339)}
 	},
 	name: func(c volumes.Copy) string { return c.Set },
 }

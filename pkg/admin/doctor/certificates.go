@@ -67,7 +67,7 @@ func checkCertificate(e Evidence, c pki.Status) []Finding {
 	case renewalOverdue(c, e.Now):
 		return []Finding{warning(subjectCertificates, fmt.Sprintf("certificate %s expires in %d days", c.Name, c.DaysLeft), notRenewed(e), rotate)}
 	case c.NotBefore.After(e.Now):
-		return []Finding{problem(subjectCertificates, fmt.Sprintf("certificate %s is not valid before %s", c.Name, c.NotBefore.Format(time.DateTime)), "the clock of this machine is behind, or was ahead when the certificate was issued", "timedatectl", "if the clock is correct: "+rotate)}
+		return []Finding{problem(subjectCertificates, fmt.Sprintf("certificate %s is not valid before %s", c.Name, c.NotBefore.Format(time.RFC3339)), "the clock of this machine is behind, or was ahead when the certificate was issued", "timedatectl", "if the clock is correct: "+rotate)}
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -64,6 +65,9 @@ func unitOf(e Evidence, node string) string {
 	return unitName(slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == node && objects.IsServer(&n) }))
 }
 
+// pullWrappers matches what the kubelet, gRPC and containerd put before the cause. Most name the image.
+var pullWrappers = regexp.MustCompile(`(?i)(failed to|back-off) [a-z ]+ (image|reference)( "[^"]*")?: |rpc error: code = \w+ desc = |ErrImagePull: `)
+
 // pullCause returns why an image cannot be pulled. The status of the container has the error only
 // after the first attempt, the event keeps it.
 func pullCause(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cause string, next []string) {
@@ -71,6 +75,7 @@ func pullCause(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cause strin
 		return v.Reason == "Failed" && strings.Contains(v.Message, "pull image")
 	}), s.State.Waiting.Message)
 	text := strings.ToLower(strings.ReplaceAll(message, s.Image, "")) // a digest can contain 403
+	message = pullWrappers.ReplaceAllString(strings.ReplaceAll(message, ": "+s.Image+": ", ": "), "")
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 	}

@@ -69,6 +69,8 @@ type Report struct {
 	Node     string    `json:"node"`
 	Time     time.Time `json:"time"`
 	Findings []Finding `json:"answers"`
+	// Partial is set if the user may see only a part of the cluster. Node is then the URL of the API.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // Count returns the number of findings of a level.
@@ -93,6 +95,9 @@ func (r Report) Summary() string {
 		default:
 			parts = append(parts, fmt.Sprintf("%d %ss", n, level))
 		}
+	}
+	if r.Partial {
+		parts = append(parts, "only a part of the cluster was checked")
 	}
 	if len(parts) == 0 {
 		return "no problems found"
@@ -124,7 +129,7 @@ func (r Report) Print(w io.Writer) error {
 		}
 	}
 	t.Row()
-	t.Row(fmt.Sprintf("%s on %s: %s", r.Time.Format(time.DateTime), r.Node, r.Summary()))
+	t.Row(fmt.Sprintf("%s on %s: %s", r.Time.Format(time.RFC3339), r.Node, r.Summary()))
 	return t.Flush()
 }
 

@@ -151,7 +151,7 @@ func untolerated(e Evidence, p *corev1.Pod) string {
 			}
 		}
 	}
-	return cmp.Or(strings.Join(list, ", "), "none at the moment")
+	return cmp.Or(strings.Join(list, ", "), e.Cluster.Errs["nodes"], "none at the moment")
 }
 
 func cordoned(e Evidence) string {
@@ -161,7 +161,7 @@ func cordoned(e Evidence) string {
 			list = append(list, n.Name)
 		}
 	}
-	return cmp.Or(strings.Join(list, ", "), "none at the moment")
+	return cmp.Or(strings.Join(list, ", "), e.Cluster.Errs["nodes"], "none at the moment")
 }
 
 func selector(p *corev1.Pod) string {

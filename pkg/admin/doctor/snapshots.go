@@ -49,6 +49,9 @@ func checkSnapshots(e Evidence) []Finding {
 		next := append(repairSteps(e, health.DiskFault(failure.Cause)), command("df", "-h", e.Config.SnapshotDir()), save)
 		return append(list, problem(subjectSnapshots, "the last scheduled snapshot failed", failure.Cause, next...).of(failure))
 	case newest.IsZero() && e.Status != nil && !overdue(schedule, e.Status.Started, e.Now):
+		if len(list) == 0 && e.Config.S3.Enabled() {
+			return []Finding{unknown(subjectSnapshots, "the first snapshot is not due yet, so none was uploaded to the bucket")}
+		}
 		if len(list) == 0 {
 			return []Finding{good(subjectSnapshots, "the first snapshot is not due yet")}
 		}

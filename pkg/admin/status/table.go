@@ -90,7 +90,10 @@ func (c Cluster) counts() string {
 	if troubled > 0 {
 		state += fmt.Sprintf(", %d with problems", troubled)
 	}
-	return strings.Join([]string{count(servers, "server"), count(len(c.Nodes)-servers, "agent"), state, strings.Join(versions, " and ")}, ", ")
+	if len(versions) > 0 {
+		state += ", " + strings.Join(versions, " and ")
+	}
+	return strings.Join([]string{count(servers, "server"), count(len(c.Nodes)-servers, "agent"), state}, ", ")
 }
 
 func count(n int, noun string) string {

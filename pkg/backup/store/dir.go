@@ -199,7 +199,7 @@ func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time, befo
 // Delete removes a snapshot and its description.
 func (d Dir) Delete(name string) error {
 	if !isSnapshot(name) || strings.ContainsRune(name, filepath.Separator) {
-		return fmt.Errorf("snapshot %q does not exist: list snapshots with: kelp snapshot list", name)
+		return hint.Wrap(fmt.Errorf("snapshot %q does not exist", name), "kelp snapshot list shows the names")
 	}
 	// The snapshot first: one without a description would be listed with a problem.
 	if err := os.Remove(d.Path(name)); errors.Is(err, fs.ErrNotExist) {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -23,7 +24,7 @@ func (owner Owner) Upload(ctx context.Context, b *Bucket, name string, again boo
 
 func (owner Owner) upload(ctx context.Context, b *Bucket, name string, again bool, validBlobs map[string]bool) (Entry, error) {
 	if !isSnapshot(name) {
-		return Entry{}, fmt.Errorf("snapshot %q does not exist: list snapshots with: kelp snapshot list", name)
+		return Entry{}, hint.Wrap(fmt.Errorf("snapshot %q does not exist", name), "kelp snapshot list shows the names")
 	}
 	file, err := openLocked(ctx, owner.Dir.Path(name))
 	if err != nil {

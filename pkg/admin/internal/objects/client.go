@@ -35,6 +35,8 @@ type Client struct {
 	Kube    kubernetes.Interface
 	dynamic dynamic.Interface
 	config  *rest.Config
+
+	namespace string // of workloads, "" for all
 }
 
 // Connect returns a client with kelp's own identity on a server, and with the identity of the node
@@ -52,9 +54,7 @@ func Connect(cfg config.Config, server bool) (Client, error) {
 	if err != nil {
 		return Client{}, err
 	}
-	conf.WarningHandler = rest.NoWarnings{}
-	all, err := kubeclient.For(conf)
-	return Client{URL: conf.Host, Kube: all.Kube, dynamic: all.Dynamic, config: conf}, err
+	return For(conf)
 }
 
 // Nodes returns all nodes.
@@ -75,7 +75,7 @@ func (c Client) pods(ctx context.Context, opts metav1.ListOptions) ([]corev1.Pod
 	var all []corev1.Pod
 	opts.Limit = PageSize
 	for {
-		list, err := c.Kube.CoreV1().Pods("").List(ctx, opts)
+		list, err := c.Kube.CoreV1().Pods(c.namespace).List(ctx, opts)
 		if err != nil {
 			return all, err
 		}

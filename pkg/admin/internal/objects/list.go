@@ -192,16 +192,16 @@ func (c Client) listWorkloads(ctx context.Context, r *requests, all *Cluster) {
 	opts := metav1.ListOptions{}
 	r.add("pods", func() (err error) { all.Pods, err = c.pods(ctx, opts); return err })
 	warnings := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("type", corev1.EventTypeWarning).String(), Limit: 2000}
-	r.add("events", listInto(ctx, &all.Events, c.Kube.CoreV1().Events(""), warnings))
-	r.add("persistentvolumeclaims", listInto(ctx, &all.Claims, c.Kube.CoreV1().PersistentVolumeClaims(""), opts))
+	r.add("events", listInto(ctx, &all.Events, c.Kube.CoreV1().Events(c.namespace), warnings))
+	r.add("persistentvolumeclaims", listInto(ctx, &all.Claims, c.Kube.CoreV1().PersistentVolumeClaims(c.namespace), opts))
 	r.add("persistentvolumes", listInto(ctx, &all.Volumes, c.Kube.CoreV1().PersistentVolumes(), opts))
 	r.add("storageclasses", listInto(ctx, &all.Classes, c.Kube.StorageV1().StorageClasses(), opts))
-	r.add("replicasets", listInto(ctx, &all.ReplicaSets, c.Kube.AppsV1().ReplicaSets(""), opts))
-	r.add("deployments", listInto(ctx, &all.Deployments, c.Kube.AppsV1().Deployments(""), opts))
-	r.add("statefulsets", listInto(ctx, &all.StatefulSets, c.Kube.AppsV1().StatefulSets(""), opts))
-	r.add("daemonsets", listInto(ctx, &all.DaemonSets, c.Kube.AppsV1().DaemonSets(""), opts))
-	r.add("jobs", listInto(ctx, &all.Jobs, c.Kube.BatchV1().Jobs(""), opts))
-	r.add("cronjobs", listInto(ctx, &all.CronJobs, c.Kube.BatchV1().CronJobs(""), opts))
+	r.add("replicasets", listInto(ctx, &all.ReplicaSets, c.Kube.AppsV1().ReplicaSets(c.namespace), opts))
+	r.add("deployments", listInto(ctx, &all.Deployments, c.Kube.AppsV1().Deployments(c.namespace), opts))
+	r.add("statefulsets", listInto(ctx, &all.StatefulSets, c.Kube.AppsV1().StatefulSets(c.namespace), opts))
+	r.add("daemonsets", listInto(ctx, &all.DaemonSets, c.Kube.AppsV1().DaemonSets(c.namespace), opts))
+	r.add("jobs", listInto(ctx, &all.Jobs, c.Kube.BatchV1().Jobs(c.namespace), opts))
+	r.add("cronjobs", listInto(ctx, &all.CronJobs, c.Kube.BatchV1().CronJobs(c.namespace), opts))
 }
 
 func (c Client) listDNS(ctx context.Context, r *requests, all *Cluster) {
