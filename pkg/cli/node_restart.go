@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,9 +12,10 @@ import (
 )
 
 // restartRules is the part of the help that kelp node restart and kelp node reboot share.
-const restartRules = `Run this on a server, as root. kelp takes one node at a time, servers first, and only while all
-servers and etcd members are healthy. It drains each node before, and uncordons it afterwards. It
-stops at the first failure. The request continues if you interrupt the command.
+const restartRules = `Run this on a server, as root. kelp takes one node at a time: in the order of the names, or with
+--all, servers first. It continues only while all servers and etcd members are healthy. It drains
+each node before, and uncordons it afterwards. It stops at the first failure. The request continues
+if you interrupt the command.
 
 `
 
@@ -67,7 +67,7 @@ func restartSpec(c *cli.Context, action apis.Action) (apis.UpgradeSpec, error) {
 		return apis.UpgradeSpec{}, errors.New("--timeout and --drain-timeout must be greater than 0")
 	}
 	return apis.UpgradeSpec{
-		Action: action, Nodes: slices.Compact(slices.Sorted(slices.Values(c.Args().Slice()))), IfRequired: c.Bool("if-required"),
+		Action: action, Nodes: c.Args().Slice(), IfRequired: c.Bool("if-required"),
 		Drain: !c.Bool("no-drain"), Timeout: c.Duration("timeout").String(), DrainTimeout: c.Duration("drain-timeout").String(),
 	}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
 )
@@ -27,7 +28,7 @@ type Request struct {
 // stores it and provides it to the other nodes.
 func Create(ctx context.Context, u *machine.Upgrade, r Request) (apis.Upgrade, error) {
 	if u.Running.Role != "server" {
-		return apis.Upgrade{}, errors.New("this is an agent: run kelp upgrade --cluster on a server")
+		return apis.Upgrade{}, hint.New("this is an agent", "run kelp upgrade --cluster on a server")
 	}
 	cfg := u.Config
 	c, err := connect(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))

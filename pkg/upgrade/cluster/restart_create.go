@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -26,7 +27,7 @@ import (
 func CreateRestart(ctx context.Context, cfg config.Config, spec apis.UpgradeSpec, note func(string)) (apis.Upgrade, error) {
 	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kelp)
 	if !atomicfile.Exists(kubeconfig) {
-		return apis.Upgrade{}, fmt.Errorf("this machine is not a server: run kelp node %s on a server", noun(spec))
+		return apis.Upgrade{}, hint.New("this machine is not a server", "run kelp node "+noun(spec)+" on a server")
 	}
 	c, err := connect(kubeconfig)
 	if err != nil {
@@ -95,7 +96,7 @@ func checkNodes(spec apis.UpgradeSpec, nodes []corev1.Node, servers []string) (n
 		if !exists[name] && slices.Contains(servers, name) {
 			return nil, fmt.Errorf(withoutNode, name, noun(spec))
 		} else if !exists[name] {
-			return nil, fmt.Errorf("node %q does not exist: kelp node list shows the nodes", name)
+			return nil, hint.Wrap(fmt.Errorf("node %q does not exist", name), "kelp node list shows the nodes")
 		}
 	}
 	switch {

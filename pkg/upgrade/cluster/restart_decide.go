@@ -73,6 +73,9 @@ func (v View) restartEntries() (entries []apis.UpgradeNode) {
 		}
 	}
 	sortNodes(v, entries)
+	slices.SortStableFunc(entries, func(a, b apis.UpgradeNode) int {
+		return slices.Index(v.Spec.Nodes, a.Name) - slices.Index(v.Spec.Nodes, b.Name)
+	})
 	return entries
 }
 
@@ -132,7 +135,7 @@ func (v View) nextRestart(s apis.UpgradeStatus) (next int, waiting string) {
 		default:
 			waiting = fmt.Sprintf("waiting for %s, which is not ready", e.Name)
 		}
-		if n.Server { // servers keep their order, agents pass each other
+		if n.Server || len(v.Spec.Nodes) > 0 { // servers and named nodes keep their order, other agents pass each other
 			break
 		}
 	}

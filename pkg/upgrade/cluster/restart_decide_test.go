@@ -74,6 +74,8 @@ func TestDecideReboot(t *testing.T) {
 		"if required":                    {"s1* 1 disabled, a1 1 required, a2 -", "", ifRequired, "Running: s1=Skipped a1=Draining", "draining a1"},
 		"not required for a restart":     {"s1* 1 required", "", func(v *View) { ifRequired(v); v.Spec.Action = apis.Restart }, "Done: s1=Skipped", ""},
 		"named nodes":                    {"s1* -, a1 -, a2 2", "a2=Restarting", func(v *View) { v.Spec.Nodes = []string{"a2"} }, "Done: a2=Done", ""},
+		"in the order of the names":      {"s1* 1, a1 1, a2 1", "", func(v *View) { v.Spec.Nodes = []string{"a2", "s1", "a1", "a2"} }, "Running: a2=Draining", "draining a2"},
+		"a named agent is not passed":    {"s1* 1, a1 1, a2 -", "", func(v *View) { v.Spec.Nodes = []string{"a2", "a1"} }, "Running:", "waiting for a2"},
 		"a node joins after the request": {"s1* 2, a1 1 new", "s1=Done", nil, "Done: s1=Done", ""},
 		"paused":                         {three, "", func(v *View) { later(v); v.Spec.Paused = true }, "Paused:", "paused"},
 		"restored":                       {three, "s1=Done s3=Restarting!", func(v *View) { v.Restored = true }, "Failed: s1=Done", "restored"},
