@@ -62,9 +62,9 @@ func checkServers(e Evidence, text string) Finding {
 	case len(e.Servers) > len(failed):
 		return problem(subjectAPI, text, fmt.Sprintf("%d of %d servers respond, but requests fail: %s", len(e.Servers)-len(failed), len(e.Servers), e.API.Err), onServer, journal(e))
 	case len(failed) > 0:
-		return problem(subjectAPI, text, "no server is reachable: "+strings.Join(failed, "; "), onServer, "check that this machine can connect to the servers: "+command("nc", "-vz", host(e.Servers[0].Address), port(e.Servers[0].Address)))
+		return problem(subjectAPI, text, "no server is reachable: "+strings.Join(failed, "; "), onServer, "check that this machine can connect to the servers: "+command("nc", "-vzw3", host(e.Servers[0].Address), port(e.Servers[0].Address)))
 	}
-	return problem(subjectAPI, text, "no server is reachable: "+e.API.Err, onServer, "check that the servers are reachable from this machine: nc -vz SERVER 6443")
+	return problem(subjectAPI, text, "no server is reachable: "+e.API.Err, onServer, "check that the servers are reachable from this machine: nc -vzw3 SERVER 6443")
 }
 
 func checkAvailableAPI(e Evidence) []Finding {

@@ -75,7 +75,10 @@ func pullCause(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cause strin
 		return v.Reason == "Failed" && strings.Contains(v.Message, "pull image")
 	}), s.State.Waiting.Message)
 	text := strings.ToLower(strings.ReplaceAll(message, s.Image, "")) // a digest can contain 403
-	message = pullWrappers.ReplaceAllString(strings.ReplaceAll(message, ": "+s.Image+": ", ": "), "")
+	message = pullWrappers.ReplaceAllString(message, "")
+	if name, rest, found := strings.Cut(message, ": "); found && strings.Contains(name, s.Image) && !strings.Contains(name, " ") {
+		message = rest
+	}
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 	}

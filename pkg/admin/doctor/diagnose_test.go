@@ -299,7 +299,7 @@ func TestDatastore(t *testing.T) {
 		"no quorum": {func(e *Evidence) {
 			etcd(e)
 			e.Datastore.Members[1].Problem, e.Datastore.Members[2].Problem, e.Datastore.Err = "unreachable", "unreachable", "timeout"
-		}, Problem, []string{"datastore: etcd lost quorum: 2 of 3 voters are unreachable", "kelp server --cluster-reset"}},
+		}, Problem, []string{"datastore: etcd lost quorum: 2 of 3 voters are unreachable", "KELP_CLUSTER_RESET=true"}},
 		"no leader": {func(e *Evidence) {
 			e.Datastore = Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
 			e.Servers = []Connection{{Node: "b", Err: "i/o timeout"}, {Node: "c", Silent: true}}

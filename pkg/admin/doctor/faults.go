@@ -53,5 +53,5 @@ func replaceData(e Evidence) []string {
 		return []string{"move the damaged data away, and kelp gets it from the other servers: systemctl stop kelp; " +
 			command("mv", dir, filepath.Join("/root", "damaged-etcd")) + "; systemctl start kelp"}
 	}
-	return []string{"kelp snapshot list", "restore the newest snapshot: systemctl stop kelp; kelp snapshot restore SNAPSHOT, then systemctl start kelp"}
+	return []string{"kelp snapshot list", "restore the newest snapshot: systemctl stop kelp; kelp snapshot restore SNAPSHOT && systemctl start kelp"}
 }

@@ -47,7 +47,7 @@ func checkMembers(e Evidence) []Finding {
 	quorum := total/2 + 1
 	switch left := total - unreachable; {
 	case total > 0 && left < quorum:
-		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd lost quorum: %d of %d voters are unreachable", unreachable, total), "", "start kelp on them; if they are permanently lost, run on a remaining server: kelp server --cluster-reset").shows(datastoreDown))
+		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd lost quorum: %d of %d voters are unreachable", unreachable, total), "", "start kelp on them; if they are permanently lost, run on a remaining server: "+resetCluster(e)).shows(datastoreDown))
 	case unreachable > 0 && left == quorum:
 		list = append(list, warning(subjectDatastore, fmt.Sprintf("%d of %d etcd voters are unreachable: etcd loses quorum if another one fails", unreachable, total), "", "kelp etcd members"))
 	case total == 2:
@@ -78,4 +78,12 @@ func serverFailures(e Evidence) []string {
 		}
 	}
 	return failed
+}
+
+// resetCluster returns how a server continues without the other etcd members.
+func resetCluster(e Evidence) string {
+	if e.Unit.Name == "" {
+		return "stop kelp, and start it with --cluster-reset"
+	}
+	return "systemctl set-environment KELP_CLUSTER_RESET=true; " + restartKelp(e) + "; systemctl unset-environment KELP_CLUSTER_RESET"
 }

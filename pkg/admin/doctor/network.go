@@ -26,7 +26,7 @@ func checkNetwork(e Evidence) []Finding {
 		case !c.PodNetwork && tunnel:
 			list = append(list, warning(subjectNetwork, fmt.Sprintf("node %s is unreachable at %s; the API server reaches it through its tunnel", c.Node, c.Address), c.Err, "nothing, if the node is behind a firewall on purpose"))
 		case !c.PodNetwork:
-			list = append(list, problem(subjectNetwork, fmt.Sprintf("node %s is unreachable at %s", c.Node, c.Address), c.Err, command("ping", host(c.Address)), "if the machine runs, allow 10250/tcp between nodes in the firewalls").about(c.Node))
+			list = append(list, problem(subjectNetwork, fmt.Sprintf("node %s is unreachable at %s", c.Node, c.Address), c.Err, command("ping", host(c.Address), "-c", "3"), "if the machine runs, allow 10250/tcp between nodes in the firewalls").about(c.Node))
 		case direct[c.Node] || tunnel:
 			cause := "connections between pods on different nodes fail: " + c.Err
 			if strings.Contains(c.Err, "timeout") || strings.Contains(c.Err, "deadline") {

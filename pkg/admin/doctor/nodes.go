@@ -158,7 +158,7 @@ func checkUnreachable(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Findi
 		return problem(subjectNodes, text, "the machine is up, but kelp is not running on it", on(n.Name, "systemctl start "+unitName(objects.IsServer(n))+"; kelp doctor"))
 	}
 	return problem(subjectNodes, text, fmt.Sprintf("the machine is down, or the network to %s is interrupted: %s", e.Connections[i].Address, e.Connections[i].Err),
-		command("ping", host(e.Connections[i].Address)), doctor, lost)
+		command("ping", host(e.Connections[i].Address), "-c", "3"), doctor, lost)
 }
 
 // runsKelp reports whether the API of a server responds.

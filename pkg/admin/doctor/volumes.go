@@ -69,7 +69,7 @@ func unboundCause(e Evidence, c *corev1.PersistentVolumeClaim) (cause string, ne
 		return cmp.Or(message, "unknown: the StorageClasses could not be listed"), nil
 	case name == nil && !isDefault:
 		return "it has no StorageClass, and there is no default one" + available,
-			[]string{`make one the default: kelp kubectl annotate storageclass CLASS ` + defaultStorageClass + `=true`}
+			[]string{`make one the default: kelp kubectl annotate storageclass CLASS ` + defaultStorageClass + `=true --overwrite`}
 	case name != nil && *name == "":
 		return "its StorageClass is empty, and no PersistentVolume matches it", []string{"create a PersistentVolume, or re-create the claim without storageClassName"}
 	case name != nil && class == nil:

@@ -21,7 +21,7 @@ const connectTimeout = 10 * time.Second
 
 // Errors of Run after which the rest of the API may still serve the user.
 var (
-	ErrForbidden   = errors.New("the user of the kubeconfig is not allowed to")
+	ErrForbidden   = errors.New("the user of the kubeconfig is not allowed to run it")
 	ErrUnsupported = errors.New("the server runs an older version of kelp, or none")
 )
 

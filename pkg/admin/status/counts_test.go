@@ -1,0 +1,10 @@
+package status
+
+import "testing"
+
+func TestCountsWithoutVersionsEndWithState(t *testing.T) {
+	t.Parallel()
+	if got := (Cluster{Nodes: []Node{{Server: true}}}).counts(); got != "1 server, 0 agents, 0 of 1 ready" {
+		t.Error(got)
+	}
+}
