@@ -108,26 +108,26 @@ webhooks:
 // The test also covers a large database and old snapshots.
 func TestDoctorReportsNodePressure(t *testing.T) {
 	scenario.NeedHosts(t, 1)
+	scenario.CheckAdvice(t)
 	s := scenario.OwnServer(t, scenario.SpecNamed("pressed"), "")
 	const file = "/etc/kelp/kubelet.conf.d/10-keep-all.conf"
 	s.MustShell(t, "mkdir -p /etc/kelp/kubelet.conf.d")
 	s.MustWriteFile(t, file, highEvictionThresholds)
 	s.MustStartKelp(t)
-	s.AwaitDiagnoses(t, 2*scenario.Soon, "problem",
+	d := s.AwaitDiagnoses(t, 2*scenario.Soon, "problem",
 		[]string{"nodes: node pressed has MemoryPressure: it evicts pods and accepts no new ones", "kelp kubectl top pods"},
 		[]string{"nodes: node pressed has DiskPressure", "df -h"},
 		[]string{"nodes: node pressed has PIDPressure", "ps -eLf"})
+	s.AdviceFor(d, "problem", "has DiskPressure").Follow(t, "rmi")
 	description := s.SaveSnapshot(t, "old") + ".json"
 	s.MustShell(t, "rm "+file+`; systemctl stop kelp; sed -i 's/"created": *"[^"]*"/"created":"'$(date -u -d '3 days ago' +%FT%TZ)'"/' `+description)
 	s.MustStartKelp(t)
 	s.AwaitNoProblem(t, scenario.Ready, "nodes")
-	s.AwaitDiagnosis(t, scenario.Soon, "warning", "snapshots: the newest valid snapshot is 3d", "kelp snapshot save")
-	s.SaveSnapshot(t, "new")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "snapshots: the newest valid snapshot is 3d", "kelp snapshot save").Follow(t, "save")
 	s.AwaitNoProblem(t, scenario.Soon, "snapshots")
 
 	s.Apply(t, blockingWebhook)
-	s.AwaitDiagnosis(t, scenario.Soon, "problem", "admission: webhook all.guard.test blocks writes of all resources", "the Service guard/guard of the ValidatingWebhookConfiguration guard has no ready endpoints", "kelp kubectl delete validatingwebhookconfiguration guard")
-	s.MustKubectl(t, "delete", "validatingwebhookconfiguration", "guard")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "admission: webhook all.guard.test blocks writes of all resources", "the Service guard/guard of the ValidatingWebhookConfiguration guard has no ready endpoints", "kelp kubectl delete validatingwebhookconfiguration guard").Follow(t, "delete")
 	s.AwaitNoProblem(t, scenario.Ready, "nodes")
 
 	const database = scenario.DataDir + "/server/db/sqlite/state.db"

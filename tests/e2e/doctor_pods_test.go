@@ -81,11 +81,6 @@ kind: Pod
 metadata: {name: gated, namespace: doctor}
 spec: {schedulingGates: [{name: example.test/wait}], containers: [{name: c, image: ` + scenario.WebImage + `}]}
 ---
-apiVersion: v1
-kind: ResourceQuota
-metadata: {name: small, namespace: doctor-quota}
-spec: {hard: {pods: "1"}}
----
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: two, namespace: doctor-quota}
@@ -126,8 +121,11 @@ spec:
 
 func TestDoctorReportsWhyPodsDoNotRun(t *testing.T) {
 	s := scenario.SharedServer(t)
+	scenario.CheckAdvice(t)
 	s.Namespace(t, "doctor")
 	s.Namespace(t, "doctor-quota")
+	s.MustKubectl(t, "-n", "doctor-quota", "create", "quota", "small", "--hard=pods=1")
+	s.AwaitOutput(t, "kelp kubectl -n doctor-quota get quota small -o jsonpath={.status.used.pods}", "0") // it applies only with a status
 	s.Apply(t, failingPods)
 	s.MustKubectl(t, "-n", "doctor", "delete", "pod", "kept", "--grace-period=1", "--wait=false")
 	defer s.MustKubectl(t, "-n", "doctor", "patch", "pod", "kept", "-p", `{"metadata":{"finalizers":null}}`)
@@ -157,14 +155,14 @@ func TestDoctorReportsWhyPodsDoNotRun(t *testing.T) {
 	s.MustKubectl(t, "cordon", node)
 	defer s.MustKubectl(t, "uncordon", node)
 	s.MustKubectl(t, "taint", "node", node, "example.test/taint=kept:NoSchedule")
-	defer s.MustKubectl(t, "taint", "node", node, "example.test/taint-")
+	defer s.Kelp(t, "kubectl", "taint", "node", node, "example.test/taint-") // fails if it is gone
 	pod := strings.Split(failingPods, "---")[0]
 	s.Apply(t, strings.NewReplacer("large", "late", `"1000"`, "1m").Replace(pod))
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/late is Pending", "1 node cordoned: "+node, "kelp kubectl uncordon")
-	s.AwaitDiagnosis(t, scenario.Soon, "warning", "nodes: node "+node+" is cordoned", "kelp kubectl uncordon "+node)
-	s.MustKubectl(t, "uncordon", node)
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "nodes: node "+node+" is cordoned", "kelp kubectl uncordon "+node).Follow(t, "uncordon")
 	s.Apply(t, strings.NewReplacer("large", "tainted", `"1000"`, "1m").Replace(pod))
-	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/tainted is Pending", "1 node with untolerated taints: example.test/taint=kept:NoSchedule on "+node, "kelp kubectl taint node")
+	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/tainted is Pending", "1 node with untolerated taints: example.test/taint=kept:NoSchedule on "+node, "kelp kubectl taint node").
+		Follow(t, "taint node", "NODE", node, "KEY", "example.test/taint")
 	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "pods: pod doctor/kept is stuck in Terminating", "its finalizers were not removed: example.test/keep", "describe pod kept")
 }
 

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/internal/scenario"
@@ -53,21 +52,12 @@ spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never, containers: [{na
 // followAdvice waits for a finding, and runs all commands that it suggests.
 func followAdvice(t *testing.T, s *scenario.Server, level string, parts ...string) {
 	t.Helper()
-	for _, f := range s.AwaitDiagnoses(t, scenario.PodUp, level, parts).Answers {
-		if !(scenario.Diagnosis{Answers: []scenario.Finding{f}}).Contains(level, parts...) {
-			continue
-		}
-		for _, next := range f.Next {
-			if _, command, explained := strings.Cut(next, ": "); explained {
-				next = command
-			}
-			s.MustShell(t, next)
-		}
-	}
+	s.AwaitDiagnosis(t, scenario.PodUp, level, parts...).FollowAll(t)
 }
 
 func TestAdviceOfDoctorMendsSite(t *testing.T) {
 	s := scenario.SharedServer(t)
+	scenario.CheckAdvice(t)
 	s.Namespace(t, "mistakes")
 	s.Namespace(t, "mistakes-probe")
 	s.Apply(t, mistakenSite)

@@ -25,19 +25,18 @@ func awaitHealthy(t *testing.T, s *scenario.Server) {
 
 func TestDoctorReportsWhyDNSFails(t *testing.T) {
 	s := scenario.SharedServer(t)
+	scenario.CheckAdvice(t)
 	s.AwaitNoProblem(t, scenario.Ready, "dns")
 	system := func(args ...string) { s.MustKubectl(t, append([]string{"-n", "kube-system"}, args...)...) }
 	system("patch", "service", "kube-dns", "-p", `{"spec":{"selector":{"k8s-app":"another"}}}`)
 	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "does not resolve kubernetes.default.svc", "the Service kube-dns has no ready endpoints", "systemctl restart kelp")
 	system("patch", "service", "kube-dns", "-p", `{"spec":{"selector":{"k8s-app":"kube-dns"}}}`)
 	system("scale", "deployment", "coredns", "--replicas=0")
-	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "CoreDNS is scaled to 0", "scale deploy/coredns --replicas=1")
-	system("scale", "deployment", "coredns", "--replicas=1")
+	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "CoreDNS is scaled to 0", "scale deploy/coredns --replicas=1").Follow(t, "scale")
 	s.AwaitDeployments(t, "kube-system", 1, scenario.PodUp)
 	s.AwaitNoProblem(t, 3*scenario.Soon, "dns")
 	system("delete", "service", "kube-dns")
-	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "the Service kube-dns does not exist", "systemctl restart kelp")
-	s.MustShell(t, "systemctl restart kelp")
+	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "the Service kube-dns does not exist", "systemctl restart kelp").Follow(t, "restart")
 	s.AwaitNoProblem(t, scenario.Ready, "dns")
 }
 
@@ -49,19 +48,18 @@ func TestDoctorReportsMissingControllerManagerRole(t *testing.T) {
 		t.Fatalf("ClusterRoleBinding %s is for %s", binding, text)
 	}
 	s.MustKubectl(t, "delete", "clusterrolebinding", binding)
-	s.AwaitDiagnosis(t, scenario.Soon, "problem", "controllers: kube-controller-manager is not allowed to list deployments", "the ClusterRole or ClusterRoleBinding "+binding, "systemctl restart kelp")
-	// The suggested command fixes it.
-	s.MustShell(t, "systemctl restart kelp")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "controllers: kube-controller-manager is not allowed to list deployments", "the ClusterRole or ClusterRoleBinding "+binding, "systemctl restart kelp").Follow(t, "restart")
 	s.AwaitNoProblem(t, scenario.Ready, "controllers")
 }
 
 // While kelp is stopped, the doctor reports why, and its suggestions work.
 func TestDoctorWithoutKelp(t *testing.T) {
 	s := scenario.SharedServer(t)
+	scenario.CheckAdvice(t)
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready) // the bundle contains the log of CoreDNS
 	s.MustStopKelp(t)
 	defer s.MustShell(t, "systemctl start kelp")
-	s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: kelp is not running", "systemctl start kelp")
+	stopped := s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: kelp is not running", "systemctl start kelp")
 	d, _, err := s.Doctor(t.Context())
 	if err != nil || !d.Contains("problem", "api: the API server is unreachable", "kelp is not running") || !d.Contains("unknown", "cluster: ", "the API server is unreachable") {
 		t.Errorf("want the API server as unreachable and the cluster as not checked, got %+v, %v", d, err)
@@ -81,14 +79,15 @@ func TestDoctorWithoutKelp(t *testing.T) {
 	}
 	s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: kelp is not running", "port 6443 (API server) is in use by socat")
 	s.AwaitDiagnosis(t, scenario.Soon, "problem", "port 6443: port 6443 (API server) is in use by socat")
-	s.MustShell(t, "systemctl stop taker; systemctl reset-failed kelp; systemctl start kelp")
+	s.MustShell(t, "systemctl stop taker; systemctl reset-failed kelp")
+	stopped.Follow(t, "systemctl start")
 	s.AwaitNoProblem(t, scenario.Ready, "kelp")
 	s.AwaitNoProblem(t, scenario.Soon, "api", "warning") // slow on a busy machine
 
 	// The running API server rejects expired certificates.
 	reissue(t, s, "kelp", -50*time.Hour, -time.Hour)
-	s.AwaitDiagnoses(t, scenario.Soon, "problem", []string{"api: the API server at https://127.0.0.1:6443 is unreachable", "certificate kelp expired", "kelp certificate rotate kelp"}, []string{"certificates: certificate kelp expired"})
-	s.MustShell(t, hosts.KelpPath+" certificate rotate kelp")
+	d = s.AwaitDiagnoses(t, scenario.Soon, "problem", []string{"api: the API server at https://127.0.0.1:6443 is unreachable", "certificate kelp expired", "kelp certificate rotate kelp"}, []string{"certificates: certificate kelp expired"})
+	s.AdviceFor(d, "problem", "api: ").Follow(t, "kelp certificate rotate")
 	s.AwaitNoProblem(t, scenario.Soon, "api")
 }
 

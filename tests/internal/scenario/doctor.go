@@ -53,13 +53,26 @@ func (s *Server) Doctor(ctx context.Context, args ...string) (d Diagnosis, statu
 }
 
 // AwaitDiagnosis waits until kelp doctor prints a finding with these parts.
-func (s *Server) AwaitDiagnosis(t *testing.T, limit time.Duration, level string, parts ...string) {
+func (s *Server) AwaitDiagnosis(t *testing.T, limit time.Duration, level string, parts ...string) Advice {
 	t.Helper()
-	s.AwaitDiagnoses(t, limit, level, parts)
+	return s.AdviceFor(s.AwaitDiagnoses(t, limit, level, parts), level, parts...)
+}
+
+// AwaitNoFinding waits until kelp doctor checks the cluster, and prints no finding with these parts.
+func (s *Server) AwaitNoFinding(t *testing.T, level string, parts ...string) {
+	t.Helper()
+	hosts.Eventually(t, PodUp, fmt.Sprintf("kelp doctor no longer reports %q", parts), func(ctx context.Context) error {
+		d, _, err := s.Doctor(ctx)
+		if d.Contains(level, parts...) || d.Contains("unknown", "cluster: ") {
+			return fmt.Errorf("it reports %+v", d.Answers)
+		}
+		return err
+	})
 }
 
 // AwaitDiagnoses waits until kelp doctor prints all these findings in one run, and returns its
-// output. For problems, the exit status must be 3.
+// output. For problems, the exit status must be 3. In the scenarios of advice.Tested, it also runs the
+// suggested commands that only read.
 func (s *Server) AwaitDiagnoses(t *testing.T, limit time.Duration, level string, all ...[]string) (d Diagnosis) {
 	t.Helper()
 	var last error // of the last complete run
@@ -84,6 +97,9 @@ func (s *Server) AwaitDiagnoses(t *testing.T, limit time.Duration, level string,
 		d = now
 		return nil
 	})
+	for _, parts := range all {
+		s.AdviceFor(d, level, parts...).look(t)
+	}
 	return d
 }
 

@@ -1,0 +1,89 @@
+package rules
+
+import (
+	"go/ast"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/internal/advice"
+)
+
+// adviceText returns the text of an expression, with X for what is not constant.
+func adviceText(n ast.Node) string {
+	words := func(list []ast.Expr) string {
+		var all []string
+		for _, e := range list {
+			all = append(all, adviceText(e))
+		}
+		return strings.Join(all, " ")
+	}
+	switch n := n.(type) {
+	case *ast.BasicLit:
+		text, _ := strconv.Unquote(n.Value) // numbers have none
+		return text
+	case *ast.BinaryExpr:
+		return adviceText(n.X) + adviceText(n.Y)
+	case *ast.CompositeLit:
+		return words(n.Elts)
+	case *ast.CallExpr:
+		switch calledName(n) {
+		case "command":
+			return words(n.Args)
+		case "kubectl":
+			return "kelp kubectl " + words(n.Args[1:])
+		}
+	}
+	return "X"
+}
+
+func calledName(n ast.Node) string {
+	if call, ok := n.(*ast.CallExpr); ok {
+		if name, ok := call.Fun.(*ast.Ident); ok {
+			return name.Name
+		}
+	}
+	return ""
+}
+
+func TestEachSuggestedCommandHasScenario(t *testing.T) {
+	t.Parallel()
+	all, suggested := sources(t), map[string]string{}
+	for _, s := range all {
+		if s.test() || !slices.Contains([]string{"pkg/admin/doctor", "pkg/health"}, s.dir) {
+			continue
+		}
+		for n := range ast.Preorder(s.ast) {
+			text := adviceText(n)
+			kinds := advice.Kinds(text)
+			if calledName(n) == "command" && text != "X" && len(kinds) == 0 {
+				t.Errorf("%s suggests %q: add its program to tests/internal/advice/commands.go", s.at(n.Pos()), text)
+			}
+			for _, kind := range kinds {
+				suggested[kind] = s.at(n.Pos())
+			}
+		}
+	}
+	listed := slices.Concat(slices.AppendSeq(slices.Collect(maps.Values(advice.Tested)), maps.Values(advice.Untested))...)
+	for kind, at := range suggested {
+		// The resource of a kubectl command can be a variable.
+		withResource := func(l string) bool { return strings.Contains(l, "kubectl") && strings.HasPrefix(l, kind+" ") }
+		if !slices.Contains(listed, kind) && !slices.ContainsFunc(listed, withResource) {
+			t.Errorf("%s suggests %q, which users paste as root: run it in a scenario, and name that in tests/internal/advice/tested.go", at, kind)
+		}
+	}
+	for _, kind := range slices.Concat(slices.Collect(maps.Values(advice.Untested))...) {
+		if suggested[kind] == "" {
+			t.Errorf("the doctor no longer suggests %q: remove it from tests/internal/advice/tested.go", kind)
+		}
+	}
+	for name := range advice.Tested {
+		checked := regexp.MustCompile(`\nfunc ` + name + `\(.*\n.*\n\tscenario.CheckAdvice\(t\)`)
+		if !slices.ContainsFunc(all, func(s source) bool { return checked.MatchString(s.text) }) {
+			t.Errorf("tests/internal/advice/tested.go names %s, which does not call scenario.CheckAdvice in its second line", name)
+		}
+	}
+}
