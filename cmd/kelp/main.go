@@ -6,9 +6,17 @@ import (
 	"os"
 
 	"github.com/kelp-project/kelp/pkg/cli"
+	"github.com/kelp-project/kelp/pkg/process/container"
 )
 
 func main() {
+	if container.NeedsInit(os.Getpid(), os.Args) {
+		status, err := container.Init(os.Args)
+		if err != nil {
+			status = cli.Report(os.Stderr, err)
+		}
+		os.Exit(status)
+	}
 	if err := cli.Run(context.Background(), os.Args); err != nil {
 		os.Exit(cli.Report(os.Stderr, err))
 	}

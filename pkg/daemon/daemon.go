@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/process/clock"
+	"github.com/kelp-project/kelp/pkg/process/container"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -74,6 +75,12 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	}
 	entry.Info("starting kelp " + role.Name)
 	report.Log(ctx)
+	if !cfg.Components.DisableAgent {
+		// The control plane runs without it, and the kubelet reports its own failure.
+		if err := container.LeaveRootCgroup(ctx); err != nil {
+			log.G(ctx).WithError(err).Warn("failed to prepare the cgroup of the container for pods")
+		}
+	}
 	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
 		return false, err
 	}

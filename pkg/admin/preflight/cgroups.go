@@ -12,13 +12,15 @@ import (
 type Cgroups struct {
 	Unified     bool     // version 2
 	Controllers []string // available ones
+	ReadOnly    bool     // of version 2, as in a container that is not privileged
 }
 
 // observeCgroups reads the controllers below root, the usual mount point.
 func observeCgroups(proc, root string) Cgroups {
 	var st unix.Statfs_t
 	if unix.Statfs(root, &st) == nil && st.Type == unix.CGROUP2_SUPER_MAGIC {
-		return Cgroups{Unified: true, Controllers: strings.Fields(readText(root, "cgroup.controllers"))} // no controllers on an error
+		controllers := strings.Fields(readText(root, "cgroup.controllers")) // none on an error
+		return Cgroups{Unified: true, Controllers: controllers, ReadOnly: st.Flags&unix.ST_RDONLY != 0}
 	}
 	return Cgroups{Controllers: mountedControllers(readText(proc, "self", "mountinfo"))}
 }
@@ -52,6 +54,8 @@ func checkCgroups(c Cgroups) []Finding {
 		}
 	}
 	switch {
+	case c.ReadOnly:
+		return []Finding{failure(check, "/sys/fs/cgroup is read-only", "run the container with --privileged")}
 	case len(missing) > 0 && slices.Contains(missing, "memory"):
 		return []Finding{failure(check, "missing cgroup controllers: "+strings.Join(missing, ", "), "add cgroup_enable=memory cgroup_memory=1 to the kernel command line, or mount /sys/fs/cgroup")}
 	case len(missing) > 0:
