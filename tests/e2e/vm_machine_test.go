@@ -4,10 +4,11 @@ package e2e
 
 import (
 	"context"
+	"errors"
+	"os"
+	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -15,113 +16,158 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/vm"
 )
 
-// vmLimit limits each test. Emulation is about ten times slower than a real machine.
-const vmLimit = 30 * time.Minute
+// vmLimit limits each step. It suits an emulator that shares its processor with other tests.
+const vmLimit = 40 * time.Minute
 
-// vmPrelude begins each script. The script prints its results on the console, in lines that start
-// with @@.
-const vmPrelude = `#!/bin/bash
-exec >/dev/ttyS0 2>&1
-say() { echo "@@ $*"; }
-fail() {
-	say "failed: $*"
-	kelp status
-	kelp kubectl get pods -A -o wide
-	kelp kubectl describe pods
-	journalctl -u kelp -o cat --no-pager -n 100
-	systemctl poweroff -ff
+// machine is the virtual machine of a test.
+type machine struct {
+	*vm.Machine
+	t       *testing.T
+	started time.Time
+	dir     string // for the kubeconfig and the cache of kubectl
 }
-until_is() { # WHAT WANT COMMAND...
-	for ((i = 0; i < 60; i++)); do
-		began=$SECONDS
-		got=$("${@:3}" 2>&1) && [ "$got" = "$2" ] && return
-		# Each attempt takes seconds of processor time, which the awaited process needs, too.
-		sleep $((1 + 2 * (SECONDS - began)))
-	done
-	fail "$1 is $got, not $2"
-}
-retry() { # COMMAND...
-	for ((i = 0; i < 10; i++)); do
-		"$@" && return
-		sleep 5
-	done
-	return 1
-}
-modprobe -a overlay nf_tables vxlan veth virtio_net
-ip link set eth0 up && ip addr add 10.0.2.15/24 dev eth0 && ip route add default via 10.0.2.2
-`
 
-const vmUnit = `[Unit]
-Description=the smoke test
-[Service]
-Type=oneshot
-ExecStart=/root/smoke
-TimeoutStartSec=infinity
-`
-
-// vmStarting lets one machine start at a time, because the first one unpacks the kernel.
-var vmStarting sync.Mutex
-
-// startMachine boots a machine with kelp and the test application, which runs a script at each boot.
-func startMachine(ctx context.Context, t *testing.T, spec vm.Spec, script string) *vm.Machine {
+// outside runs a command in the checkout, and returns its output.
+func outside(t *testing.T, args ...string) string {
 	t.Helper()
-	vmStarting.Lock()
-	defer vmStarting.Unlock()
+	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+	cmd.Dir, cmd.Stderr = "../..", t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", args, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func kelpBinary(t *testing.T) string {
+	t.Helper()
 	binary, err := hosts.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	image, err := hosts.WebImage(ctx)
+	return binary
+}
+
+// installFiles returns a directory with the files for an installation without internet access.
+func installFiles(t *testing.T, binary string) string {
+	t.Helper()
+	dir := t.TempDir()
+	outside(t, "sh", "-euc", `cp install.sh "$0"; cp "$1" "$0/kelp"; sha256sum "$1" >"$0/kelp.sha256"`, dir, binary)
+	return dir
+}
+
+// bootMachine returns when a machine has booted. With KELP_VM_KEEP=1, the machine of a failed test
+// runs until someone turns it off.
+func bootMachine(t *testing.T, spec vm.Spec) *machine {
+	t.Helper()
+	spec.System, spec.Temp = outside(t, "scripts/vmdisk", spec.Arch), t.TempDir()
+	spec.Ports, spec.Console = []int{80, 443, 6443, 8080}, t.Output()
+	running, err := vm.Start(t.Context(), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
-	archive := filepath.Join(t.TempDir(), "web.tar")
-	if err := hosts.WriteArchive(archive, "example.test/web:1", image); err != nil {
-		t.Fatal(err)
-	}
-	if spec.Dir, err = filepath.Abs("../../.build/vm"); err != nil {
-		t.Fatal(err)
-	}
-	spec.Files[hosts.KelpPath], spec.Files["/var/lib/kelp/images/web.tar"] = binary, archive
-	spec.Texts["/etc/systemd/system/kelp.service"] = strings.NewReplacer("TimeoutStartSec=5min", "TimeoutStartSec=10min", "WatchdogSec=2min", "WatchdogSec=20min", "Restart=no", "Restart=on-failure").Replace(hosts.Unit("server"))
-	spec.Texts["/etc/systemd/system/smoke.service"], spec.Texts["/root/smoke"] = vmUnit, vmPrelude+script
-	spec.Enable = []string{"kelp.service", "smoke.service"}
-	m, err := vm.Start(ctx, spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := m.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(running.Stop)
+	m := &machine{Machine: running, t: t, started: time.Now(), dir: t.TempDir()}
+	t.Cleanup(m.dumpOnFailure)
+	t.Log("forwarded ports:", m.Addresses)
+	m.awaitBoot("")
 	return m
 }
 
-// runMachine runs a script until the machine is off, and returns its results. It fails unless each of
-// wanted begins one of them.
-func runMachine(t *testing.T, spec vm.Spec, script string, wanted ...string) (steps []string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), vmLimit)
+func (m *machine) dumpOnFailure() {
+	if !m.t.Failed() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	started := time.Now()
-	var console []string
-	for line := range startMachine(ctx, t, spec, script).Lines {
-		console = append(console, line)
-		if _, step, ok := strings.Cut(line, "@@ "); ok {
-			t.Logf("%7s %s", time.Since(started).Round(100*time.Millisecond), step)
-			steps = append(steps, step)
-		}
+	m.t.Log(m.Shell(ctx, "journalctl --no-pager --lines=150; kelp status || true"))
+	if os.Getenv("KELP_VM_KEEP") != "" {
+		_, _ = m.Shell(context.Background(), "tail -f /dev/null")
 	}
-	for _, want := range wanted {
-		if !containsStep(steps, want) {
-			t.Errorf("the script did not print %q; the console:\n%s", want, strings.Join(console, "\n"))
-			break
-		}
-	}
-	return steps
 }
 
-func containsStep(steps []string, prefix string) bool {
-	return slices.ContainsFunc(steps, func(s string) bool { return strings.HasPrefix(s, prefix) })
+// passed logs a step with the time since the start.
+func (m *machine) passed(step string) {
+	m.t.Helper()
+	m.t.Logf("%6s %s", time.Since(m.started).Round(time.Second), step)
+}
+
+// run runs a script on the machine, and returns its output.
+func (m *machine) run(script string) string {
+	m.t.Helper()
+	ctx, cancel := context.WithTimeout(m.t.Context(), vmLimit)
+	defer cancel()
+	out, err := m.Shell(ctx, script)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	return out
+}
+
+// check compares the output of a script.
+func (m *machine) check(script, want string) {
+	m.t.Helper()
+	if got := m.run(script); got != want {
+		m.t.Errorf("%s: got %q, want %q", script, got, want)
+	}
+}
+
+// await calls try until it returns nil. Attempts are rare, because they take processor time from the
+// machine, and limited, because a machine that boots drops connections.
+func (m *machine) await(what string, try func(context.Context) error) {
+	m.t.Helper()
+	deadline := time.Now().Add(vmLimit)
+	for range time.Tick(5 * time.Second) {
+		ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Minute)
+		err := try(ctx)
+		cancel()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			m.t.Fatalf("%s: %v", what, err)
+		}
+	}
+}
+
+const bootID = "cat /proc/sys/kernel/random/boot_id"
+
+// awaitBoot waits for a boot with another ID.
+func (m *machine) awaitBoot(previous string) {
+	m.t.Helper()
+	m.await("boot", func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+		defer cancel()
+		id, err := m.Shell(ctx, bootID)
+		if err == nil && id == previous {
+			return errors.New("the machine has not shut down")
+		}
+		return err
+	})
+	m.passed("booted")
+}
+
+// rebootWith runs a command that ends the connection, and waits for the next boot.
+func (m *machine) rebootWith(command string) {
+	m.t.Helper()
+	m.awaitBoot(m.run(bootID + "; (sleep 0.2; " + command + ") >/dev/console 2>&1 &"))
+}
+
+// install runs install.sh with the default settings.
+func (m *machine) install() {
+	m.t.Helper()
+	m.passed(m.run("INSTALL_KELP_BIN=/mnt/kelp INSTALL_KELP_TIMEOUT=900 sh /mnt/install.sh"))
+	m.useKubeconfig(m.run("cat /etc/kelp/kubeconfig.yaml"))
+}
+
+// addWebImage adds the archive of the test application to a directory.
+func addWebImage(t *testing.T, dir string) {
+	t.Helper()
+	image, err := hosts.WebImage(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := hosts.WriteArchive(filepath.Join(dir, "web.tar"), "example.test/web:1", image); err != nil {
+		t.Fatal(err)
+	}
 }

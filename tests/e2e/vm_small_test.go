@@ -3,6 +3,9 @@
 package e2e
 
 import (
+	"context"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/internal/vm"
@@ -33,39 +36,50 @@ spec:
   defaultBackend: {service: {name: site, port: {number: 80}}}
 `
 
-// vmSmallScript visits the site for two minutes of the machine's clock, in which the kubelet looks
-// for a lack of memory twelve times.
-const vmSmallScript = `
-visit() { busybox wget -q -O - http://10.0.2.15/; }
-responders() { for _ in {1..25}; do visit || return; done | sort -u | wc -l; }
-megabytes() { echo $(($(grep -m1 "^$1:" "$2" | tr -dc 0-9) / 1024)); }
-systemctl start kelp || fail "kelp did not start"
-say "ready $(cut -d' ' -f1 /proc/uptime)"
-until_is "the number of the site's pods" 5 responders
-say "site $(cut -d' ' -f1 /proc/uptime)"
+// vmVisits visits the site for two minutes of the machine's clock, in which the kubelet looks for a
+// lack of memory twelve times. Then it prints the use of memory.
+const vmVisits = `
 for ((end = SECONDS + 120; SECONDS < end; )); do
-	visit >/dev/null || fail "a visit of the site"
+	busybox wget -q -O /dev/null http://10.0.2.15/
 	sleep 1
 done
+megabytes() { echo $(($(grep -m1 "^$1:" "$2" | tr -dc 0-9) / 1024)); }
 status=/proc/$(systemctl show -p MainPID --value kelp)/status
-say "memory: machine $(megabytes MemTotal /proc/meminfo) MB, available $(megabytes MemAvailable /proc/meminfo), anonymous $(megabytes AnonPages /proc/meminfo), of it kelp $(megabytes RssAnon $status)"
-grep -qx 'oom_kill 0' /proc/vmstat || fail "the kernel has killed a process"
-[ "$(systemctl show -p NRestarts --value kelp)" = 0 ] || fail "kelp has restarted"
-events=$(kelp kubectl get events -A -o 'jsonpath={.items[*].reason}') || fail "list events"
-case $events in *Evict* | *InsufficientMemory*) fail "the kubelet lacked memory: $events" ;; esac
-restarts=$(kelp kubectl get pods -A -o 'jsonpath={.items[*].status.containerStatuses[*].restartCount}')
-[ "$restarts" = "0 0 0 0 0 0 0" ] || fail "the restarts of the site, the gateway and CoreDNS are $restarts"
-say "no evictions"
-systemctl poweroff -ff
+echo "memory: machine $(megabytes MemTotal /proc/meminfo) MB, available $(megabytes MemAvailable /proc/meminfo), anonymous $(megabytes AnonPages /proc/meminfo), of it kelp $(megabytes RssAnon $status)"
 `
 
 // A server with the default settings serves a site with five pods on a machine with 512 MB and no
 // swap. Nothing is evicted, killed or restarted.
 func TestVirtualMachineWith512MB(t *testing.T) {
 	t.Parallel()
-	runMachine(t, vm.Spec{
-		Memory: 512,
-		Files:  map[string]string{},
-		Texts:  map[string]string{"/var/lib/kelp/server/manifests/site.yaml": vmSite},
-	}, vmSmallScript, "ready ", "site ", "memory: ", "no evictions")
+	files := installFiles(t, kelpBinary(t))
+	addWebImage(t, files)
+	m := bootMachine(t, vm.Spec{Arch: "amd64", Memory: 512, Files: files})
+	m.run("install -D /mnt/web.tar /var/lib/kelp/images/web.tar")
+	m.install()
+	m.apply(vmSite)
+	responders := map[string]bool{}
+	m.await("pages of five pods", func(ctx context.Context) error {
+		for range 5 {
+			page, err := m.visit(ctx, "http", 80)
+			if err != nil {
+				return err
+			}
+			responders[page] = true
+		}
+		if len(responders) != 5 {
+			return fmt.Errorf("got the pages %v", responders)
+		}
+		return nil
+	})
+	m.passed("five pods respond")
+	m.passed(m.run(vmVisits))
+	m.check("grep oom_kill /proc/vmstat", "oom_kill 0")
+	m.check("systemctl show --value -p NRestarts kelp", "0")
+	if events := m.kubectl("get", "events", "-A", "-o=jsonpath={.items[*].reason}"); strings.Contains(events, "Evict") || strings.Contains(events, "InsufficientMemory") {
+		t.Errorf("the kubelet lacked memory: %s", events)
+	}
+	if restarts := m.kubectl("get", "pods", "-A", "-o=jsonpath={.items[*].status.containerStatuses[*].restartCount}"); restarts != "0 0 0 0 0 0 0" {
+		t.Errorf("the restarts of the site, the gateway and CoreDNS are %s", restarts)
+	}
 }

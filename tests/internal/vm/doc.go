@@ -1,10 +1,9 @@
-// Package vm boots a virtual machine with Debian's cloud kernel, cgroup version 2, and a root file
-// system that is created from the installed packages. It tests what package hosts cannot: another
-// kernel and real reboots. Emulation makes everything about ten times slower, so only one test uses
-// it.
+// Package vm boots an emulated machine with a minimal Debian 13: its cloud kernel, cgroup v2, udev,
+// AppArmor, networkd, resolved, and nft without iptables. It tests what package hosts cannot: another
+// kernel, another architecture and real reboots. scripts/vmdisk creates the disk.
 //
-//	m, err := vm.Start(ctx, vm.Spec{Files: …, Units: …}) // kernel, disk, qemu
-//	for line := range m.Lines { … }                      // its serial console
+// Emulation is ten to thirty times slower, and each start of the kelp binary takes seconds. So tests
+// use the API and the sites from outside, through forwarded ports.
 //
 // It does not use KVM, which hangs at boot on the machines that run the tests.
 package vm
