@@ -1,6 +1,8 @@
 package server
 
 import (
+	"time"
+
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/gatewayapi"
@@ -17,7 +19,7 @@ func gatewayComponents(s *subsystems) []supervisor.Component {
 		{Name: names.Ingress, After: after, Run: ingresses.Run, Ready: ingresses.Ready, Enabled: s.gateway, OnDisable: ingresses.Remove},
 		{
 			// The CustomResourceDefinitions are large: pods need CoreDNS first.
-			Name: names.GatewayAPI, After: after, Wants: []string{names.PackagedComponents},
+			Name: names.GatewayAPI, After: after, Wants: []string{names.PackagedComponents}, WantsLimit: 15 * time.Second,
 			Run: gateways.Run, Ready: gateways.Ready, Enabled: s.gatewayAPI, OnDisable: gateways.Remove,
 		},
 		{Name: names.GatewayCertificates, After: after, Run: s.websites.Run, Ready: s.websites.Ready, Message: s.websites.Message, Enabled: s.gateway},

@@ -16,6 +16,8 @@ type Component struct {
 	After []string
 	// Wants is like After, but the component starts also when one of these has failed.
 	Wants []string
+	// WantsLimit ends the wait for Wants. It counts from when After is ready. The default is 5 minutes.
+	WantsLimit time.Duration
 	// Waits are conditions of other components that must hold before each call of Run.
 	Waits []Wait
 	// Run runs the component until ctx is done, cleans up and returns.

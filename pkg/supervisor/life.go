@@ -1,11 +1,13 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
 	"runtime/pprof"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,14 +51,21 @@ func (s *Supervisor) supervise(starting context.Context, p *part) error {
 
 // await waits for the dependencies of p. It returns false if p must not start any more.
 func (s *Supervisor) await(starting context.Context, p *part) bool {
+	required := func(name string) bool { return slices.Contains(p.After, name) }
+	var limit <-chan time.Time
 	for {
 		s.mu.Lock()
-		waiting, moved := len(s.waitsFor(p)) > 0, s.moved
+		pending, moved := s.waitsFor(p), s.moved
 		s.mu.Unlock()
-		if !waiting {
+		if len(pending) == 0 {
 			return starting.Err() == nil
 		}
+		if limit == nil && !slices.ContainsFunc(pending, required) {
+			limit = time.After(cmp.Or(p.WantsLimit, wantsLimit))
+		}
 		select {
+		case <-limit:
+			return starting.Err() == nil
 		case <-moved:
 		case <-starting.Done():
 			return false

@@ -34,6 +34,8 @@ const (
 	// slowStart is the time after which pending components are logged for the first time, and have a
 	// problem.
 	slowStart = 30 * time.Second
+	// wantsLimit is the default of Component.WantsLimit.
+	wantsLimit = 5 * time.Minute
 )
 
 // Options are optional functions that a supervisor calls.
