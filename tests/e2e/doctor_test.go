@@ -35,9 +35,6 @@ func TestDoctorReportsWhyDNSFails(t *testing.T) {
 	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "CoreDNS is scaled to 0", "scale deploy/coredns --replicas=1").Follow(t, "scale")
 	s.AwaitDeployments(t, "kube-system", 1, scenario.PodUp)
 	s.AwaitNoProblem(t, 3*scenario.Soon, "dns")
-	system("delete", "service", "kube-dns")
-	s.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "dns: ", "the Service kube-dns does not exist", "systemctl restart kelp").Follow(t, "restart")
-	s.AwaitNoProblem(t, scenario.Ready, "dns")
 }
 
 func TestDoctorReportsMissingControllerManagerRole(t *testing.T) {

@@ -8,15 +8,16 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/kube-aggregator/pkg/apis/apiregistration/v1/helper"
 )
 
 // removeRemote deletes an APIService that refers to a Service, if the manifest has one without a
 // Service: the API server serves that API itself. Otherwise the discovery of API servers would
 // contain the API of the Service until they restart, and namespaces could not be deleted when the
-// Service is gone. The error is errDeleting after a deletion, so that the API servers notice it
-// before the next attempt.
-func removeRemote(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured) error {
+// Service is gone. The error is errDeleting until the aggregator has dropped the old one.
+func (c *client) removeRemote(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured) error {
 	refers := func(o *unstructured.Unstructured) bool {
 		service, _, _ := unstructured.NestedMap(o.Object, "spec", "service")
 		return service != nil
@@ -26,6 +27,8 @@ func removeRemote(ctx context.Context, r dynamic.ResourceInterface, o *unstructu
 	}
 	current, err := r.Get(ctx, o.GetName(), metav1.GetOptions{})
 	switch {
+	case apierrors.IsNotFound(err) && c.packaged: // a definition can keep the API of a user in the discovery
+		return checkDropped(c.groups, o.GetName())
 	case apierrors.IsNotFound(err), err == nil && !refers(current):
 		return nil
 	case err != nil:
@@ -38,4 +41,17 @@ func removeRemote(ctx context.Context, r dynamic.ResourceInterface, o *unstructu
 	}
 	log.G(ctx).WithField("name", refOf(o)).Info("replacing APIService, because the API server serves the API itself")
 	return errDeleting
+}
+
+// checkDropped returns errDeleting while the discovery has the API of a deleted APIService. The
+// aggregator queues only names: it would take a deletion and a quick creation for an update.
+func checkDropped(groups discovery.AggregatedDiscoveryInterface, name string) error {
+	_, current, stale, err := groups.GroupsAndMaybeResources()
+	if err != nil {
+		return fmt.Errorf("discover APIs: %w", err)
+	}
+	if api := helper.APIServiceNameToGroupVersion(name); current[api] != nil || stale[api] != nil {
+		return errDeleting
+	}
+	return nil
 }

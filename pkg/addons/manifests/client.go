@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
 	"k8s.io/client-go/util/retry"
@@ -57,6 +58,8 @@ type cluster interface {
 	// version returns a text that differs after each change of an object. It is empty if the object
 	// does not exist.
 	version(ctx context.Context, r Ref) (string, error)
+	// missing reports whether an object is known not to exist.
+	missing(ctx context.Context, r Ref) bool
 	// delete deletes an object of an Addon, if it exists. The error is errForeign if it is another
 	// object with that name.
 	delete(ctx context.Context, r Ref, of Addon) error
@@ -77,10 +80,12 @@ var _ cluster = (*client)(nil)
 
 // client implements cluster with the API server.
 type client struct {
-	dynamic dynamic.Interface
-	kube    kubernetes.Interface
-	mapper  *restmapper.DeferredDiscoveryRESTMapper
-	cache   *addonCache
+	dynamic  dynamic.Interface
+	kube     kubernetes.Interface
+	metadata metadata.Interface
+	groups   discovery.AggregatedDiscoveryInterface // of this API server only
+	mapper   *restmapper.DeferredDiscoveryRESTMapper
+	cache    *addonCache
 	// packaged is set if operators may change some fields of the objects.
 	packaged bool
 
@@ -104,7 +109,9 @@ func newClient(kubeconfig string) (*client, error) {
 	}
 	mapper := restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disc))
 	cache := newAddonCache(all.Dynamic.Resource(apis.Addons).Namespace(addonNamespace))
-	return &client{dynamic: all.Dynamic, kube: all.Kube, mapper: mapper, cache: cache}, nil
+	local := *disc
+	local.NoPeerDiscovery = true
+	return &client{dynamic: all.Dynamic, kube: all.Kube, metadata: all.Metadata, groups: &local, mapper: mapper, cache: cache}, nil
 }
 
 func (c *client) startPass() { c.discovery = sync.Once{} }
@@ -147,7 +154,7 @@ func (c *client) apply(ctx context.Context, o *unstructured.Unstructured) (Ref, 
 	if err != nil {
 		return Ref{}, err
 	}
-	if err := removeRemote(ctx, r, o); err != nil {
+	if err := c.removeRemote(ctx, r, o); err != nil {
 		return refOf(o), err
 	}
 	if o, err = keepDefaultClass(ctx, r, o); err != nil {

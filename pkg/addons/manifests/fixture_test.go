@@ -63,6 +63,11 @@ func (c *fakeCluster) version(_ context.Context, r Ref) (string, error) {
 	return c.objects[r.String()], nil
 }
 
+func (c *fakeCluster) missing(_ context.Context, r Ref) bool {
+	_, exists := c.objects[r.String()]
+	return !exists
+}
+
 func (c *fakeCluster) delete(_ context.Context, r Ref, _ Addon) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -57,7 +57,11 @@ func (r *Reconciler) remember(t *task) {
 		delete(r.rejected, t.file.Path)
 		return
 	}
-	r.rejected[t.file.Path] = rejected{hash: t.file.Hash, objects: t.rejected, retry: time.Now().Add(rejectedRetry)}
+	pause := rejectedRetry
+	if r.server == "" {
+		pause = maxRetry // the cluster needs it, and the cause can be a policy that is gone by then
+	}
+	r.rejected[t.file.Path] = rejected{hash: t.file.Hash, objects: t.rejected, retry: time.Now().Add(pause)}
 }
 
 // mustWait reports whether a file was rejected, and neither the file, nor its Addon, nor a rejected
