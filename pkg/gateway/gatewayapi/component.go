@@ -8,33 +8,26 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/gateway-api/pkg/client/clientset/versioned"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/placeholder"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
 // fieldManager owns the fields that this package sets.
-const fieldManager = "kelp-gateway-api"
+const fieldManager = placeholder.GatewayAPIManager
 
 // className is the name of the GatewayClass that kelp creates.
 const className = "kelp"
 
-const (
-	// batchPeriod is how long changes are collected.
-	batchPeriod = 100 * time.Millisecond
-	// discoveryInterval is the time between checks for new kinds while some are missing.
-	discoveryInterval = time.Minute
-)
+// batchPeriod is how long changes are collected.
+const batchPeriod = 100 * time.Millisecond
 
 // Options are the options of New.
 type Options struct {
@@ -106,20 +99,16 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 	var discovery sync.WaitGroup
 	defer discovery.Wait()
 	defer stop()
-	if missing := served.missing(); len(missing) > 0 {
-		if !slices.Equal(missing, []string{tlsRoutes}) {
-			log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions and restart kelp")
-		}
-		discovery.Go(func() {
-			defer stop()
-			client.waitForChange(ctx, served)
-		})
+	if missing := served.missing(); len(missing) > 0 && !slices.Equal(missing, []string{tlsRoutes}) {
+		log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions")
 	}
-	if slices.Contains(served.resources, "gatewayclasses") {
-		if err := client.createClass(ctx); err != nil {
-			return err
-		}
+	if err := client.createClass(ctx, served); err != nil {
+		return err
 	}
+	discovery.Go(func() {
+		defer stop()
+		client.repairUntilChange(ctx, served)
+	})
 	cached := newCluster(client, served, c.opts.Addresses)
 	defer cached.watches.Stop()
 	if err := cached.watchKinds(ctx, baseResources); err != nil && ctx.Err() == nil {
@@ -128,26 +117,4 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 	c.ready.Set(nil)
 	loop := poll.Loop{Changed: cached.changed, Settle: batchPeriod, Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to update gateway configuration"}
 	return loop.RunTimed(ctx, cached.update)
-}
-
-// waitForChange waits until the API server serves other kinds.
-func (c clients) waitForChange(ctx context.Context, known api) {
-	_ = wait.PollUntilContextCancel(ctx, discoveryInterval, false, func(ctx context.Context) (bool, error) { // fails only if ctx is done
-		now, err := c.served(ctx)
-		return err == nil && !slices.Equal(now.missing(), known.missing()), nil
-	})
-}
-
-// createClass creates the GatewayClass for Gateways that kelp serves, if it does not exist.
-func (c clients) createClass(ctx context.Context) error {
-	description := "Gateways in the gateway pods of kelp"
-	class := &gatewayv1.GatewayClass{
-		ObjectMeta: metav1.ObjectMeta{Name: className},
-		Spec:       gatewayv1.GatewayClassSpec{ControllerName: ControllerName, Description: &description},
-	}
-	_, err := c.gateway.GatewayV1().GatewayClasses().Create(ctx, class, metav1.CreateOptions{FieldManager: fieldManager})
-	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("create GatewayClass %s: %w", className, err)
-	}
-	return nil
 }

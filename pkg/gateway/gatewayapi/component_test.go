@@ -17,7 +17,7 @@ func TestErrorEndsTheWaitForMissingKinds(t *testing.T) {
 	t.Parallel()
 	refused := errors.New("refused")
 	gateway := &gatewayfake.Clientset{}
-	gateway.AddReactor("create", "gatewayclasses", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, refused })
+	gateway.AddReactor("*", "gatewayclasses", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, refused })
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	err := New(Options{}).serve(ctx, clients{kube: fake.NewClientset(), gateway: gateway}, api{resources: []string{"gatewayclasses"}})

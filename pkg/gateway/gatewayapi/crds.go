@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/containerd/log"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -19,7 +18,7 @@ import (
 	"sigs.k8s.io/gateway-api/pkg/consts"
 
 	"github.com/kelp-project/kelp/manifests"
-	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
+	"github.com/kelp-project/kelp/pkg/internal/placeholder"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -29,8 +28,6 @@ const tlsRoutes = "tlsroutes"
 
 // establishTime limits the wait until the API server serves new kinds.
 const establishTime = 30 * time.Second
-
-var crdResource = apiextensionsv1.SchemeGroupVersion.WithResource("customresourcedefinitions")
 
 // definition is a CustomResourceDefinition of this version of kelp.
 type definition struct {
@@ -63,7 +60,7 @@ func outdated(installed []*metav1.PartialObjectMetadata, packaged []definition) 
 		switch {
 		case i < 0:
 			list = append(list, d)
-		case !fieldowner.Only(fieldManager, installed[i], "f:spec"):
+		case !placeholder.Is(installed[i]):
 			if d.resource() != tlsRoutes {
 				return nil
 			}
@@ -85,7 +82,7 @@ func (c clients) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	crds := c.metadata.Resource(crdResource)
+	crds := c.metadata.Resource(placeholder.Resource)
 	list, err := crds.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list CustomResourceDefinitions: %w", err)
@@ -98,6 +95,9 @@ func (c clients) install(ctx context.Context) error {
 	for _, d := range missing {
 		if _, err := crds.Patch(ctx, d.Name, types.ApplyPatchType, d.text, metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)}); err != nil {
 			return fmt.Errorf("install CustomResourceDefinition %s: %w", d.Name, err)
+		}
+		if err := placeholder.Yield(ctx, c.dynamic, d.Name); err != nil {
+			return err
 		}
 	}
 	if len(missing) == 0 {
@@ -139,7 +139,7 @@ func (c clients) served(ctx context.Context) (api, error) {
 	for _, r := range list.APIResources {
 		a.resources = append(a.resources, r.Name)
 	}
-	class, err := c.metadata.Resource(crdResource).Get(ctx, "gatewayclasses."+gatewayv1.GroupName, metav1.GetOptions{})
+	class, err := c.metadata.Resource(placeholder.Resource).Get(ctx, "gatewayclasses."+gatewayv1.GroupName, metav1.GetOptions{})
 	if err != nil {
 		return a, fmt.Errorf("read the version of the Gateway API: %w", err)
 	}

@@ -23,6 +23,10 @@ func (c *Controller) Remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return errors.Join(withdraw(ctx, client), client.yield(ctx))
+}
+
+func withdraw(ctx context.Context, client clients) error {
 	classes, err := client.gateway.GatewayV1().GatewayClasses().List(ctx, metav1.ListOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil // the Gateway API is not installed

@@ -8,16 +8,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// placeholderAnnotation lets a HelmChart replace a definition.
-const placeholderAnnotation = "kelp.io/placeholder"
-
 // definition returns the definition of a kind. It accepts any spec, so it keeps the fields that kelp
 // does not know for its events, and for a Traefik that is installed later.
 func definition(resource schema.GroupVersionResource, kind string) *apiextensionsv1.CustomResourceDefinition {
 	spec := apiextensionsv1.JSONSchemaProps{Type: "object", XPreserveUnknownFields: new(true)}
 	return &apiextensionsv1.CustomResourceDefinition{
 		TypeMeta:   metav1.TypeMeta{APIVersion: apiextensionsv1.SchemeGroupVersion.String(), Kind: "CustomResourceDefinition"},
-		ObjectMeta: metav1.ObjectMeta{Name: resource.GroupResource().String(), Annotations: map[string]string{placeholderAnnotation: "true"}},
+		ObjectMeta: metav1.ObjectMeta{Name: resource.GroupResource().String()},
 		Spec: apiextensionsv1.CustomResourceDefinitionSpec{
 			Group: resource.Group, Scope: apiextensionsv1.NamespaceScoped,
 			Names: apiextensionsv1.CustomResourceDefinitionNames{Kind: kind, Plural: resource.Resource, Singular: strings.ToLower(kind)},

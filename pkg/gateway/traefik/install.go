@@ -13,13 +13,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	placeholders "github.com/kelp-project/kelp/pkg/internal/placeholder"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const (
 	// establishTime limits the wait until the API server serves a new kind.
 	establishTime = time.Minute
-	fieldManager  = "kelp-ingress"
+	fieldManager  = placeholders.TraefikManager
 )
 
 // defined lists the kinds that kelp defines.
@@ -53,7 +54,7 @@ func Install(ctx context.Context, client dynamic.Interface) error {
 
 // create creates a definition, unless one with its name exists.
 func create(ctx context.Context, client dynamic.Interface, d *apiextensionsv1.CustomResourceDefinition) error {
-	definitions := client.Resource(apiextensionsv1.SchemeGroupVersion.WithResource("customresourcedefinitions"))
+	definitions := client.Resource(placeholders.Resource)
 	if _, err := definitions.Get(ctx, d.Name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
 		return err
 	}
@@ -64,5 +65,8 @@ func create(ctx context.Context, client dynamic.Interface, d *apiextensionsv1.Cu
 	if apierrors.IsAlreadyExists(err) {
 		return nil
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return placeholders.Yield(ctx, client, d.Name)
 }

@@ -1,4 +1,4 @@
-package release
+package placeholder
 
 import (
 	"strings"
@@ -22,7 +22,7 @@ func TestDowngradesAreRecognized(t *testing.T) {
 		"v1 from v1.10.0 to v1 from v1.4.0": true, "v1 from v1.4.0 to v1 from v1.10.0": false,
 	} {
 		installed, next, _ := strings.Cut(change, " to ")
-		if got := isDowngrade(parse(installed), parse(next)); got != want {
+		if got := IsDowngrade(parse(installed), parse(next)); got != want {
 			t.Errorf("%s: %t", change, got)
 		}
 	}
