@@ -20,22 +20,8 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// denyLeaseRenewal rejects updates of the leader lease, as a webhook could.
-const denyLeaseRenewal = `
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata: {name: not-renewed}
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules: [{apiGroups: [coordination.k8s.io], apiVersions: ["*"], operations: [UPDATE], resources: [leases], resourceNames: [kelp]}]
-  validations: [{expression: "false"}]
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata: {name: not-renewed}
-spec: {policyName: not-renewed, validationActions: [Deny]}
-`
+// abandonedLease gives the leader lease to a server that does not exist. The others wait for an hour.
+const abandonedLease = `{"spec": {"holderIdentity": "gone", "leaseDurationSeconds": 3600, "renewTime": "2020-01-01T00:00:00.000000Z"}}`
 
 // checkDoctorOnServers causes a slow network between servers, a leader lease that cannot be
 // renewed, an agent that hangs, and many leader changes. No process restarts. etcd measures the
@@ -61,9 +47,9 @@ func checkDoctorOnServers(t *testing.T, one, two, three, agent *scenario.Server)
 func checkDoctorOnHangs(t *testing.T, one, agent *scenario.Server) {
 	before := one.PID(t)
 	resume := agent.PauseKelp(t)
-	one.Apply(t, denyLeaseRenewal)
+	one.MustKubectl(t, "-n", "kube-system", "patch", "lease", "kelp", "-p", abandonedLease)
 	one.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "controllers: ", " has not renewed the leader lease for ", "controllers and scheduler are stopped", "kelp doctor")
-	one.MustKubectl(t, "delete", "validatingadmissionpolicybinding,validatingadmissionpolicy", "not-renewed")
+	one.MustKubectl(t, "-n", "kube-system", "patch", "lease", "kelp", "-p", `{"spec": {"leaseDurationSeconds": 1}}`)
 	one.AwaitNoProblem(t, 2*scenario.Soon, "controllers")
 	// The controllers run again and mark the node.
 	one.AwaitDiagnosis(t, 3*scenario.Soon, "problem", "nodes: node "+agent.Name+" is not ready: no heartbeat from its kubelet for ", "the kubelet accepts connections but cannot update its status", "on "+agent.Name+": kelp doctor")

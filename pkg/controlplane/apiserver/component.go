@@ -28,6 +28,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/controlplane/internal/coexist"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
 	"github.com/kelp-project/kelp/pkg/controlplane/listener"
 	"github.com/kelp-project/kelp/pkg/controlplane/metricsapi"
@@ -97,6 +98,7 @@ func (a *APIServer) options() (*options.ServerRunOptions, *arguments.Set, error)
 	addServicePorts(opts)
 	addNodeClaims(opts, a.in.CheckNode)
 	addDrill(opts, a.in.AdaptToDrill)
+	opts.Admission.GenericAdmission.Decorators = append(opts.Admission.GenericAdmission.Decorators, coexist.Exemptions)
 	all := flags.Of("kube-apiserver", opts.Flags())
 	return opts, set, all.Parse(set, a.cfg.Args.APIServer)
 }
@@ -205,6 +207,9 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	builtin, ok := server.GenericAPIServer.NextDelegate().(*genericapiserver.GenericAPIServer)
 	if !ok {
 		return nil, nil, fmt.Errorf("aggregator delegates to unknown type %T", server.GenericAPIServer.NextDelegate())
+	}
+	if err := coexist.ReplacePlaceholders(builtin.NextDelegate()); err != nil {
+		return nil, nil, err
 	}
 	if err := metricsapi.Install(ctx, builtin, metricsapi.Options{
 		Informers:   cfg.KubeAPIs.ControlPlane.VersionedInformers,
