@@ -138,9 +138,16 @@ func checkAggregated(e Evidence, o unstructured.Unstructured) []Finding {
 			continue
 		}
 		message, _ := c["message"].(string)
+		remove := "if it is not needed: "
+		if o.GetName() == "v1beta1.metrics.k8s.io" {
+			message += "; metrics-server needs the CA of kubelets, which is in the ConfigMap kube-system/kubelet-serving-ca"
+			if !e.Config.Disabled("metrics-server") {
+				remove = "to let kelp serve this API again within a minute: "
+			}
+		}
 		return []Finding{problem(subjectAPIServices, fmt.Sprintf("the aggregated API %s is unavailable for %s: requests to it fail, and namespaces cannot be deleted", o.GetName(), duration.HumanDuration(e.Now.Sub(since))), message,
 			command("kelp", "kubectl", "-n", objects.Field(o, "spec", "service", "namespace"), "get", "pods,endpointslices"),
-			"if it is not needed: "+command("kelp", "kubectl", "delete", "apiservice", o.GetName()))}
+			remove+command("kelp", "kubectl", "delete", "apiservice", o.GetName()))}
 	}
 	return nil
 }

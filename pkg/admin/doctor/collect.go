@@ -43,6 +43,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		})
 	})
 	running.Go(func() { e.Disks = before(ctx, func() []health.Problem { return surveyDisks(dataDirs(cfg)...) }, nil) })
+	running.Go(func() { e.LacksISCSI = before(ctx, lacksISCSI, false) })
 	running.Go(func() { e.Unit = observeUnit(ctx, e.Server, cfg.Paths().Exits) })
 	running.Go(func() {
 		e.Servers = before(ctx, func() []Connection { return observeServers(ctx, cfg) }, nil)

@@ -41,7 +41,7 @@ func Diagnose(e Evidence) Report {
 	}
 	for _, check := range []func(Evidence) []Finding{
 		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkSearchDomains,
-		checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover,
+		checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover, checkLonghorn, checkRoleSelectors,
 		checkServed, checkOtherLoadBalancers, checkSites, checkWebsites, checkTLSSecrets,
 		checkManifests, checkCharts, checkSnapshots, checkUpgradeRequests, checkRequests,
 	} {

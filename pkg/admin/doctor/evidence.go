@@ -51,6 +51,7 @@ type Evidence struct {
 	Volumes     Volumes
 	Failover    Failover
 	Traffic     Traffic
+	LacksISCSI  bool // this machine has no iscsiadm
 }
 
 // component returns the status of a component of this machine, or an empty one if it is unknown.

@@ -83,6 +83,9 @@ func schedulingReason(e Evidence, p *corev1.Pod, nodes, reason string) (text, ne
 	case has("were unschedulable"):
 		return nodes + " cordoned: " + cordoned(e), "kelp kubectl uncordon NODE"
 	case has("node affinity/selector"):
+		if cause, next := k3sRoleCause(e, p.Spec); cause != "" {
+			return nodes + " excluded: " + cause, next
+		}
 		return nodes + " excluded by node selector or affinity" + selector(p), "kelp kubectl get nodes --show-labels, then label a node or change the pod"
 	case has("unbound immediate PersistentVolumeClaims"), has("persistentvolumeclaim"), has("pvc"), has("torageclass"):
 		return claimCause(e, p, reason)

@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+)
+
+func templateFrom(t *testing.T, spec string) (template corev1.PodTemplateSpec) {
+	t.Helper()
+	if err := yaml.UnmarshalStrict([]byte(spec), &template.Spec); err != nil {
+		t.Fatal(err)
+	}
+	return template
+}
+
+// wantOnly checks that there is one finding with a text, or none if the text is empty.
+func wantOnly(t *testing.T, input any, found []Finding, text string) {
+	t.Helper()
+	if len(found) != min(1, len(text)) || !strings.Contains(fmt.Sprint(found), text) {
+		t.Errorf("%v: found %v, want %q", input, found, text)
+	}
+}
+
+func TestLonghornNeedsTheKubeletDirectory(t *testing.T) {
+	t.Parallel()
+	for container, want := range map[string]string{
+		`{}`:                                "csi.kubeletRootDir=/var/lib/kubelet",
+		`{env: [{name: KUBELET_ROOT_DIR}]}`: "csi.kubeletRootDir",
+		`{env: [{name: KUBELET_ROOT_DIR, value: /k}]}`: "",
+		`{command: [deploy, --kubelet-root-dir, /k]}`:  "",
+	} {
+		var e Evidence
+		var d appsv1.Deployment
+		d.Name, d.Spec.Template = "longhorn-driver-deployer", templateFrom(t, "containers: ["+container+"]")
+		e.Cluster.Deployments = []appsv1.Deployment{d, {}}
+		wantOnly(t, container, checkLonghorn(e), want)
+	}
+}
+
+func TestLonghornNeedsISCSI(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		app, node string
+		lacks     bool
+		want      string
+	}{
+		{"longhorn-manager", "here", true, "open-iscsi"},
+		{"longhorn-manager", "here", false, ""},
+		{"longhorn-manager", "other", true, "node other may lack"},
+		{"web", "here", true, ""},
+	} {
+		e, p := Evidence{LacksISCSI: c.lacks}, waitingPod("p", "CrashLoopBackOff", "")
+		p.Labels, p.Spec.NodeName = map[string]string{"app": c.app}, c.node
+		e.Config.Node.Name, e.Cluster.Pods = "here", []corev1.Pod{p}
+		wantOnly(t, c, checkLonghorn(e), c.want)
+	}
+}
+
+func TestRoleLabelsOfK3sAreExplained(t *testing.T) {
+	t.Parallel()
+	const affinity = `affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [%s]}]}}}`
+	for spec, want := range map[string]string{
+		`nodeSelector: {node-role.kubernetes.io/control-plane: "true"}`:                  "control-plane=true",
+		`nodeSelector: {node-role.kubernetes.io/control-plane: ""}`:                      "",
+		`nodeSelector: {gpu: "true"}`:                                                    "",
+		fmt.Sprintf(affinity, `{key: node-role.kubernetes.io/master, operator: Exists}`): "master=true",
+	} {
+		var e Evidence
+		var server corev1.Node
+		server.Labels = map[string]string{serverRole: ""}
+		template := templateFrom(t, spec)
+		e.Cluster.Nodes, e.Cluster.DaemonSets = []corev1.Node{{}, server}, []appsv1.DaemonSet{{Spec: appsv1.DaemonSetSpec{Template: template}}}
+		wantOnly(t, spec, checkRoleSelectors(e), want)
+		_, next := schedulingReason(e, &corev1.Pod{Spec: template.Spec}, "2 nodes", "didn't match Pod's node affinity/selector")
+		if !strings.Contains(next, want) {
+			t.Errorf("%s: the advice for a pod is %q, want %q", spec, next, want)
+		}
+	}
+}
