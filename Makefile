@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-.PHONY: deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-soak test-hosts test-vm test-arm64 test-upgrades test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-race test-fuzz test-main test-e2e test-chaos test-soak test-hosts test-vm test-arm64 test-upgrades test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -37,7 +37,7 @@ run: build ## start a cluster on this machine
 # The steps of the three tiers. Each test is run by one of them, which tests/rules checks.
 TEST_STEPS := lint test-unit test-main
 FULL_STEPS := lint test-unit test-race test-vm test-hosts test-fuzz test-e2e
-RELEASE_STEPS := test-upgrades test-debian13 test-arm64 gateway-conformance critest conformance conformance-etcd
+RELEASE_STEPS := test-upgrades test-addons test-debian13 test-arm64 gateway-conformance critest conformance conformance-etcd
 
 test: deps-test build ## run what CI runs: lint, the unit tests and the main scenarios
 	@scripts/steps $(TEST_STEPS)
@@ -45,7 +45,7 @@ test: deps-test build ## run what CI runs: lint, the unit tests and the main sce
 test-full: deps-test build ## also run all other scenarios, the virtual machine, the race detector and fuzzing
 	@scripts/steps $(FULL_STEPS)
 
-test-release: deps-test build ## run upgrades from earlier releases, a build on Debian 13, a site on arm64 and the conformance suites
+test-release: deps-test build ## run upgrades from earlier releases, real add-ons, a build on Debian 13, a site on arm64 and the conformance suites
 	@scripts/steps $(RELEASE_STEPS)
 
 test-quick: deps-test build ## run lint, the unit tests and a failover test with three servers
@@ -97,6 +97,9 @@ UPGRADES ?= TestRelease
 
 test-upgrades: deps-test build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
 	go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e,release -count=1 -timeout=2h -run='$(UPGRADES)'
+
+test-addons: deps-test build ## run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path
+	go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e,release -count=1 -timeout=1h -run=TestRealAddons
 
 test-debian13: deps-test build ## build kelp on Debian 13, and run a site on a host with Debian 13
 	@scripts/deps conformance
