@@ -30,6 +30,8 @@ func (a *annotations) dropForeign(c class) {
 		}
 		switch {
 		case prefix == "" || !strings.HasPrefix(name, prefix):
+		case name == nginxPrefix+"whitelist-source-range" && a.all[name] == "0.0.0.0/0,::/0":
+			// It admits all clients. cert-manager sets it on its solvers in each class.
 		case c.declared || aboutAccess.MatchString(name):
 			kept = append(kept, name)
 		default:
