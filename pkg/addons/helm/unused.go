@@ -40,13 +40,16 @@ func (c *Controller) checkUnused(ctx context.Context, key types.NamespacedName) 
 	if wait := chartDelay - time.Since(config.CreationTimestamp.Time); wait > 0 {
 		return wait, nil
 	}
-	c.event(ctx, config.ObjectMeta, apis.HelmChartConfigKind, "NotUsed", unusedMessage(key.Name))
+	c.event(ctx, config.ObjectMeta, apis.HelmChartConfigKind, "NotUsed", unusedMessage(key))
 	return 0, nil
 }
 
 // unusedMessage says what to use instead of a HelmChartConfig.
-func unusedMessage(name string) string {
+func unusedMessage(key types.NamespacedName) string {
+	name := key.Name
 	switch manifest, theirs := replacements[name]; {
+	case key.String() == "kube-system/traefik":
+		return "configures no chart: the gateway applies its redirect, trusted proxies, certificates and allowCrossNamespace, and kelp doctor lists what is lost; to change the pods, add a patch with the key gateway.yaml to the ConfigMap packaged-components in kube-system"
 	case manifest != "":
 		return fmt.Sprintf("has no effect: kelp has its own component instead of the chart %s; to change it, add a patch with the key %s to the ConfigMap packaged-components in kube-system", name, manifest)
 	case theirs:

@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/gateway/policy"
 )
 
 // What clients of a site get. The name of the site precedes these texts.
@@ -97,7 +98,7 @@ func (x *backends) checkPort(s *corev1.Service, portName string, pod *corev1.Pod
 		f.Text, f.Cause = answers503, cause+"has no port with this name"
 	}
 	advice, port := "set the port of the application: ", "PORT"
-	if declared := tcpPorts(pod); len(declared) == 1 && declared[0].ContainerPort != to.Port {
+	if declared := policy.TCPPorts(pod); len(declared) == 1 && declared[0].ContainerPort != to.Port {
 		advice, port = "use the port that the pod declares: ", fmt.Sprint(declared[0].ContainerPort)
 	}
 	patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/ports/%d/targetPort","value":%s}]`, i, port)
@@ -110,7 +111,8 @@ func (x *backends) checkPolicies(s *corev1.Service, pod *corev1.Pod, port int32)
 		return nil
 	}
 	for _, gateway := range x.gateways[:min(len(x.gateways), maxNodes)] {
-		if denying := (flow{gateway, pod, x.Cluster.GatewayNamespace[0].Labels, port}).deniedBy(x.Cluster.Policies); len(denying) > 0 {
+		flow := policy.Flow{From: gateway, To: pod, FromNamespace: x.Cluster.GatewayNamespace[0].Labels, Port: port}
+		if denying := flow.DeniedBy(x.Cluster.Policies); len(denying) > 0 {
 			cause := fmt.Sprintf("NetworkPolicy %s/%s does not admit the gateway, which runs in the namespace %s", s.Namespace, strings.Join(denying, ", "), gateway.Namespace)
 			return []Finding{problem(subjectServices, answers502, cause, kubectl(s, "describe", "networkpolicy", denying[0]), "to admit it: "+admitGateway(s, pod, port))}
 		}

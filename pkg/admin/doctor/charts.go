@@ -2,15 +2,18 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // checkCharts reports Helm charts that kelp could not install or upgrade, and values without a chart.
 func checkCharts(e Evidence) []Finding {
-	var list []Finding
+	list := checkGatewaySettings(e)
 	for _, o := range e.Cluster.Charts {
 		for _, c := range o.Status.Conditions {
 			if c.Type == apis.ChartFailed && c.Status == metav1.ConditionTrue {
@@ -20,8 +23,30 @@ func checkCharts(e Evidence) []Finding {
 	}
 	for _, o := range e.Cluster.ChartConfigs {
 		used := slices.ContainsFunc(e.Cluster.Charts, func(c apis.HelmChart) bool { return c.Namespace == o.Namespace && c.Name == o.Name })
-		if !used && overdueObject(e, &o) && e.Cluster.Errs["helmcharts"] == "" {
+		applied := slices.ContainsFunc(e.Cluster.GatewaySettings, func(r objects.RouteProblem) bool {
+			return r.Kind == apis.HelmChartConfigKind && r.Namespace == o.Namespace && r.Name == o.Name
+		})
+		if !used && !applied && overdueObject(e, &o) && e.Cluster.Errs["helmcharts"] == "" {
 			list = append(list, warning(subjectCharts, "HelmChartConfig "+o.Namespace+"/"+o.Name+" has no effect", "no HelmChart has this name", describe("helmchartconfig", &o)))
+		}
+	}
+	return list
+}
+
+// checkGatewaySettings reports what the gateway cannot apply of the settings for all sites.
+func checkGatewaySettings(e Evidence) (list []Finding) {
+	for _, p := range e.Cluster.GatewaySettings {
+		r := routing.Report(p)
+		name, next := r.Kind+" "+r.Namespace+"/"+r.Name, describeSite(r)
+		if r.Kind == routing.SettingKind {
+			name, next = r.Name, command("kelp", "kubectl", "-n", r.Namespace, "get", "secrets")
+		}
+		f := warning(subjectServices, name+" does not work as written", strings.Join(r.Problems, "; "), next)
+		if r.Failing {
+			f.Level = Problem
+		}
+		if len(r.Problems) > 0 {
+			list = append(list, f)
 		}
 	}
 	return list

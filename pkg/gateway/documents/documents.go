@@ -51,6 +51,17 @@ func (s *Set) AddReport(r routing.Report) {
 	}
 }
 
+// AddSettings adds reports about the settings to the Secret of a listener, which AddListener has added.
+func (s *Set) AddSettings(l routing.Listener, reports []routing.Report) {
+	secret := s.secrets[NameOf(s.Source, routing.KindListener, l.Parent, l.Name)]
+	for ; len(reports) > 0; reports = reports[:len(reports)/2] { // their size must not hold up the listener
+		if text, err := json.Marshal(reports); err == nil && len(text)+len(secret.Data[routing.Key]) < maxDocument {
+			secret.Data[routing.SettingsKey] = text
+			return
+		}
+	}
+}
+
 // AddChallenge adds the response to an ACME challenge.
 func (s *Set) AddChallenge(c routing.Challenge) error {
 	return s.addJSON(routing.KindChallenge, c, c.Host, c.Path)

@@ -58,7 +58,10 @@ func (f *Files) traefikObjects() traefik.Objects {
 		Secret: func(namespace, name string) *corev1.Secret {
 			return cmp.Or(find(f.secrets, namespace, name), assumedSecret)
 		},
-		Service:        func(namespace, name string) *corev1.Service { return find(f.services, namespace, name) },
+		Service: func(namespace, name string) *corev1.Service { return find(f.services, namespace, name) },
+		Permits: func(from traefik.Referrer, namespace, service string) bool {
+			return f.settings().crossNamespace || granted(f.grants, from, namespace, service)
+		},
 		AssumeServices: true,
 	}
 }

@@ -84,10 +84,13 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 	if s == nil {
 		return routing.Backend{}, fmt.Errorf("the Service %s does not exist", b.Service.Name)
 	}
+	return c.resolvePort(s, b.Service.Port)
+}
+
+func (c *compiler) resolvePort(s *corev1.Service, wanted networkingv1.ServiceBackendPort) (routing.Backend, error) {
 	if c.route.Kind == ingressKind && c.class.name != nginxClass && hasMiddlewares(s) {
 		return routing.Backend{}, fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
 	}
-	wanted := b.Service.Port
 	i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool {
 		return wanted.Name != "" && p.Name == wanted.Name || wanted.Name == "" && p.Port == wanted.Number
 	})
@@ -97,7 +100,10 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 	} else if s.Spec.Type != corev1.ServiceTypeExternalName || wanted.Number == 0 {
 		return routing.Backend{}, fmt.Errorf("the Service %s has no port %s", s.Name, cmp.Or(wanted.Name, strconv.Itoa(int(wanted.Number))))
 	}
-	backend := routing.Backend{Weight: 1, Namespace: c.in.Namespace, Service: s.Name, PortName: port.Name}
+	if namespace, name, found := aliasOf(s, c.found.domain); found {
+		return c.resolveAlias(namespace, name, port.Port)
+	}
+	backend := routing.Backend{Weight: 1, Namespace: s.Namespace, Service: s.Name, PortName: port.Name}
 	var err error
 	if backend.Protocol, backend.TLS, err = c.protocol(s, port); err != nil {
 		return backend, err
@@ -172,7 +178,7 @@ func externalAddress(s *corev1.Service, port int32, domain string) (string, erro
 	name := strings.ToLower(strings.TrimSuffix(s.Spec.ExternalName, "."))
 	_, notAddress := netip.ParseAddr(name)
 	if notAddress == nil || !strings.Contains(name, ".") || strings.HasSuffix(name, ".localhost") || strings.HasSuffix("."+name, "."+domain) || strings.HasSuffix(name, ".svc") {
-		return "", fmt.Errorf("the external name %s of Service %s is not a DNS name outside the cluster", s.Spec.ExternalName, s.Name)
+		return "", fmt.Errorf("the external name %s of Service %s is not a DNS name outside the cluster: use NAME.NAMESPACE.svc for a Service, and a Service with an EndpointSlice for an IP address", s.Spec.ExternalName, s.Name)
 	}
 	return net.JoinHostPort(name+".", strconv.Itoa(int(port))), nil // the dot prevents the search domains of the cluster
 }

@@ -29,15 +29,35 @@ var listenerNames = []string{listenerHTTP, listenerHTTPS}
 
 // publishListener publishes a listener. That for HTTPS has the certificates of all Ingresses.
 func (r *reconciler) publishListener(ctx context.Context, name string) error {
-	l := routing.Listener{Parent: ingressKind, Name: name, Port: 80, PublicPort: 80, Protocol: routing.HTTP}
+	s := r.currentSettings()
+	l := routing.Listener{Parent: ingressKind, Name: name, Port: 80, PublicPort: 80, Protocol: routing.HTTP, Settings: &s.http}
 	if name == listenerHTTPS {
 		l.Port, l.PublicPort, l.Protocol, l.Certificates = 443, 443, routing.HTTPS, r.certificates()
+		l.Settings = &s.https
+		r.addSharedCertificates(&l, s)
 	}
 	set := newSet()
 	if err := set.AddListener(l); err != nil {
 		return err
 	}
+	if name == listenerHTTP {
+		set.AddSettings(l, s.reports)
+	}
 	return r.publish(ctx, key(ingressKind, name), set)
+}
+
+// addSharedCertificates adds the certificates of the settings, after those that Ingresses name.
+func (r *reconciler) addSharedCertificates(l *routing.Listener, s settings) {
+	for _, object := range s.certificates {
+		for _, published := range r.publishedFor(object) {
+			if !slices.Contains(l.Certificates, published.Name) {
+				l.Certificates = append(l.Certificates, published.Name)
+			}
+			if object == s.defaultCertificate {
+				l.DefaultCertificate = published.Name
+			}
+		}
+	}
 }
 
 // usedCertificate is a published certificate with the creation time of the oldest Ingress that uses it.
@@ -103,13 +123,14 @@ func hasCertificate(in *networkingv1.Ingress, secret string) bool {
 	return slices.ContainsFunc(in.Spec.TLS, func(t networkingv1.IngressTLS) bool { return t.SecretName == secret })
 }
 
-// publishCertificate publishes the certificate in a Secret if an Ingress uses it.
+// publishCertificate publishes the certificate in a Secret if an Ingress or the settings use it.
 func (r *reconciler) publishCertificate(ctx context.Context, namespace, name string) error {
 	object, set := key(secretKind, namespace, name), newSet()
-	for _, s := range r.referring(object) {
-		if _, served := r.classOf(s); !served || !hasCertificate(s.Ingress, name) {
-			continue
-		}
+	named := slices.ContainsFunc(r.referring(object), func(s source) bool {
+		_, served := r.classOf(s)
+		return served && hasCertificate(s.Ingress, name)
+	})
+	if named || slices.Contains(r.currentSettings().certificates, object) {
 		secret, err := r.client.CoreV1().Secrets(namespace).Get(ctx, name, metav1.GetOptions{})
 		if err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("get secret %s/%s: %w", namespace, name, err)
@@ -117,7 +138,6 @@ func (r *reconciler) publishCertificate(ctx context.Context, namespace, name str
 		if err == nil && checkCertificate(secret) == nil {
 			set.AddCertificate(routing.KindCertificate, secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey], secretKind, namespace, name)
 		}
-		break
 	}
 	return r.publish(ctx, object, set)
 }

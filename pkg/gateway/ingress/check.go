@@ -2,9 +2,9 @@ package ingress
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -12,89 +12,85 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/yaml"
+	"k8s.io/apimachinery/pkg/types"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+	strictjson "sigs.k8s.io/json"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 )
 
 // Files contains the objects of manifests, to check them without a cluster.
 type Files struct {
-	ingresses   []*networkingv1.Ingress
-	routes      []*traefik.IngressRoute
-	middlewares []*traefik.Middleware
-	services    []*corev1.Service
-	secrets     []*corev1.Secret
-	configMaps  []*corev1.ConfigMap
-	classes     []*networkingv1.IngressClass
-	unknown     []routing.Report
+	ingresses    []*networkingv1.Ingress
+	routes       []*traefik.IngressRoute
+	middlewares  []*traefik.Middleware
+	services     []*corev1.Service
+	secrets      []*corev1.Secret
+	configMaps   []*corev1.ConfigMap
+	classes      []*networkingv1.IngressClass
+	stores       []*traefik.TLSStore
+	chartConfigs []*apis.HelmChartConfig
+	grants       []*gatewayv1.ReferenceGrant
 }
 
-// Read adds the objects in YAML or JSON documents, also those in lists.
-func (f *Files) Read(from io.Reader) error {
-	for decoder, number := yaml.NewYAMLOrJSONDecoder(from, 4096), 1; ; number++ {
-		u := &unstructured.Unstructured{}
-		err := decoder.Decode(&u.Object)
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err == nil && u.IsList():
-			err = u.EachListItem(func(o runtime.Object) error { return f.add(o.(*unstructured.Unstructured)) })
-		case err == nil && u.Object != nil:
-			err = f.add(u)
-		}
-		if err != nil {
-			return fmt.Errorf("document %d: %w", number, err)
-		}
-	}
-}
-
-func (f *Files) add(u *unstructured.Unstructured) error {
-	version, kind := u.GetAPIVersion(), u.GetKind()
-	if u.SetNamespace(cmp.Or(u.GetNamespace(), metav1.NamespaceDefault)); kind == "IngressClass" {
+// Add adds an object, if routes can depend on its kind.
+func (f *Files) Add(u *unstructured.Unstructured) error {
+	if u.SetNamespace(cmp.Or(u.GetNamespace(), metav1.NamespaceDefault)); u.GetKind() == "IngressClass" {
 		u.SetNamespace("")
 	}
-	switch strings.Replace(version, traefik.OldGroup, traefik.Group, 1) + " " + kind {
+	switch strings.Replace(u.GetAPIVersion(), traefik.OldGroup, traefik.Group, 1) + " " + u.GetKind() {
 	case "networking.k8s.io/v1 Ingress":
-		return decodeInto(&f.ingresses, u)
+		return DecodeInto(&f.ingresses, u)
 	case "networking.k8s.io/v1 IngressClass":
-		return decodeInto(&f.classes, u)
+		return DecodeInto(&f.classes, u)
 	case "v1 Service":
-		return decodeInto(&f.services, u)
+		return DecodeInto(&f.services, u)
 	case "v1 ConfigMap":
-		return decodeInto(&f.configMaps, u)
+		_ = DecodeInto(&f.configMaps, u) // few are for routes
 	case "v1 Secret":
 		if _, plain := u.Object["stringData"]; !plain { // often a placeholder, or encrypted, like invalid data
-			_ = decodeInto(&f.secrets, u)
+			_ = DecodeInto(&f.secrets, u)
 		}
-	case "traefik.io/v1alpha1 Middleware", "traefik.io/v1alpha1 IngressRoute":
+	case "helm.cattle.io/v1 HelmChartConfig":
+		return DecodeInto(&f.chartConfigs, u)
+	case "gateway.networking.k8s.io/v1 ReferenceGrant", "gateway.networking.k8s.io/v1beta1 ReferenceGrant":
+		return DecodeInto(&f.grants, u)
+	case "traefik.io/v1alpha1 Middleware", "traefik.io/v1alpha1 IngressRoute", "traefik.io/v1alpha1 TLSStore":
 		o, err := traefik.Convert(u)
 		switch o := o.(type) {
 		case *traefik.Middleware:
 			f.middlewares = append(f.middlewares, o)
 		case *traefik.IngressRoute:
 			f.routes = append(f.routes, o)
+		case *traefik.TLSStore:
+			f.stores = append(f.stores, o)
 		}
 		return err
-	default:
-		if kind == traefik.ServersTransportKind && version == traefik.Group+"/"+traefik.Version {
-			f.unknown = append(f.unknown, routing.Report{Kind: kind, Namespace: u.GetNamespace(), Name: u.GetName(), Problems: []string{"it has no effect"}})
-		} else if kind == ingressKind || strings.HasPrefix(version, "traefik.") {
-			problem := fmt.Sprintf("the cluster rejects it, because it has no kind %s in %s", kind, version)
-			f.unknown = append(f.unknown, routing.Report{Kind: kind, Namespace: u.GetNamespace(), Name: u.GetName(), Failing: true, Problems: []string{problem}})
-		}
 	}
 	return nil
 }
 
-func decodeInto[T any](list *[]*T, u *unstructured.Unstructured) error {
+// DecodeInto appends an object to a list. Its error names the field that has the wrong type.
+func DecodeInto[T any](list *[]*T, u *unstructured.Unstructured) error {
 	o := new(T)
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, o); err != nil {
+	text, err := u.MarshalJSON()
+	if err == nil {
+		err = strictjson.UnmarshalCaseSensitivePreserveInts(text, o)
+	}
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		err = fmt.Errorf("%s has the type %s, and needs %s", wrong.Field, wrong.Value, wrong.Type)
+	}
+	if err != nil {
 		return fmt.Errorf("%s %s: %w", u.GetKind(), u.GetName(), err)
 	}
 	*list = append(*list, o)
 	return nil
+}
+
+func (f *Files) settings() settings {
+	return origins{chartConfigs: f.chartConfigs, stores: f.stores, secret: f.traefikObjects().Secret}.settings()
 }
 
 // compile compiles the Ingresses and IngressRoutes. One that is not served gets the class that its event
@@ -133,19 +129,38 @@ func (f *Files) compile() (all []*compiler) {
 	return all
 }
 
-// Check returns a report for each Ingress and object of Traefik. Its problems are those of the events in
-// a new cluster, if that has the Services, Secrets and ConfigMaps which the files lack.
-func (f *Files) Check() []routing.Report {
-	reports := []routing.Report{}
+// Checked is the result for an object.
+type Checked struct {
+	routing.Report
+	// UID is that of a route or a Middleware. The other fields are only for routes.
+	UID   types.UID
+	Route routing.Route
+	TLS   []networkingv1.IngressTLS
+}
+
+// Check returns a result for each route, Middleware and origin of settings. Its problems are those in a
+// new cluster, if that has the Services, Secrets and ConfigMaps which the files lack.
+func (f *Files) Check() (list []Checked) {
+	for _, r := range f.settings().reports {
+		list = append(list, Checked{Report: r})
+	}
 	for _, c := range f.compile() {
-		reports = append(reports, c.report())
+		list = append(list, Checked{c.report(), c.in.UID, c.route, c.in.Spec.TLS})
 	}
 	for _, m := range f.middlewares {
 		_, problems, err := traefik.Compile(f.traefikObjects(), m.Namespace, []traefik.Reference{{Name: m.Name}})
 		if err != nil {
 			problems = append(problems, "requests that pass it get the status 503: "+err.Error())
 		}
-		reports = append(reports, routing.Report{Kind: traefik.MiddlewareKind, Namespace: m.Namespace, Name: m.Name, Failing: err != nil, Problems: problems})
+		list = append(list, Checked{UID: m.UID, Report: routing.Report{Kind: traefik.MiddlewareKind, Namespace: m.Namespace, Name: m.Name, Failing: err != nil, Problems: problems}})
 	}
-	return append(reports, f.unknown...)
+	return list
+}
+
+// SharedCertificates returns the Secrets with certificates for all routes, as NAMESPACE/NAME.
+func (f *Files) SharedCertificates() (list []string) {
+	for _, object := range f.settings().certificates {
+		list = append(list, strings.TrimPrefix(object, secretKind+"/"))
+	}
+	return list
 }

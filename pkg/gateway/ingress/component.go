@@ -2,10 +2,13 @@ package ingress
 
 import (
 	"context"
+	"sync"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/readiness"
 )
 
@@ -18,6 +21,8 @@ type Options struct {
 	Kubeconfig string
 	// ClusterDomain is the DNS domain of Services.
 	ClusterDomain string
+	// Config has the current settings of the gateway.
+	Config *latest.Value[config.Gateway]
 }
 
 // Controller publishes routing documents for Ingresses, and writes their status.
@@ -52,11 +57,18 @@ func (c *Controller) Run(ctx context.Context) error {
 		return err
 	}
 	defer stop()
-	r.domain = c.opts.ClusterDomain
-	if ctx.Err() != nil { // the caches are incomplete
-		r.queue.ShutDown()
+	defer r.queue.ShutDown()
+	r.domain, r.config = c.opts.ClusterDomain, c.opts.Config
+	err = r.updateSettings(ctx) // first, so that a new leader publishes nothing without them
+	if ctx.Err() != nil {       // the caches are incomplete
 		return nil
 	}
+	if err != nil {
+		return err
+	}
+	var following sync.WaitGroup
+	defer following.Wait()
+	following.Go(func() { r.followConfig(ctx) })
 	c.ready.Set(nil)
 	defer c.ready.Reset()
 	kubewatch.Work(ctx, r.queue, workers, r.process)

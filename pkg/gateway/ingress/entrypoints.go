@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
+
+	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 )
 
 // listeners returns the listeners that serve the Ingress.
@@ -49,11 +51,15 @@ func (a *annotations) listenersOf(entryPoints []string, onlyHTTPS bool) []string
 		case "websecure", listenerHTTPS:
 			list = append(list, listenerHTTPS)
 		default:
-			a.problemf("the entry point %q is not web or websecure", name)
+			a.problemf("the entry point %q is not web or websecure, which all clients reach: for more entry points, %s", name, traefik.RunReal)
 		}
 	}
 	if len(entryPoints) == 0 {
 		list = slices.Clone(listenerNames)
+	}
+	if len(list) == 0 { // on websecure, it could be open to other clients, or compete with their routes
+		a.failf("it is not served, because the gateway has none of its entry points")
+		return nil
 	}
 	if onlyHTTPS {
 		list = slices.DeleteFunc(list, func(l string) bool { return l == listenerHTTP })

@@ -50,16 +50,16 @@ func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 	}
 	for _, field := range r.Unknown {
 		if strings.Contains(strings.ToLower(field), "middleware") || strings.Contains(field, "option") { // at the wrong place, or misspelled
-			c.rejectf("the field %s may limit access and is not supported", field)
+			c.rejectf("the field %s may limit access and is not supported: correct or remove it", field)
 		}
 	}
 	switch {
 	case r.Invalid != nil:
 		c.rejectf("the spec is invalid: %s", r.Invalid)
 	case len(r.Spec.ParentRefs) > 0:
-		c.rejectf("parentRefs may limit access and is not supported")
+		c.rejectf("parentRefs may limit access and is not supported: %s", traefik.RunReal)
 	case r.Spec.TLS != nil && r.Spec.TLS.Options != nil && !traefik.IsDefaultOptions(r.Spec.TLS.Options.Name):
-		c.rejectf("tls.options may limit access and is not supported")
+		c.rejectf("tls.options may limit access and is not supported: %s", traefik.Instead("TLSOption"))
 	}
 	if len(r.Unknown) > 0 {
 		c.problemf("fields that kelp does not support: %s", strings.Join(r.Unknown, ", "))
@@ -117,16 +117,14 @@ func (c *compiler) addServices(rule *routing.Rule, services []traefik.Service) {
 			rule.Status = http.StatusTeapot
 			continue
 		}
-		backend := routing.Backend{Status: http.StatusServiceUnavailable}
-		if err := c.checkService(s); err != nil {
+		backend, err := c.resolveService(s)
+		if err != nil {
 			c.failf("requests get the status 503: %s", err)
-		} else {
-			c.backend.protocol = strings.ToUpper(s.Scheme)
-			backend = c.backendFor(backendOf(s))
+			backend = routing.Backend{Namespace: c.in.Namespace, Status: http.StatusServiceUnavailable}
 		}
 		backend.Weight = ptr.Deref(s.Weight, 1)
 		if host, _, _ := strings.Cut(backend.Address, ".:"); s.PassHostHeader != nil && !*s.PassHostHeader {
-			backend.Filters = []routing.Filter{{Rewrite: &routing.Rewrite{Hostname: cmp.Or(host, s.Name+"."+c.in.Namespace+".svc")}}}
+			backend.Filters = []routing.Filter{{Rewrite: &routing.Rewrite{Hostname: cmp.Or(host, s.Name+"."+cmp.Or(s.Namespace, c.in.Namespace)+".svc")}}}
 		}
 		if s.Sticky.Cookie != nil {
 			c.stickTo(rule, s.Name, *s.Sticky.Cookie)
@@ -135,14 +133,22 @@ func (c *compiler) addServices(rule *routing.Rule, services []traefik.Service) {
 	}
 }
 
-func (c *compiler) checkService(s traefik.Service) error {
+func (c *compiler) resolveService(s traefik.Service) (none routing.Backend, err error) {
+	c.backend.protocol = strings.ToUpper(s.Scheme)
 	switch {
-	case s.Kind != "" && s.Kind != serviceKind || strings.Contains(s.Name, "@"):
-		return fmt.Errorf("the backend %s is not a Service of Kubernetes", s.Name)
-	case s.Namespace != "" && s.Namespace != c.in.Namespace:
-		return fmt.Errorf("the Service %s/%s is not in the namespace of the IngressRoute", s.Namespace, s.Name)
+	case strings.HasSuffix(s.Name, "@internal"):
+		return none, fmt.Errorf("the backend %s is not a Service of Kubernetes: use kelp ingress list instead of the dashboard, or %s", s.Name, traefik.RunReal)
+	case cmp.Or(s.Kind, serviceKind) != serviceKind || strings.Contains(s.Name, "@"):
+		return none, fmt.Errorf("the backend %s is not a Service of Kubernetes: %s", s.Name, traefik.Instead("TraefikService"))
 	case len(s.Middlewares) > 0:
-		return fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to its route", s.Name)
+		return none, fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to its route", s.Name)
+	case s.Namespace == "" || s.Namespace == c.in.Namespace:
+		return c.resolve(backendOf(s))
 	}
-	return nil
+	port := backendOf(s).Service.Port
+	found, err := c.permittedService(s.Namespace, s.Name, port)
+	if err != nil {
+		return none, err
+	}
+	return c.resolvePort(found, port)
 }

@@ -18,12 +18,16 @@ import (
 	networkinglisters "k8s.io/client-go/listers/networking/v1"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
 )
 
 // reconciler publishes the documents of the objects in its queue: of Ingresses and IngressRoutes, of
@@ -39,6 +43,12 @@ type reconciler struct {
 	published   cache.Indexer
 	services    corelisters.ServiceLister
 	classes     networkinglisters.IngressClassLister
+
+	config       *latest.Value[config.Gateway]
+	stores       *traefik.Cache
+	chartConfigs *optional[apis.HelmChartConfig]
+	grants       *optional[gatewayv1.ReferenceGrant]
+	settings     latest.Value[settings]
 
 	mu       sync.Mutex
 	problems map[string]problem // by key of the source
@@ -66,6 +76,8 @@ func (r *reconciler) process(ctx context.Context, object string) {
 
 func (r *reconciler) reconcile(ctx context.Context, object string) error {
 	switch kind, namespace, name := parse(object); {
+	case object == settingsKey:
+		return r.updateSettings(ctx)
 	case kind == ingressKind && namespace == "":
 		return r.publishListener(ctx, name)
 	case r.sources[kind] != nil:

@@ -32,10 +32,7 @@ type site struct {
 
 func newSite(t *testing.T, manifests string) *site {
 	t.Helper()
-	var f Files
-	if err := f.Read(strings.NewReader("---\n" + manifests)); err != nil {
-		t.Fatal(err)
-	}
+	f := filesOf(t, manifests)
 	s, pod := &site{T: t, client: &tls.ConnectionState{}}, podCompiler(t)
 	var routes []*table.Route
 	for _, c := range f.compile() {

@@ -71,6 +71,7 @@ func (r *reconciler) sharingWith(s source) func(string) []*networkingv1.Ingress 
 func (r *reconciler) traefikObjects(ctx context.Context, user string, failed *error) traefik.Objects {
 	secrets := map[string]*corev1.Secret{}
 	return traefik.Objects{
+		Permits: r.permits(ctx, user, failed),
 		Middlewares: func(id string) []*traefik.Middleware {
 			r.uses.note(user, key(traefik.MiddlewareKind, id))
 			return r.middlewares.WithID(id)

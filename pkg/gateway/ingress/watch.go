@@ -17,7 +17,9 @@ import (
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -51,6 +53,10 @@ func watch(ctx context.Context, all kubeclient.Set) (r *reconciler, stop func(),
 	if err != nil {
 		return nil, nil, err
 	}
+	stores, err := traefik.NewCache(all.Dynamic, traefik.TLSStoreKind, nil)
+	if err != nil {
+		return nil, nil, err
+	}
 	factory := informers.NewSharedInformerFactoryWithOptions(all.Kube, 0, informers.WithTransform(trim))
 	others := metadatainformer.NewSharedInformerFactoryWithOptions(all.Metadata, 0, metadatainformer.WithTransform(trim))
 	ingresses, services, classes := factory.Networking().V1().Ingresses().Informer(), factory.Core().V1().Services(), factory.Networking().V1().IngressClasses()
@@ -68,8 +74,10 @@ func watch(ctx context.Context, all kubeclient.Set) (r *reconciler, stop func(),
 		client: all.Kube, services: services.Lister(), classes: classes.Lister(), published: published.GetIndexer(),
 		queue:       workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry)),
 		sources:     map[string]store{ingressKind: ingresses.GetIndexer(), traefik.IngressRouteKind: routes},
-		middlewares: middlewares, problems: map[string]problem{},
+		middlewares: middlewares, stores: stores, problems: map[string]problem{},
 	}
+	r.chartConfigs = newOptional[apis.HelmChartConfig](all.Dynamic, apis.HelmChartConfigs, "metadata.name="+traefikClass, r.settingsChanged)
+	r.grants = newOptional[gatewayv1.ReferenceGrant](all.Dynamic, referenceGrants, "", r.permissionsChanged)
 	watches := &kubewatch.Group{}
 	kubewatch.OnChange(watches, ingresses, r.sourceChanged)
 	kubewatch.OnChange(watches, services.Informer(), r.serviceChanged)
@@ -79,10 +87,8 @@ func watch(ctx context.Context, all kubeclient.Set) (r *reconciler, stop func(),
 	kubewatch.OnChange(watches, others.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps")).Informer(), r.referredChanged(configMapKind))
 	routes.OnChange(watches, r.sourceChanged)
 	middlewares.OnChange(watches, r.middlewareChanged)
-	watches.Start(ctx, factory, kubewatch.Metadata(others), routes, middlewares)
-	for _, name := range listenerNames {
-		r.queue.Add(key(ingressKind, name))
-	}
+	stores.OnChange(watches, func(_, _ any) { r.settingsChanged() })
+	watches.Start(ctx, factory, kubewatch.Metadata(others), routes, middlewares, stores, r.chartConfigs, r.grants)
 	return r, watches.Stop, nil
 }
 
@@ -131,7 +137,10 @@ func (r *reconciler) addCertificates(in *networkingv1.Ingress) {
 }
 
 // classChanged processes all Ingresses, because each can be served from now on, or no longer.
-func (r *reconciler) classChanged() { r.addAll(r.addCertificates) }
+func (r *reconciler) classChanged() {
+	r.settingsChanged()
+	r.addAll(r.addCertificates)
+}
 
 // addAll adds all Ingresses to the queue.
 func (r *reconciler) addAll(each func(*networkingv1.Ingress)) {

@@ -16,7 +16,8 @@ const challengePrefix = "/.well-known/acme-challenge/"
 // ServeHTTP serves a request that a client sent to the port.
 func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s := p.current.Load()
-	if p.trusted.restore(r) {
+	settings := s.settings[p.number]
+	if trustedProxies(settings.TrustedProxies).restore(r) {
 		r = rule.FromTrustedProxy(r)
 	}
 	recorder := p.metrics.Record(w, r, p.accessLog)
@@ -56,6 +57,10 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		recorder.Header()["Alt-Svc"] = s.altSvc[p.number]
 	}
 	m, status := t.Find(r)
+	if redirect := redirectStatus(settings, r, m); redirect != 0 {
+		rule.RedirectToHTTPS(recorder, r, redirect)
+		return
+	}
 	if m == nil {
 		if status == http.StatusMisdirectedRequest && r.ProtoMajor == 1 {
 			recorder.Header()["Connection"] = closeConnection

@@ -42,8 +42,6 @@ type shared struct {
 	accessLog *telemetry.AccessLog // or nil
 	active    atomic.Int64         // requests, WebSockets, and connections that were passed through
 	draining  atomic.Bool
-	trusted   trustedProxies
-	balancers trustedProxies // those that can send the PROXY protocol
 }
 
 // silent ignores messages of net/http, which are about clients that make mistakes.
@@ -79,7 +77,7 @@ func openPort(ctx context.Context, s *shared, number int32, protocol routing.Pro
 	if err != nil {
 		return nil, fmt.Errorf("listen on TCP port %d: %w", number, err)
 	}
-	p.listener = s.balancers.acceptProxyProtocol(listener)
+	p.listener = acceptProxyProtocol(listener, func() trustedProxies { return s.current.Load().settings[number].ProxyProtocol })
 	if p.protocol == routing.HTTPS {
 		config := p.tlsConfig()
 		p.listener = tls.NewListener(recordingListener{p.listener}, config)

@@ -146,7 +146,8 @@ func newGateway(ctx context.Context, o Options) (*gateway, error) {
 		documents: documents, endpoints: &endpoints{Services: services, changed: documents.changed}, ports: map[int32]*port{},
 		builder: newBuilder(services, clients, fallback),
 	}
-	g.host, g.metrics, g.trusted, g.balancers = o.Host, g.builder.metrics, o.TrustedProxies, o.ProxyProtocol
+	g.host, g.metrics = o.Host, g.builder.metrics
+	g.builder.proxies = routing.PortSettings{TrustedProxies: o.TrustedProxies, ProxyProtocol: o.ProxyProtocol}
 	if o.AccessLog != nil {
 		g.accessLog = telemetry.NewAccessLog(o.AccessLog)
 	}

@@ -24,6 +24,7 @@ type snapshot struct {
 	routes     int               // their number
 	challenges map[string]string // responses by host and path
 	tls        tlsState
+	settings   map[int32]routing.PortSettings
 	altSvc     map[int32][]string // headers that announce HTTP/3, by port
 }
 
@@ -34,6 +35,7 @@ type builder struct {
 	clients  *backend.Clients
 	mirrors  *rule.Mirrors
 	metrics  *telemetry.Metrics
+	proxies  routing.PortSettings // of all ports
 
 	table *table.Builder
 	// listeners are those of the table. They lack their certificates: that of Ingresses has those of
@@ -65,6 +67,7 @@ func (b *builder) build(ctx context.Context, d *documents) *snapshot {
 	b.updateRoutes(ctx, d)
 	d.unbuilt = map[string]bool{}
 	s := &snapshot{table: b.table.Table(), routes: len(b.routes), tls: b.tls, challenges: map[string]string{}, altSvc: map[int32][]string{}}
+	s.settings = portSettings(b.listeners, b.proxies)
 	for _, c := range d.challenges {
 		s.challenges[c.Host+c.Path] = c.Response
 	}
@@ -126,6 +129,7 @@ func (b *builder) updateCertificates(d *documents, listenersChanged bool) {
 				}
 			}
 			b.tls.listeners[l] = certificate.NewIndex(list)
+			b.tls.listeners[l].SetFirst(d.certificates[l.DefaultCertificate])
 		}
 		if l.ClientCAs != "" && b.tls.clients[l] == nil {
 			b.tls.clients[l] = x509.NewCertPool()

@@ -44,10 +44,17 @@ func (t trustedProxies) restore(r *http.Request) bool {
 	if first < len(addresses) {
 		r.Header.Set("X-Forwarded-For", strings.TrimSpace(strings.Join(addresses[first:], ",")))
 	}
-	if r.TLS == nil && strings.EqualFold(r.Header.Get("X-Forwarded-Proto"), "https") {
+	if r.TLS == nil && forwardedFromHTTPS(r) {
 		r.TLS = &tls.ConnectionState{}
 	}
 	return true
+}
+
+// forwardedFromHTTPS reports whether a proxy says that the client uses TLS. Traefik sends wss for
+// WebSockets, and some proxies append their own protocol.
+func forwardedFromHTTPS(r *http.Request) bool {
+	first, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
+	return strings.EqualFold(first, "https") || strings.EqualFold(first, "wss")
 }
 
 // parseForwarded parses an address of X-Forwarded-For. Some proxies add the port. Without its address,
@@ -60,14 +67,11 @@ func parseForwarded(text string) (netip.Addr, error) {
 	return withPort.Addr(), nil
 }
 
-// acceptProxyProtocol returns a listener whose connections from these addresses can start with the
+// acceptProxyProtocol returns a listener whose connections from load balancers can start with the
 // PROXY protocol. They need not, because health checks of load balancers often do not.
-func (t trustedProxies) acceptProxyProtocol(l net.Listener) net.Listener {
-	if len(t) == 0 {
-		return l
-	}
+func acceptProxyProtocol(l net.Listener, balancers func() trustedProxies) net.Listener {
 	return &proxyproto.Listener{Listener: l, ReadHeaderTimeout: headerTimeout, ConnPolicy: func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
-		if from, ok := o.Upstream.(*net.TCPAddr); ok && t.contains(from.AddrPort().Addr()) {
+		if from, ok := o.Upstream.(*net.TCPAddr); ok && balancers().contains(from.AddrPort().Addr()) {
 			return proxyproto.USE, nil
 		}
 		return proxyproto.SKIP, nil

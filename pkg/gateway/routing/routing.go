@@ -81,6 +81,10 @@ type Listener struct {
 	// Certificates contains the names of the Secrets with the listener's certificates. The first
 	// one is for clients whose server name matches none.
 	Certificates []string `json:"certificates,omitempty"`
+	// DefaultCertificate is one of Certificates, and replaces the first one for those clients.
+	DefaultCertificate string `json:"defaultCertificate,omitempty"`
+	// Settings is nil for the listeners of Gateways.
+	Settings *PortSettings `json:"settings,omitempty"`
 	// Issuer issues the certificates for hostnames without one, unless their Route selects another.
 	Issuer Issuer `json:"issuer,omitempty"`
 	// ClientCAs contains PEM certificates of CAs. If it is set, clients need a certificate.

@@ -1,6 +1,7 @@
 package traefik
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -88,10 +89,13 @@ func parseRange(text string) (routing.StatusRange, error) {
 
 // setService sets the Service with the pages.
 func (o *errorPages) setService(c *chain, page *routing.ErrorPage) error {
-	s, namespace := o.Service, c.current.Namespace
+	s, namespace := o.Service, cmp.Or(o.Service.Namespace, c.current.Namespace)
 	port := intstr.Parse(s.Port.String())
-	if s.Kind != "" && s.Kind != "Service" || s.Namespace != "" && s.Namespace != namespace || len(validation.IsDNS1123Label(s.Name)) > 0 {
-		return fmt.Errorf("%q is not a Service in the namespace of the Middleware", s.Name)
+	if cmp.Or(s.Kind, "Service") != "Service" || len(validation.IsDNS1123Label(s.Name)) > 0 {
+		return fmt.Errorf("%q is not a Service of Kubernetes", s.Name)
+	}
+	if err := c.CheckReference(Referrer{MiddlewareKind, c.current.Namespace}, namespace, s.Name); err != nil {
+		return err
 	}
 	found := c.Service(namespace, s.Name)
 	switch {

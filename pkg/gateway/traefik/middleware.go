@@ -28,6 +28,8 @@ type Objects struct {
 	Secret func(namespace, name string) *corev1.Secret
 	// Service returns nil if the Service does not exist.
 	Service func(namespace, name string) *corev1.Service
+	// Permits reports whether objects may use a Service of another namespace. If it is nil, none may.
+	Permits func(from Referrer, namespace, service string) bool
 	// AssumeServices is set for a check of files, which need not contain the Services.
 	AssumeServices bool
 	// Read counts the bytes of several compilations, such as those for one IngressRoute. It can be nil.
@@ -127,7 +129,7 @@ func (c *chain) add(m *Middleware) error {
 	o, limitsAccess := optionsOf(kind)
 	if o == nil {
 		if !slices.Contains(harmless, kind) {
-			return fmt.Errorf("%s may limit access and is not supported", kind)
+			return fmt.Errorf("%s may limit access and is not supported: remove it from the route, or %s", kind, RunReal)
 		}
 		c.problemf("%s is not supported", kind)
 		return nil
@@ -137,7 +139,7 @@ func (c *chain) add(m *Middleware) error {
 	case err != nil:
 		return fmt.Errorf("%s is invalid: %w", kind, err)
 	case len(unknown) > 0 && limitsAccess:
-		return fmt.Errorf("%s limits access, and these fields are not supported: %s", kind, strings.Join(unknown, ", "))
+		return fmt.Errorf("%s limits access, and these fields are not supported: %s; remove them, or %s", kind, strings.Join(unknown, ", "), RunReal)
 	case len(unknown) > 0:
 		c.problemf("these fields of %s have no effect: %s", kind, strings.Join(unknown, ", "))
 	}

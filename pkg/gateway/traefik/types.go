@@ -109,13 +109,14 @@ type Cookie struct {
 type TLS struct {
 	SecretName string     `json:"secretName"`
 	Options    *Reference `json:"options"`
+	Store      *Reference `json:"store"` // Traefik uses only the default one
 	// Without a Secret, kelp gets a certificate for each host name.
 	CertResolver string          `json:"certResolver"`
 	Domains      json.RawMessage `json:"domains"`
 }
 
-// Convert returns the Middleware or IngressRoute in an unstructured object, and other values as they
-// are. It is a transform for informers.
+// Convert returns the Middleware, TLSStore or IngressRoute in an unstructured object, and other values
+// as they are. It is a transform for informers.
 func Convert(o any) (any, error) {
 	u, ok := o.(*unstructured.Unstructured)
 	if !ok {
@@ -133,6 +134,11 @@ func Convert(o any) (any, error) {
 		m := &Middleware{ObjectMeta: meta}
 		_ = json.Unmarshal(spec, &m.Spec) // Compile rejects one without a type
 		return m, nil
+	}
+	if u.GetKind() == TLSStoreKind {
+		s := &TLSStore{ObjectMeta: meta, Group: u.GroupVersionKind().Group}
+		s.Unknown, s.Invalid = decode(spec, &s.Spec)
+		return s, nil
 	}
 	r := &IngressRoute{ObjectMeta: meta, Group: u.GroupVersionKind().Group}
 	r.Unknown, r.Invalid = decode(spec, &r.Spec)

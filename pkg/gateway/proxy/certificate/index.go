@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"cmp"
 	"crypto/tls"
 	"strings"
 	"time"
@@ -40,6 +41,9 @@ func namesOf(c *tls.Certificate) []string {
 	}
 	return names
 }
+
+// SetFirst replaces the result of First, unless c is nil.
+func (i *Index) SetFirst(c *tls.Certificate) { i.first = cmp.Or(c, i.first) }
 
 // First returns the first certificate, or nil.
 func (i *Index) First() *tls.Certificate { return i.first }

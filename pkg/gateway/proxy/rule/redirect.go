@@ -37,6 +37,12 @@ func toHTTPS(status int) step {
 	}
 }
 
+// RedirectToHTTPS redirects a request that needs no route to the HTTPS port of the same host.
+func RedirectToHTTPS(w http.ResponseWriter, r *http.Request, status int) {
+	d := &redirect{Redirect: &routing.Redirect{Scheme: schemeHTTPS, Status: status}}
+	d.serve(w, r, &table.Match{Listener: &routing.Listener{}})
+}
+
 func (d *redirect) serve(w http.ResponseWriter, r *http.Request, m *table.Match) {
 	w.Header().Set("Location", d.location(r, m))
 	w.WriteHeader(d.Status)
