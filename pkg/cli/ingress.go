@@ -4,13 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"slices"
+	"path"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/gateway/ingress"
-	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	sitecheck "github.com/kelp-project/kelp/pkg/gateway/check"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -19,16 +18,17 @@ func ingressCommand() *cli.Command {
 		Name:  "ingress",
 		Usage: "List sites, and check and serve Ingresses of other controllers",
 		Subcommands: []*cli.Command{ingressListCommand(), {
-			Name: "check", Usage: "Print what would differ for the Ingresses, IngressRoutes and Middlewares in files", ArgsUsage: "FILE...",
-			Description: `Needs no cluster. Assumes that the Services, Secrets and ConfigMaps exist which the files lack.
-Exits with status 0 if nothing differs, 3 if something does, and 1 if it cannot read a file.
+			Name: "check", Usage: "Print what would differ for the sites in files and directories", ArgsUsage: "PATH...",
+			Description: `Judges routes together with network policies, certificates and the settings of Traefik.
+Needs no cluster. Assumes that the Services, Secrets and ConfigMaps exist which the files lack.
+Exits with status 3 if something differs or was not checked, and 1 if it cannot read a file.
 
 Examples:
-  # Check manifests
-  kelp ingress check apps/*.yaml
+  # Check a Git repository
+  kelp ingress check .
 
   # Check the objects of another cluster
-  kubectl get ingresses,ingressroutes,middlewares -A -o yaml | kelp ingress check -`,
+  kubectl get ingresses,ingressroutes,middlewares,networkpolicies,services -A -o yaml | kelp ingress check -`,
 			Flags:  []cli.Flag{outputFlag("table", "json")},
 			Action: takesSome("files", "use - for the standard input", checkIngresses),
 		}, ingressServeCommand()},
@@ -36,55 +36,52 @@ Examples:
 }
 
 // ingressOutput is the JSON output.
-type ingressOutput struct {
-	Items []routing.Report `json:"items"`
-}
+type ingressOutput = sitecheck.Result
 
 func checkIngresses(c *cli.Context) error {
-	var files ingress.Files
-	for _, name := range c.Args().Slice() {
-		if err := readManifests(&files, name, c.App.Reader); err != nil {
-			return fmt.Errorf("read %s: %w", name, err)
-		}
+	r, err := sitecheck.Files(c.Args().Slice(), c.App.Reader, time.Now())
+	if err != nil {
+		return err
 	}
-	reports := files.Check()
-	if len(reports) == 0 {
+	if r.Totals == (sitecheck.Totals{}) {
 		return errors.New("the files contain no Ingress, IngressRoute or Middleware")
 	}
 	if given(c, "output") != "json" {
-		printReports(c.App.Writer, reports)
-	} else if err := printJSON(c.App.Writer, ingressOutput{reports}); err != nil {
+		printChecked(c.App.Writer, r)
+	} else if err := printJSON(c.App.Writer, r); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(reports, func(r routing.Report) bool { return len(r.Problems) > 0 }) {
+	for _, gap := range r.NotChecked {
+		if gap.Invalid {
+			return fmt.Errorf("read %s: %s", gap.File, gap.Reason)
+		}
+	}
+	switch {
+	case r.Totals.Fails > 0:
+		return quiet{fmt.Errorf("%d of %d objects would fail", r.Totals.Fails, len(r.Items)), notReady}
+	case r.Totals.Differs > 0:
 		return quiet{errors.New("some objects would behave differently"), notReady}
+	case r.Totals.NotChecked > 0:
+		return quiet{errors.New("some objects were not checked"), notReady}
 	}
 	return nil
 }
 
-func readManifests(into *ingress.Files, name string, stdin io.Reader) error {
-	if name == "-" {
-		return into.Read(stdin)
-	}
-	file, err := os.Open(name)
-	if err != nil {
-		return errors.Unwrap(err) // without the name
-	}
-	defer file.Close()
-	return into.Read(file)
-}
-
-func printReports(w io.Writer, reports []routing.Report) {
-	for _, r := range reports {
-		result := "works"
-		if r.Failing {
-			result = "fails"
-		} else if len(r.Problems) > 0 {
-			result = "differs"
+func printChecked(w io.Writer, r sitecheck.Result) {
+	for _, i := range r.Items {
+		fmt.Fprintln(w, printable.Line(fmt.Sprintf("%s %s: %s", i.Kind, path.Join(i.Namespace, i.Name), i.Verdict())))
+		if len(i.Problems) > 0 && i.File != "-" {
+			fmt.Fprintln(w, "  in "+printable.Line(i.File))
 		}
-		fmt.Fprintln(w, printable.Line(fmt.Sprintf("%s %s/%s: %s", r.Kind, r.Namespace, r.Name, result)))
-		for _, p := range r.Problems {
+		for _, p := range i.Problems {
 			fmt.Fprintln(w, "  "+printable.Line(p))
 		}
 	}
+	for i, gap := range r.NotChecked {
+		if i == 0 || r.NotChecked[i-1].File != gap.File {
+			fmt.Fprintf(w, "File %s: not checked\n", printable.Line(gap.File))
+		}
+		fmt.Fprintln(w, "  "+printable.Line(gap.Reason))
+	}
+	fmt.Fprintf(w, "\nTotal: %d work, %d differ, %d fail, %d not checked\n", r.Totals.Works, r.Totals.Differs, r.Totals.Fails, r.Totals.NotChecked)
 }

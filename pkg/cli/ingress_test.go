@@ -10,8 +10,8 @@ func TestIngressCheckPrintsWhatDiffers(t *testing.T) {
 	t.Parallel()
 	const head = "{apiVersion: networking.k8s.io/v1, kind: Ingress, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}, metadata: {name: web"
 	for input, want := range map[string]string{
-		head + "}}": "Ingress default/web: works\n",
-		head + ", annotations: {nginx.ingress.kubernetes.io/mirror-target: x}}}": "Ingress default/web: differs\n  annotations that kelp does not support: nginx.ingress.kubernetes.io/mirror-target\n",
+		head + "}}": "Ingress default/web: works\n\nTotal: 1 work, 0 differ, 0 fail, 0 not checked\n",
+		head + ", annotations: {nginx.ingress.kubernetes.io/mirror-target: x}}}": "Ingress default/web: differs\n  annotations that kelp does not support: nginx.ingress.kubernetes.io/mirror-target\n\nTotal: 0 work, 1 differ, 0 fail, 0 not checked\n",
 	} {
 		var out strings.Builder
 		app := App()

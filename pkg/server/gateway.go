@@ -12,7 +12,7 @@ import (
 
 // gatewayComponents lists the components that compute what the gateway pods serve.
 func gatewayComponents(s *subsystems) []supervisor.Component {
-	ingresses := ingress.New(ingress.Options{Kubeconfig: s.kubeconfig, ClusterDomain: s.config.Network.ClusterDomain})
+	ingresses := ingress.New(ingress.Options{Kubeconfig: s.kubeconfig, ClusterDomain: s.config.Network.ClusterDomain, Config: &s.sites})
 	gateways := gatewayapi.New(gatewayapi.Options{Kubeconfig: s.kubeconfig, Addresses: s.loadBalancerAddresses})
 	after := []string{names.APIServer}
 	return []supervisor.Component{

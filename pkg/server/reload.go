@@ -20,6 +20,9 @@ var snapshotSettings = []string{
 	"snapshots.volumes", "snapshots.keepDaily", "snapshots.keepWeekly", "snapshots.keepMonthly", "snapshots.checkDataEvery",
 }
 
+// siteSettings are the settings that apply to all sites.
+var siteSettings = []string{"gateway.redirectToHTTPS", "gateway.defaultCertificate", "gateway.allowCrossNamespace"}
+
 // gatewaySettings are the settings that the manifest of the gateway contains.
 var gatewaySettings = []string{"gateway.accessLog", "gateway.trustedProxies", "gateway.proxyProtocol", failoverSetting}
 
@@ -38,12 +41,16 @@ const disable = "components.disable"
 // appliers returns the functions that apply changed settings without a restart.
 func appliers(s *subsystems) []reload.Applier {
 	list := append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", "alerts.format", disable, volumenode.KeepSetting}, snapshotSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", "alerts.format", disable, volumenode.KeepSetting}, snapshotSettings, siteSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile", "gateway.acme.dns.hook"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumenode.KeepSetting}, Apply: s.volumes.trash.Apply},
 		reload.Applier{Name: names.Alerts, Settings: []string{"alerts.webhook", "alerts.heartbeat", "alerts.format"}, Apply: s.alerts.secrets.Apply},
+		reload.Applier{Name: names.Ingress, Settings: siteSettings, Apply: func(_ context.Context, cfg config.Config) error {
+			s.sites.Set(cfg.Gateway)
+			return nil
+		}},
 		virtualAddressApplier(s))
 	return append(list, s.switches...)
 }

@@ -83,6 +83,7 @@ type subsystems struct {
 	encryption *secretsencryption.Controller
 	packaged   *manifests.Packaged
 	websites   *certificates.Controller
+	sites      latest.Value[config.Gateway]
 	alerts     alerting
 
 	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm, failover *toggle.Switch
@@ -108,6 +109,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.serviceLB = s.newSwitch(names.ServiceLB, disable, func(c config.Config) bool { return !c.Disabled(names.ServiceLB) })
 	s.localStorage = s.newSwitch(names.LocalStorage, disable, func(c config.Config) bool { return !c.Disabled(names.LocalStorage) })
 	s.helm = s.newSwitch(names.Helm, disable, func(c config.Config) bool { return !c.Disabled(names.Helm) })
+	s.sites.Set(s.config.Gateway)
 	s.gatewayAPI = s.newSwitch(names.GatewayAPI, disable, servesGatewayAPI)
 	s.gateway = s.newSwitch(names.Gateway, disable, func(c config.Config) bool { return !c.Disabled(names.Gateway) })
 	s.failover = s.newSwitch(names.Failover, failoverSetting, func(c config.Config) bool { return !c.Failover.Disable })

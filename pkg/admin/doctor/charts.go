@@ -23,7 +23,7 @@ func checkCharts(e Evidence) []Finding {
 	}
 	for _, o := range e.Cluster.ChartConfigs {
 		used := slices.ContainsFunc(e.Cluster.Charts, func(c apis.HelmChart) bool { return c.Namespace == o.Namespace && c.Name == o.Name })
-		applied := slices.ContainsFunc(e.Cluster.GatewaySettings, func(r objects.RouteProblem) bool {
+		applied := slices.ContainsFunc(e.Cluster.SiteSettings, func(r objects.RouteProblem) bool {
 			return r.Kind == apis.HelmChartConfigKind && r.Namespace == o.Namespace && r.Name == o.Name
 		})
 		if !used && !applied && overdueObject(e, &o) && e.Cluster.Errs["helmcharts"] == "" {
@@ -35,7 +35,7 @@ func checkCharts(e Evidence) []Finding {
 
 // checkGatewaySettings reports what the gateway cannot apply of the settings for all sites.
 func checkGatewaySettings(e Evidence) (list []Finding) {
-	for _, p := range e.Cluster.GatewaySettings {
+	for _, p := range e.Cluster.SiteSettings {
 		r := routing.Report(p)
 		name, next := r.Kind+" "+r.Namespace+"/"+r.Name, describeSite(r)
 		if r.Kind == routing.SettingKind {

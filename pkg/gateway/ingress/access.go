@@ -20,7 +20,7 @@ var allAddresses = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), 
 // access reads who can use the application.
 func (c *compiler) access() {
 	if !traefik.IsDefaultOptions(c.read(tlsOptions)) {
-		c.rejectf("%s may limit access and is not supported", tlsOptions)
+		c.rejectf("%s may limit access and is not supported: %s", tlsOptions, traefik.Instead("TLSOption"))
 	}
 	sources, err := allowedSources(c.allowList(), c.list("denylist-source-range"))
 	if err != nil {

@@ -65,6 +65,8 @@ func (f Flow) fitsPort(p networkingv1.NetworkPolicyPort) bool {
 		return false
 	case p.Port == nil || f.Port == 0:
 		return true
+	case p.Port.Type == intstr.String && len(f.To.Spec.Containers) == 0: // only its labels are known
+		return true
 	case p.Port.Type == intstr.String:
 		return slices.ContainsFunc(TCPPorts(f.To), func(c corev1.ContainerPort) bool { return c.Name == p.Port.StrVal && c.ContainerPort == f.Port })
 	}

@@ -27,6 +27,7 @@ const (
 var defined = []schema.GroupKind{
 	{Group: Group, Kind: ServersTransportKind}, {Group: Group, Kind: MiddlewareKind}, {Group: Group, Kind: IngressRouteKind},
 	{Group: OldGroup, Kind: MiddlewareKind}, {Group: OldGroup, Kind: IngressRouteKind},
+	{Group: Group, Kind: TLSStoreKind}, {Group: OldGroup, Kind: TLSStoreKind},
 }
 
 // Install creates the definitions that do not exist, and waits until they are served. It never changes

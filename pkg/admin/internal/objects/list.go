@@ -46,6 +46,7 @@ type Cluster struct {
 	IngressClasses []networkingv1.IngressClass
 	Certificates   []Certificate // for host names of the gateway
 	Routes         []RouteProblem
+	SiteSettings   []RouteProblem // also those without problems
 	Websites       []Website
 	TLSSecrets     []SiteCertificate // of users
 	Services       []corev1.Service

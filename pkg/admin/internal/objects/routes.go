@@ -31,6 +31,7 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 	if err != nil {
 		return err
 	}
+	all.SiteSettings = gatewaySettingsOf(documents.Items)
 	all.Sites = sitesByOnlyNode(documents.Items, endpoints.Items)
 	all.Routes = append(problemsOfGateway(endpoints.Items), problemsOfDocuments(documents.Items, endpoints.Items)...)
 	certificates := certificatesOf(documents.Items, time.Now())

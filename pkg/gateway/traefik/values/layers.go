@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
+	"strings"
 
 	"sigs.k8s.io/yaml"
 
@@ -18,6 +20,17 @@ type Layers struct {
 
 // Add adds values.
 func (l *Layers) Add(values map[string]any) { l.merged = merge(l.merged, values) }
+
+// Set adds one value, such as that for ports.web.port.
+func (l *Layers) Set(path string, value any) {
+	for _, key := range slices.Backward(strings.Split(path, ".")) {
+		value = map[string]any{key: value}
+	}
+	l.Add(value.(map[string]any))
+}
+
+// Merged returns all values.
+func (l *Layers) Merged() map[string]any { return l.merged }
 
 var lineOfError = regexp.MustCompile(` line \d+`)
 
