@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 )
 
 // checkCharts reports Helm charts that kelp could not install or upgrade, and values without a chart.
@@ -17,7 +19,7 @@ func checkCharts(e Evidence) []Finding {
 	for _, o := range e.Cluster.Charts {
 		for _, c := range o.Status.Conditions {
 			if c.Type == apis.ChartFailed && c.Status == metav1.ConditionTrue {
-				list = append(list, problem(subjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+" failed to install or upgrade", c.Message, describe("helmchart", &o)))
+				list = append(list, problem(subjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+" failed to install or upgrade", c.Message, describe("helmchart", &o)).withTraefikKinds())
 			}
 		}
 	}
@@ -50,4 +52,15 @@ func checkGatewaySettings(e Evidence) (list []Finding) {
 		}
 	}
 	return list
+}
+
+// traefikKind matches the kinds that only the real Traefik defines.
+var traefikKind = regexp.MustCompile(`\b(IngressRoute(TCP|UDP)|(Middleware|ServersTransport)TCP|TraefikService|TLSOption)\b`)
+
+// withTraefikKinds adds what replaces the kinds of Traefik in the cause of a finding.
+func (f Finding) withTraefikKinds() Finding {
+	for _, kind := range slices.Compact(slices.Sorted(slices.Values(traefikKind.FindAllString(f.Cause, -1)))) {
+		f.Next = append(f.Next, "the gateway has no "+kind+": "+traefik.Instead(kind))
+	}
+	return f
 }

@@ -5,6 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
@@ -24,4 +25,29 @@ func TestFailedChartsAreReported(t *testing.T) {
 	if list := checkCharts(e); len(list) > 0 {
 		t.Errorf("an installed chart is reported: %v", list)
 	}
+}
+
+func TestLostValuesOfTraefikAreReported(t *testing.T) {
+	t.Parallel()
+	values := func(failing bool, problems ...string) func(*Evidence) {
+		return func(e *Evidence) {
+			e.Cluster.ChartConfigs = []apis.HelmChartConfig{{ObjectMeta: metav1.ObjectMeta{Name: "traefik", Namespace: "kube-system"}}}
+			e.Cluster.SiteSettings = []objects.RouteProblem{{Kind: apis.HelmChartConfigKind, Namespace: "kube-system", Name: "traefik", Failing: failing, Problems: problems}}
+		}
+	}
+	fault{values(true, "kelp ignores service.type"), Problem, []string{"HelmChartConfig kube-system/traefik", "service.type"}}.check(t, "a limit")
+	fault{values(false, "no dashboard"), Warning, []string{"no dashboard"}}.check(t, "no limit")
+	e := Evidence{Now: metav1.Now().Time}
+	values(false)(&e)
+	if list := checkCharts(e); len(list) > 0 {
+		t.Errorf("values that the gateway applies are reported: %v", list)
+	}
+}
+
+func TestRejectedKindsOfTraefikLeadToTheRealOne(t *testing.T) {
+	t.Parallel()
+	rejected := func(e *Evidence) {
+		e.Cluster.Addons = []apis.Addon{{Status: apis.AddonStatus{State: apis.AddonFailed, Message: `no matches for kind "IngressRouteTCP"`}}}
+	}
+	fault{rejected, Problem, []string{"Service of type LoadBalancer", "examples/addons/traefik.yaml"}}.check(t, "a manifest")
 }

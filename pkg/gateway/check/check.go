@@ -51,7 +51,7 @@ func (i *Item) add(failing bool, problem string) {
 }
 
 // relevant matches a text with objects that can change the result.
-var relevant = regexp.MustCompile(`(?i:\bkind)["'”]?\s*[:=][\s\pZ]*["'“]?(Ingress\w*|Middleware\w*|TLS(Store|Option)|TraefikService|NetworkPolicy|HelmChartConfig|HTTPRoute)\b|"kubernetes_ingress|\b(chart|chart_ref)\s*[:=]\s*"?\S*traefik\b`)
+var relevant = regexp.MustCompile(`(?i:\bkind)["'”]?\s*[:=][\s\pZ]*["'“]?(Ingress\w*|Middleware\w*|TLS(Store|Option)|NetworkPolicy|HelmChartConfig|HTTPRoute)\b|"kubernetes_ingress|\b(chart|chart_ref)\s*[:=]\s*"?\S*traefik\b`)
 
 // Files checks files and directories. The name - is stdin.
 func Files(names []string, stdin io.Reader, now time.Time) (Result, error) {

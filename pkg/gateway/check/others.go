@@ -27,8 +27,8 @@ func (c *cluster) checkOther(o gitops.Object) {
 	rejected := fmt.Sprintf("the cluster rejects it, because it has no kind %s in %s: ", kind, version)
 	switch gatewayAPI := strings.HasPrefix(version, "gateway.networking.k8s.io/"); {
 	case servedByGateway.MatchString(version + " " + kind):
-	case kind == "Ingress":
-		c.report(o, true, rejected+"convert it to networking.k8s.io/v1")
+	case strings.EqualFold(kind, "Ingress"):
+		c.report(o, true, rejected+"use the kind Ingress of networking.k8s.io/v1")
 	case kind == traefik.ServersTransportKind && version == traefik.Group+"/"+traefik.Version:
 		c.report(o, false, "it has no effect: the gateway accepts all certificates of backends, and waits for them without a limit")
 	case kind == "IngressRouteTCP" || kind == "IngressRouteUDP":

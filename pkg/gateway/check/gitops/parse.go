@@ -24,6 +24,7 @@ var (
 	comment      = regexp.MustCompile(`(?m)^\s*#.*`)
 	// objectStart matches a file that was meant to be a manifest, unlike a playbook that contains one.
 	objectStart    = regexp.MustCompile(`(?m)^(apiVersion|kind):|\A\s*(---\s*)?(\{|apiVersion:)`)
+	hasVersion     = regexp.MustCompile(`(?m)^apiVersion:`)
 	afterSeparator = regexp.MustCompile(`(?m)^--- +\{`)
 )
 
@@ -61,7 +62,7 @@ func (r *reader) parse(name string, data []byte, named bool) {
 		return
 	}
 	isYAML, isManifest := yaml.Unmarshal(data, new(any)) == nil, objectStart.Match(text)
-	if len(documents) == 0 && !isManifest {
+	if len(documents) == 0 && !hasVersion.Match(text) {
 		r.Others[name] = data
 	}
 	broken := named && !isYAML

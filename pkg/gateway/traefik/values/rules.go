@@ -53,7 +53,12 @@ var rules = []rule{
 	{pattern: providers + `((.enabled)?=true|.(allowexternalnameservices|allowemptyservices|publishedservice|ingressendpoint|statusaddress|nativelbbydefault|throttleduration))`},
 	{pattern: `ingressclass.(enabled|isdefaultclass=true|name=traefik|fallbackapiversion)|serverstransport.insecureskipverify=true`},
 	{pattern: `experimental.(http3|fastproxy|kubernetesgateway|abortonpluginfailure|otlplogs|@.enabled=false)|providers.file.watch`},
-	{pattern: `(gateway|gatewayclass|hub|ocsp|providers.(file|knative|kubernetesgateway|kubernetesingressnginx)).enabled=false`},
+	{pattern: `(gateway|gatewayclass|ocsp|providers.(file|kubernetesgateway)).enabled=false`},
+
+	// Defaults of the chart, for those who have copied all its values. One option turns on each feature.
+	{pattern: `hub.token|(hub|providers.(knative|kubernetesingressnginx))(.enabled)?=true`, advice: traefik.RunReal, limitsAccess: true},
+	{pattern: `hub|providers.(knative|kubernetesingressnginx)|(core|experimental|global).@=false|` + standard + `forwardedheaders.@=false`},
+	{pattern: providers + `.(safenaming|disableingressclasslookup|strictprefixmatching|experimentalchannel)=false`},
 
 	{pattern: `cert(ificates)?resolvers|` + standard + `(http.)?tls.(certresolver|domains(\[\d+\])?)|tlsstore.default.defaultgeneratedcert`, advice: traefik.UseACME},
 	{pattern: standard + `(redirectto|(http.)?redirections.entrypoint).priority`, advice: "the redirect precedes all routes; for exceptions, use a Middleware with redirectScheme instead"},
