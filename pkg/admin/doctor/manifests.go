@@ -30,7 +30,7 @@ func checkManifests(e Evidence) []Finding {
 			applied++
 			continue
 		}
-		list = append(list, problem(subjectManifests, o.Spec.File+" was not applied", o.Status.Message, describe("addon", &o)))
+		list = append(list, problem(subjectManifests, o.Spec.File+" was not applied", o.Status.Message, describe("addon", &o)).withTraefikKinds())
 	}
 	if len(list) == 0 && applied > 0 {
 		list = append(list, good(subjectManifests, "%d manifests are applied or disabled", applied))

@@ -102,6 +102,8 @@ func TestRefusalsNameAWay(t *testing.T) {
 	expect(t, files{"a.yaml": ofTraefik("TLSOption", "default", "")}, realTraefik)
 	expect(t, files{"a.yaml": ofTraefik("IngressRouteTCP", "db", "routes: [{match: 'HostSNI(`*`)', services: [{name: db}]}]")}, realTraefik+" | expose service db")
 	expect(t, files{"a.yaml": object("v1", "Service", "vpn", "selector: {app.kubernetes.io/name: traefik}")}, "Fails:1 | create it in kelp-gateway")
+	expect(t, files{"a.yaml": object("networking.k8s.io/v1", "ingress", "web", "")}, "Fails:1 | use one of Ingress")
+	expect(t, files{"a.yaml": object("traefik.io/v1", "Middleware", "m", "")}, "Fails:1 | convert it to traefik.io/v1alpha1")
 	expect(t, files{"tunnel.yaml": "ingress: [{service: 'http://traefik.kube-system:80'}]"}, "Fails:1 | gateway.kelp-gateway.svc")
 	expect(t, files{"a.yaml": object("gateway.networking.k8s.io/v1", "Gateway", "g", "gatewayClassName: traefik")}, "Fails:1 | gatewayClassName: kelp")
 }

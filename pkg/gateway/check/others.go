@@ -19,6 +19,17 @@ var (
 	nginxConfigMap = regexp.MustCompile(`ingress-nginx-controller$|^nginx-configuration$`)
 )
 
+const (
+	networking = "networking.k8s.io/v1"
+	ofTraefik3 = traefik.Group + "/" + traefik.Version
+)
+
+var (
+	networkingKinds = []string{"Ingress", "IngressClass", "NetworkPolicy", "IPAddress", "ServiceCIDR"}
+	// versions has the current API version of kinds that no other common software defines.
+	versions = map[string]string{"Ingress": networking, "IngressRoute": ofTraefik3, "Middleware": ofTraefik3, "TLSStore": ofTraefik3, "ServersTransport": ofTraefik3, "HelmChartConfig": "helm.cattle.io/v1"}
+)
+
 const useGateway = "it uses the Service of Traefik: use " + names.Gateway + "." + routing.Namespace + ".svc instead"
 
 // checkOther reports an object that needs Traefik, or that only a cluster can judge.
@@ -27,13 +38,15 @@ func (c *cluster) checkOther(o gitops.Object) {
 	rejected := fmt.Sprintf("the cluster rejects it, because it has no kind %s in %s: ", kind, version)
 	switch gatewayAPI := strings.HasPrefix(version, "gateway.networking.k8s.io/"); {
 	case servedByGateway.MatchString(version + " " + kind):
-	case strings.EqualFold(kind, "Ingress"):
-		c.report(o, true, rejected+"use the kind Ingress of networking.k8s.io/v1")
-	case kind == traefik.ServersTransportKind && version == traefik.Group+"/"+traefik.Version:
+	case versions[kind] != "" && version != versions[kind]:
+		c.report(o, true, rejected+"convert it to "+versions[kind])
+	case version == networking && !slices.Contains(networkingKinds, kind):
+		c.report(o, true, rejected+"use one of "+strings.Join(networkingKinds, ", "))
+	case kind == traefik.ServersTransportKind:
 		c.report(o, false, "it has no effect: the gateway accepts all certificates of backends, and waits for them without a limit")
 	case kind == "IngressRouteTCP" || kind == "IngressRouteUDP":
 		c.report(o, true, append([]string{rejected + traefik.Instead(kind)}, exposeCommands(o)...)...)
-	case strings.HasPrefix(version, "traefik.") || kind == traefik.IngressRouteKind:
+	case strings.HasPrefix(version, "traefik."):
 		c.report(o, true, rejected+traefik.Instead(kind))
 	case gatewayAPI && kind == "Gateway" && !c.servesClass(gitops.Text(spec, "gatewayClassName")):
 		c.report(o, true, "it is not served, unless the controller of its class runs: set gatewayClassName: kelp, and use the ports that clients connect to")
@@ -41,7 +54,7 @@ func (c *cluster) checkOther(o gitops.Object) {
 		c.skip(o, "needs a cluster: apply it with a Gateway of the class kelp, and run kelp ingress list")
 	case kind == "Service" && oldController.MatchString(textOf(gitops.Field(spec, "selector"))):
 		c.report(o, true, fmt.Sprintf("it selects the pods of your old ingress controller: create it in %s with the selector {%s: %s} and the target ports 80 and 443", routing.Namespace, nameLabel, names.Gateway))
-	case strings.HasSuffix(kind, "NetworkPolicy") && version != "networking.k8s.io/v1":
+	case strings.HasSuffix(kind, "NetworkPolicy") && version != networking:
 		c.skip(o, "is for another network plugin: make sure that it admits the namespace "+routing.Namespace)
 	case kind == "ConfigMap" && nginxConfigMap.MatchString(o.GetName()):
 		c.skip(o, nginxSettings)

@@ -80,7 +80,7 @@ func DecodeInto[T any](list *[]*T, u *unstructured.Unstructured) error {
 		err = strictjson.UnmarshalCaseSensitivePreserveInts(text, o)
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		err = fmt.Errorf("%s has the type %s, and needs %s", wrong.Field, wrong.Value, wrong.Type)
+		err = fmt.Errorf("%s has the type %s, and needs %s", strings.Replace(wrong.Field, ".IngressRuleValue", "", 1), wrong.Value, wrong.Type)
 	}
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", u.GetKind(), u.GetName(), err)
