@@ -90,7 +90,7 @@ func checkVolume(s volumes.Status) (list []Finding) {
 	if s.Oversized() {
 		list = append(list, warning(subjectVolumes, name+" is larger than requested",
 			fmt.Sprintf("it uses %s on node %s, and the claim requests %s", printable.Quantity(s.Used), s.Node, printable.Quantity(s.Requested)),
-			"the size is not enforced: delete data, or check that the node's disk has room"))
+			"the size is not enforced: delete data, or check that the node's disk has room and raise the request"))
 	}
 	return list
 }

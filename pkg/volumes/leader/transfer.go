@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // maxPause is the longest time between attempts, as a multiple of the shortest.
@@ -117,6 +118,9 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 			c.event(ctx, t.Claim, true, "VolumeBackupNotConsistent", "the restored backup is "+caveat)
 		}
 		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s, backed up at %s", t.Backup.Set, t.Target, t.Backup.Time.UTC().Format(time.RFC3339)))
+	}
+	if notice := volumedir.OneNodeNotice(t.Shape.AccessModes, t.Target); notice != "" && t.Source != t.Target {
+		c.event(ctx, t.Claim, false, volumedir.OneNodeReason, notice)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (p *Provisioner) Ready(context.Context) error {
 	return p.ready.Err("volumes have not been listed yet")
 }
 
-// Run provisions and deletes volumes until ctx is done. It can be called again.
+// Run provisions, resizes and deletes volumes until ctx is done. It can be called again.
 func (p *Provisioner) Run(ctx context.Context) error {
 	clients, err := kubeclient.Connect(p.opts.Kubeconfig, "kelp-local-storage")
 	if err != nil {
@@ -78,6 +78,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	factory.WaitForCacheSync(ctx.Done())
 	p.ready.Set(nil)
 	defer p.ready.Reset()
+	workers.Go(func() { local.resizeAll(ctx, factory.Core().V1()) })
 	c.Run(ctx)
 	return nil
 }

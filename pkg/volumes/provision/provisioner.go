@@ -53,6 +53,9 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 	if err != nil {
 		return nil, controller.ProvisioningReschedule, err
 	}
+	if notice := volumedir.OneNodeNotice(o.PVC.Spec.AccessModes, o.SelectedNodeName); notice != "" {
+		p.event(ctx, o.PVC, volumedir.OneNodeReason, notice)
+	}
 	pv, err := volumeOf(o, path)
 	return pv, controller.ProvisioningFinished, err
 }

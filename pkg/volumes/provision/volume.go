@@ -36,11 +36,6 @@ func check(o controller.ProvisionOptions) error {
 	if o.PVC.Spec.Selector != nil {
 		return errors.New("selectors are not supported")
 	}
-	for _, mode := range o.PVC.Spec.AccessModes {
-		if mode != corev1.ReadWriteOnce && mode != corev1.ReadWriteOncePod {
-			return fmt.Errorf("access mode %s is not supported: the volume is on one node; use %s or %s", mode, corev1.ReadWriteOnce, corev1.ReadWriteOncePod)
-		}
-	}
 	// These parameters of local-path-provisioner change the location of the data.
 	for _, name := range []string{"nodePath", "pathPattern"} {
 		if _, given := o.StorageClass.Parameters[name]; given {

@@ -91,9 +91,6 @@ func TestUnsupportedClaimsAreRejected(t *testing.T) {
 	for want, change := range map[string]func(*controller.ProvisionOptions){
 		"set volumeBindingMode of StorageClass local-path to WaitForFirstConsumer": func(o *controller.ProvisionOptions) { o.SelectedNodeName = "" },
 		"selectors are not supported": func(o *controller.ProvisionOptions) { o.PVC.Spec.Selector = &metav1.LabelSelector{} },
-		"use ReadWriteOnce or ReadWriteOncePod": func(o *controller.ProvisionOptions) {
-			o.PVC.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}
-		},
 		"parameter pathPattern of StorageClass local-path is not supported": func(o *controller.ProvisionOptions) {
 			o.StorageClass.Parameters = map[string]string{"pathPattern": "../{{ .PVC.Name }}"}
 		},
