@@ -26,7 +26,7 @@ func volumeCommand() *cli.Command {
 		return &cli.StringFlag{Name: "id", Usage: "Use only the data with this `ID` in kelp volume list --deleted"}
 	}
 	return &cli.Command{
-		Name: "volume", Usage: "List, back up, restore, move and undelete local volumes",
+		Name: "volume", Usage: "List, back up, restore, move, undelete and import local volumes",
 		Subcommands: []*cli.Command{{
 			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, the backups of one, or the trash", ArgsUsage: "[CLAIM]",
 			Description: `A claim is NAMESPACE/NAME, or NAME with --namespace.
@@ -124,6 +124,22 @@ Examples:
 			Flags:  flags(entry(), yesFlag(), &cli.StringFlag{Name: "to", Usage: "Put the data into this new `CLAIM`, and leave the original unchanged"}),
 			Action: withVolumes(1, 1, undeleteVolume),
 		}, {
+			Name: "import", Usage: "Fill a claim from a directory or a tar archive", ArgsUsage: "CLAIM DIRECTORY|ARCHIVE|-",
+			Description: `Copies the files with their owners, modes, times, links and extended attributes, and verifies
+them. The volume gets all files or none, and the source stays unchanged. The claim must exist, and
+its volume can be on any node. An archive can be compressed with gzip or zstd.
+
+Examples:
+  # Fill a new claim before its pods start
+  kelp volume import shop/data /srv/shop
+
+  # Copy a directory of another machine into a volume on worker-2
+  ssh old tar -C /srv/shop --xattrs --sparse -c . | kelp volume import shop/data - --node worker-2`,
+			Flags: flags(
+				&cli.StringFlag{Name: "node", Usage: "Create the volume of a pending claim on this `NODE`", DefaultText: "this one"},
+				&cli.BoolFlag{Name: "replace", Usage: "Restart the pods of the claim, and move its current files to the trash", DisableDefaultText: true}),
+			Action: withVolumes(2, 2, importVolume),
+		}, {
 			Name: "purge", Usage: "Empty the trash of volumes", ArgsUsage: "[CLAIM]",
 			Description: `Deletes the data that kelp volume list --deleted shows, for good. Exits with status 1 if a node
 does not respond.
@@ -136,7 +152,7 @@ Examples:
   kelp volume purge shop/data`,
 			Flags: flags(entry(), yesFlag()), Action: withVolumes(0, 1, purgeVolumes),
 		}, {
-			Name: "cancel", Usage: "Cancel the restore, move or undelete of a volume", ArgsUsage: "CLAIM",
+			Name: "cancel", Usage: "Cancel the restore, move, undelete or import of a volume", ArgsUsage: "CLAIM",
 			Description: `The pods start again with the data that they had.
 
 Examples:
@@ -190,7 +206,7 @@ func withVolumes(least, most int, do func(context.Context, volumeCall) error) cl
 		if errors.Is(err, errDeclined) {
 			return errDeclined
 		}
-		if err != nil && ctx.Err() != nil {
+		if err != nil && ctx.Err() != nil && !errors.Is(err, volumes.ErrImportInterrupted) {
 			return hint.New("interrupted; the servers continue", "kelp volume list shows the progress")
 		}
 		return err

@@ -101,6 +101,6 @@ func cancelVolume(ctx context.Context, v volumeCall) error {
 	if err := v.cluster.Cancel(ctx, claim, progressTo(v.cli.App.ErrWriter)); err != nil {
 		return fmt.Errorf("cancel operation of %s: %w", claim, err)
 	}
-	v.printf("Any restore, move or undelete of %s is canceled. The claim keeps its data.", claim)
+	v.printf("Any restore, move, undelete or import of %s is canceled. The claim keeps its data.", claim)
 	return nil
 }

@@ -49,7 +49,7 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	jobs := job.Caller{Send: nodes.Do, Patience: 30 * time.Second, Pause: 2 * time.Second}
+	jobs := job.Caller{Send: nodes.Do, SendData: nodes.Send, Patience: 30 * time.Second, Pause: 2 * time.Second}
 	return &Cluster{Client: NewClient(documents), Kube: clients.Kube, Jobs: jobs}, nil
 }
 

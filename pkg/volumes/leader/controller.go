@@ -130,7 +130,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	switch op.Kind {
 	case operation.Backup:
 		err = c.backUp(ctx, wanted, &op)
-	case operation.Restore, operation.Move, operation.Undelete:
+	case operation.Restore, operation.Move, operation.Undelete, operation.Import:
 		err = c.transfer(ctx, wanted, &op)
 	case operation.Prune:
 		err = c.retry(wanted, func() error { return c.prune(wanted) })

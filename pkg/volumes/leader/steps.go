@@ -56,7 +56,7 @@ func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Rep
 func (m *mover) job(kind job.Kind) job.Job {
 	j := job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{{Directory: m.Directory, Path: m.SourcePath}}}
 	j.Origin = volumedir.Origin{Claim: m.Claim, Reason: volumedir.DataReplaced, Shape: m.Shape}
-	j.IfMissing = m.KeepsExisting(time.Now())
+	j.IfMissing, j.IfEmpty = m.KeepsExisting(time.Now()), m.IfEmpty
 	switch m.op.Kind {
 	case operation.Move:
 		j.Origin.Reason = volumedir.VolumeMoved
@@ -184,7 +184,7 @@ func (m *mover) undo(ctx context.Context, action operation.Action) error {
 		}
 		return m.runJobUnlessGone(ctx, m.Target, job.Clean)
 	}
-	podsMayBeStopped := m.Failed != operation.StepStage
+	podsMayBeStopped := m.Failed != operation.StepStage || m.IfEmpty // an import holds an empty volume from its start
 	if podsMayBeStopped {
 		if m.Source == m.Target { // the old directory must be back before the pods
 			if err := tidy(); err != nil {

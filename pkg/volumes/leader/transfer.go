@@ -17,7 +17,7 @@ import (
 // maxPause is the longest time between attempts, as a multiple of the shortest.
 const maxPause = 15
 
-// transfer takes the steps of a restore, move or undelete that are left.
+// transfer takes the steps of a restore, move, undelete or import that are left.
 func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operation) error {
 	for attempt := 1; op.Transfer.Step != operation.StepDone; attempt++ {
 		m := mover{c, op, *op.Transfer}
@@ -71,6 +71,9 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 	case operation.TakeFromTrash:
 		m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
 		return m.runJob(ctx, m.Target, job.Undelete)
+	case operation.ReceiveFiles:
+		m.c.show(ctx, m.op, "importing files on node %s", m.Target)
+		return m.runJob(ctx, m.Target, job.Import)
 	case operation.CopyWhilePodsRun:
 		err = m.withCopyLocks(ctx, m.copyWhilePodsRun)
 	case operation.StopPods:
@@ -100,7 +103,7 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	entry := log.G(ctx).WithField("name", t.Claim).WithField("node", t.Target)
 	switch {
 	case t.Cause != "":
-		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed"}
+		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed", operation.Import: "VolumeImportFailed"}
 		c.event(ctx, t.Claim, true, reasons[op.Kind], t.Cause)
 		return errors.New(t.Cause)
 	case op.Kind == operation.Move:
@@ -109,6 +112,9 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	case op.Kind == operation.Undelete:
 		entry.Info("undeleted volume")
 		c.event(ctx, t.Claim, false, "VolumeUndeleted", fmt.Sprintf("brought %s back from the trash of node %s", t.Entry, t.Target))
+	case op.Kind == operation.Import:
+		entry.Info("imported volume")
+		c.event(ctx, t.Claim, false, "VolumeImported", "imported and verified the files on node "+t.Target)
 	case t.Kept && !t.IfMissing:
 		entry.Warn("did not roll back volume, because the restore of the cluster is too long ago")
 		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")

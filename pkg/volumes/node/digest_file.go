@@ -73,7 +73,11 @@ func visitTree(ctx context.Context, f file, depth int, visit func(file) error) e
 
 // open opens a file for reading. It does not wait if a FIFO has replaced the file.
 func (f file) open(flags int) (*os.File, error) {
-	fd, err := unix.Openat(f.dir, f.name, flags|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	flags |= unix.O_NOFOLLOW | unix.O_NONBLOCK | unix.O_CLOEXEC
+	fd, err := unix.Openat(f.dir, f.name, flags|unix.O_NOATIME, 0)
+	if errors.Is(err, unix.EPERM) { // only the owner and root may keep the access time
+		fd, err = unix.Openat(f.dir, f.name, flags, 0)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -96,13 +100,14 @@ func newFileReader() *fileReader {
 func (r *fileReader) checksum(ctx context.Context, f file) (checksum, error) {
 	hash := sha256.New()
 	fmt.Fprintln(hash, f.status.Mode, f.status.Uid, f.status.Gid)
-	err := r.writeAttributes(hash, f)
+	err := r.eachAttribute(f, func(name string, value []byte) { fmt.Fprintf(hash, "attribute %x %x\n", name, value) })
 	if err != nil {
 		return checksum{}, fmt.Errorf("extended attributes: %w", err)
 	}
 	switch f.status.Mode & unix.S_IFMT {
 	case unix.S_IFREG:
-		err = r.writeContent(ctx, hash, f)
+		fmt.Fprintln(hash, "size", f.status.Size)
+		err = r.eachBlock(ctx, f, blocksTo(hash))
 	case unix.S_IFLNK:
 		var n int
 		n, err = unix.Readlinkat(f.dir, f.name, r.block)
@@ -121,8 +126,11 @@ func isHostAttribute(name string) bool {
 	return slices.ContainsFunc(hostAttributes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-func (r *fileReader) writeAttributes(hash io.Writer, f file) error {
-	at := fmt.Sprintf("/proc/self/fd/%d/%s", f.dir, f.name) // Linux before 6.13 has no listxattrat
+// procPath returns a short path of the file. Linux before 6.13 has no listxattrat.
+func (f file) procPath() string { return fmt.Sprintf("/proc/self/fd/%d/%s", f.dir, f.name) }
+
+func (r *fileReader) eachAttribute(f file, take func(name string, value []byte)) error {
+	at := f.procPath()
 	n, err := unix.Llistxattr(at, r.block)
 	if errors.Is(err, unix.EOPNOTSUPP) {
 		return nil
@@ -139,19 +147,29 @@ func (r *fileReader) writeAttributes(hash io.Writer, f file) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(hash, "attribute %x %x\n", name, r.block[:n])
+		take(name, r.block[:n])
 	}
 	return nil
 }
 
-// writeContent writes the size of a file, and its blocks that are not all zeros. It does not read holes.
-func (r *fileReader) writeContent(ctx context.Context, hash io.Writer, f file) error {
+// blockFunc gets a block of a file. It must not keep the data.
+type blockFunc func(offset int64, data []byte) error
+
+func blocksTo(hash io.Writer) blockFunc {
+	return func(offset int64, data []byte) error {
+		fmt.Fprintln(hash, "block", offset, len(data))
+		_, err := hash.Write(data)
+		return err
+	}
+}
+
+// eachBlock reads the blocks of a file that are not all zeros. It does not read holes.
+func (r *fileReader) eachBlock(ctx context.Context, f file, take blockFunc) error {
 	content, err := f.open(unix.O_RDONLY)
 	if err != nil {
 		return err
 	}
 	defer content.Close()
-	fmt.Fprintln(hash, "size", f.status.Size)
 	for offset := int64(0); offset < f.status.Size && ctx.Err() == nil; offset += blockSize {
 		data, err := content.Seek(offset, unix.SEEK_DATA)
 		if errors.Is(err, unix.ENXIO) { // the rest is a hole
@@ -163,10 +181,17 @@ func (r *fileReader) writeContent(ctx context.Context, hash io.Writer, f file) e
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		if !bytes.Equal(r.block[:n], r.zeros[:n]) {
-			fmt.Fprintln(hash, "block", offset, n)
-			_, _ = hash.Write(r.block[:n]) // a hash returns no error
+		if err := r.unlessZeros(offset, n, take); err != nil {
+			return err
 		}
 	}
 	return ctx.Err()
+}
+
+// unlessZeros passes on the first n bytes of the buffer.
+func (r *fileReader) unlessZeros(offset int64, n int, take blockFunc) error {
+	if bytes.Equal(r.block[:n], r.zeros[:n]) {
+		return nil
+	}
+	return take(offset, r.block[:n])
 }

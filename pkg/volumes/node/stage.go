@@ -78,7 +78,7 @@ func (t *task) fill(ctx context.Context, repo restic.Repository, dir string, res
 
 // prepareEmpty checks that the backup fits into an empty directory, and that its files inherit no ACL.
 func (t *task) prepareEmpty(ctx context.Context, program restic.Program, dir string) error {
-	_ = unix.Removexattr(dir, "system.posix_acl_default") // most have none
+	_ = unix.Removexattr(dir, defaultACL) // most have none
 	need := t.Backup.Used
 	if !program.RestoresHoles() {
 		need = max(need, t.Backup.Bytes)

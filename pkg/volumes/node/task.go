@@ -17,6 +17,7 @@ type task struct {
 	job.Job
 	stores   *repository.Stores // nil on an agent
 	progress func(done, total int64)
+	inboxes  *job.Inboxes
 	purged   []string // claims whose data in the trash has made room
 }
 
@@ -65,6 +66,8 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.Stage:
 		err = t.stage(ctx, at, result)
 		result.Purged = t.purged
+	case job.Import:
+		err = t.receive(ctx, at)
 	case job.Digest:
 		result.Digest, err = t.digest(ctx, at)
 	case job.Complete:
@@ -82,6 +85,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.Release:
 		err = t.storage().Release(at.Directory)
 	case job.Clean:
+		if t.IfEmpty {
+			t.storage().Staging(at.Directory, t.Operation).DropEmpty()
+		}
 		err = t.storage().Clean(ctx, at.Directory, t.Origin)
 	case job.Remove:
 		if _, err = t.own(at); err == nil {
@@ -100,6 +106,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 
 func (t *task) swap(at job.Target, result *job.Report) error {
 	staging := t.storage().Staging(at.Directory, t.Operation)
+	if t.IfEmpty {
+		return staging.SwapIfEmpty()
+	}
 	if !t.IfMissing {
 		return staging.Swap()
 	}

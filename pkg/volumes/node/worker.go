@@ -36,6 +36,7 @@ type Worker struct {
 	machine Machine
 	stores  *repository.Stores // nil on an agent
 	starts  chan *running
+	inboxes job.Inboxes
 
 	mu   sync.Mutex
 	jobs map[string]*running // by ID
@@ -114,7 +115,7 @@ func (w *Worker) run(ctx context.Context, r *running, earlier []*running) {
 		other.cancel()
 		<-other.done
 	}
-	t := &task{Machine: w.machine, Job: r.Job, stores: w.stores, progress: func(done, total int64) {
+	t := &task{Machine: w.machine, Job: r.Job, stores: w.stores, inboxes: &w.inboxes, progress: func(done, total int64) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		r.report.Bytes, r.report.Total = done, total
@@ -135,6 +136,10 @@ func (w *Worker) run(ctx context.Context, r *running, earlier []*running) {
 // ServeHTTP starts, follows and ends jobs. The caller must check that the client is a server.
 func (w *Worker) ServeHTTP(res http.ResponseWriter, req *http.Request) {
 	id := strings.TrimPrefix(req.URL.Path, job.NodePath)
+	if operation, isData := strings.CutSuffix(id, job.DataSuffix); isData {
+		w.inboxes.Serve(res, req, operation)
+		return
+	}
 	if req.Method == http.MethodPut {
 		r := &running{id: id, started: make(chan struct{}), done: make(chan struct{})}
 		if err := json.Unmarshal([]byte(req.URL.Query().Get(job.Query)), &r.Job); err != nil {

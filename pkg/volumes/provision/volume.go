@@ -70,6 +70,17 @@ func volumeOf(o controller.ProvisionOptions, path string) (*corev1.PersistentVol
 	return pv, nil
 }
 
+// ShapeFor returns the shape of the volume that a claim would get on a node, or why it gets none.
+func ShapeFor(claim *corev1.PersistentVolumeClaim, class *storagev1.StorageClass, node string) (volumedir.Shape, error) {
+	o := controller.ProvisionOptions{PVC: claim, StorageClass: class, SelectedNodeName: node}
+	pv, err := volumeOf(o, "")
+	if err != nil {
+		return volumedir.Shape{}, err
+	}
+	pv.Spec.StorageClassName = class.Name
+	return volumedir.ShapeOf(pv), check(o)
+}
+
 func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolumeSource, error) {
 	// The kubelet applies fsGroup only to the type local.
 	kind := cmp.Or(o.PVC.Annotations[claimVolumeType], o.StorageClass.Annotations[classVolumeType], "local")

@@ -108,12 +108,11 @@ var ErrVolumeIsBack = errors.New("the volume exists")
 
 // SwapIfMissing is Swap, but replaces nothing. The disk of a volume can be mounted at any time.
 func (g Staging) SwapIfMissing() error {
-	swapped := exists(g.path("old")) && !exists(g.path("ready"))
 	found, err := present(g.volume())
 	if err != nil {
 		return err
 	}
-	if found && !swapped {
+	if found && !g.swapped() {
 		return ErrVolumeIsBack
 	}
 	return g.Swap()
@@ -173,6 +172,8 @@ func (g Staging) Undo() error {
 	}
 	return atomicfile.Remove(g.path("old"))
 }
+
+func (g Staging) swapped() bool { return exists(g.path("old")) && !exists(g.path("ready")) }
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)

@@ -77,7 +77,7 @@ func (v Volume) Problem() string {
 // Err returns the problem of a volume with the ways out, or nil.
 func (v Volume) Err() error {
 	if v.Held {
-		return fmt.Errorf("volume %s is being restored or moved: kelp volume list shows the progress, and kelp volume cancel releases it", v.Path)
+		return fmt.Errorf("volume %s is being imported, restored or moved: kelp volume list shows the progress, and kelp volume cancel releases it", v.Path)
 	}
 	if v.State == Present {
 		return nil

@@ -44,6 +44,8 @@ func Reason(text string) string { return printable.Line(printable.Shorten(text, 
 type Caller struct {
 	// Send sends a request for a job to a machine, and returns the response.
 	Send func(ctx context.Context, method, path string) (string, error)
+	// SendData is Send with a body.
+	SendData func(ctx context.Context, method, path string, body []byte) (string, error)
 	// Patience is how long a machine may be unreachable, and Pause the time between attempts.
 	Patience, Pause time.Duration
 }

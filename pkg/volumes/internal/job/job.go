@@ -14,7 +14,7 @@ const (
 	ServerPath = "/v1-kelp/volume-jobs/"
 	// NodePath is the path on the machine. The ID of a job follows.
 	NodePath = "/volume-jobs/"
-	// Query is the parameter with the job as JSON. Tunnels carry no request bodies.
+	// Query is the parameter with the job as JSON. Servers of format 3 forward no request bodies.
 	Query = "job"
 )
 
@@ -27,6 +27,7 @@ const (
 	Backup  Kind = "backup"
 	Inspect Kind = "inspect" // returns the path and the state of a volume
 	Stage   Kind = "stage"   // restores a backup beside a volume
+	Import  Kind = "import"  // writes the files of an Upload beside a volume
 	Hold    Kind = "hold"
 	Swap    Kind = "swap"
 	Undo    Kind = "undo"
@@ -97,6 +98,8 @@ type Job struct {
 	Spare []string `json:"spare,omitempty"`
 	// IfMissing makes a swap keep a directory that exists.
 	IfMissing bool `json:"ifMissing,omitempty"`
+	// IfEmpty makes an import and its swap fail if the volume has files or is in use.
+	IfEmpty bool `json:"ifEmpty,omitempty"`
 	// Origin describes the data that the job moves to the trash.
 	Origin volumedir.Origin `json:"origin,omitzero"`
 }

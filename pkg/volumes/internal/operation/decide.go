@@ -22,6 +22,7 @@ const (
 	CheckNodes
 	RestoreBackup
 	TakeFromTrash
+	ReceiveFiles
 	CopyWhilePodsRun
 	StopPods
 	CopyAndCompare
@@ -56,7 +57,7 @@ type Decision struct {
 	Refusal  error // why the step is tried again, or the transfer is undone
 }
 
-// Decide returns what to do next for a restore, move or undelete.
+// Decide returns what to do next for a restore, move, undelete or import.
 func Decide(v View) Decision {
 	if v.Err != nil {
 		return v.refuse(v.Err)
@@ -129,7 +130,7 @@ func (v *View) checkStatic(found volumedir.Volume) error {
 }
 
 var (
-	stageActions = map[Kind]Action{Restore: RestoreBackup, Undelete: TakeFromTrash, Move: CopyWhilePodsRun}
+	stageActions = map[Kind]Action{Restore: RestoreBackup, Undelete: TakeFromTrash, Import: ReceiveFiles, Move: CopyWhilePodsRun}
 	stepActions  = map[Step]Action{
 		StepInspect: CheckNodes, StepStop: StopPods, StepCopy: CopyAndCompare, StepSwap: Swap,
 		StepBind: Bind, StepStart: StartPods, StepClean: CleanTarget, StepUndo: UndoWithSwap,

@@ -29,6 +29,7 @@ const (
 	Restore  Kind = "restore"
 	Move     Kind = "move"
 	Undelete Kind = "undelete"
+	Import   Kind = "import"
 	Prune    Kind = "prune"
 	Verify   Kind = "verify"
 )
@@ -120,7 +121,7 @@ type BusyError struct{ Running Operation }
 // Error implements error.
 func (e BusyError) Error() string {
 	article := "a"
-	if e.Running.Kind == Undelete {
+	if e.Running.Kind == Undelete || e.Running.Kind == Import {
 		article = "an"
 	}
 	return fmt.Sprintf("%s %s of claim %s is in progress", article, e.Running.Kind, e.Running.Transfer.Claim)

@@ -33,7 +33,7 @@ const (
 var Steps = []Step{StepInspect, StepStage, StepStop, StepCopy, StepSwap, StepBind, StepStart, StepClean, StepDone}
 
 // Transfer puts data into the directory of a claim on a node: that of a backup, that of an entry in the
-// node's trash, or that of the claim's directory on another node.
+// node's trash, that of an import, or that of the claim's directory on another node.
 type Transfer struct {
 	Claim     string          `json:"claim"`
 	Volume    string          `json:"volume"`
@@ -55,6 +55,8 @@ type Transfer struct {
 	Recovery bool `json:"recovery,omitempty"`
 	// IfMissing keeps a directory that the target has.
 	IfMissing bool `json:"ifMissing,omitempty"`
+	// IfEmpty makes an import fail if the volume has files or is in use.
+	IfEmpty bool `json:"ifEmpty,omitempty"`
 	// Expires is when the order to replace a directory ends, or zero. Afterwards IfMissing applies.
 	Expires time.Time `json:"expires,omitzero"`
 
