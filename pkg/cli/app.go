@@ -42,7 +42,7 @@ func App() *cli.App {
 		HideVersion: true, // versionFlag prints several lines
 		Flags:       []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "Print the versions of kelp, Kubernetes and Go", DisableDefaultText: true}, cli.HelpFlag},
 		Commands: slices.Concat(
-			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), snapshotCommand(), volumeCommand(), etcdCommand(), addonCommand(), imageCommand(), upgradeCommand()),
+			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), snapshotCommand(), volumeCommand(), migrateCommand(), etcdCommand(), addonCommand(), imageCommand(), upgradeCommand()),
 			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand(), ingressCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
 			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), manifestCommand(), packagingCommand(), versionCommand()),

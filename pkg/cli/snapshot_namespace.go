@@ -4,19 +4,15 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/client-go/rest"
 
 	"github.com/kelp-project/kelp/pkg/backup/namespace"
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -44,12 +40,8 @@ func checkRestoreScope(c *cli.Context) error {
 
 func restoreNamespace(c *cli.Context, cfg config.Config) error {
 	r := namespace.Request{Namespace: c.String("namespace"), DryRun: c.Bool("dry-run"), AllowEmpty: c.Bool("allow-empty-volumes"), Progress: progressTo(c.App.ErrWriter)}
-	api, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
-	if err != nil {
-		return err
-	}
-	api.Timeout, api.WarningHandler = time.Minute, rest.NoWarnings{} // a webhook may take 30 seconds
-	if r.API, err = kubeclient.For(api); err != nil {
+	var err error
+	if r.API, err = restoreClients(cfg); err != nil {
 		return err
 	}
 	if r.Volumes, err = volumes.Open(cfg); err != nil {
@@ -71,7 +63,10 @@ func restoreNamespace(c *cli.Context, cfg config.Config) error {
 // printRestored lists the objects, those that need attention last. It returns an error if one has failed.
 func printRestored(w io.Writer, r namespace.Request, results []namespace.Result) error {
 	var counts []string
-	failed := false
+	failed, subject, failure := false, "Namespace "+r.Namespace, "namespace "+r.Namespace+" cannot be restored completely"
+	if r.Namespace == "" {
+		subject, failure = "All namespaces", "not all objects were created"
+	}
 	for _, outcome := range []namespace.Outcome{namespace.Unchanged, namespace.Created, namespace.Skipped, namespace.Conflict, namespace.Failed} {
 		count := 0
 		for _, result := range results {
@@ -80,18 +75,21 @@ func printRestored(w io.Writer, r namespace.Request, results []namespace.Result)
 			}
 			count++
 			line := strings.TrimSuffix(result.String()+": "+strings.Join(result.Notes, "; "), ": ")
+			if r.Namespace == "" && result.Namespace != "" {
+				line = result.Namespace + " " + line
+			}
 			fmt.Fprintf(w, "%-9s  %s\n", outcome, printable.Line(line))
 		}
 		if count > 0 {
 			counts, failed = append(counts, fmt.Sprintf("%s: %d", outcome, count)), outcome == namespace.Failed
 		}
 	}
-	fmt.Fprintf(w, "Namespace %s (%s)\n", r.Namespace, strings.Join(counts, ", "))
+	fmt.Fprintf(w, "%s (%s)\n", subject, strings.Join(counts, ", "))
 	if r.DryRun {
 		fmt.Fprintln(w, "This was a dry run: nothing was changed.")
 	}
 	if failed {
-		return hint.Wrap(fmt.Errorf("namespace %s cannot be restored completely", r.Namespace), "fix what has failed, and run the command again")
+		return hint.New(failure, "fix what has failed, and run the command again")
 	}
 	return nil
 }

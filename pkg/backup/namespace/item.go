@@ -38,6 +38,8 @@ type item struct {
 
 	// mention is set if it is never created, and says why.
 	mention string
+	// migrated is set if it comes with all other objects of its cluster.
+	migrated bool
 	// omit are the values that other Services have taken.
 	omit map[any]bool
 	// volume is set for a claim that was bound.

@@ -96,7 +96,7 @@ func (r *run) readSurroundings(ctx context.Context, namespaceExists bool) (surro
 		return s, fmt.Errorf("list Helm releases: %w", err)
 	}
 	for _, o := range revisions.Items {
-		if saved := r.byRef[objects.Ref{Resource: "secrets", Namespace: r.Namespace, Name: o.Name}]; saved == nil || saved.outcome == Conflict {
+		if saved := r.byRef[objects.Ref{Resource: "secrets", Namespace: o.Namespace, Name: o.Name}]; saved == nil || saved.outcome == Conflict {
 			s.releases[o.Labels["name"]] = true
 		}
 	}
@@ -118,11 +118,18 @@ func (r *run) found(it *item, live *unstructured.Unstructured) {
 // isPlaceholder reports whether live is the empty ServiceAccount that Kubernetes has added to a
 // namespace that the restore has created. The saved one can have pull secrets.
 func (r *run) isPlaceholder(it *item, live *unstructured.Unstructured) bool {
-	return r.items[0].unfinished && it.is("serviceaccounts") && it.Name == "default" && len(live.GetManagedFields()) == 0
+	isNew := r.items[0].unfinished
+	if it.migrated {
+		isNew = len(differences("", it.content(it.Unstructured), it.content(live))) > 0
+	}
+	return isNew && it.is("serviceaccounts") && it.Name == "default" && len(live.GetManagedFields()) == 0
 }
 
 func (r *run) replaceData(claim *item) string {
 	name := claim.Namespace + "/" + claim.Name
+	if claim.migrated {
+		return "kelp volume import " + name + " --replace does that"
+	}
 	if r.set == "" {
 		return "kelp volume undelete " + name + " takes it from the trash"
 	}

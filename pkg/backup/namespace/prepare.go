@@ -65,6 +65,10 @@ func (it *item) desired() *unstructured.Unstructured {
 	case it.is("services"):
 		it.keepChosen(spec, "clusterIP", "clusterIPs")
 		dropTaken(spec, it.omit)
+	case it.migrated && it.is("storageclasses", "ingressclasses"): // the defaults stay
+		o.SetAnnotations(it.GetAnnotations())
+	case it.migrated && it.is("priorityclasses"):
+		o.Object["globalDefault"] = field[bool](it.saved(), "globalDefault")
 	case it.is("pods"):
 		it.keepChosen(spec, "nodeName")
 	case it.isFinishedJob():

@@ -61,7 +61,9 @@ func Restore(ctx context.Context, s *objects.Snapshot, request Request) ([]Resul
 		return nil, err
 	}
 	if !r.DryRun {
-		r.createAll(ctx)
+		r.Progress.Stepf("restoring namespace %s", r.Namespace)
+		r.createAll(ctx, r.items[1:])
+		r.items[0].err = r.finish(ctx, r.items[0])
 	}
 	return r.results(), ctx.Err()
 }
@@ -85,38 +87,35 @@ func (r *run) plan(ctx context.Context) error {
 }
 
 // createAll repeats what may still succeed: the pods of a webhook can be among the workloads.
-func (r *run) createAll(ctx context.Context) {
+func (r *run) createAll(ctx context.Context, items []*item) {
 	r.dependents = map[types.UID][]*item{}
 	for _, it := range r.items {
 		for _, owner := range it.GetOwnerReferences() {
 			r.dependents[owner.UID] = append(r.dependents[owner.UID], it)
 		}
 	}
-	r.Progress.Stepf("restoring namespace %s", r.Namespace)
-	if r.attempt(ctx) != nil {
+	if r.attempt(ctx, items) != nil {
 		limited, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 		// The items keep their errors. The limit does not end an attempt, which may copy volumes.
-		_ = poll.Retry(limited, "", poll.Backoff{Min: time.Second, Max: 5 * time.Second}, func(context.Context) error { return r.attempt(ctx) })
+		_ = poll.Retry(limited, "", poll.Backoff{Min: time.Second, Max: 5 * time.Second}, func(context.Context) error { return r.attempt(ctx, items) })
 	}
-	r.items[0].err = r.finish(ctx, r.items[0])
 }
 
 var errHeld = errors.New("it could create an empty volume in place of a claim that failed")
 
 // attempt goes through all objects once. It returns an error if another attempt can get further.
-func (r *run) attempt(ctx context.Context) (again error) {
-	rest := r.items[1:]
-	afterClaims := slices.IndexFunc(rest, func(it *item) bool { return it.phase() > phaseClaims })
+func (r *run) attempt(ctx context.Context, items []*item) (again error) {
+	afterClaims := slices.IndexFunc(items, func(it *item) bool { return it.phase() > phaseClaims })
 	if afterClaims < 0 {
-		afterClaims = len(rest)
+		afterClaims = len(items)
 	}
-	for _, it := range rest[:afterClaims] {
+	for _, it := range items[:afterClaims] {
 		r.advance(ctx, it)
 	}
 	r.fillVolumes(ctx)
-	lacksClaim := slices.ContainsFunc(rest, func(it *item) bool { return it.is(claims) && it.uid == "" })
-	for _, it := range rest[afterClaims:] {
+	lacksClaim := slices.ContainsFunc(items, func(it *item) bool { return it.is(claims) && it.uid == "" && it.outcome != Skipped })
+	for _, it := range items[afterClaims:] {
 		createsClaims := it.isCustom() || it.is("statefulsets")
 		if lacksClaim && createsClaims && it.outcome == "" {
 			it.err = errHeld
@@ -124,7 +123,7 @@ func (r *run) attempt(ctx context.Context) (again error) {
 		}
 		r.advance(ctx, it)
 	}
-	for _, it := range rest {
+	for _, it := range items {
 		if it.err != nil && !isFinal(it.err) && !errors.Is(it.err, errHeld) && ctx.Err() == nil {
 			r.Progress.Stepf("retrying %s: %v", it.Entry(), it.err)
 			return it.err
@@ -145,7 +144,7 @@ func (r *run) results() (list []Result) {
 		if it.volume != nil && it.volume.action == fail {
 			it.end(Failed, "its pods wait: %v", it.volume.Err)
 		}
-		if i == 0 || it.Namespace == r.Namespace || it.outcome != Unchanged {
+		if i == 0 || it.migrated || it.Namespace == r.Namespace || it.outcome != Unchanged {
 			list = append(list, Result{it.Entry(), cmp.Or(it.outcome, Created), it.notes})
 		}
 	}

@@ -30,14 +30,19 @@ type index struct {
 	byUID map[types.UID]*item
 }
 
-// selectItems returns the objects of a namespace and those that they need, in the order of creation.
-// The namespace is the first.
-func selectItems(namespace string, all []objects.Object) ([]*item, index, error) {
+func indexOf(all []objects.Object) index {
 	x := index{map[objects.Ref]*item{}, map[types.UID]*item{}}
 	for _, o := range all {
 		it := &item{Object: o}
 		x.byRef[o.Ref], x.byUID[o.GetUID()] = it, it
 	}
+	return x
+}
+
+// selectItems returns the objects of a namespace and those that they need, in the order of creation.
+// The namespace is the first.
+func selectItems(namespace string, all []objects.Object) ([]*item, index, error) {
+	x := indexOf(all)
 	root := x.byRef[objects.Ref{Resource: namespaces, Name: namespace}]
 	switch {
 	case root == nil:
@@ -118,7 +123,7 @@ const (
 
 func (it *item) phase() phase {
 	switch {
-	case it.is(definitions):
+	case it.is(definitions, namespaces):
 		return phaseDefinitions
 	case it.is(claims):
 		return phaseClaims
