@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -170,6 +171,9 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	}
 	w.Cluster = &volumes.Cluster{Client: volumes.NewClient(documents), Kube: w.api, Jobs: job.Caller{Pause: 10 * time.Millisecond}}
 	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
+		return w.Jobs.SendData(ctx, method, path, nil)
+	}
+	w.Jobs.SendData = func(ctx context.Context, method, path string, body []byte) (string, error) {
 		node, rest, _ := strings.Cut(strings.TrimPrefix(path, job.ServerPath), "/")
 		w.mu.Lock()
 		down, answered := w.down[node], w.answered
@@ -178,7 +182,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 			return "", errors.New("no tunnel")
 		}
 		response := httptest.NewRecorder()
-		workers[node].ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, job.NodePath+rest, nil))
+		workers[node].ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, job.NodePath+rest, bytes.NewReader(body)))
 		if answered != nil {
 			answered(method, response.Body.String())
 		}
