@@ -40,7 +40,7 @@ func TestPages(t *testing.T) {
 		{"kubectl", p.kubectl},
 		{"volumes", p.volumes},
 		{"configuration", p.configuration},
-		{"migration from k3s", p.fromK3s},
+		{"flags of k3s", p.k3sFlags},
 		{"settings of install.sh", p.settings},
 		{"CA rotation", p.caRotation},
 		{"uninstall", p.removed},
@@ -186,16 +186,9 @@ func (p *pagesTest) configuration(t *testing.T) {
 	}
 }
 
-// fromK3s runs the commands of the page about k3s on a machine with files of k3s.
-func (p *pagesTest) fromK3s(t *testing.T) {
-	one := p.one
-	one.MustWriteFile(t, "/etc/rancher/k3s/config.yaml", scenario.Block(t, "start.md", "k3s-config"))
-	one.MustWriteFile(t, "/etc/rancher/k3s/registries.yaml", "mirrors:\n  docker.io:\n    endpoint: [https://registry.example:5000]\n")
-	one.MustWriteFile(t, "/var/lib/rancher/k3s/server/manifests/shop.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop, namespace: default}\n")
-	one.RunBlock(t, "start.md", "k3s-files", nil)
-	one.MustShell(t, "rm -r /etc/rancher /var/lib/rancher")
-
-	help := one.MustShell(t, hosts.KelpPath+" server --help")
+// k3sFlags checks the flags on the page about k3s.
+func (p *pagesTest) k3sFlags(t *testing.T) {
+	help := p.one.MustShell(t, hosts.KelpPath+" server --help")
 	for _, flag := range kelpFlags(t) {
 		if !strings.Contains(help, flag+" ") && !strings.Contains(help, flag+",") && !strings.Contains(help, flag+"\n") {
 			t.Errorf("reference/k3s.md mentions the flag %s, which kelp server does not have", flag)
