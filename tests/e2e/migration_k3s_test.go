@@ -86,7 +86,7 @@ func TestMigrationFromK3s(t *testing.T) {
 	s.MustShell(t, "base64 -d /root/saved | tar -C /var/lib -xz; mv /var/lib/from-k3s/storage/*_uploads /var/lib/from-k3s/storage/DIRECTORY")
 	s.RunBlock(t, "reference/migrate.md", "settings", nil)
 	s.MustStartKelp(t)
-	agent := scenario.OwnHost(t, scenario.SpecNamed("to-kelp-agent"), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
+	agent := scenario.OwnHost(t, scenario.SpecNamed("to-agent"), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Ready)
 
