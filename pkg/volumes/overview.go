@@ -123,6 +123,7 @@ func (h history) statusOf(v Volume) Status {
 		if op.Progress != "" {
 			s.Operation += ": " + op.Progress
 		}
+	case op.Kind == operation.Import: // its command has reported an error, and the volume is as before
 	case op.Error != "" && h.now.Sub(op.Finished) < operation.KeepFinished && op.Error != operation.ErrCanceled.Error():
 		s.Failed = fmt.Sprintf("the %s failed: %s", op.Kind, op.Error)
 	}

@@ -31,6 +31,9 @@ func TestVolumeIsImportedSharedAndGrown(t *testing.T) {
 
 	s.MustKubectl(t, "-n", "imported", "exec", "one", "--", "rm", "/data/page")
 	s.CheckError(t, "is in use", "volume", "import", "imported/disk", "/root/imported")
+	if out := s.MustShell(t, "kelp volume list -n imported"); strings.Contains(out, "import failed") {
+		t.Errorf("a refused import counts as a problem of the volume:\n%s", out)
+	}
 	s.MustShell(t, "tar -C /root/imported -cz . | kelp volume import imported/disk - --replace; kelp volume purge imported/disk")
 	s.AwaitOutputWithin(t, 2*scenario.PodUp, "kelp kubectl -n imported exec two -- cat /data/page", "hello")
 

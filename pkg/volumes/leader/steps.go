@@ -95,7 +95,9 @@ func (m *mover) checkNodes(ctx context.Context) error {
 // stopPods keeps new pods from the old directory, deletes those that use it, and waits until the node
 // confirms that their containers have ended.
 func (m *mover) stopPods(ctx context.Context) error {
-	m.c.show(ctx, m.op, "stopping the pods")
+	if !m.IfEmpty {
+		m.c.show(ctx, m.op, "stopping the pods")
+	}
 	if err := m.runJobUnlessGone(ctx, m.Source, job.Hold); err != nil {
 		return err
 	}
@@ -143,7 +145,9 @@ func (m *mover) replaceStrays(ctx context.Context) error {
 
 // clean moves the old data to the trash. The volume works without that, so a node that fails only leaves a note.
 func (m *mover) clean(ctx context.Context, action operation.Action) error {
-	m.c.show(ctx, m.op, "moving the old data to the trash")
+	if !m.IfEmpty {
+		m.c.show(ctx, m.op, "moving the old data to the trash")
+	}
 	err := m.c.retry(ctx, func() error {
 		err := m.checkTarget(ctx)
 		if err == nil {
