@@ -36,6 +36,7 @@ func TestVolumeKeepsDataAfterPodDeletion(t *testing.T) {
 }
 
 // checkClaimComesBackAsItWas checks that the tool which manages a claim can continue after an undelete.
+// It applies the spec, too, because kubectl hands the fields of a client-side apply to the new manager.
 func checkClaimComesBackAsItWas(t *testing.T, s *scenario.Server) {
 	const apply = `echo '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "disk", "labels": {"chart": "%s"}},
 		"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Mi"}}}}' |
