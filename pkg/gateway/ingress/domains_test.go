@@ -19,11 +19,7 @@ func TestTLSDomainsRequestCertificates(t *testing.T) {
 		{ingressWith("traefik", "t/router.tls.domains.0.sans: '*.c.test, *.b.test'"), "*.b.test *.c.test", ""},
 		{strings.Replace(withTLS(ingressWith("kelp", "")), "[a.test]", "['*.test']", 1), "*.test", ""},
 	} {
-		var f Files
-		if err := f.Read(strings.NewReader(c.manifest)); err != nil {
-			t.Fatal(err)
-		}
-		got := f.compile()[0]
+		got := filesOf(t, c.manifest).compile()[0]
 		problems := strings.Join(got.problems, "; ")
 		if strings.Join(got.route.Domains, " ") != c.want || !strings.Contains(problems, c.problem) || (problems == "") != (c.problem == "") {
 			t.Errorf("%s: the domains are %q, the problems %q", c.manifest, got.route.Domains, problems)
