@@ -51,7 +51,7 @@ func TestPrintStatus(t *testing.T) {
 func TestOutputFormatsOfStatusAndDoctor(t *testing.T) {
 	t.Parallel()
 	for want, args := range map[string][]string{
-		`output "yaml"`:            {"status", "-o", "yaml"},
+		`output "toml"`:            {"status", "-o", "toml"},
 		"--watch cannot be used":   {"status", "--watch", "-o", "json"},
 		`output "text" is not one`: {"doctor", "-o", "text"},
 	} {
