@@ -123,3 +123,12 @@ func TestAddonNamesAreValidAndUnique(t *testing.T) {
 		}
 	}
 }
+
+func TestDocumentCanStartAtItsSeparator(t *testing.T) {
+	t.Parallel()
+	const object = "{apiVersion: v1, kind: ConfigMap, metadata: {name: "
+	documents, err := Parse("a.yaml", []byte("--- "+object+"a}}\n--- # comment\n---\t"+object+"\n  b}}\n--- \r\n"))
+	if err != nil || len(documents) != 2 {
+		t.Errorf("got %d documents: %v", len(documents), err)
+	}
+}

@@ -50,6 +50,9 @@ func split(text []byte) iter.Seq[part] {
 					return
 				}
 				first = 0
+				if rest := bytes.TrimLeft(line[len("---"):], " \t"); !isBlank(rest) { // the document starts in this line
+					start, first = offset+len(line)-len(rest), number
+				}
 			} else if first == 0 && !isBlank(line) {
 				start, first = offset, number
 			}

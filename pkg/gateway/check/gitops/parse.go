@@ -23,9 +23,8 @@ var (
 	template     = regexp.MustCompile(`\{\{|\{%|<%|%\{`)
 	comment      = regexp.MustCompile(`(?m)^\s*#.*`)
 	// objectStart matches a file that was meant to be a manifest, unlike a playbook that contains one.
-	objectStart    = regexp.MustCompile(`(?m)^(apiVersion|kind):|\A\s*(---\s*)?(\{|apiVersion:)`)
-	hasVersion     = regexp.MustCompile(`(?m)^apiVersion:`)
-	afterSeparator = regexp.MustCompile(`(?m)^--- +\{`)
+	objectStart = regexp.MustCompile(`(?m)^(apiVersion|kind):|\A\s*(---\s*)?(\{|apiVersion:)`)
+	hasVersion  = regexp.MustCompile(`(?m)^apiVersion:`)
 )
 
 // normalize returns the text of a file as a stream of YAML documents with line feeds.
@@ -37,7 +36,7 @@ func normalize(data []byte) []byte {
 		if err := stream.Decode(&document); errors.Is(err, io.EOF) {
 			return bytes.Join(documents, []byte("\n---\n"))
 		} else if err != nil {
-			return afterSeparator.ReplaceAll(data, []byte("---\n{"))
+			return data
 		}
 		documents = append(documents, document)
 	}
