@@ -45,7 +45,7 @@ shims() {
 		*containerd-shim*) ;;
 		*) continue ;;
 		esac
-		if tr '\0' '\n' <"$dir/cmdline" 2>/dev/null | grep -qxF "$socket" && on_host "$pid"; then echo "$pid"; fi
+		if tr '\0' '\n' 2>/dev/null <"$dir/cmdline" | grep -qxF "$socket" && on_host "$pid"; then echo "$pid"; fi
 	done
 }
 

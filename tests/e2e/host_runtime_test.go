@@ -70,6 +70,7 @@ func TestNodeSwitchesToTheRuntimeOfTheHostAndBack(t *testing.T) {
 	s.AwaitOutputWithin(t, scenario.PodUp, served, "served")
 
 	switchTo := func(config, wantClients string) {
+		s.MustStopKelp(t)
 		s.MustWriteFile(t, scenario.ConfigFile, config)
 		s.AwaitOutput(t, refusals, "1")
 		s.MustShell(t, "kelp-killall.sh")
@@ -89,6 +90,8 @@ func TestNodeSwitchesToTheRuntimeOfTheHostAndBack(t *testing.T) {
 		}
 	}
 	s.MustShell(t, "kelp image import "+scenario.ImagesDir+"/web.tar --name example.test/web:1 2>&1 | grep 'cannot get imported images: runtime'")
+	// As with a flag of the service, the command does not see the setting.
+	s.AwaitOutput(t, "echo {} >/tmp/none.yaml; KELP_CONFIG=/tmp/none.yaml kelp check | grep -c 'of the host responds'", "1")
 	s.Apply(t, denyShop)
 	s.AwaitOutput(t, visit, "No route to host")
 	s.MustShell(t, "kelp kubectl -n shop delete networkpolicy deny")

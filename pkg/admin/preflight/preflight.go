@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/clock"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -80,6 +81,9 @@ func CheckRestart(cfg config.Config, role Role) error { return inspect(cfg, role
 // Inspect runs all checks, also those that are too slow for a start, such as the speed of the disk.
 // What a running kelp uses on this data directory does not count as a problem.
 func Inspect(cfg config.Config, role Role) Report {
+	if holder, _ := datadir.Holder(cfg.DataDir); holder != 0 && !cfg.Containerd.External() {
+		cfg.Containerd.Endpoint = hostruntime.Recorded(cfg.Paths()) // the running kelp may have it from a flag
+	}
 	r := inspect(cfg, role)
 	if os.Geteuid() != 0 {
 		return r

@@ -12,10 +12,16 @@ import (
 // kelp-killall.sh reads and removes it, and so a reboot or that script allows a switch.
 func record(p config.Paths) string { return filepath.Join(p.RunDir, "runtime-socket") }
 
+// Recorded returns the socket of the host's runtime that has the pods of this node, or "".
+func Recorded(p config.Paths) string {
+	socket, _ := os.ReadFile(record(p))
+	return string(socket)
+}
+
 // SocketInUse returns the socket of the runtime that has the pods of this node, or else the configured one.
 func SocketInUse(p config.Paths) string {
-	if socket, err := os.ReadFile(record(p)); err == nil {
-		return string(socket)
+	if socket := Recorded(p); socket != "" {
+		return socket
 	}
 	tasks, _ := os.ReadDir(filepath.Join(p.ContainerdState, "io.containerd.runtime.v2.task", "k8s.io"))
 	if len(tasks) > 0 {
