@@ -20,7 +20,6 @@ const (
 	DiskFull            Code = "disk-full"
 	DiskReadOnly        Code = "disk-read-only"
 	MachineCopied       Code = "machine-copied"
-	MetricsIncomplete   Code = "metrics-incomplete"
 	PathBlocked         Code = "path-blocked"
 	ProbesUnanswered    Code = "probes-unanswered"
 	ServerOutdated      Code = "server-outdated"
@@ -47,7 +46,6 @@ var defaults = map[Code]Problem{
 	DiskFull:           {Remedy: "free some space: no data was lost, and kelp continues by itself"},
 	DiskReadOnly:       {Remedy: "find out why with dmesg, mount it writable, and restart kelp"},
 	MachineCopied:      {Remedy: "on the other one: kelp doctor"},
-	MetricsIncomplete:  {Severity: Warning},
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},

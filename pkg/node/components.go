@@ -19,7 +19,7 @@ import (
 
 // ComponentNames returns the names of the components that a machine without a kubelet lacks.
 func ComponentNames() []string {
-	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, links.Name}
+	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, names.StandardPaths}
 }
 
 // Options are the settings that differ between servers and agents.
@@ -71,7 +71,7 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 	list := []supervisor.Component{
 		{Name: names.Binaries, Once: true, Run: func(ctx context.Context) error { return UnpackBinaries(ctx, cfg.Paths()) }},
 		n.runtimeComponent(cfg, usual, opts.Images),
-		{Name: links.Name, After: []string{names.Containerd}, Run: usual.Run, Ready: usual.Ready, Message: usual.Message},
+		{Name: names.StandardPaths, After: []string{names.Containerd}, Run: usual.Run, Ready: usual.Ready, Message: usual.Message},
 		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
 		{Name: names.Kubelet, After: withContainerd, Waits: api, Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision},
 		kubeProxy,

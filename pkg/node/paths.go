@@ -36,5 +36,5 @@ func (n *Node) WithPaths(others http.Handler) http.Handler {
 }
 
 func (n *Node) pathProbes() supervisor.Component {
-	return supervisor.Component{Name: paths.Component, After: []string{names.Network}, Run: n.Paths.Run, Message: n.Paths.Message}
+	return supervisor.Component{Name: names.PathProbes, After: []string{names.Network}, Run: n.Paths.Run, Message: n.Paths.Message}
 }

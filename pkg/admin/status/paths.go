@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/paths"
@@ -49,7 +50,7 @@ func withPaths(ctx context.Context, socket string, st localapi.Status) localapi.
 	st.Ready = st.Ready && err == nil && !report.NotReady
 	st.Problems = slices.DeleteFunc(st.Problems, isPath)
 	notReady := func(object, cause string) {
-		st.Problems = append(st.Problems, health.Problem{Code: health.ComponentNotReady, Object: object, Cause: cause}.Complete(paths.Component, time.Now()))
+		st.Problems = append(st.Problems, health.Problem{Code: health.ComponentNotReady, Object: object, Cause: cause}.Complete(names.PathProbes, time.Now()))
 	}
 	if err != nil {
 		notReady("", err.Error())

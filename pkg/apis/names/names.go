@@ -87,6 +87,8 @@ const (
 	Network               = "network"
 	NetworkPolicy         = "network-policy"
 	NodeLabels            = "node-labels"
+	PathProbes            = "path-probes"
+	StandardPaths         = "standard-paths"
 	NodeRole              = "node-role"
 	NodeUpgrade           = "node-upgrade"
 	PeerProbes            = "peer-probes" // finds the nodes that no longer respond

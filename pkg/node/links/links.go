@@ -13,9 +13,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// Name is the name of the component.
-const Name = "standard-paths"
-
 // The usual paths.
 const (
 	CNIConf          = "/etc/cni/net.d"

@@ -27,9 +27,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/peers"
 )
 
-// Component is the name of the component.
-const Component = "path-probes"
-
 const (
 	interval      = time.Minute
 	retryInterval = 10 * time.Second

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/firewall"
 )
@@ -92,7 +93,7 @@ func describe(failed []Result, severity health.Severity) *health.Problem {
 		blocks, remedy = append(blocks, r.obstacle.blocks...), cmp.Or(remedy, r.obstacle.remedy)
 	}
 	return &health.Problem{
-		Code: health.PathBlocked, Component: Component, Object: "pod network", Severity: severity,
+		Code: health.PathBlocked, Component: names.PathProbes, Object: "pod network", Severity: severity,
 		Cause:  "pods cannot reach " + strings.Join(targets, ", ") + ": " + strings.Join(causes, "; "),
 		Remedy: cmp.Or(firewall.Command(blocks), remedy, "look for other filters and address translations: nft list ruleset; iptables-save; tc qdisc"),
 	}
