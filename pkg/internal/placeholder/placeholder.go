@@ -30,7 +30,7 @@ const (
 // Resource is the resource of CustomResourceDefinitions.
 var Resource = apiextensionsv1.SchemeGroupVersion.WithResource("customresourcedefinitions")
 
-// Is reports whether kelp has installed a definition as a placeholder, and nobody has replaced it.
+// Is reports whether kelp has installed a definition as a placeholder, and no client has replaced it.
 func Is(definition metav1.Object) bool {
 	owners := fieldowner.Of(definition, "f:spec")
 	return len(owners) == 1 && installs(owners[0])
