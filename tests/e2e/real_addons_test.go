@@ -37,14 +37,14 @@ func TestRealAddons(t *testing.T) {
 // checkRealMetricsServer replaces the Metrics API of kelp with upstream's manifests, and deletes them.
 func checkRealMetricsServer(t *testing.T, s *scenario.Server, programs string) {
 	importPrograms(t, s, "gcr.io/k8s-staging-metrics-server/metrics-server:master", "/", programs+"metrics-server")
-	if err := s.CopyIn(t.Context(), moduleDir(t, metricsModule)+"/manifests/base", "/root/metrics-server"); err != nil {
+	if err := s.CopyIn(t.Context(), moduleDir(t, metricsModule)+"/manifests/base", "/var/lib/kubelet/metrics-server"); err != nil {
 		t.Fatal(err)
 	}
 	const servedBy = "kelp kubectl top node >/dev/null; kelp kubectl get apiservice v1beta1.metrics.k8s.io --no-headers | awk '{print $2}'"
-	s.MustKubectl(t, "apply", "-k", "/root/metrics-server")
+	s.MustKubectl(t, "apply", "-k", "/var/lib/kubelet/metrics-server")
 	s.MustKubectl(t, "-n", "kube-system", "patch", "deployment", "metrics-server", "--type=json", "-p", textOf(t, "../../examples/metrics-server-patch.yaml"))
 	s.AwaitOutputWithin(t, scenario.Ready, servedBy, "kube-system/metrics-server")
-	s.MustKubectl(t, "delete", "-k", "/root/metrics-server")
+	s.MustKubectl(t, "delete", "-k", "/var/lib/kubelet/metrics-server")
 	s.AwaitOutputWithin(t, 2*scenario.Ready, servedBy, "Local")
 }
 
@@ -120,6 +120,7 @@ spec:
 func importPrograms(t *testing.T, s *scenario.Server, ref, dir string, programs ...string) {
 	t.Helper()
 	image := archive.Image{Ref: ref, Entrypoint: []string{dir + filepath.Base(programs[0])}}
+	image.Files = []archive.File{{Path: "/etc/passwd", Mode: 0o644, Data: []byte("root:x:0:0::/root:\n")}} // for Multus
 	for _, p := range programs {
 		image.Files = append(image.Files, archive.File{Path: dir + filepath.Base(p), Mode: 0o755, Data: []byte(textOf(t, p))})
 	}
