@@ -33,6 +33,7 @@ func runWithoutInstallation(m *testing.M) int {
 			return 1
 		}
 	}
+	_, _ = os.Unsetenv("KUBECONFIG"), os.Unsetenv("HOME") // commands must not reach a cluster of the developer
 	return m.Run()
 }
 

@@ -50,6 +50,7 @@ func TestAdviceOfDoctorMendsEtcd(t *testing.T) {
 	one.Apply(t, scenario.ConfigMap("kept", "a"))
 
 	three.MustStopKelp(t)
+	one.AwaitDiagnosis(t, scenario.Ready, "warning", "1 of 3 etcd voters are unreachable", "kelp etcd members")
 	three.MustShell(t, "cd "+scenario.DataDir+"/server/db/etcd/member/wal; head -c 4096 /dev/urandom | dd of=$(ls *.wal | tail -n 1) bs=1 seek=2048 conv=notrunc; systemctl start --no-block kelp")
 	three.AwaitDiagnosis(t, scenario.Ready, "problem", "move the damaged data away").Follow(t, "mv")
 	one.AwaitVoters(t, scenario.Ready, 3, 0)

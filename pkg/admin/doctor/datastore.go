@@ -88,7 +88,7 @@ func checkUnresponsive(e Evidence) Finding {
 		return problem(subjectDatastore, text, slowCause(e)+"; "+d.Err, "top", componentLog(e, names.Datastore))
 	}
 	if d.Kind == config.DatastoreEtcd {
-		return problem(subjectDatastore, text, cause, "kelp etcd members", componentLog(e, names.Datastore), "if most servers are permanently lost: "+resetCluster(e))
+		return problem(subjectDatastore, text, cause, componentLog(e, names.Datastore), "if most servers are permanently lost: "+resetCluster(e))
 	}
 	return problem(subjectDatastore, text, cause, append(repairSteps(e, health.DatastoreFault(cause)), componentLog(e, names.Datastore), command("df", "-h", e.Config.Paths().SQLite))...)
 }

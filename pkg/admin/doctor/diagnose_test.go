@@ -303,7 +303,7 @@ func TestDatastore(t *testing.T) {
 		"no leader": {func(e *Evidence) {
 			e.Datastore = Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
 			e.Servers = []Connection{{Node: "b", Err: "i/o timeout"}, {Node: "c", Silent: true}}
-		}, Problem, []string{"datastore: the datastore does not respond", "etcd has no leader: most servers are down or unreachable: b: i/o timeout; c accepts connections, but does not respond", "kelp etcd members"}},
+		}, Problem, []string{"datastore: the datastore does not respond", "etcd has no leader: most servers are down or unreachable: b: i/o timeout; c accepts connections, but does not respond", "permanently lost"}},
 		"no leader, reachable servers": {func(e *Evidence) {
 			e.Datastore = Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
 			e.Servers = []Connection{{Node: "b"}, {Node: "c"}}
@@ -381,7 +381,7 @@ problem  pods  pod a/b is pending
                → kelp kubectl describe
                → add a node
 
-2026-01-02 12:00:00 on main: 1 problem, 1 warning
+2026-01-02T12:00:00Z on main: 1 problem, 1 warning
 `
 	if out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", out.String(), want)
