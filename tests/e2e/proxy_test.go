@@ -18,8 +18,8 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// outside is the address of a registry that only the proxy can reach.
-const outside = "198.51.100.7:5000"
+// outsideRegistry is the address of a registry that only the proxy can reach.
+const outsideRegistry = "198.51.100.7:5000"
 
 // httpProxy is an HTTP proxy on the gateway of the lab. It forwards requests for outside to the
 // registry, and rejects all others, as company proxies reject connections inside the company.
@@ -55,7 +55,7 @@ func (p *httpProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	p.asked = append(p.asked, r.Host)
 	p.mu.Unlock()
-	if r.Method == http.MethodConnect || r.Host != outside {
+	if r.Method == http.MethodConnect || r.Host != outsideRegistry {
 		http.Error(w, "the proxy does not forward this", http.StatusForbidden)
 		return
 	}
@@ -90,7 +90,7 @@ func TestProxyIsOnlyForTheOutside(t *testing.T) {
 	proxy := startProxy(t, registry)
 	behindProxy := func(s *scenario.Server) {
 		s.MustWriteFile(t, "/etc/kelp/kelp.env", fmt.Sprintf("HTTP_PROXY=http://%[1]s\nHTTPS_PROXY=http://%[1]s\nNO_PROXY=localhost\n", proxy.address))
-		s.MustWriteFile(t, "/etc/kelp/registries.yaml", scenario.RegistriesYAML(t, outside, scenario.RegistryPassword))
+		s.MustWriteFile(t, "/etc/kelp/registries.yaml", scenario.RegistriesYAML(t, outsideRegistry, scenario.RegistryPassword))
 	}
 	one := scenario.OwnServer(t, scenario.SpecNamed("proxy-1"), "")
 	behindProxy(one)
@@ -119,7 +119,7 @@ func TestProxyIsOnlyForTheOutside(t *testing.T) {
 			return err
 		})
 	}
-	if asked := proxy.hosts(); !slices.Contains(asked, outside) {
+	if asked := proxy.hosts(); !slices.Contains(asked, outsideRegistry) {
 		t.Errorf("images were not pulled through the proxy, which was asked for %v", asked)
 	} else if inside := slices.DeleteFunc(asked, func(h string) bool { return !strings.HasPrefix(h, "10.") }); len(inside) > 0 {
 		t.Errorf("the proxy was asked for addresses inside the cluster: %v", inside)

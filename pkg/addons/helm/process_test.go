@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/kelp-project/kelp/pkg/addons/helm/release"
 )
 
@@ -53,7 +55,7 @@ func TestUnusedConfigsNameTheReplacement(t *testing.T) {
 		"rke2-metrics-server": "its function is built in",
 		"web":                 "there is no HelmChart web in this namespace",
 	} {
-		if got := unusedMessage(name); !strings.Contains(got, want) {
+		if got := unusedMessage(types.NamespacedName{Name: name}); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

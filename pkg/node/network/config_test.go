@@ -37,10 +37,10 @@ func TestGolden(t *testing.T) {
 		in   Inputs
 		node Node
 	}{
-		"single":     {config.Default(), Inputs{NFTables: true}, Node{prefixes("10.42.0.0/24"), 1450}},
-		"iptables":   {config.Default(), Inputs{}, Node{prefixes("10.42.0.0/24"), 1450}},
-		"dual-stack": {wireguard, Inputs{NFTables: true}, Node{prefixes("10.42.0.0/24", "2001:db8:42::/64"), 1420}},
-		"ipv6":       {sixOnly, Inputs{NFTables: true}, Node{prefixes("2001:db8:42::/64"), 1450}},
+		"single":     {config.Default(), Inputs{NFTables: true}, Node{PodCIDRs: prefixes("10.42.0.0/24"), MTU: 1450}},
+		"iptables":   {config.Default(), Inputs{}, Node{PodCIDRs: prefixes("10.42.0.0/24"), MTU: 1450}},
+		"dual-stack": {wireguard, Inputs{NFTables: true}, Node{PodCIDRs: prefixes("10.42.0.0/24", "2001:db8:42::/64"), MTU: 1420}},
+		"ipv6":       {sixOnly, Inputs{NFTables: true}, Node{PodCIDRs: prefixes("2001:db8:42::/64"), MTU: 1450}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

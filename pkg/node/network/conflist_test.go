@@ -29,7 +29,7 @@ func TestContainerdLoadsTheConflist(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := New(cfg, Inputs{NFTables: true})
-	for _, node := range []Node{{prefixes("10.42.0.0/24"), 1450}, {prefixes("10.42.0.0/24"), 1400}} {
+	for _, node := range []Node{{PodCIDRs: prefixes("10.42.0.0/24"), MTU: 1450}, {PodCIDRs: prefixes("10.42.0.0/24"), MTU: 1400}} {
 		if err := n.writeConflist(node); err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestContainerdLoadsTheConflist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.writeConflist(Node{prefixes("10.42.0.0/24"), 1400}); err != nil {
+	if err := n.writeConflist(Node{PodCIDRs: prefixes("10.42.0.0/24"), MTU: 1400}); err != nil {
 		t.Fatal(err)
 	}
 	if after, err := os.Stat(filepath.Join(dir, conflistName)); err != nil || !os.SameFile(before, after) {
@@ -64,7 +64,7 @@ func TestContainerdLoadsTheConflist(t *testing.T) {
 	if err := os.Chmod(filepath.Join(dir, conflistName), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.writeConflist(Node{prefixes("10.42.0.0/24"), 1400}); err != nil {
+	if err := n.writeConflist(Node{PodCIDRs: prefixes("10.42.0.0/24"), MTU: 1400}); err != nil {
 		t.Fatal(err)
 	}
 	if got := modeOf(filepath.Join(dir, conflistName)); got != 0o600 {
