@@ -120,7 +120,10 @@ spec:
 func importPrograms(t *testing.T, s *scenario.Server, ref, dir string, programs ...string) {
 	t.Helper()
 	image := archive.Image{Ref: ref, Entrypoint: []string{dir + filepath.Base(programs[0])}}
-	image.Files = []archive.File{{Path: "/etc/passwd", Mode: 0o644, Data: []byte("root:x:0:0::/root:\n")}} // for Multus
+	image.Files = []archive.File{ // what Multus needs of its base image
+		{Path: "/etc/passwd", Mode: 0o644, Data: []byte("root:x:0:0::/root:\n")},
+		{Path: "/var/run", Mode: 0o777, Link: "/run"},
+	}
 	for _, p := range programs {
 		image.Files = append(image.Files, archive.File{Path: dir + filepath.Base(p), Mode: 0o755, Data: []byte(textOf(t, p))})
 	}
