@@ -34,6 +34,7 @@ var always = []expectedError{
 	{`Stats initialization may not have completed yet`, "the first collection precedes the first statistics"},
 	{`failed with read version: \d+ is not as new as written version`, "a controller's cache is behind its own write: retried"},
 	{`^Failed to get system container stats`, "cAdvisor does not track every cgroup; only a line of the kubelet's summary is missing"},
+	{`^Found stale data, removed previous endpoints`, "each start of an API server without a lease; kelp reports crashes itself"},
 	{`^Failed to list existing sets.*no such file or directory`, "before kube-proxy has created its table"},
 }
 
