@@ -31,8 +31,17 @@ func (f *filter) matches(line string) bool {
 	return names.Means(f.component, f.current)
 }
 
+// podLogs has the commands for the parts of kelp that run as pods.
+var podLogs = map[string]string{
+	"coredns":     "kelp kubectl -n kube-system logs -l k8s-app=kube-dns",
+	names.Gateway: "kelp kubectl -n kelp-gateway logs -l app.kubernetes.io/name=gateway",
+}
+
 // noMatch returns the error for a log without a matching line.
 func (f *filter) noMatch() error {
+	if command, found := podLogs[f.component]; found {
+		return hint.New(f.component+" runs in pods, which have their own logs", "on a server, run: "+command)
+	}
 	known := slices.Sorted(maps.Keys(f.seen))
 	if len(known) == 0 {
 		return hint.New("the service of kelp has no log on this machine", "a kelp that you start in a shell logs to that shell")
