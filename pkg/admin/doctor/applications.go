@@ -97,7 +97,8 @@ func summarize(e Evidence) Applications {
 	for _, c := range e.Cluster.Claims {
 		a.Claims.add(c.Namespace, c.Name, c.Status.Phase == corev1.ClaimBound)
 	}
-	found := slices.Concat(checkPods(e), checkServed(e), checkSites(e), checkWebsites(e), checkTLSSecrets(e), checkManifests(e), checkCharts(e))
+	found := slices.Concat(checkPods(e), checkServed(e), checkSites(e), checkWebsites(e), checkTLSSecrets(e), checkManifests(e), checkCharts(e),
+		checkDNSPolicies(e), checkDeletions(e))
 	r := Report{Findings: found}.causesFirst(e)
 	a.Problems = r.Count(Problem) + r.Count(Warning)
 	return a

@@ -8,8 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/apis/names"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/policy"
 )
 
@@ -59,8 +57,6 @@ func (x *backends) check(b objects.Backend, unreachable bool) (found []Finding) 
 	if s == nil { // the report of the route says so
 		return nil
 	}
-	// Another CNI plugin may ignore policies.
-	enforced := x.Config.Network.Backend != config.BackendNone && !x.Config.Disabled(names.NetworkPolicy)
 	for _, to := range b.Endpoints {
 		if !to.Ready {
 			continue
@@ -73,7 +69,7 @@ func (x *backends) check(b objects.Backend, unreachable bool) (found []Finding) 
 		if len(found) > 0 {
 			continue
 		}
-		if enforced || unreachable {
+		if x.enforcesPolicies() || unreachable {
 			found = x.checkPolicies(s, pod, to.Port)
 		}
 		if len(found) == 0 {

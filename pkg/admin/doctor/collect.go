@@ -122,7 +122,10 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	e.Cluster.DropUnusedLease(before(ctx, func() config.DatastoreKind { return datastore.Kind(e.Config) }, ""))
 	found := e.Cluster // the checks add to it
 	var running sync.WaitGroup
-	running.Go(func() { e.OpenPorts = observeOpenPorts(ctx, e.Config, client, found) })
+	running.Go(func() {
+		c := withServices(ctx, client, found)
+		e.OpenPorts, e.HiddenListeners = observeOpenPorts(ctx, e.Config, c), observeHiddenListeners(c, e.Config.Node.Name)
+	})
 	running.Go(func() { e.DNS = observeDNS(ctx, e.Config) })
 	running.Go(func() { e.Connections = observeConnections(ctx, e.Config, found.Nodes) })
 	running.Go(func() { e.Storage = observeStorage(ctx, e.Config, client, found.Nodes) })
@@ -132,6 +135,9 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
 		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
 		running.Go(func() { e.Traffic = observeTraffic(ctx, e.Config, client, found) })
+		running.Go(func() {
+			e.RefusedBehindServices = observeServices(ctx, Evidence{Now: e.Now, Config: e.Config, Cluster: found})
+		})
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
 	running.Wait()

@@ -32,7 +32,7 @@ func Diagnose(e Evidence) Report {
 	e = e.withoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts, checkFloating} {
+	for _, check := range []func(Evidence) []Finding{checkKelp, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts, checkHiddenListeners, checkFloating} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	if !e.API.Available() {
@@ -40,12 +40,15 @@ func Diagnose(e Evidence) Report {
 		return r.causesFirst(e)
 	}
 	for _, check := range []func(Evidence) []Finding{
-		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkSearchDomains,
+		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkDNSPolicies, checkSearchDomains,
 		checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover, checkLonghorn, checkRoleSelectors,
-		checkServed, checkOtherLoadBalancers, checkSites, checkWebsites, checkTLSSecrets,
+		checkServed, checkOtherLoadBalancers, checkSites, checkWebsites, checkTLSSecrets, checkClosedServices, checkDeletions,
 		checkManifests, checkCharts, checkSnapshots, checkUpgradeRequests, checkRequests,
 	} {
 		r.Findings = append(r.Findings, check(e)...)
+	}
+	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Subject == subjectDNS && f.Level == Warning }) {
+		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return f.Subject == subjectDNS && f.Level == Good })
 	}
 	return r.causesFirst(e)
 }

@@ -29,6 +29,9 @@ func checkDNS(e Evidence) []Finding {
 	if e.DNS.Server == "" || slices.ContainsFunc([]string{"deployments", "services", "endpointslices"}, unread) {
 		return nil
 	}
+	if len(e.DNS.Silent) > 0 {
+		return []Finding{silentUpstreamsFinding(e)}
+	}
 	if e.DNS.OutsideErr != "" {
 		return []Finding{outsideDNSFinding(e)}
 	}

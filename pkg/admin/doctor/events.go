@@ -63,7 +63,11 @@ func checkCreation(e Evidence, g *groups) {
 			next = append(next, kubectl(v, "describe", "resourcequota"))
 		}
 		kind, _, _ := strings.Cut(cause, ",") // the rest has numbers that change
-		g.add(o.Namespace+"/"+o.Name+" "+kind, problem(subjectPods, fmt.Sprintf("%s %s/%s cannot create pods", strings.ToLower(o.Kind), o.Namespace, o.Name), cause, next...))
+		key := o.Namespace + "/" + o.Name + " " + kind
+		if g.byKey[key] != nil { // each attempt has its own event
+			continue
+		}
+		g.add(key, problem(subjectPods, fmt.Sprintf("%s %s/%s cannot create pods", strings.ToLower(o.Kind), o.Namespace, o.Name), cause, next...))
 	}
 }
 

@@ -52,6 +52,10 @@ type Evidence struct {
 	Failover    Failover
 	Traffic     Traffic
 	LacksISCSI  bool // this machine has no iscsiadm
+
+	HiddenListeners []HiddenListener
+	// RefusedBehindServices has the endpoints of Services on whose port nothing listens.
+	RefusedBehindServices map[objects.Endpoint]bool
 }
 
 // component returns the status of a component of this machine, or an empty one if it is unknown.
@@ -133,7 +137,8 @@ type DNS struct {
 	Err     string
 	Latency time.Duration
 
-	OutsideErr string // for names outside the cluster, if the host resolves them
+	OutsideErr string   // for names outside the cluster, if the host resolves them
+	Silent     []string // the DNS servers of the host, if none responds
 	Wildcard   Wildcard
 }
 

@@ -56,8 +56,13 @@ func observeDNS(ctx context.Context, cfg config.Config) DNS {
 		d.Err = err.Error()
 		return d
 	}
-	d.OutsideErr = compareOutsideDNS(ctx, net.DefaultResolver, resolver)
 	ofPods, _ := os.ReadFile(filepath.Join(cfg.Paths().RunDir, "resolv.conf")) // missing until the kubelet starts
+	own, err := net.InterfaceAddrs()
+	if servers := upstreamsOf(string(ofPods), own); err == nil && len(servers) > 0 && lookupRoot(ctx, resolver) != nil && allSilent(ctx, servers) {
+		d.Silent = servers
+		return d
+	}
+	d.OutsideErr = compareOutsideDNS(ctx, net.DefaultResolver, resolver)
 	d.Wildcard = findWildcard(ctx, string(ofPods), resolver.LookupNetIP)
 	return d
 }

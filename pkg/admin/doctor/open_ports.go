@@ -26,15 +26,20 @@ type OpenPort struct {
 	DeniedBy        string // the rule that would close it for a process of the host
 }
 
-// observeOpenPorts returns the ports that are open although the firewall of the host denies them.
-func observeOpenPorts(ctx context.Context, cfg config.Config, client objects.Client, c objects.Cluster) (open []OpenPort) {
-	if !cfg.KubeProxyEnabled() {
-		return nil
-	}
-	if c.Services == nil { // on an agent
+// withServices adds the Services on an agent, which needs them only to check its ports.
+func withServices(ctx context.Context, client objects.Client, c objects.Cluster) objects.Cluster {
+	if c.Services == nil {
 		if list, err := client.Kube.CoreV1().Services("").List(ctx, metav1.ListOptions{ResourceVersion: "0"}); err == nil {
 			c.Services = list.Items
 		}
+	}
+	return c
+}
+
+// observeOpenPorts returns the ports that are open although the firewall of the host denies them.
+func observeOpenPorts(ctx context.Context, cfg config.Config, c objects.Cluster) (open []OpenPort) {
+	if !cfg.KubeProxyEnabled() {
+		return nil
 	}
 	rules, _ := firewall.Read(ctx) // the checks of the machine report the error
 	for _, h := range firewall.Hosts(cfg) {

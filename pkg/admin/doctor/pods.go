@@ -30,6 +30,7 @@ func checkPods(e Evidence) []Finding {
 	}
 	checkCreation(e, &g)
 	checkWorkloads(e, &g)
+	checkAutoscalers(e, &g)
 	if list := g.findings(); len(list) > 0 || e.Cluster.Errs["pods"] != "" {
 		return list
 	}
@@ -109,11 +110,29 @@ func checkTerminating(e Evidence, p *corev1.Pod) (Finding, string) {
 	return problem(subjectPods, text, cause, describe("pod", p), on(p.Spec.NodeName, "kelp status")), "terminating"
 }
 
+// checkInit reports an init container that runs for long. It may do real work, such as a migration.
+func checkInit(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (Finding, string) {
+	if restartsOften(s) {
+		return checkCrash(e, p, s, s.LastTerminationState.Terminated)
+	}
+	age := e.Now.Sub(s.State.Running.StartedAt.Time)
+	if age <= readyDelay+probeDelays(p, s) {
+		return Finding{}, ""
+	}
+	cause := fmt.Sprintf("it has been running for %s: its log may say what it waits for", duration.HumanDuration(age))
+	return warning(subjectPods, podName(p)+" waits for its init container "+s.Name, cause, kubectl(p, "logs", p.Name, "-c", s.Name, "--tail=20"), describe("pod", p)), "init"
+}
+
 // checkStarting reports a pod that has a node, but no containers yet.
 func checkStarting(e Evidence, p *corev1.Pod) (Finding, string) {
 	text := fmt.Sprintf("%s is Pending on node %s", podName(p), p.Spec.NodeName)
 	if nodeNotReady(e, p) {
 		return problem(subjectPods, text, "the node is not ready", "solve the problem of the node first").follows(nodeDown(p.Spec.NodeName)), "node"
+	}
+	for _, s := range slices.Backward(p.Status.InitContainerStatuses) { // sidecars before it keep running
+		if s.State.Running != nil && !s.Ready {
+			return checkInit(e, p, s)
+		}
 	}
 	message := newestEvent(e, "Pod", p, func(v *corev1.Event) bool {
 		return v.Reason == "FailedMount" || v.Reason == "FailedAttachVolume" || v.Reason == "FailedCreatePodSandBox"

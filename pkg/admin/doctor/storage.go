@@ -19,6 +19,7 @@ func checkStorage(e Evidence) []Finding {
 	var list []Finding
 	for _, s := range e.Storage {
 		volumes := volumesOn(e, s.Node)
+		list = append(list, checkVolumeDisk(e, s)...)
 		switch {
 		case s.Err != "" && len(volumes) > 0:
 			list = append(list, unknown(subjectVolumes, fmt.Sprintf("the volumes on node %s were not checked: %s", s.Node, s.Err)))
@@ -30,6 +31,27 @@ func checkStorage(e Evidence) []Finding {
 		}
 	}
 	return list
+}
+
+// checkVolumeDisk reports a disk on which pods cannot write to their volumes, although they may be ready.
+func checkVolumeDisk(e Evidence, s Storage) []Finding {
+	f := problem(subjectVolumes, "pods cannot write to their volumes on node "+s.Node, "")
+	switch {
+	case len(s.Volumes) == 0:
+		return nil
+	case s.ReadOnly:
+		f.Cause = s.Dir + " is on a read-only file system"
+		f.Next = []string{on(s.Node, command("findmnt", "--target", s.Dir)), "check the kernel's log for errors of the disk, then make it writable"}
+	case s.Full:
+		f.Cause = "the disk of " + s.Dir + " has no space or no inodes left"
+		f.Next = []string{on(s.Node, command("df", "--output=pcent,ipcent,target", s.Dir))}
+	default:
+		return nil
+	}
+	if s.Node == e.Config.Node.Name {
+		f = f.follows(diskUnusable)
+	}
+	return []Finding{f}
 }
 
 // volumesOn returns the bound PersistentVolumes that the provisioner created on a node.

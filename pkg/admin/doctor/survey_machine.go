@@ -25,6 +25,8 @@ const (
 	rollbackAge = 24 * time.Hour
 	// diskTimeout limits the survey of a machine.
 	diskTimeout = 2 * time.Second
+	// podLogDir is often on a small file system of its own. If that is full, logs of pods are lost.
+	podLogDir = "/var/log/pods"
 )
 
 // MachineSurvey returns a function that checks the disks, certificates and last upgrade of this
@@ -66,7 +68,7 @@ func surveyProcess(e Evidence) (found []health.Problem) {
 
 func dataDirs(cfg config.Config) []string {
 	p := cfg.Paths()
-	return []string{p.DataDir, p.Etcd, p.SQLite, p.LocalStorage, p.ContainerdRoot, p.KubeletRoot, cfg.SnapshotDir()}
+	return []string{p.DataDir, p.Etcd, p.SQLite, p.LocalStorage, p.ContainerdRoot, p.KubeletRoot, cfg.SnapshotDir(), podLogDir}
 }
 
 func checkDisks(e Evidence) (list []Finding) {

@@ -10,6 +10,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/sockets"
 )
 
+// Listeners returns the matching TCP listeners of this machine.
+func Listeners(matches func(Listener) bool) ([]Listener, error) {
+	return observeListeners("/proc", matches)
+}
+
 // observeListeners returns the matching TCP listeners of this network namespace, with their
 // processes if these are visible. Searching the processes takes tens of milliseconds.
 func observeListeners(proc string, matches func(Listener) bool) ([]Listener, error) {

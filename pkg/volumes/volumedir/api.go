@@ -3,6 +3,7 @@ package volumedir
 import (
 	"path/filepath"
 
+	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -23,12 +24,21 @@ const (
 type Inventory struct {
 	Dir     string   `json:"dir"`
 	Volumes []Volume `json:"volumes"`
+	// ReadOnly and Full describe its file system.
+	ReadOnly bool `json:"readOnly,omitempty"`
+	Full     bool `json:"full,omitempty"`
 }
 
 // Inventory returns the directory and its volumes.
 func (s Storage) Inventory() (Inventory, error) {
 	list, err := s.List()
-	return Inventory{Dir: s.dir, Volumes: list}, err
+	found := Inventory{Dir: s.dir, Volumes: list}
+	var stat unix.Statfs_t
+	if unix.Statfs(s.dir, &stat) == nil { // it is created with the first volume
+		noSpace, noInodes := stat.Blocks > 0 && stat.Bavail == 0, stat.Files > 0 && stat.Ffree == 0
+		found.ReadOnly, found.Full = stat.Flags&unix.ST_RDONLY != 0, noSpace || noInodes
+	}
+	return found, err
 }
 
 // NodeOf returns the node on which the provisioner created a PersistentVolume, that of a static one which

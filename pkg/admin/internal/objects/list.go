@@ -6,6 +6,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	batchv1 "k8s.io/api/batch/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -37,6 +38,8 @@ type Cluster struct {
 	DaemonSets   []appsv1.DaemonSet
 	Jobs         []batchv1.Job
 	CronJobs     []batchv1.CronJob
+	Autoscalers  []autoscalingv2.HorizontalPodAutoscaler
+	Namespaces   []corev1.Namespace
 	Leases       []coordinationv1.Lease // in kube-system
 	DNS          *corev1.Service        // nil if it does not exist
 	DNSSlices    []discoveryv1.EndpointSlice

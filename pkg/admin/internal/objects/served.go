@@ -34,8 +34,16 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 	r.addUntimed("routes", func() error { return c.readRoutes(ctx, all) })
 	r.add("backends", listInto(ctx, &all.Services, c.Kube.CoreV1().Services(""), opts))
 	r.add("networkpolicies", listInto(ctx, &all.Policies, c.Kube.NetworkingV1().NetworkPolicies(""), opts))
-	ofGateway := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, routing.Namespace).String()}
-	r.add("namespaces", listInto(ctx, &all.GatewayNamespace, c.Kube.CoreV1().Namespaces(), ofGateway))
+	r.add("horizontalpodautoscalers", listInto(ctx, &all.Autoscalers, c.Kube.AutoscalingV2().HorizontalPodAutoscalers(""), opts))
+	r.add("namespaces", func() error {
+		err := listInto(ctx, &all.Namespaces, c.Kube.CoreV1().Namespaces(), opts)()
+		for _, n := range all.Namespaces {
+			if n.Name == routing.Namespace {
+				all.GatewayNamespace = append(all.GatewayNamespace, n)
+			}
+		}
+		return err
+	})
 	r.addUntimed("addons", func() (err error) { all.Addons, err = c.Addons(ctx); return err })
 	r.addUntimed("helmcharts", func() (err error) { all.Charts, err = own[apis.HelmChart](ctx, c, apis.HelmCharts); return err })
 	r.addUntimed("helmchartconfigs", func() (err error) {

@@ -1,0 +1,66 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/preflight"
+)
+
+// HiddenListener is a process of the host whose connections go to a Service instead.
+type HiddenListener struct {
+	preflight.Listener
+	Service *corev1.Service
+}
+
+func observeHiddenListeners(c objects.Cluster, node string) (found []HiddenListener) {
+	listeners, _ := preflight.Listeners(func(l preflight.Listener) bool { return hiddenBy(c, node, l) != nil }) // the checks of the machine report the error
+	for _, l := range listeners {
+		found = append(found, HiddenListener{l, hiddenBy(c, node, l)})
+	}
+	return found
+}
+
+// hiddenBy returns the Service that has the port of a listener on an address of its node, or nil.
+func hiddenBy(c objects.Cluster, node string, l preflight.Listener) *corev1.Service {
+	own := slices.IndexFunc(c.Nodes, func(n corev1.Node) bool { return n.Name == node })
+	if own < 0 {
+		return nil
+	}
+	samePort := func(p corev1.ServicePort) bool {
+		return p.Protocol == corev1.ProtocolTCP && p.Port == int32(l.Address.Port())
+	}
+	sameAddress := func(in corev1.LoadBalancerIngress) bool {
+		listens := l.Address.Addr().IsUnspecified() || l.Address.Addr().String() == in.IP
+		return listens && slices.ContainsFunc(c.Nodes[own].Status.Addresses, func(a corev1.NodeAddress) bool { return a.Address == in.IP })
+	}
+	for i := range c.Services {
+		s := &c.Services[i]
+		if !slices.ContainsFunc(s.Spec.Ports, samePort) || !slices.ContainsFunc(s.Status.LoadBalancer.Ingress, sameAddress) {
+			continue
+		}
+		onHost := func(p corev1.Pod) bool {
+			return p.Spec.HostNetwork && p.Namespace == s.Namespace && serves(s, p.Labels)
+		}
+		if mayBeBackend := len(s.Spec.Selector) == 0 || slices.ContainsFunc(c.Pods, onHost); !mayBeBackend {
+			return s
+		}
+	}
+	return nil
+}
+
+func checkHiddenListeners(e Evidence) []Finding {
+	var found groups
+	for _, l := range e.HiddenListeners {
+		text := fmt.Sprintf("%s listens on port %d of this machine, but other machines do not reach it", cmp.Or(l.Command, "a process"), l.Address.Port())
+		cause := fmt.Sprintf("the Service %s/%s has this port, and gets the connections", l.Service.Namespace, l.Service.Name)
+		if found.byKey[text] == nil { // it can have a socket for each IP family
+			found.add(text, warning(subjectNetwork, text, cause, "give the process or the Service another port", describe("service", l.Service)))
+		}
+	}
+	return found.findings()
+}

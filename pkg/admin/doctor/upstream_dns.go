@@ -1,0 +1,65 @@
+package doctor
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// rootQuery asks for the servers of the root zone (RFC 1035). It wants no recursion, so a server without
+// internet access responds at once, too.
+const rootQuery = "ke\x00\x00" + "\x00\x01\x00\x00\x00\x00\x00\x00" + "\x00\x00\x02\x00\x01"
+
+// upstreamsOf returns the servers in the resolv.conf of pods. It has the node's own addresses if the host
+// has no server, which is right without internet access.
+func upstreamsOf(resolvConf string, own []net.Addr) (servers []string) {
+	for line := range strings.Lines(resolvConf) {
+		words := strings.Fields(line)
+		if len(words) < 2 || words[0] != "nameserver" {
+			continue
+		}
+		ip, err := netip.ParseAddr(words[1])
+		if err == nil && !slices.ContainsFunc(own, func(a net.Addr) bool { return strings.HasPrefix(a.String(), ip.String()+"/") }) {
+			servers = append(servers, netip.AddrPortFrom(ip, dnsPort).String())
+		}
+	}
+	return servers
+}
+
+// allSilent reports whether there are servers, and none responds, not even with an error.
+func allSilent(ctx context.Context, servers []string) bool {
+	var responded atomic.Bool
+	var running sync.WaitGroup
+	for _, server := range servers {
+		running.Go(func() {
+			if queryRoot(ctx, server) == nil {
+				responded.Store(true)
+			}
+		})
+	}
+	running.Wait()
+	return len(servers) > 0 && !responded.Load() && ctx.Err() == nil
+}
+
+func queryRoot(ctx context.Context, server string) error {
+	conn, err := (&net.Dialer{}).DialContext(ctx, "udp", server)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // fails only if it is closed
+	if _, err = conn.Write([]byte(rootQuery)); err == nil {
+		_, err = conn.Read(make([]byte, 1))
+	}
+	return err
+}
+
+func silentUpstreamsFinding(e Evidence) Finding {
+	return warning(subjectDNS, "pods cannot resolve names outside the cluster", "no DNS server of this host responds: "+strings.Join(e.DNS.Silent, ", "),
+		"start that server, allow 53/udp to it, or correct /etc/resolv.conf", dnsLogs(coreDNS(e.Cluster)))
+}
