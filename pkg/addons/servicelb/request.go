@@ -9,18 +9,22 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// addressAnnotations are the annotations with which a Service requests addresses from MetalLB and
-// kube-vip: one of each IP family, separated by a comma.
-var addressAnnotations = []string{"metallb.io/loadBalancerIPs", "metallb.universe.tf/loadBalancerIPs", "kube-vip.io/loadbalancerIPs"}
+// addressAnnotations are the annotations with which a Service requests addresses from MetalLB,
+// kube-vip and Cilium: one of each IP family, separated by a comma.
+var addressAnnotations = []string{"metallb.io/loadBalancerIPs", "metallb.universe.tf/loadBalancerIPs", "kube-vip.io/loadbalancerIPs", "lbipam.cilium.io/ips", "io.cilium/lb-ipam-ips"}
+
+// AnnotatedAddresses returns the addresses that annotations request. They may be invalid.
+func AnnotatedAddresses[K, V ~string](annotations map[K]V) (texts []string) {
+	for _, name := range addressAnnotations {
+		texts = append(texts, strings.Fields(strings.ReplaceAll(string(annotations[K(name)]), ",", " "))...)
+	}
+	return texts
+}
 
 // requested returns the addresses of the pool that a Service requests, the first one of each of its
 // IP families. Other requests are ignored, as in k3s.
 func (p *pool) requested(s *corev1.Service) []netip.Addr {
-	var texts []string
-	for _, name := range addressAnnotations {
-		texts = append(texts, strings.Split(s.Annotations[name], ",")...)
-	}
-	texts = append(texts, s.Spec.LoadBalancerIP)
+	texts := append(AnnotatedAddresses(s.Annotations), s.Spec.LoadBalancerIP)
 	var found []netip.Addr
 	for _, family := range s.Spec.IPFamilies {
 		for _, text := range texts {

@@ -23,9 +23,10 @@ func (c *compiler) place(g *gateway) {
 	if g.parameters = cmp.Or(g.parameters, refused); !g.parameters.none() || !g.address.none() {
 		return
 	}
+	requested = cmp.Or(requested, c.annotatedAddress(g))
 	own := c.hasOwnAddress(g, requested)
 	if requested != "" && !own && !slices.Contains(ingressOf(c.ports.shared), requested) {
-		g.address = because(gatewayv1.GatewayReasonAddressNotUsable, "%s is neither an address of the nodes nor in network.loadBalancerAddresses", requested)
+		g.address = because(gatewayv1.GatewayReasonAddressNotUsable, "%s is neither an address of the nodes nor in network.loadBalancerAddresses: add it to that setting, and restart kelp on all machines", requested)
 		return
 	}
 	site := site{gateway: g, own: own}
@@ -74,6 +75,17 @@ func requestedAddress(g *gateway) (requested string, refused problem) {
 		}
 	}
 	return requested, problem{}
+}
+
+// annotatedAddress returns the address that a Gateway requests for its Service, or "". On the shared
+// addresses, an internal Gateway would be public. One that is served elsewhere stays until it can move.
+func (c *compiler) annotatedAddress(g *gateway) string {
+	requested := cmp.Or(servicelb.AnnotatedAddresses(ptr.Deref(g.Spec.Infrastructure, gatewayv1.GatewayInfrastructure{}).Annotations)...)
+	hasIt := slices.ContainsFunc(g.Status.Addresses, func(a gatewayv1.GatewayStatusAddress) bool { return a.Value == requested })
+	if len(g.Status.Addresses) == 0 || hasIt || c.hasOwnAddress(g, requested) {
+		return requested
+	}
+	return ""
 }
 
 // hasOwnAddress reports whether a Gateway has an address that it does not share. A Gateway that has
