@@ -36,6 +36,11 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 	all.Routes = append(problemsOfGateway(endpoints.Items), problemsOfDocuments(documents.Items, endpoints.Items)...)
 	certificates := certificatesOf(documents.Items, time.Now())
 	all.Websites, all.TLSSecrets = websitesOf(documents.Items, endpoints.Items, certificates), certificates.secrets()
+	unserved, err := c.unservedGateways(ctx)
+	if err != nil {
+		return err
+	}
+	all.Routes = append(all.Routes, unserved...)
 	for resource, kind := range map[string]string{"httproutes": "HTTPRoute", "grpcroutes": "GRPCRoute", "tlsroutes": routing.TLSRouteKind} {
 		list, err := c.custom(ctx, schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource))
 		if err != nil {
