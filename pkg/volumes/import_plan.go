@@ -74,7 +74,9 @@ func (c *Cluster) importInto(ctx context.Context, v Volume, r ImportRequest) (op
 func (c *Cluster) shapeFor(ctx context.Context, claim *corev1.PersistentVolumeClaim, r ImportRequest) (s volumedir.Shape, err error) {
 	class := &storagev1.StorageClass{}
 	if name := storagehelpers.GetPersistentVolumeClaimClass(claim); name != "" {
-		if class, err = c.Kube.StorageV1().StorageClasses().Get(ctx, name, metav1.GetOptions{}); err != nil {
+		if class, err = c.Kube.StorageV1().StorageClasses().Get(ctx, name, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+			return s, fmt.Errorf("its StorageClass %q does not exist: re-create the claim with the class local-path", name)
+		} else if err != nil {
 			return s, fmt.Errorf("read its StorageClass: %w", err)
 		}
 	}

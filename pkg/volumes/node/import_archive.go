@@ -40,7 +40,7 @@ func ArchiveSource(ctx context.Context, input io.Reader) (_ *Source, err error) 
 	if errors.Is(err, io.EOF) {
 		return nil, errors.New("the archive is empty")
 	} else if err != nil {
-		return nil, fmt.Errorf("want a tar archive, plain or compressed with gzip or zstd: %w", err)
+		return nil, fmt.Errorf("want a tar archive, plain or compressed with gzip or zstd, or the directory that contains the file: %w", err)
 	}
 	s := &Source{}
 	s.read = func(ctx context.Context) error {
