@@ -14,6 +14,8 @@ var harmless = map[string]string{
 	traefikPrefix + `router\.observability\..*`:                                                                       `.*`,
 	// ingress-nginx has dropped session-cookie-hash, and kelp has no canaries.
 	nginxPrefix + `(session-cookie-hash|affinity-canary-behavior)`: `.*`,
+	// ingress-nginx has never read these, and WebSockets always work.
+	nginxPrefix + `(websocket-services|enable-websockets?|upgrade)`: `.*`,
 	// Features that are turned off.
 	nginxPrefix + `(enable-(global-auth|opentelemetry|opentracing|modsecurity|owasp-core-rules)|service-upstream|session-cookie-conditional-samesite-none)`: `false`,
 	nginxPrefix + `(proxy-cookie-(domain|path)|proxy-redirect-(from|to))`:                                                                                   `off`,
