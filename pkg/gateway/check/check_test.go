@@ -107,3 +107,14 @@ func TestRefusalsNameAWay(t *testing.T) {
 	expect(t, files{"tunnel.yaml": "ingress: [{service: 'http://traefik.kube-system:80'}]"}, "Fails:1 | gateway.kelp-gateway.svc")
 	expect(t, files{"a.yaml": object("gateway.networking.k8s.io/v1", "Gateway", "g", "gatewayClassName: traefik")}, "Fails:1 | gatewayClassName: kelp")
 }
+
+func TestSettingsOfOtherControllersAreReported(t *testing.T) {
+	t.Parallel()
+	gateway := func(name, spec string) string { return object("gateway.networking.k8s.io/v1", "Gateway", name, spec) }
+	expect(t, files{"a.yaml": gateway("a", "gatewayClassName: envoy") + gateway("b", "gatewayClassName: kelp")}, "Fails:1 | shares its addresses")
+	expect(t, files{"a.yaml": gateway("a", "gatewayClassName: envoy, infrastructure: {annotations: {lbipam.cilium.io/ips: 192.0.2.1}}")}, "192.0.2.1 to network.")
+	expect(t, files{"a.yaml": gateway("a", "gatewayClassName: kelp, addresses: [{value: 192.0.2.1}]")}, "Differs:1 | 192.0.2.1 to network.")
+	expect(t, files{"a.yaml": object("gateway.envoyproxy.io/v1alpha1", "SecurityPolicy", "login", "targetRefs: [{kind: HTTPRoute}]")}, "Fails:1 | Middleware")
+	expect(t, files{"a.yaml": "releases:\n- chart: repo/ingress-nginx", "b.yaml": "releases:\n# - chart: repo/ingress-nginx"}, "NotChecked:1 | gateway.defaultCertificate")
+	expect(t, files{"traefik/values.yaml": "service: {annotations: {metallb.io/loadBalancerIPs: 192.0.2.1}}"}, "Fails:1 | network.loadBalancerAddresses")
+}

@@ -55,3 +55,16 @@ func TestFilesAreReadAsPeopleSaveThem(t *testing.T) {
 	expect(t, files{"a.yaml": strings.ReplaceAll(two, "kind: ", "kind:\u00a0")}, "Invalid:true | no-break space")
 	expect(t, files{"a.yaml": object("networking.k8s.io/v1", "Ingress", "web", `defaultBackend: {service: {name: a, port: {number: "80"}}}`)}, "Invalid:true | service.port.number has the type string")
 }
+
+func TestApplicationSetsGiveDirectoriesTheirNamespaces(t *testing.T) {
+	t.Parallel()
+	for namespace, want := range map[string]string{
+		"{{path.basename}}": "shop/web works", "{{ index .path.segments 1 }}-{{path[0]}}": "shop-apps/web works", "one": "one/web fails", "{{path[7]}}": "default/web fails",
+	} {
+		expect(t, files{
+			"apps/shop/a.yaml": route(""), "apps/bank/templates/a.yaml": object(networking, "NetworkPolicy", "deny", "podSelector: {}, policyTypes: [Ingress]"),
+			"set.yaml": object("argoproj.io/v1alpha1", "ApplicationSet", "all",
+				"generators: [{git: {directories: [{path: apps/*}]}}], template: {spec: {source: {path: '{{.path.path}}'}, destination: {namespace: '"+namespace+"'}}}"),
+		}, want)
+	}
+}

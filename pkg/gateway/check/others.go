@@ -48,8 +48,10 @@ func (c *cluster) checkOther(o gitops.Object) {
 		c.report(o, true, append([]string{rejected + traefik.Instead(kind)}, exposeCommands(o)...)...)
 	case strings.HasPrefix(version, "traefik."):
 		c.report(o, true, rejected+traefik.Instead(kind))
-	case gatewayAPI && kind == "Gateway" && !c.servesClass(gitops.Text(spec, "gatewayClassName")):
-		c.report(o, true, "it is not served, unless the controller of its class runs: set gatewayClassName: kelp, and use the ports that clients connect to")
+	case gatewayAPI && kind == "Gateway":
+		c.checkGateway(o)
+	case !gatewayAPI && targetsGateway(spec):
+		c.report(o, true, foreignPolicy)
 	case gatewayAPI && strings.HasSuffix(kind, "Route"):
 		c.skip(o, "needs a cluster: apply it with a Gateway of the class kelp, and run kelp ingress list")
 	case kind == "Service" && oldController.MatchString(textOf(gitops.Field(spec, "selector"))):

@@ -15,13 +15,15 @@ import (
 
 const (
 	chartRoutes   = "has values for the routes or policies of a chart: " + gitops.Render
-	nginxSettings = "has settings of ingress-nginx for all sites, which kelp ignores: use annotations, or keep that controller and add gateway to components.disable"
+	nginxSettings = "has settings of ingress-nginx for all sites, which kelp ignores: use annotations, gateway.defaultCertificate for default-ssl-certificate and gateway.trustedProxies for forwarded headers, or keep that controller and add gateway to components.disable"
 )
 
 var (
 	// valuesName matches the last two elements of the path of a file with values for Traefik.
 	valuesName = regexp.MustCompile(`(^|/)(traefik[/._-](helm[._-])?values[^/]*|values[/._-]traefik\.[^/]*|traefik\.toml)$`)
 	routesKey  = regexp.MustCompile(`(?i)(ingress(es|routes?)?|^(http)?route|^networkpolic(y|ies))$`)
+	// nginxValues matches a file that installs the chart of ingress-nginx, such as a helmfile, or has its values.
+	nginxValues = regexp.MustCompile(`(?m)^[ -]*(chart(_ref)?: *\S*ingress-nginx\b|(default-ssl-certificate|ingressClassResource|allowSnippetAnnotations|use-forwarded-headers|(white|deny)list-source-range|global-auth-url):)`)
 	// traefikFields are those that only Traefik and its chart have.
 	traefikFields = []string{"ports.web", "ports.websecure", "entryPoints", "additionalArguments", "globalArguments", "providers.kubernetesCRD",
 		"providers.kubernetesIngress", "ingressRoute.dashboard", "tlsStore", "tlsOptions", "certificatesResolvers", "experimental.plugins", "http.routers"}
@@ -53,6 +55,8 @@ func (c *cluster) checkValuesFiles(files map[string][]byte) {
 		switch {
 		case r.name != "":
 			item.Failing, item.Problems = ownTraefik(r.values.Settings())
+		case nginxValues.Match(data):
+			c.gaps = append(c.gaps, gitops.Gap{File: file, Reason: "it " + nginxSettings})
 		case oldService.MatchString(textOf(r.values.Merged())):
 			item.add(true, useGateway)
 		case hasRoutes(r.values.Merged()) && filepath.Ext(file) != ".json":

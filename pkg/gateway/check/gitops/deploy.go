@@ -40,6 +40,7 @@ func (r *reader) targets() (list []target) {
 		}
 		for _, source := range o.Sources() {
 			list = append(list, target{Text(source, "path"), Text(o.Object, "spec", "destination", "namespace"), false})
+			list = append(list, r.generatedTargets(o, Text(source, "path"))...)
 			patches = append(patches, List(source, "kustomize", "patches")...)
 		}
 		if text, _ := yaml.Marshal(patches); r.relevant.Match(text) { // it comes from JSON

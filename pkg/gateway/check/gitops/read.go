@@ -38,14 +38,15 @@ type Content struct {
 
 type reader struct {
 	Content
-	relevant *regexp.Regexp
-	seen     map[string]bool // by realPath
+	relevant    *regexp.Regexp
+	seen        map[string]bool // by realPath
+	directories []string        // their real paths
 }
 
 // Read reads files and directories. The name - is stdin. A file that it cannot read is a Gap if it is
 // one of the names, or if its text matches relevant.
 func Read(names []string, stdin io.Reader, relevant *regexp.Regexp) (Content, error) {
-	r := &reader{Content{Others: map[string][]byte{}}, relevant, map[string]bool{}}
+	r := &reader{Content{Others: map[string][]byte{}}, relevant, map[string]bool{}, nil}
 	var files []string
 	for _, name := range names {
 		switch info, err := os.Stat(name); {
@@ -90,6 +91,7 @@ func (r *reader) list(directory string) (files []string) {
 	if !r.visit(directory) {
 		return nil
 	}
+	r.directories = append(r.directories, realPath(directory))
 	entries, err := os.ReadDir(directory)
 	if err != nil {
 		r.Gaps = append(r.Gaps, Gap{directory, errors.Unwrap(err).Error(), true})

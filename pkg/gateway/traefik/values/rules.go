@@ -24,6 +24,7 @@ const (
 	standard     = `entrypoints.(web|websecure).`
 	providers    = `providers.kubernetes(crd|ingress|gateway)`
 	patchGateway = "add a patch with the key gateway.yaml to the ConfigMap packaged-components in kube-system"
+	oneAddress   = "the gateway has the addresses of all nodes: add yours to network.loadBalancerAddresses, request it for the gateway (docs/grow.md#give-websites-a-floating-address) and remove the value, or " + traefik.RunReal
 	allAddresses = "the gateway serves all clients on the ports 80 and 443 of all nodes: " + patchGateway + " and remove the value, or " + traefik.RunReal
 )
 
@@ -70,6 +71,7 @@ var rules = []rule{
 	{pattern: standard + `(forwardedheaders|proxyprotocol)`, advice: "list the CIDRs of your proxies in trustedIPs, because kelp never trusts all clients", limitsAccess: true},
 	{pattern: standard + `(http.)?middlewares`, advice: "requests do not pass these Middlewares: name them in each route instead, or " + traefik.RunReal, limitsAccess: true},
 	{pattern: standard + `asdefault`, advice: "routes without entry points serve HTTP and HTTPS: set gateway.redirectToHTTPS instead", limitsAccess: true},
+	{pattern: `service.((spec.)?loadbalancerip|annotations.[^=]*/(loadbalancerips|ips|lb-ipam-ips))`, advice: oneAddress, limitsAccess: true},
 	{pattern: `service|` + standard + `(expose|exposedport|hostport|hostip|nodeport|address)|entrypoints.(web|websecure)=false`, advice: allAddresses, limitsAccess: true},
 	{pattern: standard + `@`, advice: "remove the value, or " + traefik.RunReal, limitsAccess: true},
 	{pattern: `entrypoints`, advice: "for more entry points, " + traefik.RunReal, limitsAccess: true},
