@@ -109,7 +109,7 @@ func TestAgent(t *testing.T) {
 		// The allocator can skip ranges, so the second node does not always get the second one.
 		pods, _, _ := strings.Cut(s.MustKubectl(t, "get", "node", "agent", "-o", "jsonpath={.spec.podCIDR}"), "/")
 		agent.MustShell(t, "nft 'add table inet vxlan; add chain inet vxlan in { type filter hook input priority -300; }; add rule inet vxlan in udp dport 8472 drop'")
-		s.AwaitDiagnosis(t, scenario.Soon, "problem", "network: the pod network of node agent is unreachable at "+pods+":10250", "packets between pods on different nodes are dropped", "allow in the firewalls: 8472/udp between nodes", "ip -d link show flannel.1")
+		s.AwaitDiagnosis(t, scenario.Soon, "problem", "network: the pod network of node agent is unreachable at "+pods+":10250", "packets between pods on different nodes are dropped", "allow in the firewalls: 8472/udp between nodes", "ip -brief link")
 		agent.MustShell(t, "nft delete table inet vxlan")
 		s.AwaitNoProblem(t, scenario.Soon, "network")
 		agent.MustStopKelp(t)

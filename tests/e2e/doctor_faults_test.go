@@ -160,7 +160,7 @@ func checkStalledDisk(t *testing.T, s *scenario.Server, disk string) {
 		}
 	}
 	// The rest of the first text depends on how slow it is.
-	s.AwaitDiagnosis(t, scenario.Soon, "warning", "datastore: the datastore is slow", "the disk is slow: 1% of etcd's fsyncs take over", "iostat -x 1")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "datastore: the datastore is slow", "the disk is slow: 1% of etcd's fsyncs take over", "vmstat 1 5")
 	throttle(2000)
 	var work sync.WaitGroup
 	work.Go(func() { // so that etcd has something to write
@@ -168,7 +168,7 @@ func checkStalledDisk(t *testing.T, s *scenario.Server, disk string) {
 	})
 	defer work.Wait()
 	s.AwaitDiagnoses(t, 2*scenario.Soon, "problem",
-		[]string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over", "iostat -x 1"},
+		[]string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over", "vmstat 1 5"},
 		[]string{"api: health checks of the API server fail: etcd"})
 	throttle(0)
 	s.AwaitNoProblem(t, scenario.Soon, "api")

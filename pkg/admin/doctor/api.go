@@ -80,7 +80,7 @@ func checkAvailableAPI(e Evidence) []Finding {
 		if slowest(e.Datastore.Reads) > slowRead {
 			cause = slowDatastore(e)
 		}
-		return []Finding{warning(subjectAPI, fmt.Sprintf("the API server is slow: a request took %s", latency.Round(time.Millisecond)), cause, "kelp kubectl get --raw /metrics | grep apiserver_current_inflight_requests", "top")}
+		return []Finding{warning(subjectAPI, fmt.Sprintf("the API server is slow: a request took %s", latency.Round(time.Millisecond)), cause, "kelp kubectl get --raw /metrics | grep apiserver_current_inflight_requests", busyProcesses)}
 	}
 	return []Finding{good(subjectAPI, "%s responds in %s", e.API.URL, latency.Round(time.Millisecond))}
 }

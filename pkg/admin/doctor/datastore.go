@@ -26,7 +26,8 @@ const (
 )
 
 const (
-	diskActivity = "iostat -x 1"
+	diskActivity  = "vmstat 1 5"
+	busyProcesses = "top -b -n 1 | head -n 20"
 	// diskSpeed is the preflight check of the disk's speed.
 	diskSpeed = "disk speed"
 )
@@ -85,7 +86,7 @@ func checkUnresponsive(e Evidence) Finding {
 	case len(slow) > 0 && stalls(e):
 		return problem(subjectDatastore, text, strings.Join(slow, "; ")+"; "+d.Err, diskActivity, "kelp check", componentLog(e, names.Datastore))
 	case len(e.Load.shortages()) > 0 && strings.Contains(d.Err, "deadline"):
-		return problem(subjectDatastore, text, slowCause(e)+"; "+d.Err, "top", componentLog(e, names.Datastore))
+		return problem(subjectDatastore, text, slowCause(e)+"; "+d.Err, busyProcesses, componentLog(e, names.Datastore))
 	}
 	if d.Kind == config.DatastoreEtcd {
 		return problem(subjectDatastore, text, cause, componentLog(e, names.Datastore), "if most servers are permanently lost: "+resetCluster(e))

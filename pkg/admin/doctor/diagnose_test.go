@@ -266,7 +266,7 @@ func TestDatastore(t *testing.T) {
 		"unreachable because of the disk": {func(e *Evidence) {
 			etcd(e)
 			e.Datastore.Fsync, e.Datastore.Err = 4*time.Second, "context deadline exceeded"
-		}, Problem, []string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over 4s", "context deadline exceeded", "iostat -x 1"}},
+		}, Problem, []string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over 4s", "context deadline exceeded", "vmstat 1 5"}},
 		"kelp is not running": {func(e *Evidence) { e.Status, e.Datastore.Err = nil, "kelp is stopped" }, Unknown, []string{"datastore: not checked: kelp is not running"}},
 		"external, unreachable": {func(e *Evidence) {
 			e.Status, e.Datastore = nil, Datastore{Kind: config.DatastoreExternal, Err: "connection refused"}
@@ -274,7 +274,7 @@ func TestDatastore(t *testing.T) {
 		"slow disk": {func(e *Evidence) {
 			etcd(e)
 			e.Datastore.Reads[0], e.Datastore.Fsync = 400*time.Millisecond, 64*time.Millisecond
-		}, Warning, []string{"datastore: the datastore is slow: a read takes 400ms", "the disk is slow: 1% of etcd's fsyncs take over 64ms", "iostat -x 1"}},
+		}, Warning, []string{"datastore: the datastore is slow: a read takes 400ms", "the disk is slow: 1% of etcd's fsyncs take over 64ms", "vmstat 1 5"}},
 		"slow network": {func(e *Evidence) {
 			etcd(e)
 			e.Datastore.Reads[0], e.Datastore.RoundTrip = 400*time.Millisecond, 200*time.Millisecond

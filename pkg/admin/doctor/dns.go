@@ -45,7 +45,7 @@ func checkDNS(e Evidence) []Finding {
 	text := fmt.Sprintf("%s does not resolve %s", e.DNS.Server, e.DNS.Name)
 	if d != nil && d.Status.Replicas > 0 && d.Status.AvailableReplicas == 0 {
 		if age := e.Now.Sub(d.CreationTimestamp.Time); age < coreDNSStart {
-			return []Finding{warning(subjectDNS, text, "CoreDNS is starting: it was deployed "+duration.HumanDuration(age)+" ago", "kelp kubectl -n kube-system rollout status deploy/coredns")}
+			return []Finding{warning(subjectDNS, text, "CoreDNS is starting: it was deployed "+duration.HumanDuration(age)+" ago", "kelp kubectl -n kube-system rollout status deploy/coredns --timeout=2m")}
 		}
 	}
 	cause, next := dnsCause(e, d)

@@ -105,7 +105,7 @@ func checkStopped(e Evidence) Finding {
 	case hangs(e):
 		text = "kelp does not respond on its status socket: " + e.StatusErr
 	case u.Name == "":
-		return problem(subjectKelp, text, "this machine has no systemd unit for kelp", "start it with kelp server or kelp agent")
+		return problem(subjectKelp, text, "this machine has no systemd unit for kelp", "to run a server in this terminal: kelp server", "or an agent: kelp agent")
 	}
 	last := u.Exit
 	if u.Active == "activating" && u.Running && last.Cause == "" {

@@ -62,7 +62,7 @@ func checkLatency(e Evidence) []Finding {
 	switch {
 	case delay > 0:
 		all := strings.Join(slices.Concat(causes, e.Load.shortages()), "; ")
-		list = append(list, warning(subjectDatastore, fmt.Sprintf("the datastore is slow: a read takes %s", delay.Round(time.Millisecond)), cmp.Or(all, slowCause(e)), append(next, "top")...))
+		list = append(list, warning(subjectDatastore, fmt.Sprintf("the datastore is slow: a read takes %s", delay.Round(time.Millisecond)), cmp.Or(all, slowCause(e)), append(next, busyProcesses)...))
 	case cause != "":
 		list = append(list, warning(subjectDatastore, "the datastore is slower than recommended", cause, next...))
 	}

@@ -33,7 +33,7 @@ func checkNetwork(e Evidence) []Finding {
 				cause = "packets between pods on different nodes are dropped: " + c.Err
 			}
 			list = append(list, problem(subjectNetwork, fmt.Sprintf("the pod network of node %s is unreachable at %s", c.Node, c.Address), cause,
-				"allow in the firewalls: "+podTraffic(e.Config.Network.Backend), "ip route; ip -d link show flannel.1").shows(podNetwork).follows(nodeDown(c.Node), pathBlocked))
+				"allow in the firewalls: "+podTraffic(e.Config.Network.Backend), "ip route; ip -brief link").shows(podNetwork).follows(nodeDown(c.Node), pathBlocked))
 		}
 	}
 	if len(list) == 0 && reachable > 0 {

@@ -111,7 +111,7 @@ func checkFsyncs(dir string, s Fsyncs) []Finding {
 	text := fmt.Sprintf("fsync latency on the disk of %s: median %s, p95 %s",
 		dir, median.Round(10*time.Microsecond), slow.Round(10*time.Microsecond))
 	if slow > maxFsync {
-		return []Finding{warning(check, fmt.Sprintf("%s; the datastore needs at most %s", text, maxFsync), "use an SSD, or find other programs that write to the disk: iostat -x 1")}
+		return []Finding{warning(check, fmt.Sprintf("%s; the datastore needs at most %s", text, maxFsync), "use an SSD, or see whether other programs keep the disk busy: vmstat 1 5")}
 	}
 	return []Finding{good(check, text)}
 }
