@@ -44,7 +44,7 @@ func Script(suggestion string) (script, on string) {
 }
 
 var reading = regexp.MustCompile(`^(kelp kubectl (get|describe|logs|top)|kelp \S+ (list|members|info)|kelp (check|doctor|logs|status)|` +
-	`df|findmnt|ip address|ip route|journalctl|ls|ps|timedatectl)$`)
+	`df|findmnt|ip address|ip route|journalctl|ls|ps|timedatectl|top|vmstat)$`)
 
 // OnlyReads reports whether a script changes nothing, and ends by itself.
 func OnlyReads(script string) bool {

@@ -16,6 +16,12 @@ var Tested = map[string][]string{
 	"TestAdviceOfDoctorMendsNodes": {
 		"kelp token create", "nc", "ping", "kelp doctor", "kelp node lost", "kelp node evict",
 	},
+	"TestAdviceOfDoctorMendsNetwork": {
+		"kelp kubectl delete service", "kelp kubectl rollout", "kelp kubectl delete secret", "kelp agent", "kelp kubectl delete node", "ip route",
+	},
+	"TestAdviceOfDoctorMendsStorage": {
+		"kelp volume backup", "kelp volume cancel", "kelp snapshot verify", "kelp image list", "vmstat", "kelp check", "top", "ls", "kelp server",
+	},
 	"TestAdviceOfDoctorMendsEtcd": {"mv", "kelp etcd members", "systemctl set-environment", "systemctl unset-environment"},
 	"TestDoctorReportsNodePressure": {
 		"df", "ps", "kelp crictl rmi", "kelp kubectl top", "kelp snapshot save", "kelp status", "kelp kubectl delete validatingwebhookconfiguration",
@@ -29,10 +35,7 @@ var Tested = map[string][]string{
 
 // Untested has the other kinds, by the reason why no scenario takes them from the doctor's output.
 var Untested = map[string][]string{
-	"runs until it is interrupted":      {"iostat", "top", "kelp agent", "kelp server"},
-	"test hosts have no package mirror": {"apt-get install"},
-	"needs a slow or failing disk":      {"dmesg", "ls", "kelp check", "kelp snapshot verify", "kelp volume backup"},
-	"needs a faulty network":            {"ip route", "kelp kubectl delete node", "kelp kubectl delete service"},
-	"needs an ACME server":              {"kelp kubectl delete secret"},
-	"its state ends by itself":          {"kelp crictl info", "kelp image list", "kelp kubectl rollout", "kelp volume cancel"},
+	"test hosts have no package mirror":           {"apt-get install"},
+	"test hosts have no kernel log of their own":  {"dmesg"},
+	"needs a containerd that hangs, but not kelp": {"kelp crictl info"},
 }
