@@ -47,6 +47,7 @@ func volumeState(s volumes.Status) string {
 	add(s.Operation != "", s.Operation)
 	add(s.Lost && s.Operation == "", "its node has left the cluster")
 	add(s.Missing != "", s.Missing)
+	add(s.Unwritable, "its disk is read-only or full")
 	add(s.Unmeasured, "its node did not report on it")
 	add(s.Omitted != "" && !s.Excluded, "not backed up: "+s.Omitted)
 	add(s.Failed != "", s.Failed)

@@ -34,6 +34,8 @@ type Status struct {
 	// Missing is set by Measure if the node lacks the data, and Unmeasured if it has not answered.
 	Missing    string `json:"missing,omitempty"`
 	Unmeasured bool   `json:"unmeasured,omitempty"`
+	// Unwritable is set by Measure if its disk is read-only or full.
+	Unwritable bool `json:"unwritable,omitempty"`
 	// Unprotected is why the volume has no recent backup although it should, or "".
 	Unprotected string `json:"unprotected,omitempty"`
 	// Operation is the progress of a restore or move, and Failed why the last one failed.
@@ -203,7 +205,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 func (s *Status) measured(r job.Report, err error) {
 	switch used, found := r.Used[s.directory]; {
 	case found:
-		s.Used = used
+		s.Used, s.Unwritable = used, r.Unwritable && !volumedir.IsStaticName(s.directory)
 	case s.Operation != "":
 	case err != nil:
 		s.Unmeasured = true

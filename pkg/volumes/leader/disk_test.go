@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/config"
 )
 
 // diskSize has room for one of restic's packs, but not for two.
@@ -26,5 +28,19 @@ func writeRandom(file string, size int64) {
 	if f, err := os.Create(file); err == nil {
 		_, _ = io.CopyN(f, rand.Reader, size)
 		_ = f.Close()
+	}
+}
+
+func TestVolumeOnReadOnlyDiskIsUnwritable(t *testing.T) {
+	w := newWorld(t)
+	storage := w.machines["agent"].Paths.LocalStorage
+	mountDisk(t, storage)
+	w.provision("data", "agent", "orders")
+	for _, flags := range []uintptr{0, unix.MS_RDONLY} {
+		list, err := w.List(t.Context(), config.Snapshots{})
+		must(t, err, unix.Mount("", storage, "", unix.MS_REMOUNT|flags, ""))
+		if w.Measure(t.Context(), list); list[0].Unwritable != (flags == unix.MS_RDONLY) {
+			t.Errorf("with the mount flags %d: %+v", flags, list[0])
+		}
 	}
 }

@@ -143,10 +143,10 @@ func (t *task) measureAll(ctx context.Context, result *job.Report) error {
 	if _, err := t.findRestic(ctx); err != nil {
 		result.Restic = err.Error()
 	}
-	list, err := t.storage().List()
-	result.Used = map[string]int64{}
+	found, err := t.storage().Inventory()
+	result.Used, result.Unwritable = map[string]int64{}, found.ReadOnly || found.Full
 	t.measureStatic(ctx, result)
-	for _, v := range list {
+	for _, v := range found.Volumes {
 		if v.State != volumedir.Present {
 			continue
 		}

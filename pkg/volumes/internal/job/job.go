@@ -141,6 +141,8 @@ type Report struct {
 	IDs     []string         `json:"ids,omitempty"`
 	Used    map[string]int64 `json:"used,omitempty"`   // bytes, by directory
 	Restic  string           `json:"restic,omitempty"` // why the machine cannot run restic
+	// Unwritable is set if the storage directory is read-only or full.
+	Unwritable bool `json:"unwritable,omitempty"`
 	// Unusable is why static volumes cannot be backed up, by path.
 	Unusable map[string]string `json:"unusable,omitempty"`
 
