@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/documents"
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -36,7 +37,7 @@ func ingressesArePublished(t testing.TB, p *plane, cfg config.Config, client kub
 	t.Helper()
 	cfg.Components.Disable = []string{"coredns", "metrics-server", "local-storage", "runtimes"}
 	o := &ingressOperator{TB: t, p: p, client: client}
-	controller := ingress.New(ingress.Options{Kubeconfig: cfg.Kubeconfig.Path, ClusterDomain: "cluster.local"})
+	controller := ingress.New(ingress.Options{Kubeconfig: cfg.Kubeconfig.Path, ClusterDomain: "cluster.local", Config: &latest.Value[config.Gateway]{}})
 	ctx, stop := context.WithCancel(p.ctx)
 	done := make(chan error, 1)
 	go func() { done <- controller.Run(ctx) }() // before the namespace of the gateway exists
