@@ -51,7 +51,7 @@ func TestCommandsWithKubeconfig(t *testing.T) {
 
 	admin := as("admin", "kelp kubeconfig")
 	admin.expect(t, "status --wait --components", 0, "output of server "+node, "apiserver", "SQLite")
-	admin.expect(t, "doctor", 3, "remote-other/web", "checks passed")
+	admin.expect(t, "doctor", 3, "remote-other/web", "datastore")
 	admin.expect(t, "status --wait -o yaml", 0, "ready: true")
 	admin.expect(t, "etcd members", 1, "uses SQLite")
 	admin.expect(t, "token create", 1, "use sudo")

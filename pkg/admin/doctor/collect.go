@@ -39,7 +39,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	var running sync.WaitGroup
 	running.Go(func() {
 		e.Host = before(ctx, host, []Finding{
-			problem("machine", "the checks of this machine did not finish", errDisk.Error(), "dmesg --level=err,warn | tail"),
+			problem(subjectMachine, "the checks of this machine did not finish", errDisk.Error(), "dmesg --level=err,warn | tail"),
 		})
 	})
 	running.Go(func() { e.Disks = before(ctx, func() []health.Problem { return surveyDisks(dataDirs(cfg)...) }, nil) })

@@ -8,6 +8,7 @@ import (
 
 // Subjects of findings.
 const (
+	subjectMachine      = "machine"
 	subjectKelp         = "kelp"
 	subjectCertificates = "certificates"
 	subjectDatastore    = "datastore"
@@ -47,10 +48,19 @@ func Diagnose(e Evidence) Report {
 	} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
-	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Subject == subjectDNS && f.Level == Warning }) {
-		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return f.Subject == subjectDNS && f.Level == Good })
-	}
+	r.Findings = withoutContradicted(e, r.Findings)
 	return r.causesFirst(e)
+}
+
+// withoutContradicted removes the good results of DNS and of this machine if other checks of them have
+// found a fault.
+func withoutContradicted(e Evidence, list []Finding) []Finding {
+	ownDiskFails := func(s Storage) bool { return s.Node == e.Config.Node.Name && len(checkVolumeDisk(e, s)) > 0 }
+	faulty := map[string]bool{
+		subjectDNS:     slices.ContainsFunc(list, func(f Finding) bool { return f.Subject == subjectDNS && f.Level == Warning }),
+		subjectMachine: len(e.Disks) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
+	}
+	return slices.DeleteFunc(list, func(f Finding) bool { return f.Level == Good && faulty[f.Subject] })
 }
 
 // checkRequests reports objects that could not be listed.

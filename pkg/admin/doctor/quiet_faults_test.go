@@ -168,3 +168,14 @@ func TestUnwritableDiskOfVolumes(t *testing.T) {
 		fault{func(e *Evidence) { e.Storage = []Storage{{Node: "far", Inventory: disk}} }, Problem, []string{"cannot write", want, "on far: "}}.check(t, want)
 	}
 }
+
+func TestMachineWithAFaultIsNotGood(t *testing.T) {
+	t.Parallel()
+	for _, node := range []string{"main", "far"} {
+		e := healthy()
+		e.Storage = []Storage{{Node: node, Inventory: volumedir.Inventory{ReadOnly: true, Volumes: []volumedir.Volume{{}}}}}
+		if left := withoutContradicted(e, []Finding{good(subjectMachine, "passed")}); (len(left) == 0) != (node == "main") {
+			t.Errorf("with a read-only disk on %s: %+v", node, left)
+		}
+	}
+}

@@ -8,12 +8,9 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
-)
 
-// rootQuery asks for the servers of the root zone (RFC 1035). It wants no recursion, so a server without
-// internet access responds at once, too.
-const rootQuery = "ke\x00\x00" + "\x00\x01\x00\x00\x00\x00\x00\x00" + "\x00\x00\x02\x00\x01"
+	"github.com/miekg/dns"
+)
 
 // upstreamsOf returns the servers in the resolv.conf of pods. It has the node's own addresses if the host
 // has no server, which is right without internet access.
@@ -46,16 +43,11 @@ func allSilent(ctx context.Context, servers []string) bool {
 	return len(servers) > 0 && !responded.Load() && ctx.Err() == nil
 }
 
+// queryRoot wants no recursion, so that a server without internet access responds at once, too.
 func queryRoot(ctx context.Context, server string) error {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "udp", server)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // fails only if it is closed
-	if _, err = conn.Write([]byte(rootQuery)); err == nil {
-		_, err = conn.Read(make([]byte, 1))
-	}
+	query := new(dns.Msg).SetQuestion(".", dns.TypeNS)
+	query.RecursionDesired = false
+	_, _, err := (&dns.Client{Timeout: dialTimeout}).ExchangeContext(ctx, query, server)
 	return err
 }
 

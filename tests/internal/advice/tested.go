@@ -11,7 +11,7 @@ var Tested = map[string][]string{
 		"kelp kubectl annotate storageclass", "kelp kubectl delete pod", "kelp kubectl patch ingress", "kelp kubectl replace",
 		"kelp kubectl delete upgrade", "kelp addon delete", "kelp config show", "kelp snapshot delete", "kelp snapshot list",
 		"kelp snapshot restore", "systemctl stop", "kelp image import", "kelp image delete",
-		"kelp kubectl delete apiservice", "kelp certificate rotate-ca", "ip address",
+		"kelp kubectl delete apiservice", "kelp certificate rotate-ca", "ip address", "kelp kubectl label nodes",
 	},
 	"TestAdviceOfDoctorMendsNodes": {
 		"kelp token create", "nc", "ping", "kelp doctor", "kelp node lost", "kelp node evict",
@@ -36,7 +36,6 @@ var Tested = map[string][]string{
 // Untested has the other kinds, by the reason why no scenario takes them from the doctor's output.
 var Untested = map[string][]string{
 	"test hosts have no package mirror":           {"apt-get install", "systemctl enable"},
-	"needs a workload for the labels of k3s":      {"kelp kubectl label nodes"},
 	"test hosts have no kernel log of their own":  {"dmesg"},
 	"needs a containerd that hangs, but not kelp": {"kelp crictl info"},
 }
