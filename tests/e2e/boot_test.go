@@ -33,7 +33,7 @@ test "$(created ps gateway running)" -lt "$sandbox"`)
 
 func TestLoneServerIsQuiet(t *testing.T) {
 	s := scenario.SharedServer(t)
-	s.MustShell(t, "kelp kubectl -n kube-system rollout status deploy/coredns")
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	if logs := s.MustShell(t, "kelp kubectl -n kube-system logs deploy/coredns"); strings.Contains(logs, "/etc/coredns/custom") {
 		t.Errorf("CoreDNS warns about its imports:\n%s", logs)
 	}
