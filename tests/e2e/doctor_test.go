@@ -39,6 +39,7 @@ func TestDoctorReportsWhyDNSFails(t *testing.T) {
 
 func TestDoctorReportsMissingControllerManagerRole(t *testing.T) {
 	s := scenario.SharedServer(t)
+	scenario.CheckAdvice(t)
 	const binding = "system:kube-controller-manager"
 	text := s.MustKubectl(t, "get", "clusterrolebinding", binding, "-o", "jsonpath={.roleRef.name} {.subjects[0].name}")
 	if text != binding+" "+binding {

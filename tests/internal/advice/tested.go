@@ -26,7 +26,8 @@ var Tested = map[string][]string{
 	"TestDoctorReportsNodePressure": {
 		"df", "ps", "kelp crictl rmi", "kelp kubectl top", "kelp snapshot save", "kelp status", "kelp kubectl delete validatingwebhookconfiguration",
 	},
-	"TestDoctorReportsWhyDNSFails": {"kelp kubectl scale", "systemctl restart"},
+	"TestDoctorReportsWhyDNSFails":                  {"kelp kubectl scale"},
+	"TestDoctorReportsMissingControllerManagerRole": {"systemctl restart"},
 	"TestDoctorReportsWhyPodsDoNotRun": {
 		"kelp kubectl describe", "kelp kubectl get", "kelp kubectl logs", "kelp kubectl taint", "kelp kubectl uncordon",
 	},
