@@ -87,7 +87,7 @@ func showStatus(c *cli.Context) error {
 	}
 	st, err := askStatus(c.Context, config.Default().Paths().StatusSocket, c.Bool("wait"), c.Duration("timeout"))
 	if errors.Is(err, localapi.ErrNotRunning) {
-		return hint.Wrap(err, "to find out why, run: kelp doctor")
+		return hint.Wrap(err, "to find out why, run: kelp doctor; for a cluster elsewhere, set KUBECONFIG")
 	}
 	if err != nil {
 		return err

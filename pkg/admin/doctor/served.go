@@ -74,7 +74,10 @@ func unservedIngress(e Evidence, o *networkingv1.Ingress) (cause string, next []
 			serve = []string{"to serve the class to some clients, or with --from all: " + line}
 		}
 	}
-	const install = "remove gateway from components.disable, or install another ingress controller"
+	install := "kelp creates its class again within a minute, unless a webhook or a policy rejects it"
+	if e.Config.Disabled(names.Gateway) {
+		install = "remove gateway from components.disable, or install another ingress controller"
+	}
 	choose := kubectl(o, "patch", "ingress", o.Name, "--type=merge", "-p", `{"spec":{"ingressClassName":"CLASS"}}`)
 	class := ptr.Deref(o.Spec.IngressClassName, o.Annotations["kubernetes.io/ingress.class"])
 	i := slices.Index(classes, class)
