@@ -108,7 +108,7 @@ func mendVolume(t *testing.T, s *scenario.Server) {
 func mendFiles(t *testing.T, s *scenario.Server) {
 	mendWith(t, s, "warning is unusable", "kelp snapshot delete")
 	const image, mounted = "example.test/advice:1", scenario.ManifestsDir + "/mounted"
-	s.MustShell(t, "kelp ctr images tag "+scenario.WebImage+" "+image+"; kelp ctr images export /root/image.tar "+image)
+	s.MustShell(t, "kelp ctr images tag "+scenario.WebImage+" "+image+"; kelp ctr images export --local /root/image.tar "+image)
 	s.MustShell(t, "kelp image import /root/image.tar; mkdir "+mounted+"; mount -t tmpfs none "+mounted)
 	s.MustWriteFile(t, mounted+"/kept.yaml", scenario.ConfigMap("kept", "a"))
 	s.AwaitValue(t, scenario.Soon, "kept", "a")

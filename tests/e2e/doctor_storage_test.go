@@ -71,7 +71,7 @@ func verifyAfterLoss(t *testing.T, s *scenario.Server, bucket scenario.Bucket) {
 
 func listLostImage(t *testing.T, s *scenario.Server) {
 	const image = "localhost/lost:1"
-	s.MustShell(t, "kelp ctr images tag "+scenario.WebImage+" "+image+"; kelp ctr images export /root/image.tar "+image)
+	s.MustShell(t, "kelp ctr images tag "+scenario.WebImage+" "+image+"; kelp ctr images export --local /root/image.tar "+image)
 	s.MustShell(t, "kelp image import /root/image.tar; find "+scenario.DataDir+"/server/images -type f -delete; kelp crictl rmi "+image)
 	s.MustKubectl(t, "run", "lost", "--image="+image)
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "cannot get this imported image", "kelp image list")
