@@ -41,7 +41,7 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 	for name, f := range map[string]fault{
 		"no controller":              {ingress(nil), Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "creates its class again"}},
 		"disabled gateway":           {func(e *Evidence) { ingress(nil)(e); e.Config.Components.Disable = []string{"gateway"} }, Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "remove gateway from components.disable, or install another ingress controller"}},
-		"no controller, but a class": {ingress(ptr.To("traefik")), Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "install another ingress controller"}},
+		"no controller, but a class": {ingress(ptr.To("traefik")), Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "get ingressclasses"}},
 		"another class":              {ingress(ptr.To("traefik"), nginx), Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
 		"no default class":           {ingress(nil, nginx), Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
 		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
