@@ -12,10 +12,9 @@ import (
 
 func TestDNSAndGatewayStartFirst(t *testing.T) {
 	scenario.NeedHosts(t, 1)
-	s := scenario.OwnServer(t, scenario.SpecNamed("boot-order"), "")
+	s := scenario.OwnServer(t, scenario.SpecNamed("boot-order"), scenario.WithGateway)
 	s.MustStartKelp(t)
 	s.Apply(t, fmt.Sprintf(recordingPod, "application", ""))
-	s.MustShell(t, "kelp kubectl create ingress site --rule='site.test/*=site:80'")
 	awaitRecord(t, s, "application", "start,")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp crictl ps -q --name='^(coredns|gateway)$' | wc -l", "2")
 
