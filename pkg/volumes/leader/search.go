@@ -28,6 +28,9 @@ func (r recovery) search(ctx context.Context) error {
 	}
 	configured, err := r.Destination(ctx)
 	places, failed := []string{r.From.Path, r.own.Path, configured.Path}, []error{err}
+	if r.drill { // its own directory has the backups of earlier drills, which prove nothing
+		places = []string{r.From.Path}
+	}
 	for _, repo := range all {
 		if repo.Location.Server == r.own.Server && !repo.Location.InBucket() {
 			places = append(places, repo.Location.Path)
