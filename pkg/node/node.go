@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
@@ -126,6 +128,7 @@ func kubeletInputs(cfg config.Config, host Host, runtime *containerd.Containerd)
 		CgroupDriver: runtime.CgroupDriver(),
 		OOMScoreAdj:  host.OOMScoreAdj,
 		MaxOpenFiles: host.MaxOpenFiles,
+		Memory:       memory.Total(os.DirFS("/")),
 	}
 }
 

@@ -33,6 +33,8 @@ type Inputs struct {
 	OOMScoreAdj *int32
 	// MaxOpenFiles is the limit of open files if it cannot be raised, otherwise 0.
 	MaxOpenFiles int64
+	// Memory is the memory of the machine in bytes, or 0 if it is unknown.
+	Memory uint64
 	// Registered is called when a deleted Node was registered again. It may be nil.
 	Registered func()
 }
@@ -133,7 +135,7 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 		// The defaults of 10% and 15% are too much for a small disk. Unused images are removed
 		// long before, at 85% disk usage.
 		EvictionHard: map[string]string{
-			"memory.available":   "100Mi",
+			"memory.available":   memoryEviction(in.Memory),
 			"nodefs.available":   diskEviction,
 			"nodefs.inodesFree":  "5%",
 			"imagefs.available":  diskEviction,
@@ -148,4 +150,14 @@ func address(ips []netip.Addr) string {
 		return "::"
 	}
 	return "0.0.0.0"
+}
+
+// memoryEviction returns the available memory below which pods are evicted: upstream's 100 MiB, but
+// at most a tenth of the machine. With 512 MB, a server's start alone can leave less than 100 MiB,
+// and the node then accepts no pods for five minutes.
+func memoryEviction(total uint64) string {
+	if total > 0 && total < 1000<<20 {
+		return "10%"
+	}
+	return "100Mi"
 }

@@ -162,3 +162,12 @@ func TestKernelDefaults(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestSmallMachineKeepsATenthOfItsMemoryFree(t *testing.T) {
+	for total, want := range map[uint64]string{0: "100Mi", 464 << 20: "10%", 1000 << 20: "100Mi", 8 << 30: "100Mi"} {
+		got := Configuration(single(), Inputs{Memory: total}).EvictionHard["memory.available"]
+		if got != want {
+			t.Errorf("threshold with %d bytes = %s, want %s", total, got, want)
+		}
+	}
+}
