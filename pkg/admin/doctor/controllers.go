@@ -64,7 +64,7 @@ func checkPermissions(e Evidence) []Finding {
 	for _, user := range slices.Sorted(maps.Keys(e.Cluster.Denied)) {
 		text := fmt.Sprintf("%s is not allowed to %s", strings.TrimPrefix(user, "system:"), strings.Join(e.Cluster.Denied[user], ", "))
 		list = append(list, problem(subjectControllers, text, fmt.Sprintf("the ClusterRole or ClusterRoleBinding %s was changed or deleted", user),
-			restartServer(e)+", which restores both", "kelp kubectl describe clusterrolebinding "+user))
+			restartServer(e)+", which restores both"))
 	}
 	return list
 }
