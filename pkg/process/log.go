@@ -63,7 +63,9 @@ func (f withComponent) Format(e *logrus.Entry) ([]byte, error) {
 		reason, _ := e.Data[logrus.ErrorKey].(error)
 		lastexit.Record(exitProblem(caller(), errors.Join(errors.New(e.Message), reason)))
 	}
-	if strings.HasSuffix(e.Message, context.Canceled.Error()) && !e.Logger.IsLevelEnabled(logrus.DebugLevel) {
+	stopped := strings.HasSuffix(e.Message, context.Canceled.Error()) ||
+		strings.HasSuffix(e.Message, "broadcaster: sql: database is closed")
+	if stopped && !e.Logger.IsLevelEnabled(logrus.DebugLevel) {
 		return nil, nil
 	}
 	if _, ok := e.Data[componentKey]; !ok {
