@@ -22,6 +22,9 @@ func (o Options) open(ctx context.Context, running *sync.WaitGroup) (server.Back
 	if err != nil {
 		return nil, err
 	}
+	if err := checkpointRarely(ctx, running, dialect, cfg); err != nil {
+		return nil, err
+	}
 	return logstructured.New(exactLog{Log: sqllog.New(newGroupCommit(dialect), running, cfg), database: dialect}), nil
 }
 

@@ -30,8 +30,8 @@ func New(opts Options) *Store { return &Store{opts: opts} }
 // URL returns the endpoint for etcd clients.
 func (s *Store) URL() string { return "unix://" + s.opts.Socket }
 
-// Run opens the database and serves it until ctx ends. When it returns, the database is closed and
-// its log is merged.
+// Run opens the database and serves it until ctx ends. When it returns, the database is closed. Its
+// log is merged, unless a query was still running.
 func (s *Store) Run(ctx context.Context) error {
 	if s.opts.Remote != nil {
 		return s.runRemote(ctx)
