@@ -49,6 +49,7 @@ var starting = []expectedError{
 	{`^Failed to ensure lease exists, will retry`, "the same"},
 	{`PLEG is not healthy: pleg has yet to be successful|runtime status check may not have completed yet`, "before the kubelet has listed containers"},
 	{`cni plugin not initialized`, "before the node has its pod CIDR"},
+	{`^failed to read memory cgroup (config|limits) for the pod`, "after a boot, before the kubelet has created the pod's cgroup again"},
 	{`CSINode is not yet initialized`, "before the kubelet has created it"},
 	{`^Error updating node status, will retry`, "before the kubelet has registered its node"},
 	{`loading OpenAPI spec for .* failed|failed to download .*(503|unexpected)|ResponseCode: 503`, "aggregated APIs run in pods"},

@@ -76,6 +76,8 @@ func TestExpectedErrors(t *testing.T) {
 		{time.Hour, "Failed to watch", `nodes is forbidden: User "system:kube-proxy" cannot list resource "nodes"`, false},
 		{time.Second, "Error getting the current node from lister", `node "main" not found`, true},
 		{time.Hour, "Error getting the current node from lister", `node "main" not found`, false},
+		{time.Second, "failed to read memory cgroup limits for the pod", "failed to read CPU quota", true},
+		{time.Hour, "failed to read memory cgroup limits for the pod", "failed to read CPU quota", false},
 		{time.Second, "Failed to create sandbox", "no space left on device", false},
 		{time.Second, "Failed to list existing sets", "operation not permitted", false},
 	} {

@@ -71,6 +71,7 @@ var ties = map[string][]tie{
 		{"kubernetes/pkg/kubelet/kubelet.go", "Stats initialization may not have completed yet", true},
 		{"kubernetes/pkg/kubelet/kubelet.go", "node is not registered yet", true},
 		{"kubernetes/pkg/kubelet/kubelet_node_status.go", "Error updating node status, will retry", true},
+		{"kubernetes/pkg/kubelet/kubelet_pods.go", "failed to read memory cgroup", true},
 		{"kubernetes/pkg/kubelet/pleg/generic.go", "pleg has yet to be successful", true},
 		{"kubernetes/pkg/kubelet/runtime.go", "runtime status check may not have completed yet", true},
 		{"kubernetes/pkg/kubelet/server/stats/summary_sys_containers.go", "Failed to get system container stats", true},
