@@ -46,6 +46,10 @@ func (m *subject) allPodsRun(ctx context.Context) error {
 
 // reboot returns the seconds until the next boot begins, and from then until a site responds.
 func (m *subject) reboot(ctx context.Context, responds func(context.Context) error) (down, up float64, err error) {
+	// The host shares a file system with the machine, and would wait for the writes of other programs.
+	if _, err := m.host.Shell(ctx, flushDisk); err != nil {
+		return 0, 0, err
+	}
 	boots, began := m.host.Boots(), time.Now()
 	if err := m.systemctl(ctx, "reboot", "--no-block"); err != nil {
 		return 0, 0, err

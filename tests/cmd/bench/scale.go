@@ -190,7 +190,7 @@ func (b *bench) on(ctx context.Context, spec hosts.Spec, s system, do func(*subj
 		return err
 	}
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepLimit) // volumes leave many files
 		defer cancel()
 		if err != nil && !errors.Is(err, context.Canceled) {
 			h.Dump(ctx, os.Stderr)
