@@ -65,7 +65,8 @@
 - component: KubeletConfiguration
   note: |
     With systemd-logind, kelp also enables
-    [graceful node shutdown](component-settings.md#configure-graceful-node-shutdown).
+    [graceful node shutdown](component-settings.md#configure-graceful-node-shutdown). On a machine
+    with less than 1000 MiB, it sets `evictionHard.memory.available` to `10%` instead of `100Mi`.
   reasons:
   - {keys: seccompDefault, why: "pods without a profile get `RuntimeDefault`; those that call `unshare` need `Unconfined`"}
   - {keys: allowedUnsafeSysctls, why: "routers and VPN gateways in pods need them, and k3s allows them"}
