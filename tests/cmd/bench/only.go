@@ -8,7 +8,7 @@ import (
 
 const (
 	compared   = "kelp-sqlite,kelp-etcd,separate"
-	allSystems = "outages," + compared + ",slow-disk,disk-wear,reboot,cluster,floating"
+	allSystems = "outages,floating,disk-wear," + compared + ",slow-disk,reboot,cluster"
 	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
 )
 
