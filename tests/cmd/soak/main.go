@@ -14,8 +14,12 @@ import (
 )
 
 // config shortens the times for which a cluster keeps things on purpose, so that they end in the warm-up.
-const config = `snapshots: {schedule: "* * * * *", jitter: 1s, retain: 3}
-args: {apiserver: [event-ttl=1m, etcd-compaction-interval=1m]}`
+// debug enables heap profiles.
+const config = `debug: true
+snapshots: {schedule: "* * * * *", jitter: 1s, retain: 3}
+args:
+  apiserver: [event-ttl=1m, etcd-compaction-interval=1m]
+  etcd: [snapshot-catchup-entries=1000]`
 
 func main() {
 	duration := flag.Duration("duration", 45*time.Minute, fmt.Sprintf("how long to start new rounds; a verdict needs %d of them", minSamples))
@@ -39,6 +43,9 @@ func run(ctx context.Context, duration time.Duration, output string) (err error)
 		defer cancel()
 		err = errors.Join(err, lab.Close(ctx))
 	}()
+	if err := errors.Join(os.RemoveAll(profilesDir), os.MkdirAll(profilesDir, 0o755)); err != nil {
+		return err
+	}
 	samples := history{}
 	if err = soak(ctx, lab, duration, samples); err != nil && ctx.Err() == nil {
 		for _, h := range lab.Hosts() {
@@ -61,6 +68,9 @@ func soak(ctx context.Context, lab *hosts.Lab, duration time.Duration, samples h
 			return fmt.Errorf("round %d: %w", round, err)
 		}
 		for _, h := range c.servers {
+			if err := collectGarbage(ctx, h, round); err != nil {
+				return err
+			}
 			out, err := h.Shell(ctx, sampleScript)
 			if err != nil {
 				return err
