@@ -57,7 +57,10 @@ func UnpackBinaries(ctx context.Context, paths config.Paths) error {
 
 // Components returns the components of the node.
 func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opts Options) []supervisor.Component {
-	stop := shutdown.Options{Node: cfg.Node.Name, ContainerdSocket: cfg.Paths().ContainerdSocket, HandOver: opts.Announcer.Leave, Restart: opts.Restart}
+	stop := shutdown.Options{
+		Node: cfg.Node.Name, ContainerdSocket: cfg.Paths().ContainerdSocket, HandOver: opts.Announcer.Leave, Restart: opts.Restart,
+		ClusterDNS: cfg.Network.ClusterDNS, ClusterDomain: cfg.Network.ClusterDomain,
+	}
 	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume, stop) }
 	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
 	importer := images.New(cfg)

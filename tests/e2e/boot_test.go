@@ -10,11 +10,18 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
+// resolveAtStart makes a recordingPod record its first attempt to resolve a name.
+const resolveAtStart = `initContainers:
+  - name: resolve
+    image: kelp.local/busybox:v1.35.0
+    command: [sh, -c, 'timeout 2 nslookup -type=a kubernetes.default.svc.cluster.local. >/out/dns 2>&1; echo status $? >>/out/dns']
+    volumeMounts: [{name: out, mountPath: /out}]`
+
 func TestDNSAndGatewayStartFirst(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := scenario.OwnServer(t, scenario.SpecNamed("boot-order"), scenario.WithGateway)
 	s.MustStartKelp(t)
-	s.Apply(t, fmt.Sprintf(recordingPod, "application", ""))
+	s.Apply(t, fmt.Sprintf(recordingPod, "application", resolveAtStart))
 	awaitRecord(t, s, "application", "start,")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp crictl ps -q --name='^(coredns|gateway)$' | wc -l", "2")
 
@@ -28,6 +35,9 @@ created() { kelp crictl "$1" --name="$2" --state="$3" -o json | sed -n 's/.*"cre
 sandbox=$(created pods application ready)
 test "$(created ps coredns running)" -lt "$sandbox"
 test "$(created ps gateway running)" -lt "$sandbox"`)
+	if got := s.MustShell(t, "kelp crictl exec $(kelp crictl ps -q --name=application) cat /out/dns"); !strings.Contains(got, "status 0") {
+		t.Errorf("the application could not resolve a name at its start:\n%s", got)
+	}
 }
 
 func TestLoneServerIsQuiet(t *testing.T) {

@@ -3,6 +3,7 @@ package shutdown
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -25,6 +26,9 @@ const (
 type Options struct {
 	Node             string
 	ContainerdSocket string
+	// ClusterDNS and ClusterDomain are the settings with which pods resolve names.
+	ClusterDNS    []netip.Addr
+	ClusterDomain string
 	// HandOver returns when other machines have the floating addresses of Services, or cannot take them.
 	HandOver func(context.Context)
 	// Restart restarts the process.
