@@ -92,10 +92,14 @@ func (m *mover) checkNodes(ctx context.Context) error {
 	return m.runJobUnlessGone(ctx, m.Source, job.Users)
 }
 
+// hasOldData reports whether the claim had files before. A restore into a new claim must not sound as if
+// it touched the original.
+func (m *mover) hasOldData() bool { return m.Source != "" && !m.IfEmpty }
+
 // stopPods keeps new pods from the old directory, deletes those that use it, and waits until the node
 // confirms that their containers have ended.
 func (m *mover) stopPods(ctx context.Context) error {
-	if !m.IfEmpty {
+	if m.hasOldData() {
 		m.c.show(ctx, m.op, "stopping the pods")
 	}
 	if err := m.runJobUnlessGone(ctx, m.Source, job.Hold); err != nil {
@@ -145,7 +149,7 @@ func (m *mover) replaceStrays(ctx context.Context) error {
 
 // clean moves the old data to the trash. The volume works without that, so a node that fails only leaves a note.
 func (m *mover) clean(ctx context.Context, action operation.Action) error {
-	if !m.IfEmpty {
+	if m.hasOldData() {
 		m.c.show(ctx, m.op, "moving the old data to the trash")
 	}
 	err := m.c.retry(ctx, func() error {
