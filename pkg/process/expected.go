@@ -35,6 +35,7 @@ var always = []expectedError{
 	{`failed with read version: \d+ is not as new as written version`, "a controller's cache is behind its own write: retried"},
 	{`^Failed to get system container stats`, "cAdvisor does not track every cgroup; only a line of the kubelet's summary is missing"},
 	{`^Found stale data, removed previous endpoints`, "each start of an API server without a lease; kelp reports crashes itself"},
+	{`^Unable to remove peer endpoint leases.*key not found`, "each stop of a single server, which does not renew that lease"},
 	{`^Failed to list existing sets.*no such file or directory`, "before kube-proxy has created its table"},
 }
 

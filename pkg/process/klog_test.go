@@ -78,6 +78,7 @@ func TestExpectedErrors(t *testing.T) {
 		{time.Hour, "Error getting the current node from lister", `node "main" not found`, false},
 		{time.Second, "failed to read memory cgroup limits for the pod", "failed to read CPU quota", true},
 		{time.Hour, "failed to read memory cgroup limits for the pod", "failed to read CPU quota", false},
+		{time.Hour, "Unable to remove peer endpoint leases: StorageError: key not found, Code: 1", "", true},
 		{time.Second, "Failed to create sandbox", "no space left on device", false},
 		{time.Second, "Failed to list existing sets", "operation not permitted", false},
 	} {
