@@ -84,6 +84,9 @@ func allFiles(ctx context.Context, from Source, data records.Source, r Request, 
 			if r.stopped || r.local {
 				return nil, errors.New("the snapshot was saved without the other servers")
 			}
+			if m.API == "" { // a server registers its address when it has started
+				return nil, errors.New("it has not finished its first start")
+			}
 			rest, err := kubeclient.Config(from.kubeconfig())
 			if err != nil {
 				return nil, err

@@ -1,6 +1,7 @@
 package save
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -10,13 +11,18 @@ import (
 	"strings"
 	"testing"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
 )
 
@@ -111,5 +117,22 @@ func TestFilesOfAnotherServerAreCompleteOrReported(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(missing, err), want) || err == nil && files["charts/a.tgz"] != "\x00\xff" {
 			t.Errorf("got the files %q without %q: %v; want %q", files, missing, err, want)
 		}
+	}
+}
+
+func TestServerThatIsStillJoiningIsReported(t *testing.T) {
+	t.Parallel()
+	client, key := kinetest.Start(t)(), backup.MachinesKey+"new"
+	document, err := json.Marshal(struct{ Content registry.Machine }{registry.Machine{Name: "new", Role: registry.Server, State: registry.Joined}})
+	if err == nil {
+		_, err = client.Txn(t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", 0)).Then(clientv3.OpPut(key, string(document))).Commit()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	from := NewScheduler(machine(t), "", filepath.Join(t.TempDir(), "config.yaml")).source()
+	missing, err := allFiles(t.Context(), from, records.Source{Client: client, Kine: true}, Request{}, func(snapshotfile.File) error { return nil })
+	if want := []string{"the files of server new: it has not finished its first start"}; err != nil || !slices.Equal(missing, want) {
+		t.Errorf("got %q and %v, want %q", missing, err, want)
 	}
 }
