@@ -67,7 +67,9 @@ func checkEtcdctl(t *testing.T, s *scenario.Server, commands string) {
 // that the disk is full, and no acknowledged write is lost.
 func checkFullEtcdDisk(t *testing.T, s *scenario.Server) {
 	db := scenario.DataDir + "/server/db"
-	s.MustShell(t, "dd if=/dev/zero of="+db+"/filler bs=64k 2>/dev/null || true")
+	// fallocate takes most of the space at once, and dd the rest.
+	fill := "cd " + db + "; fallocate -l 1G filler 2>/dev/null || true; dd if=/dev/zero of=filler bs=64k oflag=append conv=notrunc 2>/dev/null || true"
+	s.MustShell(t, fill)
 	acknowledged := map[string]bool{}
 	for i := 0; s.MustShell(t, "systemctl is-active kelp || true") == "active"; i++ {
 		if i == 300 {
@@ -79,6 +81,15 @@ func checkFullEtcdDisk(t *testing.T, s *scenario.Server) {
 			t.Fatal(err)
 		}
 		acknowledged[name] = r.Code == 0
+		if strings.Contains(r.Stderr, "database space exceeded") {
+			// kelp has noticed the full disk first, and keeps etcd running. Try again.
+			s.MustShell(t, "rm "+db+"/filler")
+			hosts.Eventually(t, scenario.Ready, "the datastore accepts writes", func(ctx context.Context) error {
+				_, err := s.Shell(ctx, "kelp kubectl create configmap again-"+name)
+				return err
+			})
+			s.MustShell(t, fill)
+		}
 	}
 	s.AwaitLog(t, scenario.Soon, "the disk is full: free space")
 	scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, "http://"+s.Address+":8088/") // pods keep running
