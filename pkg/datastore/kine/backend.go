@@ -16,7 +16,10 @@ func (o Options) open(ctx context.Context, running *sync.WaitGroup) (server.Back
 	cfg := o.driverConfig()
 	if o.Remote != nil {
 		_, backend, err := drivers.New(ctx, running, cfg)
-		return backend, err
+		if err != nil {
+			return nil, err
+		}
+		return &sharedBackend{Backend: backend}, nil
 	}
 	_, dialect, err := sqlite.NewVariant(ctx, running, "sqlite3", cfg)
 	if err != nil {
