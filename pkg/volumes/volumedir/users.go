@@ -81,6 +81,7 @@ func findUser(proc, dir string, mayBeDisk bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	here := data.mountedAt(own, home)
 	seen := map[string]bool{namespaceOf(filepath.Join(proc, "self")): true}
 	for _, p := range processes {
 		if _, err := strconv.Atoi(p.Name()); err != nil {
@@ -99,13 +100,14 @@ func findUser(proc, dir string, mayBeDisk bool) (string, error) {
 			return "", err
 		}
 		seen[namespace] = true
-		if point := data.mountedAt(mounts, home); point != "" {
+		// A service with its own namespace, such as systemd-logind, has copies of the host's mounts.
+		if point := data.mountedAt(mounts, home); point != "" && point != here {
 			command, _ := os.ReadFile(filepath.Join(process, "comm")) // the ID is enough without it
 			return fmt.Sprintf("process %s (%s) has it at %s", p.Name(), strings.TrimSpace(string(command)), point), nil
 		}
 	}
-	if point := data.mountedAt(own, home); point != "" {
-		return "it is mounted at " + point, nil
+	if here != "" {
+		return "it is mounted at " + here, nil
 	}
 	return "", nil
 }

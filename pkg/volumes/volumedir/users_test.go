@@ -18,6 +18,7 @@ func TestMountsOfVolumeOrItsPartsCountAsUse(t *testing.T) {
 		"container":         {container: "8:16 " + volume + " /data", want: "process 7 (postgres) has it at /data"},
 		"subPath":           {container: "8:16 " + volume + `/my\040dir /data`, want: "process 7"},
 		"kubelet":           {host: "8:16 " + volume + " /var/lib/kubelet/pods/1", want: "mounted at /var/lib/kubelet/pods/1"},
+		"copy of a service": {host: "8:16 " + volume + " /pods/1", container: "8:16 " + volume + " /pods/1", want: "it is mounted at /pods/1"},
 		"parent":            {container: "8:16 /kelp /host"},
 		"longer name":       {container: "8:16 " + volume + "-2 /data"},
 		"other file system": {container: "8:1 " + volume + " /data"},
