@@ -71,6 +71,9 @@ func datastoreComponents(s *subsystems) []supervisor.Component {
 			Run: s.maintenance.Watch, Ready: s.maintenance.Ready, Message: s.maintenance.Summary,
 		})
 	}
+	if datastore.Kind(s.config) == config.DatastoreEtcd {
+		list = append(list, supervisor.Component{Name: names.Defragmentation, After: []string{names.Datastore}, Run: s.maintenance.Maintain})
+	}
 	return list
 }
 
@@ -165,9 +168,9 @@ func leaderComponents(s *subsystems) []supervisor.Component {
 	if kind == config.DatastoreEtcd {
 		nodes := machines.NewServerNodes(s.nodes, s.connect, s.documents, s.machines.Machines)
 		members := voters.New(voters.Options{Connect: s.datastore.Client, Grace: time.Duration(s.config.Datastore.VoterGrace), Nodes: nodes})
-		list = append(list,
-			supervisor.Component{Name: names.EtcdVoters, After: []string{names.APIServer}, Run: func(ctx context.Context) error { return nodes.Run(ctx, members.Run) }},
-			supervisor.Component{Name: names.Defragmentation, After: []string{names.APIServer}, Run: s.maintenance.Maintain})
+		list = append(list, supervisor.Component{
+			Name: names.EtcdVoters, After: []string{names.APIServer}, Run: func(ctx context.Context) error { return nodes.Run(ctx, members.Run) },
+		})
 	}
 	for i := range list {
 		list[i].LeaderOnly = true

@@ -44,6 +44,7 @@ func TestServerOnEtcd(t *testing.T) {
 	s.MustStartKelp(t)
 	s.AwaitNoProblem(t, scenario.Soon, "datastore", "warning") // other tests may slow down the disk
 	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
+	t.Run("on a nearly full disk", func(t *testing.T) { checkNearlyFullEtcdDisk(t, s) })
 	t.Run("on a full disk", func(t *testing.T) { checkFullEtcdDisk(t, s) })
 }
 
@@ -59,6 +60,25 @@ func checkEtcdctl(t *testing.T, s *scenario.Server, commands string) {
 		if err == nil && !strings.Contains(out, "/registry/pods/kube-system/coredns-") {
 			err = fmt.Errorf("it printed %q", out)
 		}
+		return err
+	})
+}
+
+// checkNearlyFullEtcdDisk checks that kelp accepts writes again by itself, although no server can be the
+// leader while it rejects them.
+func checkNearlyFullEtcdDisk(t *testing.T, s *scenario.Server) {
+	s.MustShell(t, "cd "+scenario.DataDir+"/server/db; fallocate -l $(($(df -m --output=avail . | tail -n 1) - 20))M filler")
+	s.AwaitLog(t, scenario.Ready, "datastore disk is nearly full")
+	s.AwaitOutputWithin(t, scenario.Ready, "journalctl -u kelp | sed -n '/disk is nearly full/,$p' | grep -om1 'lost leader lease'", "lost leader lease")
+	freeEtcdDisk(t, s)
+}
+
+// freeEtcdDisk deletes the file that fills the disk, and waits until a write succeeds.
+func freeEtcdDisk(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	s.MustShell(t, "rm "+scenario.DataDir+"/server/db/filler")
+	hosts.Eventually(t, scenario.Ready, "the datastore accepts writes", func(ctx context.Context) error {
+		_, err := s.Shell(ctx, "kelp kubectl create configmap freed && kelp kubectl delete configmap freed")
 		return err
 	})
 }
@@ -83,11 +103,7 @@ func checkFullEtcdDisk(t *testing.T, s *scenario.Server) {
 		acknowledged[name] = r.Code == 0
 		if strings.Contains(r.Stderr, "database space exceeded") {
 			// kelp has noticed the full disk first, and keeps etcd running. Try again.
-			s.MustShell(t, "rm "+db+"/filler")
-			hosts.Eventually(t, scenario.Ready, "the datastore accepts writes", func(ctx context.Context) error {
-				_, err := s.Shell(ctx, "kelp kubectl create configmap again-"+name)
-				return err
-			})
+			freeEtcdDisk(t, s)
 			s.MustShell(t, fill)
 		}
 	}

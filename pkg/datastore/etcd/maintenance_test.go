@@ -69,7 +69,7 @@ func TestFullClusterRecoversWithLearnerAndMemberThatIsDown(t *testing.T) {
 		t.Fatal(errors.Join(full, err))
 	}
 
-	m := maintenance.New(maintenance.Options{Connect: func(...string) (*clientv3.Client, error) {
+	m := maintenance.New(maintenance.Options{LocalURL: first.ClientURL(), Connect: func(...string) (*clientv3.Client, error) {
 		c, err := connect(t.Context(), dir, first)
 		if err == nil {
 			c.Cluster = firstIsDown{c.Cluster}

@@ -17,8 +17,26 @@ import (
 const defragTimeout = 5 * time.Minute
 
 // Maintain defragments the databases of the etcd members, and disarms their NOSPACE alarms when there
-// is free space, until ctx ends. Run it on one server of the cluster.
-func (m *Manager) Maintain(ctx context.Context) error { return m.repeat(ctx, m.maintain) }
+// is free space, until ctx ends. Run it on each server. Only that of etcd's own leader acts: during an
+// alarm, no server can renew the leader lease of kelp.
+func (m *Manager) Maintain(ctx context.Context) error {
+	return m.repeat(ctx, func(ctx context.Context, client *clientv3.Client) error {
+		if leads, err := m.leadsEtcd(ctx, client); !leads {
+			return err
+		}
+		return m.maintain(ctx, client)
+	})
+}
+
+func (m *Manager) leadsEtcd(ctx context.Context, client *clientv3.Client) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	status, err := client.Status(ctx, m.opts.LocalURL)
+	if err != nil {
+		return false, fmt.Errorf("get datastore status: %w", err)
+	}
+	return status.Leader == status.Header.MemberId, nil
+}
 
 func (m *Manager) maintain(ctx context.Context, client *clientv3.Client) error {
 	alarms, err := listAlarms(ctx, client)
