@@ -19,7 +19,7 @@ func (o Options) open(ctx context.Context, running *sync.WaitGroup) (server.Back
 		if err != nil {
 			return nil, err
 		}
-		return &sharedBackend{Backend: backend}, nil
+		return &sharedBackend{Backend: backend, running: running}, nil
 	}
 	_, dialect, err := sqlite.NewVariant(ctx, running, "sqlite3", cfg)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 // have reached it, and kine sends a notification only if they have.
 type sharedBackend struct {
 	server.Backend
+	running *sync.WaitGroup
 	mu      sync.Mutex
 	watched int64 // the highest revision that a watch has received
 }
@@ -33,7 +34,7 @@ func (b *sharedBackend) Watch(ctx context.Context, revision int64) server.WatchR
 	in := result.Eventc
 	out := make(chan server.EventBatch, cap(in))
 	result.Eventc = out
-	go func() {
+	b.running.Go(func() {
 		defer close(out)
 		for batch := range in {
 			b.mu.Lock()
@@ -45,6 +46,6 @@ func (b *sharedBackend) Watch(ctx context.Context, revision int64) server.WatchR
 				return
 			}
 		}
-	}()
+	})
 	return result
 }
