@@ -30,7 +30,10 @@ func main() {
 	flag.IntVar(&plan.Servers, "servers", 3, "number of servers")
 	flag.IntVar(&plan.Agents, "agents", 1, "number of agents")
 	bare := flag.Int("bare", 0, "number of hosts with the kelp binary and no unit")
-	flag.StringVar(&plan.Config, "config", "", "configuration of the servers, in YAML")
+	flag.Func("config", "configuration of the servers, in YAML", func(text string) (err error) {
+		plan.Config, err = withoutOuterBraces(text)
+		return err
+	})
 	dir := flag.String("dir", ".build/lab", "directory of the executables while the lab runs")
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
