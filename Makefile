@@ -149,10 +149,10 @@ publish: build ## sign the release files of a tag, and attach them to a draft on
 advisories: build ## list known vulnerabilities in kelp that have no VEX statement
 	@scripts/advisories
 
-bench: deps-test build ## measure outages, compare kelp with the same components as separate processes, and write the results to the docs; for a part: ONLY=outages
+bench: deps-test build ## measure outages, compare kelp with the same components as separate processes, and write the results to the docs; for a part: ONLY=outages; to continue: RESUME=1
 	@scripts/deps bench
 	@go build -o .build/run-bench ./tests/cmd/bench
-	@exec .build/run-bench $(if $(ONLY),-only=$(ONLY))
+	@exec .build/run-bench $(if $(ONLY),-only=$(ONLY)) $(if $(RESUME),-resume)
 
 # Numbers of nodes of "make bench-scale".
 NODES ?= 100,500,1000

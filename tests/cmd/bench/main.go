@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -29,7 +30,7 @@ const (
 type options struct {
 	systems, steps, nodes, output string
 	changes                       int
-	quick                         bool
+	quick, resume                 bool
 }
 
 func main() {
@@ -40,6 +41,7 @@ func main() {
 	flag.StringVar(&o.output, "o", ".build/bench.json", "file for the results in JSON")
 	flag.StringVar(&o.steps, "steps", allSteps, "the measurements after the start")
 	flag.BoolVar(&o.quick, "quick", false, "use a tenth of the idle times, for tests of this program")
+	flag.BoolVar(&o.resume, "resume", false, "keep the parts that the last run has finished")
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
@@ -54,6 +56,12 @@ func run(ctx context.Context, o options) (err error) {
 	if o, err = o.selected(); err != nil {
 		return err
 	}
+	report := Report{Machine: results.Machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: o.quick, Steps: o.steps}
+	if o.resume {
+		if report, err = resumed(o.output, report); err != nil {
+			return err
+		}
+	}
 	b, err := openBench(ctx, o.quick)
 	if err != nil {
 		return err
@@ -64,7 +72,6 @@ func run(ctx context.Context, o options) (err error) {
 		defer cancel()
 		err = errors.Join(err, b.lab.Close(ctx))
 	}()
-	report := Report{Machine: results.Machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: o.quick}
 	if o.nodes != "" || o.changes > 0 {
 		err = b.scale(ctx, o, &report)
 	} else {
@@ -112,6 +119,9 @@ func (b *bench) scale(ctx context.Context, o options, report *Report) error {
 // compare measures all systems.
 func (b *bench) compare(ctx context.Context, o options, report *Report) (err error) {
 	for _, name := range strings.Split(o.systems, ",") {
+		if slices.Contains(report.Finished, name) {
+			continue
+		}
 		fmt.Fprintf(os.Stderr, "measuring %s\n", name)
 		switch name {
 		case "outages":
@@ -138,6 +148,7 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 			report.Figures = append(report.Figures, f)
 		}
 		// Keep the results if the next measurement fails.
+		report.Finished = append(report.Finished, name)
 		if err := report.write(o.output); err != nil {
 			return err
 		}

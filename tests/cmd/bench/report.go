@@ -14,6 +14,10 @@ type Report struct {
 	When    string    `json:"when"`
 	Quick   bool      `json:"quick,omitempty"`
 	Figures []Figures `json:"figures"`
+	// Steps are those of each system in Figures.
+	Steps string `json:"steps,omitempty"`
+	// Finished lists the parts that a resumed run skips.
+	Finished []string `json:"finished,omitempty"`
 	// Single has the results for the disk and the reboot of a single node.
 	Single SingleFigures `json:"single,omitzero"`
 	// Outages has what visitors saw of faults, or is nil.
