@@ -10,7 +10,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/tests/internal/hosts"
 )
 
 const (
@@ -79,6 +82,11 @@ func (m *subject) measureDiskWear(ctx context.Context, f *SingleFigures) error {
 	if _, err := m.serveSite(ctx, 5); err != nil {
 		return err
 	}
+	if quick := m.idle < time.Minute; !quick {
+		if err := m.awaitCompaction(ctx); err != nil {
+			return err
+		}
+	}
 	period := 5 * m.idle // that of the datastore's compaction
 	var bytes, requests [2]int64
 	for i, wait := range []time.Duration{m.settle, period} {
@@ -95,4 +103,29 @@ func (m *subject) measureDiskWear(ctx context.Context, f *SingleFigures) error {
 	}
 	f.IdleWritten, f.IdleRequests = float64(bytes[1]-bytes[0])/1e6/period.Minutes(), float64(requests[1]-requests[0])/period.Minutes()
 	return nil
+}
+
+// awaitCompaction makes a new cluster write like an old one. kine keeps 1,000 revisions, so it neither
+// compacts a quiet cluster nor merges its log in the first hour.
+func (m *subject) awaitCompaction(ctx context.Context) error {
+	const revisions = 1100
+	maps := m.client.CoreV1().ConfigMaps("default")
+	object, err := maps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "history"}}, metav1.CreateOptions{})
+	if err != nil {
+		return fmt.Errorf("create ConfigMap: %w", err)
+	}
+	first := metav1.ListOptions{ResourceVersion: object.ResourceVersion, ResourceVersionMatch: metav1.ResourceVersionMatchExact}
+	for i := range revisions {
+		object.Data = map[string]string{"count": fmt.Sprint(i)}
+		if object, err = maps.Update(ctx, object, metav1.UpdateOptions{}); err != nil {
+			return fmt.Errorf("update ConfigMap: %w", err)
+		}
+	}
+	return hosts.Until(ctx, 3*stepLimit, func(ctx context.Context) error {
+		_, err := maps.List(ctx, first)
+		if apierrors.IsResourceExpired(err) {
+			return nil
+		}
+		return errors.Join(errors.New("the datastore was not compacted"), err)
+	})
 }
