@@ -28,12 +28,14 @@ func TestOnlyRulesThatTheKernelRejectsAreReported(t *testing.T) {
 
 func TestRefusalEndsWithOneCommand(t *testing.T) {
 	t.Parallel()
+	// In a large directory, a library of containerd fails the pointer checks of the race detector.
+	const readOnly = "/proc/fs/absent"
 	device := filepath.Join(t.TempDir(), "kmsg")
 	r := Report{Findings: slices.Concat(
 		checkKernelLog(os.DevNull, ""),
 		checkKernelLog(device+"-unprivileged", "0 100000 65536"),
 		checkKernelLog(device, "0 0 4294967295"),
-		tryOverlay("/proc/absent"), tryOverlay("/proc/absent"),
+		tryOverlay(readOnly), tryOverlay(readOnly),
 	)}
 	if got, want := hint.Of(r.refusal()), "mknod -m 644 "+device+" c 1 11 && "+useNativeSnapshotter; got != want {
 		t.Errorf("got %q, want %q", got, want)
