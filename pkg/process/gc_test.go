@@ -71,7 +71,7 @@ func TestCollectorAdaptsItsTarget(t *testing.T) {
 	idle(idleInterval, false)
 	idle(idleInterval, true)
 	idle(idleInterval, false)
-	if want := []int{40, 80, 100, 50, 25, 20}; !slices.Equal(s.history, want) {
+	if want := []int{30, 60, 100, 50, 25, 15}; !slices.Equal(s.history, want) {
 		t.Errorf("targets %v, want %v", s.history, want)
 	}
 }

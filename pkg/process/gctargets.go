@@ -13,7 +13,7 @@ const (
 	// The idle target is a percent for each idleStep bytes of the machine. Each percent costs an idle
 	// server more than a megabyte, and halving the target doubles the CPU time of the collections.
 	idleStep         = 64 << 20
-	minIdle, maxIdle = 10, 20
+	minIdle, maxIdle = 10, 15
 	// maxBusy is Go's default.
 	maxBusy = 100
 	// A process that starts allocates quickly, and would have the peak of its memory then. So its
