@@ -2,12 +2,17 @@ package records
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
+	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/connectivity"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 // all is the prefix of every key.
@@ -65,7 +70,7 @@ type Source struct {
 // Get reads keys. A request to etcd fails after requestTimeout, because it would wait for a quorum.
 func (s Source) Get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
 	if s.Kine {
-		return s.Client.Get(ctx, key, opts...)
+		return s.getWhileConnected(ctx, key, opts...)
 	}
 	if s.Local {
 		opts = append(opts, clientv3.WithSerializable())
@@ -74,6 +79,29 @@ func (s Source) Get(ctx context.Context, key string, opts ...clientv3.OpOption) 
 	defer cancel()
 	res, err := s.Client.Get(limited, key, opts...)
 	return res, withCause(ctx, limited, err)
+}
+
+var errStopped = errors.New("the datastore has stopped, or has moved to etcd because a server joined")
+
+// getWhileConnected has no time limit, because a large database on a slow disk can take long. It
+// checks the connection after each requestTimeout: the client would wait forever for a new one.
+func (s Source) getWhileConnected(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	var checking sync.WaitGroup
+	defer checking.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	checking.Go(func() {
+		for poll.Pause(ctx, requestTimeout); ctx.Err() == nil; poll.Pause(ctx, requestTimeout) {
+			if s.Client.ActiveConnection().GetState() != connectivity.Ready {
+				cancel(errStopped)
+			}
+		}
+	})
+	res, err := s.Client.Get(ctx, key, opts...)
+	if err != nil && errors.Is(context.Cause(ctx), errStopped) {
+		return nil, errStopped
+	}
+	return res, err
 }
 
 // leaseSeconds returns the TTL that a lease of etcd was granted with.
@@ -116,7 +144,7 @@ func Pages(ctx context.Context, from Source, take func(revision int64, keys []*m
 	var names []string // of the keys from next on; only for kine
 	if from.Kine {
 		var err error
-		if names, revision, err = list(ctx, from.Client); err != nil {
+		if names, revision, err = list(ctx, from); err != nil {
 			return err
 		}
 	}
@@ -153,8 +181,8 @@ func Pages(ctx context.Context, from Source, take func(revision int64, keys []*m
 }
 
 // list returns the sorted names of all keys, and the revision.
-func list(ctx context.Context, client *clientv3.Client) ([]string, int64, error) {
-	res, err := client.Get(ctx, all, clientv3.WithRange(clientv3.GetPrefixRangeEnd(all)), clientv3.WithKeysOnly())
+func list(ctx context.Context, from Source) ([]string, int64, error) {
+	res, err := from.Get(ctx, all, clientv3.WithRange(clientv3.GetPrefixRangeEnd(all)), clientv3.WithKeysOnly())
 	if err != nil {
 		return nil, 0, fmt.Errorf("list keys: %w", err)
 	}

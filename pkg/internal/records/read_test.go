@@ -1,9 +1,14 @@
 package records
 
 import (
+	"errors"
+	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 )
 
 func keysOf(n, size int) []*mvccpb.KeyValue {
@@ -26,4 +31,17 @@ func TestPageSizeAdaptsToTheKeys(t *testing.T) {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}
+}
+
+func TestReadEndsIfKineIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{"unix://" + filepath.Join(t.TempDir(), "kine.sock")}, Logger: zap.NewNop()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close()
+		if _, err := Read(t.Context(), Source{Client: client, Kine: true}); !errors.Is(err, errStopped) {
+			t.Errorf("got %v, want %v", err, errStopped)
+		}
+	})
 }
