@@ -230,6 +230,8 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 			server.GenericAPIServer.Handler.NonGoRestfulMux.Handle(path, handler)
 		}
 	}
+	chain := server.GenericAPIServer.Handler
+	chain.FullHandlerChain = awaitRoles(chain.FullHandlerChain, cfg.KubeAPIs.ControlPlane.VersionedInformers, builtin.LoopbackClientConfig.BearerToken)
 	if err := addFastHooks(server.GenericAPIServer, specs.v3.rolesWritten); err != nil {
 		return nil, nil, err
 	}
