@@ -81,6 +81,9 @@ func TestDoctorWithoutKelp(t *testing.T) {
 	stopped.Follow(t, "systemctl start")
 	s.AwaitNoProblem(t, scenario.Ready, "kelp")
 	s.AwaitNoProblem(t, scenario.Soon, "api", "warning") // slow on a busy machine
+	s.MustShell(t, "systemctl disable kelp")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "boot: kelp does not start after a reboot").Follow(t, "systemctl enable")
+	s.MustShell(t, "systemctl is-enabled kelp")
 
 	// The running API server rejects expired certificates.
 	reissue(t, s, "kelp", -50*time.Hour, -time.Hour)

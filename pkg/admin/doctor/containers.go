@@ -62,7 +62,9 @@ func importImage(e Evidence, p *corev1.Pod) string {
 
 // unitOf returns the name of the systemd unit of a node.
 func unitOf(e Evidence, node string) string {
-	return unitName(slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == node && objects.IsServer(&n) }))
+	// The Node of a server gets its label only after the first start.
+	knownServer := slices.ContainsFunc(e.Servers, func(c Connection) bool { return c.Node == node })
+	return unitName(knownServer || slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == node && objects.IsServer(&n) }))
 }
 
 // pullWrappers matches what the kubelet, gRPC and containerd put before the cause. Most name the image.

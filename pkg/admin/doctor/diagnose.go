@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Subjects of findings.
@@ -12,6 +13,7 @@ const (
 	subjectKelp         = "kelp"
 	subjectCertificates = "certificates"
 	subjectDatastore    = "datastore"
+	subjectBoot         = "boot"
 	subjectAPI          = "api"
 	subjectAdmission    = "admission"
 	subjectAPIServices  = "apiservices"
@@ -33,7 +35,10 @@ func Diagnose(e Evidence) Report {
 	e = e.withoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts, checkHiddenListeners, checkFloating} {
+	if restartsItself(e) { // the ports are its own
+		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return strings.HasPrefix(f.Subject, "port") })
+	}
+	for _, check := range []func(Evidence) []Finding{checkKelp, checkBoot, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts, checkHiddenListeners, checkFloating} {
 		r.Findings = append(r.Findings, check(e)...)
 	}
 	if !e.API.Available() {

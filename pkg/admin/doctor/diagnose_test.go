@@ -159,7 +159,9 @@ func TestKelpAndAPIServer(t *testing.T) {
 		}
 	}
 	for name, f := range map[string]fault{
-		"stopped": {down, Problem, []string{"kelp: kelp is not running", "it was stopped", "systemctl start kelp"}},
+		"stopped":         {down, Problem, []string{"kelp: kelp is not running", "it was stopped", "systemctl start kelp"}},
+		"disabled":        {func(e *Evidence) { e.Unit.Disabled = true }, Warning, []string{"boot: kelp does not start after a reboot", "systemctl enable kelp"}},
+		"restarts itself": {func(e *Evidence) { down(e); e.Unit.Active = "active" }, Problem, []string{"probably restarting itself", "if that lasts"}},
 		"failed with an error": {func(e *Evidence) {
 			down(e)
 			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.StartFailed, Cause: "port 6443 (API server) is in use by socat"}

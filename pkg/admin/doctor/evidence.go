@@ -87,6 +87,7 @@ type Unit struct {
 	Name     string // empty without a unit
 	Active   string // ActiveState of systemd
 	Enabled  bool   // it starts at boot
+	Disabled bool   // it does not; other units can start one that is neither
 	Result   string // of the last run
 	Restarts string
 	Status   string // the line of systemctl status

@@ -118,6 +118,9 @@ func checkStopped(e Evidence) Finding {
 		return problem(subjectKelp, text, cmp.Or(last.Cause, "it is still starting"), next...).of(last)
 	case u.Active == "failed":
 		return problem(subjectKelp, text, cmp.Or(results[u.Result], last.Cause, "it exited: "+u.Result), append(next, start)...).of(last)
+	case restartsItself(e):
+		return problem(subjectKelp, text, "its systemd unit is active, so it is probably restarting itself, as it does when a second server joins",
+			journal(e), "if that lasts for minutes: systemctl restart "+u.Name)
 	case u.Active == "active":
 		return problem(subjectKelp, text, "the systemd unit is active, but the process does not respond", journal(e), "systemctl restart "+u.Name)
 	case last.Cause != "":
@@ -135,6 +138,11 @@ var results = map[string]string{
 // hangs reports whether kelp is running but does not respond.
 func hangs(e Evidence) bool {
 	return e.StatusErr != "" && e.StatusErr != localapi.ErrNotRunning.Error()
+}
+
+// restartsItself reports whether kelp has closed its status socket, although systemd has not stopped it.
+func restartsItself(e Evidence) bool {
+	return e.Status == nil && !hangs(e) && e.Unit.Active == "active"
 }
 
 // kelpState describes a kelp process without a status.

@@ -151,11 +151,11 @@ func checkUnreachable(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Findi
 	case e.Connections[i].Silent:
 		return problem(subjectNodes, text, "the kubelet accepts connections but cannot update its status: its process does not respond", doctor)
 	case e.Connections[i].Err == "":
-		return problem(subjectNodes, text, "the kubelet accepts connections but cannot update its status: only its log says why", doctor, on(n.Name, "journalctl -u "+unitName(objects.IsServer(n))+" -n 500 | grep "+names.Kubelet))
+		return problem(subjectNodes, text, "the kubelet accepts connections but cannot update its status: only its log says why", doctor, on(n.Name, "journalctl -u "+unitOf(e, n.Name)+" -n 500 | grep "+names.Kubelet))
 	case refused(e.Connections[i].Err) && runsKelp(e, n.Name):
 		return problem(subjectNodes, text, "kelp is running on it, but its kubelet is not", on(n.Name, "kelp status"), doctor)
 	case refused(e.Connections[i].Err):
-		return problem(subjectNodes, text, "the machine is up, but kelp is not running on it", on(n.Name, "systemctl start "+unitName(objects.IsServer(n))+"; kelp doctor"))
+		return problem(subjectNodes, text, "the machine is up, but kelp is not running on it", on(n.Name, "systemctl start "+unitOf(e, n.Name)+"; kelp doctor"))
 	}
 	return problem(subjectNodes, text, fmt.Sprintf("the machine is down, or the network to %s is interrupted: %s", e.Connections[i].Address, e.Connections[i].Err),
 		command("ping", host(e.Connections[i].Address), "-c", "3"), doctor, lost)
@@ -189,7 +189,7 @@ func kubeletCause(e Evidence) string {
 
 // checkNotReady reports why a kubelet says that it is not ready.
 func checkNotReady(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Finding {
-	log := "journalctl -u " + unitName(objects.IsServer(n)) + " -n 50"
+	log := "journalctl -u " + unitOf(e, n.Name) + " -n 50"
 	if n.Name == e.Config.Node.Name {
 		log = journal(e)
 	}

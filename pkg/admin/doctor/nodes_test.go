@@ -51,6 +51,10 @@ func TestNodes(t *testing.T) {
 			e.Servers = []Connection{{Node: "b"}}
 		}, Problem, []string{"nodes: node b", "kelp is running on it, but its kubelet is not"}},
 		"pod network not ready": {other(corev1.ConditionFalse, "container runtime network not ready: cni plugin not initialized"), Problem, []string{"nodes: node b reports that it is not ready", "the pod network is not ready", "on b: journalctl -u kelp-agent -n 50"}},
+		"server without its label": {func(e *Evidence) {
+			other(corev1.ConditionFalse, "container runtime network not ready")(e)
+			e.Servers = []Connection{{Node: "b"}}
+		}, Problem, []string{"nodes: node b", "on b: journalctl -u kelp -n 50"}},
 		"no pod CIDR left": {func(e *Evidence) {
 			other(corev1.ConditionFalse, "container runtime network not ready: cni plugin not initialized")(e)
 			e.Config.Network.ClusterCIDRs = []netip.Prefix{netip.MustParsePrefix("10.42.0.0/24")}

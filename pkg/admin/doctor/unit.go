@@ -57,6 +57,14 @@ func newUnit(name string, u initsystem.Unit, last, previous lastexit.Run) Unit {
 	}
 	return Unit{
 		Name: name, Active: u.ActiveState, Enabled: u.UnitFileState == "enabled", Result: u.Result, Restarts: u.NRestarts, Status: u.StatusText,
-		Running: u.MainPID != "0", Exit: last.Problem, Before: previous.Problem,
+		Disabled: u.UnitFileState == "disabled", Running: u.MainPID != "0", Exit: last.Problem, Before: previous.Problem,
 	}
+}
+
+// checkBoot reports a running unit that would stay down after a reboot.
+func checkBoot(e Evidence) []Finding {
+	if e.Unit.Active != "active" || !e.Unit.Disabled {
+		return nil
+	}
+	return []Finding{warning(subjectBoot, "kelp does not start after a reboot", "its systemd unit is disabled", "systemctl enable "+e.Unit.Name)}
 }

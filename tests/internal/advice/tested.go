@@ -31,12 +31,12 @@ var Tested = map[string][]string{
 	"TestDoctorReportsWhyPodsDoNotRun": {
 		"kelp kubectl describe", "kelp kubectl get", "kelp kubectl logs", "kelp kubectl taint", "kelp kubectl uncordon",
 	},
-	"TestDoctorWithoutKelp": {"journalctl", "kelp certificate rotate", "systemctl start", "timedatectl"},
+	"TestDoctorWithoutKelp": {"journalctl", "kelp certificate rotate", "systemctl start", "systemctl enable", "timedatectl"},
 }
 
 // Untested has the other kinds, by the reason why no scenario takes them from the doctor's output.
 var Untested = map[string][]string{
-	"test hosts have no package mirror":           {"apt-get install", "systemctl enable"},
+	"test hosts have no package mirror":           {"apt-get install"},
 	"test hosts have no kernel log of their own":  {"dmesg"},
 	"needs a containerd that hangs, but not kelp": {"kelp crictl info"},
 }
