@@ -8,3 +8,10 @@ func TestCountsWithoutVersionsEndWithState(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAgentDoesNotCountTheServers(t *testing.T) {
+	t.Parallel()
+	if got := (Cluster{Nodes: []Node{{Ready: true}}, Problem: "this is an agent"}).counts(); got != "1 agent, 1 ready" {
+		t.Errorf("got %q", got)
+	}
+}

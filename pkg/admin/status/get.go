@@ -84,7 +84,8 @@ func unreachableServers(ctx context.Context, cfg config.Config) map[string]bool 
 	running.Wait()
 	down := map[string]bool{}
 	for i, s := range cluster.Servers {
-		down[s.Name] = errs[i] != nil
+		// A server has no address until its first start. Meanwhile etcd lists it as joining.
+		down[s.Name] = s.API != "" && errs[i] != nil
 	}
 	return down
 }

@@ -93,6 +93,9 @@ func (c Cluster) counts() string {
 	if len(versions) > 0 {
 		state += ", " + strings.Join(versions, " and ")
 	}
+	if servers == 0 { // an agent does not see them
+		return count(len(c.Nodes), "agent") + ", " + state
+	}
 	return strings.Join([]string{count(servers, "server"), count(len(c.Nodes)-servers, "agent"), state}, ", ")
 }
 
