@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"strings"
 
@@ -134,6 +135,9 @@ func restoreSnapshot(c *cli.Context) error {
 		return err
 	}
 	r, err := server.Restore(ctx, cfg, dir.Find(file), opts)
+	if errors.Is(err, fs.ErrNotExist) && !atomicfile.Exists(dir.Find(file)) {
+		return hint.Wrap(err, "kelp snapshot list shows the full names of the snapshots")
+	}
 	if err != nil {
 		return err
 	}
