@@ -43,17 +43,20 @@ type run struct {
 	dependents map[types.UID][]*item
 }
 
+// Snapshot is what a restore reads of an objects.Snapshot.
+type Snapshot interface {
+	Select(ctx context.Context, wanted func(objects.Ref) bool) ([]objects.Object, error)
+	VolumeSet() string
+}
+
 // Restore creates what a namespace lacks, and returns a result for each object. The failure of one
 // object is in its result, and does not stop the others.
-func Restore(ctx context.Context, s *objects.Snapshot, request Request) ([]Result, error) {
+func Restore(ctx context.Context, s Snapshot, request Request) ([]Result, error) {
 	all, err := s.Select(ctx, func(ref objects.Ref) bool { return mayNeed(request.Namespace, ref) })
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Request: request}
-	if s.Volumes != nil {
-		r.set = s.Volumes.Name
-	}
+	r := &run{Request: request, set: s.VolumeSet()}
 	if r.items, r.index, err = selectItems(r.Namespace, all); err != nil {
 		return nil, err
 	}

@@ -30,6 +30,14 @@ func Open(ctx context.Context, ring backup.Keyring, file, userEncryption string)
 	return &Snapshot{s, k}, err
 }
 
+// VolumeSet returns the name of the backups of volumes that belong to the snapshot, or "".
+func (s *Snapshot) VolumeSet() string {
+	if s.Volumes == nil {
+		return ""
+	}
+	return s.Volumes.Name
+}
+
 // Object is an object in a snapshot.
 type Object struct {
 	Ref

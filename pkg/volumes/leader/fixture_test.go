@@ -29,6 +29,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/uuid"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -45,6 +46,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/tests/need"
@@ -61,6 +63,8 @@ type world struct {
 	url      string
 	machines map[string]node.Machine
 	keys     config.Paths
+	// moreAgents are the names of further machines.
+	moreAgents []string
 
 	mu   sync.Mutex
 	down map[string]bool
@@ -109,9 +113,14 @@ func background(t *testing.T, run func(context.Context) error) (stop func()) {
 
 func newWorld(t *testing.T) *world {
 	t.Parallel()
+	return newSerialWorld(t)
+}
+
+// newSerialWorld is newWorld for a test that decides itself whether it runs in parallel.
+func newSerialWorld(t *testing.T, prepare ...func(*world)) *world {
 	need.Programs(t, "restic")
 	need.PrivilegesIfRoot(t)
-	w := worldIn(t, t.TempDir(), kinetest.Start(t))
+	w := worldIn(t, t.TempDir(), kinetest.Start(t), prepare...)
 	program, err := exec.LookPath("restic")
 	must(t, err)
 	for node := range w.machines {
@@ -164,7 +173,13 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	w.url = server.URL
 
 	workers := map[string]*node.Worker{}
-	for name, stores := range map[string]*repository.Stores{"server": w.stores, "agent": nil} {
+	for _, name := range append([]string{"server", "agent"}, w.moreAgents...) {
+		var stores *repository.Stores
+		role := registry.Agent
+		if name == "server" {
+			stores = w.stores
+			role = registry.Server
+		}
 		data := filepath.Join(root, name)
 		must(t, os.MkdirAll(data+"/agent", 0o700))
 		w.machines[name] = node.Machine{
@@ -172,11 +187,12 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 			Paths:     config.Paths{LocalStorage: data + "/storage", VolumeCache: data + "/agent/cache", VolumeHooks: data + "/hooks", Bin: data + "/bin"},
 			ServerURL: func(string) (string, error) { return server.URL, nil },
 			Exec:      func(_ context.Context, h hook.Hook) error { return w.hook(h) },
+			API:       func() (kubernetes.Interface, error) { return w.api, nil },
 		}
 		workers[name] = node.NewWorker(w.machines[name], stores)
 		background(t, workers[name].Run)
 		must(t, state.Update(t.Context(), documents, "machines/"+name, func(m *registry.Machine) error {
-			*m = registry.Machine{Name: name, State: registry.Joined}
+			*m = registry.Machine{Name: name, Role: role, State: registry.Joined}
 			return nil
 		}), w.api.Tracker().Add(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
@@ -187,6 +203,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		return w.Jobs.SendData(ctx, method, path, nil)
 	}
 	w.Jobs.SendData = func(ctx context.Context, method, path string, body []byte) (string, error) {
+		path, listsVolumes := strings.CutPrefix(path, volumedir.ServerPath)
 		node, rest, _ := strings.Cut(strings.TrimPrefix(path, job.ServerPath), "/")
 		w.mu.Lock()
 		down, answered := w.down[node], w.answered
@@ -195,6 +212,10 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 			return "", errors.New("no tunnel")
 		}
 		response := httptest.NewRecorder()
+		if listsVolumes {
+			w.storageOf(node).ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, provision.NodePath, nil))
+			return response.Body.String(), nil
+		}
 		workers[node].ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, job.NodePath+rest, bytes.NewReader(body)))
 		if answered != nil {
 			answered(method, response.Body.String())
@@ -202,6 +223,10 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		return response.Body.String(), nil
 	}
 	return w
+}
+
+func (w *world) storageOf(node string) provision.Volumes {
+	return provision.NewVolumes(w.machines[node].Paths.LocalStorage)
 }
 
 // lead runs a leader in an epoch.

@@ -1,9 +1,6 @@
 package leader
 
 import (
-	"context"
-	"encoding/json"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,21 +10,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
 	w := newWorld(t)
-	send := w.Jobs.Send
-	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
-		if !strings.HasPrefix(path, volumedir.ServerPath) {
-			return send(ctx, method, path)
-		}
-		found, err := volumedir.At(w.machines["agent"].Paths.LocalStorage).Inventory()
-		must(t, err)
-		text, err := json.Marshal(found)
-		return string(text), err
-	}
 	w.lead(fencing.Epoch{})
 	dir := w.provision("data", "agent", "saved")
 	w.provision("own", "server", "saved")

@@ -11,9 +11,12 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/client-go/kubernetes"
+
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
@@ -37,6 +40,8 @@ type Machine struct {
 	Exec func(context.Context, hook.Hook) error
 	// Cgroups is where the cgroup file systems are mounted.
 	Cgroups string
+	// API returns a client with the rights of the node.
+	API func() (kubernetes.Interface, error)
 }
 
 // MachineOf returns the Machine with a configuration.
@@ -45,6 +50,7 @@ func MachineOf(cfg config.Config) Machine {
 	return Machine{
 		Name: cfg.Node.Name, Paths: paths, CAFile: pki.CAFiles(paths, pki.ServerCA).Cert, Identity: pki.FilesOf(paths, pki.Kubelet),
 		Exec: execThrough(paths.ContainerdSocket), Cgroups: "/sys/fs/cgroup",
+		API: func() (kubernetes.Interface, error) { return kubeclient.New(pki.KubeconfigOf(paths, pki.Kubelet)) },
 		ServerURL: func(name string) (string, error) {
 			if name == cfg.Node.Name {
 				return pki.ServerURL(cfg), nil

@@ -37,8 +37,13 @@ type Sweeper struct {
 
 // NewSweeper returns a Sweeper that is not running yet.
 func NewSweeper(cfg config.Config) *Sweeper {
-	s := &Sweeper{reclaimer: MachineOf(cfg).reclaimer()}
-	s.keep.Store(int64(cfg.Volumes.KeepDeleted))
+	return MachineOf(cfg).Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
+}
+
+// Sweeper returns a Sweeper of the machine that keeps entries for a time.
+func (m Machine) Sweeper(keep time.Duration) *Sweeper {
+	s := &Sweeper{reclaimer: m.reclaimer()}
+	s.keep.Store(int64(keep))
 	return s
 }
 
@@ -51,8 +56,11 @@ func (s *Sweeper) Apply(_ context.Context, cfg config.Config) error {
 // Run sweeps until ctx is done.
 func (s *Sweeper) Run(ctx context.Context) error {
 	loop := poll.Loop{Every: sweepInterval, Backoff: poll.Backoff{Min: 5 * sweepInterval}, Warning: "failed to empty trash of volumes, retrying"}
-	return loop.Run(ctx, func(ctx context.Context) error { return s.sweep(ctx, time.Now()) })
+	return loop.Run(ctx, s.Sweep)
 }
+
+// Sweep makes one pass. It must not be called during Run.
+func (s *Sweeper) Sweep(ctx context.Context) error { return s.sweep(ctx, time.Now()) }
 
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	failed := []error{s.list(ctx, now)}

@@ -14,7 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -120,7 +119,7 @@ func (t *task) makeRoom(ctx context.Context, need int64) error {
 
 // warnOfPurge records an event of this node.
 func (m Machine) warnOfPurge(ctx context.Context, message string) {
-	client, err := kubeclient.New(pki.KubeconfigOf(m.Paths, pki.Kubelet))
+	client, err := m.API()
 	if err != nil {
 		return // the log has it
 	}

@@ -35,8 +35,9 @@ func (p *provisioner) claimChanged(claim, after *corev1.PersistentVolumeClaim) {
 
 // discard moves the data of a released PersistentVolume to the trash, with the metadata of its claim.
 func (p *provisioner) discard(ctx context.Context, pv *corev1.PersistentVolume) error {
-	origin, dir, claim := originOf(pv), volumedir.PathOf(pv), cmp.Or(pv.Spec.ClaimRef, &corev1.ObjectReference{})
-	origin.Shape = origin.Shape.Continuing(pv.Name)
+	origin := OriginOf(pv)
+	dir := volumedir.PathOf(pv)
+	claim := cmp.Or(pv.Spec.ClaimRef, &corev1.ObjectReference{})
 	if m, found := p.deleted.byUID.Load(claim.UID); found {
 		origin.Shape.OfClaim = m.(volumedir.Metadata)
 	}

@@ -115,9 +115,9 @@ func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) erro
 	return nil
 }
 
-// originOf describes the data of a released PersistentVolume for the trash.
-func originOf(pv *corev1.PersistentVolume) volumedir.Origin {
-	origin := volumedir.Origin{Reason: volumedir.ClaimDeleted, Shape: volumedir.ShapeOf(pv)}
+// OriginOf describes the data of a released PersistentVolume for the trash.
+func OriginOf(pv *corev1.PersistentVolume) volumedir.Origin {
+	origin := volumedir.Origin{Reason: volumedir.ClaimDeleted, Shape: volumedir.ShapeOf(pv).Continuing(pv.Name)}
 	if claim := pv.Spec.ClaimRef; claim != nil {
 		origin.Claim = claim.Namespace + "/" + claim.Name
 	}
