@@ -82,7 +82,13 @@ func (r Repository) Restore(ctx context.Context, id, target string, o RestoreOpt
 	if r.Program.RestoresChanges() {
 		args = append(args, "--delete")
 	}
-	_, err := r.run(ctx, command{args: append(args, "--", id), confined: target})
+	if r.Program.atLeast(withXattrFilter) {
+		args = append(args, "--exclude-xattr="+selinuxLabel)
+	}
+	out, err := r.run(ctx, command{args: append(args, "--", id), confined: target})
+	if err != nil && out.onlyLabelsStayed() {
+		return nil
+	}
 	return err
 }
 

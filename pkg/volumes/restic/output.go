@@ -70,6 +70,7 @@ type output struct {
 	summary  message
 	ids      []string // the lines that are IDs
 
+	labelErrors
 	complaints []string
 	unreadable string // the first file of a backup that exists and could not be read, with the reason
 }
@@ -100,6 +101,9 @@ func (o *output) complaint(line []byte) {
 	var m message
 	_ = json.Unmarshal(line, &m) // other lines are text, and a field of an unexpected type stays empty
 	text := cmp.Or(m.Message, m.Error.Message, string(line))
+	if o.count(text) {
+		return
+	}
 	if m.Type == "error" {
 		if m.Error.Errno != 0 {
 			text = m.Item + ": " + m.Error.Errno.Error()

@@ -19,10 +19,11 @@ var ErrMissing = errors.New("restic is not installed")
 
 // The minor versions that added what kelp uses.
 const (
-	oldest        = 14
-	withSparse    = 15
-	withRawLinks  = 16
-	withOverwrite = 17
+	oldest          = 14
+	withSparse      = 15
+	withRawLinks    = 16
+	withOverwrite   = 17
+	withXattrFilter = 18
 )
 
 // Program is an installed restic.
