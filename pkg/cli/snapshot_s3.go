@@ -56,7 +56,7 @@ func uploadSnapshots(c *cli.Context, cfg config.Config) error {
 		return errors.New("this cluster is a drill, and does not write to the bucket")
 	}
 	return eachSnapshot(c, cfg, func(b *store.Bucket, name string) error {
-		e, err := store.OwnerOf(cfg).Upload(c.Context, b, name, true)
+		e, err := store.OwnerOf(cfg).Upload(c.Context, b, name, true, progressTo(c.App.ErrWriter))
 		if err == nil {
 			fmt.Fprintf(c.App.Writer, "uploaded %s to %s\n", name, e.Uploaded)
 		}
@@ -101,11 +101,15 @@ func uploadSaved(c *cli.Context, cfg config.Config, e store.Entry) (store.Entry,
 		fmt.Fprintln(c.App.ErrWriter, "note: the snapshot is not in the bucket yet: kelp uploads it in the background")
 		return e, nil
 	}
-	progressTo(c.App.ErrWriter).Step("Uploading snapshot")
+	show := progressTo(c.App.ErrWriter)
+	show.Step("Uploading snapshot")
 	var uploaded store.Entry
 	b, err := openBucket(c, cfg)
 	if err == nil {
-		uploaded, err = store.OwnerOf(cfg).Upload(c.Context, b, e.Name, false)
+		uploaded, err = store.OwnerOf(cfg).Upload(c.Context, b, e.Name, false, show)
+	}
+	if err != nil && uploaded.Uploaded != "" {
+		return uploaded, hint.Wrap(fmt.Errorf("snapshot %s is in the bucket, but not all of its imported images: %w", e.Name, err), "kelp tries again by itself, and kelp status shows the result")
 	}
 	if err != nil {
 		return e, hint.Wrap(fmt.Errorf("snapshot %s was saved, but not uploaded: %w", e.Name, err), "kelp tries again by itself, and kelp status shows the result")

@@ -85,6 +85,8 @@ func messageOf(e store.Entry) string {
 		return e.Problem
 	case e.LacksVolumes():
 		return errIncomplete(e).Error()
+	case e.AwaitsImages:
+		return "its imported images are still being uploaded"
 	case len(e.LacksImages) > 0:
 		return e.ImagesError().Error()
 	}

@@ -29,7 +29,7 @@ func outcomeOf(list []store.Entry, hasBucket bool) (o outcome) {
 	var volumes error
 	for _, e := range list {
 		if e.Problem == store.Damaged {
-			o.damaged = hint.New(e.Location+": "+e.Problem, "check the disk, and run: kelp snapshot delete "+e.Name)
+			o.damaged = hint.New(e.Location+": "+e.Problem, "check the disk; to delete the file, and its backups of volumes unless a bucket has a copy of it: kelp snapshot delete "+e.Name)
 		}
 		if e.Problem != "" {
 			continue
@@ -50,7 +50,7 @@ func outcomeOf(list []store.Entry, hasBucket bool) (o outcome) {
 }
 
 func succeeded(e store.Entry, hasBucket bool) bool {
-	awaitsUpload := hasBucket && e.Uploaded == ""
+	awaitsUpload := hasBucket && (e.Uploaded == "" || e.AwaitsImages)
 	return !awaitsUpload && !e.LacksVolumes() && len(e.LacksImages) == 0
 }
 

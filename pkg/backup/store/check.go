@@ -52,7 +52,8 @@ func (u *Uploader) checkStructure(ctx context.Context, b *Bucket, owner Owner, l
 		u.keysVersion = ""
 	}
 	for _, e := range list {
-		if e.Problem == "" && e.Uploaded == b.URL(e.Name) && o.current(e.Metadata) && e.Node == owner.Node {
+		isComplete := e.Uploaded == b.URL(e.Name) && !e.AwaitsImages
+		if e.Problem == "" && isComplete && o.current(e.Metadata) && e.Node == owner.Node {
 			err = errors.Join(err, u.repair(in, e))
 		}
 	}
@@ -158,6 +159,9 @@ func (owner Owner) VerifyCopies(ctx context.Context, b *Bucket, list []Entry) (v
 			return valid, errors.Join(problems, err)
 		}
 		err = b.checkObject(ctx, owner, e.Name, e.SHA256)
+		if err == nil && e.AwaitsImages {
+			err = errors.New("its imported images are still being uploaded")
+		}
 		for blob := range d.Images {
 			name := path.Join(imagesDir, path.Base(blob))
 			if _, done := blobs[name]; !done {

@@ -53,6 +53,8 @@ type Entry struct {
 	Missing []string `json:"missing,omitempty"`
 	// LacksImages are the imported images that could not be uploaded with the copy.
 	LacksImages []string `json:"lacksImages,omitempty"`
+	// AwaitsImages is set while the copy is in the bucket, and the upload of its images has not ended.
+	AwaitsImages bool `json:"awaitsImages,omitempty"`
 	// Expired is set if the retention of the bucket has deleted the copy.
 	Expired bool `json:"expired,omitempty"`
 }
@@ -88,17 +90,6 @@ func (d Dir) Path(name string) string {
 		return name
 	}
 	return filepath.Join(string(d), name)
-}
-
-// Find is like Path for a snapshot that is only read. The name can lack its suffix, as it does in the
-// list of a volume's backups, or be that of a file in the working directory.
-func (d Dir) Find(name string) string {
-	for _, path := range []string{d.Path(name), d.Path(name + Compressed), d.Path(name + Extension), name} {
-		if atomicfile.Exists(path) {
-			return path
-		}
-	}
-	return d.Path(name)
 }
 
 // create creates the directory, accessible for root only.
@@ -193,6 +184,7 @@ func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time, befo
 	}
 	e.Pinned, e.Uploaded = e.Pinned || before.Pinned, before.Uploaded
 	e.Expired, e.LacksImages = before.Expired, before.LacksImages
+	e.AwaitsImages = before.AwaitsImages
 	return e, e.save()
 }
 

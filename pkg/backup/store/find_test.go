@@ -26,3 +26,21 @@ func TestFindAcceptsNamesAsUsersTypeThem(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotIsFoundByTheNameThatItWasSavedWith(t *testing.T) {
+	t.Parallel()
+	d := Dir(t.TempDir())
+	for _, name := range []string{"monday-one-1.snapshot.zst", "kelp-one-1.snapshot.zst", "kelp-one-2.snapshot.zst"} {
+		if err := os.WriteFile(d.Path(name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, want := range map[string]string{"monday": "monday-one-1.snapshot.zst", "mon": "mon"} {
+		if got, err := d.Resolve(name); err != nil || got != d.Path(want) {
+			t.Errorf("%s leads to %s, want %s: %v", name, got, want, err)
+		}
+	}
+	if got, err := d.Resolve("kelp"); err == nil {
+		t.Errorf("the beginning of two names leads to %s", got)
+	}
+}

@@ -3,16 +3,21 @@ package store
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // imagesDir is the folder next to the snapshots with the encrypted blobs of imported images.
@@ -79,3 +84,28 @@ func (d *decrypted) Read(p []byte) (n int, err error) {
 
 // Close implements io.Closer.
 func (d *decrypted) Close() error { return d.file.Close() }
+
+// LackingImages returns the names of the images of which the bucket lacks a blob.
+func (b *Bucket) LackingImages(ctx context.Context, p config.Paths, images []imported.Image) (names []string, err error) {
+	keys, err := backup.BlobKeys(p)
+	if err != nil {
+		return nil, err
+	}
+	there, err := b.objects(ctx, imagesDir)
+	if err != nil {
+		return nil, err
+	}
+	isLacking := func(d ocispec.Descriptor) bool {
+		return !slices.ContainsFunc(keys, func(key backup.BlobKey) bool { return there[key.Name(d.Digest)].Size > 0 })
+	}
+	for _, image := range images {
+		blobs, err := b.Images(p).Blobs(ctx, image)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return names, err
+		}
+		if err != nil || slices.ContainsFunc(blobs, isLacking) {
+			names = append(names, image.Name)
+		}
+	}
+	return names, nil
+}

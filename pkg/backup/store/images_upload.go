@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 
@@ -55,9 +56,9 @@ func (b *Bucket) planImages(ctx context.Context, p config.Paths, e Entry) (*imag
 	return u, err
 }
 
-// putImages uploads the blobs that the bucket lacks. Valid says which ones this process has uploaded
-// or found damaged, and is updated.
-func (b *Bucket) putImages(ctx context.Context, u *imageUpload, valid map[string]bool) error {
+// putImages uploads the blobs that the bucket lacks.
+func (b *Bucket) putImages(ctx context.Context, u *imageUpload, o uploadOptions) error {
+	valid := o.validBlobs
 	if len(u.sizes) == 0 {
 		return nil
 	}
@@ -66,20 +67,28 @@ func (b *Bucket) putImages(ctx context.Context, u *imageUpload, valid map[string
 	if err != nil && !writeOnly {
 		return err
 	}
+	var total int64
 	for name := range u.sizes {
 		wasValid, known := valid[name]
 		damaged := known && !wasValid
 		if !writeOnly {
 			valid[name] = there[name].Size == u.sizes[name] && !damaged
 		}
+		if !valid[name] {
+			total += u.sizes[name]
+		}
 	}
+	if total == 0 {
+		return nil
+	}
+	sent := newCounter(o.show, "Uploading imported images", total)
 	for image, blobs := range u.blobs {
 		for _, d := range blobs {
 			name := u.key.Name(d.Digest)
 			if valid[name] {
 				continue
 			}
-			err := b.putBlob(ctx, u, d)
+			err := b.putBlob(ctx, u, d, sent)
 			if errors.Is(err, fs.ErrNotExist) {
 				u.lacking = append(u.lacking, image)
 				break
@@ -93,7 +102,7 @@ func (b *Bucket) putImages(ctx context.Context, u *imageUpload, valid map[string
 	return nil
 }
 
-func (b *Bucket) putBlob(ctx context.Context, u *imageUpload, d ocispec.Descriptor) error {
+func (b *Bucket) putBlob(ctx context.Context, u *imageUpload, d ocispec.Descriptor, sent io.Reader) error {
 	blob, err := u.stored(ctx, d.Digest)
 	if err != nil {
 		return err
@@ -103,5 +112,5 @@ func (b *Bucket) putBlob(ctx context.Context, u *imageUpload, d ocispec.Descript
 	if err != nil {
 		return err
 	}
-	return b.put(ctx, path.Join(imagesDir, u.key.Name(d.Digest)), encrypted, size)
+	return b.putCounted(ctx, path.Join(imagesDir, u.key.Name(d.Digest)), encrypted, size, sent)
 }

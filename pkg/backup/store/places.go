@@ -34,6 +34,10 @@ const downloads = "/var/tmp/kelp-snapshot-*"
 func (p Places) WithFile(ctx context.Context, source string, use func(file string) error) error {
 	u, remote, err := ParseURL(source)
 	missing := hint.Wrap(fmt.Errorf("there is no snapshot %q", source), "kelp snapshot list shows those of this server, and with --s3 those in the bucket")
+	var local string
+	if err == nil && !remote {
+		local, err = p.Dir.Resolve(source)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -41,8 +45,8 @@ func (p Places) WithFile(ctx context.Context, source string, use func(file strin
 		return missing
 	case remote:
 		p.S3.Bucket, p.S3.Folder = u.Bucket, u.Folder
-	case atomicfile.Exists(p.Dir.Find(source)):
-		return use(p.Dir.Find(source))
+	case atomicfile.Exists(local):
+		return use(local)
 	case p.S3.Bucket == "" || strings.Contains(source, "/"):
 		return missing
 	default:
@@ -74,10 +78,15 @@ func (b *Bucket) find(ctx context.Context, name, caHash string) (string, error) 
 		return b.newest(ctx, caHash)
 	}
 	list, err := b.List(ctx)
+	if err != nil {
+		return "", err
+	}
+	var names []string
 	for _, c := range list {
+		names = append(names, c.Name)
 		if slices.Contains([]string{name, name + Compressed, name + Extension}, c.Name) {
 			return c.Name, nil
 		}
 	}
-	return "", err
+	return onlyWithPrefix(names, name)
 }

@@ -149,7 +149,7 @@ func TestUploadDoesNotReplaceCopyOfAnotherCluster(t *testing.T) {
 	cfg, requests := storeWith(t, f.store.ServeHTTP)
 	b, err := OpenBucket(t.Context(), cfg.S3, noAPI)
 	f.must(err)
-	_, err = Owner{Dir: dir}.Upload(t.Context(), b, e.Name, true)
+	_, err = Owner{Dir: dir}.Upload(t.Context(), b, e.Name, true, nil)
 	wrote := slices.ContainsFunc(requests.all, func(r string) bool { return strings.HasPrefix(r, "PUT") })
 	if wrote || !strings.Contains(fmt.Sprint(err), "another cluster") {
 		t.Errorf("got %v after the requests %q", err, requests.all)

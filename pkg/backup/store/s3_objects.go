@@ -23,9 +23,16 @@ var putOptions = minio.PutObjectOptions{ContentType: "application/octet-stream",
 
 // put writes an object of the folder.
 func (b *Bucket) put(ctx context.Context, name string, content io.Reader, size int64) error {
+	return b.putCounted(ctx, name, content, size, nil)
+}
+
+// putCounted is put. It reads as many bytes from sent as it has sent, unless that is nil.
+func (b *Bucket) putCounted(ctx context.Context, name string, content io.Reader, size int64, sent io.Reader) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.cfg.Timeout))
 	defer cancel()
-	if _, err := b.client.PutObject(ctx, b.cfg.Bucket, b.key(name), content, size, putOptions); err != nil {
+	options := putOptions
+	options.Progress = sent
+	if _, err := b.client.PutObject(ctx, b.cfg.Bucket, b.key(name), content, size, options); err != nil {
 		if size >= partSize {
 			b.removeParts(ctx, name)
 		}
@@ -122,6 +129,7 @@ type description struct {
 // putDescription writes a description without settings and names of objects.
 func (b *Bucket) putDescription(ctx context.Context, d description) error {
 	d.Settings, d.Missing, d.LacksImages = nil, nil, nil
+	d.AwaitsImages = false
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err

@@ -14,19 +14,29 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 )
 
-// Upload uploads a snapshot of the directory with its imported images. With again, it also replaces a
-// copy that was uploaded before.
-func (owner Owner) Upload(ctx context.Context, b *Bucket, name string, again bool) (Entry, error) {
-	return owner.upload(ctx, b, name, again, map[string]bool{})
+// Upload uploads a snapshot of the directory, and then its imported images. With again, it also replaces
+// a copy that was uploaded before. Show may be nil.
+func (owner Owner) Upload(ctx context.Context, b *Bucket, name string, again bool, show progress.Func) (Entry, error) {
+	return owner.upload(ctx, b, name, uploadOptions{again: again, validBlobs: map[string]bool{}, show: show})
 }
 
-func (owner Owner) upload(ctx context.Context, b *Bucket, name string, again bool, validBlobs map[string]bool) (Entry, error) {
+type uploadOptions struct {
+	again bool
+	// fileOnly leaves the images to a later upload.
+	fileOnly bool
+	// validBlobs says which blobs this process has uploaded or found damaged, and is updated.
+	validBlobs map[string]bool
+	show       progress.Func
+}
+
+func (owner Owner) upload(ctx context.Context, b *Bucket, name string, o uploadOptions) (Entry, error) {
 	if !isSnapshot(name) {
 		return Entry{}, hint.Wrap(fmt.Errorf("snapshot %q does not exist", name), "kelp snapshot list shows the names")
 	}
-	file, err := openLocked(ctx, owner.Dir.Path(name))
+	file, err := openLocked(ctx, owner.Dir.Path(name), o.show)
 	if err != nil {
 		return Entry{}, fmt.Errorf("snapshot %s cannot be uploaded: %w", name, err)
 	}
@@ -35,8 +45,8 @@ func (owner Owner) upload(ctx context.Context, b *Bucket, name string, again boo
 	if e.Problem != "" {
 		return e, fmt.Errorf("snapshot %s cannot be uploaded: %s", name, e.Problem)
 	}
-	hasFile := e.Uploaded == b.URL(name) && !again
-	if hasFile && len(e.LacksImages) == 0 {
+	hasFile := e.Uploaded == b.URL(name) && !o.again
+	if hasFile && len(e.LacksImages) == 0 && !e.AwaitsImages {
 		return e, nil
 	}
 	images, planErr := b.planImages(ctx, owner.Paths, e)
@@ -46,18 +56,33 @@ func (owner Owner) upload(ctx context.Context, b *Bucket, name string, again boo
 	if err := b.announce(ctx, description{e, maps.Clone(images.sizes)}); err != nil {
 		return e, err
 	}
-	// A snapshot without its images is better than none.
-	imagesErr := cmp.Or(planErr, b.putImages(ctx, images, validBlobs))
+	// The images can take hours, and a snapshot without them is better than none.
 	if !hasFile {
-		if err := b.put(ctx, name, file, e.Size); err != nil {
+		if err := b.putCounted(ctx, name, file, e.Size, newCounter(o.show, "Uploading snapshot", e.Size)); err != nil {
 			return e, err
 		}
+		e.Uploaded = b.URL(name)
+		e.Expired = false
+		e.AwaitsImages = len(images.blobs) > 0 || o.fileOnly
+		if err := e.save(); err != nil {
+			return e, err
+		}
+	}
+	if o.fileOnly {
+		return e, nil
+	}
+	imagesErr := planErr
+	if imagesErr == nil {
+		imagesErr = b.putImages(ctx, images, o)
+	}
+	if ctx.Err() != nil {
+		return e, ctx.Err() // the server continues
 	}
 	if imagesErr != nil {
 		images.lacking = slices.Collect(maps.Keys(images.blobs))
 	}
-	slices.Sort(images.lacking)
-	e.Uploaded, e.Expired, e.LacksImages = b.URL(name), false, images.lacking
+	e.LacksImages = slices.Compact(slices.Sorted(slices.Values(images.lacking)))
+	e.AwaitsImages = false
 	return e, cmp.Or(e.save(), imagesErr)
 }
 
@@ -79,13 +104,14 @@ func (b *Bucket) announce(ctx context.Context, d description) error {
 }
 
 // openLocked opens a snapshot when no other process uploads it. Without locks, both do.
-func openLocked(ctx context.Context, name string) (*os.File, error) {
+func openLocked(ctx context.Context, name string, show progress.Func) (*os.File, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	if err := poll.Forever(ctx, func(context.Context) error {
 		if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+			showOtherUpload(name, show)
 			return err
 		}
 		return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/containerd/log"
@@ -78,7 +79,7 @@ func (u *Uploader) open(ctx context.Context, owner Owner) (*Bucket, error) {
 func waitingOf(list []Entry) (waiting []Entry) {
 	for i, e := range slices.Backward(list) {
 		lacksImages := i == len(list)-1 && len(e.LacksImages) > 0
-		undone := e.Uploaded == "" || lacksImages
+		undone := e.Uploaded == "" || e.AwaitsImages || lacksImages
 		if undone && e.Problem == "" && !e.Expired {
 			waiting = append(waiting, e)
 		}
@@ -125,8 +126,13 @@ func (u *Uploader) Step(ctx context.Context, owner Owner) (more bool, err error)
 
 // upload uploads a snapshot and reports whether it succeeded.
 func (u *Uploader) upload(ctx context.Context, b *Bucket, owner Owner, before Entry) bool {
-	e, err := owner.upload(ctx, b, before.Name, false, u.validBlobs)
-	if before.Uploaded == "" && e.Uploaded != "" {
+	show, remove := recordProgress(before.Location)
+	defer remove()
+	stop := u.uploadFilesMeanwhile(ctx, b, owner, before.Name)
+	e, err := owner.upload(ctx, b, before.Name, uploadOptions{validBlobs: u.validBlobs, show: show})
+	stop()
+	isNew := before.Uploaded == "" || before.AwaitsImages
+	if isNew && e.Uploaded != "" {
 		log.G(ctx).WithField("path", e.Location).WithField("address", e.Uploaded).Info("uploaded snapshot")
 		// The bucket works, so nothing needs to wait. Fresh keys also replace damaged ones.
 		u.unpruned, u.unchecked, u.bucket, u.keysVersion = true, true, b, ""
@@ -137,4 +143,30 @@ func (u *Uploader) upload(ctx context.Context, b *Bucket, owner Owner, before En
 	}
 	u.failed[before.Name] = u.failed[before.Name].after(err, u.Now())
 	return err == nil
+}
+
+// meanwhileInterval is how often a long upload looks for other snapshots.
+const meanwhileInterval = 5 * time.Second
+
+// uploadFilesMeanwhile uploads the other snapshots without their images until stop is called, so that
+// they do not wait for the images of the current one.
+func (u *Uploader) uploadFilesMeanwhile(ctx context.Context, b *Bucket, owner Owner, current string) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		tried := map[string]bool{current: true} // after a failure, the next step reports the error
+		for poll.Pause(ctx, meanwhileInterval); ctx.Err() == nil; poll.Pause(ctx, meanwhileInterval) {
+			list, _ := u.Dir.List() // likewise
+			for _, e := range waitingOf(list) {
+				if e.Uploaded == "" && !tried[e.Name] && u.Dir.entry(current).AwaitsImages {
+					tried[e.Name] = true
+					_, _ = owner.upload(ctx, b, e.Name, uploadOptions{fileOnly: true})
+				}
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }

@@ -70,7 +70,7 @@ func (u *Uploader) checkNext(ctx context.Context, b *Bucket, owner Owner) (succe
 	list, _ := u.Dir.List() // Step reports the error
 	var uploaded strings.Builder
 	for _, e := range list {
-		fmt.Fprintln(&uploaded, e.Uploaded, e.LacksImages)
+		fmt.Fprintln(&uploaded, e.Uploaded, e.LacksImages, e.AwaitsImages)
 	}
 	interval := min(cmp.Or(every, structureInterval), structureInterval)
 	u.unchecked = u.unchecked || u.uploaded != uploaded.String() || due(u.ledger.Checked, now, interval)
