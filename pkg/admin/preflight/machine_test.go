@@ -223,8 +223,8 @@ func TestCheckSoftware(t *testing.T) {
 		warns, errors string
 	}{
 		"nothing": {},
-		"k3s":     {software: Software{Processes: []Process{{9, "k3s-server"}, {10, "k3s-server"}}}, errors: "k3s is running (process 9) and conflicts with kelp over ports, /var/lib/kubelet and the network: k3s-killall.sh, then k3s-uninstall.sh"},
-		"two":     {software: Software{Processes: []Process{{9, "k0s"}, {10, "kubelet"}}}, errors: "k0s reset\na kubelet is running"},
+		"k3s":     {software: Software{Processes: []Process{{9, "k3s-server"}, {10, "k3s-server"}}}, errors: "k3s is running (process 9) and conflicts with kelp over ports, /var/lib/kubelet and the network: to take its applications and volumes along, first follow docs/reference/migrate.md"},
+		"two":     {software: Software{Processes: []Process{{9, "k0s"}, {10, "kubelet"}}}, errors: "keeps its data\na kubelet is running"},
 	} {
 		found := checkSoftware(cfg, c.software)
 		if got := texts(found, Warning); !strings.Contains(got, c.warns) || (c.warns == "") != (got == "") {

@@ -175,7 +175,7 @@ func checkDamaged(dir string) []Finding {
 		return nil
 	}
 	return []Finding{warning("containerd", "the data of containerd was corrupt and was re-created; a backup of the old data is in "+dir,
-		"check the disk, then delete the backup: rm -r "+dir)}
+		"check the disk; to delete this backup of the damaged containers and images: rm -r "+dir)}
 }
 
 // checkDatabase checks the SQLite database, if it is in use.

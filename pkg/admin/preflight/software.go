@@ -22,13 +22,18 @@ type Software struct {
 	Processes []Process
 }
 
-// distributions are the processes of other Kubernetes distributions, with how to remove them.
+// stopK3s is the advice for a machine with k3s. Its uninstaller deletes the datastore and all volumes
+// without a question, and the export needs a k3s that runs.
+const stopK3s = "to take its applications and volumes along, first follow docs/reference/migrate.md; to only stop it and keep its data: systemctl disable "
+
+// distributions are the processes of other Kubernetes distributions, with how to stop them. No advice
+// deletes their data.
 var distributions = map[string]struct{ product, fix string }{
-	"k3s-server": {"k3s", "k3s-killall.sh, then k3s-uninstall.sh"},
-	"k3s-agent":  {"k3s", "k3s-killall.sh, then k3s-agent-uninstall.sh"},
-	"k3s":        {"k3s", "k3s-killall.sh, then systemctl disable k3s"},
+	"k3s-server": {"k3s", stopK3s + "k3s, then k3s-killall.sh"},
+	"k3s-agent":  {"k3s", stopK3s + "k3s-agent, then k3s-killall.sh"},
+	"k3s":        {"k3s", stopK3s + "k3s, then k3s-killall.sh"},
 	"rke2":       {"RKE2", "rke2-killall.sh, then systemctl disable rke2-server rke2-agent"},
-	"k0s":        {"k0s", "k0s stop, then k0s reset"},
+	"k0s":        {"k0s", "k0s stop, then systemctl disable k0scontroller k0sworker, and reboot; that keeps its data"},
 	"kubelite":   {"MicroK8s", "microk8s stop, then snap disable microk8s"},
 	"kubelet":    {"a kubelet", "systemctl disable --now kubelet"},
 }
