@@ -84,7 +84,7 @@ func (c *Controller) install(ctx context.Context, chart *apis.HelmChart) (apis.H
 	c.secrets.follow(ctx, key, watchedSecrets(*chart, config))
 	if last := status.Namespace; last != "" && last != chart.ReleaseNamespace() {
 		if old, err := installed(ctx, c.metadata, last, chart.Name); err != nil || old.revision > 0 {
-			return status, errors.Join(err, fmt.Errorf("the release is in namespace %s; to move it, delete the HelmChart and create it again", last))
+			return status, errors.Join(err, fmt.Errorf("the release is in namespace %s; to move it, delete the HelmChart, which uninstalls the release and deletes its claims, and create it again", last))
 		}
 	}
 	r, err := desired(*chart, config, namespaceReader{ctx, c.kube, chart.Namespace})

@@ -42,7 +42,7 @@ func (c *Controller) uninstall(ctx context.Context, chart apis.HelmChart) error 
 		err = fmt.Errorf("uninstall: %w", err)
 		return errors.Join(err, c.report(ctx, &chart, withState(chart.Status, chart.Generation, reasonFailed, shorten(err.Error()))))
 	case keep && now.revision > 0:
-		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonKept, fmt.Sprintf("kept the release, because this HelmChart never deployed it and its objects may be older; to delete them, run helm uninstall -n %s %s", namespace, chart.Name))
+		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonKept, fmt.Sprintf("kept the release, because this HelmChart never deployed it and its objects may be older; to delete them, also claims with their data, run helm uninstall -n %s %s", namespace, chart.Name))
 	case now.revision > 0:
 		c.event(ctx, chart.ObjectMeta, apis.HelmChartKind, reasonUninstalled, "uninstalled the release")
 	case !keep && len(chart.Status.Objects) > 0:
