@@ -33,6 +33,8 @@ const (
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
 	VolumeCheckFailed   Code = "volume-check-failed"
+	VolumeHidden        Code = "volume-hidden"
+	VolumeLeftBehind    Code = "volume-left-behind"
 	VolumeShrank        Code = "volume-shrank"
 	WatchFailing        Code = "watch-failing"
 )

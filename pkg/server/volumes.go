@@ -68,7 +68,9 @@ func volumeJobs(s *subsystems) []supervisor.Component {
 func volumeOperations(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.VolumeOperations, After: []string{names.APIServer},
-		Run: func(ctx context.Context) error { return leader.Run(ctx, s.config, s.documents, s.snapshots.Settings) },
+		Run: func(ctx context.Context) error {
+			return leader.Run(ctx, s.config, s.documents, s.nodes, s.snapshots.Settings)
+		},
 	}}
 }
 

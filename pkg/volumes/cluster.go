@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -102,6 +103,11 @@ func (v Volume) Shape() volumedir.Shape {
 	return s
 }
 
+// Identity returns what tells the copies of the volume from those of other claims with the same name.
+func (v Volume) Identity() copies.Identity {
+	return copies.IdentityOf(v.PV.Name, volumedir.ShapeOf(v.PV))
+}
+
 // isLocal reports whether the provisioner has created a PersistentVolume.
 func isLocal(pv *corev1.PersistentVolume) bool {
 	dir := filepath.Base(volumedir.PathOf(pv))
@@ -116,26 +122,35 @@ func (c *Cluster) Volumes(ctx context.Context) ([]Volume, error) {
 
 // bound returns the volumes of all types that have a claim, sorted by claim.
 func (c *Cluster) bound(ctx context.Context) ([]Volume, error) {
+	pvs, claims, err := c.listObjects(ctx)
+	return boundOf(pvs, claims), err
+}
+
+func (c *Cluster) listObjects(ctx context.Context) ([]corev1.PersistentVolume, []corev1.PersistentVolumeClaim, error) {
 	pvs, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("list PersistentVolumes: %w", err)
+		return nil, nil, fmt.Errorf("list PersistentVolumes: %w", err)
 	}
 	claims, err := c.Kube.CoreV1().PersistentVolumeClaims("").List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
+		return nil, nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
+	return pvs.Items, claims.Items, nil
+}
+
+func boundOf(pvs []corev1.PersistentVolume, claims []corev1.PersistentVolumeClaim) []Volume {
 	byUID := map[types.UID]*corev1.PersistentVolumeClaim{}
-	for i := range claims.Items {
-		byUID[claims.Items[i].UID] = &claims.Items[i]
+	for i := range claims {
+		byUID[claims[i].UID] = &claims[i]
 	}
 	var list []Volume
-	for i := range pvs.Items {
-		if pv := &pvs.Items[i]; pv.Spec.ClaimRef != nil && byUID[pv.Spec.ClaimRef.UID] != nil {
+	for i := range pvs {
+		if pv := &pvs[i]; pv.Spec.ClaimRef != nil && byUID[pv.Spec.ClaimRef.UID] != nil {
 			list = append(list, Volume{pv, byUID[pv.Spec.ClaimRef.UID]})
 		}
 	}
 	slices.SortFunc(list, func(a, b Volume) int { return cmp.Compare(a.Name(), b.Name()) })
-	return list, nil
+	return list
 }
 
 // volumeOf returns the volume of a claim.

@@ -21,23 +21,39 @@ type Evidence struct {
 	LastFull *Backup `json:"lastFullBackup,omitempty"`
 	// RecoveredFrom is the backup that a recovery has restored, for a day.
 	RecoveredFrom *Backup `json:"recoveredFrom,omitempty"`
+	// Recovered describes the copy that a recovery has taken, and those that it has passed over, for a day.
+	Recovered []string `json:"recovered,omitempty"`
 	// Deleted is set if the cluster has backups of the volume, but no claim.
 	Deleted bool `json:"deleted,omitempty"`
 }
 
 // evidenceOf returns the evidence for a volume with its backups, the newest first, and its last transfer.
-func evidenceOf(backups []repository.Stored, op operation.Operation, now time.Time) (e Evidence) {
+func evidenceOf(volume string, backups []repository.Stored, op operation.Operation, now time.Time) (e Evidence) {
 	if len(backups) > 0 {
 		checks := backups[0].Repository.Checks
 		e.Checked, e.DataChecked = checks.Structure, checks.Data
 	}
-	if full, found := repository.LastFull(backups); found {
+	// Only the backups of the same PersistentVolume end the mark when the data is back.
+	own := slices.DeleteFunc(slices.Clone(backups), func(b repository.Stored) bool { return b.Repository.Volume != volume })
+	if full, found := repository.LastFull(own); found {
 		e.LastFull = &full.Backup
 	}
 	succeeded := op.Transfer != nil && op.Error == "" && now.Sub(op.Finished) < operation.KeepFinished
-	if succeeded && op.Transfer.Recovery && !op.Transfer.Kept {
-		e.RecoveredFrom = &op.Transfer.Backup
+	if !succeeded || !op.Transfer.Recovery {
+		return e
 	}
+	switch t := op.Transfer; {
+	case t.Kept && t.Source == t.Target:
+		return e
+	case t.Kept:
+		e.Recovered = []string{"was recovered from the directory that node " + t.Target + " still had"}
+	case t.Entry != "":
+		e.Recovered = []string{fmt.Sprintf("was recovered from the trash of node %s, with data from %s", t.Target, t.DataTime.UTC().Format(time.RFC3339))}
+	default:
+		e.RecoveredFrom = &t.Backup
+		e.Recovered = []string{fmt.Sprintf("was recovered from %s, backed up at %s", t.Backup.Set, t.Backup.Time.UTC().Format(time.RFC3339))}
+	}
+	e.Recovered = append(e.Recovered, op.Transfer.PassedOver...)
 	return e
 }
 
@@ -59,8 +75,8 @@ func (c *Cluster) WithDeleted(ctx context.Context, list []Status) ([]Status, err
 		shown[v.Shape().FirstName(v.PV.Name)] = true
 	}
 	for _, b := range repository.BackupsOf(all, func(r repository.Record) bool { return !shown[r.Volume] }) {
-		if r := b.Repository; !shown[originOf(r)] {
-			shown[originOf(r)] = true
+		if r := b.Repository; !shown[r.Shape.FirstName(r.Volume)] {
+			shown[r.Shape.FirstName(r.Volume)] = true
 			e := Evidence{Checked: r.Checks.Structure, DataChecked: r.Checks.Data, Deleted: true}
 			list = append(list, Status{Claim: r.Claim, Volume: r.Volume, Node: r.Shape.Node, Requested: r.Shape.Bytes, Used: b.Used, Last: &b.Backup, Evidence: e})
 		}

@@ -43,6 +43,9 @@ func (c *Cluster) planImport(ctx context.Context, r ImportRequest, show progress
 	directory := volumedir.Name(claim.Spec.VolumeName, namespace, name)
 	switch {
 	case apierrors.IsNotFound(err) && volumedir.ValidName(directory):
+		if err := c.checkNameIsFree(ctx, r.Claim, claim.Spec.VolumeName); err != nil {
+			return t, err
+		}
 		shape, err := c.shapeFor(ctx, claim, r)
 		return operation.Transfer{Claim: r.Claim, Volume: claim.Spec.VolumeName, Directory: directory, Shape: shape, Target: shape.Node}, err
 	case err != nil:
@@ -51,6 +54,18 @@ func (c *Cluster) planImport(ctx context.Context, r ImportRequest, show progress
 		return t, fmt.Errorf("kelp has not created PersistentVolume %s for it: %s", pv.Name, copyThroughPod)
 	}
 	return c.importInto(ctx, Volume{pv, claim}, r)
+}
+
+// checkNameIsFree returns an error if a claim names the deleted volume of another claim. With that name,
+// it would get the other's backups when its node is lost.
+func (c *Cluster) checkNameIsFree(ctx context.Context, claim, volume string) error {
+	all, err := c.Repositories.List(ctx)
+	for _, r := range all {
+		if r.Volume == volume && r.Claim != claim {
+			return fmt.Errorf("it names %s, which was the volume of claim %s: create it again without volumeName", volume, r.Claim)
+		}
+	}
+	return err
 }
 
 const copyThroughPod = "copy the files through a pod, with kelp kubectl cp"

@@ -5,14 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/robfig/cron/v3"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -36,6 +34,12 @@ type Status struct {
 	Unmeasured bool   `json:"unmeasured,omitempty"`
 	// Unwritable is set by Measure if its disk is read-only or full.
 	Unwritable bool `json:"unwritable,omitempty"`
+	// Hidden is set by Measure if an image covers a part of the volume in a container that runs.
+	Hidden *volumedir.Hidden `json:"hidden,omitempty"`
+	// Newest is set by Measure if the volume is missing or lost, and a recovery has a copy to take.
+	// Searched is set if all nodes that can have one have responded.
+	Newest   *copies.Copy `json:"-"`
+	Searched bool         `json:"-"`
 	// Unprotected is why the volume has no recent backup although it should, or "".
 	Unprotected string `json:"unprotected,omitempty"`
 	// Operation is the progress of a restore or move, and Failed why the last one failed.
@@ -62,27 +66,17 @@ func (c *Cluster) ListIfUsed(ctx context.Context, cfg config.Snapshots) ([]Statu
 
 // List returns the volumes, sorted by claim. It sends no requests to nodes.
 func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
-	volumes, err := c.bound(ctx)
-	if err != nil || len(volumes) == 0 {
+	found, err := c.findBackups(ctx)
+	if err != nil || len(found.bound) == 0 {
 		return nil, err
 	}
-	h := history{now: time.Now(), config: cfg, newest: map[string]repository.Stored{}}
+	h := history{now: time.Now(), config: cfg, operations: found.operations, newest: map[string]repository.Stored{}}
 	if h.sets, err = c.Sets(ctx); err != nil {
 		return nil, err
 	}
-	if h.operations, err = c.Operations.List(ctx); err != nil {
-		return nil, err
-	}
-	all, err := c.Repositories.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, b := range slices.Backward(repository.BackupsOf(all, func(repository.Record) bool { return true })) {
-		h.newest[b.Repository.Volume] = b
-	}
 	var list []Status
-	gone, backups := map[string]bool{}, repository.ByVolume(all)
-	for _, v := range volumes {
+	gone := map[string]bool{}
+	for _, v := range found.bound {
 		if reason := v.omitted(); reason != "" {
 			list = append(list, Status{Claim: v.Name(), Volume: v.PV.Name, Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(), Omitted: reason})
 			continue
@@ -92,8 +86,12 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 				return nil, err
 			}
 		}
+		backups := copies.BackupsOf(found.Of(v.Name()), v.Identity())
+		if len(backups) > 0 {
+			h.newest[v.PV.Name] = backups[0]
+		}
 		s := h.statusOf(v)
-		s.Evidence = evidenceOf(backups[v.PV.Name], h.operations[operation.TransferName(s.Claim)], h.now)
+		s.Evidence = evidenceOf(v.PV.Name, backups, h.operations[operation.TransferName(s.Claim)], h.now)
 		s.Lost = gone[v.Node()]
 		elsewhere, err := c.usedElsewhere(ctx, v)
 		if err != nil {
@@ -159,59 +157,6 @@ func (h history) unprotected(v Volume) string {
 		return "it was never backed up"
 	}
 	return "its last backup is from " + since.UTC().Format(time.RFC3339)
-}
-
-// Measure sets the space that the volumes use now, if their nodes respond before ctx is done. It
-// returns why nodes cannot run restic, by node.
-func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string {
-	hasty := c.Jobs
-	hasty.Patience = 0
-	byNode := map[string][]*Status{}
-	for i := range list {
-		if s := &list[i]; !s.Lost && !s.Deleted {
-			byNode[s.Node] = append(byNode[s.Node], s)
-		}
-	}
-	delete(byNode, "")
-	var mu sync.Mutex
-	problems := map[string]string{}
-	var nodes errgroup.Group
-	nodes.SetLimit(32)
-	for node, volumes := range byNode {
-		nodes.Go(func() error {
-			j := job.Job{Kind: job.Measure}
-			for _, s := range volumes {
-				if volumedir.IsStaticName(s.directory) {
-					j.Static = append(j.Static, s.directory)
-				}
-			}
-			r, err := hasty.Run(ctx, node, j, nil)
-			for _, s := range volumes {
-				s.measured(r, err)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if r.Restic != "" {
-				problems[node] = job.Reason(r.Restic)
-			}
-			return nil
-		})
-	}
-	_ = nodes.Wait() // none fails
-	return problems
-}
-
-// measured adds the report of the volume's node. Without a size, that of the last backup remains.
-func (s *Status) measured(r job.Report, err error) {
-	switch used, found := r.Used[s.directory]; {
-	case found:
-		s.Used, s.Unwritable = used, r.Unwritable && !volumedir.IsStaticName(s.directory)
-	case s.Operation != "":
-	case err != nil:
-		s.Unmeasured = true
-	default:
-		s.Missing = cmp.Or(job.Reason(r.Unusable[s.directory]), "its directory is missing")
-	}
 }
 
 // Static reports whether the volume is a static one that kelp backs up, and returns its path.

@@ -14,7 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 // place returns the node for a volume: the one that the user named, else its previous one, else the
@@ -30,7 +29,7 @@ func (c *Cluster) place(ctx context.Context, named, previous string, volumes []V
 		}
 		return named, nil
 	}
-	if gone, err := c.goneOrLost(ctx, previous); err != nil || !gone {
+	if gone, err := c.GoneOrLost(ctx, previous); err != nil || !gone {
 		return previous, err
 	}
 	machines, err := registry.List(ctx, c.Documents)
@@ -79,51 +78,6 @@ func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
 		return ""
 	}
 	return fmt.Sprintf("node %s is ephemeral, and the volume is lost with it: use kelp volume move", node)
-}
-
-// RestoreLost restores the volumes of all nodes that have left or are lost from their newest backups,
-// or from those of r.Snapshot. The volumes of one node stay together, because a pod may use several.
-func (c *Cluster) RestoreLost(ctx context.Context, r RestoreRequest, show progress.Func) ([]Result, error) {
-	all, err := c.Repositories.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	volumes, err := c.Volumes(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var results []Result
-	var begun []operation.Operation
-	targets := map[string]string{}
-	for _, v := range volumes {
-		t, err := c.requestedTransferOf(ctx, v)
-		hasNode := err == nil && !t.Lost
-		if v.Ephemeral() || hasNode {
-			continue
-		}
-		var b repository.Stored
-		if err == nil {
-			b, err = c.choose(ctx, repository.BackupsOf(all, func(x repository.Record) bool { return x.Volume == v.PV.Name }), r.Snapshot)
-		}
-		if err == nil && targets[t.Source] == "" {
-			targets[t.Source], err = c.place(ctx, r.Node, t.Source, volumes)
-		}
-		var op operation.Operation
-		if err == nil {
-			t.Target, t.Repository, t.Backup = targets[t.Source], b.Repository.Name, b.Backup
-			t.AddNote(c.ephemeralNote(ctx, t.Target))
-			op, err = c.begin(ctx, operation.Restore, t)
-		}
-		if err != nil {
-			results = append(results, Result{Claim: v.Name(), Err: err})
-		} else {
-			begun = append(begun, op)
-		}
-	}
-	for _, op := range begun {
-		results = append(results, c.result(ctx, op, nil, func(u progress.Update) { show.Stepf("%s: %s", op.Transfer.Claim, u) }))
-	}
-	return results, ctx.Err()
 }
 
 // Cancel ends the restore or move of a claim, unless that has replaced the data, and waits for its end.

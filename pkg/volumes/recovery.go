@@ -4,9 +4,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // RollBackPeriod is how long after the restore of a snapshot a volume may be rolled back. Pods keep
@@ -26,6 +28,8 @@ type Recovery struct {
 	Lost []string `json:"lost,omitempty"`
 	// RollBack takes the backups of the snapshot instead of the newest, also for volumes that still exist.
 	RollBack bool `json:"rollBack,omitempty"`
+	// Prefer is PreferBackup if a missing volume gets its newest backup, instead of its newest copy.
+	Prefer copies.Preference `json:"prefer,omitempty"`
 	// Expires is when RollBack ends. Recover derives it from the time of the restore.
 	Expires time.Time `json:"-"`
 	// Submitted are the claims that need nothing more. One claim can hold up the recovery for longer than
@@ -42,9 +46,12 @@ func RequestRecovery(paths config.Paths, r Recovery) error {
 // original cluster still runs, it adds a backup in that time, which shows that it uses them.
 const InheritAfter = 7 * 24 * time.Hour
 
+// OwnVolumeName returns the name of the PersistentVolume that the provisioner creates for a claim.
+func OwnVolumeName(claim types.UID) string { return "pvc-" + string(claim) }
+
 // AwaitsOwnVolume reports whether a claim is pending, and names no volume but the one that the
 // provisioner would create for it.
 func AwaitsOwnVolume(claim *corev1.PersistentVolumeClaim) bool {
-	own := claim.Spec.VolumeName == "" || claim.Spec.VolumeName == "pvc-"+string(claim.UID)
+	own := claim.Spec.VolumeName == "" || claim.Spec.VolumeName == OwnVolumeName(claim.UID)
 	return own && claim.Status.Phase == corev1.ClaimPending
 }

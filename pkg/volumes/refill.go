@@ -3,147 +3,155 @@ package volumes
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // ErrNoData reports a deleted volume that kelp cannot bring back.
-var ErrNoData = errors.New("its volume was deleted, and is neither in a backup nor in the trash")
+var ErrNoData = errors.New("its volume was deleted")
 
-// Refill is how a deleted volume gets its data back, under its former name.
-type Refill struct {
-	// PV is created when the data is there. The caller sets the UID of the new claim in it.
+// DeletedVolume is a volume that a snapshot has bound to a claim, and that no longer exists.
+type DeletedVolume struct {
+	Claim, Name string
+	// PV is nil if the claim has got the volume after the snapshot was saved.
 	PV *corev1.PersistentVolume
-	// Backup is the source. Without an ID, Trash is.
-	Backup Backup
-	// Trash has the data from the time of the deletion, if it has an ID.
-	Trash Deleted
-	Err   error
-
-	kind     operation.Kind
-	transfer operation.Transfer
 }
 
-// PlanRefills finds the data for deleted PersistentVolumes. Snapshot is the name of the set to prefer.
-func (c *Cluster) PlanRefills(ctx context.Context, pvs []*corev1.PersistentVolume, snapshot string) ([]Refill, error) {
-	if len(pvs) == 0 {
-		return nil, nil
+// RefillRequest describes the volumes of a namespace that is restored.
+type RefillRequest struct {
+	Namespace string
+	Volumes   []DeletedVolume
+	// Snapshot is the name of the set whose backups are taken by default, or "".
+	Snapshot string
+	Prefer   copies.Preference
+	Questions
+}
+
+// Refills is how deleted volumes get their data back, under their former names.
+type Refills struct {
+	// Plans has one for each volume of the request.
+	Plans []Plan
+	// Unclaimed has the newest copy of each other claim of the namespace that no longer exists.
+	Unclaimed []copies.Copy
+}
+
+// PlanRefills finds the data for deleted volumes.
+func (c *Cluster) PlanRefills(ctx context.Context, r RefillRequest) (Refills, error) {
+	search := Search{Homes: map[string][]string{}}
+	for _, v := range r.Volumes {
+		if v.PV != nil {
+			search.Homes[v.Claim] = volumedir.ShapeOf(v.PV).Nodes()
+		}
 	}
-	records, err := c.Repositories.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	trash, err := c.ListTrash(ctx, 0)
-	if err != nil {
-		return nil, err
-	}
-	running, err := c.Operations.List(ctx) // after the trash, from which they take entries
-	if err != nil {
-		return nil, err
-	}
-	existing, err := c.Volumes(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var list []Refill
-	for _, pv := range pvs {
-		backups, err := c.reachableBackups(ctx, records, pv.Name)
+	var found Found
+	inNamespace := func(claim string) bool { return strings.HasPrefix(claim, r.Namespace+"/") }
+	plans, err := r.decide(r.Prefer, func(prefer copies.Preference) (plans []Plan, err error) {
+		found, err = c.FindCopies(ctx, search)
 		if err != nil {
 			return nil, err
 		}
-		r := chooseRefill(pv, snapshot, backups, trash)
-		switch op := running[operation.TransferName(r.transfer.Claim)]; {
-		case op.Active() && op.Transfer.Volume == pv.Name:
-			r = Refill{PV: pv, Backup: op.Transfer.Backup, Trash: r.Trash, kind: op.Kind, transfer: *op.Transfer}
-		case r.kind == operation.Restore:
-			r.transfer.Target, r.Err = c.place(ctx, "", volumedir.NodeOf(pv), existing)
+		for _, v := range r.Volumes {
+			plans = append(plans, c.planRefill(ctx, found, v, copies.Rule{Snapshot: r.Snapshot, Prefer: prefer}))
 		}
-		list = append(list, r)
+		found.makeRoom(plans, inNamespace)
+		return plans, nil
+	})
+	if err != nil {
+		return Refills{}, err
 	}
-	return list, nil
+	return Refills{Plans: plans, Unclaimed: found.unclaimed(inNamespace)}, r.confirm(plans)
 }
 
-// reachableBackups returns the backups of a PersistentVolume that were not lost with a server.
-func (c *Cluster) reachableBackups(ctx context.Context, records map[string]repository.Record, pv string) (list []repository.Stored, err error) {
-	for _, b := range repository.BackupsOf(records, func(r repository.Record) bool { return r.Volume == pv }) {
-		gone, err := c.GoneWithServer(ctx, b.Repository.Location)
-		if err != nil {
-			return nil, err
-		}
-		if !gone {
-			list = append(list, b)
-		}
+// planRefill takes the backup in the snapshot, or else the newest copy. Data of another volume whose claim
+// had the same name does not count.
+func (c *Cluster) planRefill(ctx context.Context, found Found, v DeletedVolume, rule copies.Rule) Plan {
+	if op := found.operations[operation.TransferName(v.Claim)]; op.Active() && op.Transfer.Volume == v.Name {
+		return resume(op)
 	}
-	return list, nil
+	p := Plan{Claim: v.Claim}
+	if v.PV != nil && !isLocal(v.PV) {
+		p.Err = fmt.Errorf("%w, and kelp has no copies of its kind", ErrNoData)
+		return p
+	}
+	namespace, name, _ := strings.Cut(v.Claim, "/")
+	t := operation.Transfer{Claim: v.Claim, Volume: v.Name, Directory: volumedir.Name(v.Name, namespace, name), Saved: v.PV}
+	if v.PV != nil {
+		t.Directory = Volume{PV: v.PV}.Directory()
+		t.Shape = volumedir.ShapeOf(v.PV)
+	}
+	rule.Of = copies.IdentityOf(v.Name, t.Shape)
+	rule.Into = v.Name
+	rule.KeepsOn = t.Shape.Node
+	rule.OrNewest = true
+	if rule.Snapshot != "" {
+		rule.Wants = copies.Backup
+	}
+	choice, err := copies.Choose(found.Of(v.Claim), rule)
+	if err != nil {
+		p.Err = errors.Join(append([]error{fmt.Errorf("%w: %w", ErrNoData, err)}, found.Unasked(v.Claim)...)...)
+		return p
+	}
+	p.Choice = choice
+	if v.PV == nil {
+		t.Shape = found.shapeFor(choice.Taken)
+	}
+	if choice.Taken.Kind == copies.Backup {
+		t.Target, p.Err = c.place(ctx, "", t.Shape.Node, found.volumes())
+	}
+	t.AddNote(unaskedNote(found.Unasked(v.Claim)))
+	p.take(t)
+	// A directory that the choice has not seen, as on a disk that is mounted late, must stay.
+	p.transfer.IfMissing = !slices.ContainsFunc(choice.PassedOver, func(other copies.Copy) bool {
+		return other.Kind == copies.Directory && other.Volume == v.Name && other.Node == p.transfer.Target
+	})
+	return p
 }
 
-// chooseRefill prefers the backup in the snapshot, then the trash, then the newest backup. A damaged
-// repository is the last resort. Data of another volume whose claim had the same name does not count.
-func chooseRefill(pv *corev1.PersistentVolume, snapshot string, newestFirst []repository.Stored, trash Trash) Refill {
-	if !isLocal(pv) {
-		return Refill{PV: pv, Err: ErrNoData}
+// unclaimed returns the newest copy on a node of each wanted claim that has no volume.
+func (f Found) unclaimed(wanted func(claim string) bool) (list []copies.Copy) {
+	for _, claim := range slices.Sorted(maps.Keys(f.byClaim)) {
+		if _, exists := f.volumeOf(claim); exists || !wanted(claim) {
+			continue
+		}
+		if newest := f.Of(claim)[0]; newest.Kind != copies.Backup {
+			list = append(list, newest)
+		}
 	}
-	r := Refill{PV: pv, transfer: operation.Transfer{
-		Claim: pv.Spec.ClaimRef.Namespace + "/" + pv.Spec.ClaimRef.Name, Volume: pv.Name,
-		Directory: Volume{PV: pv}.Directory(), Shape: volumedir.ShapeOf(pv), IfMissing: true,
-	}}
-	t := &r.transfer
-	r.Trash = lastDeletion(trash, t.Directory, volumedir.NodeOf(pv))
-	intact := slices.DeleteFunc(slices.Clone(newestFirst), func(b repository.Stored) bool { return b.Repository.Problem != "" })
-	i := slices.IndexFunc(intact, func(b repository.Stored) bool { return b.Set == snapshot })
-	switch {
-	case i < 0 && r.Trash.ID != "":
-		r.kind, t.Entry, t.Target = operation.Undelete, r.Trash.ID, r.Trash.Node
-	case len(newestFirst) > 0:
-		b := append(intact, newestFirst...)[max(i, 0)]
-		r.kind, r.Backup, t.Backup, t.Repository = operation.Restore, b.Backup, b.Backup, b.Repository.Name
-	default:
-		r.Err = errors.Join(append([]error{ErrNoData}, trash.Unknown...)...)
-	}
-	return r
+	return list
 }
 
-// lastDeletion returns the newest entry of a deleted directory. Any node can list one, so that of another
-// node counts only if the volume's node reports that the volume has left it.
-func lastDeletion(trash Trash, directory, node string) (last Deleted) {
-	moved := false
-	for _, d := range trash.Entries {
-		trusted := d.Node == node || moved
-		switch {
-		case d.Directory != directory || !trusted:
-		case d.Reason == volumedir.VolumeMoved:
-			moved = true
-		case d.Reason != volumedir.DataReplaced:
-			last = d
+// Notes returns what the user must know before a plan runs.
+func (p Plan) Notes() []string {
+	notes := slices.Clone(p.transfer.PassedOver)
+	for _, text := range []string{p.transfer.Note, DescribePurges(p.Purges)} {
+		if text != "" {
+			notes = append(notes, text)
 		}
 	}
-	return last
+	return notes
 }
 
-// Refill runs planned refills, and returns a result for each. Their claims must exist, and name the
-// PersistentVolumes. It replaces no directory.
-func (c *Cluster) Refill(ctx context.Context, list []Refill, show progress.Func) []Result {
-	begun, results := make([]operation.Operation, len(list)), make([]Result, len(list))
-	for i, r := range list {
-		r.transfer.Saved = r.PV
-		begun[i], results[i].Err = c.begin(ctx, r.kind, r.transfer)
-	}
-	for i, op := range begun {
-		err := results[i].Err
-		if err == nil {
-			op, err = c.wait(ctx, op, func(u progress.Update) { show.Stepf("%s: %s", list[i].transfer.Claim, u) })
+// Refill runs the plans of PlanRefills, and returns a result for each. Their claims must exist, and name
+// the volumes. It has their new UIDs by claim.
+func (c *Cluster) Refill(ctx context.Context, plans []Plan, claims map[string]types.UID, show progress.Func) []Result {
+	plans = slices.Clone(plans)
+	for i, p := range plans {
+		if saved := p.transfer.Saved; saved != nil && !p.Resumes() {
+			saved = saved.DeepCopy()
+			saved.Spec.ClaimRef.UID = claims[p.Claim]
+			saved.Spec.ClaimRef.ResourceVersion = ""
+			plans[i].transfer.Saved = saved
 		}
-		t := op.Transfer
-		if t.Kept {
-			t.AddNote("node " + t.Target + " still had the directory, so its data was kept instead")
-		}
-		results[i] = Result{Claim: t.Claim, Node: t.Target, Backup: t.Backup, Note: t.Note, Err: err}
 	}
-	return results
+	return c.performAll(ctx, plans, show)
 }

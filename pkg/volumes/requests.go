@@ -1,22 +1,14 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
-	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // RestoreRequest describes a restore. Claims are namespace/name.
@@ -25,169 +17,147 @@ type RestoreRequest struct {
 	Snapshot string // "" for the newest backup
 	Node     string // "" for the node of the volume, or any if that is gone
 	To       string // a claim without a volume that gets the data instead, or ""
-	// Confirm is called before the data of a claim is replaced, and can refuse. It may be nil.
-	Confirm func(Replacement) error
+	Prefer   copies.Preference
+	Questions
 }
 
-// Replacement describes data that a request is about to replace.
-type Replacement struct {
-	Claim, Node string
-	With        time.Time // when the new data was backed up or deleted
-}
-
-// confirm asks whether a transfer may replace the data of its claim, if that has any.
-func confirm(t operation.Transfer, ask func(Replacement) error, with time.Time) error {
-	if ask == nil || t.Source == "" || t.Lost {
-		return nil
-	}
-	return ask(Replacement{Claim: t.Claim, Node: t.Source, With: with})
-}
-
-// Result is how a restore or move has ended.
-type Result struct {
-	Claim, Node string
-	Backup      Backup // of a restore
-	Note        string // what is left to do, or ""
-	Err         error
+// UndeleteRequest describes an undelete. Claims are namespace/name.
+type UndeleteRequest struct {
+	Claim  string
+	ID     string // of the entry, or "" for the last one of the claim
+	To     string // a claim without a volume that gets the data instead, or ""
+	Prefer copies.Preference
+	Questions
 }
 
 // Restore replaces the data of a claim with a backup. It creates the claim if that does not exist.
 func (c *Cluster) Restore(ctx context.Context, r RestoreRequest, show progress.Func) Result {
-	t, err := c.planRestore(ctx, r)
-	if err == nil {
-		err = confirm(t, r.Confirm, t.Backup.Time)
-	}
-	if err != nil {
-		return Result{Claim: r.Claim, Err: err}
-	}
-	op, err := c.begin(ctx, operation.Restore, t)
-	return c.result(ctx, op, err, show)
+	rule := copies.Rule{Wants: copies.Backup, Snapshot: r.Snapshot, Prefer: r.Prefer}
+	return c.recoverClaim(ctx, claimRequest{claim: r.Claim, to: r.To, node: r.Node, rule: rule, Questions: r.Questions}, show)
 }
 
-func (c *Cluster) planRestore(ctx context.Context, r RestoreRequest) (t operation.Transfer, err error) {
-	all, err := c.Repositories.List(ctx)
-	if err != nil {
-		return t, err
-	}
-	volumes, err := c.Volumes(ctx)
-	if err != nil {
-		return t, err
-	}
-	b, err := c.choose(ctx, repository.BackupsOf(all, func(x repository.Record) bool { return x.Claim == r.Claim }), r.Snapshot)
-	if err != nil {
-		return t, err
-	}
-	t, err = c.transferInto(ctx, volumes, r.Claim, r.To, b.Repository.Shape.Continuing(b.Repository.Volume))
-	if err != nil {
-		return t, err
-	}
-	t.Repository, t.Backup = b.Repository.Name, b.Backup
-	t.Target, err = c.place(ctx, r.Node, t.Shape.Node, volumes)
-	return t, err
+// Undelete makes an entry of the trash the volume of its claim, on the node that has it. The current
+// data of the claim goes to the trash. Undelete creates the claim if that does not exist.
+func (c *Cluster) Undelete(ctx context.Context, r UndeleteRequest, show progress.Func) Result {
+	rule := copies.Rule{Wants: copies.Trash, Entry: r.ID, Prefer: r.Prefer}
+	return c.recoverClaim(ctx, claimRequest{claim: r.Claim, to: r.To, rule: rule, Questions: r.Questions}, show)
 }
 
-// transferInto returns a transfer for a claim, or for the new claim to if that is set. A claim without a
-// volume gets one with the shape.
-func (c *Cluster) transferInto(ctx context.Context, volumes []Volume, claim, to string, s volumedir.Shape) (operation.Transfer, error) {
-	if to != "" && to != claim { // a copy does not belong to the chart or the operator of the original
-		claim, s.OfClaim, s.OfVolume = to, volumedir.Metadata{}, volumedir.Metadata{}
-	}
-	i := slices.IndexFunc(volumes, func(v Volume) bool { return v.Name() == claim })
-	switch {
-	case i < 0:
-		return c.transferToNew(ctx, claim, s)
-	case volumes[i].Claim.DeletionTimestamp != nil:
-		return operation.Transfer{}, fmt.Errorf("claim %s is being deleted: delete the pods that use it, and try again when it is gone", claim)
-	case to != "":
-		return operation.Transfer{}, fmt.Errorf("claim %s has a volume already: choose another name", claim)
-	}
-	return c.requestedTransferOf(ctx, volumes[i])
+// claimRequest is what a restore and an undelete have in common.
+type claimRequest struct {
+	claim, to, node string
+	rule            copies.Rule
+	Questions
 }
 
-// TransferOf returns a transfer for a claim that has a volume.
-func (c *Cluster) TransferOf(ctx context.Context, v Volume) (t operation.Transfer, err error) {
-	if v.Ephemeral() {
-		return t, errors.New("the claim belongs to a pod, and would be deleted with it")
-	}
-	t = operation.Transfer{Claim: v.Name(), Volume: v.PV.Name, Directory: v.Directory(), Shape: v.Shape(), Source: v.Node(), SourcePath: v.Path()}
-	t.Lost, err = c.Gone(ctx, v.Node())
-	return t, err
-}
+// receiver returns the claim that gets the data.
+func (r claimRequest) receiver() string { return cmp.Or(r.to, r.claim) }
 
-// transferToNew returns a transfer for a claim that does not exist, or has no volume yet.
-func (c *Cluster) transferToNew(ctx context.Context, claim string, s volumedir.Shape) (operation.Transfer, error) {
-	namespace, name, _ := strings.Cut(claim, "/")
-	t := operation.Transfer{Claim: claim, Volume: "pvc-" + string(uuid.NewUUID()), Shape: s}
-	t.Directory = volumedir.Name(t.Volume, namespace, name)
-	api := c.Kube.CoreV1().PersistentVolumeClaims(namespace)
-	existing, err := api.Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		_, err = api.Create(ctx, t.NewClaim(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-		if apierrors.IsNotFound(err) {
-			err = fmt.Errorf("%w: create it with kelp kubectl create namespace %s", err, namespace)
+func (c *Cluster) recoverClaim(ctx context.Context, r claimRequest, show progress.Func) Result {
+	plans, err := r.decide(r.rule.Prefer, func(prefer copies.Preference) ([]Plan, error) {
+		found, err := c.FindCopies(ctx, Search{})
+		if err != nil {
+			return nil, err
 		}
-	case err == nil && existing.Spec.VolumeName != "" && AwaitsOwnVolume(existing): // a recovery has reserved it
-		t.Volume = existing.Spec.VolumeName
-		t.Directory = volumedir.Name(t.Volume, namespace, name)
-	case err == nil && existing.Spec.VolumeName != "":
-		err = fmt.Errorf("claim %s is bound to %s, which is not a local volume: use --to with another name", claim, existing.Spec.VolumeName)
-	}
-	return t, err
-}
-
-// Move moves the volume of a claim to a node.
-func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Func) Result {
-	if op, err := c.Operations.Get(ctx, operation.TransferName(claim)); err == nil && op.Active() && op.Kind == operation.Move && op.Transfer.Target == node {
-		return c.result(ctx, op, nil, show)
-	}
-	t, err := c.planMove(ctx, claim, node)
-	if err != nil || t.Source == t.Target {
-		return Result{Claim: claim, Node: node, Err: err}
-	}
-	op, err := c.begin(ctx, operation.Move, t)
-	return c.result(ctx, op, err, show)
-}
-
-func (c *Cluster) planMove(ctx context.Context, claim, node string) (t operation.Transfer, err error) {
-	v, err := c.volumeOf(ctx, claim)
-	if err != nil {
-		return t, err
-	}
-	t, err = c.TransferOf(ctx, v)
-	if err != nil {
-		return t, err
-	}
-	if t.Lost {
-		return t, fmt.Errorf("its node %s %w: use kelp volume restore", t.Source, job.ErrGone)
-	}
-	t.Target, err = c.place(ctx, node, "", nil)
-	return t, err
-}
-
-// begin submits a transfer. If the same one runs already, it returns that. A user's restore or
-// undelete replaces a recovery that has not succeeded.
-func (c *Cluster) begin(ctx context.Context, kind operation.Kind, t operation.Transfer) (operation.Operation, error) {
-	op := operation.NewTransfer(kind, t)
-	var busy operation.BusyError
-	if err := c.Operations.Submit(ctx, op); !errors.As(err, &busy) {
-		return op, err
-	}
-	switch other := busy.Running.Transfer; {
-	case other.Recovery && kind != operation.Move && other.Reversible():
-		if err := c.Cancel(ctx, t.Claim, nil); err != nil {
-			return op, err
-		}
-		return op, c.Operations.Submit(ctx, op)
-	case busy.Running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
-		return busy.Running, nil
-	}
-	return op, busy
-}
-
-func (c *Cluster) result(ctx context.Context, op operation.Operation, err error, show progress.Func) Result {
+		plans := []Plan{c.planClaim(ctx, found, r, prefer)}
+		found.makeRoom(plans, func(claim string) bool { return claim == r.claim || claim == r.to })
+		return plans, nil
+	})
 	if err == nil {
-		op, err = c.wait(ctx, op, show)
+		err = r.confirm(plans)
 	}
-	return Result{Claim: op.Transfer.Claim, Node: op.Transfer.Target, Backup: op.Transfer.Backup, Note: op.Transfer.Note, Err: err}
+	if err != nil {
+		return Result{Claim: r.claim, Err: err}
+	}
+	return c.performOne(ctx, plans[0], show)
+}
+
+// planClaim returns the plan of a request. Prefer is that of its rule, or the answer of the user.
+func (c *Cluster) planClaim(ctx context.Context, found Found, r claimRequest, prefer copies.Preference) Plan {
+	if op := found.operations[operation.TransferName(r.receiver())]; r.continues(op) {
+		return resume(op)
+	}
+	p := Plan{Claim: r.receiver(), Node: r.node}
+	p.Choice, p.Err = c.chooseFor(ctx, found, r, prefer)
+	if p.Err != nil || p.Taken.State == copies.InUse {
+		return p
+	}
+	t, err := c.transferInto(ctx, found, r, p.Taken)
+	if err == nil && (p.Taken.Kind == copies.Backup || r.node != "") {
+		t.Target, err = c.place(ctx, r.node, t.Shape.Node, found.volumes())
+	}
+	if err != nil {
+		p.Err = err
+		return p
+	}
+	if v, exists := found.volumeOf(r.receiver()); exists && !p.Taken.IsOf(v.Identity()) {
+		t.AddNote("the data is of another volume that a claim with this name has had")
+	}
+	t.AddNote(unaskedNote(found.Unasked(r.claim)))
+	p.take(t)
+	return p
+}
+
+// continues reports whether an operation is that of the same request. Its entry has left the trash, so the
+// request would now choose another copy.
+func (r claimRequest) continues(op operation.Operation) bool {
+	if !op.Active() || op.Kind != operation.Undelete {
+		return false
+	}
+	if r.rule.Wants == copies.Trash {
+		return r.rule.Entry == "" || r.rule.Entry == op.Transfer.Entry
+	}
+	byDefault := op.Transfer.Lost && r.rule.Prefer == "" && r.rule.Snapshot == ""
+	return r.rule.Prefer == copies.PreferNewest || byDefault
+}
+
+// chooseFor applies the rule of a request to the claim as it is now.
+func (c *Cluster) chooseFor(ctx context.Context, found Found, r claimRequest, prefer copies.Preference) (copies.Choice, error) {
+	all := found.Of(r.claim)
+	rule := r.rule
+	if rule.Entry != "" {
+		all = slices.Concat(all, found.Of("")) // a damaged description has no claim
+	}
+	if r.receiver() != r.claim {
+		return chooseForCopy(all, rule)
+	}
+	if v, exists := found.volumeOf(r.claim); exists {
+		lost, err := c.GoneOrLost(ctx, v.Node())
+		if err != nil {
+			return copies.Choice{}, err
+		}
+		rule.Into = v.PV.Name
+		if lost {
+			rule.Without = v.Node()
+		}
+		newestByDefault := lost && rule.Prefer == "" && rule.Wants == copies.Backup
+		namesNothing := rule.Snapshot == "" && rule.Wants == copies.Backup
+		if namesNothing && (newestByDefault || rule.Prefer == copies.PreferNewest) {
+			own := copies.Rule{Of: v.Identity(), Into: rule.Into, Without: rule.Without}
+			if choice, err := copies.Choose(all, own); err == nil || !newestByDefault {
+				return choice, err
+			}
+		}
+	}
+	rule.Prefer = prefer
+	choice, err := copies.Choose(all, rule)
+	if err != nil {
+		return choice, errors.Join(append([]error{err}, found.Unasked(r.claim)...)...)
+	}
+	return choice, nil
+}
+
+// chooseForCopy is chooseFor if another claim gets the data. The original stays, so there is nothing to ask.
+func chooseForCopy(all []copies.Copy, rule copies.Rule) (copies.Choice, error) {
+	all = slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool { return c.Kind == copies.Directory })
+	choice, err := copies.Choose(all, rule)
+	choice.Newer = nil
+	return choice, err
+}
+
+func unaskedNote(unasked []error) string {
+	if len(unasked) == 0 {
+		return ""
+	}
+	return "a node that was not asked can have newer data: " + unasked[0].Error()
 }

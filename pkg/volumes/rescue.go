@@ -3,7 +3,7 @@ package volumes
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"maps"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -11,121 +11,175 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
-// Rescue is a volume, and the newest backup that outlasts its node.
+// Rescue is a volume, and the copy that it gets if its node is lost.
 type Rescue struct {
 	Volume
-	Backup repository.Stored
-	Err    error // why there is no such backup
+	Copy copies.Copy
+	Err  error // why there is none
 }
 
-// Rescues returns the volumes by node, without those that are deleted with their pod.
-func (c *Cluster) Rescues(ctx context.Context) (map[string][]Rescue, error) {
-	volumes, err := c.Volumes(ctx)
-	if err != nil {
-		return nil, err
+// Rescues returns the volumes by node, without those that are deleted with their pod. For a node that
+// runs, only backups count, because the trash expires. It asks the nodes only if one with volumes is down.
+func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Search) (map[string][]Rescue, error) {
+	found, err := c.findBackups(ctx)
+	if err == nil && slices.ContainsFunc(found.volumes(), func(v Volume) bool { return down(v.Node()) }) {
+		found, err = c.askNodes(ctx, found, s)
 	}
-	all, err := c.Repositories.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	byNode := map[string][]Rescue{}
-	for _, v := range slices.DeleteFunc(volumes, Volume.Ephemeral) {
-		r := Rescue{Volume: v}
-		r.Backup, r.Err = c.chooseElsewhere(ctx, repository.BackupsOf(all, func(x repository.Record) bool { return x.Volume == v.PV.Name }), v.Node())
-		byNode[v.Node()] = append(byNode[v.Node()], r)
+	for _, v := range slices.DeleteFunc(found.volumes(), Volume.Ephemeral) {
+		rule := rescueRule(v)
+		if !down(v.Node()) {
+			rule.Wants = copies.Backup
+		}
+		choice, err := copies.Choose(found.Of(v.Name()), rule)
+		byNode[v.Node()] = append(byNode[v.Node()], Rescue{Volume: v, Copy: choice.Taken, Err: err})
 	}
-	return byNode, ctx.Err()
+	return byNode, nil
 }
 
-// chooseElsewhere returns the newest backup that is not on the disk of a node.
-func (c *Cluster) chooseElsewhere(ctx context.Context, backups []repository.Stored, node string) (repository.Stored, error) {
-	elsewhere := slices.DeleteFunc(slices.Clone(backups), func(b repository.Stored) bool {
-		return b.Repository.Location.Server == node && !b.Repository.Location.InBucket()
+// rescueRule takes the newest copy of a volume that is not on its node.
+func rescueRule(v Volume) copies.Rule {
+	return copies.Rule{Of: v.Identity(), Into: v.PV.Name, Without: v.Node()}
+}
+
+// RescueRequest describes the recovery of the volumes of lost nodes.
+type RescueRequest struct {
+	// Lost is one node, or "" for all that have left the cluster or are declared lost.
+	Lost     string
+	Snapshot string // "" for the newest copies
+	Node     string // gets the volumes; "" for any
+	Prefer   copies.Preference
+	Questions
+}
+
+// PlanRescue returns a plan for each volume of the lost nodes. One without a copy has an error.
+func (c *Cluster) PlanRescue(ctx context.Context, r RescueRequest) ([]Plan, error) {
+	return r.decide(r.Prefer, func(prefer copies.Preference) ([]Plan, error) {
+		r.Prefer = prefer
+		return c.planRescue(ctx, r)
 	})
-	if len(elsewhere) == 0 && len(backups) > 0 {
-		return repository.Stored{}, fmt.Errorf("its only backups are on %s itself", node)
-	}
-	return c.choose(ctx, elsewhere, "")
 }
 
-// RescueTarget returns the node for the volumes of a lost one, unless the user has named it. They stay
-// together, because a pod may use several. So it prefers the target of an interrupted command.
-func (c *Cluster) RescueTarget(ctx context.Context, lost, named string) (string, error) {
-	operations, err := c.Operations.List(ctx)
+func (c *Cluster) planRescue(ctx context.Context, r RescueRequest) ([]Plan, error) {
+	found, err := c.FindCopies(ctx, Search{})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	for _, op := range operations {
-		if !isRescue(op, lost) || op.Error != "" {
+	byNode := map[string][]Volume{}
+	for _, v := range slices.DeleteFunc(found.volumes(), Volume.Ephemeral) {
+		byNode[v.Node()] = append(byNode[v.Node()], v)
+	}
+	var plans []Plan
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		lost, err := c.GoneOrLost(ctx, node)
+		if err != nil {
+			return nil, err
+		}
+		if lost && cmp.Or(r.Lost, node) == node {
+			plans = append(plans, c.planNode(ctx, found, byNode[node], r)...)
+		}
+	}
+	found.makeRoom(plans, func(claim string) bool {
+		return slices.ContainsFunc(plans, func(p Plan) bool { return p.Claim == claim })
+	})
+	return plans, nil
+}
+
+// planNode returns the plans for the volumes of one node. They stay together, because a pod may use several.
+func (c *Cluster) planNode(ctx context.Context, found Found, list []Volume, r RescueRequest) []Plan {
+	lost := list[0].Node()
+	plans := make([]Plan, len(list))
+	for i, v := range list {
+		op := found.operations[operation.TransferName(v.Name())]
+		if op.Active() && isRescue(op, lost) && !op.Transfer.Recovery && r.Snapshot == "" {
+			plans[i] = resume(op)
 			continue
 		}
-		earlier, err := c.Kube.CoreV1().Nodes().Get(ctx, op.Transfer.Target, metav1.GetOptions{})
-		if err == nil && IsReady(earlier) {
-			named = cmp.Or(named, earlier.Name)
+		rule := rescueRule(v)
+		rule.Prefer = r.Prefer
+		rule.Snapshot = r.Snapshot
+		if r.Snapshot != "" {
+			rule.Wants = copies.Backup
+		}
+		plans[i] = Plan{Claim: v.Name(), Volume: v.PV.Name}
+		plans[i].Choice, plans[i].Err = copies.Choose(found.Of(v.Name()), rule)
+	}
+	target, noTarget := c.place(ctx, cmp.Or(r.Node, c.likelyTarget(ctx, found, lost, plans)), lost, found.volumes())
+	for i, v := range list {
+		p := &plans[i]
+		if p.Err != nil || p.Resumes() {
+			continue
+		}
+		t, err := c.requestedTransferOf(ctx, v)
+		p.Err = cmp.Or(noTarget, err)
+		p.Node = target
+		t.Target = target
+		t.AddNote(c.ephemeralNote(ctx, target))
+		t.AddNote(unaskedNote(found.unaskedBesides(v)))
+		p.take(t)
+	}
+	return plans
+}
+
+// unaskedBesides is Unasked without the node of the volume itself.
+func (f Found) unaskedBesides(v Volume) []error {
+	f.facts.Nodes = maps.Clone(f.facts.Nodes)
+	delete(f.facts.Nodes, v.Node())
+	return f.Unasked(v.Name())
+}
+
+// likelyTarget returns the node that an interrupted command has chosen, else one that has a chosen copy
+// on its disk, else "".
+func (c *Cluster) likelyTarget(ctx context.Context, found Found, lost string, plans []Plan) string {
+	var candidates []string
+	for _, name := range slices.Sorted(maps.Keys(found.operations)) {
+		if op := found.operations[name]; isRescue(op, lost) && op.Error == "" {
+			candidates = append(candidates, op.Transfer.Target)
 		}
 	}
-	volumes, err := c.Volumes(ctx)
-	if err != nil {
-		return "", err
+	for _, p := range plans {
+		if p.Taken.Kind == copies.Trash || p.Taken.Kind == copies.Directory {
+			candidates = append(candidates, p.Taken.Node)
+		}
 	}
-	return c.place(ctx, named, lost, volumes)
+	for _, name := range candidates {
+		if node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil && IsReady(node) {
+			return name
+		}
+	}
+	return ""
 }
 
 func isRescue(op operation.Operation, node string) bool {
 	return op.Transfer != nil && op.Transfer.Lost && op.Transfer.Source == node
 }
 
-// RestoreElsewhere restores volumes of a lost node on the target. It joins restores that run already.
-func (c *Cluster) RestoreElsewhere(ctx context.Context, list []Rescue, target string, show progress.Func) (results []Result) {
-	var begun []operation.Operation
-	for _, r := range list {
-		op, err := c.beginRescue(ctx, r, target)
-		if err != nil {
-			results = append(results, Result{Claim: r.Name(), Err: err})
-			continue
-		}
-		begun = append(begun, op)
-	}
-	for _, op := range begun {
-		results = append(results, c.result(ctx, op, nil, func(u progress.Update) { show.Stepf("%s: %s", op.Transfer.Claim, u) }))
-	}
-	return results
+// Rescue runs the plans of PlanRescue, and returns a result for each.
+func (c *Cluster) Rescue(ctx context.Context, plans []Plan, show progress.Func) []Result {
+	return c.performAll(ctx, plans, show)
 }
 
-// beginRescue reads the volume and its node again, because a question can wait for hours.
-func (c *Cluster) beginRescue(ctx context.Context, r Rescue, target string) (operation.Operation, error) {
-	v, err := c.volumeOf(ctx, r.Name())
-	if err != nil {
-		return operation.Operation{}, err
-	}
-	t, err := c.requestedTransferOf(ctx, v)
-	if err != nil {
-		return operation.Operation{}, err
-	}
-	if !t.Lost || t.Source != r.Node() || t.Volume != r.PV.Name {
-		return operation.Operation{}, fmt.Errorf("its volume is no longer lost: it is on node %s", t.Source)
-	}
-	t.Target, t.Repository, t.Backup = target, r.Backup.Repository.Name, r.Backup.Backup
-	t.AddNote(c.ephemeralNote(ctx, target))
-	return c.begin(ctx, operation.Restore, t)
-}
-
-// requestedTransferOf is TransferOf for a user's request, which also does without a node that was
-// declared lost. A recovery must not: the declaration in a snapshot can be outdated.
-func (c *Cluster) requestedTransferOf(ctx context.Context, v Volume) (operation.Transfer, error) {
-	t, err := c.TransferOf(ctx, v)
+// RestoreLost plans and runs a rescue.
+func (c *Cluster) RestoreLost(ctx context.Context, r RescueRequest, show progress.Func) ([]Result, error) {
+	plans, err := c.PlanRescue(ctx, r)
 	if err == nil {
-		t.Lost, err = c.goneOrLost(ctx, v.Node())
+		err = r.confirm(plans)
 	}
-	return t, err
+	if err != nil {
+		return nil, err
+	}
+	return c.Rescue(ctx, plans, show), ctx.Err()
 }
 
-// goneOrLost reports whether a machine has left the cluster, or was declared lost and has not returned.
-func (c *Cluster) goneOrLost(ctx context.Context, name string) (bool, error) {
+// GoneOrLost reports whether a machine has left the cluster, or was declared lost and has not returned.
+func (c *Cluster) GoneOrLost(ctx context.Context, name string) (bool, error) {
 	if gone, err := c.Gone(ctx, name); gone || err != nil {
 		return gone, err
 	}

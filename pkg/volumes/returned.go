@@ -2,11 +2,8 @@ package volumes
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"path/filepath"
 	"slices"
 
@@ -61,13 +58,9 @@ func (c *Cluster) SetAside(ctx context.Context, node string, tell func(message s
 
 // directoriesOn returns the paths of the volumes that a node has on its disk, by their names.
 func (c *Cluster) directoriesOn(ctx context.Context, node string) (map[string]string, error) {
-	text, err := c.Jobs.Send(ctx, http.MethodGet, volumedir.ServerPath+url.PathEscape(node)+"/")
+	found, err := c.inventoryOf(ctx, node)
 	if err != nil {
-		return nil, fmt.Errorf("list volumes: %w", err)
-	}
-	var found volumedir.Inventory
-	if err := json.Unmarshal([]byte(text), &found); err != nil {
-		return nil, fmt.Errorf("decode volumes: %w", err)
+		return nil, err
 	}
 	paths := map[string]string{}
 	for _, v := range found.Volumes {

@@ -14,14 +14,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-const (
-	// listTrashTimeout is how long a node may take to list its trash.
-	listTrashTimeout = 3 * job.MeasureTrashTimeout
-	// purgeBatch is how many IDs one job has. They travel in its URL.
-	purgeBatch = 100
-)
+// purgeBatch is how many IDs one job has. They travel in its URL.
+const purgeBatch = 100
 
 // Trash is what the nodes have in their trash.
 type Trash struct {
@@ -35,30 +32,44 @@ func (t Trash) Of(claim string) []Deleted {
 	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return d.Claim != claim })
 }
 
+// Expendable returns the entries without the data that a returned node has kept.
+func (t Trash) Expendable() []Deleted {
+	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return !d.Expendable() })
+}
+
+// entriesOf returns the entries in the report of a node. Their IDs end up in commands that users paste.
+func entriesOf(node string, r job.Report) (list []Deleted) {
+	for _, d := range r.Trash {
+		d.Node = node
+		d.Expires = time.Time{}
+		if volumedir.ValidID(d.ID) {
+			list = append(list, d)
+		}
+	}
+	return list
+}
+
 // ListTrash asks all nodes for their trash. They keep an entry for the duration keep.
 func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, error) {
 	nodes, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return Trash{}, fmt.Errorf("list nodes: %w", err)
 	}
-	hasty := c.Jobs
-	hasty.Patience = 0
 	var mu sync.Mutex
 	var trash Trash
 	var asking errgroup.Group
 	asking.SetLimit(32)
 	for _, node := range nodes.Items {
 		asking.Go(func() error {
-			limited, cancel := context.WithTimeout(ctx, listTrashTimeout)
+			limited, cancel := context.WithTimeout(ctx, askTimeout)
 			defer cancel()
-			r, err := hasty.Run(limited, node.Name, job.Job{Kind: job.ListTrash}, nil)
+			r, err := c.askOnce(limited, node.Name, job.Job{Kind: job.ListTrash})
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
 				trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", node.Name, err))
 			}
-			for _, d := range r.Trash {
-				d.Node, d.Expires = node.Name, time.Time{}
+			for _, d := range entriesOf(node.Name, r) {
 				if d.Expendable() {
 					d.Expires = d.Deleted.Add(keep)
 				}

@@ -157,7 +157,7 @@ func TestRetentionKeepsNewestBackupOfExistingVolume(t *testing.T) {
 
 	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Node: "server"}, nil).Err, "kelp node lost agent")
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RestoreRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "second")
 

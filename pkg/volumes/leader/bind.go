@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -26,7 +27,7 @@ func (m *mover) bind(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("read PersistentVolume: %w", err)
 	case volumedir.NodeOf(pv) == m.Target && volumedir.PathOf(pv) == m.Path:
-		return nil
+		return m.updateOrigin(ctx, pv)
 	default:
 		if err := m.deleteVolume(ctx, pv); err != nil {
 			return err
@@ -42,11 +43,35 @@ func (m *mover) bind(ctx context.Context) error {
 			return err
 		}
 	}
+	m.setLineage(pv)
 	volumedir.Place(pv, m.Target, m.Path)
 	if _, err := api.Create(ctx, pv, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create PersistentVolume: %w", err)
 	}
 	restoreManagers(ctx, m, api, pv.Name, m.Shape.OfVolume.Managers)
+	return nil
+}
+
+// setLineage records where the data of a PersistentVolume comes from, so that its other copies are found.
+func (m *mover) setLineage(pv *corev1.PersistentVolume) {
+	if m.Origin != "" && !m.Kept {
+		volumedir.SetOrigin(pv, m.Origin)
+	}
+	former := cmp.Or(m.Source, m.Shape.Node)
+	if former != "" && former != m.Target && !volumedir.IsStaticName(m.Directory) {
+		volumedir.AddFormerNode(pv, former)
+	}
+}
+
+// updateOrigin is setLineage for a PersistentVolume that stays.
+func (m *mover) updateOrigin(ctx context.Context, pv *corev1.PersistentVolume) error {
+	if m.Origin == "" || m.Kept || volumedir.ShapeOf(pv).FirstName(pv.Name) == m.Origin {
+		return nil
+	}
+	volumedir.SetOrigin(pv, m.Origin)
+	if _, err := m.c.Kube.CoreV1().PersistentVolumes().Update(ctx, pv, metav1.UpdateOptions{}); err != nil {
+		return fmt.Errorf("record origin of PersistentVolume: %w", err)
+	}
 	return nil
 }
 

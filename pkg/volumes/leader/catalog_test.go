@@ -64,7 +64,7 @@ func (w *world) snapshot() (restore func()) {
 
 func (w *world) expectBackups(claim string, want ...string) {
 	w.t.Helper()
-	copies, err := w.Copies(w.t.Context(), "shop/"+claim)
+	copies, err := w.Backups(w.t.Context(), "shop/"+claim)
 	var got []string
 	for _, c := range copies {
 		got = append(got, c.Set)

@@ -66,7 +66,7 @@ func TestVolumesOfPodAreFromMomentOfFreeze(t *testing.T) {
 	w.settle()
 	for _, claim := range []string{"data", "log"} {
 		r := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/" + claim}, nil)
-		if r.Err != nil || r.Backup.Method != "freeze" || r.Note != "" {
+		if r.Err != nil || r.Backup.Method != "freeze" || strings.Contains(r.Note, "consistent") {
 			t.Fatalf("the restore of %s: %+v", claim, r)
 		}
 		w.expect(claim, "agent", "new")

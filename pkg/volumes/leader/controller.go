@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -36,7 +37,7 @@ const (
 
 // Run performs the operations of the cluster and checks its backups until ctx is done. Only the leader
 // may call it.
-func Run(ctx context.Context, cfg config.Config, documents *state.Store, settings func() config.Snapshots) error {
+func Run(ctx context.Context, cfg config.Config, documents *state.Store, nodes *nodecache.Cache, settings func() config.Snapshots) error {
 	cluster, err := volumes.Connect(documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 	if err != nil {
 		return err
@@ -52,6 +53,7 @@ func Run(ctx context.Context, cfg config.Config, documents *state.Store, setting
 	c := newController(cluster, own, epoch)
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return c.run(ctx) })
+	tasks.Go(func() error { return c.followDirectories(ctx, nodes) })
 	if epoch.Drill == nil { // the original looks after its backups
 		u := &upkeep{controller: c, paths: cfg.Paths(), settings: settings}
 		tasks.Go(func() error { return u.run(ctx) })
@@ -130,7 +132,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	switch op.Kind {
 	case operation.Backup:
 		err = c.backUp(ctx, wanted, &op)
-	case operation.Restore, operation.Move, operation.Undelete, operation.Import:
+	case operation.Restore, operation.Move, operation.Undelete, operation.Import, operation.Rebind:
 		err = c.transfer(ctx, wanted, &op)
 	case operation.Prune:
 		err = c.retry(wanted, func() error { return c.prune(wanted) })

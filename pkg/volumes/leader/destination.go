@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -39,7 +40,9 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volumes.Volume) (reposit
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		r := all[name]
-		if !b.atDestination(r) || r.Damage() != "" {
+		// All backups in a repository are of one claim and one origin.
+		sameData := r.Claim == v.Name() && copies.IdentityOf(r.Volume, r.Shape) == v.Identity()
+		if !b.atDestination(r) || r.Damage() != "" || !sameData {
 			continue
 		}
 		r.Location = b.request.To

@@ -23,11 +23,6 @@ func (m *mover) restoreBackup(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if m.Recovery && m.IfMissing {
-		if err := m.takeNewest(ctx); err != nil {
-			return err
-		}
-	}
 	r, err := m.c.Repositories.Get(ctx, m.Repository)
 	if err != nil {
 		return err
@@ -57,6 +52,7 @@ func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activ
 	}
 	at.Directory = m.Directory
 	j.Kind, j.Operation, j.Targets = job.Stage, m.op.ID, []job.Target{at}
+	j.Room = m.Room
 	answer, err := m.c.Jobs.Run(ctx, m.Target, j, func(r job.Report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
 	if len(answer.Purged) > 0 {
 		m.AddNote("to make room, node " + m.Target + " deleted data of these claims from its trash: " + job.Reason(strings.Join(answer.Purged, ", ")))

@@ -83,7 +83,7 @@ func repositoryProblems(r repository.Record, needed bool) []health.Problem {
 	case r.Problem != "" && needed:
 		p.Remedy = "check the disk, or the lifecycle rules of the bucket, then run: kelp volume backup " + r.Claim
 	case r.Problem != "":
-		p.Severity, p.Remedy = health.Warning, "bring the files back and run kelp snapshot verify, or delete these backups with kelp volume forget"
+		p.Severity, p.Remedy = health.Warning, "bring the files back and run kelp snapshot verify, or let them go: kelp volume forget NAME deletes the backups of all claims in that snapshot"
 	case r.Checks.Error == "", serverLeft && !needed:
 		return nil
 	default:

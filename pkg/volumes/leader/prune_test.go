@@ -47,7 +47,7 @@ func (p pruning) add(set string, age time.Duration, change func(*repository.Reco
 func (p pruning) expectKept(want ...string) {
 	p.t.Helper()
 	_ = p.c.prune(p.t.Context())
-	copies, err := p.Copies(p.t.Context(), "shop/data")
+	copies, err := p.Backups(p.t.Context(), "shop/data")
 	var kept []string
 	for _, c := range copies {
 		kept = append(kept, c.Set)

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // locateAll records where the repositories of the snapshot are now.
@@ -33,35 +34,68 @@ func (r recovery) locateAll(ctx context.Context) error {
 	return nil
 }
 
-// submitAll submits a restore for each volume with a backup. It is safe to repeat.
-func (r recovery) submitAll(ctx context.Context) error {
+// submitAll submits a restore for each volume that can need one. It is safe to repeat. Searched is whether
+// all backups are known.
+func (r recovery) submitAll(ctx context.Context, searched bool) error {
+	list, err := r.Volumes(ctx)
+	if err != nil {
+		return err
+	}
 	all, err := r.Repositories.List(ctx)
-	if err != nil || len(all) == 0 {
+	if err != nil || len(all)+len(list) == 0 {
 		return err
 	}
 	if gone, err := r.Gone(ctx, r.own.Server); gone || err != nil {
 		return errors.Join(errors.New("this server is not registered yet"), err)
 	}
-	list, err := r.Volumes(ctx)
+	found, err := r.FindCopies(ctx, volumes.Search{Lost: r.Lost})
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(all, func(_ string, repo repository.Record) bool { return repo.Epoch == r.Epoch }) // made since the restore
-	byVolume := repository.ByVolume(all)
 	var failed []error
 	for _, v := range list {
-		if backups := byVolume[v.PV.Name]; len(backups) > 0 && !v.Ephemeral() && !r.Submitted[v.Name()] {
-			if err := r.submitOne(ctx, v, backups); err != nil {
-				failed = append(failed, err)
-			} else {
-				r.Submitted[v.Name()] = true
-			}
+		all := r.earlier(found.Of(v.Name()))
+		mayBeHidden := searched && len(found.Unasked(v.Name())) > 0
+		if v.Ephemeral() || r.Submitted[v.Name()] || !r.mayNeed(v, all, mayBeHidden) {
+			continue
+		}
+		if err := r.submitOne(ctx, v, all); err != nil {
+			failed = append(failed, err)
+		} else {
+			r.Submitted[v.Name()] = true
 		}
 	}
 	if len(failed) > 0 || r.RollBack {
 		return errors.Join(failed...)
 	}
-	return r.submitUnbound(ctx, byVolume)
+	return r.submitUnbound(ctx, found)
+}
+
+// earlier returns the copies without the backups that were made since the restore.
+func (r recovery) earlier(all []copies.Copy) []copies.Copy {
+	return slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool {
+		return c.Kind == copies.Backup && c.Backup.Repository.Epoch == r.Epoch
+	})
+}
+
+// takesOnlyBackups reports whether the recovery ignores directories and the trash. A drill would find those
+// of earlier drills, which prove nothing.
+func (r recovery) takesOnlyBackups() bool { return r.drill || r.Prefer == copies.PreferBackup }
+
+// mayNeed reports whether a volume gets a restore. That does nothing if the directory exists. Without a
+// backup, it needs another copy, or a node that may have one and has not responded yet.
+func (r recovery) mayNeed(v volumes.Volume, all []copies.Copy, mayBeHidden bool) bool {
+	if slices.ContainsFunc(all, func(c copies.Copy) bool { return c.Kind == copies.Backup && c.IsOf(v.Identity()) }) {
+		return true
+	}
+	if r.takesOnlyBackups() || volumedir.IsStatic(v.PV) {
+		return false
+	}
+	choice, err := copies.Choose(all, copies.Rule{Of: v.Identity(), Into: v.PV.Name})
+	if err != nil {
+		return mayBeHidden
+	}
+	return choice.Taken.State != copies.InUse
 }
 
 // locate returns where a repository is now.
@@ -82,25 +116,26 @@ func (r recovery) locate(ctx context.Context, repo repository.Record) (repositor
 }
 
 // pick returns the backup for a volume, and whether it may replace existing data until the order
-// expires. Both lists are the newest first, and all is not empty.
-func (r recovery) pick(all, usable []repository.Stored) (_ repository.Stored, replace bool) {
-	preferred := slices.Concat(usable, all)
-	if !r.RollBack || r.drill { // a drill rolls back only to replace the data of the previous one
-		return preferred[0], r.RollBack
-	}
-	for _, b := range preferred {
-		before := r.Saved.IsZero() || !b.Time.After(r.Saved)
-		standsIn := r.Snapshot == "" && before
-		if b.Set == r.Snapshot || standsIn {
-			return b, true
+// expires. The choice is empty without a backup.
+func (r recovery) pick(all []copies.Copy, v copies.Identity) (_ copies.Choice, replace bool) {
+	newest := copies.Rule{Wants: copies.Backup, Of: v}
+	if r.RollBack && !r.drill { // a drill rolls back only to replace the data of the previous one
+		saved := newest
+		saved.Snapshot = r.Snapshot
+		if r.Snapshot == "" {
+			saved.Before = r.Saved
+		}
+		if choice, err := copies.Choose(all, saved); err == nil {
+			return choice, true
 		}
 	}
-	return preferred[0], false
+	choice, err := copies.Choose(all, newest)
+	return choice, r.RollBack && r.drill && err == nil
 }
 
-func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []repository.Stored) error {
+func (r recovery) submitOne(ctx context.Context, v volumes.Volume, all []copies.Copy) error {
 	op, err := r.Operations.Get(ctx, operation.TransferName(v.Name()))
-	inThisEpoch := op.Accepted && op.Epoch == r.Epoch
+	inThisEpoch := op.Accepted && op.Epoch == r.Epoch && op.Kind != operation.Rebind
 	if err != nil || inThisEpoch {
 		return err // submitted before, or the user was faster
 	}
@@ -108,13 +143,13 @@ func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []rep
 	if err != nil {
 		return err
 	}
-	usable, err := usableOf(ctx, r.Cluster, backups)
-	if err != nil {
-		return err
+	choice, replace := r.pick(all, v.Identity())
+	if choice.Taken.Kind == copies.Backup {
+		t.Take(choice)
 	}
-	b, replace := r.pick(backups, usable)
-	t.Recovery, t.Repository, t.Backup, t.Target = true, b.Repository.Name, b.Backup, t.Source
-	t.IfMissing, t.Expires = !replace, r.Expires
+	t.Target = t.Source
+	t.IfMissing = !replace
+	t.Expires = r.Expires
 	t.Lost = t.Lost || slices.Contains(r.Lost, t.Source)
 	if t.Lost {
 		t.Target = r.own.Server
@@ -122,7 +157,16 @@ func (r recovery) submitOne(ctx context.Context, v volumes.Volume, backups []rep
 			return nil // kelp volume restore --lost does it when the cluster has a node
 		}
 	}
-	op = operation.NewTransfer(operation.Restore, t)
-	op.Accepted, op.Epoch = true, r.Epoch
+	return r.submit(ctx, t)
+}
+
+// submit submits a transfer of the recovery. It chooses its copy again when its node has responded.
+func (r recovery) submit(ctx context.Context, t operation.Transfer) error {
+	t.Recovery = true
+	t.BackupsOnly = r.takesOnlyBackups() || volumedir.IsStaticName(t.Directory)
+	t.PassedOver = nil
+	op := operation.NewTransfer(operation.Restore, t)
+	op.Accepted = true
+	op.Epoch = r.Epoch
 	return r.Operations.Submit(ctx, op)
 }

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -12,6 +13,14 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
+// declareLost switches a machine off, and does to its Node what kelp node lost does.
+func (w *world) declareLost(name string) {
+	w.setDown(name, true)
+	lost := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{Taints: []corev1.Taint{machines.LostTaint}}}
+	_, err := w.api.CoreV1().Nodes().Update(w.t.Context(), lost, metav1.UpdateOptions{})
+	must(w.t, err)
+}
+
 func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
 	w := newWorld(t)
 	w.lead(fencing.Epoch{})
@@ -21,22 +30,23 @@ func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
 	w.write(dir, "newer")
 	w.provision("unsaved", "agent", "only")
 
-	all, err := w.Rescues(t.Context())
+	all, err := w.Rescues(t.Context(), func(string) bool { return false }, volumes.Search{})
 	must(t, err, all["agent"][0].Err)
 	expectError(t, all["agent"][1].Err, "no backup")
 	expectError(t, all["server"][0].Err, "on server itself")
-	restore := func() error { return w.RestoreElsewhere(t.Context(), all["agent"][:1], "server", nil)[0].Err }
-	expectError(t, restore(), "no longer lost")
 
-	w.setDown("agent", true)
-	lost := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "agent"}, Spec: corev1.NodeSpec{Taints: []corev1.Taint{machines.LostTaint}}}
-	_, err = w.api.CoreV1().Nodes().Update(t.Context(), lost, metav1.UpdateOptions{})
-	must(t, err, restore())
+	w.declareLost("agent")
+	plans, err := w.PlanRescue(t.Context(), volumes.RescueRequest{Lost: "agent", Node: "server"})
+	must(t, err)
+	restore := func() error { return w.Rescue(t.Context(), slices.Clone(plans[:1]), nil)[0].Err }
+	must(t, restore())
 	w.write(w.expect("data", "server", "saved"), "changed")
 	expectError(t, restore(), "no longer lost")
 	w.expect("data", "server", "changed")
 
 	w.setDown("agent", false)
+	_, err = w.api.CoreV1().Nodes().Update(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "agent"}}, metav1.UpdateOptions{})
+	must(t, err)
 	for range 2 {
 		must(t, w.SetAside(t.Context(), "agent", func(message string) { t.Log(message) }))
 	}

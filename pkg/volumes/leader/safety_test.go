@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -111,7 +112,7 @@ func TestResultOfRestoreExpiresAndRecoveryDoesNotRepeatIt(t *testing.T) {
 	stop()
 	w.lead(fencing.Epoch{ID: "restored"})
 	r := w.recovery(volumes.Recovery{Epoch: "restored", Snapshot: "first", RollBack: true})
-	must(t, r.submitAll(t.Context()))
+	must(t, r.submitAll(t.Context(), true))
 	w.settle()
 	w.write(dir, "new")
 	w.finishLongAgo("shop/data")
@@ -121,7 +122,7 @@ func TestResultOfRestoreExpiresAndRecoveryDoesNotRepeatIt(t *testing.T) {
 			return err
 		}
 		return state.ErrPending
-	}), r.submitAll(t.Context()))
+	}), r.submitAll(t.Context(), true))
 	w.settle()
 	w.expect("data", "agent", "new")
 }
@@ -143,10 +144,14 @@ func TestDeletionOfOldResultSparesNextOperation(t *testing.T) {
 func TestWhichBackupARecoveryTakes(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	var all []repository.Stored
+	var all []copies.Copy
+	volume := copies.Identity{Volume: "pv", Origin: "pv"}
 	for i, set := range []string{"damaged", "newest", "older", "oldest"} {
-		all = append(all, repository.Stored{Backup: repository.Backup{Set: set, Time: now.Add(-time.Duration(i) * time.Hour)}})
+		c := copies.Copy{Kind: copies.Backup, State: copies.Usable, Identity: volume, Time: now.Add(-time.Duration(i) * time.Hour)}
+		c.Backup.Set = set
+		all = append(all, c)
 	}
+	all[0].State = copies.Damaged
 	for name, c := range map[string]struct {
 		recovery volumes.Recovery
 		drill    bool
@@ -160,7 +165,8 @@ func TestWhichBackupARecoveryTakes(t *testing.T) {
 		"snapshot before all":       {volumes.Recovery{RollBack: true, Saved: now.Add(-9 * time.Hour)}, false, "newest", false},
 		"second drill":              {volumes.Recovery{RollBack: true, Snapshot: "oldest"}, true, "newest", true},
 	} {
-		if b, replace := (recovery{Recovery: c.recovery, drill: c.drill}).pick(all, all[1:]); b.Set != c.want || replace != c.replace {
+		choice, replace := recovery{Recovery: c.recovery, drill: c.drill}.pick(all, volume)
+		if b := choice.Taken.Backup; b.Set != c.want || replace != c.replace {
 			t.Errorf("%s: got %s, %v", name, b.Set, replace)
 		}
 	}

@@ -10,8 +10,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
-	"github.com/kelp-project/kelp/pkg/volumes"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -116,43 +114,4 @@ func (r recovery) markLost(ctx context.Context) error {
 func predates(r repository.Record, m registry.Machine) bool {
 	onDisk := r.Location.Server == m.Name && !r.Location.InBucket()
 	return onDisk && len(r.Backups) > 0 && r.Backups[len(r.Backups)-1].Time.Before(m.Joined)
-}
-
-// takeNewest lets a recovery use a backup that was found after its start, for example because the bucket
-// or another server was down then.
-func (m *mover) takeNewest(ctx context.Context) error {
-	all, err := m.c.Repositories.List(ctx)
-	if err != nil {
-		return err
-	}
-	if r, found := all[m.Repository]; found {
-		release, err := m.c.locks.acquire(ctx, lockKey(r))
-		if err != nil {
-			return err
-		}
-		defer release()
-		if _, err := m.c.survey(ctx, &r, job.Survey{}); err != nil && !errors.Is(err, job.ErrGone) {
-			return err
-		}
-		all[r.Name] = r
-	}
-	usable, err := usableOf(ctx, m.c.Cluster, repository.BackupsOf(all, func(r repository.Record) bool { return r.Volume == m.Volume }))
-	if len(usable) > 0 && usable[0].Time.After(m.Backup.Time) {
-		m.Repository, m.Backup = usable[0].Repository.Name, usable[0].Backup
-	}
-	return err
-}
-
-// usableOf returns the backups that are not known to be damaged or gone.
-func usableOf(ctx context.Context, c *volumes.Cluster, backups []repository.Stored) (usable []repository.Stored, err error) {
-	for _, b := range backups {
-		gone, err := c.GoneWithServer(ctx, b.Repository.Location)
-		if err != nil {
-			return nil, err
-		}
-		if !gone && b.Repository.Problem == "" {
-			usable = append(usable, b)
-		}
-	}
-	return usable, nil
 }

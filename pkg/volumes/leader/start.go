@@ -84,7 +84,7 @@ func (r recovery) run(ctx context.Context) error {
 		health.Report(ctx, health.VolumeCheckFailed, unsearched)
 	}
 	if r.requested {
-		if err := r.submitAll(ctx); err != nil {
+		if err := r.submitAll(ctx, unsearched == nil); err != nil {
 			return err
 		}
 	}

@@ -50,7 +50,7 @@ func TestStaticVolumeIsRestoredOnlyIntoEmptyDirectory(t *testing.T) {
 
 	must(t, os.RemoveAll(dir))
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RestoreRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	if got := describe(t, dir); got != want {
 		t.Errorf("the restored volume has\n%s\nwant\n%s", got, want)

@@ -45,25 +45,37 @@ func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Rep
 		return job.Report{}, err
 	}
 	defer release()
-	r, err := m.c.Jobs.Run(ctx, node, m.job(kind), nil)
+	r, err := m.c.Jobs.Run(ctx, node, m.job(node, kind), nil)
 	if errors.Is(err, job.ErrUnreachable) {
 		err = fmt.Errorf("%w; if it is lost, run kelp node lost %s", err, node)
 	}
 	return r, err
 }
 
-// job returns a job for the directory.
-func (m *mover) job(kind job.Kind) job.Job {
+// job returns a job for the directory on a node.
+func (m *mover) job(node string, kind job.Kind) job.Job {
 	j := job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{{Directory: m.Directory, Path: m.SourcePath}}}
-	j.Origin = volumedir.Origin{Claim: m.Claim, Reason: volumedir.DataReplaced, Shape: m.Shape}
-	j.IfMissing, j.IfEmpty = m.KeepsExisting(time.Now()), m.IfEmpty
-	switch m.op.Kind {
-	case operation.Move:
-		j.Origin.Reason = volumedir.VolumeMoved
-	case operation.Undelete:
+	j.Origin = m.originOn(node)
+	j.IfMissing = m.KeepsExisting(time.Now())
+	j.IfEmpty = m.IfEmpty
+	if m.Entry != "" {
 		j.IDs = []string{m.Entry}
 	}
 	return j
+}
+
+// originOn describes the directory that the transfer moves to the trash of a node.
+func (m *mover) originOn(node string) volumedir.Origin {
+	origin := volumedir.Origin{Claim: m.Claim, Reason: volumedir.DataReplaced, Shape: m.Shape, Until: m.Stopped}
+	switch {
+	case node != m.Source: // it has kept a directory that the claim did not use
+		origin.Reason = volumedir.NodeLost
+		origin.Until = time.Time{}
+	case m.op.Kind == operation.Move:
+		origin.Reason = volumedir.VolumeMoved
+		origin.MovedTo = m.Target
+	}
+	return origin
 }
 
 // runJobUnlessGone is runJob, for a job that is not needed on a node that is gone.
@@ -94,7 +106,7 @@ func (m *mover) checkNodes(ctx context.Context) error {
 
 // hasOldData reports whether the claim had files before. A restore into a new claim must not sound as if
 // it touched the original.
-func (m *mover) hasOldData() bool { return m.Source != "" && !m.IfEmpty }
+func (m *mover) hasOldData() bool { return m.Source != "" && !m.IfEmpty && !m.Kept }
 
 // stopPods keeps new pods from the old directory, deletes those that use it, and waits until the node
 // confirms that their containers have ended.
@@ -108,7 +120,11 @@ func (m *mover) stopPods(ctx context.Context) error {
 	if err := m.deletePods(ctx, func(node string) bool { return node == m.Source }); err != nil {
 		return err
 	}
-	return m.awaitUnused(ctx)
+	if err := m.awaitUnused(ctx); err != nil {
+		return err
+	}
+	m.Stopped = time.Now()
+	return nil
 }
 
 // awaitUnused waits until nothing has the old directory mounted. A pod's object can be gone while its

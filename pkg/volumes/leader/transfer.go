@@ -66,11 +66,12 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 		return m.runJob(ctx, m.Target, job.Inspect)
 	case operation.CheckNodes:
 		err = m.checkNodes(ctx)
+	case operation.ChooseCopy:
+		err = m.chooseCopy(ctx)
 	case operation.RestoreBackup:
 		err = m.restoreBackup(ctx)
 	case operation.TakeFromTrash:
-		m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
-		return m.runJob(ctx, m.Target, job.Undelete)
+		err = m.takeFromTrash(ctx)
 	case operation.ReceiveFiles:
 		m.c.show(ctx, m.op, "importing files on node %s", m.Target)
 		return m.runJob(ctx, m.Target, job.Import)
@@ -103,13 +104,16 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	entry := log.G(ctx).WithField("name", t.Claim).WithField("node", t.Target)
 	switch {
 	case t.Cause != "":
-		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed", operation.Import: "VolumeImportFailed"}
+		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed", operation.Import: "VolumeImportFailed", operation.Rebind: "VolumeMoveFailed"}
 		c.event(ctx, t.Claim, true, reasons[op.Kind], t.Cause)
 		return errors.New(t.Cause)
 	case op.Kind == operation.Move:
 		entry.Info("moved volume")
 		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from node %s to node %s", t.Source, t.Target))
-	case op.Kind == operation.Undelete:
+	case op.Kind == operation.Rebind:
+		entry.WithField("path", t.Path).Info("bound volume to the new data directory")
+		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from %s to %s with the data directory of node %s", t.SourcePath, t.Path, t.Target))
+	case t.Entry != "" && !t.Kept:
 		entry.Info("undeleted volume")
 		c.event(ctx, t.Claim, false, "VolumeUndeleted", fmt.Sprintf("brought %s back from the trash of node %s", t.Entry, t.Target))
 	case op.Kind == operation.Import:
@@ -118,12 +122,20 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	case t.Kept && !t.IfMissing:
 		entry.Warn("did not roll back volume, because the restore of the cluster is too long ago")
 		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")
+	case t.Kept && t.Source != t.Target:
+		entry.Info("bound volume to the directory that the node still had")
+		c.event(ctx, t.Claim, false, "VolumeRestored", "bound to the directory that node "+t.Target+" still had")
 	case !t.Kept:
 		entry.WithField("version", t.Backup.Set).Info("restored volume")
 		if caveat := t.Backup.Caveat(); caveat != "" {
 			c.event(ctx, t.Claim, true, "VolumeBackupNotConsistent", "the restored backup is "+caveat)
 		}
 		c.event(ctx, t.Claim, false, "VolumeRestored", fmt.Sprintf("restored from snapshot %s on node %s, backed up at %s", t.Backup.Set, t.Target, t.Backup.Time.UTC().Format(time.RFC3339)))
+	}
+	if t.Recovery { // a command prints them
+		for _, note := range t.PassedOver {
+			c.event(ctx, t.Claim, true, "VolumeCopyPassedOver", note)
+		}
 	}
 	if notice := volumedir.OneNodeNotice(t.Shape.AccessModes, t.Target); notice != "" && t.Source != t.Target {
 		c.event(ctx, t.Claim, false, volumedir.OneNodeReason, notice)

@@ -20,7 +20,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -173,7 +172,7 @@ func TestCancelEndsRecoveryThatWaits(t *testing.T) {
 	dir := w.provision("data", "agent", "first")
 	all, err := w.Volumes(t.Context())
 	w.setDown("agent", true)
-	must(t, err, recovery{Cluster: w.Cluster}.submitOne(t.Context(), all[0], []repository.Stored{{}}))
+	must(t, err, recovery{Cluster: w.Cluster}.submitOne(t.Context(), all[0], nil))
 	w.lead(fencing.Epoch{})
 	expectError(t, w.Move(t.Context(), "shop/data", "server", nil).Err, "a restore of claim shop/data is in progress")
 	must(t, w.Cancel(t.Context(), "shop/data", nil))

@@ -77,8 +77,8 @@ func TestDeclinedOrFailedUndeleteKeepsEntry(t *testing.T) {
 	w.deleteClaim("data", w.provision("data", "agent", "orders"))
 	w.provision("data", "server", "current")
 	w.lead(fencing.Epoch{})
-	no := func(r volumes.Replacement) error { return fmt.Errorf("declined for %s on %s", r.Claim, r.Node) }
-	expectError(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", Confirm: no}, nil).Err, "declined for shop/data on server")
+	no := volumes.Questions{Confirm: func(p []volumes.Plan) error { return fmt.Errorf("declined for %s on %s", p[0].Claim, p[0].Replaces) }}
+	expectError(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", Questions: no}, nil).Err, "declined for shop/data on server")
 
 	w.api.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, errors.New("the API is down")

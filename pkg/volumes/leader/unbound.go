@@ -9,24 +9,33 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // submitUnbound restores the volumes that claims of the snapshot have got after it was saved. The
 // provisioner would give them empty ones. It names a volume after the UID of its claim.
-func (r recovery) submitUnbound(ctx context.Context, byVolume map[string][]repository.Stored) error {
+func (r recovery) submitUnbound(ctx context.Context, found volumes.Found) error {
 	claims, err := r.Kube.CoreV1().PersistentVolumeClaims("").List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
 	for _, claim := range claims.Items {
-		backups, name := byVolume["pvc-"+string(claim.UID)], claim.Namespace+"/"+claim.Name
-		if len(backups) == 0 || r.Submitted[name] || !volumes.AwaitsOwnVolume(&claim) {
+		name := claim.Namespace + "/" + claim.Name
+		if r.Submitted[name] || !volumes.AwaitsOwnVolume(&claim) {
 			continue
 		}
-		if err := r.submitInto(ctx, &claim, backups[0]); err != nil {
+		volume := volumes.OwnVolumeName(claim.UID)
+		rule := copies.Rule{Of: copies.Identity{Volume: volume, Origin: volume}, Into: volume}
+		if r.takesOnlyBackups() {
+			rule.Wants = copies.Backup
+		}
+		choice, err := copies.Choose(r.earlier(found.Of(name)), rule)
+		if err != nil {
+			continue // it has never had a volume
+		}
+		if err := r.submitInto(ctx, &claim, choice); err != nil {
 			return fmt.Errorf("restore %s: %w", name, err)
 		}
 		r.Submitted[name] = true
@@ -34,16 +43,18 @@ func (r recovery) submitUnbound(ctx context.Context, byVolume map[string][]repos
 	return nil
 }
 
-func (r recovery) submitInto(ctx context.Context, claim *corev1.PersistentVolumeClaim, b repository.Stored) error {
-	repo := b.Repository
-	claim.Spec.VolumeName = repo.Volume // its pods wait from now on
+func (r recovery) submitInto(ctx context.Context, claim *corev1.PersistentVolumeClaim, choice copies.Choice) error {
+	volume := volumes.OwnVolumeName(claim.UID)
+	claim.Spec.VolumeName = volume // its pods wait from now on
 	if _, err := r.Kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(ctx, claim, metav1.UpdateOptions{}); err != nil {
 		return err
 	}
 	t := operation.Transfer{
-		Claim: repo.Claim, Volume: repo.Volume, Directory: volumedir.Name(repo.Volume, claim.Namespace, claim.Name), Shape: repo.Shape,
-		Target: repo.Shape.Node, Repository: repo.Name, Backup: b.Backup, Recovery: true, IfMissing: true,
+		Claim: choice.Taken.Claim, Volume: volume, Directory: volumedir.Name(volume, claim.Namespace, claim.Name),
+		Shape: volumes.ShapeFor(choice.Taken), IfMissing: true,
 	}
+	t.Target = t.Shape.Node
+	t.Take(choice)
 	gone, err := r.Gone(ctx, t.Target)
 	if err != nil {
 		return err
@@ -54,7 +65,5 @@ func (r recovery) submitInto(ctx context.Context, claim *corev1.PersistentVolume
 		}
 		t.Target = r.own.Server
 	}
-	op := operation.NewTransfer(operation.Restore, t)
-	op.Accepted, op.Epoch = true, r.Epoch
-	return r.Operations.Submit(ctx, op)
+	return r.submit(ctx, t)
 }

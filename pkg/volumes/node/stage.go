@@ -24,9 +24,6 @@ func (t *task) stage(ctx context.Context, at job.Target, result *job.Report) err
 	if err := t.checkRawLink(repo.Program, t.RawLink); err != nil {
 		return err
 	}
-	if err := t.checkDisk(at.Directory); err != nil {
-		return err
-	}
 	staging := t.storage().Staging(at.Directory, t.Operation)
 	dir, resumed, err := staging.Begin(ctx, repo.Program.RestoresChanges() && !t.Afresh)
 	if err != nil {

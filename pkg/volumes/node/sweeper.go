@@ -77,7 +77,23 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 		log.G(ctx).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Info("deleted expired volume from the trash")
 	}
 	s.entries = kept
-	return errors.Join(append(failed, s.reclaim(ctx, kept, 0))...)
+	return errors.Join(append(failed, s.makeRoom(ctx))...)
+}
+
+// makeRoom deletes the oldest entries while space is short, unless a restore or move uses that space.
+func (s *Sweeper) makeRoom(ctx context.Context) error {
+	if len(s.entries) == 0 {
+		return nil
+	}
+	release, err := s.trash.Claim()
+	if errors.Is(err, volumedir.ErrProtected) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer release()
+	return s.reclaim(ctx, s.entries, 0)
 }
 
 // list reads the trash again if it may have changed.

@@ -25,7 +25,7 @@ func (t *task) storage() volumedir.Storage { return volumedir.At(t.Paths.LocalSt
 
 // check returns an error if a name in the job could lead outside the volumes or the repositories.
 func (t *task) check() error {
-	forWholeNode := t.Kind == job.Measure || t.Kind == job.ListTrash || t.Kind == job.Purge
+	forWholeNode := t.Kind == job.Measure || t.Kind == job.ListTrash || t.Kind == job.Purge || t.Kind == job.Date
 	lacksTarget := !forWholeNode && len(t.Targets) == 0
 	lacksEntry := t.Kind == job.Undelete && len(t.IDs) != 1
 	badOperation := t.Operation != "" && !repository.ValidName.MatchString(t.Operation)
@@ -53,6 +53,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		return t.listTrash(ctx, result)
 	case job.Purge:
 		return t.purge(ctx)
+	case job.Date:
+		t.date(ctx, result)
+		return nil
 	}
 	at := t.Targets[0]
 	if volumedir.IsStaticName(at.Directory) && t.Kind != job.Backup {
@@ -63,8 +66,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		result.Copies = t.backUp(ctx)
 		return nil
 	case job.Inspect:
+		err = t.inspect(ctx, at, result)
 	case job.Stage:
-		err = t.stage(ctx, at, result)
+		err = t.sparingTrash(ctx, at, func(ctx context.Context) error { return t.stage(ctx, at, result) })
 		result.Purged = t.purged
 	case job.Import:
 		err = t.receive(ctx, at)
@@ -120,6 +124,19 @@ func (t *task) swap(at job.Target, result *job.Report) error {
 	return err
 }
 
+// inspect reports why the directory of a volume may not have its newest data.
+func (t *task) inspect(ctx context.Context, at job.Target, result *job.Report) error {
+	if err := t.checkDisk(at.Directory); err != nil {
+		result.Unmounted = err.Error()
+	}
+	err := t.storage().CheckFollowed(ctx, at.Path)
+	if errors.As(err, new(volumedir.LeftBehindError)) {
+		result.LeftBehind = err.Error()
+		return nil
+	}
+	return err
+}
+
 func (t *task) findUsers(at job.Target, result *job.Report) error {
 	err := t.storage().CheckUnused(at.Directory)
 	if errors.Is(err, volumedir.ErrInUse) {
@@ -146,6 +163,10 @@ func (t *task) measureAll(ctx context.Context, result *job.Report) error {
 	found, err := t.storage().Inventory()
 	result.Used, result.Unwritable = map[string]int64{}, found.ReadOnly || found.Full
 	t.measureStatic(ctx, result)
+	if len(found.Volumes)+len(t.Static) > 0 {
+		mounts, _ := t.storage().ReadMounts(t.Static...) // the sizes are still of use
+		result.Hidden = mounts.Hidden()
+	}
 	for _, v := range found.Volumes {
 		if v.State != volumedir.Present {
 			continue

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/containerd/log"
@@ -18,20 +19,47 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// listTrash reports the entries of this node's trash, with their sizes.
+// listTrash reports the entries of this node's trash with their sizes, and the space on their disk.
 func (t *task) listTrash(ctx context.Context, result *job.Report) error {
+	space, _ := disk.Measure(t.Paths.LocalStorage) // without figures, a stage checks for itself
+	result.Disk = &job.Disk{Total: space.Total, Free: space.Free, Reserve: space.Reserve()}
 	trash := t.storage().Trash()
 	entries, err := trash.List()
 	limited, cancel := context.WithTimeout(ctx, job.MeasureTrashTimeout)
 	defer cancel()
 	for _, e := range entries {
+		if t.Claim != "" && e.Claim != t.Claim && e.Claim != "" {
+			continue
+		}
 		d := job.Deleted{Entry: e, Bytes: -1}
-		if u, err := measure(limited, trash.Path(e.ID)); err == nil {
+		u, err := measure(limited, trash.Path(e.ID))
+		if err == nil {
 			d.Bytes = u.bytes
+		}
+		if e.Reason == volumedir.NodeLost {
+			d.Changed = u.changed
 		}
 		result.Trash = append(result.Trash, d)
 	}
 	return err
+}
+
+// date reports the size and the last change of each directory that the job names.
+func (t *task) date(ctx context.Context, result *job.Report) {
+	limited, cancel := context.WithTimeout(ctx, job.MeasureTrashTimeout)
+	defer cancel()
+	result.Trees = map[string]job.Tree{}
+	for _, directory := range t.IDs {
+		if !volumedir.ValidName(directory) {
+			continue
+		}
+		u, err := measure(limited, filepath.Join(t.Paths.LocalStorage, directory))
+		tree := job.Tree{Changed: u.changed}
+		if err == nil {
+			tree.Bytes = u.bytes
+		}
+		result.Trees[directory] = tree
+	}
 }
 
 // purge deletes the entries that the job names.
@@ -77,44 +105,11 @@ func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need 
 			continue
 		}
 		log.G(ctx).WithField("name", e.Claim).WithField("path", r.trash.Path(e.ID)).Warn("deleted volume from the trash early, because disk space is short")
-		r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s) from the trash", e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339)))
+		r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s, ID %s) from the trash", e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339), e.ID))
 		// btrfs counts deleted files as free only with its next transaction.
 		_ = atomicfile.SyncFileSystem(r.trash.Dir()) // at worst one more entry is deleted
 	}
 	return errors.Join(failed...)
-}
-
-// makeRoom returns an error unless need bytes fit on the disk of the volumes. It deletes from the trash
-// only if that is enough, and records the claims of that data.
-func (t *task) makeRoom(ctx context.Context, need int64) error {
-	var full *disk.FullError
-	if err := disk.Check(t.Paths.LocalStorage, need); !errors.As(err, &full) {
-		return err
-	}
-	r := t.reclaimer()
-	entries, err := r.trash.ListExpendable()
-	if err != nil {
-		return errors.Join(full, err)
-	}
-	room := full.Space.Spare()
-	for _, e := range entries {
-		if used, err := measure(ctx, r.trash.Path(e.ID)); err == nil {
-			room += used.bytes
-		}
-	}
-	if room < need {
-		return full
-	}
-	err = r.reclaim(ctx, entries, need)
-	for _, e := range entries {
-		if !atomicfile.Exists(r.trash.Path(e.ID)) {
-			t.purged = append(t.purged, e.Claim)
-		}
-	}
-	if stillFull := disk.Check(t.Paths.LocalStorage, need); stillFull != nil {
-		return errors.Join(stillFull, err)
-	}
-	return nil
 }
 
 // warnOfPurge records an event of this node.

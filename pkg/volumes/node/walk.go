@@ -85,10 +85,22 @@ type usage struct {
 	sparse bool // a file has holes
 	// rawLink is the quoted name of a link whose target is not UTF-8, or "".
 	rawLink string
+	// changed is the latest ctime, which pods cannot set. The directory itself counts with its mtime,
+	// because a rename changes its ctime.
+	changed time.Time
 }
 
+// measure returns the usage of a directory. After an error, that is the part that it has seen.
 func measure(ctx context.Context, path string) (u usage, err error) {
+	var top unix.Stat_t
+	if err := unix.Stat(path, &top); err != nil {
+		return u, fmt.Errorf("inspect %s: %w", path, err)
+	}
+	u.changed = time.Unix(0, min(top.Mtim.Nano(), top.Ctim.Nano()))
 	err = walk(ctx, path, func(dir int, name string, st *unix.Stat_t) error {
+		if at := time.Unix(st.Ctim.Unix()); at.After(u.changed) {
+			u.changed = at
+		}
 		if !utf8.ValidString(linkTarget(dir, name, st)) {
 			u.rawLink = quotePath(name)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -105,7 +106,7 @@ func released(pv *corev1.PersistentVolume) bool {
 func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) error {
 	path := volumedir.PathOf(pv)
 	if pv.Annotations[volumedir.NodeAnnotation] == "" || !strings.HasPrefix(filepath.Base(path), pv.Name+"_") {
-		return fmt.Errorf("directory %q was not created by kelp; remove it manually, then delete the PersistentVolume", path)
+		return fmt.Errorf("directory %q was not created by kelp, which deletes no such data: if you no longer need it, remove it yourself, then delete the PersistentVolume", path)
 	}
 	for _, other := range all {
 		if used := volumedir.PathOf(other); other.Name != pv.Name && (used == path || strings.HasPrefix(used, path+"/")) {
@@ -117,7 +118,7 @@ func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) erro
 
 // OriginOf describes the data of a released PersistentVolume for the trash.
 func OriginOf(pv *corev1.PersistentVolume) volumedir.Origin {
-	origin := volumedir.Origin{Reason: volumedir.ClaimDeleted, Shape: volumedir.ShapeOf(pv).Continuing(pv.Name)}
+	origin := volumedir.Origin{Reason: volumedir.ClaimDeleted, Shape: volumedir.ShapeOf(pv).Continuing(pv.Name), Until: time.Now()}
 	if claim := pv.Spec.ClaimRef; claim != nil {
 		origin.Claim = claim.Namespace + "/" + claim.Name
 	}

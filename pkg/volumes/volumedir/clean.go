@@ -13,9 +13,13 @@ import (
 )
 
 // Clean removes all staging directories of a volume. It deletes only copies that were not swapped in.
-// Data that a swap has replaced goes to the trash, with the claim and shape of origin.
+// Data that a swap has replaced goes to the trash, with the claim and shape of origin. With the reason
+// NodeLost, it stays there until a person deletes it.
 func (s Storage) Clean(ctx context.Context, name string, origin Origin) error {
-	origin.Reason = DataReplaced
+	if origin.Reason != NodeLost {
+		origin.Reason = DataReplaced
+	}
+	origin.MovedTo = ""
 	entries, _ := os.ReadDir(s.dir) // without a storage directory there are none
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), stagingPrefix(name)) {

@@ -25,6 +25,11 @@ type Origin struct {
 	Claim  string `json:"claim,omitempty"` // namespace/name
 	Reason Reason `json:"reason,omitempty"`
 	Shape  Shape  `json:"shape,omitzero"`
+	// Until is when pods could last write to the data, by the clock that also dates backups. It is zero if
+	// the leader does not know that, or has format 4.
+	Until time.Time `json:"until,omitzero"`
+	// MovedTo is the node that has got the volume, if the reason is a move.
+	MovedTo string `json:"movedTo,omitempty"`
 }
 
 // Shape is what is needed to create a claim and its PersistentVolume again.
@@ -66,8 +71,7 @@ func ValidID(id string) bool { return validID.MatchString(id) }
 // newEntry returns the entry for the data of a volume. Its name gives the claim, unless origin does.
 func newEntry(name string, origin Origin) Entry {
 	if origin.Claim == "" {
-		_, claim, _ := strings.Cut(name, "_")
-		origin.Claim = strings.Replace(claim, "_", "/", 1)
+		origin.Claim = ClaimOf(name)
 	}
 	return Entry{ID: strings.ToLower(rand.Text()[:10]), Origin: origin, Directory: name, Deleted: time.Now()}
 }

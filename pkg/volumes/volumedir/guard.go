@@ -29,8 +29,11 @@ func GuardOf(cfg config.Config) Guard { return Guard{cfg.Paths(), cfg.Node.Name}
 // Check is Storage.CheckMount, and also checks static volumes. The PersistentVolume may be nil.
 func (g Guard) Check(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error) {
 	storage := At(g.Paths.LocalStorage)
-	if ours, err = storage.CheckMount(ctx, path); ours || pv == nil || !IsStatic(pv) {
+	if ours, err = storage.CheckMount(ctx, path); ours || pv == nil {
 		return ours, err
+	}
+	if !IsStatic(pv) {
+		return storage.checkFormerMount(ctx, path)
 	}
 	s := Static{PathOf(pv), storage}
 	v, err := s.Inspect()

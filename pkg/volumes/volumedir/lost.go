@@ -2,7 +2,8 @@ package volumedir
 
 import "slices"
 
-// NodeLost is the reason for data that a lost node has brought back, after an older backup took its place.
+// NodeLost is the reason for data that a node has kept while its claim went on with another copy, as
+// after the loss of that node.
 const NodeLost Reason = "lost"
 
 // Expendable reports whether kelp may delete the entry when it is old or space is short.

@@ -1,7 +1,6 @@
 package volumedir
 
 import (
-	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -59,20 +58,4 @@ func (m Metadata) tooLarge() bool {
 // Named returns the metadata for a new object. The API server accepts the managers only afterwards.
 func (m Metadata) Named(namespace, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: maps.Clone(m.Labels), Annotations: maps.Clone(m.Annotations)}
-}
-
-// originAnnotation of a PersistentVolume names the deleted one whose claim kelp has created again.
-const originAnnotation = "backup.kelp.io/origin"
-
-// FirstName returns the first name of the volume that has this shape and a name.
-func (s Shape) FirstName(name string) string {
-	return cmp.Or(s.OfVolume.Annotations[originAnnotation], name)
-}
-
-// Continuing returns the shape of a new volume that continues the one with a name.
-func (s Shape) Continuing(name string) Shape {
-	annotations := map[string]string{originAnnotation: name}
-	maps.Copy(annotations, s.OfVolume.Annotations)
-	s.OfVolume.Annotations = annotations
-	return s
 }

@@ -77,11 +77,29 @@ func findUser(proc, dir string, mayBeDisk bool) (string, error) {
 	if mayBeDisk {
 		home = placeOf(own, dir)
 	}
+	here := data.mountedAt(own, home)
+	var user string
+	err = eachNamespace(proc, func(process string, mounts []*mountinfo.Info) bool {
+		// A service with its own namespace, such as systemd-logind, has copies of the host's mounts.
+		if point := data.mountedAt(mounts, home); point != "" && point != here {
+			command, _ := os.ReadFile(filepath.Join(process, "comm")) // the ID is enough without it
+			user = fmt.Sprintf("process %s (%s) has it at %s", filepath.Base(process), strings.TrimSpace(string(command)), point)
+		}
+		return user == ""
+	})
+	if user == "" && here != "" {
+		user = "it is mounted at " + here
+	}
+	return user, err
+}
+
+// eachNamespace calls a function with one process of each mount namespace but that of kelp, until it
+// returns false.
+func eachNamespace(proc string, each func(process string, mounts []*mountinfo.Info) bool) error {
 	processes, err := os.ReadDir(proc)
 	if err != nil {
-		return "", err
+		return err
 	}
-	here := data.mountedAt(own, home)
 	seen := map[string]bool{namespaceOf(filepath.Join(proc, "self")): true}
 	for _, p := range processes {
 		if _, err := strconv.Atoi(p.Name()); err != nil {
@@ -97,19 +115,14 @@ func findUser(proc, dir string, mayBeDisk bool) (string, error) {
 			continue
 		}
 		if err != nil {
-			return "", err
+			return err
 		}
 		seen[namespace] = true
-		// A service with its own namespace, such as systemd-logind, has copies of the host's mounts.
-		if point := data.mountedAt(mounts, home); point != "" && point != here {
-			command, _ := os.ReadFile(filepath.Join(process, "comm")) // the ID is enough without it
-			return fmt.Sprintf("process %s (%s) has it at %s", p.Name(), strings.TrimSpace(string(command)), point), nil
+		if !each(process, mounts) {
+			break
 		}
 	}
-	if here != "" {
-		return "it is mounted at " + here, nil
-	}
-	return "", nil
+	return nil
 }
 
 // namespaceOf returns a name that processes share if they have the same mounts.
@@ -166,7 +179,7 @@ func placeOf(mounts []*mountinfo.Info, path string) source {
 // mountedAt returns where the directory or a part of it is mounted, except at home, or "".
 func (s source) mountedAt(mounts []*mountinfo.Info, home source) string {
 	for _, m := range mounts {
-		if m.Major == s.major && m.Minor == s.minor && contains(s.path, m.Root) && placeOf(mounts, m.Mountpoint) != home {
+		if s.isMountOf(m) && placeOf(mounts, m.Mountpoint) != home {
 			return m.Mountpoint
 		}
 	}

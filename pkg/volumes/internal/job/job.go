@@ -42,6 +42,7 @@ const (
 	ListTrash Kind = "list-trash"
 	Undelete  Kind = "undelete" // stages the entry with the first of IDs
 	Purge     Kind = "purge"    // deletes the entries with IDs
+	Date      Kind = "date"     // returns the size and the last change of the directories with the names in IDs
 )
 
 // Jobs that compare the copy of a move with its source.
@@ -102,6 +103,10 @@ type Job struct {
 	IfEmpty bool `json:"ifEmpty,omitempty"`
 	// Origin describes the data that the job moves to the trash.
 	Origin volumedir.Origin `json:"origin,omitzero"`
+	// Room is what a stage may delete.
+	Room Room `json:"room,omitzero"`
+	// Claim limits a listing of the trash, unless the node has format 4.
+	Claim string `json:"claim,omitempty"`
 }
 
 // Target is a volume, a repository, or both.
@@ -149,6 +154,17 @@ type Report struct {
 	InUse string    `json:"inUse,omitempty"` // what has the volume mounted
 	Kept  bool      `json:"kept,omitempty"`  // because of IfMissing
 	Trash []Deleted `json:"trash,omitempty"`
+	// Disk is that of the trash. A node of format 4 reports none.
+	Disk *Disk `json:"disk,omitempty"`
+	// Trees is the result of a date job, by directory.
+	Trees map[string]Tree `json:"trees,omitempty"`
+	// Unmounted is set by an inspection if the disk of the volumes seems to be missing.
+	Unmounted string `json:"unmounted,omitempty"`
+	// LeftBehind is set by an inspection if the path of the target is outside the storage directory, and has
+	// data that the volume in that directory lacks.
+	LeftBehind string `json:"leftBehind,omitempty"`
+	// Hidden has the parts of volumes that containers do not write to, by directory.
+	Hidden map[string]volumedir.Hidden `json:"hidden,omitempty"`
 }
 
 // Copied is the result of a backup for one target.
@@ -180,18 +196,6 @@ type DigestRequest struct {
 	// Prefix is the start of the keys. Their next byte selects the part.
 	Prefix []byte `json:"prefix,omitempty"`
 }
-
-// Deleted is data in the trash of a node.
-type Deleted struct {
-	volumedir.Entry
-	Node  string `json:"node"`
-	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
-	// Expires is when the node deletes it, unless space is short earlier.
-	Expires time.Time `json:"expires,omitzero"`
-}
-
-// MeasureTrashTimeout is how long a node measures its trash before it lists the rest without sizes.
-const MeasureTrashTimeout = 5 * time.Second
 
 // Uses reports whether the job uses the directory or the repository of a target.
 func (j Job) Uses(t Target) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -20,6 +21,7 @@ const (
 	Retry
 	InspectTarget
 	CheckNodes
+	ChooseCopy
 	RestoreBackup
 	TakeFromTrash
 	ReceiveFiles
@@ -65,10 +67,14 @@ func Decide(v View) Decision {
 	if err := v.readReport(); err != nil {
 		return v.refuse(err)
 	}
-	stepIsDone := v.Last != 0 && v.Last != InspectTarget
+	stepIsDone := v.Last != 0 && v.Last != InspectTarget && v.Last != ChooseCopy
 	switch {
 	case v.Kept && v.Reversible():
 		return v.advance(StepBind)
+	case v.Last == ChooseCopy && v.Step == StepInspect: // the choice has another source
+		return v.advance(StepInspect)
+	case v.Last == InspectTarget && v.Step == StepStage && v.Recovery && v.Entry == "":
+		return Decision{Action: ChooseCopy, Transfer: v.Transfer}
 	case stepIsDone && v.Step == StepUndo:
 		return v.advance(StepDone)
 	case stepIsDone, v.Step == StepCopy && v.Kind != Move:
@@ -105,10 +111,14 @@ func (v *View) readReport() error {
 	swapRefused := v.Last == Swap && v.Report.Kept
 	switch {
 	case !mustKeep && !swapRefused:
+	case v.Report.LeftBehind != "" && v.Source == v.Target:
+		return job.Failf("%w: %s", errLeftBehind, job.Reason(v.Report.LeftBehind))
 	case found.State == volumedir.Replaced:
 		return job.Failf("%s: mount its disk, or %w", job.Reason(found.Problem()), errForeign)
 	case found.State == volumedir.Present:
 		v.Kept = true
+	case v.Kind == Rebind:
+		return job.Failf("%s", job.Reason(found.Problem()))
 	case swapRefused:
 		return fmt.Errorf("the directory on node %s has changed during the swap", v.Target)
 	}
@@ -142,6 +152,8 @@ func (v *View) actionOfStep() Action {
 	// After a restore of the cluster, the old copy may be the only one.
 	sourceIsObsolete := v.Source != v.Target && !v.Kept && !v.Restored
 	switch {
+	case v.Step == StepStage && v.Entry != "":
+		return TakeFromTrash
 	case v.Step == StepStage:
 		return stageActions[v.Kind]
 	case v.Step == StepClean && sourceIsObsolete:
@@ -156,6 +168,9 @@ func (v *View) advance(to Step) Decision {
 	v.Step = to
 	if caveat := v.Backup.Caveat(); to == StepBind && caveat != "" && !v.Kept {
 		v.AddNote("the backup is " + caveat)
+	}
+	if v.Kept && v.Backup.ID != "" { // the notes are about a choice that has not taken effect
+		v.PassedOver = nil
 	}
 	if to == StepDone {
 		v.Pods, v.Saved = nil, nil
@@ -177,7 +192,7 @@ func (v *View) givesUp(err error) bool {
 	case !v.Reversible():
 		return errors.Is(err, ErrNoClaim)
 	case v.Recovery:
-		final := []error{ErrCanceled, ErrRestored, job.ErrGone, errForeign, volumedir.ErrHasData, repository.ErrDeleted}
+		final := []error{ErrCanceled, ErrRestored, job.ErrGone, errForeign, errLeftBehind, volumedir.ErrHasData, repository.ErrDeleted, copies.ErrNoCopy}
 		return slices.ContainsFunc(final, func(target error) bool { return errors.Is(err, target) })
 	}
 	return job.IsFailure(err) || v.Attempt >= MaxAttempts

@@ -30,8 +30,10 @@ const (
 	Move     Kind = "move"
 	Undelete Kind = "undelete"
 	Import   Kind = "import"
-	Prune    Kind = "prune"
-	Verify   Kind = "verify"
+	// Rebind binds a volume to its directory in the current storage directory of its node.
+	Rebind Kind = "rebind"
+	Prune  Kind = "prune"
+	Verify Kind = "verify"
 )
 
 // Operation is a request for the leader, and how far it has come.

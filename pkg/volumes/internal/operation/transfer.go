@@ -9,6 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -51,8 +53,17 @@ type Transfer struct {
 	Backup     repository.Backup `json:"backup,omitzero"`
 	// Entry is the ID of what an undelete takes out of the trash of the target.
 	Entry string `json:"entry,omitempty"`
+	// Origin is the volume in which that data began, and DataTime until when it has all writes.
+	Origin   string    `json:"origin,omitempty"`
+	DataTime time.Time `json:"dataTime,omitzero"`
+	// PassedOver has a sentence for each copy that can have newer data.
+	PassedOver []string `json:"passedOver,omitempty"`
+	// Room is what the target may delete in its trash.
+	Room job.Room `json:"room,omitzero"`
 	// Recovery is set after the restore of a snapshot. No user waits, so it tries until it succeeds.
 	Recovery bool `json:"recovery,omitempty"`
+	// BackupsOnly keeps a recovery from taking a newer copy that is no backup.
+	BackupsOnly bool `json:"backupsOnly,omitempty"`
 	// IfMissing keeps a directory that the target has.
 	IfMissing bool `json:"ifMissing,omitempty"`
 	// IfEmpty makes an import fail if the volume has files or is in use.
@@ -64,6 +75,8 @@ type Transfer struct {
 	Path  string    `json:"path,omitempty"` // of the directory on the target
 	Kept  bool      `json:"kept,omitempty"` // because of IfMissing
 	Since time.Time `json:"since,omitzero"` // the start of the first pass, by the clock of the source
+	// Stopped is when the pods had stopped, by the clock of the leader.
+	Stopped time.Time `json:"stopped,omitzero"`
 	// Pods are the deleted pods that no controller creates again.
 	Pods []corev1.Pod `json:"pods,omitempty"`
 	// Saved is the PersistentVolume, while it is re-created.
@@ -96,6 +109,33 @@ func (t *Transfer) AddNote(note string) {
 	}
 }
 
+// Take makes the transfer bring the copy of a choice. A backup can go to any node, so that leaves the
+// target as it is.
+func (t *Transfer) Take(choice copies.Choice) {
+	c := choice.Taken
+	t.Origin = c.Origin
+	t.DataTime = c.Time
+	t.PassedOver = choice.Notes()
+	t.Entry = c.Entry.ID
+	t.Repository = c.Backup.Repository.Name
+	t.Backup = c.Backup.Backup
+	if c.Kind != copies.Backup {
+		t.Target = c.Node
+	}
+	if c.Kind == copies.Directory {
+		t.IfMissing = true
+	}
+}
+
+// Notes returns all that the user must know after a success, or "".
+func (t Transfer) Notes() string {
+	notes := slices.Clone(t.PassedOver)
+	if t.Note != "" {
+		notes = append(notes, t.Note)
+	}
+	return strings.Join(notes, "; ")
+}
+
 // NewClaim returns a claim for the volume of the transfer.
 func (t Transfer) NewClaim() *corev1.PersistentVolumeClaim {
 	namespace, name, _ := strings.Cut(t.Claim, "/")
@@ -110,3 +150,6 @@ func (t Transfer) NewClaim() *corev1.PersistentVolumeClaim {
 
 // errForeign reports a directory that a recovery neither keeps nor replaces.
 var errForeign = errors.New("kelp volume restore replaces it")
+
+// errLeftBehind reports a volume whose newest data is in a former storage directory of its node.
+var errLeftBehind = errors.New("the volume stays as it is")

@@ -1,0 +1,206 @@
+package copies
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Preference is the decision of a user between the copy that a command takes by default and the newest.
+type Preference string
+
+// The preferences. Without one, a terminal asks.
+const (
+	PreferNewest Preference = "newest"
+	PreferBackup Preference = "backup"
+	PreferTrash  Preference = "trash"
+)
+
+// Rule is what a command takes by default.
+type Rule struct {
+	// Wants is Backup, Trash, or "" for the newest copy.
+	Wants  Kind
+	Prefer Preference
+	// Of limits the choice to one volume. Without it, the wanted copy says which volume is meant.
+	Of Identity
+	// Snapshot is the set of the wanted backup. Without it, that is the newest one up to Before, if that
+	// is set.
+	Snapshot string
+	Before   time.Time
+	// Entry is the ID of the wanted entry. Without it, that is the last one that went to the trash.
+	Entry string
+	// OrNewest takes the newest copy if the wanted one does not exist or is damaged.
+	OrNewest bool
+
+	// Into is the PersistentVolume that gets the data, or "" if it can have any name. A directory can
+	// only become the volume whose name it has.
+	Into string
+	// KeepsOn is a node on which such a directory is taken in place of a backup.
+	KeepsOn string
+	// Without is a node whose disks count as lost.
+	Without string
+}
+
+// Choice is the result of Choose.
+type Choice struct {
+	Taken Copy
+	// Newer is the copy that PreferNewest would take instead, or nil.
+	Newer *Copy
+	// PassedOver are the copies that can have writes which Taken lacks, the newest first.
+	PassedOver []Copy
+}
+
+// ErrNoCopy reports a volume of which a recovery can take nothing.
+var ErrNoCopy = errors.New("it has no backup, and no copy in the trash")
+
+// noCopy is ErrNoCopy with another text.
+type noCopy struct{ error }
+
+// Is matches ErrNoCopy.
+func (noCopy) Is(target error) bool { return target == ErrNoCopy }
+
+// Choose returns which of the copies of a claim a recovery takes. They are the result of List.
+func Choose(all []Copy, r Rule) (Choice, error) {
+	all = r.visible(all)
+	wanted, err := r.wanted(all)
+	volume := r.Of
+	if volume.Origin == "" {
+		volume.Origin = wanted.Origin
+	}
+	own := all
+	if volume.Origin != "" {
+		own = filter(all, func(c Copy) bool { return c.IsOf(volume) })
+	}
+	taken, err := r.take(own, wanted, err)
+	if err != nil {
+		return Choice{}, withRemaining(err, all)
+	}
+	if volume.Origin == "" {
+		volume.Origin = taken.Origin
+	}
+	choice := Choice{Taken: taken, PassedOver: r.passedOver(all, volume, taken)}
+	newest, found := first(own, r.mayTake)
+	if found && newest.State != InUse && newest.Time.After(taken.Time) {
+		choice.Newer = &newest
+	}
+	return choice, nil
+}
+
+// visible returns the copies as they are without the lost node.
+func (r Rule) visible(all []Copy) []Copy {
+	all = slices.Clone(all)
+	for i, c := range all {
+		if r.Without != "" && c.Node == r.Without && c.State != Gone {
+			all[i].State = Unreachable
+		}
+	}
+	return all
+}
+
+// wanted returns the copy that the command names, or takes by default.
+func (r Rule) wanted(all []Copy) (Copy, error) {
+	switch {
+	case r.Wants == Trash:
+		return r.wantedEntry(all)
+	case r.Wants == Backup, r.Prefer == PreferBackup:
+		return r.wantedBackup(all)
+	}
+	return Copy{}, ErrNoCopy
+}
+
+// take decides between the wanted copy, or why there is none, and the other copies of its volume.
+func (r Rule) take(own []Copy, wanted Copy, missing error) (Copy, error) {
+	wantsNewest := r.Wants == "" && r.Prefer != PreferBackup
+	takesAny := r.OrNewest || wantsNewest
+	if missing != nil && !takesAny && !r.mayIgnore(missing) {
+		return Copy{}, missing
+	}
+	newest, found := first(own, r.mayTake)
+	avoidsDamage := wanted.State == Damaged && takesAny
+	lacksWanted := missing != nil || avoidsDamage
+	if lacksWanted && r.Prefer == PreferBackup {
+		if backup, found := first(own, isIn(Backup, Usable)); found {
+			return r.unlessKept(own, backup), nil
+		}
+	}
+	prefersNewer := r.Prefer == PreferNewest && (wanted.State == Damaged || newest.Time.After(wanted.Time))
+	switch {
+	case found && (lacksWanted || prefersNewer):
+		return r.unlessKept(own, newest), nil
+	case missing == nil:
+		return r.unlessKept(own, wanted), nil
+	}
+	if damaged, found := first(own, isIn(Backup, Damaged)); found {
+		return r.unlessKept(own, damaged), nil
+	}
+	if _, err := r.wantedBackup(own); takesAny && errors.Is(err, errUnreachableBackup) {
+		return Copy{}, noCopy{err}
+	}
+	return Copy{}, ErrNoCopy
+}
+
+// mayIgnore reports whether PreferNewest goes on after an error. A wrong name remains an error.
+func (r Rule) mayIgnore(missing error) bool {
+	nothingNamed := r.Snapshot == "" && r.Entry == ""
+	noneExists := errors.Is(missing, errNoBackup) || errors.Is(missing, errNoEntry) || errors.Is(missing, errUnreachableBackup)
+	return r.Prefer == PreferNewest && nothingNamed && noneExists
+}
+
+// mayTake reports whether a copy needs no decision of a person.
+func (r Rule) mayTake(c Copy) bool {
+	fits := c.Kind != Directory || r.Into == "" || c.Volume == r.Into
+	usable := c.State == Usable && fits
+	return usable || c.State == InUse
+}
+
+// unlessKept returns the directory that stays in place of a backup, or else the copy.
+func (r Rule) unlessKept(own []Copy, c Copy) Copy {
+	kept, found := first(own, func(d Copy) bool { return d.Kind == Directory && d.Node == r.KeepsOn && r.mayTake(d) })
+	if found && c.Kind == Backup && r.Prefer != PreferNewest {
+		return kept
+	}
+	return c
+}
+
+// passedOver returns the copies that a user must hear of. The newest backup of a volume stands for its
+// other backups in the same state.
+func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) {
+	type group struct {
+		origin string
+		state  State
+	}
+	listed := map[group]bool{}
+	for _, c := range all {
+		g := group{c.Origin, c.State}
+		isRepresented := c.Kind == Backup && listed[g]
+		if c.same(taken) || c.State == Gone || isRepresented {
+			continue
+		}
+		// After a reinstall, the last deletion of a name can be that of an empty volume.
+		isEarlierClaim := r.Wants == Trash && r.Entry == "" && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
+		if c.Time.After(taken.Time) || c.hasDiverged() || isEarlierClaim {
+			list = append(list, c)
+		}
+		if c.Kind == Backup {
+			listed[g] = true
+		}
+	}
+	return list
+}
+
+func isIn(kind Kind, state State) func(Copy) bool {
+	return func(c Copy) bool { return c.Kind == kind && c.State == state }
+}
+
+func first(list []Copy, matches func(Copy) bool) (Copy, bool) {
+	if i := slices.IndexFunc(list, matches); i >= 0 {
+		return list[i], true
+	}
+	return Copy{}, false
+}
+
+func filter(list []Copy, matches func(Copy) bool) []Copy {
+	return slices.DeleteFunc(slices.Clone(list), func(c Copy) bool { return !matches(c) })
+}

@@ -1,0 +1,149 @@
+package copies
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Kind is where a copy is.
+type Kind string
+
+// The kinds.
+const (
+	Directory Kind = "directory" // in the storage directory of a node
+	Trash     Kind = "trash"
+	Backup    Kind = "backup"
+)
+
+// State says whether a recovery may take a copy without the decision of a person.
+type State string
+
+// The states.
+const (
+	Usable State = "usable"
+	InUse  State = "in-use" // it is the directory that the claim has now
+	// Damaged is a backup in a repository that is damaged or missing. It may still restore.
+	Damaged State = "damaged"
+	// Replaced is data that a person has replaced with other data, as after a bad migration.
+	Replaced State = "replaced"
+	// Unconfirmed is on a node that is not known to have had a volume of the claim. Any node can list
+	// data for any claim.
+	Unconfirmed State = "unconfirmed"
+	// Released is the directory of a PersistentVolume whose claim was deleted.
+	Released State = "released"
+	// Unreachable is on a node that does not respond, or is lost.
+	Unreachable State = "unreachable"
+	// Gone is a backup on the disk of a server that has left the cluster.
+	Gone State = "gone"
+)
+
+// Identity tells a volume from an earlier or later one whose claim has the same name.
+type Identity struct {
+	// Volume is the name of the PersistentVolume.
+	Volume string
+	// Origin is the name of the PersistentVolume in which the data began. It follows the data through
+	// undeletes and restores.
+	Origin string
+}
+
+// IdentityOf returns the identity of the volume with a name and a shape.
+func IdentityOf(name string, s volumedir.Shape) Identity {
+	return Identity{Volume: name, Origin: s.FirstName(name)}
+}
+
+// Copy is the data of a claim at one time.
+type Copy struct {
+	Kind  Kind
+	State State
+	Claim string // namespace/name
+	Identity
+	// Time is until when the copy has all writes. It is the time of the listing for a directory that is
+	// InUse or Unreachable.
+	Time  time.Time
+	Bytes int64  // -1 if it is not known
+	Node  string // that has it on its disk; "" for a bucket
+
+	Path   string            // of a Directory, if its node has responded
+	Entry  job.Deleted       // of the Trash
+	Backup repository.Stored // of a Backup
+}
+
+// IsOf reports whether the copy has data of a volume. What has left the directory of a PersistentVolume
+// belongs to it even if an undelete has changed its origin since.
+func (c Copy) IsOf(v Identity) bool {
+	leftItsDirectory := c.Kind != Backup && c.Volume == v.Volume
+	return c.Origin == v.Origin || leftItsDirectory
+}
+
+// hasDiverged reports whether pods have written to the copy while the claim went on elsewhere. It can
+// have writes that even later copies lack.
+func (c Copy) hasDiverged() bool {
+	isStray := c.Kind == Directory && (c.State == Usable || c.State == Unconfirmed)
+	return isStray || c.Entry.Reason == volumedir.NodeLost
+}
+
+func (c Copy) same(other Copy) bool {
+	return c.Kind == other.Kind && c.Node == other.Node && c.Volume == other.Volume && c.Entry.ID == other.Entry.ID && c.Backup.ID == other.Backup.ID
+}
+
+// String names the copy and the time of its data, as a part of a sentence.
+func (c Copy) String() string {
+	at := c.Time.UTC().Format(time.RFC3339)
+	switch {
+	case c.Kind == Backup:
+		return fmt.Sprintf("the backup in %s, with data from %s", c.Backup.Set, at)
+	case c.Kind == Trash:
+		return fmt.Sprintf("%s in the trash of node %s, with data from %s", c.Entry.ID, c.Node, at)
+	case c.State == InUse:
+		return "the current data on node " + c.Node
+	case c.State == Unreachable:
+		return "the directory on node " + c.Node
+	}
+	return fmt.Sprintf("directory %s on node %s, with data from %s", job.Reason(c.Path), c.Node, at)
+}
+
+// Caveat returns why a recovery does not take the copy by itself, or "".
+func (c Copy) Caveat() string {
+	switch c.State {
+	case Damaged:
+		return "its repository is damaged or missing"
+	case Replaced:
+		return "a restore, undelete or import has replaced it"
+	case Unconfirmed:
+		return "node " + c.Node + " is not known to have had the volume"
+	case Released:
+		return "it belongs to the released PersistentVolume " + c.Volume
+	case Unreachable:
+		return "node " + c.Node + " does not respond"
+	case Gone:
+		return "server " + c.Node + " has left the cluster"
+	}
+	return ""
+}
+
+// Command returns the command that gives the claim this copy, or "" if there is none.
+func (c Copy) Command() string {
+	switch {
+	case c.State == Unreachable, c.State == Gone, c.State == InUse:
+		return ""
+	case c.Kind == Backup:
+		return fmt.Sprintf("kelp volume restore %s --snapshot %s", c.Claim, c.Backup.Set)
+	case c.Kind == Trash:
+		return fmt.Sprintf("kelp volume undelete %s --id %s", c.Claim, c.Entry.ID)
+	}
+	return ""
+}
+
+// BackupsOf returns the backups of a volume among the copies of its claim, without those that are gone.
+func BackupsOf(all []Copy, v Identity) (list []repository.Stored) {
+	for _, c := range all {
+		if c.Kind == Backup && c.State != Gone && c.IsOf(v) {
+			list = append(list, c.Backup)
+		}
+	}
+	return list
+}

@@ -1,0 +1,9 @@
+// Package copies lists where the data of a claim is, and chooses what a recovery takes.
+//
+//	PersistentVolumes ─┐
+//	nodes: directories ├─► List ─► copies of a claim ─► Choose ─► one to take, and those passed over
+//	       and trash   │
+//	backups ───────────┘
+//
+// Its functions are pure. Package volumes collects the Facts, and acts on a Choice.
+package copies

@@ -1,0 +1,43 @@
+package copies
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Facts is what the cluster and its nodes have said about volumes.
+type Facts struct {
+	Now time.Time
+	// Volumes are the PersistentVolumes that kelp can back up, by name. Claims has the UIDs of all claims.
+	Volumes map[string]*corev1.PersistentVolume
+	Claims  map[types.UID]bool
+
+	Repositories map[string]repository.Record
+	// GoneServers have left the cluster with the repositories on their disks.
+	GoneServers map[string]bool
+
+	// Nodes has each node that was asked. Without them, List returns only backups.
+	Nodes map[string]Node
+	// Servers are trusted about each claim, because they have the keys of all backups.
+	Servers map[string]bool
+	// Homes has further nodes that have had a volume of each claim, from a snapshot or an operation.
+	Homes map[string][]string
+}
+
+// Node is the response of a node.
+type Node struct {
+	// Err is why it has not responded. Then the other fields are empty.
+	Err     error
+	Trash   []job.Deleted
+	Volumes []volumedir.Volume
+	// Strays describes its directories that no PersistentVolume leads to, by their names.
+	Strays map[string]job.Tree
+	// Disk is nil if the node has format 4 or older.
+	Disk *job.Disk
+}

@@ -1,0 +1,72 @@
+package copies
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// maxNotes keeps a message short. kelp volume list shows all copies.
+const maxNotes = 8
+
+// Notes returns a sentence for each copy that the choice passes over, with the command that gets it.
+func (c Choice) Notes() (notes []string) {
+	for i, other := range c.PassedOver {
+		if i == maxNotes {
+			return append(notes, fmt.Sprintf("passed over %d more copies: kelp volume list %s", len(c.PassedOver)-i, other.Claim))
+		}
+		notes = append(notes, c.noteOf(other))
+	}
+	return notes
+}
+
+func (c Choice) noteOf(other Copy) string {
+	var text string
+	switch {
+	case other.State == InUse:
+		return fmt.Sprintf("replaced %s, which was newer: kelp volume undelete %s brings it back from the trash", other, other.Claim)
+	case other.Kind == Directory && other.State == Unreachable:
+		return fmt.Sprintf("%s can have newer data, but the node does not respond", other)
+	case !other.IsOf(c.Taken.Identity):
+		text = "passed over another volume that the claim has had: "
+	case !other.Time.After(c.Taken.Time):
+		text = "passed over data that can have other writes: "
+	case other.Kind == Trash:
+		text = "the trash has newer data: "
+	default:
+		text = "passed over newer data: "
+	}
+	return text + other.Offer()
+}
+
+// Offer describes the copy, why no recovery takes it, and how to get it.
+func (c Copy) Offer() string {
+	text := c.String()
+	if caveat := c.Caveat(); caveat != "" {
+		text += " (" + caveat + ")"
+	}
+	if command := c.Command(); command != "" {
+		text += "; to get it: " + command
+	}
+	return text
+}
+
+// withRemaining adds the copies that a person could still choose to the error of a choice.
+func withRemaining(err error, all []Copy) error {
+	if errors.As(err, new(ambiguous)) {
+		return err
+	}
+	var offers []string
+	seen := map[Kind]bool{}
+	for _, c := range all {
+		exists := c.State != Gone && c.State != Unreachable && c.State != InUse
+		if exists && !seen[c.Kind] {
+			seen[c.Kind] = true
+			offers = append(offers, c.Offer())
+		}
+	}
+	if len(offers) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; the claim has %s", err, strings.Join(offers, "; and "))
+}

@@ -1,0 +1,55 @@
+package job
+
+import (
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Deleted is data in the trash of a node.
+type Deleted struct {
+	volumedir.Entry
+	Node  string `json:"node"`
+	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
+	// Expires is when the node deletes it, unless space is short earlier.
+	Expires time.Time `json:"expires,omitzero"`
+	// Changed is the last change of a file that the node has seen. It is set only for data of a lost node.
+	Changed time.Time `json:"changed,omitzero"`
+}
+
+// DataTime returns until when the entry has all writes. A lost node puts its data into the trash only when
+// it returns, which can be weeks later.
+func (d Deleted) DataTime() time.Time {
+	switch {
+	case !d.Changed.IsZero():
+		return d.Changed
+	case !d.Until.IsZero():
+		return d.Until
+	}
+	return d.Deleted
+}
+
+// MeasureTrashTimeout is how long a node measures its trash before it lists the rest without sizes.
+const MeasureTrashTimeout = 5 * time.Second
+
+// Tree describes a directory with all that is in it.
+type Tree struct {
+	Bytes int64 `json:"bytes,omitempty"` // on the disk, or 0 if the node has not measured it in time
+	// Changed is the last change that the node has seen in that time.
+	Changed time.Time `json:"changed,omitzero"`
+}
+
+// Disk is the file system of a node's volumes, in bytes.
+type Disk struct {
+	Total   int64 `json:"total"`
+	Free    int64 `json:"free"`
+	Reserve int64 `json:"reserve"`
+}
+
+// Room allows a stage to delete entries of the trash. Without it, a stage deletes none.
+type Room struct {
+	// IDs are the entries that the command has named to its user, the oldest first.
+	IDs []string `json:"ids,omitempty"`
+	// Bytes is what all stages of that command need on the node. They can run at the same time.
+	Bytes int64 `json:"bytes,omitempty"`
+}

@@ -1,0 +1,126 @@
+package leader
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+)
+
+// chooseCopy decides what a recovery takes. It runs before each attempt, because nodes and buckets respond
+// only some time after the restore of a cluster. If the source changes, the transfer starts again.
+func (m *mover) chooseCopy(ctx context.Context) error {
+	var unread error
+	if m.IfMissing {
+		unread = m.findNewBackups(ctx)
+	}
+	found, err := m.c.FindCopies(ctx, volumes.Search{Claim: m.Claim, Homes: map[string][]string{m.Claim: m.Shape.Nodes()}})
+	if err != nil {
+		return err
+	}
+	choice, err := copies.Choose(found.Of(m.Claim), m.rule())
+	needsBackups := err != nil || choice.Taken.Kind == copies.Backup
+	if needsBackups && unread != nil {
+		return unread
+	}
+	if err != nil && m.Repository != "" {
+		return nil // the restore reports what is wrong with that backup
+	}
+	if err != nil {
+		return errors.Join(append([]error{err}, found.Unasked(m.Claim)...)...)
+	}
+	if err := m.checkMayTake(ctx, choice); err != nil {
+		return err
+	}
+	before := m.Transfer
+	m.Take(choice)
+	switch {
+	case m.Target == before.Target && choice.Taken.Kind == copies.Directory:
+		return fmt.Errorf("the directory on node %s has appeared", m.Target)
+	case m.Target != before.Target:
+		_, _ = m.runJob(ctx, before.Target, job.Clean) // an earlier attempt can have left a partial copy
+		m.Step = operation.StepInspect
+	case m.Entry != "":
+		m.Step = operation.StepInspect // the entry is stored before it leaves the trash
+	}
+	return nil
+}
+
+// rule returns the Rule of a recovery.
+func (m *mover) rule() copies.Rule {
+	r := copies.Rule{Of: copies.IdentityOf(m.Volume, m.Shape), Into: m.Volume}
+	if m.Lost {
+		r.Without = m.Source
+	}
+	switch {
+	case !m.IfMissing: // a rollback
+		r.Wants = copies.Backup
+		r.Of.Origin = cmp.Or(m.Origin, r.Of.Origin)
+		r.Snapshot = m.Backup.Set
+	case m.BackupsOnly:
+		r.Wants = copies.Backup
+	}
+	return r
+}
+
+// checkMayTake returns an error while the newest data may only be out of reach. No person would notice
+// that the pods start with less.
+func (m *mover) checkMayTake(ctx context.Context, choice copies.Choice) error {
+	if !m.IfMissing || m.BackupsOnly {
+		return nil
+	}
+	for _, c := range choice.PassedOver {
+		if c.Kind != copies.Directory || c.State != copies.Unreachable || c.Node == m.Source {
+			continue
+		}
+		if lost, err := m.c.GoneOrLost(ctx, c.Node); err != nil || !lost {
+			return errors.Join(fmt.Errorf("the volume was moved to node %s, which %w; if it is lost, run kelp node lost %[1]s", c.Node, job.ErrUnreachable), err)
+		}
+	}
+	if m.Source == "" || m.Lost {
+		return nil
+	}
+	found, err := m.runJob(ctx, m.Source, job.Inspect)
+	if err == nil && found.Unmounted != "" {
+		return errors.New(job.Reason(found.Unmounted))
+	}
+	return err
+}
+
+// findNewBackups reads the catalog of the chosen repository. The bucket or another server may have been
+// down at the start of the recovery.
+func (m *mover) findNewBackups(ctx context.Context) error {
+	if m.Repository == "" {
+		return nil
+	}
+	r, err := m.c.Repositories.Get(ctx, m.Repository)
+	if err != nil || r.Name == "" {
+		return err
+	}
+	release, err := m.c.locks.acquire(ctx, lockKey(r))
+	if err != nil {
+		return err
+	}
+	defer release()
+	_, err = m.c.survey(ctx, &r, job.Survey{})
+	if errors.Is(err, job.ErrGone) {
+		return nil
+	}
+	return err
+}
+
+// takeFromTrash stages the entry of the transfer. A recovery chooses again if that has left the trash.
+func (m *mover) takeFromTrash(ctx context.Context) error {
+	m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
+	_, err := m.runJob(ctx, m.Target, job.Undelete)
+	if !m.Recovery || !job.IsFailure(err) {
+		return err
+	}
+	m.Entry = ""
+	return errors.Join(err, m.save(ctx))
+}
