@@ -27,6 +27,8 @@ type Result struct {
 	objects.Entry
 	Outcome Outcome
 	Notes   []string
+	// HasNewerData is set for a claim that gets older data than --prefer newest would give it.
+	HasNewerData bool
 }
 
 // item is an object of the snapshot during a restore.
@@ -46,6 +48,8 @@ type item struct {
 	volume *volume
 	// otherVolume is set for a claim that exists without that volume.
 	otherVolume bool
+	// liveVolume is the volume that a claim names in the cluster.
+	liveVolume string
 
 	uid         types.UID // in the cluster, "" if it is missing
 	unfinished  bool      // it lacks its owners and managers
@@ -75,12 +79,15 @@ func (it *item) is(resources ...string) bool { return slices.Contains(resources,
 
 // Resources that several rules name.
 const (
-	namespaces  = "namespaces"
-	claims      = "persistentvolumeclaims"
-	pvs         = "persistentvolumes"
-	definitions = "customresourcedefinitions.apiextensions.k8s.io"
-	apiServices = "apiservices.apiregistration.k8s.io"
-	helmCharts  = "helmcharts.helm.cattle.io"
+	namespaces          = "namespaces"
+	claims              = "persistentvolumeclaims"
+	pvs                 = "persistentvolumes"
+	roleBindings        = "rolebindings"
+	clusterRoleBindings = "clusterrolebindings"
+	definitions         = "customresourcedefinitions.apiextensions.k8s.io"
+	apiServices         = "apiservices.apiregistration.k8s.io"
+	helmCharts          = "helmcharts.helm.cattle.io"
+	helmChartConfigs    = "helmchartconfigs.helm.cattle.io"
 )
 
 func (it *item) isCustom() bool { return it.Group != "" && !it.is(definitions, apiServices) }

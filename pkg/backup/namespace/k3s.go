@@ -46,7 +46,7 @@ func (it *item) isDefaultRole() bool {
 func (x index) isOfK3s(it *item) bool {
 	annotations, labels := it.GetAnnotations(), it.GetLabels()
 	switch owner := annotations["objectset.rio.cattle.io/owner-gvk"]; {
-	case it.is("helmchartconfigs.helm.cattle.io"):
+	case it.is(helmChartConfigs):
 		return false
 	case owner == "k3s.cattle.io/v1, Kind=Addon":
 		return it.isInK3sManifest()

@@ -66,9 +66,35 @@ func (x index) adapt(it *item) {
 			return strings.Contains(name, ".cattle.io/") || name == "service.kubernetes.io/load-balancer-cleanup"
 		}))
 	}
-	if !it.is(pvs) {
-		return
+	switch {
+	case it.is(helmCharts, helmChartConfigs):
+		it.dropReinstall()
+	case it.is(claims):
+		x.adaptClaim(it)
+	case it.is(pvs):
+		x.adaptVolume(it)
 	}
+}
+
+// dropReinstall removes the failure policy that k3s writes into each chart without one. After a failed
+// upgrade, it would uninstall the release with its claims.
+func (it *item) dropReinstall() {
+	spec := field[map[string]any](it.saved(), "spec")
+	if spec["failurePolicy"] == "reinstall" {
+		remove(spec, "failurePolicy")
+		it.note("without failurePolicy: reinstall, the default of k3s, which deletes a release and its claims after a failed upgrade; set it again if you want that")
+	}
+}
+
+// adaptClaim skips a claim that names the volume of another. An import would give it that name.
+func (x index) adaptClaim(it *item) {
+	name := field[string](it.saved(), "spec", "volumeName")
+	if ref := x.savedVolume(name).Spec.ClaimRef; ref != nil && ref.UID != "" && ref.UID != it.GetUID() {
+		it.end(Skipped, "it names %s, which was bound to claim %s/%s", name, ref.Namespace, ref.Name)
+	}
+}
+
+func (x index) adaptVolume(it *item) {
 	pv := x.savedVolume(it.Name)
 	ref := cmp.Or(pv.Spec.ClaimRef, &corev1.ObjectReference{})
 	local, node := pv.Annotations[volumedir.ProvisionedBy] == volumedir.Provisioner, cmp.Or(volumedir.NodeOf(pv), "its node")

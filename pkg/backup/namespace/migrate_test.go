@@ -34,6 +34,10 @@ func TestMigrationLeavesOutOnlyWhatBelongsToTheOldCluster(t *testing.T) {
 		{want: Created, line: `storageclasses//nfs {metadata: {annotations: {storageclass.kubernetes.io/is-default-class: "true"}}}`, has: "is-default"},
 		{want: Created, line: `persistentvolumeclaims/shop/data {spec: {volumeName: local}}`, has: "volumeName"},
 		{want: Skipped, line: `persistentvolumes//local {metadata: {annotations: {pv.kubernetes.io/provisioned-by: rancher.io/local-path}}}`},
+		{want: Skipped, line: `persistentvolumeclaims/team/thief {spec: {volumeName: share}}`},
+		{want: Created, line: `helmcharts.helm.cattle.io/shop/default {spec: {chart: a, failurePolicy: reinstall}}`, has: "chart", lacks: "failurePolicy"},
+		{want: Created, line: `helmchartconfigs.helm.cattle.io/shop/config {spec: {failurePolicy: reinstall}}`, lacks: "failurePolicy"},
+		{want: Created, line: `helmcharts.helm.cattle.io/shop/chosen {spec: {failurePolicy: abort}}`, has: "abort"},
 		{want: Skipped, line: `persistentvolumes//released {spec: {claimRef: {uid: gone}}}`},
 		{want: Created, line: `persistentvolumes//share {spec: {claimRef: {name: data, uid: data}}}`, has: "claimRef", lacks: "uid"},
 	}

@@ -21,7 +21,8 @@ type needs map[string]bool
 
 func (n needs) add(it *item) {
 	n[definitions+"/"+resourceOf(it.Ref)] = true
-	if field[string](it.saved(), "roleRef", "kind") == "ClusterRole" {
+	// Users can write such a field into custom resources, where no admission checks it.
+	if it.is(roleBindings, clusterRoleBindings) && field[string](it.saved(), "roleRef", "kind") == "ClusterRole" {
 		n["clusterroles/"+field[string](it.saved(), "roleRef", "name")] = true
 	}
 	n.addClasses(it.saved()["spec"])
@@ -71,7 +72,7 @@ func withNeeds(namespace string, list, outside []*item) []*item {
 		switch {
 		case owners[it.GetUID()]:
 			it.mention = "it owned restored objects, but is not part of the namespace"
-		case it.is("clusterrolebindings") && slices.ContainsFunc(elements(it.saved(), "subjects"), inNamespace):
+		case it.is(clusterRoleBindings) && slices.ContainsFunc(elements(it.saved(), "subjects"), inNamespace):
 			it.mention = "it gave a service account rights in the whole cluster, which may have been revoked"
 		case it.is(helmCharts) && field[string](it.saved(), "spec", "targetNamespace") == namespace:
 			it.mention = "it managed a release, but is in namespace " + it.Namespace

@@ -109,7 +109,8 @@ func (r *run) found(it *item, live *unstructured.Unstructured) {
 		return
 	}
 	it.found(live)
-	if saved := field[string](it.saved(), "spec", "volumeName"); it.is(claims) && saved != "" && saved != field[string](live.Object, "spec", "volumeName") {
+	it.liveVolume = field[string](live.Object, "spec", "volumeName")
+	if saved := field[string](it.saved(), "spec", "volumeName"); it.is(claims) && saved != "" && saved != it.liveVolume {
 		it.otherVolume, it.volume, it.notes = true, nil, nil
 		it.end(Conflict, "it exists with another volume, and its data was not restored: %s", r.replaceData(it))
 	}
@@ -133,5 +134,5 @@ func (r *run) replaceData(claim *item) string {
 	if r.set == "" {
 		return "kelp volume undelete " + name + " takes it from the trash"
 	}
-	return "kelp volume restore " + name + " --snapshot " + r.set + " does that"
+	return "kelp volume restore " + name + " --snapshot " + r.set + " --prefer newest does that"
 }

@@ -75,6 +75,8 @@ func (it *item) desired() *unstructured.Unstructured {
 		spec["suspend"] = true // until it has its status
 	case it.volume != nil && it.volume.action == startEmpty:
 		remove(spec, "volumeName")
+	case it.volume != nil:
+		spec["volumeName"] = it.volume.name
 	case it.keepsStatus():
 		o.Object["status"] = it.status() // for a definition without the subresource
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // patience is how long a restore waits for a deletion, a binding or a webhook.
@@ -28,6 +29,9 @@ type Request struct {
 	DryRun bool
 	// AllowEmpty gives new volumes to claims whose data is gone.
 	AllowEmpty bool
+	// Prefer chooses between the backups of the snapshot and newer copies. Without it, Questions can ask.
+	Prefer copies.Preference
+	volumes.Questions
 
 	API      kubeclient.Set
 	Volumes  *volumes.Cluster
@@ -84,6 +88,9 @@ func (r *run) plan(ctx context.Context) error {
 		exists = root.outcome != Created
 	}
 	if err := r.observe(ctx, exists); err != nil {
+		return err
+	}
+	if err := r.guardRoles(ctx); err != nil {
 		return err
 	}
 	return r.planVolumes(ctx)
@@ -148,7 +155,8 @@ func (r *run) results() (list []Result) {
 			it.end(Failed, "its pods wait: %v", it.volume.Err)
 		}
 		if i == 0 || it.migrated || it.Namespace == r.Namespace || it.outcome != Unchanged {
-			list = append(list, Result{it.Entry(), cmp.Or(it.outcome, Created), it.notes})
+			hasNewerData := it.volume != nil && it.volume.plan.Newer != nil
+			list = append(list, Result{Entry: it.Entry(), Outcome: cmp.Or(it.outcome, Created), Notes: it.notes, HasNewerData: hasNewerData})
 		}
 	}
 	return list

@@ -113,7 +113,7 @@ func TestOnlyVolumesThatKeepTheirDataAreUsedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		existing, _ := decideExisting(claim, &pv)
-		if got := [2]volumeAction{existing, decideDeleted(volumes.Refill{PV: &pv, Err: volumes.ErrNoData})}; got != want {
+		if got := [2]volumeAction{existing, decideDeleted(&pv, volumes.ErrNoData)}; got != want {
 			t.Errorf("%s: %v, want %v", text, got, want)
 		}
 	}

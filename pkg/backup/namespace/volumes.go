@@ -3,10 +3,10 @@ package namespace
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -16,7 +16,8 @@ import (
 // fillVolumes gives the claims that exist by now their volumes, and waits until they are bound.
 func (r *run) fillVolumes(ctx context.Context) {
 	var started, refilled []*item
-	var refills []volumes.Refill
+	var plans []volumes.Plan
+	uids := map[string]types.UID{}
 	for _, it := range r.items {
 		v := it.volume
 		if v == nil || it.uid == "" {
@@ -30,19 +31,16 @@ func (r *run) fillVolumes(ctx context.Context) {
 			v.PV.Spec.ClaimRef = ref
 			_, v.Err = r.API.Kube.CoreV1().PersistentVolumes().Create(ctx, v.PV, metav1.CreateOptions{})
 		case refill:
-			v.PV.Spec.ClaimRef = ref
-			r.Progress.Stepf("%s: %s", it.Entry(), strings.Join(it.notes, "; ")) // the copy continues after an interruption
-			refilled, refills = append(refilled, it), append(refills, v.Refill)
+			refilled = append(refilled, it)
+			plans = append(plans, v.plan)
+			uids[v.plan.Claim] = it.uid
 		default:
 			continue
 		}
 		started = append(started, it)
 	}
-	for i, result := range r.Volumes.Refill(ctx, refills, r.Progress) {
-		refilled[i].volume.Err = result.Err
-		if result.Note != "" {
-			refilled[i].note("%s", result.Note)
-		}
+	for i, result := range r.Volumes.Refill(ctx, plans, uids, r.Progress) {
+		refilled[i].noteResult(result)
 	}
 	for _, it := range started {
 		v := it.volume

@@ -1,10 +1,11 @@
 package namespace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -32,8 +33,11 @@ const (
 
 // volume is the plan for the volume of a claim.
 type volume struct {
-	volumes.Refill
 	action volumeAction
+	name   string                   // of the PersistentVolume
+	PV     *corev1.PersistentVolume // nil if the snapshot lacks it
+	plan   volumes.Plan             // of a refill
+	Err    error
 }
 
 // outlivesClaim reports whether the data of a volume stays when its claim is deleted.
@@ -53,20 +57,47 @@ func decideExisting(claim *item, pv *corev1.PersistentVolume) (volumeAction, err
 	case pv.DeletionTimestamp != nil, ref != nil && ref.UID != "" && !outlivesClaim(pv):
 		return fail, fmt.Errorf("PersistentVolume %s: %w", pv.Name, errDeleting)
 	case pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRecycle:
-		return fail, volumes.ErrNoData
+		return fail, fmt.Errorf("%w by the policy Recycle", volumes.ErrNoData)
 	}
 	return rebind, nil
 }
 
-// decideDeleted returns what to do for a claim whose PersistentVolume is gone.
-func decideDeleted(r volumes.Refill) volumeAction {
+// decideDeleted returns what to do for a claim whose PersistentVolume is gone. Missing is why its data
+// cannot come back, or nil.
+func decideDeleted(pv *corev1.PersistentVolume, missing error) volumeAction {
 	switch {
-	case r.Err == nil:
+	case missing == nil:
 		return refill
-	case errors.Is(r.Err, volumes.ErrNoData) && outlivesClaim(r.PV):
+	case errors.Is(missing, volumes.ErrNoData) && pv != nil && outlivesClaim(pv):
 		return recreate
 	}
 	return fail
+}
+
+// formerVolume returns the volume that was bound to a claim of the snapshot. Users write volumeName, so
+// only the UID in the PersistentVolume proves that. A claim without one can have got the volume with its
+// own UID later.
+func (x index) formerVolume(claim *item) (volumes.DeletedVolume, error) {
+	v := volumes.DeletedVolume{Claim: claim.Namespace + "/" + claim.Name, Name: volumes.OwnVolumeName(claim.GetUID())}
+	named := field[string](claim.saved(), "spec", "volumeName")
+	v.Name = cmp.Or(named, v.Name)
+	if x.byRef[objects.Ref{Resource: pvs, Name: v.Name}] == nil {
+		// Only controllers write the status. A move deletes the PersistentVolume for a moment.
+		wasBound := slices.Contains([]corev1.PersistentVolumeClaimPhase{corev1.ClaimBound, corev1.ClaimLost}, claim.claimPhase())
+		if v.Name != volumes.OwnVolumeName(claim.GetUID()) && !wasBound {
+			return v, fmt.Errorf("it was not bound to %s", v.Name)
+		}
+		return v, nil
+	}
+	v.PV = x.savedVolume(v.Name)
+	if ref := v.PV.Spec.ClaimRef; ref == nil || ref.UID != claim.GetUID() {
+		return v, fmt.Errorf("it was not bound to %s", v.Name)
+	}
+	return v, nil
+}
+
+func (it *item) claimPhase() corev1.PersistentVolumeClaimPhase {
+	return corev1.PersistentVolumeClaimPhase(field[string](it.saved(), "status", "phase"))
 }
 
 // planVolumes finds the data of each claim that is missing, or still waits for its volume.
@@ -74,41 +105,61 @@ func (r *run) planVolumes(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var waiting []*item
-	var deleted []*corev1.PersistentVolume
+	request := volumes.RefillRequest{Namespace: r.Namespace, Snapshot: r.set, Prefer: r.Prefer, Questions: r.Questions}
 	for _, it := range r.items {
-		name := field[string](it.saved(), "spec", "volumeName")
-		if !it.is(claims) || name == "" || it.otherVolume {
+		if !it.is(claims) || it.otherVolume || it.Err != nil {
 			continue
 		}
-		v := &volume{}
-		_ = poll.Forever(limited, func(context.Context) error { // v has the error
-			v.action = fail
-			if v.PV, v.Err = r.API.Kube.CoreV1().PersistentVolumes().Get(ctx, name, metav1.GetOptions{}); v.Err == nil {
-				v.action, v.Err = decideExisting(it, v.PV)
-			}
-			if r.DryRun || !errors.Is(v.Err, errDeleting) {
-				return nil
-			}
-			r.Progress.Stepf("waiting for the deletion of PersistentVolume %s to finish", name)
-			return v.Err
-		})
-		switch {
+		former, err := r.formerVolume(it)
+		if err != nil {
+			it.note("it gets no volume, because %v", err)
+			continue
+		}
+		if it.uid != "" && it.liveVolume != former.Name {
+			continue // it was pending in the snapshot, and the cluster looks after it
+		}
+		switch v := r.awaitVolume(ctx, limited, it, former.Name); {
 		case apierrors.IsNotFound(v.Err):
-			waiting, deleted = append(waiting, it), append(deleted, r.savedVolume(name))
+			waiting = append(waiting, it)
+			request.Volumes = append(request.Volumes, former)
 		case r.DryRun && errors.Is(v.Err, errDeleting):
 			it.note("%v, and the restore looks for its data afterwards", v.Err)
 		default:
 			r.setVolume(it, v)
 		}
 	}
-	refills, err := r.Volumes.PlanRefills(ctx, deleted, r.set)
+	refills, err := r.Volumes.PlanRefills(ctx, request)
 	if err != nil {
 		return fmt.Errorf("find data of volumes: %w", err)
 	}
-	for i, found := range refills {
-		r.setVolume(waiting[i], &volume{found, decideDeleted(found)})
+	for i, plan := range refills.Plans {
+		former := request.Volumes[i]
+		neverBound := field[string](waiting[i].saved(), "spec", "volumeName") == "" && errors.Is(plan.Err, volumes.ErrNoData)
+		if !neverBound {
+			r.setVolume(waiting[i], &volume{action: decideDeleted(former.PV, plan.Err), name: former.Name, PV: former.PV, plan: plan, Err: plan.Err})
+		}
 	}
+	r.noteUnclaimed(refills.Unclaimed)
 	return nil
+}
+
+// awaitVolume decides about the PersistentVolume of a claim, when that is no longer being deleted.
+// It waits until limited is done.
+func (r *run) awaitVolume(ctx, limited context.Context, claim *item, name string) *volume {
+	v := &volume{name: name}
+	_ = poll.Forever(limited, func(context.Context) error { // v has the error
+		v.action = fail
+		v.PV, v.Err = r.API.Kube.CoreV1().PersistentVolumes().Get(ctx, name, metav1.GetOptions{})
+		if v.Err == nil {
+			v.action, v.Err = decideExisting(claim, v.PV)
+		}
+		if r.DryRun || !errors.Is(v.Err, errDeleting) {
+			return nil
+		}
+		r.Progress.Stepf("waiting for the deletion of PersistentVolume %s to finish", name)
+		return v.Err
+	})
+	return v
 }
 
 // savedVolume returns a PersistentVolume to create. It is empty, and has no data, if the snapshot lacks it.
@@ -119,37 +170,4 @@ func (x index) savedVolume(name string) *corev1.PersistentVolume {
 		return &corev1.PersistentVolume{}
 	}
 	return &pv
-}
-
-// setVolume records the plan for a claim, and says where its data comes from.
-func (r *run) setVolume(it *item, v *volume) {
-	it.volume = v
-	lost := v.action == fail && errors.Is(v.Err, volumes.ErrNoData)
-	switch {
-	case v.action == nothing:
-		return
-	case lost && r.AllowEmpty && it.uid == "":
-		v.action = startEmpty
-		it.note("it starts empty: %v", v.Err)
-	case lost:
-		v.Err = fmt.Errorf("%w; to start empty, delete the claim and repeat the restore with --allow-empty-volumes", v.Err)
-	case v.action == rebind:
-		it.note("PersistentVolume %s still exists, and keeps its current data", v.PV.Name)
-	case v.action == recreate:
-		it.note("PersistentVolume %s is created again for the same storage, whose data kelp has not checked", v.PV.Name)
-	case v.action == fail:
-	case v.Backup.ID == "":
-		it.note("data from the trash, because the snapshot has no intact backup of it")
-	default:
-		it.note("data from %s, backed up at %s", v.Backup.Set, v.Backup.Time.UTC().Format(time.RFC3339))
-		if caveat := v.Backup.Caveat(); caveat != "" {
-			it.note("the backup is %s", caveat)
-		}
-		if v.Trash.Deleted.After(v.Backup.Time) {
-			it.note("the trash has newer data: kelp volume undelete %s/%s --id %s", it.Namespace, it.Name, v.Trash.ID)
-		}
-	}
-	if it.outcome == Unchanged {
-		it.outcome = Created
-	}
 }
