@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/packaging"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -28,7 +29,7 @@ func CheckDrillMachine(to Target) error {
 	if err != nil || path == "" {
 		return err
 	}
-	return hint.New("a drill needs a machine of its own, and this one has data of a cluster in "+path, "run the drill on a spare machine; if this is one, kelp-uninstall.sh deletes that data, and you can install kelp again without starting it")
+	return hint.New("a drill needs a machine of its own, and this one has data of a cluster in "+path, "run the drill on a spare machine; if this is one, delete that data and its volumes with "+packaging.RemoveCommand()+", and install kelp again without starting it")
 }
 
 // clusterData returns the path of some data that this machine has as a server or an agent, or "".
@@ -60,7 +61,7 @@ func (m *setup) planDrill() error {
 	switch {
 	case m.opts.Drill:
 	case current != nil:
-		return hint.New("this machine holds a drill, which cannot become a real cluster", "pass --drill for another drill; for a real restore, end the drill with kelp-uninstall.sh and install kelp again")
+		return hint.New("this machine holds a drill, which cannot become a real cluster", "pass --drill for another drill; for a real restore, delete the drill and its data with "+packaging.RemoveCommand()+", and install kelp again")
 	case inSnapshot != nil:
 		return hint.New("a drill has saved this snapshot, so it does not have the data of the real cluster", "restore a snapshot of the original, or pass --drill on a spare machine")
 	default:

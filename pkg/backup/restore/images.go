@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"errors"
 	"io"
 	"path/filepath"
 
@@ -40,4 +41,25 @@ func ImageSource(p config.Paths, s3 config.S3, kube func() (kubernetes.Interface
 		return inBucket(s3)
 	}
 	return open.Or(inBucket(s3))
+}
+
+// lackingImages returns the imported images of the snapshot that the bucket does not have in full. They are
+// uploaded after the snapshot, so a machine can be lost in between.
+func (m *setup) lackingImages(ctx context.Context) []string {
+	settings := m.cfg.S3
+	if u, remote, _ := store.ParseURL(m.opts.Source); remote {
+		settings.Bucket = u.Bucket
+		settings.Folder = u.Folder
+	}
+	if len(m.report.Images) == 0 || !settings.Enabled() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	b, err := store.OpenBucket(ctx, settings, func() (kubernetes.Interface, error) { return nil, errors.New("the API server is stopped") })
+	if err != nil {
+		return nil // the doctor names them after the start
+	}
+	lacking, _ := b.LackingImages(ctx, m.cfg.Paths(), m.original.images) // likewise
+	return lacking
 }

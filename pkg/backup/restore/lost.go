@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // removalTimeout limits one attempt to remove a machine.
@@ -155,6 +156,8 @@ func (m *setup) requestVolumes(ctx context.Context, next fencing.Epoch) error {
 		r.Snapshot = v.Name
 	}
 	r.Saved = m.snapshot.Created
+	r.Prefer = m.opts.Prefer
+	m.report.OnlyBackups = r.Prefer == copies.PreferBackup || next.Drill != nil
 	if !r.RollBack || next.Drill != nil {
 		m.report.Newest = m.newestBackups(ctx, r.From)
 	}

@@ -61,7 +61,10 @@ func (m *setup) plan(last Record) (err error) {
 		if err := m.planSettings(machines); err != nil {
 			return err
 		}
-		m.report.Images, m.report.HasBucket = m.original.images, m.cfg.S3.Enabled()
+		m.report.HasBucket = m.cfg.S3.Enabled()
+		for _, image := range m.original.images {
+			m.report.Images = append(m.report.Images, image.Name)
+		}
 	}
 	m.lost = chooseLost(machines, m.cfg.Node.Name, m.opts, func(server string) bool {
 		// A second restore brings back the servers that the first one has removed.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/packaging"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
@@ -14,19 +15,21 @@ import (
 
 // Report is what a restore has done besides replacing the datastore, and what it leaves to the user.
 type Report struct {
-	Settings   []string // paths of the settings in ConfigFile
-	ConfigFile string
-	Files      int      // installed manifests, chart archives and files that settings refer to
-	FilesDir   string   // has the files of all servers, "" if the snapshot has none
-	LeftOut    []string // settings and files, each with the reason
-	Missing    []string // what the snapshot lacks
-	Newest     []string // the backup of each volume next to the snapshot
-	Volumes    *snapshotfile.Volumes
-	Images     []string       // imported ones, if this machine is new and so lacks them
-	HasBucket  bool           // from which the images can come
-	Tied       []string       // workloads that can run only on lost machines, each with the reason
-	RollBack   bool           // volumes that exist are replaced
-	Drill      *fencing.Drill // nil unless the restore is one
+	Settings    []string // paths of the settings in ConfigFile
+	ConfigFile  string
+	Files       int      // installed manifests, chart archives and files that settings refer to
+	FilesDir    string   // has the files of all servers, "" if the snapshot has none
+	LeftOut     []string // settings and files, each with the reason
+	Missing     []string // what the snapshot lacks
+	Newest      []string // the backup of each volume next to the snapshot
+	Volumes     *snapshotfile.Volumes
+	Images      []string       // imported ones, if this machine is new and so lacks them
+	LacksImages []string       // those of them that the bucket does not have in full
+	OnlyBackups bool           // missing volumes get no other copies
+	HasBucket   bool           // from which the images can come
+	Tied        []string       // workloads that can run only on lost machines, each with the reason
+	RollBack    bool           // volumes that exist are replaced
+	Drill       *fencing.Drill // nil unless the restore is one
 
 	Removed []string // machines that the next start removes
 	Agents  []string // agents that stay, if they cannot know the address of this server
@@ -62,10 +65,12 @@ func (r Report) String() string {
 	}
 	list("Left out", r.LeftOut)
 	list("The snapshot lacks", r.Missing)
+	inBucket := slices.DeleteFunc(slices.Clone(r.Images), func(name string) bool { return slices.Contains(r.LacksImages, name) })
+	list("The bucket lacks these imported images, so run kelp image import for them after the start", r.LacksImages)
 	if r.HasBucket {
-		list("The next start gets these imported images from the bucket, and kelp doctor names those that it lacks", r.Images)
+		list("The next start gets these imported images from the bucket, and kelp doctor names those that it cannot read", inBucket)
 	} else {
-		list("Without a bucket, snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", r.Images)
+		list("Without a bucket, snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", inBucket)
 	}
 	if r.FilesDir != "" {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
@@ -78,7 +83,7 @@ func (r Report) String() string {
 	}
 	list("These workloads are tied to lost nodes. They start when you change them, or label a node with kelp kubectl label node", r.Tied)
 	if r.RollBack {
-		fmt.Fprintf(&b, "A volume that is not replaced within %.0f hours keeps its data.\n", volumes.RollBackPeriod.Hours())
+		fmt.Fprintf(&b, "A volume that is not replaced within %.0f hours keeps its data. kelp volume list names the newer data that a rollback passes over.\n", volumes.RollBackPeriod.Hours())
 	}
 	list("The next start removes these lost machines from the cluster", r.Removed)
 	list("These agents stay in the cluster", r.Agents)
@@ -98,21 +103,25 @@ func (r Report) drill() string {
 	}
 	return "\nThis is a drill. All pods and volumes come to this machine, and the original is not changed.\n" +
 		"The pods reach " + reach + ".\n" +
-		"kelp status lists what is back. kelp-uninstall.sh ends the drill and deletes its data.\n"
+		"kelp status lists what is back. To end the drill and delete kelp with all its data on this machine: " + packaging.RemoveCommand() + "\n"
 }
 
 // volumes returns the paragraph about volumes.
 func (r Report) volumes() string {
 	const progress = " That needs the package restic; kelp volume list shows the progress.\n"
+	source := "newest copy, which can be in the trash of a node"
+	if r.OnlyBackups {
+		source = "newest backup"
+	}
 	switch {
 	case r.Volumes != nil && r.RollBack:
 		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start replaces their data."+progress, r.Volumes.Count)
 	case r.Volumes != nil:
-		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start restores those that are lost from their newest backups, and the others keep their data."+progress, r.Volumes.Count)
+		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start gives each lost or missing one its %s. The others keep their data."+progress, r.Volumes.Count, source)
 	case r.RollBack:
 		return "\nThe snapshot has no volumes. The next start replaces the data of each volume by its last backup before the snapshot, if it has one." + progress
 	case len(r.Removed) > 0:
-		return "\nThe snapshot has no volumes. The next start restores each lost volume from its newest backup, if it has one.\n"
+		return "\nThe snapshot has no volumes. The next start gives each lost volume its " + source + ", if it has one.\n"
 	}
 	return ""
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/pki/format1"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // Target is the machine whose data a restore or a reset replaces.
@@ -68,6 +69,8 @@ type Options struct {
 	RemoveAgents bool
 	// RollBackVolumes also replaces the data of volumes that still exist.
 	RollBackVolumes bool
+	// Prefer is PreferBackup if a missing volume gets its newest backup, instead of its newest copy.
+	Prefer copies.Preference
 	// Drill makes an isolated copy of the cluster. Its pods may reach only the networks in DrillAllow.
 	Drill      bool
 	DrillAllow []netip.Prefix
@@ -187,6 +190,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 	if len(m.lost) > 0 {
 		err = atomicfile.WriteJSON(cfg.Paths().Recovery, removal{Epoch: next.ID, Machines: m.lost})
 	}
+	m.report.LacksImages = m.lackingImages(ctx)
 	return revision, next, errors.Join(err, m.requestVolumes(ctx, next))
 }
 

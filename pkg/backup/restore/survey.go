@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
 // The prefixes of the keys of API objects.
@@ -31,7 +32,7 @@ type original struct {
 	machines []registry.Machine // in any state
 	members  []registry.Machine // those with a record that belong to the cluster
 	nodes    []corev1.Node
-	images   []string      // the names of imported ones
+	images   []imported.Image
 	labels   []string      // that users have given its Nodes, as KEY=VALUE; each key once
 	settings config.Config // of the cluster
 }
@@ -52,9 +53,7 @@ func survey(s *snapshotfile.Snapshot) (o original, err error) {
 			}
 		case key == backup.ImagesKey:
 			catalog, _ := backup.DecodeDocument[imagestore.Catalog](kv) // a damaged one must not prevent a restore
-			for _, image := range catalog.Images {
-				o.images = append(o.images, image.Name)
-			}
+			o.images = catalog.Images
 		case strings.HasPrefix(key, nodesKey) && backup.DecodeObject(kv, &node) == nil:
 			o.nodes = append(o.nodes, node)
 		}
