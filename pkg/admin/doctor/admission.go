@@ -107,7 +107,7 @@ func webhookCause(w objects.Webhook) string {
 
 // webhookNext returns how to repair or remove a webhook.
 func webhookNext(w objects.Webhook) []string {
-	remove := "if it is not needed, or to repair it without interference: " + command("kelp", "kubectl", "delete", strings.ToLower(w.Kind), w.Configuration.Name)
+	remove := deleting("if it is not needed, or to repair it without interference, delete it and so its checks", command("kelp", "kubectl", "delete", strings.ToLower(w.Kind), w.Configuration.Name))
 	if w.Service == nil {
 		return []string{command("kelp", "kubectl", "describe", strings.ToLower(w.Kind), w.Configuration.Name), remove}
 	}
@@ -138,16 +138,16 @@ func checkAggregated(e Evidence, o unstructured.Unstructured) []Finding {
 			continue
 		}
 		message, _ := c["message"].(string)
-		remove := "if it is not needed: "
+		remove := "if it is not needed, delete its registration"
 		if o.GetName() == "v1beta1.metrics.k8s.io" {
 			message += "; metrics-server needs the CA of kubelets, which is in the ConfigMap kube-system/kubelet-serving-ca"
 			if !e.Config.Disabled("metrics-server") {
-				remove = "to let kelp serve this API again within a minute: "
+				remove = "to let kelp serve this API again within a minute, delete its registration"
 			}
 		}
 		return []Finding{problem(subjectAPIServices, fmt.Sprintf("the aggregated API %s is unavailable for %s: requests to it fail, and namespaces cannot be deleted", o.GetName(), duration.HumanDuration(e.Now.Sub(since))), message,
 			command("kelp", "kubectl", "-n", objects.Field(o, "spec", "service", "namespace"), "get", "pods,endpointslices"),
-			remove+command("kelp", "kubectl", "delete", "apiservice", o.GetName()))}
+			deleting(remove, command("kelp", "kubectl", "delete", "apiservice", o.GetName())))}
 	}
 	return nil
 }

@@ -69,18 +69,16 @@ func checkVolume(s volumes.Status) (list []Finding) {
 	switch {
 	case s.Operation != "":
 		list = append(list, warning(subjectVolumes, name+" is being restored or moved", s.Operation, "to cancel that: "+command("kelp", "volume", "cancel", s.Claim)))
-	case s.Lost && s.Last != nil:
-		list = append(list, problem(subjectVolumes, name+" is on node "+s.Node+", which has left the cluster", s.Failed, "restore it on another node: kelp volume restore --lost"))
 	case s.Lost:
-		namespace, claim, _ := strings.Cut(s.Claim, "/")
-		list = append(list, warning(subjectVolumes, name+" is on node "+s.Node+", which has left the cluster", "it has no backup",
-			"join a machine with that name and the volume's directory",
-			"or continue without the data: "+command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim)))
+		list = append(list, checkLostVolume(name, s))
 	case static && s.Missing != "":
 		list = append(list, warning(subjectVolumes, name+" cannot be backed up on node "+s.Node, s.Missing,
 			"if it has lost its data, mount its disk, or: "+command("kelp", "volume", "restore", s.Claim)))
 	case s.Unprotected != "":
 		list = append(list, warning(subjectVolumes, name+" has no recent backup", s.Unprotected, "correct the cause, then: "+command("kelp", "volume", "backup", s.Claim)))
+	}
+	if h := s.Hidden; h != nil {
+		list = append(list, problem(subjectVolumes, "data of PersistentVolumeClaim "+s.Claim+" does not reach its volume", h.Cause(), h.Remedy()))
 	}
 	if s.FreezeFailed() {
 		list = append(list, warning(subjectVolumes, "the last backup of "+name+" is not consistent", s.Last.NotConsistent,
@@ -93,4 +91,22 @@ func checkVolume(s volumes.Status) (list []Finding) {
 			"the size is not enforced: delete data, or check that the node's disk has room and raise the request"))
 	}
 	return list
+}
+
+// checkLostVolume reports a volume whose node has left the cluster. It offers to delete the claim only if
+// a search has found no copy.
+func checkLostVolume(name string, s volumes.Status) Finding {
+	text := name + " is on node " + s.Node + ", which has left the cluster"
+	switch {
+	case s.Newest != nil:
+		return problem(subjectVolumes, text, s.Failed, "restore it on another node from "+s.Newest.String()+": kelp volume restore --lost")
+	case s.Last != nil:
+		return problem(subjectVolumes, text, s.Failed, "restore it on another node: kelp volume restore --lost")
+	}
+	f := warning(subjectVolumes, text, "it has no backup", "join a machine with that name and the volume's directory")
+	if s.Searched {
+		namespace, claim, _ := strings.Cut(s.Claim, "/")
+		f.Next = append(f.Next, deleting("or delete the claim, and continue without its data", command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim)))
+	}
+	return f
 }

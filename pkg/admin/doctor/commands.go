@@ -29,6 +29,10 @@ func command(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
+// deleting returns the advice for a command that deletes something, after what that is. Users paste it, so
+// the caller needs the evidence that kelp would need to run it.
+func deleting(what, command string) string { return what + ": " + command }
+
 // kubectl returns a kubectl command for the namespace of an object that was read from the API. It
 // takes the object because tenants can forge the references in events.
 func kubectl(o metav1.Object, words ...string) string {

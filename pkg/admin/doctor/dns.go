@@ -89,7 +89,7 @@ func dnsCause(e Evidence, d *appsv1.Deployment) (cause string, next []string) {
 		return "no pod of CoreDNS is ready", []string{"kelp kubectl -n kube-system get pods -l k8s-app=kube-dns", coreDNSLogs}
 	case !slices.Contains(service.Spec.ClusterIPs, e.DNS.Server):
 		return fmt.Sprintf("the Service kube-dns has the address %s, but pods use %s", strings.Join(service.Spec.ClusterIPs, ", "), e.DNS.Server),
-			[]string{"kelp kubectl -n kube-system delete service kube-dns", restore}
+			[]string{deleting("delete that Service", "kelp kubectl -n kube-system delete service kube-dns"), restore}
 	case objects.ReadyEndpoints(e.Cluster.DNSSlices...) == 0:
 		return "the Service kube-dns has no ready endpoints", []string{"kelp kubectl -n kube-system get service kube-dns -o jsonpath={.spec.selector}", restore}
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 const (
@@ -69,10 +70,10 @@ func firstNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// backupAges describes the backups of a node's volumes, the oldest first.
+// backupAges describes the newest copies of a node's volumes, the oldest first.
 func backupAges(e Evidence, node string) []string {
 	list := slices.SortedFunc(slices.Values(e.Failover.volumes[node]), func(a, b volumes.Rescue) int {
-		return cmp.Or(a.Backup.Time.Compare(b.Backup.Time), cmp.Compare(a.Name(), b.Name()))
+		return cmp.Or(a.Copy.Time.Compare(b.Copy.Time), cmp.Compare(a.Name(), b.Name()))
 	})
 	var saved []string
 	unsaved := namesByFate{}
@@ -81,7 +82,11 @@ func backupAges(e Evidence, node string) []string {
 			unsaved.add("volumes with no backup outside this machine", r.Name())
 			continue
 		}
-		saved = append(saved, fmt.Sprintf("%s (backup %s old)", r.Name(), duration.HumanDuration(max(e.Now.Sub(r.Backup.Time), 0))))
+		source := "backup"
+		if r.Copy.Kind != copies.Backup {
+			source = "copy on " + r.Copy.Node
+		}
+		saved = append(saved, fmt.Sprintf("%s (%s %s old)", r.Name(), source, duration.HumanDuration(max(e.Now.Sub(r.Copy.Time), 0))))
 	}
 	if len(saved) == 0 {
 		return unsaved.lines()

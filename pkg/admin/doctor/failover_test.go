@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 func replicaOn(node, kind, name string) corev1.Pod {
@@ -57,7 +58,8 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 	volume := func(err error) func(*Evidence) {
 		return func(e *Evidence) {
 			r := volumes.Rescue{Err: err}
-			r.Claim, r.Backup.Time = &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}, noon.Add(-5*time.Hour)
+			r.Copy.Kind = copies.Backup
+			r.Claim, r.Copy.Time = &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}, noon.Add(-5*time.Hour)
 			e.Failover.volumes = map[string][]volumes.Rescue{"worker": {r}}
 			e.Cluster.Pods[0].Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		}

@@ -71,7 +71,7 @@ func lostImage(image imagestore.Status) Finding {
 	if len(unreachable) == len(image.Missing) {
 		return unknown(subjectImages, fmt.Sprintf("imported image %s was not checked: no server responded in time", image.Name))
 	}
-	next := []string{"import its archive again: kelp image import FILE", "or " + command("kelp", "image", "delete", image.Name)}
+	next := []string{"import its archive again: kelp image import FILE", deleting("or delete its name from the cluster", command("kelp", "image", "delete", image.Name))}
 	if len(unreachable) > 0 {
 		return problem(subjectImages, fmt.Sprintf("imported image %s is missing on all servers that respond", image.Name),
 			"no response from "+strings.Join(unreachable, ", "), slices.Insert(next, 0, "start these servers")...)

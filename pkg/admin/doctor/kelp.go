@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // checkKelp reports problems of the kelp process and its components.
@@ -31,7 +32,7 @@ func checkKelp(e Evidence) []Finding {
 			problems = append(problems, c.InferProblem())
 		}
 		for _, p := range problems {
-			if p.Code != health.VolumeBackupFailed && p.Code != health.PathBlocked { // checkVolume and checkPaths report these
+			if !reportedElsewhere(e, p) {
 				list = append(list, checkProblem(e, p))
 			}
 		}
@@ -46,6 +47,14 @@ func checkKelp(e Evidence) []Finding {
 		list = append(list, good(subjectKelp, "%s is up for %s, all %d components are ready", st.Version, duration.HumanDuration(e.Now.Sub(st.Started)), len(st.Components)))
 	}
 	return list
+}
+
+// reportedElsewhere reports whether checkVolume or checkPaths has a finding for a problem.
+func reportedElsewhere(e Evidence, p health.Problem) bool {
+	if p.Code == health.VolumeHidden {
+		return slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Claim == p.Object && s.Hidden != nil })
+	}
+	return p.Code == health.VolumeBackupFailed || p.Code == health.PathBlocked
 }
 
 // checkProblem returns the finding for a problem of a component.

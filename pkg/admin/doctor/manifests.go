@@ -60,7 +60,7 @@ func checkOrphans(e Evidence) []Finding {
 		}
 		list = append(list, warning(subjectManifests, fmt.Sprintf("manifests of server %q no longer exist, but their objects do", server), cause,
 			"to manage the objects again, copy the files to "+e.Config.Paths().Manifests+" on a server",
-			command(append([]string{"kelp", "addon", "delete"}, found[server]...)...)))
+			deleting("to delete all their objects, also namespaces and claims with their data", command(append([]string{"kelp", "addon", "delete"}, found[server]...)...))))
 	}
 	return list
 }

@@ -81,7 +81,7 @@ var pressures = []struct {
 	condition corev1.NodeConditionType
 	command   string
 }{
-	{corev1.NodeDiskPressure, "df -h; kelp crictl rmi --prune"},
+	{corev1.NodeDiskPressure, "df -h"},
 	{corev1.NodeMemoryPressure, "kelp kubectl top pods -A --sort-by=memory"},
 	{corev1.NodePIDPressure, "ps -eLf | wc -l"},
 }
@@ -105,7 +105,11 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 	}
 	for _, p := range pressures {
 		if c := objects.Condition(n, p.condition); c != nil && c.Status == corev1.ConditionTrue {
-			list = append(list, problem(subjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, on(n.Name, p.command)))
+			f := problem(subjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, on(n.Name, p.command))
+			if p.condition == corev1.NodeDiskPressure {
+				f.Next = append(f.Next, deleting("to delete all images that no container uses, also those that are in no registry", on(n.Name, "kelp crictl rmi --prune")))
+			}
+			list = append(list, f)
 		}
 	}
 	if n.Spec.Unschedulable && !machines.IsScaledDown(n) {
@@ -197,7 +201,7 @@ func checkNotReady(e Evidence, n *corev1.Node, c *corev1.NodeCondition) Finding 
 	switch {
 	case n.Spec.PodCIDR == "" && podCIDRsExhausted(e):
 		cause = "there is no pod CIDR for it: all those of network.clusterCIDRs are assigned to other nodes"
-		next = []string{"kelp kubectl delete node NAME, for each machine that no longer exists", "for more nodes: create a new cluster with a larger --cluster-cidr"}
+		next = []string{deleting("for each machine that no longer exists, delete its Node and pods", "kelp kubectl delete node NAME"), "for more nodes: create a new cluster with a larger --cluster-cidr"}
 	case strings.Contains(c.Message, "cni") || strings.Contains(c.Message, "network"):
 		cause = "the pod network is not ready: " + c.Message
 		if e.Config.Network.Backend == config.BackendNone {

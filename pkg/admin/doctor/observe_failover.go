@@ -30,7 +30,13 @@ func observeFailover(ctx context.Context, cfg config.Config, c objects.Cluster) 
 	}
 	defer cluster.Close()
 	var running sync.WaitGroup
-	running.Go(func() { f.volumes, f.err = cluster.Rescues(ctx) })
+	notReady := map[string]bool{}
+	for i := range c.Nodes {
+		notReady[c.Nodes[i].Name] = !objects.IsReady(&c.Nodes[i])
+	}
+	running.Go(func() {
+		f.volumes, f.err = cluster.Rescues(ctx, func(node string) bool { return notReady[node] }, volumes.Search{Timeout: dialTimeout})
+	})
 	survey, _ := reach.Survey(ctx, cfg, cluster.Documents) // without it, heartbeats show an outage
 	for _, n := range c.Nodes {
 		f.silent[n.Name], f.dead[n.Name] = survey.Silent(n.Name), survey.Dead(n.Name)

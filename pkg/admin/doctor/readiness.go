@@ -85,5 +85,5 @@ func checkFailed(p *corev1.Pod) (Finding, string) {
 			cause = cmp.Or(cause, fmt.Sprintf("container %s exited with status %d (%s)", s.Name, t.ExitCode, t.Reason))
 		}
 	}
-	return warning(subjectPods, podName(p)+" has failed", cause, describe("pod", p), "to dismiss it: "+kubectl(p, "delete", "pod", p.Name)), "failed"
+	return warning(subjectPods, podName(p)+" has failed", cause, describe("pod", p), deleting("to delete the pod with its logs", kubectl(p, "delete", "pod", p.Name))), "failed"
 }

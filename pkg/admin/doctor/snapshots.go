@@ -35,7 +35,8 @@ func checkSnapshots(e Evidence) []Finding {
 		if o.Status.State == apis.SnapshotFailed {
 			// The label and the location are known even if the snapshot cannot be read.
 			list = append(list, warning(subjectSnapshots, fmt.Sprintf("snapshot %s is unusable", o.GetName()), o.Status.Message,
-				on(o.Labels[apis.SnapshotNodeLabel], command("kelp", "snapshot", "delete", filepath.Base(o.Spec.Location)))))
+				deleting("to delete the file, and its backups of volumes unless a bucket has a copy of it",
+					on(o.Labels[apis.SnapshotNodeLabel], command("kelp", "snapshot", "delete", filepath.Base(o.Spec.Location))))))
 		}
 	}
 	list = append(list, storeProblems(e)...)

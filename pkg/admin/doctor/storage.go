@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -25,7 +27,7 @@ func checkStorage(e Evidence) []Finding {
 			list = append(list, unknown(subjectVolumes, fmt.Sprintf("the volumes on node %s were not checked: %s", s.Node, s.Err)))
 		case s.Err != "":
 		case e.Server:
-			list = slices.Concat(list, missingVolumes(s, volumes), unusedDirectories(e, s))
+			list = slices.Concat(list, missingVolumes(e, s, volumes), unusedDirectories(e, s))
 		default:
 			list = append(list, missingOnAgent(e, s)...)
 		}
@@ -67,21 +69,37 @@ func volumesOn(e Evidence, node string) []*corev1.PersistentVolume {
 }
 
 // missingVolumes reports PersistentVolumes whose directory pods cannot use.
-func missingVolumes(s Storage, volumes []*corev1.PersistentVolume) []Finding {
+func missingVolumes(e Evidence, s Storage, pvs []*corev1.PersistentVolume) []Finding {
 	var list []Finding
-	for _, pv := range volumes {
+	for _, pv := range pvs {
 		v := volumedir.Volume{Path: volumedir.PathOf(pv), State: volumedir.Missing}
+		i := slices.IndexFunc(s.Volumes, func(found volumedir.Volume) bool { return filepath.Base(found.Path) == filepath.Base(v.Path) })
+		claim := pv.Spec.ClaimRef
 		if filepath.Dir(v.Path) != s.Dir {
-			continue // of another provisioner
+			if i >= 0 && !isReported(e, health.VolumeLeftBehind, claim.Namespace+"/"+claim.Name) { // otherwise it is of another provisioner
+				list = append(list, leftBehind(s.Node, claim, v.Path, s.Volumes[i].Path))
+			}
+			continue
 		}
-		if i := slices.IndexFunc(s.Volumes, func(found volumedir.Volume) bool { return found.Path == v.Path }); i >= 0 {
+		if i >= 0 {
 			v = s.Volumes[i]
 		}
-		if claim := pv.Spec.ClaimRef; v.State != volumedir.Present {
-			list = append(list, missingVolume(s.Node, claim.Namespace, claim.Name, v))
+		if v.State != volumedir.Present {
+			list = append(list, missingVolume(e, s.Node, claim.Namespace+"/"+claim.Name, v))
 		}
 	}
 	return list
+}
+
+func isReported(e Evidence, code health.Code, object string) bool {
+	return e.Status != nil && slices.ContainsFunc(e.Status.Problems, func(p health.Problem) bool { return p.Code == code && p.Object == object })
+}
+
+// leftBehind reports a PersistentVolume that leads to a former data directory.
+func leftBehind(node string, claim *corev1.ObjectReference, former, current string) Finding {
+	return problem(subjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s/%s has not followed the data directory of node %s", claim.Namespace, claim.Name, node),
+		fmt.Sprintf("its PersistentVolume leads to %s, and not to %s", former, current),
+		"keep both directories: the leader changes the PersistentVolume when the new one has all the data, and otherwise says why in kelp status")
 }
 
 // missingOnAgent reports the missing volumes that pods of this agent wait for. An agent cannot list
@@ -93,50 +111,34 @@ func missingOnAgent(e Evidence, s Storage) []Finding {
 		_, rest, _ := strings.Cut(filepath.Base(v.Path), "_")
 		claim.Namespace, claim.Name, _ = strings.Cut(rest, "_")
 		if v.State != volumedir.Present && usedByPod(e, &claim, func(p *corev1.Pod) bool { return p.Status.Phase == corev1.PodPending }) {
-			list = append(list, missingVolume(s.Node, claim.Namespace, claim.Name, v))
+			list = append(list, missingVolume(e, s.Node, claim.Namespace+"/"+claim.Name, v))
 		}
 	}
 	return list
 }
 
-func missingVolume(node, namespace, claim string, v volumedir.Volume) Finding {
+// missingVolume offers the newest copy of a volume. It offers to delete the claim only if all nodes that
+// can have a copy were asked.
+func missingVolume(e Evidence, node, claim string, v volumedir.Volume) Finding {
+	var status volumes.Status
+	if i := slices.IndexFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Claim == claim }); i >= 0 {
+		status = e.Volumes.List[i]
+	}
 	accept := command("touch", volumedir.Marker(v.Path))
-	return problem(subjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s/%s is missing on node %s, so its pods do not start", namespace, claim, node), v.Problem(),
-		"if its disk is not mounted, mount it: "+on(node, command("findmnt", "--target", filepath.Dir(v.Path))),
-		"or restore its newest backup: "+command("kelp", "volume", "restore", namespace+"/"+claim),
-		"or restore the directory yourself, then "+on(node, accept),
-		"or continue without the data: "+on(node, command("mkdir", "-p", "-m", "0777", v.Path)+" && "+accept),
-		"or delete the claim and its pods: "+command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim))
-}
-
-// unusedDirectories reports directories of volumes that no PersistentVolume refers to.
-func unusedDirectories(e Evidence, s Storage) []Finding {
-	var list []Finding
-	for _, v := range s.Volumes {
-		name := filepath.Base(v.Path)
-		if v.State == volumedir.Missing || !volumedir.ValidName(name) || filepath.Clean(v.Path) != v.Path || hasVolume(e, s.Node, v.Path) || isProvisioning(e, name) {
-			continue
-		}
-		list = append(list, warning(subjectVolumes, fmt.Sprintf("directory %s on node %s has no PersistentVolume", v.Path, s.Node),
-			"its PersistentVolume was deleted without the data, or is newer than a restored snapshot",
-			"to use the data, copy it into the volume of a new claim",
-			"to delete the data: "+on(s.Node, command("rm", "-rf", v.Path, volumedir.Marker(v.Path)))))
+	restore := command("kelp", "volume", "restore", claim, "--prefer", "newest")
+	next := []string{"if its disk is not mounted, mount it: " + on(node, command("findmnt", "--target", filepath.Dir(v.Path)))}
+	switch {
+	case status.Newest != nil:
+		next = append(next, "or restore "+status.Newest.String()+": "+restore)
+	case !status.Searched:
+		next = append(next, "or restore its newest copy: "+restore)
 	}
-	return list
-}
-
-// hasVolume reports whether a PersistentVolume can refer to a directory of a node, or to a part of it.
-func hasVolume(e Evidence, node, dir string) bool {
-	return slices.ContainsFunc(e.Cluster.Volumes, func(pv corev1.PersistentVolume) bool {
-		on := volumedir.NodeOf(&pv)
-		return strings.HasPrefix(volumedir.PathOf(&pv)+"/", dir+"/") && (on == "" || on == node)
-	})
-}
-
-// isProvisioning reports whether a directory belongs to a claim whose PersistentVolume is about to be
-// created.
-func isProvisioning(e Evidence, name string) bool {
-	return slices.ContainsFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool {
-		return c.Status.Phase == corev1.ClaimPending && strings.HasPrefix(name, "pvc-"+string(c.UID)+"_")
-	})
+	next = append(next,
+		"or restore the directory yourself, then "+on(node, accept),
+		"or continue without the data: "+on(node, command("mkdir", "-p", "-m", "0777", v.Path)+" && "+accept))
+	if status.Searched {
+		namespace, name, _ := strings.Cut(claim, "/")
+		next = append(next, deleting("or delete the claim, whose backups then expire with their snapshots", command("kelp", "kubectl", "-n", namespace, "delete", "pvc", name)))
+	}
+	return problem(subjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s is missing on node %s, so its pods do not start", claim, node), v.Problem(), next...)
 }

@@ -64,3 +64,42 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorOffersToDeleteOnlyWhatNothingCanMean(t *testing.T) {
+	t.Parallel()
+	const name = "pvc-01234567-89ab-cdef-0123-456789abcdef"
+	const dir = "/new/storage/" + name + "_shop_db"
+	withVolume := func(node string) func(*Evidence) {
+		return func(e *Evidence) {
+			pv := corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound}}
+			pv.Spec.Local = &corev1.LocalVolumeSource{}
+			pv.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: "db"}
+			volumedir.Place(&pv, node, "/old/storage/"+name+"_shop_db")
+			e.Cluster.Volumes = []corev1.PersistentVolume{pv}
+		}
+	}
+	for what, c := range map[string]struct {
+		change func(*Evidence)
+		want   string
+	}{
+		"nothing":                {func(*Evidence) {}, "can be its only copy: on main: rm -rf"},
+		"a moved data directory": {withVolume("main"), "leads to /old/storage/" + name + "_shop_db, and not to " + dir},
+		"a volume elsewhere":     {withVolume("other"), "on another node"},
+		"unlisted claims":        {func(e *Evidence) { e.Cluster.Errs = map[string]string{"persistentvolumeclaims": "timeout"} }, "can still need it"},
+		"a claim": {func(e *Evidence) {
+			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{Spec: corev1.PersistentVolumeClaimSpec{VolumeName: name}}}
+		}, "can still need it"},
+		"a host path": {func(e *Evidence) {
+			source := corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir + "/dumps"}}
+			e.Cluster.Pods = []corev1.Pod{{Spec: corev1.PodSpec{NodeName: "main", Volumes: []corev1.Volume{{VolumeSource: source}}}}}
+		}, "can still need it"},
+	} {
+		e := healthy()
+		e.Storage = []Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/new/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
+		c.change(&e)
+		got := fmt.Sprint(checkStorage(e))
+		if !strings.Contains(got, c.want) || strings.Contains(got, "rm -rf") != (what == "nothing") {
+			t.Errorf("with %s: %s", what, got)
+		}
+	}
+}

@@ -115,7 +115,7 @@ func checkUpgradeRequest(u apis.Upgrade, all []apis.Upgrade) []Finding {
 		return nil
 	}
 	text := fmt.Sprintf("the %s failed", cmp.Or(strings.ToLower(string(u.Spec.Action)), "upgrade to "+u.Spec.Version))
-	return []Finding{warning(subjectCluster, text, u.Status.Message, "try it again, or dismiss it: "+command("kelp", "kubectl", "delete", "upgrade", u.Name))}
+	return []Finding{warning(subjectCluster, text, u.Status.Message, deleting("try it again, or delete the request", command("kelp", "kubectl", "delete", "upgrade", u.Name)))}
 }
 
 // asProblems returns the first warning or problem among the findings about an object, if there is one.

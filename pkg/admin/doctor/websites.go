@@ -16,7 +16,11 @@ func checkWebsites(e Evidence) []Finding {
 			continue
 		}
 		next := []string{
-			fmt.Sprintf("kelp tries again at %s; to try now: %s", c.Failure.Retry.Format(time.RFC3339), command("kelp", "kubectl", "-n", routing.Namespace, "delete", "secret", c.Secret)),
+			"kelp tries again at " + c.Failure.Retry.Format(time.RFC3339),
+		}
+		// One of the internal CA would take the place of a certificate that browsers still trust.
+		if c.Server == "" {
+			next[0] = deleting(next[0]+"; to try now, delete the certificate of the internal CA", command("kelp", "kubectl", "-n", routing.Namespace, "delete", "secret", c.Secret))
 		}
 		if !strings.Contains(c.Failure.Reason, "rateLimited") {
 			next = append([]string{c.Failure.Advice(c.Host)}, next...)

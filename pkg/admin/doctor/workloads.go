@@ -70,7 +70,7 @@ func checkWorkloads(e Evidence, g *groups) {
 		job := &e.Cluster.Jobs[i]
 		if c := jobFailure(job, e.Cluster.CronJobs); c != nil {
 			f := problem(subjectPods, "Job "+job.Namespace+"/"+job.Name+" has failed", cmp.Or(c.Message, c.Reason),
-				kubectl(job, "logs", "-l", batchv1.JobNameLabel+"="+job.Name), "to dismiss it: "+kubectl(job, "delete", "job", job.Name))
+				kubectl(job, "logs", "-l", batchv1.JobNameLabel+"="+job.Name), deleting("to delete the Job with the logs of its pods", kubectl(job, "delete", "job", job.Name)))
 			if e.Now.Sub(c.LastTransitionTime.Time) > oldJob {
 				f.Level = Warning
 			}

@@ -7,7 +7,7 @@ var Tested = map[string][]string{
 		"echo", "kelp kubectl create", "kelp kubectl delete job", "kelp kubectl patch service", "kelp kubectl set",
 	},
 	"TestAdviceOfDoctorMendsServer": {
-		"findmnt", "mkdir", "rm", "touch", "kelp volume restore", "kelp kubectl delete pvc", "kelp kubectl annotate pvc",
+		"findmnt", "mkdir", "rm", "touch", "kelp volume restore", "kelp volume list", "kelp kubectl delete pvc", "kelp kubectl annotate pvc",
 		"kelp kubectl annotate storageclass", "kelp kubectl delete pod", "kelp kubectl patch ingress", "kelp kubectl replace",
 		"kelp kubectl delete upgrade", "kelp addon delete", "kelp config show", "kelp snapshot delete", "kelp snapshot list",
 		"kelp snapshot restore", "systemctl stop", "kelp image import", "kelp image delete",
