@@ -28,12 +28,51 @@ func confirm(c *cli.Context, consequence string) error {
 	if !asks(c) {
 		return nil
 	}
-	terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0) // the output may go to a pipe or a file
+	terminal, err := openTerminal()
 	if err != nil {
-		return fmt.Errorf("ask for confirmation: %w; pass --yes to continue without it", err)
+		return err
 	}
 	defer terminal.Close()
 	return ask(c.Context, c.App.Reader.(*os.File), terminal, consequence)
+}
+
+// choose prints a situation, and asks a question whose default is yes. Call it only if asks is true.
+func choose(c *cli.Context, situation, question string) (bool, error) {
+	terminal, err := openTerminal()
+	if err != nil {
+		return false, err
+	}
+	defer terminal.Close()
+	fmt.Fprintln(terminal, printable.Text(situation))
+	return askWithDefault(c.Context, c.App.Reader.(*os.File), terminal, question)
+}
+
+// openTerminal opens the terminal for a question, because the output may go to a pipe or a file.
+func openTerminal() (*os.File, error) {
+	terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0)
+	if err != nil {
+		return nil, fmt.Errorf("ask for confirmation: %w; pass --yes to continue without it", err)
+	}
+	return terminal, nil
+}
+
+// askWithDefault repeats a question until the answer is yes, no or an empty line. It returns errDeclined
+// if the input or ctx ends.
+func askWithDefault(ctx context.Context, input *os.File, w io.Writer, question string) (bool, error) {
+	for {
+		fmt.Fprintf(w, "%s [Y/n] ", question)
+		answer := readLine(ctx, input)
+		if !strings.HasSuffix(answer, "\n") {
+			fmt.Fprintln(w)
+			return false, errDeclined
+		}
+		switch strings.ToLower(strings.TrimSpace(answer)) {
+		case "", "y", "yes":
+			return true, nil
+		case "n", "no":
+			return false, nil
+		}
+	}
 }
 
 // asks reports whether confirm would ask.

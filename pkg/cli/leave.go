@@ -44,7 +44,7 @@ func leave(c *cli.Context, cfg config.Config) error {
 		paths.LocalStorage = "" // pods still use the volumes
 	} else {
 		fmt.Fprintf(c.App.Writer, "%s has left the cluster. To use the machine as an agent, %s.\n", cfg.Node.Name, asAgent)
-		fmt.Fprintf(c.App.Writer, "To use it in another cluster, run kelp-killall.sh and delete %s.\n", paths.Membership())
+		fmt.Fprintf(c.App.Writer, "To use it in another cluster, run kelp-killall.sh and move %s away: they have its snapshots, keys and manifests.\n", paths.Membership())
 	}
 	fmt.Fprintf(c.App.Writer, "As an agent, it saves a snapshot %s-… in %s, and then deletes its datastore.\n", store.BeforeAgent, cfg.SnapshotDir())
 	fmt.Fprint(c.App.Writer, staysBehind(paths))

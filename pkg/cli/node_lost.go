@@ -3,7 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 func nodeLostCommand() *cli.Command {
@@ -22,8 +23,8 @@ func nodeLostCommand() *cli.Command {
 		Name: "lost", Usage: "Move the pods and volumes of a machine that is down", ArgsUsage: "NAME",
 		Description: `Run this on a server, as root, when you know that the machine is off. It refuses one that responds.
 It sets the out-of-service taint, deletes the node's pods, and offers to restore its local volumes
-on another node. It is safe to repeat. If the machine returns, kelp removes the taint, and keeps its
-data of restored volumes in the trash until you purge it.
+on another node, each from its newest copy. It is safe to repeat. If the machine returns, kelp
+removes the taint, and keeps its data of restored volumes in the trash until you purge it.
 
 Examples:
   # Move the pods, and ask before restoring volumes
@@ -34,13 +35,18 @@ Examples:
 		Flags: withConfigFlags(
 			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "Do not ask, and restore the volumes, also without a terminal", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "no-restore", Usage: "Leave the local volumes on the machine", DisableDefaultText: true},
-			&cli.StringFlag{Name: "node", Usage: "Restore the volumes on the node with this `NAME`", DefaultText: "the one with the fewest"},
+			&cli.StringFlag{Name: "node", Usage: "Restore the volumes on the node with this `NAME`", DefaultText: "one that has their newest copy, or the one with the fewest"},
+			preferFlag(copies.PreferBackup, "newest"),
 		),
 		Action: takesOne("name", "kelp node list shows them", loading(loadOnServer, nodeLost)),
 	}
 }
 
 func nodeLost(c *cli.Context, cfg config.Config) error {
+	prefer, err := preference(c, copies.PreferBackup)
+	if err != nil {
+		return err
+	}
 	cluster, err := volumes.Open(cfg)
 	if err != nil {
 		return err
@@ -51,7 +57,7 @@ func nodeLost(c *cli.Context, cfg config.Config) error {
 	c.Context = ctx // a signal also ends a question
 	node, err := lost.Find(ctx, cfg, cluster.Documents, cluster.Kube, c.Args().First())
 	if err == nil {
-		err = lostCall{volumeCall{c, cfg, cluster}, node}.run(ctx)
+		err = lostCall{volumeCall{c, cfg, cluster}, node, prefer}.run(ctx)
 	}
 	if ctx.Err() != nil {
 		return hint.New("interrupted", "run the command again to continue")
@@ -62,7 +68,8 @@ func nodeLost(c *cli.Context, cfg config.Config) error {
 // lostCall is a run of kelp node lost.
 type lostCall struct {
 	volumeCall
-	node lost.Node
+	node   lost.Node
+	prefer copies.Preference
 }
 
 func (l lostCall) run(ctx context.Context) error {
@@ -105,20 +112,24 @@ func (l lostCall) confirm(ctx context.Context, consequence string) error {
 }
 
 func (l lostCall) offerRestore(ctx context.Context) error {
-	all, err := l.cluster.Rescues(ctx)
+	plans, err := l.cluster.PlanRescue(ctx, volumes.RescueRequest{Lost: l.node.Name, Node: l.cli.String("node"), Prefer: l.prefer})
 	if err != nil {
 		return err
 	}
-	var restorable []volumes.Rescue
-	for _, r := range all[l.node.Name] {
-		if r.Err == nil {
-			restorable = append(restorable, r)
-			l.printf("Volume %s has a backup that is %s old.", r.Name(), human.HumanDuration(time.Since(r.Backup.Time)))
+	var restorable []volumes.Plan
+	for _, p := range plans {
+		switch {
+		case p.Resumes():
+			l.printf("Volume %s is being restored on node %s.", p.Claim, p.Node)
+		case p.Taken.Kind == "":
+			l.printWaiting(p)
 			continue
+		case p.Taken.Kind == copies.Backup:
+			l.printf("Volume %s has a backup that is %s old.", p.Claim, human.HumanDuration(time.Since(p.Taken.Time)))
+		default:
+			l.printf("Volume %s has a copy that is %s old: %s.", p.Claim, human.HumanDuration(time.Since(p.Taken.Time)), p.Taken)
 		}
-		l.printf("Volume %s waits for the machine: %v. To continue with a new claim, and leave the data there:", r.Name(), r.Err)
-		l.printf(`→ kelp kubectl patch pv %s -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`, r.PV.Name)
-		l.printf("→ kelp kubectl -n %s delete pvc %s", r.Claim.Namespace, r.Claim.Name)
+		restorable = append(restorable, p)
 	}
 	if len(restorable) == 0 {
 		return nil
@@ -130,17 +141,22 @@ func (l lostCall) offerRestore(ctx context.Context) error {
 	return nil
 }
 
-func (l lostCall) restore(ctx context.Context, list []volumes.Rescue) error {
+// printWaiting says what to do about a volume without a copy.
+func (l lostCall) printWaiting(p volumes.Plan) {
+	namespace, claim, _ := strings.Cut(p.Claim, "/")
+	l.printf("Volume %s waits for the machine: %v.", p.Claim, p.Err)
+	l.printf("To continue with a new, empty claim, keep the data on the machine, and delete the old claim:")
+	l.printf(`→ kelp kubectl patch pv %s -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' && kelp kubectl -n %s delete pvc %s`, p.Volume, namespace, claim)
+}
+
+func (l lostCall) restore(ctx context.Context, plans []volumes.Plan) error {
 	unattended := !asks(l.cli) && !l.cli.Bool("yes")
 	if unattended || l.cli.Bool("no-restore") {
 		return errDeclined
 	}
-	target, err := l.cluster.RescueTarget(ctx, l.node.Name, l.cli.String("node"))
-	if err != nil {
-		return fmt.Errorf("choose a node for the volumes: %w", err)
-	}
-	if err := l.confirm(ctx, "This restores these backups on node "+target+". The applications continue without newer changes."); err != nil {
+	consequence := "This restores these copies on node " + plans[0].Node + ". The applications continue without newer changes."
+	if err := l.confirm(ctx, strings.TrimSpace(consequence+"\n"+describeLosses(plans, l.config))); err != nil {
 		return err
 	}
-	return l.printRestored(l.cluster.RestoreElsewhere(ctx, list, target, progressTo(l.cli.App.ErrWriter)))
+	return l.printRestored(l.cluster.Rescue(ctx, plans, progressTo(l.cli.App.ErrWriter)))
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/packaging"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -95,7 +96,7 @@ func checkDataDir(next config.Config, origins config.Origins, isAgent bool) erro
 	return identity.Check(identityOf(next, isAgent))
 }
 
-const uninstallHint = "to delete that cluster's data and volumes on this machine, run kelp-uninstall.sh; then install again"
+var uninstallHint = "to delete that cluster's data and volumes on this machine, run " + packaging.RemoveCommand() + "; then install again"
 
 // checkFixedSettings returns an error for each setting that next sets and that can never change.
 func checkFixedSettings(last config.Config, lastOrigins config.Origins, next config.Config, origins config.Origins) error {

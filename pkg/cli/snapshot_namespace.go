@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -14,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // checkRestoreScope rejects flags of the other kind of restore. An empty variable in --namespace, or
@@ -40,7 +43,14 @@ func checkRestoreScope(c *cli.Context) error {
 
 func restoreNamespace(c *cli.Context, cfg config.Config) error {
 	r := namespace.Request{Namespace: c.String("namespace"), DryRun: c.Bool("dry-run"), AllowEmpty: c.Bool("allow-empty-volumes"), Progress: progressTo(c.App.ErrWriter)}
+	r.Questions = volumeQuestions(c, cfg)
+	if r.DryRun {
+		r.Confirm = nil // the results name what it would delete
+	}
 	var err error
+	if r.Prefer, err = preference(c, copies.PreferBackup); err != nil {
+		return err
+	}
 	if r.API, err = restoreClients(cfg); err != nil {
 		return err
 	}
@@ -51,7 +61,7 @@ func restoreNamespace(c *cli.Context, cfg config.Config) error {
 	return withObjects(c, cfg, func(s *objects.Snapshot) error {
 		results, err := namespace.Restore(c.Context, s, r)
 		switch {
-		case c.Context.Err() != nil:
+		case c.Context.Err() != nil, errors.Is(err, errDeclined):
 			return hint.New("interrupted", "run the command again to continue")
 		case err != nil:
 			return err
@@ -85,6 +95,9 @@ func printRestored(w io.Writer, r namespace.Request, results []namespace.Result)
 		}
 	}
 	fmt.Fprintf(w, "%s (%s)\n", subject, strings.Join(counts, ", "))
+	if r.DryRun && slices.ContainsFunc(results, func(result namespace.Result) bool { return result.HasNewerData }) {
+		fmt.Fprintln(w, "Some claims have newer data than they would get. With --prefer newest, they get that.")
+	}
 	if r.DryRun {
 		fmt.Fprintln(w, "This was a dry run: nothing was changed.")
 	}

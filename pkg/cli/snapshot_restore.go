@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 func restoreCommand() *cli.Command {
@@ -27,7 +28,8 @@ func restoreCommand() *cli.Command {
 		Name: "restore", Usage: "Restore the cluster or one namespace from a snapshot", ArgsUsage: "NAME|FILE|s3://BUCKET/FOLDER[/NAME]",
 		Description: `With --namespace, creates the missing objects and volumes of that namespace in the running cluster.
 Objects that exist are kept, and listed as conflicts if they differ. It is safe to repeat, and exits
-with status 1 if an object or a volume failed.
+with status 1 if an object or a volume failed. If a volume has a newer copy than its backup in the
+snapshot, as in the trash, a terminal proposes that. A script gets the backup and a note.
 
 Otherwise kelp must be stopped. The restore replaces the datastore, and keeps a backup and a
 snapshot of the old one. Start kelp afterwards.
@@ -40,11 +42,11 @@ The restore stops if a server of the cluster still responds.
 
 With --drill, a spare machine gets a copy that cannot touch the running cluster.
 
-The next start restores volumes that are missing or were on lost machines, if they have a backup.
+The next start gives each volume that is missing or was on a lost machine its newest copy.
 
 Examples:
-  # Get a deleted namespace back
-  kelp snapshot restore before-change-server-1-20270102t030405z.snapshot.zst --namespace shop
+  # Get a deleted namespace back, with the newest data of its volumes
+  kelp snapshot restore before-change-server-1-20270102t030405z.snapshot.zst --namespace shop --prefer newest
 
   # Restore a snapshot on this server
   systemctl stop kelp
@@ -60,6 +62,7 @@ Examples:
 			&cli.StringFlag{Name: "namespace", Aliases: []string{"n"}, Usage: "Restore only this `NAMESPACE`, while kelp runs"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "With --namespace, only list what the restore would do", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "allow-empty-volumes", Usage: "With --namespace, give empty volumes to claims whose data is gone", DisableDefaultText: true},
+			preferFlag(copies.PreferBackup, "backup with --namespace, otherwise newest"),
 			&cli.BoolFlag{Name: "keep-servers", Usage: "On a new machine, keep the other servers in the cluster, because they still exist", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost, and restore their volumes on this node", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true},
@@ -134,8 +137,12 @@ func restoreSnapshot(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := server.Restore(ctx, cfg, dir.Find(file), opts)
-	if errors.Is(err, fs.ErrNotExist) && !atomicfile.Exists(dir.Find(file)) {
+	file, err = dir.Resolve(file)
+	if err != nil {
+		return err
+	}
+	r, err := server.Restore(ctx, cfg, file, opts)
+	if errors.Is(err, fs.ErrNotExist) && !atomicfile.Exists(file) {
 		return hint.Wrap(err, "kelp snapshot list shows the full names of the snapshots")
 	}
 	if err != nil {
@@ -158,6 +165,10 @@ func restoreOptions(c *cli.Context) (restore.Options, error) {
 		Source: c.Args().First(), ConfigFile: configFile(c), Attended: true, Drill: c.Bool("drill"), TakeOver: c.Bool("take-over"),
 		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
 	}
+	var err error
+	if opts.Prefer, err = preference(c, copies.PreferBackup); err != nil {
+		return opts, err
+	}
 	for _, list := range c.StringSlice("drill-allow") {
 		for text := range strings.SplitSeq(list, ",") {
 			var network config.AddressRange
@@ -168,6 +179,8 @@ func restoreOptions(c *cli.Context) (restore.Options, error) {
 		}
 	}
 	switch {
+	case opts.Prefer == copies.PreferNewest && (opts.RollBackVolumes || opts.Drill):
+		return opts, errors.New("--prefer newest cannot be used with --roll-back-volumes or --drill, which take backups")
 	case !opts.Drill && len(opts.DrillAllow) > 0:
 		return opts, errors.New("--drill-allow requires --drill")
 	case opts.Drill && opts.KeepServers:
@@ -195,7 +208,7 @@ func replacedBy(opts restore.Options, hasData bool) string {
 		parts = append(parts, "This machine takes over the addresses and the agents of the cluster, even if that still runs.")
 	}
 	if opts.RollBackVolumes {
-		parts = append(parts, "The next start replaces the data of all local-path volumes with their backups, on all nodes.")
+		parts = append(parts, "The next start replaces the data of all local-path volumes with their backups, on all nodes. Their current data goes to the trash.")
 	}
 	return strings.Join(parts, " ")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 func volumeCommand() *cli.Command {
@@ -28,19 +29,21 @@ func volumeCommand() *cli.Command {
 	return &cli.Command{
 		Name: "volume", Usage: "List, back up, restore, move, undelete and import local volumes",
 		Subcommands: []*cli.Command{{
-			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, the backups of one, or the trash", ArgsUsage: "[CLAIM]",
+			Name: "list", Aliases: []string{"ls"}, Usage: "List the local volumes, the copies of one, or the trash", ArgsUsage: "[CLAIM]",
 			Description: `A claim is NAMESPACE/NAME, or NAME with --namespace.
 
 Examples:
   # List the volumes with their size and last backup
   kelp volume list
 
-  # List the backups of a claim
+  # List the directory, the data in the trash and the backups of a claim
   kelp volume list shop/data
 
   # List the data in the trash
   kelp volume list --deleted`,
-			Flags:  flags(listFlag(), &cli.BoolFlag{Name: "deleted", Usage: "List the data of deleted, replaced and moved volumes in the trash", DisableDefaultText: true}),
+			Flags: flags(listFlag(),
+				&cli.BoolFlag{Name: "deleted", Usage: "List the data of deleted, replaced and moved volumes in the trash", DisableDefaultText: true},
+				&cli.BoolFlag{Name: "all", Usage: "List all copies of the claim also with -o json, yaml or name, not only its backups", DisableDefaultText: true}),
 			Action: withVolumes(0, 1, listVolumes),
 		}, {
 			Name: "backup", Usage: "Back up volumes without a snapshot of the datastore", ArgsUsage: "[CLAIM...]",
@@ -87,6 +90,9 @@ Examples:
 the old one to the trash. Pods without a controller are created again, and so is a claim that was
 deleted. The restore continues if you interrupt the command.
 
+If the volume has a newer copy, as in the trash, a terminal proposes that. A script gets the backup
+and a note. The volume of a lost node gets its newest copy, unless you name a snapshot.
+
 Examples:
   # Go back to the newest backup
   kelp volume restore shop/data
@@ -94,9 +100,12 @@ Examples:
   # Restore an older backup into a new claim
   kelp volume restore shop/data --snapshot kelp-server-1-20270102t030405z.snapshot.zst --to data-old
 
+  # Give a deleted or missing volume its newest data, wherever that is
+  kelp volume restore shop/data --prefer newest
+
   # Put the volumes of evicted nodes on other nodes
   kelp volume restore --lost`,
-			Flags: flags(snapshot(), yesFlag(),
+			Flags: flags(snapshot(), yesFlag(), preferFlag(copies.PreferBackup, "backup, or newest if the node is lost"),
 				&cli.StringFlag{Name: "node", Usage: "Put the volume on this `NODE`", DefaultText: "its node, or any if that is gone"},
 				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
 				&cli.BoolFlag{Name: "lost", Usage: "Restore all volumes of nodes that have left the cluster", DisableDefaultText: true}),
@@ -113,7 +122,8 @@ Examples:
 		}, {
 			Name: "undelete", Usage: "Bring the data of a volume back from the trash", ArgsUsage: "CLAIM",
 			Description: `Takes the newest data of the claim out of the trash, on the node that has it. A deleted claim is
-created again. If the claim exists, its pods are restarted and its current data goes to the trash.
+created again. If the claim exists, its pods are restarted and its current data goes to the trash,
+so a second undelete undoes the first. If a backup of the volume is newer, a terminal proposes that.
 
 Examples:
   # Undo the deletion of a claim, or a restore
@@ -121,7 +131,7 @@ Examples:
 
   # Put older data into a new claim
   kelp volume undelete shop/data --id k3m5q7xwab --to data-old`,
-			Flags:  flags(entry(), yesFlag(), &cli.StringFlag{Name: "to", Usage: "Put the data into this new `CLAIM`, and leave the original unchanged"}),
+			Flags:  flags(entry(), yesFlag(), preferFlag(copies.PreferTrash, "trash"), &cli.StringFlag{Name: "to", Usage: "Put the data into this new `CLAIM`, and leave the original unchanged"}),
 			Action: withVolumes(1, 1, undeleteVolume),
 		}, {
 			Name: "import", Usage: "Fill a claim from a directory or a tar archive", ArgsUsage: "CLAIM DIRECTORY|ARCHIVE|-",
@@ -141,8 +151,8 @@ Examples:
 			Action: withVolumes(2, 2, importVolume),
 		}, {
 			Name: "purge", Usage: "Empty the trash of volumes", ArgsUsage: "[CLAIM]",
-			Description: `Deletes the data that kelp volume list --deleted shows, for good. Exits with status 1 if a node
-does not respond.
+			Description: `Deletes the data that kelp volume list --deleted shows, for good. Data that a lost node has
+kept stays, unless you name its claim or its ID. Exits with status 1 if a node does not respond.
 
 Examples:
   # Empty the trash on all nodes

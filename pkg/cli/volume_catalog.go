@@ -88,28 +88,13 @@ func acceptLoss(ctx context.Context, v volumeCall) error {
 	return nil
 }
 
-// noteRecoveries says from which backups the volumes have come after the restore of a snapshot.
+// noteRecoveries says from which copies the volumes have come after the restore of a snapshot.
 func (v volumeCall) noteRecoveries(list []volumes.Status) {
 	for _, s := range list {
-		if b := s.RecoveredFrom; b != nil {
-			v.warn(fmt.Sprintf("note: %s was recovered from %s, backed up at %s", s.Claim, b.Set, b.Time.UTC().Format(time.RFC3339)))
+		if len(s.Recovered) > 0 {
+			v.warn("note: " + s.Claim + " " + strings.Join(s.Recovered, "; "))
 		}
 	}
-}
-
-// copyNote returns what the user must know about one backup.
-func copyNote(c volumes.Copy) string {
-	var notes []string
-	if caveat := c.Caveat(); caveat != "" {
-		notes = append(notes, caveat)
-	}
-	if c.Problem != "" {
-		notes = append(notes, "its repository is damaged or missing")
-	}
-	if c.BeforeLoss {
-		notes = append(notes, "last full backup")
-	}
-	return orDash(strings.Join(notes, "; "))
 }
 
 func checkedAgo(t time.Time) string {

@@ -5,27 +5,37 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
-func restoreVolume(ctx context.Context, v volumeCall) (err error) {
-	r := volumes.RestoreRequest{Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Confirm: v.confirmReplacement("its backup of", needsRoom)}
-	var results []volumes.Result
+func restoreVolume(ctx context.Context, v volumeCall) error {
+	prefer, err := preference(v.cli, copies.PreferBackup)
+	if err != nil {
+		return err
+	}
+	r := volumes.RestoreRequest{
+		Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Prefer: prefer, Questions: volumeQuestions(v.cli, v.config),
+	}
 	switch lost := v.cli.Bool("lost"); {
 	case lost == (v.cli.NArg() > 0), lost && (r.To != "" || v.cli.IsSet("namespace")):
 		return hint.New("kelp volume restore takes either a claim, or --lost without --to and --namespace", "kelp volume list shows the claims")
 	case lost:
-		if results, err = v.cluster.RestoreLost(ctx, r, progressTo(v.cli.App.ErrWriter)); err == nil && len(results) == 0 {
-			v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node lost NAME.")
-		}
-	default:
-		r.Claim, r.To, err = v.claimAndCopy()
-		if err == nil {
-			results = append(results, v.cluster.Restore(ctx, r, progressTo(v.cli.App.ErrWriter)))
-		}
+		return v.restoreLost(ctx, volumes.RescueRequest{Snapshot: r.Snapshot, Node: r.Node, Prefer: prefer, Questions: r.Questions})
+	}
+	r.Claim, r.To, err = v.claimAndCopy()
+	if err != nil {
+		return err
+	}
+	return v.printRestored([]volumes.Result{v.cluster.Restore(ctx, r, progressTo(v.cli.App.ErrWriter))})
+}
+
+func (v volumeCall) restoreLost(ctx context.Context, r volumes.RescueRequest) error {
+	results, err := v.cluster.RestoreLost(ctx, r, progressTo(v.cli.App.ErrWriter))
+	if err == nil && len(results) == 0 {
+		v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node lost NAME.")
 	}
 	return errors.Join(err, v.printRestored(results))
 }
@@ -37,8 +47,7 @@ func (v volumeCall) printRestored(results []volumes.Result) (err error) {
 			err = errors.Join(err, fmt.Errorf("restore %s: %w", result.Claim, result.Err))
 			continue
 		}
-		v.printf("Restored %s on node %s from %s, backed up at %s.", result.Claim, result.Node, result.Backup.Set, result.Backup.Time.UTC().Format(time.RFC3339))
-		v.note(result)
+		v.printRecovered(result)
 	}
 	return err
 }
@@ -52,21 +61,6 @@ func (v volumeCall) claimAndCopy() (claim, to string, err error) {
 	namespace, _, _ := strings.Cut(claim, "/")
 	to, err = claimName(v.cli.String("to"), namespace)
 	return claim, to, err
-}
-
-const needsRoom = "If the node lacks space for the backup, kelp deletes the oldest data in its trash, also of other claims."
-
-// confirmReplacement returns the question of a command that replaces a volume. The time of the new data
-// follows with.
-func (v volumeCall) confirmReplacement(with string, warnings ...string) func(volumes.Replacement) error {
-	return func(r volumes.Replacement) error {
-		fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", v.config.Volumes.KeepDeleted)
-		if v.config.Volumes.KeepDeleted == 0 {
-			fate = "The current data is deleted, because volumes.keepDeleted is 0."
-		}
-		return confirm(v.cli, fmt.Sprintf("This restarts the pods of %s, and replaces its data on node %s with %s %s.\n%s",
-			r.Claim, r.Node, with, r.With.UTC().Format(time.RFC3339), strings.Join(append([]string{fate}, warnings...), "\n")))
-	}
 }
 
 func (v volumeCall) note(r volumes.Result) {

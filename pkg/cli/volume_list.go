@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -47,6 +48,12 @@ func volumeState(s volumes.Status) string {
 	add(s.Operation != "", s.Operation)
 	add(s.Lost && s.Operation == "", "its node has left the cluster")
 	add(s.Missing != "", s.Missing)
+	if s.Newest != nil {
+		notes = append(notes, "its newest copy is "+s.Newest.String())
+	}
+	if s.Hidden != nil {
+		notes = append(notes, s.Hidden.Cause())
+	}
 	add(s.Unwritable, "its disk is read-only or full")
 	add(s.Unmeasured, "its node did not report on it")
 	add(s.Omitted != "" && !s.Excluded, "not backed up: "+s.Omitted)
@@ -58,33 +65,19 @@ func volumeState(s volumes.Status) string {
 	return cmp.Or(strings.Join(notes, "; "), "ok")
 }
 
-var copyListing = listing[volumes.Copy]{
-	columns: []string{"SNAPSHOT", "AGE", "SIZE", "METHOD", "NOTE"},
-	wide:    []string{"RESTIC ID", "REPOSITORY", "VOLUME", "TIME"},
-	row: func(c volumes.Copy) []string {
-		return []string{c.Set, ageAt(time.Now(), c.Time), printable.Quantity(c.Bytes), c.Method, copyNote(c), c.ID[:min(len(c.ID), 8)], c.Repository.Path, c.Volume, c.Time.UTC().Format(time.RFC3339)}
-	},
-	name: func(c volumes.Copy) string { return c.Set },
-}
-
 func listVolumes(ctx context.Context, v volumeCall) error {
 	if v.cli.Bool("deleted") {
 		return listDeleted(ctx, v)
 	}
+	if v.cli.NArg() > 0 {
+		return listCopiesOfClaim(ctx, v)
+	}
+	if v.cli.Bool("all") {
+		return hint.New("--all needs a claim", "kelp volume list shows the claims")
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+measureTimeout)
 	defer cancel()
 	format := given(v.cli, "output")
-	if v.cli.NArg() > 0 {
-		claim, err := v.claim()
-		if err != nil {
-			return err
-		}
-		copies, err := v.cluster.Copies(ctx, claim)
-		if err != nil {
-			return explainTimeout(err)
-		}
-		return copyListing.print(v.cli.App.Writer, format, copies)
-	}
 	list, err := v.cluster.List(ctx, v.config.Snapshots)
 	if err != nil {
 		return explainTimeout(err)

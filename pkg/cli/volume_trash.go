@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 var deletedListing = listing[volumes.Deleted]{
@@ -69,13 +69,16 @@ func undeleteVolume(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return err
 	}
-	r := volumes.UndeleteRequest{Claim: claim, To: to, ID: v.cli.String("id"), Confirm: v.confirmReplacement("the data that went to the trash at")}
+	prefer, err := preference(v.cli, copies.PreferTrash)
+	if err != nil {
+		return err
+	}
+	r := volumes.UndeleteRequest{Claim: claim, To: to, ID: v.cli.String("id"), Prefer: prefer, Questions: volumeQuestions(v.cli, v.config)}
 	result := v.cluster.Undelete(ctx, r, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("undelete %s: %w", claim, result.Err)
 	}
-	v.printf("Claim %s has the data from the trash, on node %s. Data that it had before is now in the trash: another undelete swaps them again.", cmp.Or(to, claim), result.Node)
-	v.note(result)
+	v.printRecovered(result)
 	return nil
 }
 
@@ -89,9 +92,10 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	}
 	unknown := errors.Join(trash.Unknown...)
 	selective := v.cli.NArg() > 0 || v.cli.IsSet("id") || v.cli.IsSet("namespace")
+	spared := v.spareLostData(&trash)
 	switch {
 	case len(trash.Entries) > 0:
-	case unknown != nil:
+	case unknown != nil, spared:
 		return unknown
 	case selective:
 		v.printf("Nothing in the trash matches. kelp volume list --deleted shows its claims and IDs.")
@@ -114,4 +118,20 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 		v.printf("Deleted %s of %s on node %s.", d.ID, orDash(d.Claim), d.Node)
 	}
 	return unknown
+}
+
+// spareLostData removes the data of returned nodes from what a purge deletes, unless the user has named its
+// claim or its ID. It can have writes that no other copy has. It reports whether there is any.
+func (v volumeCall) spareLostData(trash *volumes.Trash) (spared bool) {
+	if v.cli.NArg() > 0 || v.cli.IsSet("id") {
+		return false
+	}
+	for _, d := range trash.Entries {
+		if !d.Expendable() {
+			spared = true
+			v.printf("Keeping %s of %s, which node %s had when it was lost. To delete it for good: kelp volume purge --id %[1]s", d.ID, orDash(d.Claim), d.Node)
+		}
+	}
+	trash.Entries = trash.Expendable()
+	return spared
 }

@@ -29,7 +29,7 @@ var commands = map[string][]string{
 	"snapshot list":          {"output", "s3"},
 	"status":                 {"output", "components"},
 	"token list":             {"output"},
-	"volume list":            {"output", "namespace", "deleted", Argument},
+	"volume list":            {"output", "namespace", "deleted", "all", Argument},
 }
 
 // Options returns the options that a command takes on a server, or nil if servers do not offer it.

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+)
+
+// preferFlag returns the flag that chooses between the newest copy and the kind that a command takes.
+func preferFlag(other copies.Preference, byDefault string) cli.Flag {
+	return &cli.StringFlag{
+		Name: "prefer", Usage: fmt.Sprintf("Take this `COPY` of a volume, without a question: %s or %s", copies.PreferNewest, other), DefaultText: byDefault,
+	}
+}
+
+// preference returns the value of a preferFlag.
+func preference(c *cli.Context, other copies.Preference) (copies.Preference, error) {
+	value := copies.Preference(c.String("prefer"))
+	if c.IsSet("prefer") && value != copies.PreferNewest && value != other {
+		return "", fmt.Errorf("invalid --prefer %q: want %s or %s", value, copies.PreferNewest, other)
+	}
+	return value, nil
+}
+
+// volumeQuestions returns the questions of a command that recovers volumes. Without a terminal, it has none.
+func volumeQuestions(c *cli.Context, cfg config.Config) volumes.Questions {
+	if !asks(c) {
+		return volumes.Questions{}
+	}
+	return volumes.Questions{
+		TakeNewest: func(plans []volumes.Plan) (bool, error) {
+			return choose(c, describeNewer(plans, time.Now()), "Take the newer data?")
+		},
+		Confirm: func(plans []volumes.Plan) error { return confirm(c, describeLosses(plans, cfg)) },
+	}
+}
+
+// describeNewer shows both copies of each claim.
+func describeNewer(plans []volumes.Plan, now time.Time) string {
+	var text strings.Builder
+	for _, p := range plans {
+		fmt.Fprintf(&text, "Claim %s has newer data than this command would take:\n", p.Claim)
+		fmt.Fprintf(&text, "  newer: %s (%s old)\n", p.Newer, ageAt(now, p.Newer.Time))
+		fmt.Fprintf(&text, "  older: %s (%s old)\n", p.Taken, ageAt(now, p.Taken.Time))
+	}
+	text.WriteString("Once an application writes to the older data, no copy has everything.")
+	return text.String()
+}
+
+// describeLosses says which data the plans replace or delete.
+func describeLosses(plans []volumes.Plan, cfg config.Config) string {
+	fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", cfg.Volumes.KeepDeleted)
+	if cfg.Volumes.KeepDeleted == 0 {
+		fate = "The current data is deleted, because volumes.keepDeleted is 0."
+	}
+	var lines []string
+	for _, p := range plans {
+		if p.Replaces != "" {
+			lines = append(lines, fmt.Sprintf("This restarts the pods of %s, and replaces its current data on node %s with %s.", p.Claim, p.Replaces, p.Taken), fate)
+		}
+		if len(p.Purges) > 0 {
+			lines = append(lines, fmt.Sprintf("For %s: %s.", p.Claim, volumes.DescribePurges(p.Purges)))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// printRecovered prints which data a claim has got.
+func (v volumeCall) printRecovered(r volumes.Result) {
+	switch {
+	case r.Unchanged:
+		v.printf("Claim %s has its newest data already, on node %s. Nothing was changed.", r.Claim, r.Node)
+	case r.From == copies.Backup:
+		v.printf("Restored %s on node %s from %s, backed up at %s.", r.Claim, r.Node, r.Backup.Set, r.Backup.Time.UTC().Format(time.RFC3339))
+	case r.From == copies.Trash:
+		v.printf("Claim %s has the data from the trash, on node %s, with all writes until %s.", r.Claim, r.Node, r.DataTime.UTC().Format(time.RFC3339))
+	default:
+		v.printf("Claim %s has the directory that a node still had, on node %s.", r.Claim, r.Node)
+	}
+	v.note(r)
+}
