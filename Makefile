@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: check-hosts deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -95,6 +95,9 @@ test-e2e: check-hosts deps-test build ## run all scenarios on test hosts, as roo
 
 test-chaos: check-hosts deps-test build ## run a random sequence of faults on a cluster; set SEED and STEPS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
+
+test-sequences: deps-test ## search for a sequence of deletions and recoveries that loses data of a volume, as root; set SEED and SEEDS
+	go test $(TESTFLAGS) -count=1 -timeout=4h ./pkg/volumes/leader -run=RandomSequences -seed=$(or $(SEED),1) -seeds=$(or $(SEEDS),500)
 
 test-soak: check-hosts deps-test build ## keep three servers busy for 45 minutes, and fail if their use of a resource keeps growing; set DURATION
 	@go build -o .build/run-soak ./tests/cmd/soak

@@ -1,0 +1,193 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/backup/namespace"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+)
+
+func (s *site) report(results ...volumes.Result) {
+	for _, r := range results {
+		s.say(r.Claim, r.Note, r.Err)
+	}
+}
+
+// snapshotOf returns the snapshot that a step selects. It is empty before the first one.
+func (s *site) snapshotOf(next step) savedObjects {
+	if len(s.snapshots) == 0 {
+		return savedObjects{}
+	}
+	return s.snapshots[max(len(s.snapshots)-1-next.snapshot, 0)]
+}
+
+func only(claim string) func(string) bool { return func(other string) bool { return other == claim } }
+
+var restoreVolume = action{
+	forms:     []string{"kelp volume restore CLAIM", "kelp volume restore CLAIM --snapshot SNAPSHOT", "kelp volume restore CLAIM --prefer newest"},
+	isCommand: true,
+	run: func(ctx context.Context, s *site, next step) effect {
+		s.createNamespace(next.namespace())
+		r := volumes.RestoreRequest{Claim: next.claim}
+		switch next.variant {
+		case 1:
+			r.Snapshot = s.snapshotOf(next).set
+		case 2:
+			r.Prefer = copies.PreferNewest
+		}
+		s.report(s.Restore(ctx, r, s.show))
+		return effect{isCommand: true, recovers: only(next.claim), takesNewest: next.variant == 2}
+	},
+}
+
+var undelete = action{
+	forms:     []string{"kelp volume undelete CLAIM", "kelp volume undelete CLAIM --prefer newest"},
+	isCommand: true,
+	run: func(ctx context.Context, s *site, next step) effect {
+		s.createNamespace(next.namespace())
+		r := volumes.UndeleteRequest{Claim: next.claim}
+		if next.variant == 1 {
+			r.Prefer = copies.PreferNewest
+		}
+		s.report(s.Undelete(ctx, r, s.show))
+		return effect{isCommand: true, recovers: only(next.claim), takesNewest: next.variant == 1}
+	},
+}
+
+var restoreNamespace = action{
+	forms:     []string{"restore namespace NAMESPACE from SNAPSHOT", "restore namespace NAMESPACE from SNAPSHOT with --prefer newest", "restore namespace team from SNAPSHOT"},
+	isCommand: true,
+	run: func(ctx context.Context, s *site, next step) effect {
+		r := namespace.Request{Namespace: next.namespace(), API: s.clients, Volumes: s.Cluster, Progress: s.show}
+		switch next.variant {
+		case 1:
+			r.Prefer = copies.PreferNewest
+		case 2:
+			r.Namespace = "team"
+			s.remove("team/db")
+		}
+		results, err := namespace.Restore(ctx, s.snapshotOf(next), r)
+		s.say(notesOf(results), err)
+		inNamespace := func(claim string) bool { return strings.HasPrefix(claim, r.Namespace+"/") }
+		return effect{isCommand: true, recovers: inNamespace, takesNewest: next.variant == 1}
+	},
+}
+
+func notesOf(results []namespace.Result) string {
+	var notes []string
+	for _, r := range results {
+		notes = append(notes, r.Notes...)
+	}
+	return strings.Join(notes, "\n")
+}
+
+// claimsOn returns whether a claim has its volume on a node now.
+func (s *site) claimsOn(node string) func(string) bool {
+	on := map[string]bool{}
+	for _, claim := range sequenceClaims {
+		v, found := s.volumeOf(claim)
+		on[claim] = found && v.Node() == node
+	}
+	return func(claim string) bool { return on[claim] }
+}
+
+var declareLost = action{
+	forms:     []string{"kelp node lost for the node of CLAIM", "kelp node lost --node NODE for the node of CLAIM", "kelp node lost --prefer backup for the node of CLAIM"},
+	isCommand: true,
+	run: func(ctx context.Context, s *site, next step) effect {
+		if s.lost == "" {
+			s.lost = s.nodeOf(next)
+		}
+		if s.lost == "server" || s.evicted[s.lost] {
+			return effect{}
+		}
+		s.cutOff(s.lost)
+		s.changeNode(s.lost, func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{machines.LostTaint} })
+		e := effect{isCommand: true, recovers: s.claimsOn(s.lost), takesNewest: next.variant != 2}
+		r := volumes.RescueRequest{Lost: s.lost}
+		switch {
+		case next.variant == 1 && s.isUp(next.node):
+			r.Node = next.node
+		case next.variant == 2:
+			r.Prefer = copies.PreferBackup
+		}
+		plans, err := s.PlanRescue(ctx, r)
+		s.say(err)
+		s.report(s.Rescue(ctx, plans, s.show)...)
+		return e
+	},
+}
+
+var evict = action{forms: []string{"evict the node of CLAIM, and kelp volume restore --lost"}, isCommand: true, run: func(ctx context.Context, s *site, next step) effect {
+	if s.lost == "" {
+		s.lost = s.nodeOf(next)
+	}
+	node := s.lost
+	if node == "server" {
+		return effect{}
+	}
+	e := effect{isCommand: true, recovers: s.claimsOn(node), takesNewest: true, mayDelete: func(c foundCopy) bool { return c.node == node }}
+	if !s.evicted[node] {
+		s.evicted[node] = true
+		s.evict(node)
+	}
+	results, err := s.RestoreLost(ctx, volumes.RescueRequest{}, s.show)
+	s.say(err)
+	s.report(results...)
+	return e
+}}
+
+// The records of the repositories stay, because the first start finds them in their catalogs.
+var restoreCluster = action{
+	forms: []string{"restore the cluster from SNAPSHOT", "restore the cluster from SNAPSHOT with --roll-back-volumes"},
+	run: func(ctx context.Context, s *site, next step) effect {
+		saved := s.snapshotOf(next)
+		if saved.set == "" {
+			return effect{}
+		}
+		s.stopLeader()
+		s.replaceObjects(saved)
+		operations, err := s.Operations.List(ctx)
+		must(s.t, err)
+		for name := range operations {
+			must(s.t, state.Delete(ctx, s.Documents, operation.Document(name)))
+		}
+		s.state.Lock()
+		s.listensToEvents = true
+		s.state.Unlock()
+		s.epoch = fencing.Epoch{ID: fmt.Sprint("epoch-", s.now), At: time.Now()}
+		r := volumes.Recovery{Epoch: s.epoch.ID, Snapshot: saved.set, RollBack: next.variant == 1}
+		must(s.t, s.recovery(r).run(ctx))
+		s.startLeader()
+		s.cancelWhatWaits()
+		return effect{isCommand: true, recovers: func(string) bool { return true }, takesNewest: next.variant == 0}
+	},
+}
+
+// cancelWhatWaits lets the recoveries run, and cancels those that wait for a node, a backup or space.
+func (s *site) cancelWhatWaits() {
+	waited := map[string]bool{}
+	must(s.t, poll.Until(s.t.Context(), 10*time.Minute, func(ctx context.Context) error {
+		all, err := s.Operations.List(ctx)
+		for _, op := range all {
+			waited[op.ID] = waited[op.ID] || strings.HasPrefix(op.Progress, "waiting:")
+			if op.Active() && !waited[op.ID] {
+				return errors.New(op.Name + ": " + op.Progress)
+			}
+		}
+		return err
+	}))
+	s.cancelTransfers()
+}
