@@ -66,7 +66,7 @@ func TestNodeLost(t *testing.T) {
 	checkNodeCommandFails(t, s, "lost --yes lost-agent", "the machine responds")
 	c.agent.MustStartKelp(t)
 	// A new kubelet takes over the mount of a local volume only after it has read the claim. If it loses
-	// the server before that, it leaves the volume mounted after the pod has ended.
+	// the server before that, the mount stays until kelp removes it, which takes up to a minute.
 	s.AwaitOutputWithin(t, scenario.Ready, `kelp kubectl get --raw /api/v1/nodes/lost-agent/proxy/metrics | sed -n 's/^volume_manager_total_volumes.*local-volume.*actual_state_of_world.* //p'`, "1")
 
 	if t.Run("partition", c.partition) {

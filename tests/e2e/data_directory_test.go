@@ -1,0 +1,43 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"path"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+// A database whose claim is at the parent of the image's VOLUME is a problem. With the right path, its data
+// follows the data directory to another disk, and is still there when the old one is gone.
+func TestVolumeFollowsDataDirectory(t *testing.T) {
+	scenario.NeedHosts(t, 1)
+	s := scenario.OwnServer(t, scenario.SpecNamed("moving"), "")
+	s.MustStartKelp(t)
+	s.ImportStandIns(t, scenario.PostgresImage)
+	db := scenario.Postgres{Namespace: "default", Name: "postgres"}
+	const data = "/var/lib/postgresql/data"
+
+	s.Apply(t, strings.Replace(db.Manifest(), "mountPath: "+data, "mountPath: "+path.Dir(data), 1))
+	s.AwaitDiagnosis(t, scenario.VolumesBack, "problem", "default/data-postgres-0 does not reach its volume", data)
+	expectIn(t, s.MustShell(t, "kelp volume list"), data)
+	s.AwaitOutputWithin(t, scenario.VolumesBack, "kelp status -o json | grep -o volume-hidden | sort -u", "volume-hidden")
+	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
+
+	s.Apply(t, db.Manifest())
+	db.Query(t, s, "create table marks as select 'before' as text")
+	s.MustShell(t, "mkdir -p /root/scripts /mnt/ssd; kelp packaging /root/scripts; install /root/scripts/kelp-killall.sh /usr/local/sbin")
+	s.RunBlock(t, "operate.md", "move", nil)
+	s.AwaitOutputWithin(t, scenario.Ready, "kelp kubectl get pv -o jsonpath={..local.path} | cut -d/ -f1-5", "/mnt/ssd/kelp/storage")
+	db.Query(t, s, "insert into marks values ('after')")
+	s.MustShell(t, "rm -r "+scenario.DataDir+"/storage; kelp kubectl delete pod postgres-0")
+	if got := db.Query(t, s, "select string_agg(text, ' ') from marks"); got != "before after" {
+		t.Errorf("the database has the marks %q", got)
+	}
+	db.CheckFiles(t, s)
+	s.MustShell(t, "kelp volume backup data-postgres-0")
+	s.AwaitNoFinding(t, "problem", "volume")
+	s.AwaitNoFinding(t, "warning", "has no PersistentVolume")
+}
