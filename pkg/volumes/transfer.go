@@ -74,7 +74,7 @@ func (c *Cluster) transferToNew(ctx context.Context, found Found, claim string, 
 		}
 	case err != nil, existing.Spec.VolumeName == "":
 	case !found.awaitsFormerVolume(existing):
-		err = fmt.Errorf("claim %s is bound to %s, which is not a local volume: use --to with another name", claim, existing.Spec.VolumeName)
+		err = fmt.Errorf("claim %s is bound to %s, which is not a local volume, or not usable yet: see kelp doctor, or use --to with another name", claim, existing.Spec.VolumeName)
 	case from.Kind == copies.Directory && from.Volume != existing.Spec.VolumeName:
 		err = fmt.Errorf("claim %s waits for %s, so it cannot get %s", claim, existing.Spec.VolumeName, from)
 	default:

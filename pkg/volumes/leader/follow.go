@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -84,44 +86,66 @@ func (c *controller) follow(ctx context.Context, dirs map[string]string) error {
 		}
 		left = append(left, err)
 	}
+	unbound, err := c.unboundElsewhere(ctx, dirs)
+	left = append(left, err)
+	for _, pv := range unbound { // it follows when a claim gets it, or goes to the trash
+		_, err := c.inspectFormer(ctx, pv)
+		if errors.As(err, new(health.Problem)) {
+			problems = append(problems, err)
+		}
+		left = append(left, cmp.Or(err, fmt.Errorf("PersistentVolume %s has no claim", pv.Name)))
+	}
 	health.Report(ctx, health.VolumeLeftBehind, errors.Join(problems...))
-	return errors.Join(append(left, c.checkUnbound(ctx, dirs))...)
+	return errors.Join(left...)
 }
 
-// checkUnbound returns an error if a retained volume still has its former path. It follows when a claim
-// gets it.
-func (c *controller) checkUnbound(ctx context.Context, dirs map[string]string) error {
+// unboundElsewhere returns the PersistentVolumes without a claim that still have their former paths.
+func (c *controller) unboundElsewhere(ctx context.Context, dirs map[string]string) (list []*corev1.PersistentVolume, _ error) {
 	pvs, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return fmt.Errorf("list PersistentVolumes: %w", err)
+		return nil, fmt.Errorf("list PersistentVolumes: %w", err)
 	}
 	for _, pv := range pvs.Items {
 		dir := dirs[volumedir.NodeOf(&pv)]
-		unbound := pv.Status.Phase == corev1.VolumeReleased || pv.Status.Phase == corev1.VolumeAvailable
-		if unbound && dir != "" && !volumedir.IsStatic(&pv) && filepath.Dir(volumedir.PathOf(&pv)) != dir {
-			return fmt.Errorf("PersistentVolume %s has no claim", pv.Name)
+		unbound := pv.Status.Phase != corev1.VolumeBound && pv.Status.Phase != ""
+		path := volumedir.PathOf(&pv)
+		if unbound && dir != "" && volumedir.ValidName(filepath.Base(path)) && !volumedir.IsStatic(&pv) && filepath.Dir(path) != dir {
+			list = append(list, &pv)
 		}
 	}
-	return nil
+	return list, nil
 }
 
-// rebind submits the operation for a volume if its node has all its data in the storage directory. It
-// returns a problem if the data is left behind.
-func (c *controller) rebind(ctx context.Context, v volumes.Volume) error {
+// inspectFormer asks the node of a PersistentVolume about its directory. It returns a problem if the data
+// is left behind.
+func (c *controller) inspectFormer(ctx context.Context, pv *corev1.PersistentVolume) (job.Report, error) {
+	node := volumedir.NodeOf(pv)
+	path := volumedir.PathOf(pv)
 	hasty := c.Jobs
 	hasty.Patience = 0
-	found, err := hasty.Run(ctx, v.Node(), job.Job{Kind: job.Inspect, Targets: []job.Target{{Directory: v.Directory(), Path: v.Path()}}}, nil)
+	found, err := hasty.Run(ctx, node, job.Job{Kind: job.Inspect, Targets: []job.Target{{Directory: filepath.Base(path), Path: path}}}, nil)
+	if err != nil || found.LeftBehind == "" {
+		return found, err
+	}
+	claim := volumedir.ClaimOf(filepath.Base(path))
+	if pv.Spec.ClaimRef != nil {
+		claim = copies.ClaimOf(pv)
+	}
+	return found, health.Problem{
+		Code: health.VolumeLeftBehind, Object: claim,
+		Cause:  fmt.Sprintf("the volume of %s has not followed the data directory of node %s: %s", claim, node, job.Reason(found.LeftBehind)),
+		Remedy: "keep the old directory; on " + node + ", run kelp-killall.sh, copy the volume again with cp -a, and start kelp",
+	}
+}
+
+// rebind submits the operation for a volume if its node has all its data in the storage directory.
+func (c *controller) rebind(ctx context.Context, v volumes.Volume) error {
+	found, err := c.inspectFormer(ctx, v.PV)
 	switch {
 	case err != nil:
 		return err
 	case found.Volume.Path == v.Path():
 		return nil // the announcement is outdated
-	case found.LeftBehind != "":
-		return health.Problem{
-			Code: health.VolumeLeftBehind, Object: v.Name(),
-			Cause:  fmt.Sprintf("the volume of %s has not followed the data directory of node %s: %s", v.Name(), v.Node(), job.Reason(found.LeftBehind)),
-			Remedy: "keep the old directory; on " + v.Node() + ", run kelp-killall.sh, copy the volume again with cp -a, and start kelp",
-		}
 	case found.Volume.State != volumedir.Present:
 		return fmt.Errorf("volume of %s: %s", v.Name(), job.Reason(found.Volume.Problem()))
 	}

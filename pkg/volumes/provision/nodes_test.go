@@ -115,3 +115,21 @@ func TestNoVolumeIsCreatedWhileDiskOfOthersIsMissing(t *testing.T) {
 		t.Errorf("after the other volumes were deleted: %v", err)
 	}
 }
+
+func TestCopyOfDeletedVolumeGoesToTrashOnlyWithAllItsData(t *testing.T) {
+	t.Parallel()
+	v, dir, _ := storage(t)
+	former := filepath.Join(t.TempDir(), volumeName)
+	current := filepath.Join(dir, volumeName)
+	if err := errors.Join(os.MkdirAll(former, 0o777), os.MkdirAll(current, 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	write(t, filepath.Join(former, "file"))
+	if err := v.Remove(t.Context(), volumeName, former, volumedir.Origin{}); !errors.As(err, new(volumedir.LeftBehindError)) {
+		t.Errorf("with an incomplete copy: %v", err)
+	}
+	write(t, filepath.Join(current, "file"))
+	if err := v.Remove(t.Context(), volumeName, former, volumedir.Origin{}); err != nil || exists(t, current) || !exists(t, former) {
+		t.Errorf("with a complete copy: %v; it is there: %t, and the original: %t", err, exists(t, current), exists(t, former))
+	}
+}

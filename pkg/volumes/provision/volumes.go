@@ -57,14 +57,19 @@ func (v Volumes) Create(name string) (string, error) {
 }
 
 // Remove moves a volume to the trash. It returns an error if the path is not in the storage directory,
-// or if a container uses it.
+// or if a container uses it. A former storage directory stays as it is: the copy goes to the trash once it
+// has all its data.
 func (v Volumes) Remove(ctx context.Context, name, path string, origin volumedir.Origin) error {
 	own, err := v.path(name)
 	if err != nil {
 		return err
 	}
-	if path != own {
+	isFormer := filepath.IsAbs(path) && filepath.Base(path) == name && atomicfile.Exists(path)
+	if path != own && !isFormer {
 		return fmt.Errorf("remove volume %s: not in the storage directory %s of this node", path, v.dir)
+	}
+	if err := volumedir.At(v.dir).CheckFollowed(ctx, path); err != nil {
+		return fmt.Errorf("remove volume %s: %w", name, err)
 	}
 	return volumedir.At(v.dir).Discard(ctx, name, origin)
 }
