@@ -64,6 +64,7 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 	}
 	v.printf("Backed up %d of %d volumes (%s) to %s as %s.", set.Volumes, total, printable.Quantity(set.Bytes), set.Location.Path, set.Name)
 	warnOfBackups(v.cli, v.config, set.Name)
+	warnOfHidden(v.cli, v.config, r.Claims...)
 	var failed []error
 	for _, l := range set.Lacking {
 		failed = append(failed, fmt.Errorf("back up %s on node %s: %s", l.Claim, l.Node, l.Reason))

@@ -15,6 +15,7 @@ import (
 func warnOfSnapshot(c *cli.Context, cfg config.Config, e store.Entry) {
 	if e.Volumes != nil {
 		warnOfBackups(c, cfg, e.Volumes.Name)
+		warnOfHidden(c, cfg)
 		warnOfOmissions(c, cfg, "")
 	}
 }
@@ -23,6 +24,13 @@ func warnOfSnapshot(c *cli.Context, cfg config.Config, e store.Entry) {
 func warnOfBackups(c *cli.Context, cfg config.Config, sets ...string) {
 	warnOfVolumes(c, cfg, func(ctx context.Context, cluster *volumes.Cluster) ([]string, error) {
 		return cluster.Caveats(ctx, sets...)
+	})
+}
+
+// warnOfHidden names those of some claims, or of all, of which an image hides a part.
+func warnOfHidden(c *cli.Context, cfg config.Config, claims ...string) {
+	warnOfVolumes(c, cfg, func(ctx context.Context, cluster *volumes.Cluster) ([]string, error) {
+		return cluster.HiddenParts(ctx, claims...)
 	})
 }
 

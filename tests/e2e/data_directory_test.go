@@ -24,6 +24,10 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 	s.AwaitDiagnosis(t, scenario.VolumesBack, "problem", "default/data-postgres-0 does not reach its volume", data)
 	expectIn(t, s.MustShell(t, "kelp volume list"), data)
 	s.AwaitOutputWithin(t, scenario.VolumesBack, "kelp status -o json | grep -o volume-hidden | sort -u", "volume-hidden")
+	db.Query(t, s, "create table hidden as select 'kept' as text")
+	expectIn(t, s.MustShell(t, "kelp volume backup data-postgres-0 2>&1"), "is not complete", data)
+	expectIn(t, s.MustShell(t, "! kelp volume restore data-postgres-0 2>&1"), "stopping its pods would delete data")
+	expectIn(t, db.Query(t, s, "select text from hidden"), "kept")
 	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
 
 	s.Apply(t, db.Manifest())

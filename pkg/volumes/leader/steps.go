@@ -95,13 +95,27 @@ const unmountTimeout = 5 * time.Minute
 // checkNodes fails for a node of format 3, which lacks this job. It has no trash and compares no copies,
 // which must be known before the pods stop.
 func (m *mover) checkNodes(ctx context.Context) error {
-	if _, err := m.runJob(ctx, m.Target, job.Users); err != nil {
-		return err
+	if m.Source != m.Target {
+		if _, err := m.runJob(ctx, m.Target, job.Users); err != nil {
+			return err
+		}
 	}
-	if m.Source == m.Target {
+	return m.checkPodsMayStop(ctx)
+}
+
+// checkPodsMayStop fails if a container has data of the claim outside its directory. That would end with it.
+func (m *mover) checkPodsMayStop(ctx context.Context) error {
+	if m.Source == "" {
 		return nil
 	}
-	return m.runJobUnlessGone(ctx, m.Source, job.Users)
+	r, err := m.runJob(ctx, m.Source, job.Users)
+	if errors.Is(err, job.ErrGone) && m.Source != m.Target {
+		return nil
+	}
+	if h, found := r.Hidden[m.Directory]; found {
+		return job.Failf("stopping its pods would delete data: %s; %s", h.Cause(), h.Remedy())
+	}
+	return err
 }
 
 // hasOldData reports whether the claim had files before. A restore into a new claim must not sound as if
@@ -111,6 +125,9 @@ func (m *mover) hasOldData() bool { return m.Source != "" && !m.IfEmpty && !m.Ke
 // stopPods keeps new pods from the old directory, deletes those that use it, and waits until the node
 // confirms that their containers have ended.
 func (m *mover) stopPods(ctx context.Context) error {
+	if err := m.checkPodsMayStop(ctx); err != nil && !errors.Is(err, job.ErrGone) {
+		return err
+	}
 	if m.hasOldData() {
 		m.c.show(ctx, m.op, "stopping the pods")
 	}

@@ -25,7 +25,7 @@ func (t *task) storage() volumedir.Storage { return volumedir.At(t.Paths.LocalSt
 
 // check returns an error if a name in the job could lead outside the volumes or the repositories.
 func (t *task) check() error {
-	forWholeNode := t.Kind == job.Measure || t.Kind == job.ListTrash || t.Kind == job.Purge || t.Kind == job.Date
+	forWholeNode := t.Kind == job.Measure || t.Kind == job.FindHidden || t.Kind == job.ListTrash || t.Kind == job.Purge || t.Kind == job.Date
 	lacksTarget := !forWholeNode && len(t.Targets) == 0
 	lacksEntry := t.Kind == job.Undelete && len(t.IDs) != 1
 	badOperation := t.Operation != "" && !repository.ValidName.MatchString(t.Operation)
@@ -49,6 +49,8 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	switch t.Kind {
 	case job.Measure:
 		return t.measureAll(ctx, result)
+	case job.FindHidden:
+		return t.findHidden(result)
 	case job.ListTrash:
 		return t.listTrash(ctx, result)
 	case job.Purge:
@@ -141,8 +143,14 @@ func (t *task) findUsers(at job.Target, result *job.Report) error {
 	err := t.storage().CheckUnused(at.Directory)
 	if errors.Is(err, volumedir.ErrInUse) {
 		result.InUse = err.Error()
-		return nil
+		return t.findHidden(result)
 	}
+	return err
+}
+
+func (t *task) findHidden(result *job.Report) error {
+	mounts, err := t.storage().ReadMounts(t.Static...)
+	result.Hidden = mounts.Hidden()
 	return err
 }
 
@@ -164,8 +172,7 @@ func (t *task) measureAll(ctx context.Context, result *job.Report) error {
 	result.Used, result.Unwritable = map[string]int64{}, found.ReadOnly || found.Full
 	t.measureStatic(ctx, result)
 	if len(found.Volumes)+len(t.Static) > 0 {
-		mounts, _ := t.storage().ReadMounts(t.Static...) // the sizes are still of use
-		result.Hidden = mounts.Hidden()
+		_ = t.findHidden(result) // the sizes are still of use
 	}
 	for _, v := range found.Volumes {
 		if v.State != volumedir.Present {

@@ -23,18 +23,19 @@ type Kind string
 
 // Jobs on the node of a volume.
 const (
-	Measure Kind = "measure" // returns the size of all volumes
-	Backup  Kind = "backup"
-	Inspect Kind = "inspect" // returns the path and the state of a volume
-	Stage   Kind = "stage"   // restores a backup beside a volume
-	Import  Kind = "import"  // writes the files of an Upload beside a volume
-	Hold    Kind = "hold"
-	Swap    Kind = "swap"
-	Undo    Kind = "undo"
-	Release Kind = "release"
-	Clean   Kind = "clean"  // removes what is left of stage and swap; replaced data goes to the trash
-	Remove  Kind = "remove" // moves a volume to the trash
-	Users   Kind = "users"  // is Inspect, and also returns what has the volume mounted
+	Measure    Kind = "measure" // returns the size of all volumes
+	FindHidden Kind = "hidden"  // returns the parts of all volumes that images hide
+	Backup     Kind = "backup"
+	Inspect    Kind = "inspect" // returns the path and the state of a volume
+	Stage      Kind = "stage"   // restores a backup beside a volume
+	Import     Kind = "import"  // writes the files of an Upload beside a volume
+	Hold       Kind = "hold"
+	Swap       Kind = "swap"
+	Undo       Kind = "undo"
+	Release    Kind = "release"
+	Clean      Kind = "clean"  // removes what is left of stage and swap; replaced data goes to the trash
+	Remove     Kind = "remove" // moves a volume to the trash
+	Users      Kind = "users"  // is Inspect, and also returns what has the volume mounted, and what hides parts
 )
 
 // Jobs for the trash of a node.
