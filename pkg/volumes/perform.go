@@ -108,7 +108,7 @@ func (c *Cluster) finish(ctx context.Context, p Plan, show progress.Func) Result
 	case p.Err != nil:
 		return Result{Claim: p.Claim, Err: p.Err}
 	case p.Taken.State == copies.InUse:
-		return Result{Claim: p.Claim, Node: p.Taken.Node, From: copies.Directory, Unchanged: true}
+		return Result{Claim: p.Claim, Node: p.Taken.Node, From: copies.Directory, Unchanged: true, Note: strings.Join(p.Choice.Notes(), "; ")}
 	}
 	result := c.result(ctx, p.running, nil, show)
 	if result.Err != nil && p.Newer != nil && ctx.Err() == nil {

@@ -43,6 +43,8 @@ type Refills struct {
 	Plans []Plan
 	// Unclaimed has the newest copy of each other claim of the namespace that no longer exists.
 	Unclaimed []copies.Copy
+	// Unused has the copies that can have writes which the existing volumes of the namespace lack.
+	Unused []copies.Copy
 }
 
 // PlanRefills finds the data for deleted volumes.
@@ -69,7 +71,7 @@ func (c *Cluster) PlanRefills(ctx context.Context, r RefillRequest) (Refills, er
 	if err != nil {
 		return Refills{}, err
 	}
-	return Refills{Plans: plans, Unclaimed: found.unclaimed(inNamespace)}, r.confirm(plans)
+	return Refills{Plans: plans, Unclaimed: found.unclaimed(inNamespace), Unused: found.unused(inNamespace)}, r.confirm(plans)
 }
 
 // planRefill takes the backup in the snapshot, or else the newest copy. Data of another volume whose claim

@@ -149,9 +149,10 @@ func (c *Cluster) chooseFor(ctx context.Context, found Found, r claimRequest, pr
 
 // chooseForCopy is chooseFor if another claim gets the data. The original stays, so there is nothing to ask.
 func chooseForCopy(all []copies.Copy, rule copies.Rule) (copies.Choice, error) {
-	all = slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool { return c.Kind == copies.Directory })
+	all = slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool { return c.Kind == copies.Directory && c.State != copies.Released })
 	choice, err := copies.Choose(all, rule)
 	choice.Newer = nil
+	choice.ForCopy = true
 	return choice, err
 }
 

@@ -46,6 +46,7 @@ type ledgerCluster struct{ server, agent *scenario.Server }
 // A StatefulSet and its volume leave a lost node, which keeps its newer data when it returns.
 func TestNodeLost(t *testing.T) {
 	scenario.NeedHosts(t, 2)
+	scenario.CheckAdvice(t)
 	s := scenario.OwnServer(t, scenario.SpecNamed("lost-server"), scenario.WithGateway)
 	s.MustStartKelp(t)
 	c := ledgerCluster{s, scenario.OwnHost(t, scenario.SpecNamed("lost-agent"), "agent", scenario.AgentConfig(s, s.AgentToken(t)))}
@@ -102,6 +103,13 @@ func (c ledgerCluster) powerLoss(t *testing.T) {
 	}
 	c.agent.MustStartKelp(t)
 	c.awaitReturn(t, "start,newer,start,")
+
+	const finding = "the trash can have writes that PersistentVolumeClaim default/data-ledger-0 lacks"
+	c.server.AwaitDiagnosis(t, scenario.Ready, "warning", finding, "lost-agent").Follow(t, "kelp volume undelete")
+	if got := c.agent.MustShell(t, "cat "+scenario.DataDir+"/storage/*_default_recovered-*/log"); got != "start,newer,start," {
+		t.Errorf("the new claim has %q", got)
+	}
+	c.server.AwaitNoFinding(t, "warning", finding)
 }
 
 func (c ledgerCluster) disconnect(t *testing.T) {

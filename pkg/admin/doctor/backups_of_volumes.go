@@ -6,18 +6,21 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // Volumes are the local volumes of the cluster, with their sizes and backups.
 type Volumes struct {
 	List   []volumes.Status
 	Restic map[string]string // why a node cannot run restic
+	Unused []copies.Copy     // that can have writes which the volumes lack
 	Err    string
 }
 
@@ -35,7 +38,10 @@ func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.Persist
 	if err != nil {
 		return Volumes{Err: err.Error()}
 	}
+	var searching sync.WaitGroup
+	searching.Go(func() { v.Unused, _ = cluster.UnusedCopies(ctx) }) // other checks report nodes and the API
 	v.Restic = cluster.Measure(ctx, v.List)
+	searching.Wait()
 	return v
 }
 
@@ -59,6 +65,11 @@ func checkVolumeBackups(e Evidence) (list []Finding) {
 				"if it needs no backup by kelp: "+command("kelp", "kubectl", "-n", namespace, "annotate", "pvc", claim, "backup.kelp.io/exclude=true")))
 		}
 		list = append(list, checkVolume(s)...)
+	}
+	for _, c := range e.Volumes.Unused {
+		if c.Kind == copies.Trash { // checkStorage reports directories
+			list = append(list, unusedEntry(c))
+		}
 	}
 	return list
 }

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -42,7 +43,7 @@ func strayDirectory(e Evidence, node, dir string, hasVolumeElsewhere bool) Findi
 		f.Cause = "a claim or a pod can still need it"
 	default:
 		f.Next = append(f.Next,
-			"to use the data if the claim no longer exists: "+command("kelp", "volume", "restore", claim, "--prefer", "newest"),
+			"to use the data, "+copies.ImportAdvice(claim),
 			deleting("to delete this data of "+claim+" for good, which can be its only copy", on(node, command("rm", "-rf", dir, volumedir.Marker(dir)))))
 	}
 	return f
@@ -78,4 +79,10 @@ func isProvisioning(e Evidence, name string) bool {
 	return slices.ContainsFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool {
 		return c.Status.Phase == corev1.ClaimPending && strings.HasPrefix(name, "pvc-"+string(c.UID)+"_")
 	})
+}
+
+// unusedEntry reports data in the trash that a recovery has passed over, or that a lost node has kept.
+func unusedEntry(c copies.Copy) Finding {
+	return warning(subjectVolumes, "the trash can have writes that PersistentVolumeClaim "+c.Claim+" lacks", c.String(),
+		"to get them in a new claim, which you can compare and delete: "+command("kelp", "volume", "undelete", c.Claim, "--id", c.Entry.ID, "--to", "recovered-"+c.Entry.ID))
 }

@@ -68,6 +68,13 @@ func (r *run) noteUnclaimed(list []copies.Copy) {
 	}
 }
 
+// noteUnused names the data that claims with a volume lack. The restore leaves those as they are.
+func (r *run) noteUnused(list []copies.Copy) {
+	for _, c := range list {
+		r.items[0].note("claim %s keeps its data, which can lack writes of %s", printable.Line(c.Claim), c.Offer())
+	}
+}
+
 // noteResult records how the refill of a claim has ended.
 func (it *item) noteResult(result volumes.Result) {
 	it.volume.Err = result.Err

@@ -55,7 +55,7 @@ func decideExisting(claim *item, pv *corev1.PersistentVolume) (volumeAction, err
 	case ref != nil && ref.Namespace+"/"+ref.Name != claim.Namespace+"/"+claim.Name:
 		return fail, fmt.Errorf("PersistentVolume %s now belongs to claim %s/%s", pv.Name, ref.Namespace, ref.Name)
 	case pv.DeletionTimestamp != nil, ref != nil && ref.UID != "" && !outlivesClaim(pv):
-		return fail, fmt.Errorf("PersistentVolume %s: %w", pv.Name, errDeleting)
+		return fail, fmt.Errorf("PersistentVolume %s: %w; if it stays, kelp kubectl describe pv %[1]s says why", pv.Name, errDeleting)
 	case pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRecycle:
 		return fail, fmt.Errorf("%w by the policy Recycle", volumes.ErrNoData)
 	}
@@ -140,6 +140,7 @@ func (r *run) planVolumes(ctx context.Context) error {
 		}
 	}
 	r.noteUnclaimed(refills.Unclaimed)
+	r.noteUnused(refills.Unused)
 	return nil
 }
 

@@ -50,6 +50,19 @@ type Choice struct {
 	Newer *Copy
 	// PassedOver are the copies that can have writes which Taken lacks, the newest first.
 	PassedOver []Copy
+	// ForCopy is set if another claim gets the data. The notes then offer no command that changes the original.
+	ForCopy bool
+}
+
+// PassedEntries returns the IDs of the entries in the trash that the choice passes over, except for data
+// that a person has replaced.
+func (c Choice) PassedEntries() (ids []string) {
+	for _, other := range c.PassedOver {
+		if other.Kind == Trash && other.State == Usable && other.IsOf(c.Taken.Identity) && len(ids) < maxNotes {
+			ids = append(ids, other.Entry.ID)
+		}
+	}
+	return ids
 }
 
 // ErrNoCopy reports a volume of which a recovery can take nothing.
@@ -180,7 +193,7 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		}
 		// After a reinstall, the last deletion of a name can be that of an empty volume.
 		isEarlierClaim := r.Wants == Trash && r.Entry == "" && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
-		if c.Time.After(taken.Time) || c.hasDiverged() || isEarlierClaim {
+		if c.Time.After(taken.Time) || c.hasDiverged() || isEarlierClaim || slices.Contains(taken.Lacks, c.Entry.ID) {
 			list = append(list, c)
 		}
 		if c.Kind == Backup {

@@ -67,6 +67,9 @@ type Copy struct {
 	Bytes int64  // -1 if it is not known
 	Node  string // that has it on its disk; "" for a bucket
 
+	// Lacks has the IDs of older entries in the trash whose last writes it never got.
+	Lacks []string
+
 	Path   string            // of a Directory, if its node has responded
 	Entry  job.Deleted       // of the Trash
 	Backup repository.Stored // of a Backup

@@ -54,7 +54,7 @@ func identityOf(pv *corev1.PersistentVolume) Identity {
 func (f Facts) backups() (list []Copy) {
 	for _, b := range repository.BackupsOf(f.Repositories, func(repository.Record) bool { return true }) {
 		r := b.Repository
-		c := Copy{Kind: Backup, State: Usable, Claim: r.Claim, Identity: IdentityOf(r.Volume, r.Shape), Time: b.Time, Bytes: b.Bytes, Backup: b}
+		c := Copy{Kind: Backup, State: Usable, Claim: r.Claim, Identity: IdentityOf(r.Volume, r.Shape), Time: b.Time, Bytes: b.Bytes, Backup: b, Lacks: r.Shape.Lacks()}
 		if !r.Location.InBucket() {
 			c.Node = r.Location.Server
 		}
@@ -77,7 +77,7 @@ func (f Facts) backups() (list []Copy) {
 
 func (f Facts) trashOf(name string, node Node) (list []Copy) {
 	for _, d := range node.Trash {
-		c := Copy{Kind: Trash, State: Usable, Claim: d.Claim, Time: f.notAfterNow(d.DataTime()), Bytes: d.Bytes, Node: name, Entry: d}
+		c := Copy{Kind: Trash, State: Usable, Claim: d.Claim, Time: f.notAfterNow(d.DataTime()), Bytes: d.Bytes, Node: name, Entry: d, Lacks: d.Shape.Lacks()}
 		c.Identity = IdentityOf(volumedir.VolumeOf(d.Directory), d.Shape)
 		if d.Reason == volumedir.DataReplaced {
 			c.State = Replaced
@@ -111,6 +111,7 @@ func (f Facts) directoriesOf(name string, node Node) (list []Copy) {
 			c.Bytes = cmp.Or(tree.Bytes, -1)
 		case f.Claims[pv.Spec.ClaimRef.UID]:
 			c.State = InUse
+			c.Lacks = volumedir.ShapeOf(pv).Lacks()
 		default:
 			c.State = Released
 			c.Time = f.notAfterNow(releaseTime(pv, f.Now))

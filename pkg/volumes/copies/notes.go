@@ -36,6 +36,9 @@ func (c Choice) noteOf(other Copy) string {
 	default:
 		text = "passed over newer data: "
 	}
+	if c.ForCopy && other.Command() != "" {
+		return text + other.Offer() + " --to NEW-CLAIM"
+	}
 	return text + other.Offer()
 }
 
@@ -47,8 +50,15 @@ func (c Copy) Offer() string {
 	}
 	if command := c.Command(); command != "" {
 		text += "; to get it: " + command
+	} else if c.Kind == Directory && c.hasDiverged() {
+		text += "; to get it, " + ImportAdvice(c.Claim)
 	}
 	return text
+}
+
+// ImportAdvice says how a claim gets the data of a directory that no PersistentVolume leads to.
+func ImportAdvice(claim string) string {
+	return "create the claim if it is missing, copy the directory to a server, and run there: kelp volume import " + claim + " DIRECTORY --replace"
 }
 
 // withRemaining adds the copies that a person could still choose to the error of a choice.

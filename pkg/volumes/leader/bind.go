@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -56,6 +57,7 @@ func (m *mover) bind(ctx context.Context) error {
 func (m *mover) setLineage(pv *corev1.PersistentVolume) {
 	if m.Origin != "" && !m.Kept {
 		volumedir.SetOrigin(pv, m.Origin)
+		volumedir.SetLacks(pv, m.Lacks)
 	}
 	former := cmp.Or(m.Source, m.Shape.Node)
 	if former != "" && former != m.Target && !volumedir.IsStaticName(m.Directory) {
@@ -65,10 +67,13 @@ func (m *mover) setLineage(pv *corev1.PersistentVolume) {
 
 // updateOrigin is setLineage for a PersistentVolume that stays.
 func (m *mover) updateOrigin(ctx context.Context, pv *corev1.PersistentVolume) error {
-	if m.Origin == "" || m.Kept || volumedir.ShapeOf(pv).FirstName(pv.Name) == m.Origin {
+	shape := volumedir.ShapeOf(pv)
+	isRecorded := shape.FirstName(pv.Name) == m.Origin && slices.Equal(shape.Lacks(), m.Lacks)
+	if m.Origin == "" || m.Kept || isRecorded {
 		return nil
 	}
 	volumedir.SetOrigin(pv, m.Origin)
+	volumedir.SetLacks(pv, m.Lacks)
 	if _, err := m.c.Kube.CoreV1().PersistentVolumes().Update(ctx, pv, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("record origin of PersistentVolume: %w", err)
 	}

@@ -186,3 +186,16 @@ func TestRestoreGivesWayWhenDiskFillsUpMeanwhile(t *testing.T) {
 	expectError(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db"}, nil).Err, "no space left")
 	expectFiles(t, agent.Paths.LocalStorage+"/.trash/*/data/"+recordPrefix+"*", 2)
 }
+
+func TestEntryThatWasPassedOverIsNamedUntilItLeaves(t *testing.T) {
+	s := siteWithNewerData(t)
+	s.play(step{action: deleteNamespace}, step{action: restoreNamespace}, step{action: write})
+	unused, err := s.UnusedCopies(t.Context())
+	if err != nil || len(unused) != 1 {
+		t.Fatalf("the unused copies are %v, want the first entry; %v", unused, err)
+	}
+	offer := unused[0].Command()
+	expectText(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest}, nil).Note, offer)
+	expectText(t, s.play(step{action: restoreNamespace, variant: 1}), offer)
+	expectText(t, s.play(step{action: deleteNamespace}, step{action: restoreNamespace, variant: 1}), offer)
+}

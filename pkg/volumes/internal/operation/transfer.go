@@ -58,6 +58,8 @@ type Transfer struct {
 	DataTime time.Time `json:"dataTime,omitzero"`
 	// PassedOver has a sentence for each copy that can have newer data.
 	PassedOver []string `json:"passedOver,omitempty"`
+	// Lacks has the IDs of those in the trash.
+	Lacks []string `json:"lacks,omitempty"`
 	// Room is what the target may delete in its trash.
 	Room job.Room `json:"room,omitzero"`
 	// Recovery is set after the restore of a snapshot. No user waits, so it tries until it succeeds.
@@ -116,6 +118,7 @@ func (t *Transfer) Take(choice copies.Choice) {
 	t.Origin = c.Origin
 	t.DataTime = c.Time
 	t.PassedOver = choice.Notes()
+	t.Lacks = choice.PassedEntries()
 	t.Entry = c.Entry.ID
 	t.Repository = c.Backup.Repository.Name
 	t.Backup = c.Backup.Backup
