@@ -161,6 +161,11 @@ func (s *site) check(before []foundCopy, e effect) violation {
 	purges := strings.Join(s.purges, "\n")
 	s.state.Unlock()
 	found := s.checkKept(before, after, e, said, purges)
+	for i, c := range before { // a step that first deletes a claim finds its data in the trash
+		if j := slices.IndexFunc(after, func(a foundCopy) bool { return a.inode == c.inode && a.reason == volumedir.ClaimDeleted }); c.inUse && j >= 0 {
+			before[i] = after[j]
+		}
+	}
 	for _, c := range after {
 		if !c.inUse {
 			continue
