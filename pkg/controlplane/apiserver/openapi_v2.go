@@ -65,7 +65,7 @@ func (s *specV2) mergeEmpty(mediaType string) {
 	s.releasing.Store(true)
 	defer s.releasing.Store(false)
 	request := &http.Request{Method: http.MethodHead, URL: &url.URL{Path: openAPIv2}, Header: http.Header{"Accept": {mediaType}}}
-	s.aggregator.ServeHTTP(responsewriter.NewInMemoryResponseWriter(), request)
+	_ = serveDirectly(s.aggregator, responsewriter.NewInMemoryResponseWriter(), request) // at worst, the spec stays in memory
 }
 
 // generatedV2 returns a handler that generates the spec for each request, unless the client has it.

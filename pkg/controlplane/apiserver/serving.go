@@ -3,6 +3,7 @@ package apiserver
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -77,11 +78,25 @@ func (s *loopback) get(ctx context.Context, path string, exclude ...string) erro
 	request.Header.Set("Authorization", "Bearer "+s.token)
 	request.RemoteAddr = "127.0.0.1:0"
 	response := responsewriter.NewInMemoryResponseWriter()
-	s.handler.ServeHTTP(response, request)
+	if err := serveDirectly(s.handler, response, request); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
 	if response.RespCode() == http.StatusOK {
 		return nil
 	}
 	return fmt.Errorf("%s: %s", path, failing(string(response.Data())))
+}
+
+// serveDirectly calls a handler outside net/http, which would recover from its panic. Upstream panics on
+// purpose if a deadline passes after the header was written.
+func serveDirectly(handler http.Handler, w http.ResponseWriter, r *http.Request) (err error) {
+	defer func() {
+		if failure := recover(); failure != nil {
+			err = errors.Join(r.Context().Err(), fmt.Errorf("request was aborted: %v", failure))
+		}
+	}()
+	handler.ServeHTTP(w, r)
+	return nil
 }
 
 // failing returns the failed checks of a verbose health report.
