@@ -295,3 +295,31 @@ func TestSetServersReplacesServers(t *testing.T) {
 		t.Error("a balancer without servers was created")
 	}
 }
+
+func TestConnectionsToOnlyServerStayUnlessItIsDown(t *testing.T) {
+	t.Parallel()
+	only := newEcho(t, "only")
+	b := start(t, nil, only)
+	conn, err := net.Dial("tcp", (*b.address.Load()).String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	in := bufio.NewScanner(conn)
+	in.Scan() // the name
+	echoes := func() bool {
+		for range maxFailures {
+			b.checkServers(t.Context())
+		}
+		fmt.Fprintln(conn, "hello")
+		return in.Scan()
+	}
+	only.fail(context.DeadlineExceeded)
+	if !echoes() {
+		t.Fatal("the connection to a slow server was closed")
+	}
+	_ = only.listener.Close()
+	if echoes() {
+		t.Error("the connection to a server that is down stayed open")
+	}
+}

@@ -37,18 +37,40 @@ func (b *Balancer) checkServers(ctx context.Context) {
 
 	b.mu.Lock()
 	former := slices.Clone(b.former)
-	var unhealthy []net.Conn // opened while no server was healthy
 	if slices.ContainsFunc(b.servers, (*server).healthy) {
 		former = nil
-		for _, s := range b.servers {
-			if !s.healthy() {
-				unhealthy = append(unhealthy, s.takeConns()...)
-			}
-		}
 	}
 	b.mu.Unlock()
-	closeAll(unhealthy)
 	b.checkAll(ctx, former)
+	b.leaveUnhealthy(ctx, slices.Concat(servers, former))
+}
+
+// leaveUnhealthy closes the connections to those of some servers that are unhealthy, if a healthy one can
+// take them. Otherwise only a server that is down loses them: new handshakes and lists would make a slow
+// one slower.
+func (b *Balancer) leaveUnhealthy(ctx context.Context, servers []*server) {
+	b.mu.Lock()
+	better := slices.ContainsFunc(servers, (*server).healthy)
+	unhealthy := slices.DeleteFunc(slices.Clone(servers), func(s *server) bool { return s.healthy() || len(s.conns) == 0 })
+	b.mu.Unlock()
+	for _, s := range unhealthy {
+		if better || !accepts(ctx, s.address) {
+			b.mu.Lock()
+			conns := s.takeConns()
+			b.mu.Unlock()
+			closeAll(conns)
+		}
+	}
+}
+
+// accepts reports whether the kernel of a server accepts a connection.
+func accepts(ctx context.Context, address string) bool {
+	conn, err := (&net.Dialer{Timeout: checkTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return false
+	}
+	_ = conn.Close() // it has no data
+	return true
 }
 
 func (b *Balancer) checkAll(ctx context.Context, servers []*server) {
@@ -66,8 +88,8 @@ func (b *Balancer) checkAll(ctx context.Context, servers []*server) {
 	all.Wait()
 }
 
-// recordCheck records the result of a check and returns the connections to close: those to a server
-// that became unhealthy.
+// recordCheck records the result of a check and returns the connections to close: those to an
+// excluded server.
 func (b *Balancer) recordCheck(ctx context.Context, s *server, err error) []net.Conn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -86,14 +108,13 @@ func (b *Balancer) recordCheck(ctx context.Context, s *server, err error) []net.
 	case first: // a new server needs no second chance
 		s.failed = maxFailures
 		entry.WithError(err).Debug("server does not respond yet")
-		return s.takeConns()
+		return nil
 	default:
 		s.failed++
 	}
 	switch {
 	case before && !s.healthy():
-		entry.WithError(err).Warn("server does not respond, moving its connections to other servers")
-		return s.takeConns()
+		entry.WithError(err).Warn("server does not respond")
 	case !before && s.healthy():
 		entry.Info("server responds again")
 	}
