@@ -42,6 +42,11 @@ func members(p config.Paths) []string {
 	if !atomicfile.Exists(joinedMarker(p.Etcd)) {
 		return nil
 	}
+	return knownMembers(p)
+}
+
+// knownMembers returns the local etcd member, and those of the other servers of this generation.
+func knownMembers(p config.Paths) []string {
 	found := []string{LocalMember}
 	known, _, err := membership.Read(p)
 	if err != nil {

@@ -54,6 +54,21 @@ func NewAt(cfg config.Config, paths config.Paths) *Datastore {
 	return newEtcd(EtcdInputs(cfg, paths), paths, members(paths)...)
 }
 
+// NewServing returns the datastore for the server itself, which runs the load balancer. Its first etcd
+// member is behind that, too: other members can join while it runs, and serve if it is cut off.
+func NewServing(cfg config.Config) *Datastore {
+	d := New(cfg)
+	if d.name != "etcd" || d.LoadBalanced() {
+		return d
+	}
+	d.members = knownMembers(cfg.Paths())
+	d.endpoint.URLs = []string{balancerURL}
+	return d
+}
+
+// balancerURL is that of the load balancer between a server and the etcd members.
+var balancerURL = fmt.Sprintf("https://127.0.0.1:%d", etcd.LoadBalancerPort)
+
 // newExternal returns a client of an external etcd, or kine in front of an external SQL database.
 func newExternal(d config.Datastore, paths config.Paths) *Datastore {
 	if d.ExternalEtcd() {
@@ -81,7 +96,7 @@ func newEtcd(in etcd.Inputs, paths config.Paths, members ...string) *Datastore {
 	client := pki.FilesOf(paths, pki.EtcdClient)
 	d := &Datastore{name: "etcd", members: members, endpoint: Endpoint{CAFile: client.CA, CertFile: client.Cert, KeyFile: client.Key}}
 	if d.LoadBalanced() {
-		d.endpoint.URLs = []string{fmt.Sprintf("https://127.0.0.1:%d", etcd.LoadBalancerPort)}
+		d.endpoint.URLs = []string{balancerURL}
 		in.JoinClient = func() (*clientv3.Client, error) { return d.Client() }
 	}
 	member := etcd.New(in)
@@ -128,8 +143,8 @@ func (d *Datastore) LocalURL() string {
 	return d.endpoint.URLs[0]
 }
 
-// LoadBalanced reports whether requests to etcd go through a load balancer, because this server
-// joined an existing cluster and its own member may not be able to serve them.
+// LoadBalanced reports whether requests to etcd go through a load balancer, because this server's own
+// member may not be able to serve them.
 func (d *Datastore) LoadBalanced() bool { return len(d.members) > 0 }
 
 // Members returns the etcd members that the load balancer starts with, as host:port.

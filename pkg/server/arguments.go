@@ -33,7 +33,7 @@ type upstreamComponent struct {
 // disabled.
 func upstreamComponents(cfg config.Config, n *node.Node) []upstreamComponent {
 	paths := cfg.Paths()
-	api := apiserver.New(cfg, apiServerInputs(cfg, datastore.New(cfg).Endpoint()))
+	api := apiserver.New(cfg, apiServerInputs(cfg, datastore.NewServing(cfg).Endpoint()))
 	manager := controllermanager.New(cfg, controllermanager.Inputs{Paths: paths})
 	sched := scheduler.New(cfg, scheduler.Inputs{Paths: paths})
 	member := datastore.EtcdInputs(cfg, paths)

@@ -51,8 +51,8 @@ func addServer(cfg config.Config, candidate *election.Candidate, restart func())
 	}
 }
 
-// newEtcdBalancer returns the load balancer between this server and the etcd members, or nil if
-// there is only one member. The local member may not have its data or a vote yet.
+// newEtcdBalancer returns the load balancer between this server and the etcd members, or nil
+// without embedded etcd. The local member may not have its data or a vote yet.
 func newEtcdBalancer(ds *datastore.Datastore) (*loadbalancer.Balancer, error) {
 	if !ds.LoadBalanced() {
 		return nil, nil

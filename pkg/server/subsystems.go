@@ -66,7 +66,7 @@ type subsystems struct {
 	pki        *pki.Engine
 
 	datastore    *datastore.Datastore
-	etcdBalancer *loadbalancer.Balancer // nil if this is the only etcd member
+	etcdBalancer *loadbalancer.Balancer // nil without embedded etcd
 	maintenance  *maintenance.Manager
 	documents    *state.Store
 	snapshots    *save.Scheduler
@@ -102,7 +102,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	cfg, paths := opts.config, opts.config.Paths()
 	s := &subsystems{
 		options: opts, configured: configured, kubeconfig: pki.KubeconfigOf(paths, pki.Kelp), clock: clock.New(), pki: pki.New(cfg),
-		datastore: datastore.New(cfg),
+		datastore: datastore.NewServing(cfg),
 	}
 	s.scheduledSnapshots = s.newSwitch(names.SnapshotSchedule, "snapshots.disable", func(c config.Config) bool { return !c.Snapshots.Disable })
 	s.clusterDNS = s.newSwitch(names.ClusterDNS, disable, func(c config.Config) bool { return !c.Disabled(coreDNS) })
@@ -120,7 +120,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.maintenance = maintenance.New(maintenance.Options{
 		Connect: s.datastore.Client, LocalURL: s.datastore.LocalURL(), Dir: filepath.Dir(paths.Etcd), Etcd: datastore.Kind(cfg) == config.DatastoreEtcd,
 	})
-	s.documents = state.Open(cfg)
+	s.documents = state.OpenAt(cfg, s.datastore)
 	s.snapshots = save.NewScheduler(cfg, s.kubeconfig, opts.source.File)
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
@@ -163,7 +163,7 @@ func (s *subsystems) connect() (kubernetes.Interface, error) { return kubeclient
 // newElection returns the leader election. Without other etcd members there is no need for a lease.
 func newElection(s *subsystems) *election.Candidate {
 	opts := election.Options{Identity: s.config.Node.Name, Connect: s.connect}
-	if datastore.Kind(s.config) == config.DatastoreEtcd && !s.datastore.LoadBalanced() && !s.serversExpected {
+	if datastore.Kind(s.config) == config.DatastoreEtcd && !datastore.Joined(s.config) && !s.serversExpected {
 		opts.SingleServer = func(ctx context.Context) (bool, error) {
 			members, err := s.datastore.ClientURLs(ctx)
 			return len(members) == 1, err

@@ -41,8 +41,10 @@ type Store struct {
 func New(opts Options) *Store { return &Store{opts: opts} }
 
 // Open returns the Store of the server with this configuration.
-func Open(cfg config.Config) *Store {
-	ds := datastore.New(cfg)
+func Open(cfg config.Config) *Store { return OpenAt(cfg, datastore.New(cfg)) }
+
+// OpenAt is like Open, with the datastore of that configuration.
+func OpenAt(cfg config.Config, ds *datastore.Datastore) *Store {
 	return New(Options{Connect: func() (*clientv3.Client, error) { return ds.Client() }, Paths: cfg.Paths(), Server: cfg.Node.Name})
 }
 

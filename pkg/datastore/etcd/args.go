@@ -45,7 +45,7 @@ const (
 	MetricsPort       = 2381
 )
 
-// LoadBalancerPort is the loopback port where a server that joined a cluster reaches the voters.
+// LoadBalancerPort is the loopback port where a server reaches the voters.
 const LoadBalancerPort = 2383
 
 // These are the defaults of etcd. All members of a cluster must have the same values.
