@@ -147,8 +147,7 @@ spec:
           livenessProbe:
             httpGet: {path: /health, port: 8080}
             periodSeconds: 10
-            # The values of kubeadm. With the defaults, a busy node would restart its DNS server.
-            timeoutSeconds: 5
+            timeoutSeconds: 120 # on a node that is short of CPU, a restart only adds an outage
             failureThreshold: 5
           securityContext:
             allowPrivilegeEscalation: false

@@ -158,7 +158,7 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 10
-            timeoutSeconds: 5
+            timeoutSeconds: 120 # on a node that is short of CPU, a restart only adds an outage
             failureThreshold: 6
           securityContext:
             allowPrivilegeEscalation: false
