@@ -29,6 +29,7 @@ const (
 	SnapshotOverdue     Code = "snapshot-overdue"
 	SnapshotUnchecked   Code = "snapshot-unchecked"
 	SnapshotUpload      Code = "snapshot-upload"
+	SpreadFailed        Code = "spread-failed"
 	StartFailed         Code = "start-failed"
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
@@ -55,6 +56,7 @@ var defaults = map[Code]Problem{
 	SnapshotLost:       {Remedy: "check the disk, or the lifecycle rules of the bucket; then run: kelp snapshot verify"},
 	SnapshotOverdue:    {Remedy: "kelp doctor shows why snapshots fail"},
 	SnapshotUnchecked:  {Remedy: "check that the keys may list and read the bucket", Severity: Warning},
+	SpreadFailed:       {Remedy: "give that node what the pod lacks, such as its image, and then run: kelp kubectl rollout restart deployment NAME", Severity: Warning},
 	SnapshotUpload:     {Remedy: "check the settings below s3, and the credentials; kelp tries again by itself"},
 	VolumeBackupFailed: {Severity: Warning},
 	VolumeCheckFailed:  {Severity: Warning},

@@ -166,3 +166,20 @@ func TestPodsAreReplacedOnlyWithAllEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestOneOddPodKeepsNoOtherOnDeadNode(t *testing.T) {
+	t.Parallel()
+	pod, owners := statelessPod()
+	client := fake.NewClientset(owners.ReplicaSet, owners.Deployment)
+	client.PrependReactor("get", "replicasets", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		return a.(clienttesting.GetAction).GetName() != owners.ReplicaSet.Name, nil, errors.New("cannot be read")
+	})
+	for owner, isError := range map[string]bool{".": false, "a/b": false, "unreadable": true} {
+		odd := pod.DeepCopy()
+		odd.OwnerReferences[0].Name = owner
+		got, err := (&monitor{client: client}).replaceable(t.Context(), []*corev1.Pod{odd, pod}, []*corev1.Node{readyNode("a")})
+		if len(got) != 1 || got[0] != pod || (err != nil) != isError {
+			t.Errorf("with the owner %q, %d pods are replaced, and the error is %v", owner, len(got), err)
+		}
+	}
+}

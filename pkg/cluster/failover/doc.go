@@ -5,7 +5,8 @@
 // Such a machine may still run behind a partition, so only pods that can safely run twice are
 // replaced: see WhyPodStays.
 //
-// The Spreader makes sure beforehand that one machine does not have all replicas of a Deployment.
+// The Spreader makes sure beforehand that one machine does not have all replicas of a Deployment. It undoes
+// a move whose new pod does not start.
 //
 // The Controller stores nothing. It reports the Node's condition as the node controller would later, and
 // the kubelet reverts that when it returns.

@@ -1,15 +1,16 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/record"
 	nodeutil "k8s.io/kubernetes/pkg/controller/util/node"
 	"k8s.io/kubernetes/pkg/util/taints"
@@ -19,30 +20,31 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// taintTimeout is how long the node controller gets to taint an unreachable node.
-const taintTimeout = 5 * time.Second
+const (
+	// taintTimeout is how long the node controller gets to taint an unreachable node.
+	taintTimeout = 5 * time.Second
+	// ownersTimeout leaves the rest of a pass to the pods whose owners were read in time.
+	ownersTimeout = 5 * time.Second
+	// parallelRequests keeps a slow webhook for some pods from delaying the others.
+	parallelRequests = 8
+)
 
 var errReturned = errors.New("the node has returned")
 
-// replacePods deletes the pods of a dead node that may run twice. Without any, it changes nothing.
+// replacePods deletes the pods of a dead node that may run twice. Without any, it changes nothing. A pod
+// whose owners cannot be read stays, and does not keep the others.
 func (m *monitor) replacePods(ctx context.Context, s *suspect, reachable []*corev1.Node) error {
 	list, err := m.client.CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=" + s.name})
 	if err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
-	var all, replaceable []*corev1.Pod
-	for _, pod := range list.Items {
-		owners, err := ownersOf(ctx, m.client, &pod)
-		if err != nil {
-			return fmt.Errorf("read owners of pod %s/%s: %w", pod.Namespace, pod.Name, err)
-		}
-		all = append(all, &pod)
-		if WhyPodStays(&pod, owners, reachable) == "" {
-			replaceable = append(replaceable, &pod)
-		}
+	var all []*corev1.Pod
+	for i := range list.Items {
+		all = append(all, &list.Items[i])
 	}
+	replaceable, unread := m.replaceable(ctx, all, reachable)
 	if len(replaceable) == 0 {
-		return nil
+		return unread
 	}
 	if err := m.markUnreachable(ctx, s, all); err != nil {
 		return err
@@ -50,33 +52,35 @@ func (m *monitor) replacePods(ctx context.Context, s *suspect, reachable []*core
 	if err := m.awaitTaint(ctx, s.name); err != nil {
 		return err
 	}
-	var failed []error
-	for _, pod := range replaceable {
-		if err := m.checkStillDead(ctx, s); err != nil {
-			return err
-		}
-		failed = append(failed, ignoreNotFound(m.deletePod(ctx, pod)))
+	failed := make([]error, len(replaceable))
+	var deleting errgroup.Group
+	deleting.SetLimit(parallelRequests)
+	for i, pod := range replaceable {
+		deleting.Go(func() error {
+			if err := m.checkStillDead(ctx, s); err != nil {
+				return err
+			}
+			failed[i] = ignoreNotFound(m.deletePod(ctx, pod))
+			return nil
+		})
 	}
-	return errors.Join(failed...)
+	return cmp.Or(deleting.Wait(), errors.Join(append(failed, unread)...))
 }
 
-func ownersOf(ctx context.Context, client kubernetes.Interface, pod *corev1.Pod) (Owners, error) {
-	name := controllerName(pod, "ReplicaSet")
-	if name == "" || pod.DeletionTimestamp != nil {
-		return Owners{}, nil
+// replaceable returns the pods that may run twice, and the errors of those whose owners it could not read.
+func (m *monitor) replaceable(ctx context.Context, pods []*corev1.Pod, reachable []*corev1.Node) (list []*corev1.Pod, unread error) {
+	ctx, cancel := context.WithTimeout(ctx, ownersTimeout)
+	defer cancel()
+	reader := newOwnerReader(m.client)
+	for _, pod := range pods {
+		owners, err := reader.of(ctx, pod)
+		if err != nil {
+			unread = cmp.Or(unread, fmt.Errorf("read owners of pod %s/%s: %w", pod.Namespace, pod.Name, err))
+		} else if WhyPodStays(pod, owners, reachable) == "" {
+			list = append(list, pod)
+		}
 	}
-	set, err := client.AppsV1().ReplicaSets(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
-	if err != nil {
-		return Owners{}, ignoreNotFound(err)
-	}
-	if name = controllerName(set, "Deployment"); name == "" {
-		return Owners{ReplicaSet: set}, nil
-	}
-	deployment, err := client.AppsV1().Deployments(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
-	if err != nil {
-		return Owners{ReplicaSet: set}, ignoreNotFound(err)
-	}
-	return Owners{ReplicaSet: set, Deployment: deployment}, nil
+	return list, unread
 }
 
 // checkStillDead returns errReturned after any sign of life.
@@ -106,8 +110,8 @@ func (m *monitor) markUnreachable(ctx context.Context, s *suspect, pods []*corev
 	}
 	// The node controller marks the pods only if it changes the condition itself. They come first, so
 	// that a crash between the two steps cannot leave them in their Services.
-	if err := nodeutil.MarkPodsNotReady(ctx, m.client, &record.FakeRecorder{}, pods, s.name); err != nil {
-		return fmt.Errorf("mark pods as not ready: %w", err)
+	if err := nodeutil.MarkPodsNotReady(ctx, m.client, &record.FakeRecorder{}, pods, s.name); err != nil { // it has tried each
+		log.G(ctx).WithError(err).WithField("node", s.name).Warn("failed to mark some pods of dead node as not ready")
 	}
 	node.Status.Conditions[i] = corev1.NodeCondition{
 		Type: corev1.NodeReady, Status: corev1.ConditionUnknown,

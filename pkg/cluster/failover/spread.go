@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
@@ -22,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -56,8 +58,14 @@ func (s Spreader) Run(ctx context.Context) error {
 	}
 	defer nodes.Close()
 	poll.Pause(ctx, calmTime) // after a start, or the loss of a leader, the status of nodes and pods is outdated
+	defer health.Forget(ctx)
 	return poll.Loop{Every: spreadPause, Warning: "failed to spread replicas"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
-		if len(nodes.Informer().GetStore().ListKeys()) < 2 {
+		list, _ := nodes.Lister().List(labels.Everything()) // a cache returns no error
+		if slices.ContainsFunc(list, isSpared) {            // the last leader stopped during a move
+			return 0, s.untaint(ctx)
+		}
+		if len(list) < 2 {
+			health.Forget(ctx)
 			return 0, nil
 		}
 		if upgrading, err := isUpgrading(ctx, clients.Dynamic); err != nil || upgrading {
@@ -99,8 +107,12 @@ func (s Spreader) moveOne(ctx context.Context, p *placement, now time.Time) erro
 	if err != nil {
 		return err
 	}
+	if past, err = s.review(ctx, p, past, now); err != nil {
+		return err
+	}
+	spared := spared(past)
 	for set, m := range past {
-		if p.sets[set].unready && now.Sub(m.Last) < firstMovePause {
+		if m.From != "" || p.sets[set].unready && now.Sub(m.Last) < firstMovePause {
 			return nil
 		}
 	}
@@ -121,10 +133,12 @@ func (s Spreader) moveOne(ctx context.Context, p *placement, now time.Time) erro
 			return fmt.Errorf("list nodes: %w", err)
 		}
 		from := slices.IndexFunc(nodes.Items, func(n corev1.Node) bool { return n.Name == r.node })
-		takes := func(to corev1.Node) bool { return p.fits(pod, &nodes.Items[from], &to) && past[set].allow(r, &to, now) }
+		takes := func(to corev1.Node) bool {
+			return !slices.Contains(spared, to.Name) && p.fits(pod, &nodes.Items[from], &to) && past[set].allow(r, &to, now)
+		}
 		// The dry run asks the disruption budgets and the admission webhooks.
 		if from >= 0 && slices.ContainsFunc(nodes.Items, takes) && s.evict(ctx, pod, metav1.DryRunAll) == nil {
-			return s.move(ctx, p, pod, now)
+			return s.move(ctx, pod, spared, now)
 		}
 	}
 	return failed
@@ -136,7 +150,7 @@ func (s Spreader) sparePod(ctx context.Context, name types.NamespacedName) (*cor
 	if err != nil {
 		return nil, err
 	}
-	owners, err := ownersOf(ctx, s.client, pod)
+	owners, err := newOwnerReader(s.client).of(ctx, pod)
 	if err != nil || !maySpread(pod, owners) {
 		return nil, err
 	}
@@ -144,19 +158,18 @@ func (s Spreader) sparePod(ctx context.Context, name types.NamespacedName) (*cor
 }
 
 // move records the move first: a crash between the two steps must not cause a second one.
-func (s Spreader) move(ctx context.Context, p *placement, pod *corev1.Pod, now time.Time) error {
+func (s Spreader) move(ctx context.Context, pod *corev1.Pod, spared []string, now time.Time) error {
 	set := metav1.GetControllerOf(pod).UID
 	if err := state.Update(ctx, s.Documents, movesDocument, func(past *map[types.UID]moves) error {
 		next := map[types.UID]moves{}
 		maps.Copy(next, *past)
-		maps.DeleteFunc(next, func(set types.UID, _ moves) bool { return p.sets[set].count == 0 })
-		next[set] = moves{Count: next[set].Count + 1, Last: now}
+		next[set] = moves{Count: next[set].Count + 1, Last: now, From: pod.Spec.NodeName, Deadline: now.Add(patienceFor(pod)), Failures: next[set].Failures}
 		*past = next
 		return nil
 	}); err != nil {
 		return err
 	}
-	if err := s.evict(ctx, pod); err != nil {
+	if err := s.replace(ctx, pod, spared, func() error { return s.evict(ctx, pod) }); err != nil {
 		return fmt.Errorf("evict pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	log.G(ctx).WithField("node", pod.Spec.NodeName).WithField("name", pod.Namespace+"/"+pod.Name).Info("evicted pod, because all replicas were on one node")

@@ -35,8 +35,9 @@ type placement struct {
 // replicas are the pods of a ReplicaSet.
 type replicas struct {
 	count   int
-	node    string // "" unless all are on it
-	unready bool   // one of them is starting, failing or stopping
+	node    string        // "" unless all are on it
+	unready bool          // one of them is starting, failing or stopping
+	waiting []*corev1.Pod // those that are starting or failing
 	newest  types.NamespacedName
 	created time.Time // of the newest
 }
@@ -59,6 +60,9 @@ func (p *placement) add(pod *corev1.Pod) {
 	}
 	r.count++
 	r.unready = r.unready || pod.DeletionTimestamp != nil || !podutil.IsPodReady(pod)
+	if pod.DeletionTimestamp == nil && !podutil.IsPodReady(pod) {
+		r.waiting = append(r.waiting, pod.DeepCopy()) // which keeps no page of the list in memory
+	}
 	if pod.CreationTimestamp.After(r.created) {
 		r.newest, r.created = types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}, pod.CreationTimestamp.Time
 	}
@@ -82,12 +86,17 @@ func maySpread(pod *corev1.Pod, owners Owners) bool {
 	switch {
 	case d == nil, !owners.control(pod), d.Spec.Paused, d.Status.AvailableReplicas < 2, !deploymentutil.DeploymentComplete(d, &d.Status):
 		return false
-	case slices.ContainsFunc(pod.Spec.Volumes, holdsData), len(pod.Spec.ResourceClaims) > 0:
+	case slices.ContainsFunc(pod.Spec.Volumes, holdsData), slices.ContainsFunc(pod.Spec.Volumes, isScratchOnDisk), len(pod.Spec.ResourceClaims) > 0:
 		return false
 	case d.Spec.Template.Spec.NodeName != "", pod.Annotations[safeToEvict] == "false":
 		return false
 	}
 	return pod.Spec.Affinity == nil || pod.Spec.Affinity.PodAffinity == nil
+}
+
+// isScratchOnDisk reports whether a volume is one whose data kubectl drain does not discard by default.
+func isScratchOnDisk(v corev1.Volume) bool {
+	return v.EmptyDir != nil && v.EmptyDir.Medium == corev1.StorageMediumDefault
 }
 
 // fits reports whether a pod that runs on the node from would also run on the node to.
@@ -119,6 +128,11 @@ func hasImage(n *corev1.Node, image string) bool {
 type moves struct {
 	Count int       `json:"count"`
 	Last  time.Time `json:"last"`
+	// From is the node of the evicted pod, until its replacement is ready, which should be before Deadline.
+	From     string    `json:"from,omitempty"`
+	Deadline time.Time `json:"deadline,omitzero"`
+	// Failures stay until the replicas are spread or replaced.
+	Failures []failure `json:"failures,omitempty"`
 }
 
 // allow reports whether another move, for the sake of a ready node, cannot be part of a loop. If the

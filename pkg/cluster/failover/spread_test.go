@@ -1,6 +1,8 @@
 package failover
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
@@ -46,6 +49,7 @@ func newCrowd(t *testing.T) *crowd {
 	c.old.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 	c.new = *c.old.DeepCopy()
 	c.new.Name, c.new.CreationTimestamp = "new", c.ago(time.Hour)
+	c.new.UID = "new"
 	c.from.Name, c.to.Name = "from", "to"
 	c.to.Status.Allocatable = corev1.ResourceList{"memory": resource.MustParse("1Gi"), "pods": resource.MustParse("110")}
 	c.to.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastTransitionTime: c.ago(time.Hour)}}
@@ -67,6 +71,18 @@ func (c *crowd) evicted(t *testing.T) (names string) {
 		}
 		return true, nil, nil
 	})
+	client.PrependReactor("delete", "pods", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		to, err := client.Tracker().Get(corev1.SchemeGroupVersion.WithResource("nodes"), "", "to")
+		names += fmt.Sprintf("deleted %s, node tainted: %t", a.(clienttesting.DeleteAction).GetName(), err == nil && isSpared(to.(*corev1.Node)))
+		replacement := c.old.DeepCopy()
+		replacement.Name = "replacement"
+		return true, nil, client.Tracker().Add(replacement)
+	})
+	defer func() {
+		if to, err := client.CoreV1().Nodes().Get(t.Context(), "to", metav1.GetOptions{}); err != nil || isSpared(to) {
+			t.Errorf("the node stays tainted, or is unknown: %v", err)
+		}
+	}()
 	s := Spreader{client: client, Documents: c.documents}
 	p, err := s.listPods(t.Context())
 	if err == nil {
@@ -80,11 +96,14 @@ func (c *crowd) evicted(t *testing.T) (names string) {
 
 func TestWhenReplicasStayTogether(t *testing.T) {
 	for name, change := range map[string]func(*crowd){
-		"spread already":     func(c *crowd) { c.old.Spec.NodeName = "third" },
-		"one is unready":     func(c *crowd) { c.old.Status.Conditions = nil },
-		"just created":       func(c *crowd) { c.new.CreationTimestamp = c.ago(time.Second) },
-		"rollout":            func(c *crowd) { c.deployment.Status.UpdatedReplicas = 1 },
-		"claim":              func(c *crowd) { c.new.Spec.Volumes = []corev1.Volume{{Name: "data"}} },
+		"spread already": func(c *crowd) { c.old.Spec.NodeName = "third" },
+		"one is unready": func(c *crowd) { c.old.Status.Conditions = nil },
+		"just created":   func(c *crowd) { c.new.CreationTimestamp = c.ago(time.Second) },
+		"rollout":        func(c *crowd) { c.deployment.Status.UpdatedReplicas = 1 },
+		"claim":          func(c *crowd) { c.new.Spec.Volumes = []corev1.Volume{{Name: "data"}} },
+		"emptyDir": func(c *crowd) {
+			c.new.Spec.Volumes = []corev1.Volume{{Name: "cache", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		},
 		"affinity":           func(c *crowd) { c.new.Spec.Affinity = &corev1.Affinity{PodAffinity: &corev1.PodAffinity{}} },
 		"annotation":         func(c *crowd) { c.new.Annotations = map[string]string{safeToEvict: "false"} },
 		"local image":        func(c *crowd) { c.new.Spec.Containers[0].ImagePullPolicy = corev1.PullNever },
@@ -124,4 +143,33 @@ func TestSpreadingDoesNotLoop(t *testing.T) {
 	c.new.CreationTimestamp = c.ago(-5 * time.Minute)
 	after(30*time.Minute, "a drain has undone the move", "")
 	after(10*time.Minute, "the pause is over", "new")
+}
+
+func TestMoveWhosePodDoesNotStartIsUndone(t *testing.T) {
+	for reason, patience := range map[string]time.Duration{"ImagePullBackOff": 0, "ContainerCreating": leastPatience} {
+		c := newCrowd(t)
+		expect := func(after time.Duration, want string) {
+			t.Helper()
+			c.now = c.now.Add(after)
+			if got := c.evicted(t); got != want {
+				t.Fatalf("%s: the pass did %q, want %q", reason, got, want)
+			}
+		}
+		expect(0, "new")
+		healthy := *c.new.DeepCopy()
+		c.new.Spec.NodeName = "to"
+		c.new.Status = corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}}}}
+		if patience > 0 {
+			expect(spreadPause, "")
+		}
+		expect(patience, "deleted new, node tainted: true")
+
+		c.new = healthy
+		c.to.Status.Conditions[0].LastTransitionTime = c.ago(0)
+		expect(longestMovePause, "")
+		past, err := state.Get[map[types.UID]moves](t.Context(), c.documents, movesDocument)
+		if problem := problemsOf(past); err != nil || problem == nil || !strings.Contains(problem.Error(), "on node to ("+reason) {
+			t.Errorf("%s: the problem is %v; %v", reason, problem, err)
+		}
+	}
 }
