@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/containerd/log"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -71,8 +72,8 @@ func (o *optional[T]) list(ctx context.Context) (list []*T, err error) {
 		return fmt.Errorf("%s have not been listed yet", o.resource.Resource)
 	})
 	for _, u := range kubewatch.Typed[*unstructured.Unstructured](o.informer.GetStore().List()) {
-		if err := DecodeInto(&list, u); err != nil {
-			return nil, err
+		if err := DecodeInto(&list, u); err != nil { // an object of one tenant must not hide those of others
+			log.G(ctx).WithError(err).Warn("ignoring invalid object")
 		}
 	}
 	return list, err
