@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -21,6 +22,7 @@ func (r recovery) submitUnbound(ctx context.Context, found volumes.Found) error 
 	if err != nil {
 		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
+	var failed error
 	for _, claim := range claims.Items {
 		name := claim.Namespace + "/" + claim.Name
 		if r.Submitted[name] || !volumes.AwaitsOwnVolume(&claim) {
@@ -36,11 +38,12 @@ func (r recovery) submitUnbound(ctx context.Context, found volumes.Found) error 
 			continue // it has never had a volume
 		}
 		if err := r.submitInto(ctx, &claim, choice); err != nil {
-			return fmt.Errorf("restore %s: %w", name, err)
+			failed = errors.Join(failed, fmt.Errorf("restore %s: %w", name, err))
+			continue
 		}
 		r.Submitted[name] = true
 	}
-	return nil
+	return failed
 }
 
 func (r recovery) submitInto(ctx context.Context, claim *corev1.PersistentVolumeClaim, choice copies.Choice) error {
