@@ -41,7 +41,13 @@ func (u *Upstream) attempt(r *http.Request, e *Endpoint, body *body) (*http.Resp
 	if r.Header["Upgrade"] != nil {
 		transport = u.clients.upgrade
 	}
+	if u.probes {
+		e.asked(time.Now())
+	}
 	response, err := transport.RoundTrip(r)
+	if u.probes {
+		e.ended(time.Now(), err == nil)
+	}
 	if err != nil {
 		e.active.Add(-1)
 		if errors.As(err, new(dialError)) && ctx.Err() == nil {

@@ -6,5 +6,6 @@
 //
 // The gateway connects to pods, and not to the ClusterIP, so it notices at once which of them does
 // not respond. If a connection fails, the request goes to another endpoint, which clients do not
-// notice. Such an endpoint gets no new requests for some seconds unless there is no other.
+// notice. Such an endpoint gets no new requests for some seconds unless there is no other. Nor does one
+// that begins no response while others do.
 package backend

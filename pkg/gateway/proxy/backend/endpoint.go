@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"math/rand/v2"
@@ -27,6 +28,7 @@ type Endpoint struct {
 	missed atomic.Int32 // probes in a row without an answer
 	active atomic.Int64 // requests that wait for a response or receive it
 	avoid  atomic.Int64 // Unix time in nanoseconds until which other endpoints are preferred
+	stall  stall
 }
 
 func newEndpoint(set *Set, address string) *Endpoint {
@@ -37,8 +39,9 @@ func newEndpoint(set *Set, address string) *Endpoint {
 // Set contains the endpoints of a port of a Service. It follows the changes of the Service.
 type Set struct {
 	current     atomic.Pointer[[]*Endpoint]
-	released    atomic.Bool // whether it no longer follows the Service
-	connections sync.Map    // the address of the endpoint for each open *net.TCPConn
+	released    atomic.Bool  // whether it no longer follows the Service
+	connections sync.Map     // the address of the endpoint for each open *net.TCPConn
+	responded   atomic.Int64 // Unix time in nanoseconds of the last response of any endpoint
 }
 
 // Endpoints returns the endpoints that get requests.
@@ -75,7 +78,7 @@ func (s *Set) pick(failed []*Endpoint) *Endpoint {
 		n++
 	}
 	best := better(list[i], list[n])
-	if !best.avoided() {
+	if best.doubt() == 0 {
 		return best
 	}
 	for _, e := range list { // all random ones have failed recently
@@ -85,16 +88,21 @@ func (s *Set) pick(failed []*Endpoint) *Endpoint {
 }
 
 func better(a, b *Endpoint) *Endpoint {
-	if x, y := a.avoided(), b.avoided(); x != y {
-		if x {
-			return b
-		}
-		return a
-	}
-	if b.active.Load() < a.active.Load() {
+	if cmp.Or(cmp.Compare(b.doubt(), a.doubt()), cmp.Compare(b.active.Load(), a.active.Load())) < 0 {
 		return b
 	}
 	return a
+}
+
+// doubt is higher for an endpoint that is less likely to serve a request, and 0 for a healthy one.
+func (e *Endpoint) doubt() int {
+	switch {
+	case e.avoided():
+		return 2
+	case e.stall.since.Load() != 0 && e.stalled(time.Now()):
+		return 1
+	}
+	return 0
 }
 
 func (e *Endpoint) avoided() bool {
