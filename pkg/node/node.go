@@ -40,6 +40,7 @@ type Node struct {
 	NetworkPolicy *networkpolicy.Enforcer
 	Labels        *labels.Client
 	Peers         *peers.Prober
+	Nodes         *nodecache.Cache
 	Paths         *paths.Checker // nil with the CNI plugin of a user
 	NFTables      bool           // whether nft works on this host
 }
@@ -57,16 +58,17 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	nodes := nodecache.New(func() (kubernetes.Interface, error) { return kubeclient.New(kubeconfig) })
 	prober := NewProber(cfg, nodes)
 	proxyIn := proxyInputs(cfg, host, err)
-	proxyIn.Silent = prober.SilentNodes
+	proxyIn.Avoided = prober.AvoidedNodes
 	n := &Node{
 		Peers:      prober,
+		Nodes:      nodes,
 		Containerd: containerd.New(cfg, containerdInputs(host)),
 		Network:    network.New(cfg, network.Inputs{Kubeconfig: kubeconfig, Nodes: nodes, NFTables: host.NFTables}),
 		Proxy:      proxy.New(cfg, proxyIn),
 		Labels:     labels.New(cfg, kubeconfig),
 		NFTables:   host.NFTables,
 	}
-	prober.UseEndpoints(n.Proxy.EndpointsOn)
+	prober.UsePods(n.Proxy.PodsOn)
 	n.Paths = n.newPathChecker(cfg, nodes, kubeconfig)
 	in := kubeletInputs(cfg, host, n.Containerd)
 	in.Registered = n.Labels.Reapply // the kubelet may not set all of them
@@ -87,7 +89,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 // NewProber returns the prober of this machine.
 func NewProber(cfg config.Config, nodes *nodecache.Cache) *peers.Prober {
 	return peers.New(peers.Options{
-		Node: cfg.Node.Name, Nodes: nodes, Enabled: !cfg.Failover.Disable,
+		Node: cfg.Node.Name, Nodes: nodes, Enabled: !cfg.Failover.Disable, PodsAnswer: cfg.NetworkPolicyEnabled(),
 		IPv6: len(cfg.Node.IPs) > 0 && cfg.Node.IPs[0].Is6(), UseExternalIPs: cfg.Network.UseExternalIPs,
 	})
 }

@@ -2,7 +2,6 @@ package peers
 
 import (
 	"cmp"
-	"iter"
 	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,7 +10,8 @@ import (
 
 // setPeers sets the nodes of the cluster, and returns how many are probed.
 func (p *Prober) setPeers(nodes []*corev1.Node) int {
-	addresses, byName := map[string]netip.AddrPort{}, map[string]*corev1.Node{}
+	places := map[string]place{}
+	byName := map[string]*corev1.Node{}
 	for _, n := range nodes {
 		byName[n.Name] = n
 		a := p.addressOf(n, corev1.NodeInternalIP)
@@ -19,14 +19,15 @@ func (p *Prober) setPeers(nodes []*corev1.Node) int {
 			a = cmp.Or(p.addressOf(n, corev1.NodeExternalIP), a)
 		}
 		if a.IsValid() && n.Name != p.opts.Node {
-			addresses[n.Name] = netip.AddrPortFrom(a, uint16(cmp.Or(n.Status.DaemonEndpoints.KubeletEndpoint.Port, ports.KubeletPort)))
+			port := uint16(cmp.Or(n.Status.DaemonEndpoints.KubeletEndpoint.Port, ports.KubeletPort))
+			places[n.Name] = place{address: netip.AddrPortFrom(a, port), pods: p.podCIDROf(n)}
 		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.nodes = byName
-	p.table.setPeers(addresses)
-	return len(addresses)
+	p.table.setPeers(places)
+	return len(places)
 }
 
 // addressOf returns an address of a Node that can be probed, or the zero value.
@@ -40,25 +41,15 @@ func (p *Prober) addressOf(n *corev1.Node, kind corev1.NodeAddressType) netip.Ad
 	return netip.Addr{}
 }
 
-// UseEndpoints sets the source of the pods that are probed if their node does not answer. Call it before Run.
-func (p *Prober) UseEndpoints(on func(node string) iter.Seq[netip.AddrPort]) { p.endpoints = on }
-
-// podFor returns the endpoint that a probe includes, or the zero value. It is in a pod CIDR of the node,
-// because an EndpointSlice can list any address, and another machine would answer for that.
-func (p *Prober) podFor(next probe) netip.AddrPort {
-	if !next.pod || p.endpoints == nil {
-		return netip.AddrPort{}
-	}
-	p.mu.Lock()
-	cidrs := p.nodes[next.node].Spec.PodCIDRs
-	p.mu.Unlock()
-	for _, cidr := range cidrs {
-		prefix, _ := netip.ParsePrefix(cidr) // an invalid one contains nothing
-		for endpoint := range p.endpoints(next.node) {
-			if prefix.Contains(endpoint.Addr()) {
-				return endpoint
-			}
+// podCIDROf returns the pod CIDR of a Node in the family that is probed, or the zero value.
+func (p *Prober) podCIDROf(n *corev1.Node) netip.Prefix {
+	for _, text := range n.Spec.PodCIDRs {
+		if cidr, err := netip.ParsePrefix(text); err == nil && cidr.Addr().Is6() == p.opts.IPv6 {
+			return cidr
 		}
 	}
-	return netip.AddrPort{}
+	return netip.Prefix{}
 }
+
+// UsePods sets the source of the pods that are probed, which lists those of kelp first. Call it before Run.
+func (p *Prober) UsePods(on func(node string) []Pod) { p.table.podsOf = on }

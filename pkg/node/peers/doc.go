@@ -1,9 +1,14 @@
-// Package peers finds out which other nodes no longer respond. It asks their kernels, so a node whose
-// kelp is busy or restarts is alive. Each node decides for itself, also while the API is down.
+// Package peers finds out which other nodes no longer serve. Each node decides for itself, also while the
+// API is down. It avoids the pods of a peer for one of three reasons:
 //
-//	Unknown ─ an answer ─► Alive ─ ten probes without an answer ─► Silent ─ an answer ─► Alive
+//	machine  ten probes of its kernel get no answer, or it has never answered while others do
+//	path     ten probes of its pods get no answer, which take the way of the traffic
+//	frozen   its kelp has stopped probing, and its pods accept connections without serving them
 //
-// A probe is an ICMP echo request. If those get no answer, it is also a TCP connection to the port of
-// the kubelet, and then one to a pod, which the firewall of a host does not see as input. Probes are sent
-// in rounds of a limited size, so a large cluster takes longer to notice.
+// Only the first makes a peer Silent, which counts towards the replacement of its pods. A node whose kelp
+// is busy or restarts is alive.
+//
+// A probe is an ICMP echo request. If those get no answer, it is also a TCP connection. Probes are sent in
+// rounds of a limited size, so a large cluster takes longer to notice. Those for a machine say which nodes
+// the sender avoids. From that, a node learns whether a fault is its own: see Standing.
 package peers

@@ -3,6 +3,7 @@ package peers
 import (
 	"context"
 	"net/netip"
+	"slices"
 
 	"k8s.io/kubernetes/pkg/cluster/ports"
 
@@ -20,9 +21,9 @@ func Answers(ctx context.Context, address netip.Addr) (bool, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for range silentAfter {
-		s.send(ctx, probe{address: netip.AddrPortFrom(address, ports.KubeletPort), tcp: true})
+		s.send(ctx, probe{address: netip.AddrPortFrom(address, ports.KubeletPort), tcp: true}, rumor{})
 		poll.Pause(ctx, interval)
-		if s.answers().Has(address) {
+		if slices.ContainsFunc(s.answers(), func(a answer) bool { return a.kind == machineAnswers }) {
 			return true, nil
 		}
 	}

@@ -2,8 +2,6 @@ package peers
 
 import (
 	"context"
-	"iter"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,24 +29,29 @@ type Options struct {
 	IPv6 bool
 	// UseExternalIPs is whether nodes reach each other at their external addresses.
 	UseExternalIPs bool
+	// PodsAnswer is whether each pod answers a probe, or has a NetworkPolicy that rejects it. kelp knows that
+	// only of its own network and policies.
+	PodsAnswer bool
 	// Enabled is whether probes are sent, until Enable changes it.
 	Enabled bool
 }
 
 // Prober probes the other nodes. It is safe for concurrent use.
 type Prober struct {
-	opts      Options
-	enabled   *toggle.Switch
-	silent    latest.Value[sets.Set[string]]
-	endpoints func(node string) iter.Seq[netip.AddrPort] // nil without kube-proxy
+	opts    Options
+	enabled *toggle.Switch
+	avoided latest.Value[sets.Set[string]]
 
-	mu    sync.Mutex
-	table table
-	nodes map[string]*corev1.Node // by name
+	mu       sync.Mutex
+	table    table
+	nodes    map[string]*corev1.Node // by name
+	standing Standing
 }
 
 // New returns a Prober that is not running.
-func New(opts Options) *Prober { return &Prober{opts: opts, enabled: toggle.New(opts.Enabled)} }
+func New(opts Options) *Prober {
+	return &Prober{opts: opts, enabled: toggle.New(opts.Enabled), table: table{podsAnswer: opts.PodsAnswer}}
+}
 
 // Enable starts or stops the probes. Without them, all nodes are Unknown.
 func (p *Prober) Enable(on bool) { p.enabled.Set(on) }
@@ -66,11 +69,18 @@ func (p *Prober) State(node string) State {
 	return Unknown
 }
 
-// SilentNodes returns the names of the silent nodes, which must not be changed, and a channel that is
-// closed when they are outdated.
-func (p *Prober) SilentNodes() (sets.Set[string], <-chan struct{}) {
-	nodes, _, changed := p.silent.Peek()
+// AvoidedNodes returns the names of the nodes whose pods do not serve this one, which must not be changed,
+// and a channel that is closed when they are outdated.
+func (p *Prober) AvoidedNodes() (sets.Set[string], <-chan struct{}) {
+	nodes, _, changed := p.avoided.Peek()
 	return nodes, changed
+}
+
+// Standing returns how this node compares to the others.
+func (p *Prober) Standing() Standing {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.standing
 }
 
 // SilentSince returns when a node became Silent, or the zero time if it has another state.
@@ -98,8 +108,7 @@ func (p *Prober) run(ctx context.Context) error {
 	}
 	defer s.close()
 	defer health.Forget(ctx)
-	defer p.silent.Set(nil)
-	defer p.setPeers(nil)
+	defer p.reset()
 	var outdated atomic.Bool
 	changed := wakeup.New()
 	nodes.OnChange(nil, func() {
@@ -123,27 +132,40 @@ func (p *Prober) run(ctx context.Context) error {
 	})
 }
 
+// reset forgets all peers.
+func (p *Prober) reset() {
+	p.avoided.Set(nil)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.table = table{podsOf: p.table.podsOf, podsAnswer: p.table.podsAnswer}
+	p.standing = Standing{}
+}
+
 // runRound reads the answers to earlier probes, and sends the next ones.
 func (p *Prober) runRound(ctx context.Context, s *sockets, stalled bool) {
+	faults := map[string]string{}
 	p.mu.Lock()
-	silent := p.table.record(s.answers(), stalled)
+	avoided := p.table.record(s.answers(), stalled)
+	p.standing = p.table.compare(avoided)
+	own := p.table.rumor(avoided)
+	for _, peer := range avoided {
+		faults[peer.name] = peer.fault()
+	}
 	probes := p.table.nextRound()
 	p.mu.Unlock()
 	for _, next := range probes {
-		s.send(ctx, next)
-		if pod := p.podFor(next); pod.IsValid() {
-			s.connect(ctx, pod, next.address.Addr())
-		}
+		s.send(ctx, next, own)
 	}
-	before, _ := p.SilentNodes()
-	if silent.Equal(before) {
+	names := sets.KeySet(faults)
+	before, _ := p.AvoidedNodes()
+	if names.Equal(before) {
 		return
 	}
-	p.silent.Set(silent)
-	for name := range silent.Difference(before) {
-		log.G(ctx).WithField("node", name).Info("node does not respond; avoiding its pods")
+	p.avoided.Set(names)
+	for name := range names.Difference(before) {
+		log.G(ctx).WithField("node", name).Info(faults[name] + "; avoiding its pods")
 	}
-	for name := range before.Difference(silent) {
+	for name := range before.Difference(names) {
 		log.G(ctx).WithField("node", name).Info("no longer avoiding pods of node")
 	}
 }

@@ -2,9 +2,7 @@ package peers
 
 import (
 	"fmt"
-	"iter"
 	"net/netip"
-	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -28,13 +26,13 @@ func TestWarnsIfNoReadyNodeEverAnswered(t *testing.T) {
 	for name, c := range map[string]struct {
 		ready   corev1.ConditionStatus
 		rounds  int
-		answers func(probe) bool
+		answers func(probe) []answer
 		warns   bool
 		message string
 	}{
 		"all answer":   {"True", 400, always, false, ""},
 		"none answers": {"True", 400, never, true, "never got a response from 0, 1"},
-		"one answers":  {"True", 400, func(p probe) bool { return p.node == "0" }, false, "never got a response from 1"},
+		"one answers":  {"True", 400, except(never), false, "never got a response from 1"},
 		"first minute": {"True", 240, never, false, ""},
 		"all are down": {"Unknown", 400, never, false, ""},
 	} {
@@ -48,12 +46,11 @@ func TestWarnsIfNoReadyNodeEverAnswered(t *testing.T) {
 
 func TestOnlyOwnPodsAnswerForNode(t *testing.T) {
 	t.Parallel()
-	p, pod := proberOf("True"), netip.MustParseAddrPort("10.42.1.7:80")
-	p.UseEndpoints(func(string) iter.Seq[netip.AddrPort] {
-		return slices.Values([]netip.AddrPort{netip.MustParseAddrPort("192.0.2.9:80"), pod})
-	})
+	p := proberOf("True")
+	pod := netip.MustParseAddrPort("10.42.1.7:80")
+	p.UsePods(func(string) []Pod { return []Pod{{Address: netip.MustParseAddrPort("192.0.2.9:80")}, {Address: pod}} })
 	for node, want := range map[string]netip.AddrPort{"0": {}, "1": pod} {
-		if got := p.podFor(probe{node: node, pod: true}); got != want {
+		if got := p.table.probe(p.table.byName[node]).pod; got != want {
 			t.Errorf("the probe of node %s goes to %v, want %v", node, got, want)
 		}
 	}

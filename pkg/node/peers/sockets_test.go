@@ -3,9 +3,14 @@ package peers
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"os"
+	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -29,15 +34,33 @@ func TestKernelAnswersEchoRequests(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer s.close()
-			s.send(t.Context(), probe{address: netip.MustParseAddrPort(l.Addr().String())})
+			own := rumor{valid: true, avoided: []nodeID{idOf("worker")}}
+			s.send(t.Context(), probe{address: netip.MustParseAddrPort(l.Addr().String())}, own)
+			var got []answer
 			if err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
-				if !s.answers().Has(a) {
-					return errors.New("no echo reply")
+				got = append(got, s.answers()...)
+				replied := slices.ContainsFunc(got, func(x answer) bool { return x.kind == machineAnswers && x.node == a })
+				told := slices.ContainsFunc(got, func(x answer) bool { return x.kind == kelpSpeaks && x.node == a && reflect.DeepEqual(x.rumor, own) })
+				if !replied || !told {
+					return fmt.Errorf("received %+v, want the request and its reply", got)
 				}
 				return nil
 			}); err != nil {
 				t.Fatal(err)
 			}
 		})
+	}
+}
+
+func TestNudgeTellsProgramFromItsKernel(t *testing.T) {
+	t.Parallel()
+	running := httptest.NewServer(http.NotFoundHandler())
+	defer running.Close()
+	frozen := httptest.NewUnstartedServer(nil)
+	defer frozen.Close()
+	for server, want := range map[*httptest.Server]answerKind{running: programRuns, frozen: programIsMute} {
+		if got, connected := nudge(t.Context(), netip.MustParseAddrPort(server.Listener.Addr().String())); got != want || !connected {
+			t.Errorf("the answer is %d, want %d; connected: %t", got, want, connected)
+		}
 	}
 }

@@ -14,11 +14,24 @@ func (p *Prober) Message() string {
 	if !p.enabled.On() {
 		return "disabled"
 	}
-	if silent, _ := p.SilentNodes(); len(silent) > 0 {
-		return "no response from " + firstFew(sets.List(silent))
+	avoided, _ := p.AvoidedNodes()
+	never, _ := p.unanswered()
+	var silent, unserved []string
+	for _, name := range sets.List(avoided) {
+		switch {
+		case p.State(name) != Silent:
+			unserved = append(unserved, name)
+		case !slices.Contains(never, name):
+			silent = append(silent, name)
+		}
 	}
-	if nodes, _ := p.unanswered(); len(nodes) > 0 {
-		return "never got a response from " + firstFew(nodes)
+	switch {
+	case len(silent) > 0:
+		return "no response from " + firstFew(silent)
+	case len(unserved) > 0:
+		return "no response from the pods on " + firstFew(unserved)
+	case len(never) > 0:
+		return "never got a response from " + firstFew(never)
 	}
 	return ""
 }

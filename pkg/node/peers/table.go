@@ -5,18 +5,16 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// State is what this node knows about another one.
+// State is what this node knows about the machine of another one.
 type State string
 
 // The states of a peer.
 const (
 	Unknown State = "unknown" // it has never answered this process, or probes are disabled
 	Alive   State = "alive"   // its kernel answers
-	Silent  State = "silent"  // its kernel has answered before, and not for about 3 seconds
+	Silent  State = "silent"  // its kernel has not answered for about 3 seconds, or never while others do
 )
 
 const (
@@ -28,33 +26,48 @@ const (
 	routineRounds = 2
 	// maxRoutine and maxSuspects limit the probes of a round.
 	maxRoutine, maxSuspects = 16, 8
-	// tcpAfter, podAfter and silentAfter are numbers of probes in a row without an answer.
-	tcpAfter, podAfter, silentAfter = 3, 5, 10
+	// tcpAfter and silentAfter are numbers of probes in a row without an answer.
+	tcpAfter, silentAfter = 3, 10
 	// tcpEvery is how many probes of a peer that is not alive include one with TCP.
 	tcpEvery = 8
 	// patience is the number of rounds in which a new peer should answer. Kubernetes notices a dead one sooner.
 	patience = int(75 * time.Second / interval)
 )
 
+// place is where a node is.
+type place struct {
+	address netip.AddrPort // of its kubelet
+	pods    netip.Prefix   // invalid if its pods have other addresses
+}
+
 // peer is another node.
 type peer struct {
-	name    string
-	address netip.AddrPort // of its kubelet
-	state   State
-	missed  int       // probes since its last answer
-	due     int       // the earliest round of its next routine probe
-	added   int       // the round in which it appeared
-	lost    time.Time // when it last became Silent
+	name string
+	place
+	state    State
+	answered bool      // whether its own address ever has; it would otherwise fall silent when its pods end
+	missed   int       // probes since its last answer
+	absent   int       // probes since any sign of life
+	due      int       // the earliest round of its next routine probe
+	added    int       // the round in which it appeared
+	lost     time.Time // when it last became Silent
+	path     path
+	voice    voice
 }
 
-// probe is an echo request, and possibly TCP connections to the kubelet and to a pod.
+// probe is an echo request to a machine, and possibly more.
 type probe struct {
-	node     string
-	address  netip.AddrPort
-	tcp, pod bool
+	node    string
+	address netip.AddrPort
+	pod     netip.AddrPort // gets an echo request, too
+	nudge   netip.AddrPort
+	// The kubelet and the pod also get a connection.
+	tcp, podTCP bool
 }
 
-func (p *peer) suspect() bool { return p.state == Alive && p.missed > 0 }
+func (p *peer) machineIsSuspect() bool { return p.state == Alive && p.missed > 0 }
+
+func (p *peer) suspect() bool { return p.machineIsSuspect() || p.state != Silent && p.path.suspect() }
 
 func (p *peer) needsTCP() bool {
 	if p.state == Alive {
@@ -63,56 +76,110 @@ func (p *peer) needsTCP() bool {
 	return p.missed%tcpEvery == tcpAfter
 }
 
-// needsPod is false for a peer that has never answered: it would fall silent when its pods end.
-func (p *peer) needsPod() bool { return p.state != Unknown && p.missed >= podAfter && p.needsTCP() }
+// fault returns why the pods of the peer are avoided, or "".
+func (p *peer) fault() string {
+	switch {
+	case p.state == Silent:
+		return "node does not respond"
+	case p.path.blocked:
+		return "pod network of node does not respond"
+	case p.voice.frozen():
+		return "processes of node do not respond"
+	}
+	return ""
+}
 
 // table decides which peers are probed, and what their states are. It counts probes instead of time,
 // so a peer is not blamed for rounds that did not happen.
 type table struct {
-	peers  []*peer
-	byName map[string]*peer
-	round  int
-	cursor int // the last peer that had its turn for a routine probe
+	// podsOf returns the pods of a peer, those of kelp first. It is nil without kube-proxy.
+	podsOf func(node string) []Pod
+	// podsAnswer is whether each pod that can be reached answers a probe.
+	podsAnswer bool
+
+	peers     []*peer
+	byName    map[string]*peer
+	byAddress map[netip.Addr]*peer
+	round     int
+	cursor    int // the last peer that had its turn for a routine probe
+	agreed    int // the last round in which no member reached a peer that this node avoids
 }
 
-// setPeers sets the addresses by the names of nodes. A peer with a new address is Unknown.
-func (t *table) setPeers(addresses map[string]netip.AddrPort) {
+// setPeers sets the places by the names of nodes. A peer with a new address is Unknown.
+func (t *table) setPeers(places map[string]place) {
 	old := t.byName
-	t.peers, t.byName = nil, make(map[string]*peer, len(addresses))
-	for name, address := range addresses {
+	t.peers = nil
+	t.byName = make(map[string]*peer, len(places))
+	t.byAddress = make(map[netip.Addr]*peer, len(places))
+	for name, at := range places {
 		p := old[name]
-		if p == nil || p.address != address {
-			p = &peer{name: name, address: address, state: Unknown, added: t.round}
+		if p == nil || p.address != at.address {
+			p = &peer{name: name, state: Unknown, added: t.round}
 		}
-		t.peers, t.byName[name] = append(t.peers, p), p
+		p.place = at
+		t.peers = append(t.peers, p)
+		t.byName[name] = p
+		t.byAddress[at.address.Addr()] = p
 	}
 	slices.SortFunc(t.peers, func(a, b *peer) int { return cmp.Compare(a.name, b.name) })
 }
 
-// record takes the addresses that have answered since the last round, and returns the silent nodes.
-func (t *table) record(answered sets.Set[netip.Addr], stalled bool) sets.Set[string] {
-	silent := sets.New[string]()
-	for _, p := range t.peers {
-		switch {
-		case p.missed > 0 && answered.Has(p.address.Addr()):
-			p.state, p.missed = Alive, 0
-		case !p.suspect():
-		case stalled:
-			p.missed = 1
-		case p.missed >= silentAfter:
-			p.state, p.lost = Silent, time.Now()
-		}
-		if p.state == Silent {
-			silent.Insert(p.name)
+// cycle returns the number of rounds in which a node probes each of its peers.
+func (t *table) cycle() int { return max(routineRounds, (len(t.peers)+maxRoutine-1)/maxRoutine) }
+
+// record takes the answers since the last round, and returns the peers to avoid.
+func (t *table) record(answers []answer, stalled bool) (avoided []*peer) {
+	for _, a := range answers {
+		if p := t.byAddress[a.node]; p != nil && (a.from == a.node || p.pods.Contains(a.from)) {
+			t.hear(p, a, stalled)
 		}
 	}
-	return silent
+	othersAnswer := slices.ContainsFunc(t.peers, func(p *peer) bool { return p.state == Alive && p.missed == 0 })
+	for _, p := range t.peers {
+		p.path.judge(stalled)
+		switch {
+		case stalled && p.state != Silent:
+			p.missed = min(p.missed, 1)
+			p.absent = 0
+		case p.machineIsSuspect() && p.missed >= silentAfter, p.state == Unknown && p.absent >= silentAfter && othersAnswer:
+			p.state = Silent
+			p.lost = time.Now()
+		}
+		if p.fault() != "" {
+			avoided = append(avoided, p)
+		}
+	}
+	return avoided
+}
+
+func (t *table) hear(p *peer, a answer, stalled bool) {
+	switch a.kind {
+	case machineAnswers:
+		p.answered = true
+	case podAnswers:
+		p.path.answered(a.pod)
+	case kelpSpeaks:
+		p.voice.hear(t.round, a.rumor)
+	case programRuns, programIsMute:
+		if p.voice.quiet(t.round, t.cycle()) && !stalled {
+			p.voice.nudged(t.round, a.kind == programRuns)
+		}
+		return
+	}
+	p.absent = 0
+	switch {
+	case !p.answered:
+		p.state = Unknown
+	case a.kind != kelpSpeaks: // it can send without receiving
+		p.state = Alive
+		p.missed = 0
+	}
 }
 
 // unanswered returns the peers whose first answer is overdue, and whether any peer has ever answered.
 func (t *table) unanswered() (names []string, anyAnswer bool) {
 	for _, p := range t.peers {
-		if p.state != Unknown {
+		if p.answered {
 			anyAnswer = true
 		} else if t.round-p.added >= patience && p.missed > tcpAfter+1 {
 			names = append(names, p.name)
@@ -130,7 +197,13 @@ func (t *table) nextRound() []probe {
 			chosen = append(chosen, p)
 		}
 	}
-	slices.SortFunc(chosen, func(a, b *peer) int { return cmp.Or(b.missed-a.missed, a.due-b.due) })
+	missed := func(p *peer) int {
+		if p.machineIsSuspect() {
+			return p.missed
+		}
+		return p.path.missed
+	}
+	slices.SortFunc(chosen, func(a, b *peer) int { return cmp.Or(missed(b)-missed(a), a.due-b.due) })
 	chosen = chosen[:min(len(chosen), maxSuspects)]
 	for range min(len(t.peers), maxRoutine) {
 		t.cursor = (t.cursor + 1) % len(t.peers)
@@ -140,8 +213,31 @@ func (t *table) nextRound() []probe {
 	}
 	var probes []probe
 	for _, p := range chosen {
-		probes = append(probes, probe{node: p.name, address: p.address, tcp: p.needsTCP(), pod: p.needsPod()})
-		p.missed, p.due = p.missed+1, t.round+routineRounds
+		probes = append(probes, t.probe(p))
 	}
 	return probes
+}
+
+// probe returns the next probe of a peer, and counts it.
+func (t *table) probe(p *peer) probe {
+	next := probe{node: p.name, address: p.address, tcp: p.needsTCP()}
+	pods := t.pods(p)
+	next.pod, next.podTCP = p.path.next(pods, t.podsAnswer)
+	if p.state == Alive && p.voice.quiet(t.round, t.cycle()) {
+		next.nudge = p.voice.nextNudge(t.round, pods)
+	}
+	p.missed++
+	p.absent++
+	p.due = t.round + routineRounds
+	return next
+}
+
+// pods returns the pods in the pod CIDR of a peer. An EndpointSlice can list any address, and another
+// machine would answer for that.
+func (t *table) pods(p *peer) []Pod {
+	if t.podsOf == nil {
+		return nil
+	}
+	pods := t.podsOf(p.name)
+	return slices.DeleteFunc(slices.Clone(pods), func(pod Pod) bool { return !p.pods.Contains(pod.Address.Addr()) })
 }

@@ -29,8 +29,8 @@ type Inputs struct {
 	ConntrackTimeouts bool
 	// OOMScoreAdj is the process's score if it cannot be lowered, otherwise nil.
 	OOMScoreAdj *int32
-	// Silent are the nodes whose endpoints get no new connections, or nil.
-	Silent SilentNodes
+	// Avoided are the nodes whose endpoints get no new connections, or nil.
+	Avoided AvoidedNodes
 	// HostError is why kube-proxy cannot run on this host, or nil.
 	HostError error
 }

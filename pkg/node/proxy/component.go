@@ -115,7 +115,7 @@ func (p *Proxy) run(ctx context.Context, o *app.Options) error {
 	if err := beforeRun(o, func(s *app.ProxyServer) {
 		steer := newSteering(s.Proxier)
 		p.steering.Store(steer)
-		follow <- extend(following, p.cfg, p.in.Silent, steer, s)
+		follow <- extend(following, p.cfg, p.in.Avoided, steer, s)
 	}); err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"sync/atomic"
 	"time"
@@ -20,10 +22,9 @@ import (
 // between them doubles.
 const firstSweep, lastSweep = 250 * time.Millisecond, 4 * time.Second
 
-// sweeper removes the tracked TCP connections to hidden endpoints that never got an answer. The next
-// attempt of their clients then goes to another endpoint. kube-proxy does that only for UDP.
+// sweeper removes stale tracked connections. The next packet of their clients then goes to another
+// endpoint, which accepts a new connection and resets an old one.
 type sweeper struct {
-	hidden  func() sets.Set[netip.Addr]
 	changed wakeup.Signal
 	sweeps  atomic.Int32 // since the last change
 }
@@ -34,32 +35,67 @@ func (s *sweeper) start() {
 	s.changed.Send()
 }
 
-func (s *sweeper) run(ctx context.Context) {
-	loop := poll.Loop{Changed: s.changed, Settle: firstSweep, Warning: "failed to remove tracked connections to a node that does not respond"}
-	_ = loop.RunTimed(ctx, func(context.Context) (time.Duration, error) { // no error is permanent
-		hidden := s.hidden()
-		if len(hidden) == 0 {
+func (s *sweeper) run(ctx context.Context, find func(last bool) stale) {
+	loop := poll.Loop{Changed: s.changed, Settle: firstSweep, Warning: "failed to remove stale tracked connections"}
+	ended := sets.New[connection]()                                           // in this series; a prompt can get lost
+	_ = loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) { // no error is permanent
+		pause := firstSweep << min(s.sweeps.Add(1), 16)
+		last := pause > lastSweep
+		f := filter{stale: find(last), ended: ended}
+		if f.empty() {
 			return 0, nil
 		}
-		if _, err := netlink.ConntrackDeleteFilters(netlink.ConntrackTable, unix.AF_INET, unanswered{hidden}); err != nil {
-			return 0, fmt.Errorf("delete IPv4 connections: %w", err)
+		err := errors.Join(f.remove(), prompt(ctx, ended))
+		if last {
+			clear(ended)
+			return 0, err
 		}
-		if _, err := netlink.ConntrackDeleteFilters(netlink.ConntrackTable, unix.AF_INET6, unanswered{hidden}); err != nil {
-			return 0, fmt.Errorf("delete IPv6 connections: %w", err)
-		}
-		if pause := firstSweep << s.sweeps.Add(1); pause <= lastSweep {
-			return pause, nil
-		}
-		return 0, nil
+		return pause, err
 	})
 }
 
-// unanswered selects the TCP connections that wait for the first packet of one of some endpoints.
-type unanswered struct{ endpoints sets.Set[netip.Addr] }
+// connection is a TCP connection as its client sees it.
+type connection struct{ client, service netip.AddrPort }
+
+// filter selects the stale connections, and collects those that were open.
+type filter struct {
+	stale
+	ended sets.Set[connection]
+}
+
+func (f filter) remove() error {
+	if _, err := netlink.ConntrackDeleteFilters(netlink.ConntrackTable, unix.AF_INET, f); err != nil {
+		return fmt.Errorf("delete IPv4 connections: %w", err)
+	}
+	if _, err := netlink.ConntrackDeleteFilters(netlink.ConntrackTable, unix.AF_INET6, f); err != nil {
+		return fmt.Errorf("delete IPv6 connections: %w", err)
+	}
+	return nil
+}
 
 // MatchConntrackFlow implements netlink.CustomConntrackFilter.
-func (u unanswered) MatchConntrackFlow(flow *netlink.ConntrackFlow) bool {
+func (f filter) MatchConntrackFlow(flow *netlink.ConntrackFlow) bool {
+	service := addrPort(flow.Forward.DstIP, flow.Forward.DstPort)
+	endpoint := addrPort(flow.Reverse.SrcIP, flow.Reverse.SrcPort)
+	if flow.Forward.Protocol == unix.IPPROTO_UDP {
+		current, swept := f.udp[service]
+		return swept && !current.Has(endpoint.Addr())
+	}
 	tcp, ok := flow.ProtoInfo.(*netlink.ProtoInfoTCP)
-	endpoint, _ := netip.AddrFromSlice(flow.Reverse.SrcIP)
-	return ok && tcp.State == nl.TCP_CONNTRACK_SYN_SENT && u.endpoints.Has(endpoint.Unmap())
+	switch {
+	case !ok:
+		return false
+	case tcp.State == nl.TCP_CONNTRACK_SYN_SENT:
+		return f.hidden.Has(endpoint.Addr()) || f.gone.Has(endpoint)
+	case service == endpoint || !f.gone.Has(endpoint):
+		return false
+	case tcp.State == nl.TCP_CONNTRACK_ESTABLISHED:
+		f.ended.Insert(connection{client: addrPort(flow.Forward.SrcIP, flow.Forward.SrcPort), service: service})
+	}
+	return true
+}
+
+func addrPort(ip net.IP, port uint16) netip.AddrPort {
+	a, _ := netip.AddrFromSlice(ip) // an invalid one matches nothing
+	return netip.AddrPortFrom(a.Unmap(), port)
 }

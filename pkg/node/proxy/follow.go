@@ -26,8 +26,8 @@ import (
 const settleTime = time.Second
 
 // extend puts a provider into kube-proxy, and returns a function that tells it about changes of the
-// host and of the silent nodes until ctx ends.
-func extend(ctx context.Context, cfg config.Config, silent SilentNodes, steer *steering, s *app.ProxyServer) (follow func()) {
+// host and of the avoided nodes until ctx ends.
+func extend(ctx context.Context, cfg config.Config, avoided AvoidedNodes, steer *steering, s *app.ProxyServer) (follow func()) {
 	p := newProvider(steer, cfg.Node.IPs)
 	s.Proxier = p
 	readAddresses := func() {
@@ -39,10 +39,9 @@ func extend(ctx context.Context, cfg config.Config, silent SilentNodes, steer *s
 	return func() {
 		var wg sync.WaitGroup
 		defer wg.Wait()
-		if silent != nil {
-			sweep := &sweeper{hidden: steer.hidden, changed: wakeup.New()}
-			wg.Go(func() { sweep.run(ctx) })
-			wg.Go(func() { steer.follow(ctx, silent, sweep.start) })
+		wg.Go(func() { steer.sweeper.run(ctx, steer.stale) })
+		if avoided != nil {
+			wg.Go(func() { steer.follow(ctx, avoided) })
 		}
 		missing, changed := wakeup.New(), wakeup.New()
 		wg.Go(func() {

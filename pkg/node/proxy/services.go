@@ -24,6 +24,7 @@ func (p *Proxy) Service(name types.NamespacedName) (_ *corev1.Service, list []*d
 func (s *steering) OnServiceAdd(now *corev1.Service) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.followAddresses(s.objects[nameOf(now)], now)
 	s.objects[nameOf(now)] = now
 	s.Provider.OnServiceAdd(now)
 }
@@ -32,6 +33,7 @@ func (s *steering) OnServiceAdd(now *corev1.Service) {
 func (s *steering) OnServiceUpdate(old, now *corev1.Service) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.followAddresses(s.objects[nameOf(now)], now)
 	s.objects[nameOf(now)] = now
 	s.Provider.OnServiceUpdate(old, now)
 }
@@ -41,5 +43,6 @@ func (s *steering) OnServiceDelete(old *corev1.Service) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.objects, nameOf(old))
+	delete(s.doubts, nameOf(old))
 	s.Provider.OnServiceDelete(old)
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -12,20 +13,29 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	upstream "k8s.io/kubernetes/pkg/proxy"
 	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
-// SilentNodes returns the names of the nodes that do not respond, and a channel that is closed when they
-// are outdated.
-type SilentNodes func() (sets.Set[string], <-chan struct{})
+// AvoidedNodes returns the names of the nodes whose pods do not respond, and a channel that is closed when
+// they are outdated.
+type AvoidedNodes func() (sets.Set[string], <-chan struct{})
 
-// steering passes EndpointSlices on to the rules of kube-proxy, without the endpoints on silent nodes.
+// steering passes EndpointSlices on to the rules of kube-proxy, without the endpoints on avoided nodes.
 type steering struct {
 	upstream.Provider
 
 	mu       sync.Mutex
-	silent   sets.Set[string]
+	avoided  sets.Set[string]
 	services map[types.NamespacedName][]*slice
 	objects  map[types.NamespacedName]*corev1.Service
+	pods     podIndex
+
+	sweeper   sweeper
+	doubts    map[types.NamespacedName]map[netip.AddrPort]doubt
+	gone      sets.Set[netip.AddrPort]       // until the end of a series of sweeps
+	reset     sets.Set[netip.AddrPort]       // those that were gone, until the avoided nodes change
+	addressed sets.Set[types.NamespacedName] // Services with a new address, until the end of a series
 }
 
 // slice is an EndpointSlice as the API has it, and as it was passed on.
@@ -39,7 +49,11 @@ type servicePort struct {
 }
 
 func newSteering(rules upstream.Provider) *steering {
-	return &steering{Provider: rules, services: map[types.NamespacedName][]*slice{}, objects: map[types.NamespacedName]*corev1.Service{}}
+	return &steering{
+		Provider: rules, services: map[types.NamespacedName][]*slice{}, objects: map[types.NamespacedName]*corev1.Service{}, pods: podIndex{},
+		sweeper: sweeper{changed: wakeup.New()}, doubts: map[types.NamespacedName]map[netip.AddrPort]doubt{},
+		gone: sets.New[netip.AddrPort](), reset: sets.New[netip.AddrPort](), addressed: sets.New[types.NamespacedName](),
+	}
 }
 
 // OnEndpointSliceAdd passes on a new EndpointSlice.
@@ -48,11 +62,13 @@ func (s *steering) OnEndpointSliceAdd(now *discoveryv1.EndpointSlice) {
 	defer s.mu.Unlock()
 	name := serviceOf(now)
 	if i := slices.IndexFunc(s.services[name], named(now.Name)); i >= 0 {
+		s.pods.count(s.services[name][i].stored, -1)
 		s.services[name][i].stored = now
 	} else {
 		s.services[name] = append(s.services[name], &slice{stored: now})
 	}
-	s.passOn(s.services[name])
+	s.pods.count(now, 1)
+	s.passOn(name)
 }
 
 // OnEndpointSliceUpdate passes on a changed EndpointSlice.
@@ -68,19 +84,21 @@ func (s *steering) OnEndpointSliceDelete(old *discoveryv1.EndpointSlice) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	name := serviceOf(old)
+	if i := slices.IndexFunc(s.services[name], named(old.Name)); i >= 0 {
+		s.pods.count(s.services[name][i].stored, -1)
+	}
 	if s.services[name] = slices.DeleteFunc(s.services[name], named(old.Name)); len(s.services[name]) == 0 {
 		delete(s.services, name)
 	}
-	s.passOn(s.services[name])
+	s.passOn(name)
 	s.Provider.OnEndpointSliceDelete(old)
 }
 
-// follow applies the changes of the silent nodes until ctx ends.
-func (s *steering) follow(ctx context.Context, silent SilentNodes, applied func()) {
+// follow applies the changes of the avoided nodes until ctx ends.
+func (s *steering) follow(ctx context.Context, avoided AvoidedNodes) {
 	for ctx.Err() == nil {
-		nodes, changed := silent()
-		s.setSilent(nodes)
-		applied()
+		nodes, changed := avoided()
+		s.setAvoided(nodes)
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -88,18 +106,22 @@ func (s *steering) follow(ctx context.Context, silent SilentNodes, applied func(
 	}
 }
 
-func (s *steering) setSilent(nodes sets.Set[string]) {
+func (s *steering) setAvoided(nodes sets.Set[string]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.silent = nodes
-	for _, list := range s.services {
-		s.passOn(list)
+	s.avoided = nodes
+	clear(s.reset)
+	for name := range s.services {
+		s.passOn(name)
 	}
+	s.sweeper.start()
 }
 
 // passOn passes on the changes of the slices of one Service.
-func (s *steering) passOn(list []*slice) {
+func (s *steering) passOn(name types.NamespacedName) {
+	list := s.services[name]
 	served := s.servedPorts(list)
+	s.followDoubts(name, len(served) > 0, time.Now())
 	for _, one := range list {
 		before := one.passed
 		one.passed = s.visible(one.stored, served)
@@ -111,9 +133,9 @@ func (s *steering) passOn(list []*slice) {
 	}
 }
 
-// servedPorts returns the ports of a Service that have a ready endpoint on a node that is not silent.
+// servedPorts returns the ports of a Service that have a ready endpoint on a node that is not avoided.
 func (s *steering) servedPorts(list []*slice) sets.Set[servicePort] {
-	usable := func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) && !s.onSilentNode(e) }
+	usable := func(e discoveryv1.Endpoint) bool { return isReady(e) && !s.onAvoidedNode(e) }
 	served := sets.New[servicePort]()
 	for _, one := range list {
 		if slices.ContainsFunc(one.stored.Endpoints, usable) {
@@ -123,40 +145,38 @@ func (s *steering) servedPorts(list []*slice) sets.Set[servicePort] {
 	return served
 }
 
-// visible returns a slice without its endpoints on silent nodes, unless one of its ports has no others.
+// visible returns a slice without its endpoints on avoided nodes, unless one of its ports has no others.
 func (s *steering) visible(stored *discoveryv1.EndpointSlice, served sets.Set[servicePort]) *discoveryv1.EndpointSlice {
-	if !slices.ContainsFunc(stored.Endpoints, s.onSilentNode) || !served.HasAll(portsOf(stored)...) {
+	if !slices.ContainsFunc(stored.Endpoints, s.onAvoidedNode) || !served.HasAll(portsOf(stored)...) {
 		return stored
 	}
 	filtered := *stored
-	filtered.Endpoints = slices.DeleteFunc(slices.Clone(stored.Endpoints), s.onSilentNode)
+	filtered.Endpoints = slices.DeleteFunc(slices.Clone(stored.Endpoints), s.onAvoidedNode)
 	return &filtered
 }
 
-func (s *steering) onSilentNode(e discoveryv1.Endpoint) bool {
-	return e.NodeName != nil && s.silent.Has(*e.NodeName)
+func (s *steering) onAvoidedNode(e discoveryv1.Endpoint) bool {
+	return e.NodeName != nil && s.avoided.Has(*e.NodeName)
 }
 
-// hidden returns the addresses of the endpoints that were not passed on.
+// hidden returns the addresses of the endpoints that were not passed on. The caller must hold s.mu.
 func (s *steering) hidden() sets.Set[netip.Addr] {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	addresses := sets.New[netip.Addr]()
 	for _, list := range s.services {
 		for _, one := range list {
 			if one.passed != one.stored {
-				addresses.Insert(s.silentAddresses(one.stored)...)
+				addresses.Insert(s.avoidedAddresses(one.stored)...)
 			}
 		}
 	}
 	return addresses
 }
 
-func (s *steering) silentAddresses(stored *discoveryv1.EndpointSlice) []netip.Addr {
+func (s *steering) avoidedAddresses(stored *discoveryv1.EndpointSlice) []netip.Addr {
 	var list []netip.Addr
 	for _, e := range stored.Endpoints {
 		for _, text := range e.Addresses {
-			if a, err := netip.ParseAddr(text); err == nil && s.onSilentNode(e) {
+			if a, err := netip.ParseAddr(text); err == nil && s.onAvoidedNode(e) {
 				list = append(list, a)
 			}
 		}

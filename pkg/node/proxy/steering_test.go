@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -56,13 +55,13 @@ func TestServiceKeepsItsLastEndpoints(t *testing.T) {
 		}
 		s.OnEndpointSliceAdd(sliceOf(lost))
 		s.OnEndpointSliceAdd(sliceOf(other))
-		s.setSilent(sets.New("lost", "gone"))
+		s.setAvoided(sets.New("lost", "gone"))
 		check("while the node is silent", kept)
 		s.OnEndpointSliceDelete(sliceOf(other))
 		check("without the other slice", 1)
 		s.OnEndpointSliceAdd(sliceOf(other))
 		check("with the other slice again", kept)
-		s.setSilent(nil)
+		s.setAvoided(nil)
 		check("when the node is back", 1)
 	}
 }
@@ -75,9 +74,9 @@ func TestHiddenEndpointsCanBeProbed(t *testing.T) {
 	for _, node := range []string{"lost", "alive", "unready"} {
 		s.OnEndpointSliceAdd(sliceOf("web IPv4 http " + node))
 	}
-	s.setSilent(sets.New("lost"))
-	for node, want := range map[string]string{"lost": "[10.42.0.2:80]", "unready": "[]", "empty": "[]"} {
-		if got := fmt.Sprint(slices.Collect(p.EndpointsOn(node))); got != want {
+	s.setAvoided(sets.New("lost"))
+	for node, want := range map[string]string{"lost": "[{10.42.0.2:80 false}]", "unready": "[]", "empty": "[]"} {
+		if got := fmt.Sprint(p.PodsOn(node)); got != want {
 			t.Errorf("the endpoints on %s are %s, want %s", node, got, want)
 		}
 	}
