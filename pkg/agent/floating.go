@@ -10,5 +10,6 @@ import (
 func newAnnouncer(s *subsystems) *floating.Announcer {
 	return floating.New(s.config, floating.Options{
 		Kubeconfig: pki.KubeconfigOf(s.config.Paths(), pki.Kubelet), ProxyReady: node.ProxyReady(s.config, s.node),
+		Standing: s.node.Peers.Standing, Nodes: s.node.Nodes,
 	})
 }

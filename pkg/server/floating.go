@@ -7,15 +7,22 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/floating"
+	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
 // newAnnouncer returns what announces api.virtualAddress and the addresses of Services.
 func newAnnouncer(s *subsystems) *floating.Announcer {
+	var nodes *nodecache.Cache
+	if s.node != nil {
+		nodes = s.node.Nodes
+	}
 	return floating.New(s.config, floating.Options{
 		Kubeconfig: s.kubeconfig, ProxyReady: node.ProxyReady(s.config, s.node),
+		Standing: func() peers.Standing { return s.prober.Standing() }, Nodes: nodes,
 		APIReady: func(ctx context.Context) error { return s.apiServer.Ready(ctx) },
 		Removed: func(name string) bool {
 			m, known := s.machines.Machines.ByName(name)

@@ -14,8 +14,10 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/node/peers"
 )
 
 // Options are the options of New.
@@ -29,6 +31,10 @@ type Options struct {
 	APIReady func(context.Context) error
 	// Removed reports whether a server no longer belongs to the cluster. It is nil on an agent.
 	Removed func(server string) bool
+	// Standing returns how this machine compares to its peers. It can be nil.
+	Standing func() peers.Standing
+	// Nodes have the reports of other candidates. It is nil on a server without a node.
+	Nodes *nodecache.Cache
 }
 
 // Announcer is the component that takes and announces floating addresses on this machine.
@@ -46,7 +52,8 @@ type Announcer struct {
 	state    state
 	targets  []target // of machine and state
 	reports  *reports // nil until the interfaces are known
-	unusable error    // why the machine announces nothing
+	disputes disputes
+	unusable error // why the machine announces nothing
 }
 
 // New returns an Announcer that is not yet running.
@@ -80,10 +87,10 @@ func (a *Announcer) Run(ctx context.Context) error {
 	}
 	stored, _ := readState(a.paths)
 	a.update(ctx, func() { a.state, a.machine.apiReady = stored, false })
-	k := &keeper{node: a.machine.node, filter: f, targets: a.currentTargets, observed: a.observed, leaving: stopsForGood, changed: a.retarget}
+	k := &keeper{node: a.machine.node, filter: f, targets: a.currentTargets, observed: a.observed, leaving: stopsForGood, changed: a.retarget, compare: a.opts.Standing}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return k.run(ctx, stored.ips()) })
-	group.Go(func() error { return a.sync(ctx) })
+	group.Go(func() error { return a.sync(ctx, k.hearReported) })
 	group.Go(func() error { a.waitForProxy(ctx); return nil })
 	group.Go(func() error { a.probeAPI(ctx); return nil })
 	return group.Wait()
@@ -164,7 +171,11 @@ func (a *Announcer) observed(ctx context.Context, h host, list []Status) {
 		a.state.Addresses = list
 		a.save(ctx)
 	}
-	text := func(ranges []netip.Prefix) string { return h.report(ranges).withHeld(a.machine.node, list).text() }
+	text := func(ranges []netip.Prefix) string {
+		r := h.report(ranges).withHeld(a.machine.node, list)
+		r.Beat = a.disputes.beat
+		return r.text()
+	}
 	r := reports{node: text(a.machine.pool), server: text(a.machine.apiRanges())}
 	if a.reports == nil || r != *a.reports {
 		a.reports = &r

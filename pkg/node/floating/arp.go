@@ -7,21 +7,21 @@ import (
 	"net/netip"
 
 	"github.com/mdlayher/arp"
-	"github.com/mdlayher/packet"
+	rawsocket "github.com/mdlayher/packet"
 	"golang.org/x/sys/unix"
 )
 
-var broadcast = &packet.Addr{HardwareAddr: net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}}
+var broadcast = &rawsocket.Addr{HardwareAddr: net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}}
 
 // arpSocket sends the probes and announcements of RFC 5227. An offer is a probe with the sender's
-// MAC address as its target, a field that other machines ignore.
+// MAC address as its target, a field that other machines ignore. A vouch has that of the holder there.
 type arpSocket struct {
-	*packet.Conn
+	*rawsocket.Conn
 	mac net.HardwareAddr
 }
 
 func listenARP(i *net.Interface) (socket, error) {
-	conn, err := packet.Listen(i, packet.Datagram, unix.ETH_P_ARP, nil)
+	conn, err := rawsocket.Listen(i, rawsocket.Datagram, unix.ETH_P_ARP, nil)
 	if err != nil {
 		return nil, fmt.Errorf("listen for ARP on %s: %w", i.Name, err)
 	}
@@ -36,6 +36,21 @@ func (s arpSocket) send(k kind, ip netip.Addr) error {
 	case offer:
 		target = s.mac
 	}
+	return s.request(sender, target, ip)
+}
+
+func (s arpSocket) vouch(ip netip.Addr, holder net.HardwareAddr) error {
+	return s.request(netip.IPv4Unspecified(), holder, ip)
+}
+
+// ask sends no probe, which a neighbor that is starting would take for a conflict.
+func (s arpSocket) ask(neighbor, own netip.Addr) error {
+	return s.request(own, make(net.HardwareAddr, len(s.mac)), neighbor)
+}
+
+func (arpSocket) follow(netip.Addr) error { return nil }
+
+func (s arpSocket) request(sender netip.Addr, target net.HardwareAddr, ip netip.Addr) error {
 	p, err := arp.NewPacket(arp.OperationRequest, s.mac, sender, target, ip)
 	if err != nil {
 		return err
@@ -47,29 +62,36 @@ func (s arpSocket) send(k kind, ip netip.Addr) error {
 	return err
 }
 
-func (s arpSocket) receive(got func(netip.Addr, claim)) error {
+func (s arpSocket) receive(got func(packet)) error {
 	buffer := make([]byte, 128)
 	for {
 		n, _, err := s.ReadFrom(buffer)
 		if err != nil {
 			return err
 		}
-		if ip, c, ok := parseARP(buffer[:n]); ok {
-			got(ip, c)
+		if p, ok := parseARP(buffer[:n]); ok {
+			got(p)
 		}
 	}
 }
 
-// parseARP returns the address that the sender of a packet has. Probes claim none.
-func parseARP(data []byte) (netip.Addr, claim, bool) {
+func parseARP(data []byte) (packet, bool) {
 	var p arp.Packet
 	if p.UnmarshalBinary(data) != nil || p.HardwareAddrLength != 6 || !p.SenderIP.Is4() {
-		return netip.Addr{}, claim{}, false
+		return packet{}, false
 	}
-	c := claim{from: p.SenderHardwareAddr.String()}
-	if !p.SenderIP.IsUnspecified() {
-		return p.SenderIP, c, true
+	parsed := packet{kind: probe, ip: p.TargetIP, sender: p.SenderHardwareAddr.String()}
+	target := p.TargetHardwareAddr
+	switch {
+	case !p.SenderIP.IsUnspecified():
+		parsed.kind = announcement
+		parsed.ip = p.SenderIP
+	case p.Operation != arp.OperationRequest:
+	case bytes.Equal(target, p.SenderHardwareAddr):
+		parsed.kind = offer
+	case !bytes.Equal(target, make([]byte, len(target))) && !bytes.Equal(target, broadcast.HardwareAddr):
+		parsed.kind = vouch
+		parsed.holder = target.String()
 	}
-	c.offer = p.Operation == arp.OperationRequest && bytes.Equal(p.TargetHardwareAddr, p.SenderHardwareAddr)
-	return p.TargetIP, c, c.offer
+	return parsed, true
 }

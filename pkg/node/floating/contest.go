@@ -39,6 +39,8 @@ type contest struct {
 	claimed   time.Time // when it did, or when this machine began to listen
 	confirmed time.Time // when it claimed this very address; the pacer extends claimed
 	rivalry   time.Time // since when both have the address
+	source    source    // of the last claim
+	testimony testimony
 
 	offerer string    // MAC address of the machine that offered the address last
 	offered time.Time // when it did
@@ -55,10 +57,23 @@ type situation struct {
 	connected bool // it has a working interface in the subnet of the address
 	assigned  bool // that interface has the address
 	willing   bool // it is a candidate, and can serve the address
+	// reluctant is whether other candidates serve it better. The machine takes it only if none of them does.
+	reluctant bool
 	rank      int
+	// ear is that of the link. It is nil if the address has no other candidate, which the machine could harm.
+	ear *ear
 	// allows reports whether a message may be sent, and counts it.
 	allows func(lane) bool
 }
+
+// source says how a claim has arrived.
+type source int
+
+const (
+	direct     source = iota // from the holder
+	vouched                  // from a machine that hears it
+	throughAPI               // in its report
+)
 
 // claim is a message of another machine that has the address.
 type claim struct {
@@ -66,12 +81,15 @@ type claim struct {
 	offer bool   // it wants a candidate to take the address
 	// stronger is set if the sender has a higher rank, or is no candidate.
 	stronger bool
+	source   source
 }
 
 // action is what the machine has to do after a step.
 type action struct {
 	hold                   bool // have the address on the interface
 	announce, offer, probe bool
+	vouch                  string // the MAC address of a holder to tell others about
+	ask                    bool   // ask a neighbor for any response
 }
 
 // newContest returns the state at a start. The machine still has the address after a restart.
@@ -81,8 +99,15 @@ func newContest(now time.Time, assigned bool) contest {
 
 // hear returns the state after a claim.
 func (c contest) hear(now time.Time, m claim) contest {
+	if m.source != direct && m.from == c.testimony.holder && now.Sub(c.testimony.heard) < overdue && !c.holding {
+		return c // it knows better
+	}
 	c.confirmed = now
+	c.source = m.source
 	offering := m.from == c.offerer && now.Sub(c.offered) < offerValidity
+	if m.source == direct && (m.offer || !offering) {
+		c.testimony = c.testimony.hear(now, m.from)
+	}
 	switch {
 	case m.offer:
 		return c.hearOffer(now, m, offering)
@@ -117,10 +142,18 @@ func (c contest) hearOffer(now time.Time, m claim, repeated bool) contest {
 
 // holder returns the MAC address of the other machine that has the address, or "".
 func (c contest) holder(now time.Time) string {
-	if c.holding || now.Sub(c.claimed) >= silence {
+	if c.holding || now.Sub(c.claimed) >= c.silence() {
 		return ""
 	}
 	return c.owner
+}
+
+// silence returns the time without a claim after which the address is free.
+func (c contest) silence() time.Duration {
+	if c.source != direct {
+		return silence + hearsayDelay
+	}
+	return silence
 }
 
 // step returns the next state, and what to do.
@@ -131,11 +164,16 @@ func (c contest) step(now time.Time, s situation) (contest, action) {
 	if now.Sub(c.stepped) > stall { // the address may have expired, and responses may be unread
 		c = newContest(now, c.holding && s.assigned)
 	}
-	if s.willing != c.willing {
+	if c.holding && s.ear != nil && s.ear.deaf() {
+		return newContest(now, false), action{}
+	}
+	eager := s.willing && !s.reluctant
+	if eager != c.willing {
 		c.spoke = time.Time{}
 	}
-	c.stepped, c.willing = now, s.willing
-	if !c.holding && s.willing && c.free(now, time.Duration(min(s.rank, lastRank))) {
+	c.stepped = now
+	c.willing = eager
+	if !c.holding && s.willing && c.free(now, s) {
 		if !s.allows(urgent) {
 			return c, action{}
 		}
@@ -144,8 +182,13 @@ func (c contest) step(now time.Time, s situation) (contest, action) {
 	}
 	a := action{hold: c.holding}
 	if l, due := c.nextClaim(now); due && s.allows(l) {
-		c.spoke, a.announce, a.offer = now, s.willing, !s.willing
+		c.spoke, a.announce, a.offer = now, eager, !eager
 	}
+	if !c.holding && c.testimony.due(now) && s.allows(urgent) {
+		a.vouch = c.testimony.holder
+		c.testimony.needed = time.Time{}
+	}
+	a.ask = c.mustAsk(now, s) && s.ear.ask(now, s.allows)
 	if a.probe = c.mustProbe(now) && s.allows(c.probeLane(now)); a.probe {
 		c.probed, c.unanswered = now, min(c.unanswered+1, fastProbes)
 	}
@@ -170,18 +213,37 @@ func (c contest) probeLane(now time.Time) lane {
 		return ownProbe
 	case c.unanswered >= fastProbes:
 		return slowProbe
+	case c.testimony.wanted(now):
+		return fastProbe
 	case c.unanswered == 0:
 		return firstProbe
 	}
 	return fastProbe
 }
 
-// free reports whether it is the turn of this rank to take the address.
-func (c contest) free(now time.Time, rank time.Duration) bool {
+// free reports whether it is the turn of this machine to take the address.
+func (c contest) free(now time.Time, s situation) bool {
+	rank := time.Duration(min(s.rank, lastRank))
 	if !c.vacant.IsZero() && now.Sub(c.offered) < offerValidity {
-		return now.Sub(c.vacant) >= rank*acceptDelay
+		return !s.reluctant && now.Sub(c.vacant) >= rank*acceptDelay
 	}
-	return now.Sub(c.claimed) >= silence+rank*takeDelay && max(c.unanswered, c.missed) >= neededProbes
+	if s.reluctant {
+		rank += lastRank + 1
+	}
+	return now.Sub(c.claimed) >= c.silence()+rank*takeDelay && max(c.unanswered, c.missed) >= neededProbes && c.hearsOthers(now, s)
+}
+
+// hearsOthers reports whether the machine has received anything since it began to miss the holder.
+func (c contest) hearsOthers(now time.Time, s situation) bool {
+	return s.ear == nil || s.ear.heard.Sub(c.claimed) >= overdue && now.Sub(s.ear.heard) < quiet
+}
+
+// mustAsk reports whether the machine has to find out if it can receive.
+func (c contest) mustAsk(now time.Time, s situation) bool {
+	if c.holding {
+		return s.ear != nil && now.Sub(s.ear.heard) >= quiet
+	}
+	return s.willing && now.Sub(c.claimed) >= overdue && !c.hearsOthers(now, s)
 }
 
 func (c contest) mustProbe(now time.Time) bool {
@@ -189,7 +251,7 @@ func (c contest) mustProbe(now time.Time) bool {
 	switch {
 	case c.holding:
 		interval = checkInterval
-	case c.owner != "" && now.Sub(c.claimed) < overdue:
+	case c.owner != "" && now.Sub(c.claimed) < overdue && !c.testimony.wanted(now):
 		return false
 	case c.unanswered >= fastProbes:
 		interval = overdue

@@ -200,7 +200,7 @@ func TestOnlyTheHolderSendsPackets(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(n *network, _ *simulated) error {
 		n.sent = 0
-		if n.run(time.Minute); n.sent > 90 {
+		if n.run(time.Minute); n.sent > 110 {
 			return fmt.Errorf("%d packets in a minute", n.sent)
 		}
 		return nil

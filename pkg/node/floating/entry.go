@@ -31,9 +31,20 @@ func (k *keeper) advance(e *entry, now time.Time, unprotected error) Status {
 	index, assigned := k.host.floating[t.IP]
 	rank := t.rankOf(k.node)
 	e.link, e.candidate = l.Index, rank >= 0
-	a := k.pacer.step(now, e, k.all, situation{
+	own := situation{
 		connected: s != nil, assigned: assigned && index == l.Index, willing: t.Able && rank >= 0 && unprotected == nil, rank: rank,
-	})
+		reluctant: k.standing.Impaired && !t.forAPI(),
+	}
+	if s != nil && t.hasCandidateBesides(k.node) {
+		own.ear = &s.ear
+	}
+	a := k.pacer.step(now, e, k.all, own)
+	if a.ask {
+		problem = k.ask(s, l, t.IP)
+	}
+	if own.ear != nil && own.ear.deaf() {
+		problem = fmt.Errorf("no other machine responds on %s, so it may receive nothing", l.Name)
+	}
 	if !a.hold {
 		problem = errors.Join(problem, k.host.unassign(t.IP))
 	} else if err := k.hold(e, now); err != nil {
@@ -55,13 +66,14 @@ func (k *keeper) advance(e *entry, now time.Time, unprotected error) Status {
 	} else if status.Node = t.nodeWith(mac); status.Node == "" {
 		status.MAC = mac
 	}
+	status.Reported = e.contest.source == throughAPI && e.contest.holder(now) != ""
 	status.Problem = problemOf(problem)
 	return status
 }
 
 // connect returns the interface and the socket for an address. There is no socket if another
 // program has assigned the address to this machine: it stays there.
-func (k *keeper) connect(now time.Time, t target) (link, socket, error) {
+func (k *keeper) connect(now time.Time, t target) (link, *openSocket, error) {
 	l, found := k.host.linkFor(t.IP)
 	switch {
 	case k.host.fixed[t.IP]:

@@ -14,6 +14,9 @@ func (r Report) withHeld(node string, list []Status) Report {
 		if s.Node == node && r.Reaches(s.Address) {
 			r.Held = append(r.Held, s.Address)
 		}
+		if s.Reported && r.Reaches(s.Address) {
+			r.Yielded = append(r.Yielded, s.Address)
+		}
 	}
 	return r
 }

@@ -32,8 +32,19 @@ type host struct {
 // link is an Ethernet interface with addresses.
 type link struct {
 	net.Interface
-	up      bool
-	subnets []netip.Prefix
+	up        bool
+	subnets   []netip.Prefix
+	addresses []netip.Prefix // without floating ones
+}
+
+// addressNear returns the address of the link in the subnet of another one, or any of that IP family.
+func (l link) addressNear(other netip.Addr) (found netip.Addr) {
+	for _, a := range l.addresses {
+		if a.Contains(other) || !found.IsValid() && a.Addr().Is4() == other.Is4() {
+			found = a.Addr()
+		}
+	}
+	return found
 }
 
 func inspectHost() (host, error) {
@@ -51,6 +62,7 @@ func inspectHost() (host, error) {
 func describeHost(links []netlink.Link, addresses []netlink.Addr) host {
 	h := host{floating: map[netip.Addr]int{}, fixed: map[netip.Addr]bool{}, leading: map[netip.Addr]bool{}}
 	subnets, hasIPv4 := map[int][]netip.Prefix{}, map[int]bool{}
+	own := map[int][]netip.Prefix{}
 	for _, a := range addresses {
 		p := prefixOf(a)
 		ip := p.Addr()
@@ -65,6 +77,7 @@ func describeHost(links []netlink.Link, addresses []netlink.Addr) host {
 		case ip.Is6() && a.Flags&unix.IFA_F_PERMANENT == 0: // DHCPv6 assigns addresses without their subnet
 			subnets[a.LinkIndex] = append(subnets[a.LinkIndex], netip.PrefixFrom(ip, 64).Masked())
 		}
+		own[a.LinkIndex] = append(own[a.LinkIndex], p)
 		h.fixed[ip], hasIPv4[a.LinkIndex] = true, hasIPv4[a.LinkIndex] || ip.Is4()
 	}
 	for _, l := range links {
@@ -74,7 +87,7 @@ func describeHost(links []netlink.Link, addresses []netlink.Addr) host {
 		}
 		if len(subnets[a.Index]) > 0 {
 			i := net.Interface{Index: a.Index, MTU: a.MTU, Name: a.Name, HardwareAddr: a.HardwareAddr, Flags: a.Flags}
-			h.links = append(h.links, link{Interface: i, up: a.RawFlags&unix.IFF_RUNNING != 0, subnets: subnets[a.Index]})
+			h.links = append(h.links, link{Interface: i, up: a.RawFlags&unix.IFF_RUNNING != 0, subnets: subnets[a.Index], addresses: own[a.Index]})
 		}
 		if len(subnets[a.Index]) > 0 || l.Type() == "device" {
 			h.macs = append(h.macs, a.HardwareAddr.String())

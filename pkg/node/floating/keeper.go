@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/node/peers"
 )
 
 // handoverTimeout is how long a stop waits for other machines to take the addresses. Many addresses
@@ -43,28 +44,29 @@ type keeper struct {
 	observed func(context.Context, host, []Status)
 	// leaving reports whether kelp stops without starting again.
 	leaving func(context.Context) bool
+	// compare returns the standing of this machine among its peers. It can be nil.
+	compare func() peers.Standing
 	// changed gets a signal when targets has another result.
 	changed wakeup.Signal
 
 	inspected atomic.Bool // whether host is up to date
 	sockets   sockets
 
-	mu      sync.Mutex // held during a step, and for each claim
-	host    host
-	entries map[netip.Addr]*entry
-	all     []*entry // the same entries, in the order of the last step
-	pacer   pacer
-	round   time.Duration // within which a holder of all addresses announces each
-	stepped time.Time
+	mu       sync.Mutex // held during a step, and for each claim
+	host     host
+	entries  map[netip.Addr]*entry
+	all      []*entry // the same entries, in the order of the last step
+	pacer    pacer
+	round    time.Duration // within which a holder of all addresses announces each
+	stepped  time.Time
+	standing peers.Standing    // at the last step
+	members  map[string]string // the nodes that have been candidates, by their MAC addresses
 }
 
 // run keeps the addresses until ctx is done. It releases those of an earlier run that are no
 // targets any more.
 func (k *keeper) run(ctx context.Context, earlier []netip.Addr) error {
-	k.entries, k.sockets.open, k.sockets.got = map[netip.Addr]*entry{}, map[socketKey]*openSocket{}, k.hear
-	for _, ip := range earlier {
-		k.entries[ip] = &entry{}
-	}
+	k.prepare(earlier)
 	defer k.sockets.closeAll()
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return k.filter.watch(ctx) })
@@ -73,6 +75,18 @@ func (k *keeper) run(ctx context.Context, earlier []netip.Addr) error {
 	_ = loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) { return k.step(ctx, k.targets()), nil }) // no step fails
 	k.handOver(context.WithoutCancel(ctx))
 	return group.Wait()
+}
+
+func (k *keeper) prepare(earlier []netip.Addr) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.entries = map[netip.Addr]*entry{}
+	k.members = map[string]string{}
+	k.sockets.open = map[socketKey]*openSocket{}
+	k.sockets.got = k.hear
+	for _, ip := range earlier {
+		k.entries[ip] = &entry{}
+	}
 }
 
 // watchHost notices changes of interfaces and addresses, except for the renewal of floating ones.
@@ -85,22 +99,6 @@ func (k *keeper) watchHost(ctx context.Context) error {
 			k.changed.Send()
 		}
 	})
-}
-
-// hear passes the claim of another machine to the contest of its address.
-func (k *keeper) hear(index int, ip netip.Addr, c claim) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	e := k.entries[ip]
-	otherLink := e != nil && e.link != index
-	if otherLink || slices.Contains(k.host.macs, c.from) {
-		return
-	}
-	if e != nil {
-		sender := e.target.nodeWith(c.from)
-		c.stronger = sender == "" || outranks(ip, sender, k.node)
-	}
-	k.pacer.hear(time.Now(), e, k.all, c, k.round)
 }
 
 // step acts once for each target. It returns the time until the next step, 0 if none is needed.
@@ -117,6 +115,10 @@ func (k *keeper) step(ctx context.Context, targets []target) time.Duration {
 		k.host = h
 	}
 	k.stepped = time.Now()
+	if k.compare != nil {
+		k.standing = k.compare()
+	}
+	k.rememberMembers(targets)
 	protected := k.track(ctx, targets)
 	unprotected := k.filter.ensure(ctx, append(closingRules(targets), rulesFor(protected)...))
 	k.all, k.round = inTurn(slices.Collect(maps.Values(k.entries))), time.Duration(len(targets))*announceInterval

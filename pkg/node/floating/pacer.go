@@ -1,6 +1,7 @@
 package floating
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -30,6 +31,8 @@ var pauses = [lanes]time.Duration{repeated: offerInterval, firstProbe: probeInte
 type pacer struct {
 	sent []time.Time // within the last second
 	next [lanes]time.Time
+	// probers has the time of the last probe by the MAC addresses of other machines.
+	probers map[string]time.Time
 }
 
 // take reports whether a message may be sent now, and counts it.
@@ -86,9 +89,22 @@ func (p *pacer) hear(now time.Time, e *entry, all []*entry, m claim, round time.
 			// The address of the API expires long before the others when kelp hangs.
 			if c.unanswered == 0 && now.Sub(c.confirmed) < round && !o.target.forAPI() {
 				c.claimed = now
+				c.source = m.source
 			}
 		}
 	}
+}
+
+// hearProbe notes that another machine asks for the address of an entry.
+func (p *pacer) hearProbe(now time.Time, e *entry, from string) {
+	maps.DeleteFunc(p.probers, func(_ string, last time.Time) bool { return now.Sub(last) > repeatedProbe })
+	if _, again := p.probers[from]; again && e.contest.source == direct && e.contest.holder(now) != "" && e.contest.owner != from {
+		e.contest.testimony.needed = now
+	}
+	if p.probers == nil {
+		p.probers = map[string]time.Time{}
+	}
+	p.probers[from] = now
 }
 
 // inTurn sorts entries so that those which have sent nothing for the longest time come first.

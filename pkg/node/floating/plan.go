@@ -99,6 +99,10 @@ type Report struct {
 	MACs []string `json:"macs"`
 	// Held are the addresses that it has. Machines of format 3 do not report them.
 	Held []netip.Addr `json:"held,omitempty"`
+	// Yielded are those that it leaves to a holder which it does not hear. Beat counts up during such a
+	// dispute. Machines of format 4 report neither.
+	Yielded []netip.Addr `json:"yielded,omitempty"`
+	Beat    int          `json:"beat,omitempty"`
 }
 
 // ReportOf returns the report of a node. It is empty if the node has none, or an invalid one.

@@ -22,6 +22,8 @@ type Status struct {
 	MAC string `json:"mac,omitempty"`
 	// Claimants are the ready nodes that report to have the address. Only Statuses sets them.
 	Claimants []string `json:"-"`
+	// Reported is whether this machine knows of the holder only through the API.
+	Reported bool `json:"-"`
 	// Problem is why this machine cannot announce the address.
 	Problem string `json:"problem,omitempty"`
 }
@@ -35,7 +37,7 @@ func (s Status) Purpose() string {
 }
 
 func (s Status) equal(o Status) bool {
-	return s.Address == o.Address && s.Node == o.Node && s.MAC == o.MAC && s.Problem == o.Problem && slices.Equal(s.Services, o.Services)
+	return s.Address == o.Address && s.Node == o.Node && s.MAC == o.MAC && s.Reported == o.Reported && s.Problem == o.Problem && slices.Equal(s.Services, o.Services)
 }
 
 // state is what a machine stores until it reboots. After a restart of kelp, it continues with it

@@ -35,10 +35,12 @@ type syncer struct {
 	client kubernetes.Interface
 	store  *Store
 	nodes  corelisters.NodeLister // nil if the machine takes no addresses of Services
+	others corelisters.NodeLister // likewise
+	hear   func(reported)
 }
 
 // sync reads the plan and writes the reports until ctx is done.
-func (a *Announcer) sync(ctx context.Context) error {
+func (a *Announcer) sync(ctx context.Context, hear func(reported)) error {
 	const path = "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3D" + ConfigMap
 	if err := nodewatch.UntilAllowed(ctx, a.opts.Kubeconfig, path); ctx.Err() != nil {
 		return nil
@@ -49,22 +51,64 @@ func (a *Announcer) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.syncWith(ctx, client)
+	s := &syncer{Announcer: a, client: client, hear: hear}
+	if a.opts.Nodes != nil && len(a.machine.pool) > 0 {
+		nodes, err := a.opts.Nodes.Open(ctx)
+		if err != nil {
+			return err
+		}
+		defer nodes.Close()
+		nodes.OnChange(nil, a.resync.Send)
+		s.others = nodes.Lister()
+	}
+	s.run(ctx)
 	return nil
 }
 
-func (a *Announcer) syncWith(ctx context.Context, client kubernetes.Interface) {
-	store, stop := OpenStore(ctx, client, a.resync.Send)
+func (s *syncer) run(ctx context.Context) {
+	store, stop := OpenStore(ctx, s.client, s.resync.Send)
 	defer stop()
-	s := &syncer{Announcer: a, client: client, store: store}
-	if a.opts.ProxyReady != nil && len(a.machine.pool) > 0 {
-		factory := factoryFor(client, metav1.NamespaceAll, a.machine.node)
+	s.store = store
+	if s.opts.ProxyReady != nil && len(s.machine.pool) > 0 {
+		factory := factoryFor(s.client, metav1.NamespaceAll, s.machine.node)
 		nodes := factory.Core().V1().Nodes()
-		defer start(ctx, factory, nodes.Informer(), a.resync.Send)()
+		defer start(ctx, factory, nodes.Informer(), s.resync.Send)()
 		s.nodes = nodes.Lister()
 	}
-	loop := poll.Loop{Changed: a.resync, Backoff: poll.Backoff{Min: writeRetry}, Warning: "failed to report subnets for floating addresses"}
-	_ = loop.Run(ctx, s.exchange) // no error is permanent
+	loop := poll.Loop{Changed: s.resync, Backoff: poll.Backoff{Min: writeRetry}, Warning: "failed to report subnets for floating addresses"}
+	_ = loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) { // no error is permanent
+		err := s.exchange(ctx)
+		if s.settleDisputes() {
+			return beatInterval, err
+		}
+		return 0, err
+	})
+}
+
+// settleDisputes yields to holders that only the API knows of. It reports whether a dispute is open.
+func (s *syncer) settleDisputes() bool {
+	s.mu.Lock()
+	claims, open := s.disputes.observe(time.Now(), s.machine.node, s.targets, s.state.Addresses, s.reportOf)
+	s.mu.Unlock()
+	for _, c := range claims {
+		s.hear(c)
+	}
+	return open
+}
+
+// reportOf returns the report of another machine. The caller must hold s.mu.
+func (s *syncer) reportOf(r reporter) Report {
+	if r.forAPI {
+		return s.state.Plan.Servers[r.node]
+	}
+	if s.others == nil {
+		return Report{}
+	}
+	n, err := s.others.Get(r.node)
+	if err != nil {
+		return Report{}
+	}
+	return ReportOf(n)
 }
 
 func (s *syncer) exchange(ctx context.Context) error {

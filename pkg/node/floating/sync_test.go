@@ -45,7 +45,7 @@ func TestReportsAreWrittenAndThePlanIsStored(t *testing.T) {
 		}})
 		a := testAnnouncer(t, func(context.Context) error { return nil })
 		a.observed(ctx, testHost(t), nil)
-		background(t, func(ctx context.Context) { a.syncWith(ctx, client) })
+		background(t, func(ctx context.Context) { (&syncer{Announcer: a, client: client}).run(ctx) })
 		check := func(when, wantKeys string) {
 			t.Helper()
 			poll.Pause(ctx, time.Second)
