@@ -1,0 +1,125 @@
+package proxy
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/kelp-project/kelp/pkg/internal/nettest"
+)
+
+func (passedSlices) OnServiceAdd(*corev1.Service)         {}
+func (passedSlices) OnServiceUpdate(_, _ *corev1.Service) {}
+
+func TestOnlyEndpointThatEndedOnAvoidedNodeIsGone(t *testing.T) {
+	t.Parallel()
+	old := sliceOf("db IPv4 sql lost")
+	terminating := old.DeepCopy()
+	terminating.Endpoints[0].Conditions = discoveryv1.EndpointConditions{Ready: new(false), Terminating: new(true)}
+	unready := old.DeepCopy()
+	unready.Endpoints[0].Conditions.Ready = new(false)
+	replacement := sliceOf("db IPv4 sql alive")
+	replacement.Endpoints[0].Addresses = []string{"10.42.1.2"}
+	lose := func(s *steering) { s.setAvoided(sets.New("lost")) }
+	for name, c := range map[string]struct {
+		events func(*steering)
+		gone   bool
+	}{
+		"deleted on a dead node": {func(s *steering) { lose(s); s.OnEndpointSliceAdd(terminating) }, true},
+		"gone after a reboot":    {func(s *steering) { lose(s); s.setAvoided(nil); s.OnEndpointSliceDelete(old) }, true},
+		"only not ready":         {func(s *steering) { lose(s); s.OnEndpointSliceAdd(unready) }, false},
+		"left a healthy node":    {func(s *steering) { s.OnEndpointSliceDelete(old) }, false},
+	} {
+		s := newSteering(passedSlices{endpoints: map[string]int{}})
+		s.OnServiceAdd(&corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "db"}})
+		s.OnEndpointSliceAdd(old)
+		c.events(s)
+		if gone := s.stale(false).gone; len(gone) > 0 {
+			t.Errorf("%s: %v is gone before another pod can reset its connections", name, gone)
+		}
+		s.OnEndpointSliceAdd(replacement)
+		if gone := s.stale(true).gone.Has(netip.MustParseAddrPort("10.42.0.2:80")); gone != c.gone || len(s.stale(true).gone) > 0 {
+			t.Errorf("%s: gone: %t, and after the last sweep %v", name, gone, s.stale(true).gone)
+		}
+	}
+}
+
+func TestUDPFlowToNewAddressOfServiceMustLeadToEndpoint(t *testing.T) {
+	t.Parallel()
+	s := newSteering(passedSlices{endpoints: map[string]int{}})
+	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "dns"}}
+	service.Spec.Ports = []corev1.ServicePort{{Protocol: corev1.ProtocolUDP, Port: 53}}
+	s.OnServiceAdd(service)
+	s.OnEndpointSliceAdd(sliceOf("dns IPv4 dns alive"))
+	addressed := service.DeepCopy()
+	addressed.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
+	s.OnServiceUpdate(service, addressed)
+	f := filter{stale: s.stale(false)}
+	for endpoint, want := range map[string]bool{"10.42.0.2": false, "10.42.0.9": true, "192.0.2.1": true} {
+		flow := &netlink.ConntrackFlow{
+			Forward: netlink.IPTuple{Protocol: syscall.IPPROTO_UDP, DstIP: net.ParseIP("192.0.2.1"), DstPort: 53},
+			Reverse: netlink.IPTuple{SrcIP: net.ParseIP(endpoint)},
+		}
+		if got := f.MatchConntrackFlow(flow); got != want {
+			t.Errorf("the flow to %s is removed: %t", endpoint, got)
+		}
+	}
+}
+
+func TestIdleClientOfPodThatIsGoneGetsReset(t *testing.T) {
+	if !nettest.Isolate(t, "nft", "ip") {
+		return
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := func(script string) {
+		t.Helper()
+		if out, err := exec.CommandContext(t.Context(), "sh", "-ec", script).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	for _, c := range []struct{ family, client, service, old, replacement string }{
+		{"ip", "192.0.2.1", "192.0.2.80", "192.0.2.2", "192.0.2.3"},
+		{"ip6", "2001:db8::1", "2001:db8::80", "2001:db8::2", "2001:db8::3"},
+	} {
+		leadTo := func(pod string) {
+			run("nft 'add table " + c.family + " t; add chain " + c.family + " t out { type nat hook output priority 0; }; flush chain " + c.family + " t out; " +
+				"add rule " + c.family + " t out " + c.family + " daddr " + c.service + " dnat to " + pod + "'")
+		}
+		run("ip link set lo up; for a in " + c.client + " " + c.old + " " + c.replacement + "; do ip address add $a dev lo; done; ip route add " + c.service + " dev lo")
+		leadTo(c.old)
+		pod, err := net.Listen("tcp", net.JoinHostPort(c.old, "5432"))
+		must(err)
+		defer pod.Close()
+		client, err := (&net.Dialer{KeepAlive: -1, LocalAddr: &net.TCPAddr{IP: net.ParseIP(c.client)}}).Dial("tcp", net.JoinHostPort(c.service, "5432"))
+		must(err)
+		defer client.Close()
+
+		leadTo(c.replacement)
+		f := filter{stale: stale{gone: sets.New(netip.MustParseAddrPort(pod.Addr().String()))}, ended: sets.New[connection]()}
+		must(f.remove())
+		if len(f.ended) != 1 {
+			t.Fatalf("the connections that have ended are %v", f.ended)
+		}
+		must(prompt(t.Context(), f.ended))
+		must(client.SetDeadline(time.Now().Add(time.Minute)))
+		if _, err := io.ReadAll(client); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("%s: the client got %v", c.family, err)
+		}
+	}
+}
