@@ -93,8 +93,8 @@ test-e2e: check-hosts deps-test build ## run all scenarios on test hosts, as roo
 	@scripts/deps browser
 	@$(SUITE) -tags=$(TAGS),e2e -run='$(value E2E)'
 
-test-chaos: check-hosts deps-test build ## run a random sequence of faults on a cluster; set SEED and STEPS
-	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
+test-chaos: check-hosts deps-test build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
+	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) KELP_CHAOS_FAULTS=$(FAULTS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
 
 test-sequences: deps-test ## search for a sequence of deletions and recoveries that loses data of a volume, as root; set SEED and SEEDS
 	go test $(TESTFLAGS) -count=1 -timeout=4h ./pkg/volumes/leader -run=RandomSequences -seed=$(or $(SEED),1) -seeds=$(or $(SEEDS),500)

@@ -15,7 +15,8 @@ import (
 // The floating addresses of the cluster in TestChaos.
 const (
 	chaosAPI, chaosSite = "10.88.0.7", "10.88.0.8"
-	withChaosAddresses  = "api: {virtualAddress: " + chaosAPI + "}\nnetwork: {loadBalancerAddresses: [" + chaosSite + "]}\n"
+	chaosFrontAddress   = "10.88.0.9"
+	withChaosAddresses  = "api: {virtualAddress: " + chaosAPI + "}\nnetwork: {loadBalancerAddresses: [" + chaosSite + ", " + chaosFrontAddress + "]}\n"
 )
 
 // chaosService is a Service with a floating address, which any node can have.

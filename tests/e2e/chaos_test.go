@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/tests/internal/faults"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 	"github.com/kelp-project/kelp/tests/internal/website"
@@ -39,13 +40,13 @@ type chaos struct {
 
 // A random sequence of faults and operations loses no acknowledged write, gives no visitor the page of
 // another site, and needs no operator afterwards. KELP_CHAOS_SEED selects the sequence, and
-// KELP_CHAOS_STEPS the number of its random steps.
+// KELP_CHAOS_STEPS the number of its random steps. KELP_CHAOS_FAULTS more let a server half work.
 func TestChaos(t *testing.T) {
 	seed, count := numberFrom(t, "KELP_CHAOS_SEED", 1), numberFrom(t, "KELP_CHAOS_STEPS", 2)
 	scenario.NeedThreeServers(t)
 	c := newChaos(t, seed)
 	t.Cleanup(func() { t.Logf("seed %d, steps:\n%s", seed, strings.Join(c.done, "\n")) })
-	for _, choose := range c.plan(count) {
+	for _, choose := range c.plan(count, numberFrom(t, "KELP_CHAOS_FAULTS", 2)) {
 		step := choose()
 		target := pick(c, step.targets)
 		c.log("%s: %s", target.Name, step.name)
@@ -61,11 +62,14 @@ func TestChaos(t *testing.T) {
 
 // plan returns a function for each step of the sequence, which chooses it when its turn has come. Among
 // the random steps, each step for the volume occurs once, and once more for every ten of them.
-func (c *chaos) plan(count uint64) (plan []func() chaosStep) {
+func (c *chaos) plan(count, halfBroken uint64) (plan []func() chaosStep) {
 	for range count {
 		plan = append(plan, func() chaosStep {
 			return pick(c, slices.DeleteFunc(c.steps(), func(s chaosStep) bool { return !s.possible }))
 		})
+	}
+	for range halfBroken {
+		plan = append(plan, func() chaosStep { return c.halfBreak(pick(c, faults.All)) })
 	}
 	for range 1 + count/10 {
 		for i := range c.volumeSteps() {

@@ -12,8 +12,8 @@ import (
 // startVisitors deploys a site with two tiers and another one. Each has a visitor at the agent, which is
 // the only machine that never leaves. Their requests may fail, but must not reach the wrong pod.
 func (c *chaos) startVisitors(t *testing.T) {
-	shop, blog := website.Site{Name: "shop", Backend: "stock", Replicas: 2}, website.Site{Name: "blog", Replicas: 1}
-	c.servers[0].DeploySites(t, shop, blog, website.Site{Name: shop.Backend})
+	shop, blog := website.Site{Name: "shop", Backend: chaosBack.Name, Replicas: 2}, website.Site{Name: "blog", Replicas: 1}
+	c.servers[0].DeploySites(t, shop, blog, chaosFront, chaosBack)
 	c.visitors = []*website.Visitor{scenario.Visit(t, c.agent.GatewayTo(shop)), scenario.Visit(t, c.agent.GatewayTo(blog))}
 	c.awaitSites(t)
 }

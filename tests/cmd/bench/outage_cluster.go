@@ -16,7 +16,7 @@ import (
 var (
 	front  = website.Site{Name: "front", Backend: "back", Address: "10.88.0.5"}
 	back   = website.Site{Name: "back"}
-	single = website.Site{Name: "single", Replicas: 1}
+	single = website.Site{Name: "single", Replicas: 1, Address: "10.88.0.6"}
 	double = website.Site{Name: "double", Replicas: 2}
 	early  = website.Site{Name: "early", Replicas: 2} // runs before the second server joins
 )
@@ -32,10 +32,10 @@ func (b *bench) bootOutageCluster(ctx context.Context) (c outageCluster, err err
 	var deployErr error
 	c.Cluster, err = b.lab.BootCluster(ctx, hosts.Plan{
 		Servers: 3, Kelp: b.kelp, Images: b.archive, Restart: true,
-		Config: "network: {loadBalancerAddresses: [" + floatingSite + ", " + front.Address + "]}",
+		Config: "network: {loadBalancerAddresses: [" + floatingSite + ", " + front.Address + ", " + single.Address + "]}",
 		Started: func(h *hosts.Host, _ time.Duration) {
 			if h.Name == "server-1" {
-				deployErr = deploySites(ctx, h, early, front, back)
+				deployErr = deploySites(ctx, h, early, front, back, single)
 			}
 		},
 	})

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 
+	"github.com/kelp-project/kelp/tests/internal/faults"
 	"github.com/kelp-project/kelp/tests/internal/website"
 )
 
@@ -15,6 +16,8 @@ const (
 	withoutAPI   outageRow = "the same while the API is down"
 	oneReplica   outageRow = "a node dies with the only replica of a stateless application"
 	grownCluster outageRow = "a node dies; two replicas were deployed before the other servers joined"
+	heldOpen     outageRow = "a node dies with a pod to which a client holds a connection; from the first page of its replacement"
+	powerCut     outageRow = "all nodes lose power, and one stays off; from the first page"
 	plainReboot  outageRow = "`systemctl reboot`, with replicas on other nodes"
 	kelpReboot   outageRow = "`kelp node reboot`, with all replicas on that node"
 )
@@ -27,7 +30,11 @@ type OutageFigures struct {
 
 func (f *OutageFigures) table() string {
 	text := "| event | the node is not the leader | the node is the leader |\n|---|---|---|\n"
-	for _, row := range []outageRow{twoTiers, loadBalancer, withoutAPI, oneReplica, grownCluster, plainReboot, kelpReboot} {
+	rows := []outageRow{twoTiers, loadBalancer, withoutAPI, oneReplica, heldOpen, grownCluster}
+	for _, fault := range faults.All {
+		rows = append(rows, rowOf(fault))
+	}
+	for _, row := range append(rows, powerCut, plainReboot, kelpReboot) {
 		text += fmt.Sprintf("| %s | %s | %s |\n", row, f.Follower[row], f.Leader[row])
 	}
 	return text

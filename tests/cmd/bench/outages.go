@@ -19,7 +19,10 @@ const calmRequests = 60
 type event struct {
 	rows map[outageRow]website.Target
 	// confined has all its replicas on that server. It can be empty.
-	confined website.Site
+	confined  website.Site
+	addresses placement
+	// held gets a connection that stays open. It can be empty.
+	held website.Target
 	// Only the fault is required.
 	prepare, fault, repair step
 }
@@ -33,15 +36,20 @@ func (c outageCluster) events() []event {
 	unplug := func(h *hosts.Host, ctx context.Context) error { return c.lab.Disconnect(ctx, h) }
 	plug := func(h *hosts.Host, ctx context.Context) error { return c.lab.Reconnect(ctx, h) }
 	plugWithAPI := func(h *hosts.Host, ctx context.Context) error { return errors.Join(plug(h, ctx), c.restoreQuorum(ctx)) }
-	return []event{
+	return append(c.halfBrokenEvents(gateway(front)), []event{
 		{
 			rows:     rows{twoTiers: gateway(front), loadBalancer: service, oneReplica: gateway(single), grownCluster: gateway(early)},
 			confined: single, fault: unplug, repair: plug,
 		},
+		{
+			rows: rows{heldOpen: gateway(single)}, held: website.Target{Address: single.Address, Dial: c.lab.Dial},
+			confined: single, addresses: elsewhere, fault: unplug, repair: plug,
+		},
+		{rows: rows{powerCut: gateway(front)}, fault: c.cutPower, repair: plug},
 		{rows: rows{plainReboot: gateway(front)}, fault: (*hosts.Host).Reboot},
 		{rows: rows{kelpReboot: gateway(double)}, confined: double, fault: c.rebootWithKelp},
 		{rows: rows{withoutAPI: gateway(front)}, prepare: c.breakQuorum, fault: unplug, repair: plugWithAPI},
-	}
+	}...)
 }
 
 // measureOutages runs each event twice on one cluster. With an error, it returns the figures so far.
@@ -64,7 +72,7 @@ func (b *bench) measureOutages(ctx context.Context) (f *OutageFigures, err error
 }
 
 // measure runs an event on the server that choose returns, and adds its rows to a column.
-func (c outageCluster) measure(ctx context.Context, e event, choose func(context.Context) (*hosts.Host, error), column map[outageRow]website.Outage) error {
+func (c outageCluster) measure(ctx context.Context, e event, choose func(context.Context) (*hosts.Host, error), column map[outageRow]website.Outage) (err error) {
 	if err := hosts.Until(ctx, stepLimit, c.checkSettled); err != nil {
 		return fmt.Errorf("wait for the cluster: %w", err)
 	}
@@ -72,7 +80,7 @@ func (c outageCluster) measure(ctx context.Context, e event, choose func(context
 	if err != nil {
 		return err
 	}
-	if err := c.confine(ctx, e.confined, victim); err != nil {
+	if err := errors.Join(c.confine(ctx, e.confined, victim), c.place(ctx, e.addresses, victim)); err != nil {
 		return err
 	}
 	all := visitors{}
@@ -83,22 +91,47 @@ func (c outageCluster) measure(ctx context.Context, e event, choose func(context
 	if err := errors.Join(e.prepare.run(ctx, victim), all.await(ctx, calmRequests/2)); err != nil {
 		return fmt.Errorf("before the fault of %s: %w", victim.Name, err)
 	}
+	var held *heldConnection
+	if e.held.Address != "" {
+		if held, err = holdConnection(ctx, e.held); err != nil {
+			return err
+		}
+		defer held.Close()
+	}
 	began := time.Now()
-	if err := errors.Join(e.fault.run(ctx, victim), all.await(ctx, calmRequests)); err != nil {
+	defer func() { err = errors.Join(err, e.repair.run(context.WithoutCancel(ctx), victim)) }()
+	if err := e.fault.run(ctx, victim); err != nil {
+		return fmt.Errorf("cause the fault of %s: %w", victim.Name, err)
+	}
+	caused := time.Now()
+	if held != nil {
+		go held.query() // ends with the connection
+	}
+	if err := all.await(ctx, calmRequests); err != nil {
 		return fmt.Errorf("after the fault of %s: %w", victim.Name, err)
 	}
 	for row, v := range all {
 		log := v.Stop()
-		// The loss of a server that did not serve the site would look good, and prove nothing.
-		if slices.ContainsFunc(log, func(r website.Request) bool { return r.Node == victim.Name }) {
-			column[row] = log.Since(began).Outage()
+		seen := log.Since(began).Outage()
+		switch row {
+		case powerCut:
+			seen = fromFirstPage(log.Since(caused)).Outage()
+		case heldOpen:
+			if seen, err = held.outage(log.Since(began)); err != nil {
+				return err
+			}
 		}
-		fmt.Fprintf(os.Stderr, "%s %s: %s: %s\n", began.Format(time.TimeOnly), victim.Name, row, column[row])
+		// The loss of a server that did not serve the site would look good, and prove nothing.
+		served := slices.ContainsFunc(log, func(r website.Request) bool { return r.Node == victim.Name })
+		if served && seen.Seconds >= column[row].Seconds {
+			column[row] = seen
+		}
+		fmt.Fprintf(os.Stderr, "%s %s: %s: %s\n", began.Format(time.TimeOnly), victim.Name, row, seen)
 		if failed := log.Since(began).Failed(); len(failed) > 0 {
 			fmt.Fprintf(os.Stderr, "  first failure after %.1f s: %v\n", failed[0].Sent.Sub(began).Seconds(), failed[0].Err)
 		}
 	}
-	return e.repair.run(ctx, victim)
+	return nil
 }
 
 // run runs a step, which can be nil.
