@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
 )
 
@@ -111,6 +112,14 @@ func (p *Proxy) run(ctx context.Context, o *app.Options) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer stop()
+	if p.in.Avoided != nil {
+		client, err := kubeclient.New(p.in.Kubeconfig)
+		if err != nil {
+			return err
+		}
+		direct := &headless{client: client, avoided: p.in.Avoided, pods: p.cfg.Network.ClusterCIDRs}
+		wg.Go(func() { direct.run(following) })
+	}
 	follow := make(chan func(), 1)
 	if err := beforeRun(o, func(s *app.ProxyServer) {
 		steer := newSteering(s.Proxier)

@@ -90,9 +90,13 @@ func (f filter) MatchConntrackFlow(flow *netlink.ConntrackFlow) bool {
 	case service == endpoint || !f.gone.Has(endpoint):
 		return false
 	case tcp.State == nl.TCP_CONNTRACK_ESTABLISHED:
-		f.ended.Insert(connection{client: addrPort(flow.Forward.SrcIP, flow.Forward.SrcPort), service: service})
+		f.ended.Insert(connectionOf(flow))
 	}
 	return true
+}
+
+func connectionOf(flow *netlink.ConntrackFlow) connection {
+	return connection{client: addrPort(flow.Forward.SrcIP, flow.Forward.SrcPort), service: addrPort(flow.Forward.DstIP, flow.Forward.DstPort)}
 }
 
 func addrPort(ip net.IP, port uint16) netip.AddrPort {

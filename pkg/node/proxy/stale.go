@@ -22,6 +22,14 @@ type doubt struct {
 	returned time.Time // when the node was no longer avoided
 }
 
+// at returns the doubt at a later time, and whether it is still open.
+func (d doubt) at(now time.Time, avoided sets.Set[string]) (doubt, bool) {
+	if d.returned.IsZero() && !avoided.Has(d.node) {
+		d.returned = now
+	}
+	return d, d.returned.IsZero() || now.Sub(d.returned) <= doubtTime
+}
+
 // stale says which tracked connections lead nowhere.
 type stale struct {
 	// hidden are endpoints that get no new connections. Those without an answer are stale.
@@ -64,12 +72,10 @@ func (s *steering) followDoubts(name types.NamespacedName, served bool, now time
 		}
 	}
 	for endpoint, d := range doubts {
-		if d.returned.IsZero() && !s.avoided.Has(d.node) {
-			d.returned = now
-			doubts[endpoint] = d
-		}
+		d, open := d.at(now, s.avoided)
+		doubts[endpoint] = d
 		switch {
-		case !d.returned.IsZero() && now.Sub(d.returned) > doubtTime:
+		case !open:
 			delete(doubts, endpoint)
 		case served && !lasting.Has(endpoint):
 			delete(doubts, endpoint)

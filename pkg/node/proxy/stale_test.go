@@ -55,6 +55,22 @@ func TestOnlyEndpointThatEndedOnAvoidedNodeIsGone(t *testing.T) {
 	}
 }
 
+func TestPodOfHeadlessServiceIsGoneOnceDeletedOnAvoidedNode(t *testing.T) {
+	t.Parallel()
+	h := headless{pods: []netip.Prefix{netip.MustParsePrefix("10.42.0.0/16")}, doubts: map[netip.Addr]doubt{}}
+	onHost := sliceOf("agent IPv4 metrics lost")
+	onHost.Endpoints[0].Addresses = []string{"192.0.2.1"}
+	healthy := sliceOf("cache IPv4 redis alive")
+	healthy.Endpoints[0].Addresses = []string{"10.42.1.2"}
+	all := []*discoveryv1.EndpointSlice{sliceOf("db IPv4 sql lost"), onHost, healthy}
+	if gone := h.gone(all, sets.New("lost"), time.Now()); len(gone) > 0 {
+		t.Errorf("%v is gone while it is listed", gone)
+	}
+	if gone := h.gone(nil, sets.New("lost"), time.Now()); !gone.Equal(sets.New(netip.MustParseAddr("10.42.0.2"))) {
+		t.Errorf("%v is gone, want the pod of the lost node", gone)
+	}
+}
+
 func TestUDPFlowToNewAddressOfServiceMustLeadToEndpoint(t *testing.T) {
 	t.Parallel()
 	s := newSteering(passedSlices{endpoints: map[string]int{}})
@@ -121,5 +137,19 @@ func TestIdleClientOfPodThatIsGoneGetsReset(t *testing.T) {
 		if _, err := io.ReadAll(client); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%s: the client got %v", c.family, err)
 		}
+
+		direct, err := (&net.Dialer{KeepAlive: -1, LocalAddr: &net.TCPAddr{IP: net.ParseIP(c.client)}}).Dial("tcp", pod.Addr().String())
+		must(err)
+		defer direct.Close()
+		// The pod ends without a word, and its address leads elsewhere.
+		run("nft 'add table inet mute; add chain inet mute out { type filter hook output priority -400; }; add rule inet mute out tcp sport 5432 drop'")
+		must(pod.Close())
+		run("ip address del " + c.old + " dev lo; nft delete table inet mute")
+		must(endDirect(t.Context(), sets.New(netip.MustParseAddr(c.old))))
+		must(direct.SetDeadline(time.Now().Add(time.Minute)))
+		if _, err := io.ReadAll(direct); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("%s: the client of a headless Service got %v", c.family, err)
+		}
+		run("test -z \"$(ip route show table all " + c.old + ")\"")
 	}
 }
