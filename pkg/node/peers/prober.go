@@ -163,7 +163,7 @@ func (p *Prober) runRound(ctx context.Context, s *sockets, stalled bool) {
 	}
 	p.avoided.Set(names)
 	for name := range names.Difference(before) {
-		log.G(ctx).WithField("node", name).Info(faults[name] + "; avoiding its pods")
+		log.G(ctx).WithField("node", name).WithField("reason", faults[name]).Info("node does not respond; avoiding its pods")
 	}
 	for name := range before.Difference(names) {
 		log.G(ctx).WithField("node", name).Info("no longer avoiding pods of node")

@@ -80,11 +80,11 @@ func (p *peer) needsTCP() bool {
 func (p *peer) fault() string {
 	switch {
 	case p.state == Silent:
-		return "node does not respond"
+		return "its machine does not answer"
 	case p.path.blocked:
-		return "pod network of node does not respond"
+		return "none of its pods answers"
 	case p.voice.frozen():
-		return "processes of node do not respond"
+		return "its processes are frozen"
 	}
 	return ""
 }
