@@ -70,9 +70,10 @@ func verifyAfterLoss(t *testing.T, s *scenario.Server, bucket scenario.Bucket) {
 }
 
 func listLostImage(t *testing.T, s *scenario.Server) {
-	const image = "localhost/lost:1"
-	s.MustShell(t, "kelp ctr images tag "+scenario.WebImage+" "+image+"; kelp ctr images export --local /root/image.tar "+image)
-	s.MustShell(t, "kelp image import /root/image.tar; find "+scenario.DataDir+"/server/images -type f -delete; kelp crictl rmi "+image)
+	// The node would find the content of an image that it has under another name.
+	image := scenario.SQLiteImage.Name
+	s.ImportStandIns(t, scenario.SQLiteImage)
+	s.MustShell(t, "kelp crictl pull "+image+"; find "+scenario.DataDir+"/server/images -type f -delete; kelp crictl rmi "+image)
 	s.MustKubectl(t, "run", "lost", "--image="+image)
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "cannot get this imported image", "kelp image list")
 }
