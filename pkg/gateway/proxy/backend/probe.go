@@ -61,6 +61,7 @@ func (e *Endpoint) probe() {
 	if answered(err) || e.listed() != e {
 		if e.missed.Swap(0) > 0 {
 			e.setKeepAlive(dialer.KeepAliveConfig)
+			e.stall.since.Store(0) // the network explains the requests that it has missed
 		}
 		e.silent.Store(false)
 		return
