@@ -38,6 +38,7 @@ type replicas struct {
 	node    string        // "" unless all are on it
 	unready bool          // one of them is starting, failing or stopping
 	waiting []*corev1.Pod // those that are starting or failing
+	readyOn []string      // the nodes of the others
 	newest  types.NamespacedName
 	created time.Time // of the newest
 }
@@ -62,6 +63,9 @@ func (p *placement) add(pod *corev1.Pod) {
 	r.unready = r.unready || pod.DeletionTimestamp != nil || !podutil.IsPodReady(pod)
 	if pod.DeletionTimestamp == nil && !podutil.IsPodReady(pod) {
 		r.waiting = append(r.waiting, pod.DeepCopy()) // which keeps no page of the list in memory
+	}
+	if podutil.IsPodReady(pod) {
+		r.readyOn = append(r.readyOn, pod.Spec.NodeName)
 	}
 	if pod.CreationTimestamp.After(r.created) {
 		r.newest, r.created = types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}, pod.CreationTimestamp.Time
@@ -131,7 +135,7 @@ type moves struct {
 	// From is the node of the evicted pod, until its replacement is ready, which should be before Deadline.
 	From     string    `json:"from,omitempty"`
 	Deadline time.Time `json:"deadline,omitzero"`
-	// Failures stay until the replicas are spread or replaced.
+	// Failures stay until a replica is ready on their node, or the ReplicaSet has none.
 	Failures []failure `json:"failures,omitempty"`
 }
 

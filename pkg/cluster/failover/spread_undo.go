@@ -87,12 +87,10 @@ func (s Spreader) review(ctx context.Context, p *placement, past map[types.UID]m
 		case m.From != "" && pod != nil && failed == nil:
 			failed = pod
 			m = m.withFailure(pod, now)
-		case !r.unready && r.count > 1 && r.node == "": // it is spread
-			m.From = ""
-			m.Failures = nil
 		case !r.unready && r.count > 1, now.Sub(m.Deadline) > mostPatience:
 			m.From = ""
 		}
+		m.Failures = slices.DeleteFunc(slices.Clone(m.Failures), func(f failure) bool { return slices.Contains(r.readyOn, f.Node) })
 		next[set] = m
 	}
 	if !maps.EqualFunc(past, next, moves.equal) {
