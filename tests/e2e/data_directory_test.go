@@ -32,7 +32,8 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 
 	s.Apply(t, db.Manifest())
 	db.Query(t, s, "create table marks as select 'before' as text")
-	s.MustShell(t, "mkdir -p /root/scripts /mnt/ssd; kelp packaging /root/scripts; install /root/scripts/kelp-killall.sh /usr/local/sbin")
+	s.MountDisk(t, "/mnt/ssd", "8G")
+	s.MustShell(t, "mkdir -p /root/scripts; kelp packaging /root/scripts; install /root/scripts/kelp-killall.sh /usr/local/sbin")
 	s.RunBlock(t, "operate.md", "move-data", nil)
 	s.AwaitOutputWithin(t, scenario.Ready, "kelp kubectl get pv -o jsonpath={..local.path} | cut -d/ -f1-5", "/mnt/ssd/kelp/storage")
 	db.Query(t, s, "insert into marks values ('after')")
