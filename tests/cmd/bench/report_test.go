@@ -42,7 +42,7 @@ func TestMissingFigureIsNotShownAsZero(t *testing.T) {
 	t.Parallel()
 	tables := Report{Figures: []Figures{{System: "kelp-sqlite"}}, Scale: []ScaleFigures{{Nodes: 1}}}.Table() + new(OutageFigures).table()
 	tables += Report{Single: SingleFigures{Shutdown: 3}, Cluster: &ClusterFigures{}, Floating: &FloatingFigures{}}.Table()
-	if strings.Contains(tables, "| 0") || strings.Contains(tables, "NaN") || strings.Count(tables, "| not measured") != 14 {
+	if strings.Contains(tables, "| 0") || strings.Contains(tables, "NaN") || strings.Count(tables, "| not measured") != 30 {
 		t.Errorf("the tables without figures are\n%s", tables)
 	}
 }
