@@ -105,7 +105,8 @@ func (c contest) hear(now time.Time, m claim) contest {
 	c.confirmed = now
 	c.source = m.source
 	offering := m.from == c.offerer && now.Sub(c.offered) < offerValidity
-	if m.source == direct && (m.offer || !offering) {
+	fromHolder := m.offer || !offering
+	if m.source == direct && fromHolder {
 		c.testimony = c.testimony.hear(now, m.from)
 	}
 	switch {
@@ -235,7 +236,10 @@ func (c contest) free(now time.Time, s situation) bool {
 
 // hearsOthers reports whether the machine has received anything since it began to miss the holder.
 func (c contest) hearsOthers(now time.Time, s situation) bool {
-	return s.ear == nil || s.ear.heard.Sub(c.claimed) >= overdue && now.Sub(s.ear.heard) < quiet
+	if s.ear == nil {
+		return true
+	}
+	return s.ear.heard.Sub(c.claimed) >= overdue && now.Sub(s.ear.heard) < quiet
 }
 
 // mustAsk reports whether the machine has to find out if it can receive.

@@ -55,7 +55,8 @@ func (d *disputes) observe(now time.Time, node string, targets []target, own []S
 			s := before[key].next(now, read(key))
 			d.seen[key] = s
 			holds := slices.Contains(s.report.Held, t.IP)
-			if !involved || now.Sub(s.changed) > beatValidity || !holds && !slices.Contains(s.report.Yielded, t.IP) {
+			disputed := holds || slices.Contains(s.report.Yielded, t.IP)
+			if !involved || !disputed || now.Sub(s.changed) > beatValidity {
 				continue
 			}
 			open = true

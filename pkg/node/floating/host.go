@@ -40,7 +40,8 @@ type link struct {
 // addressNear returns the address of the link in the subnet of another one, or any of that IP family.
 func (l link) addressNear(other netip.Addr) (found netip.Addr) {
 	for _, a := range l.addresses {
-		if a.Contains(other) || !found.IsValid() && a.Addr().Is4() == other.Is4() {
+		firstOfFamily := !found.IsValid() && a.Addr().Is4() == other.Is4()
+		if a.Contains(other) || firstOfFamily {
 			found = a.Addr()
 		}
 	}

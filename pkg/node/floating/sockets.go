@@ -96,7 +96,8 @@ func (s *sockets) get(now time.Time, l link, ip netip.Addr) (*openSocket, error)
 }
 
 func (s *sockets) listen(now time.Time, l link, ipv6 bool) *openSocket {
-	o, listen := &openSocket{opened: now, ear: ear{heard: now}}, listenARP
+	o := &openSocket{opened: now, ear: ear{heard: now}}
+	listen := listenARP
 	if ipv6 {
 		listen = listenNDP
 	}
