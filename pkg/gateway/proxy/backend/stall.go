@@ -31,7 +31,8 @@ func (e *Endpoint) asked(now time.Time) {
 // nothing about the endpoint.
 func (e *Endpoint) ended(now time.Time, responded bool) {
 	last := e.stall.waiting.Add(-1) == 0
-	if responded || last && now.UnixNano()-e.stall.since.Load() < int64(stallTime) {
+	leftEarly := last && now.UnixNano()-e.stall.since.Load() < int64(stallTime)
+	if responded || leftEarly {
 		e.stall.since.Store(0)
 	}
 	if responded {
