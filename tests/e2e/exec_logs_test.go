@@ -49,7 +49,8 @@ func TestExecLogsAttachPortForwardAndWatch(t *testing.T) {
 		scenario.AwaitLine(t, lines, "asked for /followed")
 	})
 	t.Run("attach", func(t *testing.T) {
-		out, err := s.RunInput(t.Context(), "hello\n", hosts.KelpPath, "kubectl", "-n", "talk", "attach", "-i", "talker", "-c", "echo")
+		// containerd connects the input before the output, so the answer to the first line can be lost.
+		out, err := s.Shell(t.Context(), "yes hello | kelp kubectl -n talk attach -i talker -c echo | head -n 1")
 		if err != nil || !strings.Contains(out, "you said: hello") {
 			t.Errorf("attach printed %q, %v", out, err)
 		}
