@@ -43,6 +43,7 @@ type Route struct {
 
 	mu        sync.Mutex
 	histories map[routing.Reason]*history
+	outcomes  outcomes
 }
 
 // NewMetrics returns metrics without requests.

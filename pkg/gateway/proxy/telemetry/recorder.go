@@ -63,6 +63,9 @@ func (r *Recorder) Done() {
 	if r.route.name != noRoute {
 		r.route.active.Dec()
 	}
+	if r.route.name != noRoute && tellsAboutSite(r.status, r.reason) {
+		r.route.addOutcome(r.request, r.status)
+	}
 	r.route.requests.WithLabelValues(code(r.status)).Inc()
 	if r.status != http.StatusSwitchingProtocols {
 		r.route.durations.Observe(duration.Seconds())

@@ -1,0 +1,58 @@
+package routing
+
+import "time"
+
+const (
+	// OutcomesPath is where the ManagementPort serves RecentOutcomes as JSON.
+	OutcomesPath = "/outcomes"
+	// OutcomeWindow is how long the end of a request is recent.
+	OutcomeWindow = 5 * time.Minute
+	// minFailed keeps a single accident from deciding about a quiet site.
+	minFailed = 3
+)
+
+// RecentOutcomes has the outcomes by route, such as Ingress/shop/web.
+type RecentOutcomes map[string]Outcomes
+
+// Outcomes says how the recent requests of a site have ended. A request that is rejected with 4xx says
+// nothing about the site, and does not count.
+type Outcomes struct {
+	Requests int `json:"requests"`
+	Failed   int `json:"failed"` // with 5xx, from a backend or the gateway
+	// Status is that of the newest failure, and SinceFailure its age.
+	Status       int           `json:"status,omitempty"`
+	SinceFailure time.Duration `json:"sinceFailure,omitempty"`
+
+	// Working counts the URLs that work now, and Broken those that have worked and now fail.
+	Working int `json:"working"`
+	Broken  int `json:"broken"`
+	// NeverWorked counts the other URLs that fail. A visitor can make up any number of them, so all that
+	// begin with the same directory are one.
+	NeverWorked int  `json:"neverWorked"`
+	HasWorked   bool `json:"hasWorked"` // any URL, at any time
+}
+
+// Add returns the outcomes together with those of another gateway, which probably saw the same URLs.
+func (o Outcomes) Add(other Outcomes) Outcomes {
+	otherIsNewer := o.Failed == 0 || other.SinceFailure < o.SinceFailure
+	if other.Failed > 0 && otherIsNewer {
+		o.Status = other.Status
+		o.SinceFailure = other.SinceFailure
+	}
+	o.Requests += other.Requests
+	o.Failed += other.Failed
+	o.Working = max(o.Working, other.Working)
+	o.Broken = max(o.Broken, other.Broken)
+	o.NeverWorked = max(o.NeverWorked, other.NeverWorked)
+	o.HasWorked = o.HasWorked || other.HasWorked
+	return o
+}
+
+// MostFailed reports whether most requests have failed.
+func (o Outcomes) MostFailed() bool { return o.Failed >= minFailed && 2*o.Failed > o.Requests }
+
+// SiteFails reports whether most requests have failed, and not only because someone repeats a broken one.
+func (o Outcomes) SiteFails() bool {
+	onlyOnePathFails := o.HasWorked && o.Broken == 0 && o.NeverWorked == 1
+	return o.MostFailed() && !onlyOnePathFails && o.Broken+o.NeverWorked > o.Working
+}
