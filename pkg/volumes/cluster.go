@@ -178,13 +178,6 @@ func (c *Cluster) Gone(ctx context.Context, name string) (bool, error) {
 	return false, err
 }
 
-// IsReady reports whether a node has the condition Ready.
-func IsReady(node *corev1.Node) bool {
-	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
-}
-
 const excludeAnnotation = "backup.kelp.io/exclude"
 
 // excluded reports whether a claim is left out of backups. An invalid value excludes nothing.

@@ -20,6 +20,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -183,7 +184,7 @@ func homesIn(operations map[string]operation.Operation, known map[string][]strin
 func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts, s Search) copies.Node {
 	timeout := cmp.Or(s.Timeout, askTimeout)
 	switch {
-	case IsReady(node):
+	case nodefacts.Ready(node):
 	case machines.IsLost(node):
 		return copies.Node{Err: errors.New("it is declared lost")}
 	default:

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -46,7 +47,7 @@ func lasting(nodes []corev1.Node, machines []registry.Machine) []corev1.Node {
 	for _, m := range machines {
 		ephemeral[m.Name] = m.Ephemeral()
 	}
-	found := slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return ephemeral[n.Name] || !IsReady(&n) })
+	found := slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return ephemeral[n.Name] || !nodefacts.Ready(&n) })
 	if len(found) == 0 {
 		return nodes
 	}
@@ -59,7 +60,7 @@ func emptiest(nodes []corev1.Node, volumes []Volume) (string, error) {
 	for _, v := range volumes {
 		cost[v.Node()]++
 	}
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return !IsReady(&n) })
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return !nodefacts.Ready(&n) })
 	if len(nodes) == 0 {
 		return "", errors.New("no node is ready")
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -150,7 +151,7 @@ func (c *Cluster) likelyTarget(ctx context.Context, found Found, lost string, pl
 		}
 	}
 	for _, name := range candidates {
-		if node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil && IsReady(node) {
+		if node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil && nodefacts.Ready(node) {
 			return name
 		}
 	}
@@ -187,5 +188,5 @@ func (c *Cluster) GoneOrLost(ctx context.Context, name string) (bool, error) {
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}
-	return err == nil && machines.IsLost(node) && !IsReady(node), err
+	return err == nil && machines.IsLost(node) && !nodefacts.Ready(node), err
 }

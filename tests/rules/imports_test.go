@@ -3,6 +3,7 @@ package rules
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -68,6 +69,19 @@ func TestOnePackageWatchesFiles(t *testing.T) {
 	for _, s := range sources(t) {
 		if !s.test() && s.dir != "pkg/internal/watch" && strings.Contains(s.text, `"github.com/fsnotify/fsnotify"`) {
 			t.Errorf("%s imports fsnotify: use pkg/internal/watch, which handles lost events and busy directories", s.path)
+		}
+	}
+}
+
+// The exceptions set the condition, wait for its message, or copy it.
+func TestOnePackageReadsWhetherNodesAreReady(t *testing.T) {
+	t.Parallel()
+	allowed := []string{"pkg/internal/nodefacts/nodefacts.go", "pkg/cluster/failover/replace.go", "pkg/node/kubelet/component.go", "pkg/internal/nodecache/trim.go"}
+	for _, s := range sources(t) {
+		product := strings.HasPrefix(s.path, "pkg/") && !s.test()
+		reads := strings.Contains(s.text, "corev1.NodeReady") || strings.Contains(s.text, "IsNodeReady(")
+		if product && reads && !slices.Contains(allowed, s.path) {
+			t.Errorf("%s reads the condition Ready of a Node: use pkg/internal/nodefacts", s.path)
 		}
 	}
 }

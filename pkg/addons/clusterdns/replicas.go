@@ -13,9 +13,9 @@ import (
 	corehelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/klog/v2"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 const deployment = "coredns"
@@ -57,7 +57,7 @@ func usableNodes(ctx context.Context, nodes []*corev1.Node, spec corev1.PodSpec)
 		_, rejects := corehelpers.FindMatchingUntoleratedTaint(klog.FromContext(ctx), n.Spec.Taints, spec.Tolerations, func(t *corev1.Taint) bool {
 			return t.Effect != corev1.TaintEffectPreferNoSchedule
 		}, false)
-		if err == nil && matches && !rejects && nodeutil.IsNodeReady(n) && !n.Spec.Unschedulable && n.DeletionTimestamp == nil {
+		if err == nil && matches && !rejects && nodefacts.Ready(n) && !n.Spec.Unschedulable && n.DeletionTimestamp == nil {
 			names = append(names, n.Name)
 		}
 	}

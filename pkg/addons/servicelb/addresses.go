@@ -2,11 +2,10 @@ package servicelb
 
 import (
 	"net/netip"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 )
 
@@ -24,24 +23,11 @@ func (v view) nodesFor(s *corev1.Service) []*corev1.Node {
 	}
 	var nodes []*corev1.Node
 	for _, n := range v.nodes {
-		if eligible(n) && (local[n.Name] || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal) {
+		if nodefacts.ServesLoadBalancers(n) && (local[n.Name] || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal) {
 			nodes = append(nodes, n)
 		}
 	}
 	return nodes
-}
-
-// scaleDownTaint marks a node that the cluster autoscaler is about to terminate.
-const scaleDownTaint = "ToBeDeletedByClusterAutoscaler"
-
-func eligible(n *corev1.Node) bool {
-	if slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == scaleDownTaint }) {
-		return false
-	}
-	if _, excluded := n.Labels[corev1.LabelNodeExcludeBalancers]; excluded || n.DeletionTimestamp != nil {
-		return false
-	}
-	return nodeutil.IsNodeReady(n)
 }
 
 // ExternalIPLabel permits kelp to publish the external addresses of an agent. kube-proxy on all nodes

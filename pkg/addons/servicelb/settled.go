@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // settled remembers the Services whose status is complete and correct. Computing their addresses and
@@ -21,7 +23,7 @@ var bothFamilies = []corev1.IPFamily{corev1.IPv4Protocol, corev1.IPv6Protocol}
 func (s *settled) check(nodes []*corev1.Node) {
 	var offered []netip.Addr
 	for _, n := range nodes {
-		if eligible(n) {
+		if nodefacts.ServesLoadBalancers(n) {
 			offered = append(offered, addressesOf(n, bothFamilies)...)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // fleet has the names of the machines by their roles and states.
@@ -38,9 +38,7 @@ func fleetOf(e Evidence) fleet {
 
 // isDown reports whether a node has stopped responding, even if Kubernetes has not noticed that yet.
 func isDown(e Evidence, n *corev1.Node) bool {
-	c := objects.Condition(n, corev1.NodeReady)
-	noHeartbeat := c != nil && c.Status == corev1.ConditionUnknown
-	return noHeartbeat || e.Failover.silent[n.Name]
+	return nodefacts.Unreachable(n) || e.Failover.silent[n.Name]
 }
 
 // left returns how many machines of a group run without the one with a name.

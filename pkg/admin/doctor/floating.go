@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 const stopSuppression = "turn off ARP suppression (neigh_suppress) and port isolation between the nodes"
@@ -30,7 +30,7 @@ func checkFloating(e Evidence) []Finding {
 		case len(a.Claimants) > 1:
 			list = append(list, problem(subjectNetwork, fmt.Sprintf("%s has %d holders: %s", name, len(a.Claimants), strings.Join(a.Claimants, ", ")),
 				"they do not receive each other's ARP or NDP packets, unless one of them stopped within the last minute", stopSuppression))
-		case slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == a.Node && !nodeutil.IsNodeReady(&n) }):
+		case slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == a.Node && !nodefacts.Ready(&n) }):
 			list = append(list, warning(subjectNetwork, fmt.Sprintf("%s stays on node %s, which is not ready", name, a.Node),
 				"if that machine is off, a switch or bridge responds in its place", stopSuppression))
 		case a.Node != "":

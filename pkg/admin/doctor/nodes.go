@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 	versions "k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // checkNodes reports nodes that are not ready or do not accept pods.
@@ -27,7 +27,7 @@ func checkNodes(e Evidence) []Finding {
 	rejected := writeError(e, heartbeats)
 	var silent []string // nodes whose heartbeats the API server rejects
 	for i := range nodes {
-		if rejected != "" && !objects.IsReady(&nodes[i]) && sendsHeartbeats(e, &nodes[i]) {
+		if rejected != "" && !nodefacts.Ready(&nodes[i]) && sendsHeartbeats(e, &nodes[i]) {
 			silent = append(silent, nodes[i].Name)
 			continue
 		}
@@ -67,7 +67,7 @@ func checkNoNodes(e Evidence) Finding {
 
 // sendsHeartbeats reports whether the kubelet of a node is running, as far as this machine can see.
 func sendsHeartbeats(e Evidence, n *corev1.Node) bool {
-	if c := objects.Condition(n, corev1.NodeReady); c == nil || c.Status != corev1.ConditionUnknown {
+	if !nodefacts.Unreachable(n) {
 		return false
 	}
 	if n.Name == e.Config.Node.Name {
@@ -91,7 +91,7 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 		return []Finding{{Level: Note, Subject: subjectNodes, Text: "node " + n.Name + " is about to be removed: an autoscaler has scaled it down"}}
 	}
 	var list []Finding
-	c := objects.Condition(n, corev1.NodeReady)
+	c := nodefacts.Readiness(n)
 	switch {
 	case c == nil:
 		list = append(list, problem(subjectNodes, fmt.Sprintf("node %s is not ready", n.Name), "its kubelet has not reported a status yet", on(n.Name, "kelp doctor")))
@@ -104,7 +104,7 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 		list = append(list, ofNode(e, n, checkNotReady(e, n, c)))
 	}
 	for _, p := range pressures {
-		if c := objects.Condition(n, p.condition); c != nil && c.Status == corev1.ConditionTrue {
+		if c := nodefacts.Condition(n, p.condition); c != nil && c.Status == corev1.ConditionTrue {
 			f := problem(subjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, on(n.Name, p.command))
 			if p.condition == corev1.NodeDiskPressure {
 				f.Next = append(f.Next, deleting("to delete all images that no container uses, also those that are in no registry", on(n.Name, "kelp crictl rmi --prune")))
@@ -124,7 +124,7 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 
 // ofNode returns the finding about a node that is not ready with what it shows and follows from.
 func ofNode(e Evidence, n *corev1.Node, f Finding) Finding {
-	if !slices.ContainsFunc(e.Cluster.Nodes, func(other corev1.Node) bool { return objects.IsReady(&other) }) {
+	if !slices.ContainsFunc(e.Cluster.Nodes, func(other corev1.Node) bool { return nodefacts.Ready(&other) }) {
 		f = f.shows(noReadyNode)
 	}
 	if n.Name == e.Config.Node.Name {

@@ -7,6 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -32,7 +33,7 @@ func observeFailover(ctx context.Context, cfg config.Config, c objects.Cluster) 
 	var running sync.WaitGroup
 	notReady := map[string]bool{}
 	for i := range c.Nodes {
-		notReady[c.Nodes[i].Name] = !objects.IsReady(&c.Nodes[i])
+		notReady[c.Nodes[i].Name] = !nodefacts.Ready(&c.Nodes[i])
 	}
 	running.Go(func() {
 		f.volumes, f.err = cluster.Rescues(ctx, func(node string) bool { return notReady[node] }, volumes.Search{Timeout: dialTimeout})

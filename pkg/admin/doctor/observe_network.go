@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -101,7 +102,7 @@ func kubeletAddress(ip string) string { return net.JoinHostPort(ip, strconv.Itoa
 // podNetworkIP returns the address of a node's flannel interface, which is the first of its pod
 // CIDR. The backend host-gw has no such interface.
 func podNetworkIP(cfg config.Config, n *corev1.Node) string {
-	if cfg.Components.DisableAgent || cfg.Network.Backend != config.BackendVXLAN && cfg.Network.Backend != config.BackendWireGuard || !objects.IsReady(n) {
+	if cfg.Components.DisableAgent || cfg.Network.Backend != config.BackendVXLAN && cfg.Network.Backend != config.BackendWireGuard || !nodefacts.Ready(n) {
 		return ""
 	}
 	if cidr, err := netip.ParsePrefix(n.Spec.PodCIDR); err == nil {
@@ -152,7 +153,7 @@ func observeTunnels(ctx context.Context, client objects.Client, nodes []corev1.N
 	)
 	for i := range nodes[:min(len(nodes), maxNodes)] {
 		n := &nodes[i]
-		if !objects.IsReady(n) {
+		if !nodefacts.Ready(n) {
 			continue
 		}
 		running.Go(func() {

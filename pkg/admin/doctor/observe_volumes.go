@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -34,7 +35,7 @@ func observeStorage(ctx context.Context, cfg config.Config, client objects.Clien
 	}
 	var found []Storage
 	for i := range nodes {
-		if n := &nodes[i]; n.Name == cfg.Node.Name || objects.IsReady(n) && len(found) < maxNodes {
+		if n := &nodes[i]; n.Name == cfg.Node.Name || nodefacts.Ready(n) && len(found) < maxNodes {
 			found = append(found, Storage{Node: n.Name})
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // podGracePeriod is the age from which a pod without progress is a problem.
@@ -85,7 +85,7 @@ func podName(p *corev1.Pod) string { return "pod " + p.Namespace + "/" + p.Name 
 
 // nodeNotReady reports whether the node of a pod exists and is not ready.
 func nodeNotReady(e Evidence, p *corev1.Pod) bool {
-	return slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == p.Spec.NodeName && !objects.IsReady(&n) })
+	return slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == p.Spec.NodeName && !nodefacts.Ready(&n) })
 }
 
 // checkTerminating reports a pod that is still there a minute after its grace period.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // removalTime is how long a terminated node may stay. After that, nothing is going to remove it.
@@ -15,7 +16,7 @@ const removalTime = 15 * time.Minute
 
 // isLeaving reports whether a node is in a normal scale-down.
 func isLeaving(n *corev1.Node, now time.Time) bool {
-	c := objects.Condition(n, corev1.NodeReady)
+	c := nodefacts.Readiness(n)
 	overdue := c != nil && c.Status != corev1.ConditionTrue && now.Sub(c.LastTransitionTime.Time) > removalTime
 	return machines.IsScaledDown(n) && !objects.IsServer(n) && !overdue
 }
@@ -25,7 +26,7 @@ func (e Evidence) withoutLeaving() Evidence {
 	leaving, terminated := map[string]bool{}, map[string]bool{}
 	for i := range e.Cluster.Nodes {
 		if n := &e.Cluster.Nodes[i]; isLeaving(n, e.Now) {
-			leaving[n.Name], terminated[n.Name] = true, !objects.IsReady(n)
+			leaving[n.Name], terminated[n.Name] = true, !nodefacts.Ready(n)
 		}
 	}
 	if len(leaving) > 0 {

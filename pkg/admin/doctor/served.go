@@ -13,10 +13,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // serveDelay is how long a controller may take for a new object.
@@ -160,16 +160,10 @@ func unservedService(e Evidence, s *corev1.Service) (cause string, next []string
 		return "the component servicelb is disabled, and no other controller has assigned an address", []string{"remove servicelb from components.disable, or install another load balancer", look}
 	case conflict != nil && conflict.Status == metav1.ConditionTrue:
 		return conflict.Message, []string{look}
-	case e.Cluster.Errs["nodes"] == "" && !slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return eligible(&n) }):
+	case e.Cluster.Errs["nodes"] == "" && !slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return nodefacts.ServesLoadBalancers(&n) }):
 		return "no node is ready and without the label " + corev1.LabelNodeExcludeBalancers, []string{"kelp kubectl get nodes --show-labels"}
 	case s.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal:
 		return "its externalTrafficPolicy is Local, and no node with a free port has a ready pod of the Service", []string{kubectl(s, "get", "endpointslices", "-l", "kubernetes.io/service-name="+s.Name), look}
 	}
 	return "unknown: servicelb has assigned no address and reports no conflict", []string{componentStatus(names.ServiceLB), componentLog(e, names.ServiceLB), look}
-}
-
-// eligible reports whether servicelb can use the addresses of a node.
-func eligible(n *corev1.Node) bool {
-	_, excluded := n.Labels[corev1.LabelNodeExcludeBalancers]
-	return objects.IsReady(n) && !excluded
 }

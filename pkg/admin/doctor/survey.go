@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // The codes of findings that no component reports. docs/reference/alerts.md describes them.
@@ -93,7 +94,7 @@ func surveyObjects(c objects.Cluster, now time.Time) Survey {
 }
 
 func nodeCode(n *corev1.Node) health.Code {
-	if objects.IsReady(n) {
+	if nodefacts.Ready(n) {
 		return NodePressure
 	}
 	return NodeLost

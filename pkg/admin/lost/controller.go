@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -73,7 +74,7 @@ func (c Controller) Run(ctx context.Context) error {
 }
 
 // HasReturned reports whether a node that is declared lost sends heartbeats again.
-func HasReturned(n *corev1.Node) bool { return machines.IsLost(n) && hasHeartbeat(n) }
+func HasReturned(n *corev1.Node) bool { return machines.IsLost(n) && nodefacts.HasHeartbeat(n) }
 
 // readmit removes the taint when the old pods have stopped, and the data of restored volumes is safe.
 func readmit(ctx context.Context, cluster *volumes.Cluster, n *corev1.Node) error {

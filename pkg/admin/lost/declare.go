@@ -14,8 +14,8 @@ import (
 	"k8s.io/klog/v2"
 	"k8s.io/kubernetes/pkg/util/taints"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // Declare takes the node out of service, and deletes the pods that do not tolerate that. It returns them.
@@ -37,7 +37,7 @@ func (n Node) taint(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case hasHeartbeat(node):
+	case nodefacts.HasHeartbeat(node):
 		return errors.New("it has returned")
 	case machines.IsLost(node):
 		return nil
@@ -74,7 +74,7 @@ func (n Node) CheckTarget(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("read node for the volumes: %w", err)
 	}
-	if name == n.Name || !objects.IsReady(target) {
+	if name == n.Name || !nodefacts.Ready(target) {
 		return fmt.Errorf("node %s cannot take the volumes: name another one that is ready", name)
 	}
 	return nil

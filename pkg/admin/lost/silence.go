@@ -7,17 +7,16 @@ import (
 	"net/netip"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/node/peers"
@@ -121,18 +120,12 @@ func (n Node) observe(ctx context.Context) (signs, error) {
 		return signs{}, err
 	}
 	survey, err := reach.Survey(ctx, n.config, n.documents)
-	s := signs{reached: survey.Reached(n.Name), heartbeat: hasHeartbeat(node)}
+	s := signs{reached: survey.Reached(n.Name), heartbeat: nodefacts.HasHeartbeat(node)}
 	if s.reached {
 		_, err := askKubelet(ctx, n.client, n.Name, "healthz")
 		s.kubelet = err == nil
 	}
 	return s, err
-}
-
-// hasHeartbeat is also true for a node that is not ready: the taint can keep its CNI plugin away.
-func hasHeartbeat(n *corev1.Node) bool {
-	c := objects.Condition(n, corev1.NodeReady)
-	return c != nil && c.Status != corev1.ConditionUnknown
 }
 
 func askKubelet(ctx context.Context, client kubernetes.Interface, node, path string) ([]byte, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -187,14 +188,14 @@ func (c *Cluster) sortNodes() {
 
 func newNode(n *corev1.Node) Node {
 	node := Node{
-		Name: n.Name, Server: objects.IsServer(n), Ready: objects.IsReady(n), State: "not ready",
+		Name: n.Name, Server: objects.IsServer(n), Ready: nodefacts.Ready(n), State: "not ready",
 		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n), Problems: conditionProblems(n),
 	}
 	report, _ := restartreport.Of(n)
 	node.NeedsRestart, node.NeedsReboot = report.NeedsRestart, report.NeedsReboot
 	if node.Ready {
 		node.State = "ready"
-	} else if c := objects.Condition(n, corev1.NodeReady); c != nil && c.Status == corev1.ConditionUnknown {
+	} else if nodefacts.Unreachable(n) {
 		node.State = "unreachable"
 	}
 	if n.Spec.Unschedulable {

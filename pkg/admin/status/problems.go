@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -23,7 +23,7 @@ const maxProblems = 10
 func conditionProblems(n *corev1.Node) []string {
 	var problems []string
 	for _, kind := range []corev1.NodeConditionType{corev1.NodeDiskPressure, corev1.NodeMemoryPressure, corev1.NodePIDPressure} {
-		if c := objects.Condition(n, kind); c != nil && c.Status == corev1.ConditionTrue {
+		if c := nodefacts.Condition(n, kind); c != nil && c.Status == corev1.ConditionTrue {
 			problems = append(problems, fmt.Sprintf("%s: %s", kind, c.Message))
 		}
 	}

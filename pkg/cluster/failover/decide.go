@@ -6,7 +6,8 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
-	nodeutil "k8s.io/kubernetes/pkg/controller/util/node"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 const (
@@ -51,7 +52,7 @@ func (all reports) reachable(nodes []*corev1.Node) []*corev1.Node {
 
 // readiness returns the status of the condition Ready, or "".
 func readiness(n *corev1.Node) corev1.ConditionStatus {
-	if _, c := nodeutil.GetNodeCondition(&n.Status, corev1.NodeReady); c != nil {
+	if c := nodefacts.Readiness(n); c != nil {
 		return c.Status
 	}
 	return ""

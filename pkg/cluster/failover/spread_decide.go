@@ -13,7 +13,8 @@ import (
 	resourcehelper "k8s.io/component-helpers/resource"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	deploymentutil "k8s.io/kubernetes/pkg/controller/deployment/util"
-	nodeutil "k8s.io/kubernetes/pkg/controller/util/node"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 const (
@@ -142,7 +143,7 @@ type moves struct {
 // allow reports whether another move, for the sake of a ready node, cannot be part of a loop. If the
 // scheduler has put the last replacement back, only a node that has become ready since is a reason.
 func (m moves) allow(r replicas, to *corev1.Node, now time.Time) bool {
-	_, ready := nodeutil.GetNodeCondition(&to.Status, corev1.NodeReady)
+	ready := nodefacts.Readiness(to)
 	switch {
 	case now.Sub(ready.LastTransitionTime.Time) < calmTime:
 		return false

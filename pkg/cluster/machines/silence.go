@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 const (
@@ -21,9 +22,7 @@ var scaleDownTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/d
 
 // unreachable reports whether a Node is missing, or its kubelet has stopped reporting.
 func unreachable(n *corev1.Node) bool {
-	return n == nil || slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionUnknown
-	})
+	return n == nil || nodefacts.Unreachable(n)
 }
 
 // mostUnreachable reports whether more than half of the nodes are unreachable. Then the network or the

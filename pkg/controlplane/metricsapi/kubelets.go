@@ -20,6 +20,8 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 	kubelet "k8s.io/kubernetes/pkg/kubelet/client"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 const (
@@ -72,7 +74,7 @@ func (k *kubelets) usageOf(name string) *usage {
 		return stored.(*usage)
 	}
 	node, err := k.nodes.Get(name)
-	if err != nil || unreachable(node) {
+	if err != nil || !nodefacts.HasHeartbeat(node) {
 		return nil
 	}
 	result, _, _ := k.reading.Do(name, func() (any, error) {
@@ -83,16 +85,6 @@ func (k *kubelets) usageOf(name string) *usage {
 		return u, nil
 	})
 	return result.(*usage)
-}
-
-// unreachable reports whether the kubelet of a node has stopped to report its status.
-func unreachable(node *corev1.Node) bool {
-	for _, c := range node.Status.Conditions {
-		if c.Type == corev1.NodeReady {
-			return c.Status == corev1.ConditionUnknown
-		}
-	}
-	return true // it has never reported
 }
 
 // connectionsTo returns how to connect to kubelets, like the API server does for logs and exec.

@@ -11,9 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubetest"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -114,7 +114,7 @@ func TestTrimmedNodesAreSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, ok := trimmed.(*corev1.Node)
-	if !ok || n.Size() > 200 || !nodeutil.IsNodeReady(n) || len(n.Annotations) != 1 {
+	if !ok || n.Size() > 200 || !nodefacts.Ready(n) || len(n.Annotations) != 1 {
 		t.Errorf("of %d bytes remain %d: %+v", node("a").Size(), n.Size(), n)
 	}
 }

@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // withHeld returns the report with those of its addresses that the machine has.
@@ -26,7 +27,7 @@ func (r Report) withHeld(node string, list []Status) Report {
 func claimants(ip netip.Addr, servers map[string]Report, nodes []corev1.Node) []string {
 	var list []string
 	for _, n := range nodes {
-		if nodeutil.IsNodeReady(&n) && slices.Contains(slices.Concat(ReportOf(&n).Held, servers[n.Name].Held), ip) {
+		if nodefacts.Ready(&n) && slices.Contains(slices.Concat(ReportOf(&n).Held, servers[n.Name].Held), ip) {
 			list = append(list, n.Name)
 		}
 	}

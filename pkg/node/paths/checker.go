@@ -14,12 +14,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/node/firewall"
@@ -132,7 +132,7 @@ func (c *Checker) try(ctx context.Context, nodes []*corev1.Node, asked bool) Rep
 func (c *Checker) plan(ctx context.Context, nodes []*corev1.Node, asked bool) (tries []func() Result) {
 	alive, version := map[string]bool{}, ""
 	for _, n := range nodes {
-		alive[n.Name] = nodeutil.IsNodeReady(n) && c.in.PeerState(n.Name) != peers.Silent
+		alive[n.Name] = nodefacts.Ready(n) && c.in.PeerState(n.Name) != peers.Silent
 		if n.Name == c.cfg.Node.Name {
 			alive[n.Name], version = true, n.Status.NodeInfo.KubeletVersion
 		}

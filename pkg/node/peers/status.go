@@ -6,7 +6,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // Message returns the text for the status of the component.
@@ -50,7 +51,7 @@ func (p *Prober) unanswered() (nodes []string, anyAnswer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	nodes, anyAnswer = p.table.unanswered()
-	return slices.DeleteFunc(nodes, func(name string) bool { return !nodeutil.IsNodeReady(p.nodes[name]) }), anyAnswer
+	return slices.DeleteFunc(nodes, func(name string) bool { return !nodefacts.Ready(p.nodes[name]) }), anyAnswer
 }
 
 func firstFew(names []string) string {

@@ -12,12 +12,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	corelisters "k8s.io/client-go/listers/core/v1"
-	nodeutil "k8s.io/kubernetes/pkg/util/node"
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
 )
@@ -127,7 +127,7 @@ func (l *Controller) nodeOf(n *corev1.Node, u apis.Upgrade) Node {
 		report.Answer = restartreport.Answer{}
 	}
 	return Node{
-		Name: n.Name, Server: server, Leader: n.Name == l.opts.Node, Ready: nodeutil.IsNodeReady(n),
+		Name: n.Name, Server: server, Leader: n.Name == l.opts.Node, Ready: nodefacts.Ready(n),
 		Version: n.Status.NodeInfo.KubeletVersion, Failure: failureOf(n, u.UID),
 		Report: report, JoinedLater: n.CreationTimestamp.After(u.CreationTimestamp.Time),
 	}

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -46,7 +46,7 @@ func (c *controller) reach(ctx context.Context, at repository.Location) (reposit
 		return at, err
 	}
 	node, err := c.Kube.CoreV1().Nodes().Get(ctx, at.Server, metav1.GetOptions{})
-	down := err == nil && !volumes.IsReady(node)
+	down := err == nil && !nodefacts.Ready(node)
 	if gone || apierrors.IsNotFound(err) || down {
 		at.Server = c.own.Server
 	}

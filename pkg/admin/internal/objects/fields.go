@@ -7,7 +7,6 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	nodeutil "k8s.io/component-helpers/node/util"
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -40,18 +39,6 @@ func (c *Cluster) DropUnusedLease(kind config.DatastoreKind) {
 func Field(o unstructured.Unstructured, path ...string) string {
 	text, _, _ := unstructured.NestedString(o.Object, path...)
 	return text
-}
-
-// Condition returns a condition of a node, or nil if it is not set.
-func Condition(n *corev1.Node, kind corev1.NodeConditionType) *corev1.NodeCondition {
-	_, c := nodeutil.GetNodeCondition(&n.Status, kind)
-	return c
-}
-
-// IsReady reports whether a node has the condition Ready.
-func IsReady(n *corev1.Node) bool {
-	c := Condition(n, corev1.NodeReady)
-	return c != nil && c.Status == corev1.ConditionTrue
 }
 
 // IsServer reports whether a node runs a control plane.

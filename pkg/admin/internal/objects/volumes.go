@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -20,7 +21,7 @@ import (
 func (c Client) VolumeLister(nodes []corev1.Node, port int) (func(ctx context.Context, node string) (volumedir.Inventory, error), error) {
 	var servers []string
 	for i := range nodes {
-		if n := &nodes[i]; IsServer(n) && IsReady(n) {
+		if n := &nodes[i]; IsServer(n) && nodefacts.Ready(n) {
 			servers = append(servers, net.JoinHostPort(InternalIP(n), strconv.Itoa(port)))
 		}
 	}
