@@ -53,7 +53,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	result, err := s.run(r.Context(), args, env)
+	result, err := s.run(r.Context(), args, append(env, userEnvironment(r.Context())))
 	if err != nil {
 		http.Error(w, fmt.Sprintf("server %s: %v", s.node, err), http.StatusServiceUnavailable)
 		return
