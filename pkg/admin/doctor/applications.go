@@ -3,13 +3,11 @@ package doctor
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"sync"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
@@ -33,11 +31,24 @@ type Applications struct {
 type Tally struct {
 	Total    int      `json:"total"`
 	NotReady []string `json:"notReady,omitempty"`
+	// Failing and Unchecked count some of those that are not ready.
+	Failing   int `json:"failing,omitempty"`
+	Unchecked int `json:"unchecked,omitempty"`
 }
 
-func (t *Tally) add(namespace, name string, ready bool) {
-	if t.Total++; !ready {
-		t.NotReady = append(t.NotReady, namespace+"/"+name)
+func (t *Tally) add(v verdict) {
+	t.Total++
+	name := v.namespace + "/" + v.name
+	switch v.state {
+	case Ready:
+	case Failing: // these are named first
+		t.NotReady = slices.Insert(t.NotReady, t.Failing, name)
+		t.Failing++
+	case Unchecked:
+		t.NotReady = append(t.NotReady, name)
+		t.Unchecked++
+	default:
+		t.NotReady = append(t.NotReady, name)
 	}
 }
 
@@ -49,9 +60,6 @@ func SummarizeApplications(ctx context.Context, cfg config.Config) Applications 
 	e, err := collectApplications(ctx, cfg, summaryTimeout)
 	if err != nil {
 		return Applications{Unknown: err.Error()}
-	}
-	if failed := checkRequests(e); len(failed) > 0 {
-		return Applications{Unknown: failed[0].Text}
 	}
 	return summarize(e)
 }
@@ -65,17 +73,16 @@ func Sites(ctx context.Context, cfg config.Config) (sites []Site, notes []string
 	if cause := e.Cluster.Errs["routes"]; cause != "" {
 		return nil, nil, hint.Wrap(errors.New("list sites: "+cause), "kelp status shows whether kelp runs")
 	}
-	for _, f := range checkRequests(e) {
+	for _, f := range checkUnchecked(e) {
 		notes = append(notes, f.Text)
 	}
-	if e.Traffic.Silent > 0 {
-		notes = append(notes, fmt.Sprintf("the errors of %d of the gateway's pods are unknown", e.Traffic.Silent))
-	}
-	return listSites(e), notes, nil
+	return judgeSites(e), notes, nil
 }
 
+// collectApplications gathers the part of the doctor's evidence that the verdicts need.
 func collectApplications(ctx context.Context, cfg config.Config, limit time.Duration) (Evidence, error) {
-	if server, err := bundle.Installed(cfg.Paths()); err == nil && !server {
+	server, err := bundle.Installed(cfg.Paths())
+	if err == nil && !server {
 		return Evidence{}, hint.Wrap(errors.New("this machine is not a server"), "run this command on a server")
 	}
 	client, err := objects.Connect(cfg, true)
@@ -85,47 +92,35 @@ func collectApplications(ctx context.Context, cfg config.Config, limit time.Dura
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	e := Evidence{Now: time.Now(), Config: cfg, Server: true, Cluster: client.ListApplications(limited)}
+	var running sync.WaitGroup
+	running.Go(func() { e.Failover.silent = SilentNodes(ctx, cfg, e.Cluster.Nodes) })
 	e.Traffic = observeTraffic(ctx, cfg, client, e.Cluster)
+	running.Wait()
 	return e.withoutLeaving(), nil
 }
 
 func summarize(e Evidence) Applications {
-	a := Applications{Workloads: tallyWorkloads(e.Cluster)}
-	for _, s := range listSites(e) {
-		a.Sites.add(s.Namespace, s.Name, s.State == SiteReady)
+	if failed := checkRequests(e); len(failed) > 0 {
+		return Applications{Unknown: failed[0].Text}
 	}
-	for _, c := range e.Cluster.Claims {
-		a.Claims.add(c.Namespace, c.Name, c.Status.Phase == corev1.ClaimBound)
+	a := Applications{Workloads: tallyWorkloads(e)}
+	for _, s := range judgeSites(e) {
+		a.Sites.add(s.verdict())
 	}
-	found := slices.Concat(checkPods(e), checkServed(e), checkSites(e), checkWebsites(e), checkTLSSecrets(e), checkManifests(e), checkCharts(e),
-		checkDNSPolicies(e), checkDeletions(e))
-	r := Report{Findings: found}.causesFirst(e)
+	for _, v := range judgeClaims(e) {
+		a.Claims.add(v)
+	}
+	r := Report{Findings: run(e, applicationChecks)}.causesFirst(e)
 	a.Problems = r.Count(Problem) + r.Count(Warning)
 	return a
 }
 
-// tallyWorkloads counts what should run outside of kelp's namespaces, and Jobs that have failed.
-func tallyWorkloads(c objects.Cluster) (t Tally) {
-	add := func(o metav1.Object, ready bool) {
-		if o.GetNamespace() != metav1.NamespaceSystem && o.GetNamespace() != routing.Namespace && o.GetDeletionTimestamp() == nil {
-			t.add(o.GetNamespace(), o.GetName(), ready)
-		}
-	}
-	for _, w := range workloadsOf(c) {
-		if w.wanted > 0 {
-			add(w, w.ready >= max(w.wanted, w.created) && w.failure == "")
-		}
-	}
-	for i := range c.Jobs {
-		if jobFailure(&c.Jobs[i], c.CronJobs) != nil {
-			add(&c.Jobs[i], false)
-		}
-	}
-	for i := range c.Pods {
-		p := &c.Pods[i]
-		counted := slices.Contains([]string{"ReplicaSet", "StatefulSet", "DaemonSet", "Job"}, controllerOf(p).Kind)
-		if !counted && p.Status.Phase != corev1.PodSucceeded {
-			add(p, podutil.IsPodReady(p))
+// tallyWorkloads counts the workloads of users, and those of kelp's namespaces that fail.
+func tallyWorkloads(e Evidence) (t Tally) {
+	for _, v := range judgeWorkloads(e) {
+		ofUser := v.namespace != metav1.NamespaceSystem && v.namespace != routing.Namespace
+		if ofUser || v.alert.Code != "" {
+			t.add(v.verdict)
 		}
 	}
 	return t

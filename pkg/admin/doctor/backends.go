@@ -99,7 +99,7 @@ func (x *backends) checkPort(s *corev1.Service, portName string, pod *corev1.Pod
 	}
 	patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/ports/%d/targetPort","value":%s}]`, i, port)
 	f.Next = []string{kubectl(pod, "logs", pod.Name), advice + kubectl(s, "patch", "service", s.Name, "--type=json", "-p", patch)}
-	return []Finding{f.follows(podsDown(pod))}
+	return []Finding{f.withLogsOf(pod).follows(podsDown(pod))}
 }
 
 func (x *backends) checkPolicies(s *corev1.Service, pod *corev1.Pod, port int32) []Finding {

@@ -13,9 +13,9 @@ import (
 // itself.
 const minCADays = 180
 
-// renewalOverdue reports whether kelp should have renewed a certificate: it does when a third of
+// RenewalOverdue reports whether kelp should have renewed a certificate: it does when a third of
 // the lifetime remains.
-func renewalOverdue(c pki.Status, now time.Time) bool {
+func RenewalOverdue(c pki.Status, now time.Time) bool {
 	return c.NotAfter.Sub(now) < c.NotAfter.Sub(c.NotBefore)/4
 }
 
@@ -64,7 +64,7 @@ func checkCertificate(e Evidence, c pki.Status) []Finding {
 	case c.NotAfter.IsZero(): // missing: kelp issues it at the next start
 	case c.DaysLeft < 0:
 		return []Finding{problem(subjectCertificates, fmt.Sprintf("certificate %s expired %d days ago", c.Name, -c.DaysLeft), notRenewed(e), rotate)}
-	case renewalOverdue(c, e.Now):
+	case RenewalOverdue(c, e.Now):
 		return []Finding{warning(subjectCertificates, fmt.Sprintf("certificate %s expires in %d days", c.Name, c.DaysLeft), notRenewed(e), rotate)}
 	case c.NotBefore.After(e.Now):
 		return []Finding{problem(subjectCertificates, fmt.Sprintf("certificate %s is not valid before %s", c.Name, c.NotBefore.Format(time.RFC3339)), "the clock of this machine is behind, or was ahead when the certificate was issued", "timedatectl", "if the clock is correct: "+rotate)}

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"time"
@@ -38,9 +37,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	}, false)
 	var running sync.WaitGroup
 	running.Go(func() {
-		e.Host = before(ctx, host, []Finding{
-			problem(subjectMachine, "the checks of this machine did not finish", errDisk.Error(), "dmesg --level=err,warn | tail"),
-		})
+		e.Host = before(ctx, host, []Finding{unfinishedChecks(e.Load)})
 	})
 	running.Go(func() { e.Disks = before(ctx, func() []health.Problem { return surveyDisks(dataDirs(cfg)...) }, nil) })
 	running.Go(func() { e.LacksISCSI = before(ctx, lacksISCSI, false) })
@@ -68,7 +65,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	if e.Server {
 		running.Go(func() { e.Peers = before(ctx, func() []reach.Peer { return reach.Peers(ctx, cfg) }, nil) })
 		running.Go(func() {
-			e.Datastore = before(ctx, func() Datastore { return observeDatastore(ctx, cfg) }, Datastore{Err: errDisk.Error()})
+			e.Datastore = before(ctx, func() Datastore { return observeDatastore(ctx, cfg) }, Datastore{Err: whyLate(e.Load).Error()})
 		})
 	}
 	client, err := try(ctx, func() (objects.Client, error) { return objects.Connect(cfg, e.Server) })
@@ -81,8 +78,6 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	e.Floating = floating.Statuses(cfg.Paths(), e.Cluster.Nodes)
 	return e
 }
-
-var errDisk = errors.New("a disk or a network file system does not respond")
 
 // before returns the result of read, or late if ctx is done before. Reading from a disk that does not
 // respond cannot be canceled.
@@ -97,7 +92,7 @@ func before[T any](ctx context.Context, read func() T, late T) T {
 	}
 }
 
-// try is like before, for functions that can fail. It returns errDisk if ctx is done before.
+// try is like before, for functions that can fail. It returns an error if ctx is done before.
 func try[T any](ctx context.Context, read func() (T, error)) (T, error) {
 	type result struct {
 		value T
@@ -106,7 +101,7 @@ func try[T any](ctx context.Context, read func() (T, error)) (T, error) {
 	r := before(ctx, func() result {
 		value, err := read()
 		return result{value, err}
-	}, result{err: errDisk})
+	}, result{err: whyLate(observeLoad())})
 	return r.value, r.err
 }
 

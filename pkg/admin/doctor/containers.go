@@ -26,7 +26,7 @@ func checkWaiting(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (Finding,
 	case "InvalidImageName":
 		return problem(subjectPods, text, fmt.Sprintf("%q is not a valid image name", s.Image), describe("pod", p)), w.Reason
 	case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
-		return problem(subjectPods, text, cmp.Or(w.Message, w.Reason), describe("pod", p)), w.Reason
+		return problem(subjectPods, text, cmp.Or(innermost(w.Message), w.Reason), describe("pod", p)), w.Reason
 	case "CrashLoopBackOff":
 		return checkCrash(e, p, s, s.LastTerminationState.Terminated)
 	}
@@ -37,8 +37,14 @@ func checkWaiting(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (Finding,
 // something that the container needs starts later. t may be nil.
 func checkCrash(e Evidence, p *corev1.Pod, s corev1.ContainerStatus, t *corev1.ContainerStateTerminated) (Finding, string) {
 	cause := failedProbe(e, p, "Liveness", "Startup")
+	var probes []string
+	if cause != "" {
+		probes = describeProbes(p, s.Name, "liveness")
+	}
 	switch {
 	case t == nil:
+	case t.Reason == "StartError":
+		cause = "it could not be started: " + innermost(t.Message)
 	case t.Reason == "OOMKilled":
 		cause = "OOMKilled: it used more memory than its limit"
 	case cause != "":
@@ -49,10 +55,35 @@ func checkCrash(e Evidence, p *corev1.Pod, s corev1.ContainerStatus, t *corev1.C
 		cause = fmt.Sprintf("it exited with status %d", t.ExitCode)
 	}
 	logs := kubectl(p, "logs", p.Name, "-c", s.Name, "--previous")
+	f := problem(subjectPods, fmt.Sprintf("%s: container %s is in a crash loop (%d restarts)", podName(p), s.Name, s.RestartCount), cause, logs)
+	f = f.withLog(p, s, true)
+	f.Details = probes
 	if s.RestartCount < 2 {
-		return warning(subjectPods, fmt.Sprintf("%s: container %s crashed and is being restarted", podName(p), s.Name), cause, logs), "crash"
+		f.Level = Warning
+		f.Text = fmt.Sprintf("%s: container %s crashed and is being restarted", podName(p), s.Name)
+		return f, "crash"
 	}
-	return problem(subjectPods, fmt.Sprintf("%s: container %s is in a crash loop (%d restarts)", podName(p), s.Name, s.RestartCount), cause, logs), "crash loop"
+	return f, "crash loop"
+}
+
+// runtimeWrappers matches what the kubelet, containerd and the runtime put around the cause of an error.
+var runtimeWrappers = regexp.MustCompile(`^((?i:failed to) (create|start|generate) [a-z ]*(container|task|sandbox|spec|opts)( "?[0-9a-f]{64}"?)?: |` +
+	`rpc error: code = \w+ desc = |OCI runtime \w+ failed: |\w+ create failed: |unable to start container process: |error during container init: )+|: unknown$`)
+
+// innermost returns an error of the runtime without its wrappers.
+func innermost(message string) string { return runtimeWrappers.ReplaceAllString(message, "") }
+
+// milliMemory returns the cause for a pod with a memory limit such as 512m, or "". The errors of the
+// runtime for it are about other things.
+func milliMemory(p *corev1.Pod) string {
+	const leastMemory = 1 << 20
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		limit := c.Resources.Limits.Memory()
+		if !limit.IsZero() && limit.Value() < leastMemory {
+			return fmt.Sprintf("the memory limit of container %s is %s, which is %d bytes: write Mi or Gi, since m means a thousandth", c.Name, limit, limit.Value())
+		}
+	}
+	return ""
 }
 
 // importImage returns how to get an image onto the node of a pod without a registry.

@@ -81,6 +81,10 @@ func checkUnresponsive(e Evidence) Finding {
 		return problem(subjectDatastore, text, cause, "check that it is running and reachable from this machine", journal(e))
 	case fault.Text != "":
 		return problem(subjectDatastore, text, fault.Text, append(slices.Clone(fault.Next), componentLog(e, names.Datastore))...)
+	case mostServersFail(e):
+		failed := serverFailures(e)
+		cause = fmt.Sprintf("%d of %d servers do not respond, so etcd has no quorum here: %s", len(failed), len(e.Servers)+1, strings.Join(failed, "; "))
+		return problem(subjectDatastore, text, cause, afterLossOfQuorum(e)...)
 	case d.NoLeader && len(e.Servers) > 0:
 		cause = noLeader(e)
 	case len(slow) > 0 && stalls(e):
@@ -88,8 +92,11 @@ func checkUnresponsive(e Evidence) Finding {
 	case len(e.Load.shortages()) > 0 && strings.Contains(d.Err, "deadline"):
 		return problem(subjectDatastore, text, slowCause(e)+"; "+d.Err, busyProcesses, componentLog(e, names.Datastore))
 	}
+	if d.Kind == config.DatastoreEtcd && len(e.Servers) > 0 {
+		return problem(subjectDatastore, text, cause, componentLog(e, names.Datastore), "on the other servers, which may work without this one: kelp doctor")
+	}
 	if d.Kind == config.DatastoreEtcd {
-		return problem(subjectDatastore, text, cause, componentLog(e, names.Datastore), "if most servers are permanently lost: "+resetCluster(e))
+		return problem(subjectDatastore, text, cause, componentLog(e, names.Datastore), "if it has other members that are permanently lost: "+resetCluster(e))
 	}
 	return problem(subjectDatastore, text, cause, append(repairSteps(e, health.DatastoreFault(cause)), componentLog(e, names.Datastore), command("df", "-h", e.Config.Paths().SQLite))...)
 }

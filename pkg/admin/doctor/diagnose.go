@@ -1,8 +1,6 @@
 package doctor
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -30,6 +28,35 @@ const (
 	subjectVolumes      = "volumes"
 )
 
+// check returns the findings about one subject.
+type check func(Evidence) []Finding
+
+var (
+	// machineChecks also work without the API.
+	machineChecks = []check{
+		checkKelp, checkBoot, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts,
+		checkHiddenListeners, checkFloating,
+	}
+	clusterChecks = []check{
+		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkSearchDomains, checkStorage, checkImages, checkVolumeBackups,
+	}
+	// applicationChecks are those that kelp status counts.
+	applicationChecks = []check{
+		checkDNSPolicies, checkPods, checkServed, checkSites, checkWebsites, checkTLSSecrets, checkDeletions, checkManifests, checkCharts, checkSilences,
+	}
+	furtherChecks = []check{
+		checkFailover, checkLonghorn, checkRoleSelectors, checkOtherLoadBalancers, checkClosedServices, checkSnapshots, checkUpgradeRequests,
+		checkUnchecked,
+	}
+)
+
+func run(e Evidence, checks []check) (list []Finding) {
+	for _, check := range checks {
+		list = append(list, check(e)...)
+	}
+	return list
+}
+
 // Diagnose returns what is wrong according to the evidence.
 func Diagnose(e Evidence) Report {
 	e = e.withoutLeaving()
@@ -38,21 +65,12 @@ func Diagnose(e Evidence) Report {
 	if restartsItself(e) { // the ports are its own
 		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return strings.HasPrefix(f.Subject, "port") })
 	}
-	for _, check := range []func(Evidence) []Finding{checkKelp, checkBoot, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts, checkHiddenListeners, checkFloating} {
-		r.Findings = append(r.Findings, check(e)...)
-	}
+	r.Findings = append(r.Findings, run(e, machineChecks)...)
 	if !e.API.Available() {
 		r.Findings = append(r.Findings, unknown(subjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
 		return r.causesFirst(e)
 	}
-	for _, check := range []func(Evidence) []Finding{
-		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkDNSPolicies, checkSearchDomains,
-		checkStorage, checkImages, checkVolumeBackups, checkPods, checkFailover, checkLonghorn, checkRoleSelectors,
-		checkServed, checkOtherLoadBalancers, checkSites, checkWebsites, checkTLSSecrets, checkClosedServices, checkDeletions,
-		checkManifests, checkCharts, checkSnapshots, checkUpgradeRequests, checkRequests,
-	} {
-		r.Findings = append(r.Findings, check(e)...)
-	}
+	r.Findings = append(r.Findings, run(e, slices.Concat(clusterChecks, applicationChecks, furtherChecks))...)
 	r.Findings = withoutContradicted(e, r.Findings)
 	return r.causesFirst(e)
 }
@@ -66,13 +84,4 @@ func withoutContradicted(e Evidence, list []Finding) []Finding {
 		subjectMachine: len(e.Disks) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
 	}
 	return slices.DeleteFunc(list, func(f Finding) bool { return f.Level == Good && faulty[f.Subject] })
-}
-
-// checkRequests reports objects that could not be listed.
-func checkRequests(e Evidence) []Finding {
-	var list []Finding
-	for _, resource := range slices.Sorted(maps.Keys(e.Cluster.Errs)) {
-		list = append(list, unknown(subjectCluster, fmt.Sprintf("cannot list %s: %s", resource, e.Cluster.Errs[resource])))
-	}
-	return list
 }

@@ -305,11 +305,11 @@ func TestDatastore(t *testing.T) {
 		"no leader": {func(e *Evidence) {
 			e.Datastore = Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
 			e.Servers = []Connection{{Node: "b", Err: "i/o timeout"}, {Node: "c", Silent: true}}
-		}, Problem, []string{"datastore: the datastore does not respond", "etcd has no leader: most servers are down or unreachable: b: i/o timeout; c accepts connections, but does not respond", "permanently lost"}},
+		}, Problem, []string{"datastore: the datastore does not respond", "2 of 3 servers do not respond, so etcd has no quorum here: b: i/o timeout; c accepts connections, but does not respond", "permanently lost"}},
 		"no leader, reachable servers": {func(e *Evidence) {
 			e.Datastore = Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
 			e.Servers = []Connection{{Node: "b"}, {Node: "c"}}
-		}, Problem, []string{"datastore: the datastore does not respond", "etcd has no leader, although 2 of 2 other servers respond", "2380/tcp"}},
+		}, Problem, []string{"datastore: the datastore does not respond", "etcd has no leader here, although 2 of 2 other servers respond", "2380/tcp"}},
 		"no leader of a single member": {func(e *Evidence) {
 			e.Datastore = Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timed out", Fsync: 4 * time.Second}
 		}, Problem, []string{"datastore: the datastore does not respond", "the disk is slow", "timed out"}},

@@ -98,7 +98,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		"alone: main, third|about 30s":         {servers("worker", "third")}, // the third has no kubelet
 		"if main fails|loses quorum":           {servers("worker", "third"), dead},
 
-		"1 of 1 pods are on unreachable|move within about 30s: shop/web-0|worker responds to no server": {dead},
+		"move within about 30s: shop/web-0|worker responds to no server|shop/web has no ready pod": {dead},
 
 		"move in about 4m: shop/web-0":           {unreachable},
 		"already have a replacement":             {dead, pod(func(p *corev1.Pod) { p.DeletionTimestamp = new(ago(0)) })},

@@ -21,7 +21,9 @@ func checkFloating(e Evidence) []Finding {
 	}
 	var list []Finding
 	held := 0
+	down := fleetOf(e).down
 	for _, a := range e.Floating {
+		a.Claimants = slices.DeleteFunc(slices.Clone(a.Claimants), down.Has) // a dead machine cannot take back its claim
 		name := fmt.Sprintf("floating address %s (%s)", a.Address, a.Purpose())
 		switch {
 		case a.MAC != "":
@@ -29,7 +31,7 @@ func checkFloating(e Evidence) []Finding {
 				"remove the address from that machine and from the range of your DHCP server, or use another address"))
 		case len(a.Claimants) > 1:
 			list = append(list, problem(subjectNetwork, fmt.Sprintf("%s has %d holders: %s", name, len(a.Claimants), strings.Join(a.Claimants, ", ")),
-				"they do not receive each other's ARP or NDP packets, unless one of them stopped within the last minute", stopSuppression))
+				"they do not receive each other's ARP or NDP packets", stopSuppression))
 		case slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == a.Node && !nodefacts.Ready(&n) }):
 			list = append(list, warning(subjectNetwork, fmt.Sprintf("%s stays on node %s, which is not ready", name, a.Node),
 				"if that machine is off, a switch or bridge responds in its place", stopSuppression))

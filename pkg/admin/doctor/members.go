@@ -46,8 +46,11 @@ func checkMembers(e Evidence) []Finding {
 	}
 	quorum := total/2 + 1
 	switch left := total - unreachable; {
+	case total > 0 && left < quorum && othersMayHaveQuorum(e):
+		list = append(list, problem(subjectDatastore, "this server is cut off from the leader of etcd", "other servers respond, and may work without it",
+			"on the other servers: kelp doctor", "allow 2379/tcp and 2380/tcp between all servers").shows(datastoreDown))
 	case total > 0 && left < quorum:
-		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd lost quorum: %d of %d voters are unreachable", unreachable, total), "", "start kelp on them; if they are permanently lost, run on a remaining server: "+resetCluster(e)).shows(datastoreDown))
+		list = append(list, problem(subjectDatastore, fmt.Sprintf("etcd lost quorum: %d of %d voters are unreachable", unreachable, total), "", afterLossOfQuorum(e)...).shows(datastoreDown))
 	case unreachable > 0 && left == quorum:
 		list = append(list, warning(subjectDatastore, fmt.Sprintf("%d of %d etcd voters are unreachable: etcd loses quorum if another one fails", unreachable, total), "", "kelp etcd members"))
 	case total == 2:
@@ -60,13 +63,48 @@ func checkMembers(e Evidence) []Finding {
 	return list
 }
 
+// othersMayHaveQuorum reports whether anything speaks against a lost quorum: another member has a leader,
+// or most servers respond.
+func othersMayHaveQuorum(e Evidence) bool {
+	hasLeader := func(m voters.Member) bool {
+		return m.Name != e.Config.Node.Name && m.Reachable && m.Problem == "" && !m.Learner
+	}
+	if slices.ContainsFunc(e.Datastore.Members, hasLeader) {
+		return true
+	}
+	return len(e.Servers) > 0 && !mostServersFail(e)
+}
+
+// mostServersFail reports whether this server reaches no majority of the servers. Those that are known
+// as learners do not count.
+func mostServersFail(e Evidence) bool {
+	all := 1
+	failed := 0
+	for _, c := range e.Servers {
+		if slices.ContainsFunc(e.Datastore.Members, func(m voters.Member) bool { return m.Name == c.Node && m.Learner }) {
+			continue
+		}
+		all++
+		if !c.responds() {
+			failed++
+		}
+	}
+	return failed > 0 && 2*failed >= all
+}
+
+// afterLossOfQuorum returns the advice for a server that reaches no majority. It cannot tell whether the
+// others are down, or work without it.
+func afterLossOfQuorum(e Evidence) []string {
+	return []string{
+		"start kelp on the other servers; if they run, this server is cut off: repair its network, and reset nothing",
+		"only if they are permanently lost, run on a remaining server: " + resetCluster(e),
+	}
+}
+
 // noLeader returns why etcd has no leader, according to the connections to the other servers.
 func noLeader(e Evidence) string {
 	failed := serverFailures(e)
-	if all := len(e.Servers) + 1; 2*len(failed) >= all {
-		return "etcd has no leader: most servers are down or unreachable: " + strings.Join(failed, "; ")
-	}
-	return fmt.Sprintf("etcd has no leader, although %d of %d other servers respond: an election is in progress, or 2379/tcp and 2380/tcp are blocked between servers", len(e.Servers)-len(failed), len(e.Servers))
+	return fmt.Sprintf("etcd has no leader here, although %d of %d other servers respond: an election is in progress, or 2379/tcp and 2380/tcp are blocked between servers", len(e.Servers)-len(failed), len(e.Servers))
 }
 
 // serverFailures describes the other servers that do not respond.

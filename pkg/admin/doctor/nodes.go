@@ -106,6 +106,7 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 	for _, p := range pressures {
 		if c := nodefacts.Condition(n, p.condition); c != nil && c.Status == corev1.ConditionTrue {
 			f := problem(subjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, on(n.Name, p.command))
+			f.Next = append(f.Next, "if enough is free again, the kubelet still waits five minutes; to end that: "+on(n.Name, "systemctl restart "+unitOf(e, n.Name)))
 			if p.condition == corev1.NodeDiskPressure {
 				f.Next = append(f.Next, deleting("to delete all images that no container uses, also those that are in no registry", on(n.Name, "kelp crictl rmi --prune")))
 			}

@@ -4,8 +4,11 @@ import (
 	"context"
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -44,4 +47,22 @@ func observeFailover(ctx context.Context, cfg config.Config, c objects.Cluster) 
 	}
 	running.Wait()
 	return f
+}
+
+// SilentNodes returns the nodes that have stopped to answer the servers. Kubernetes notices that 40
+// seconds later. It works only on a server.
+func SilentNodes(ctx context.Context, cfg config.Config, nodes []corev1.Node) map[string]bool {
+	if len(nodes) < 2 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	documents := state.Open(cfg)
+	defer documents.Close()
+	survey, _ := reach.Survey(ctx, cfg, documents) // without it, heartbeats show an outage
+	silent := map[string]bool{}
+	for _, n := range nodes {
+		silent[n.Name] = survey.Silent(n.Name)
+	}
+	return silent
 }

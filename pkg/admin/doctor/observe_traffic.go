@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
@@ -23,17 +24,23 @@ import (
 )
 
 const (
-	trafficTimeout = 1500 * time.Millisecond
+	trafficTimeout = 2500 * time.Millisecond
 	parallelDials  = 64
 )
 
 // Traffic is what happens between the gateway and the pods of sites.
 type Traffic struct {
-	Errors routing.RecentErrors
-	Silent int // pods of the gateway whose errors are unknown
+	Errors   routing.RecentErrors
+	Outcomes routing.RecentOutcomes
+	// Asked counts pods of the gateway, and Silent those that gave no answer. Err is why one did not.
+	Asked, Silent int
+	Err           string
 	// Refused has the endpoints on whose port nothing listens.
 	Refused map[objects.Endpoint]bool
 }
+
+// unknown reports whether no gateway has said what visitors get.
+func (t Traffic) unknown() bool { return t.Asked > 0 && t.Silent == t.Asked }
 
 func observeTraffic(ctx context.Context, cfg config.Config, client objects.Client, c objects.Cluster) (t Traffic) {
 	if len(c.Websites) == 0 {
@@ -42,7 +49,7 @@ func observeTraffic(ctx context.Context, cfg config.Config, client objects.Clien
 	ctx, cancel := context.WithTimeout(ctx, trafficTimeout)
 	defer cancel()
 	var running sync.WaitGroup
-	running.Go(func() { t.Errors, t.Silent = askGateways(ctx, client, readyGateways(c)) })
+	running.Go(func() { t.askGateways(ctx, client, readyGateways(c)) })
 	if !cfg.Components.DisableAgent { // only nodes reach pods
 		t.Refused = refusingEndpoints(ctx, cfg.Network.ClusterCIDRs, c.Websites)
 	}
@@ -60,35 +67,64 @@ func readyGateways(c objects.Cluster) (pods []*corev1.Pod) {
 	return pods
 }
 
-// askGateways adds up the errors of the first pods. Those of earlier releases do not tell them.
-func askGateways(ctx context.Context, client objects.Client, pods []*corev1.Pod) (sum routing.RecentErrors, silent int) {
-	answers := make([][]byte, len(pods))
+// gatewayAnswer is what a pod of the gateway has seen recently.
+type gatewayAnswer struct {
+	errors   routing.RecentErrors
+	outcomes routing.RecentOutcomes
+	err      error
+}
+
+// askGateways adds up the answers of the first pods.
+func (t *Traffic) askGateways(ctx context.Context, client objects.Client, pods []*corev1.Pod) {
+	answers := make([]gatewayAnswer, min(len(pods), maxNodes))
 	var running sync.WaitGroup
-	for i, p := range pods[:min(len(pods), maxNodes)] {
+	for i := range answers {
 		running.Go(func() {
-			request := client.Kube.CoreV1().Pods(p.Namespace).ProxyGet("http", p.Name, strconv.Itoa(routing.ManagementPort), routing.ErrorsPath, nil)
-			if body, err := request.DoRaw(ctx); err == nil {
-				answers[i] = body
+			a := &answers[i]
+			a.err = askGateway(ctx, client, pods[i], routing.OutcomesPath, &a.outcomes)
+			if a.err == nil {
+				a.err = askGateway(ctx, client, pods[i], routing.ErrorsPath, &a.errors)
 			}
 		})
 	}
 	running.Wait()
-	sum = routing.RecentErrors{}
-	for _, body := range answers {
-		var one routing.RecentErrors
-		if json.Unmarshal(body, &one) != nil {
-			silent++
+	t.Errors = routing.RecentErrors{}
+	t.Outcomes = routing.RecentOutcomes{}
+	for _, a := range answers {
+		t.add(a)
+	}
+}
+
+// askGateway reads an answer. A pod of an earlier release lacks some paths, and leaves it empty.
+func askGateway(ctx context.Context, client objects.Client, p *corev1.Pod, path string, answer any) error {
+	body, err := client.Kube.CoreV1().Pods(p.Namespace).ProxyGet("http", p.Name, strconv.Itoa(routing.ManagementPort), path, nil).DoRaw(ctx)
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, answer)
+}
+
+func (t *Traffic) add(a gatewayAnswer) {
+	t.Asked++
+	if a.err != nil {
+		t.Silent++
+		t.Err = a.err.Error()
+		return
+	}
+	for route, seen := range a.outcomes {
+		t.Outcomes[route] = t.Outcomes[route].Add(seen)
+	}
+	for route, counts := range a.errors {
+		if t.Errors[route] == nil {
+			t.Errors[route] = map[routing.Reason]int{}
 		}
-		for route, counts := range one {
-			if sum[route] == nil {
-				sum[route] = map[routing.Reason]int{}
-			}
-			for reason, n := range counts {
-				sum[route][reason] += n
-			}
+		for reason, n := range counts {
+			t.Errors[route][reason] += n
 		}
 	}
-	return sum, silent
 }
 
 // refusingEndpoints connects to the ready endpoints, and sends nothing. Users can put any address into

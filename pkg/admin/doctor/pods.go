@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ func checkPods(e Evidence) []Finding {
 		p := &e.Cluster.Pods[i]
 		if f, kind := checkPod(e, p); kind != "" {
 			key := owner(p) + " " + kind
+			f.Cause = cmp.Or(milliMemory(p), f.Cause)
 			if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
 				key, f.name = p.Namespace+" "+kind, owner(p)
 			}
@@ -119,8 +121,9 @@ func checkInit(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (Finding, st
 	if age <= readyDelay+probeDelays(p, s) {
 		return Finding{}, ""
 	}
-	cause := fmt.Sprintf("it has been running for %s: its log may say what it waits for", duration.HumanDuration(age))
-	return warning(subjectPods, podName(p)+" waits for its init container "+s.Name, cause, kubectl(p, "logs", p.Name, "-c", s.Name, "--tail=20"), describe("pod", p)), "init"
+	cause := "it has been running for " + duration.HumanDuration(age)
+	f := warning(subjectPods, podName(p)+" waits for its init container "+s.Name, cause, kubectl(p, "logs", p.Name, "-c", s.Name, "--tail=20"), describe("pod", p))
+	return f.withLog(p, s, false), "init"
 }
 
 // checkStarting reports a pod that has a node, but no containers yet.
@@ -140,7 +143,7 @@ func checkStarting(e Evidence, p *corev1.Pod) (Finding, string) {
 	age := e.Now.Sub(p.CreationTimestamp.Time)
 	switch {
 	case message != "":
-		return problem(subjectPods, text, message, describe("pod", p)), "starting"
+		return problem(subjectPods, text, innermost(message), describe("pod", p)), "starting"
 	case age > time.Minute:
 		return warning(subjectPods, text+" for "+duration.HumanDuration(age), "no event says why: the node may still be pulling images", describe("pod", p)), "slow"
 	}

@@ -31,7 +31,9 @@ func checkRunning(e Evidence, p *corev1.Pod) (Finding, string) {
 		case !s.Ready && age > readyDelay+probeDelays(p, s):
 			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
 			text := fmt.Sprintf("%s: container %s runs, but is not ready", podName(p), s.Name)
-			return problem(subjectPods, text, cause, kubectl(p, "logs", p.Name, "-c", s.Name), describe("pod", p)), "unready"
+			f := problem(subjectPods, text, cause, kubectl(p, "logs", p.Name, "-c", s.Name), describe("pod", p))
+			f.Details = describeProbes(p, s.Name, "readiness")
+			return f.withLog(p, s, false), "unready"
 		case restartsOften(s) && age < stableAfter:
 			f, _ := checkCrash(e, p, s, s.LastTerminationState.Terminated)
 			f.Level, f.Text = Warning, fmt.Sprintf("%s: container %s runs again after %d restarts", podName(p), s.Name, s.RestartCount)
@@ -85,5 +87,6 @@ func checkFailed(p *corev1.Pod) (Finding, string) {
 			cause = cmp.Or(cause, fmt.Sprintf("container %s exited with status %d (%s)", s.Name, t.ExitCode, t.Reason))
 		}
 	}
-	return warning(subjectPods, podName(p)+" has failed", cause, describe("pod", p), deleting("to delete the pod with its logs", kubectl(p, "delete", "pod", p.Name))), "failed"
+	f := warning(subjectPods, podName(p)+" has failed", cause, describe("pod", p), deleting("to delete the pod with its logs", kubectl(p, "delete", "pod", p.Name)))
+	return f.withLogsOf(p), "failed"
 }

@@ -32,6 +32,8 @@ type Finding struct {
 	Next    []string `json:"next,omitempty"` // commands and instructions
 	// Details are lines that continue the text.
 	Details []string `json:"details,omitempty"`
+	// Logs are set by Report.AddLogs.
+	Logs []Log `json:"logs,omitempty"`
 	// Code and Object are those of the problem that kelp reports, if the finding is about one.
 	Code   health.Code `json:"code,omitempty"`
 	Object string      `json:"object,omitempty"`
@@ -40,6 +42,7 @@ type Finding struct {
 
 	facts, needs []fact // what it shows, and what would explain it
 	name         string // of its object, for the list of a group
+	logs         []logSource
 }
 
 func good(subject, format string, values ...any) Finding {
@@ -96,8 +99,8 @@ func (r Report) Summary() string {
 			parts = append(parts, fmt.Sprintf("%d %ss", n, level))
 		}
 	}
-	if r.Partial {
-		parts = append(parts, "only a part of the cluster was checked")
+	if r.Partial || r.Count(Unknown) > 0 {
+		parts = append(parts, "not everything could be checked")
 	}
 	if len(parts) == 0 {
 		return "no problems found"
@@ -119,6 +122,9 @@ func (r Report) Print(w io.Writer) error {
 			}
 			if f.Cause != "" {
 				t.Row("", "", "cause: "+f.Cause)
+			}
+			for _, log := range f.Logs {
+				log.print(t)
 			}
 			if len(f.Effects) > 0 {
 				t.Row("", "", "effects: "+effects(f))

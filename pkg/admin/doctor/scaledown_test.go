@@ -15,7 +15,7 @@ func TestScaleDownIsNoProblem(t *testing.T) {
 		n.Status.Conditions[0].Status, n.Status.Conditions[0].LastTransitionTime = corev1.ConditionUnknown, ago(age)
 		e.Cluster.Nodes = append(e.Cluster.Nodes, n)
 		e.Connections = []Connection{{Node: "spot", Address: "10.0.0.9:10250", Err: "timeout"}}
-		r, alerts := Diagnose(e), surveyObjects(e.Cluster, noon).Problems[NodeLost]
+		r, alerts := Diagnose(e), survey(e).Problems
 		if r.Summary() != want || len(alerts) != r.Count(Problem) {
 			t.Errorf("after %s: want %s, got %+v and the alerts %v", age, want, r.Findings, alerts)
 		}

@@ -78,6 +78,8 @@ func schedulingReason(e Evidence, p *corev1.Pod, nodes, reason string) (text, ne
 			text += ", largest node has " + most
 		}
 		return text + ")", "request less, or add a node; kelp kubectl describe nodes | grep -A 8 'Allocated resources'"
+	case has("untolerated taint") && strings.Contains(untolerated(e, p), "-pressure"):
+		return nodes + " with untolerated taints: " + untolerated(e, p), "solve the problem of the node first; its kubelet removes the taint five minutes later"
 	case has("untolerated taint"):
 		return nodes + " with untolerated taints: " + untolerated(e, p), "remove the taint with kelp kubectl taint node NODE KEY-, or add a toleration"
 	case has("were unschedulable"):

@@ -12,7 +12,9 @@ import (
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 )
 
-func podsDown(p *corev1.Pod) fact { return fact("pods of " + owner(p)) }
+func podsOf(owner string) fact { return fact("pods of " + owner) }
+
+func podsDown(p *corev1.Pod) fact { return podsOf(owner(p)) }
 
 func serves(s *corev1.Service, podLabels labels.Set) bool {
 	return len(s.Spec.Selector) > 0 && labels.ValidatedSetSelector(s.Spec.Selector).Matches(podLabels)

@@ -22,16 +22,10 @@ import (
 // serveDelay is how long a controller may take for a new object.
 const serveDelay = 15 * time.Second
 
-// checkServed reports Ingresses, Services of type LoadBalancer and PersistentVolumeClaims that no
+// checkServed reports Services of type LoadBalancer and PersistentVolumeClaims that no
 // controller serves. Objects with the same reason are one finding.
 func checkServed(e Evidence) []Finding {
-	var ingresses, services, claims groups
-	for i := range e.Cluster.Ingresses {
-		o := &e.Cluster.Ingresses[i]
-		if cause, next := unservedIngress(e, o); cause != "" {
-			ingresses.add(cause, problem(subjectServices, fmt.Sprintf("Ingress %s/%s is not served", o.Namespace, o.Name), cause, next...))
-		}
-	}
+	var services, claims groups
 	for i := range e.Cluster.LoadBalancers {
 		o := &e.Cluster.LoadBalancers[i]
 		if cause, next := unservedService(e, o); cause != "" {
@@ -40,13 +34,13 @@ func checkServed(e Evidence) []Finding {
 	}
 	for i := range e.Cluster.Claims {
 		o := &e.Cluster.Claims[i]
-		if waitsForPod(e, o) || usedByPendingPod(e, o) || !overdueObject(e, o) {
+		if !isUnbound(e, o) || usedByPendingPod(e, o) {
 			continue
 		}
 		cause, next := unboundCause(e, o)
 		claims.add(cause, problem(subjectVolumes, fmt.Sprintf("PersistentVolumeClaim %s/%s is not bound", o.Namespace, o.Name), cause, append(next, describe("pvc", o))...))
 	}
-	return slices.Concat(ingresses.findings(), services.findings(), claims.findings())
+	return append(services.findings(), claims.findings()...)
 }
 
 // overdueObject reports whether an object is old enough that a controller should have served it.

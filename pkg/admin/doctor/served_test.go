@@ -125,7 +125,7 @@ func TestManyObjectsWithTheSameReasonAreOneFinding(t *testing.T) {
 	for i := range 30 {
 		e.Cluster.Ingresses = append(e.Cluster.Ingresses, networkingv1.Ingress{ObjectMeta: inShop(fmt.Sprintf("web-%d", i))})
 	}
-	if list := checkServed(e); len(list) != 1 || !strings.Contains(list[0].Text, "and 29 more like this") {
+	if list := checkSites(e); len(list) != 1 || !strings.Contains(list[0].Text, "and 29 more like this") {
 		t.Errorf("got %+v", list)
 	}
 }

@@ -6,17 +6,8 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
-)
-
-// SiteState says whether a site works.
-type SiteState string
-
-// The states of sites.
-const (
-	SiteReady    SiteState = "ready"
-	SiteDegraded SiteState = "degraded" // it serves, but has problems
-	SiteFailing  SiteState = "failing"  // some or all of its paths do not work
 )
 
 // Site is an Ingress or a route that the gateway serves, or that nothing serves.
@@ -24,55 +15,58 @@ type Site struct {
 	Kind      string         `json:"kind"`
 	Namespace string         `json:"namespace"`
 	Name      string         `json:"name"`
-	State     SiteState      `json:"state"`
+	State     State          `json:"state"`
 	Hosts     []objects.Host `json:"hosts,omitempty"`
 	// Backends counts the endpoints of its Services.
 	Backends      int                    `json:"backends"`
 	ReadyBackends int                    `json:"readyBackends"`
 	Errors        map[routing.Reason]int `json:"recentErrors,omitempty"`
 	Problems      []string               `json:"problems,omitempty"`
+
+	outages []Finding // why requests fail now
+	flaws   []Finding // what else is wrong
+	// certificates are the faults of its certificates. Sites share them, so they are findings of their own.
+	certificates []string
 }
 
-// fail adds a cause of failed requests, before the other problems.
-func (s *Site) fail(cause string) {
-	s.State, s.Problems = SiteFailing, slices.Insert(s.Problems, 0, cause)
-}
+// sitesNeed are the lists without which nothing proves that a site works.
+var sitesNeed = []string{"routes", "ingresses", "backends", "networkpolicies", "namespaces", "pods"}
 
-func (s *Site) degrade(cause string) {
-	if s.State == SiteReady {
-		s.State = SiteDegraded
-	}
-	if !slices.Contains(s.Problems, cause) {
-		s.Problems = append(s.Problems, cause)
-	}
-}
-
-// listSites returns the sites, sorted by namespace and name.
-func listSites(e Evidence) (list []Site) {
-	x, sites := backendsOf(e), map[string]*Site{}
+// judgeSites returns the sites, sorted by namespace and name.
+func judgeSites(e Evidence) (list []Site) {
+	x := backendsOf(e)
+	sites := map[string]*Site{}
 	site := func(r routing.Report) *Site {
-		sites[siteID(r)] = cmp.Or(sites[siteID(r)], &Site{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name, State: SiteReady})
+		if sites[siteID(r)] == nil {
+			sites[siteID(r)] = &Site{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
+		}
 		return sites[siteID(r)]
 	}
-	for _, w := range e.Cluster.Websites {
-		x.describe(site(w.Report), w)
-	}
 	for _, r := range e.Cluster.Routes {
-		if r.Failing && r.Kind != "Service" {
-			site(routing.Report(r)).fail(strings.Join(r.Problems, "; "))
+		if !r.IsGateway() {
+			s := site(routing.Report(r))
+			s.outages = append(s.outages, checkRoute(r))
 		}
 	}
 	for i := range e.Cluster.Ingresses {
 		in := &e.Cluster.Ingresses[i]
 		r := routing.Report{Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}
-		if cause, _ := unservedIngress(e, in); cause != "" {
-			site(r).fail(cause)
+		if cause, next := unservedIngress(e, in); cause != "" {
+			s := site(r)
+			s.outages = append(s.outages, problem(subjectServices, "is not served", cause, next...).ofSite(r))
 		}
 		for _, f := range checkTLSHosts(in, e.Cluster.TLSSecrets) {
-			site(r).degrade(f.Cause)
+			s := site(r)
+			s.certificates = append(s.certificates, f.Cause)
 		}
 	}
+	for _, w := range e.Cluster.Websites {
+		x.describe(site(w.Report), w)
+	}
+
+	unchecked := e.lacks(sitesNeed...) || e.Traffic.unknown()
 	for _, s := range sites {
+		s.conclude(unchecked)
 		list = append(list, *s)
 	}
 	slices.SortFunc(list, func(a, b Site) int {
@@ -81,28 +75,62 @@ func listSites(e Evidence) (list []Site) {
 	return list
 }
 
+// conclude sets the state and the problems from the findings.
+func (s *Site) conclude(unchecked bool) {
+	var causes []string
+	for _, f := range slices.Concat(s.outages, s.flaws) {
+		causes = append(causes, f.Cause)
+	}
+	for _, cause := range append(causes, s.certificates...) {
+		if !slices.Contains(s.Problems, cause) {
+			s.Problems = append(s.Problems, cause)
+		}
+	}
+	switch {
+	case len(s.outages) > 0:
+		s.State = Failing
+	case unchecked:
+		s.State = Unchecked
+	case len(s.Problems) > 0:
+		s.State = Degraded
+	default:
+		s.State = Ready
+	}
+}
+
+func (s Site) verdict() verdict {
+	v := verdict{kind: s.Kind, namespace: s.Namespace, name: s.Name, state: s.State}
+	if s.State == Failing {
+		v.alert = asProblem(SiteDown, v.id(), s.outages)
+	}
+	return v
+}
+
 func (x *backends) describe(s *Site, w objects.Website) {
-	s.Hosts, s.Errors = w.Hosts, x.Traffic.Errors[siteID(w.Report)]
+	s.Hosts = w.Hosts
+	s.Errors = x.Traffic.Errors[siteID(w.Report)]
 	for _, b := range w.Backends {
 		for _, to := range b.Endpoints {
-			if s.Backends++; to.Ready && to.Port != 0 && !x.Traffic.Refused[to] {
+			s.Backends++
+			if to.Ready && to.Port != 0 && !x.Traffic.Refused[to] {
 				s.ReadyBackends++
 			}
 		}
 	}
 	outages, flaws := x.checkSite(w)
-	for _, f := range outages {
-		s.fail(f.Cause)
+	if len(x.gateways) == 0 && !x.lacks("pods") {
+		f := problem(subjectServices, "cannot be reached", objects.NoGateway, gatewayPods)
+		outages = append(outages, f.follows(gatewayDown, podsOf(routing.Namespace+"/"+names.Gateway)).ofService(routing.Namespace))
 	}
-	if len(x.gateways) == 0 && x.Cluster.Errs["pods"] == "" {
-		s.fail(objects.NoGateway)
+	for _, f := range outages {
+		s.outages = append(s.outages, f.ofSite(w.Report))
 	}
 	for _, f := range flaws {
-		s.degrade(f.Cause)
+		s.flaws = append(s.flaws, f.ofSite(w.Report))
 	}
 	for _, h := range w.Hosts {
 		for _, f := range x.checkHost(h) {
-			s.degrade(f.Text)
+			s.certificates = append(s.certificates, f.Text)
 		}
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 )
 
-func checkOnlySite(t *testing.T, e Evidence, state SiteState, problems ...string) {
+func checkOnlySite(t *testing.T, e Evidence, state State, problems ...string) {
 	t.Helper()
-	if got := listSites(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
+	if got := judgeSites(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
 		t.Errorf("got %+v, want one site that is %s with the problems %q", got, state, problems)
 	}
 }
@@ -20,11 +20,11 @@ func TestSiteFailsWithoutReadyGateway(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addSite(&e)
-	checkOnlySite(t, e, SiteReady)
+	checkOnlySite(t, e, Ready)
 	e.Cluster.Pods[1].Status.Conditions = nil
-	checkOnlySite(t, e, SiteFailing, "no pod of the gateway is ready")
+	checkOnlySite(t, e, Failing, "no pod of the gateway is ready")
 	e.Cluster.Pods, e.Cluster.Errs = nil, map[string]string{"pods": "forbidden"}
-	checkOnlySite(t, e, SiteReady)
+	checkOnlySite(t, e, Unchecked)
 }
 
 // addSiteWithSecret adds a site at www.shop.test, and a Secret with a certificate for a name.
@@ -43,12 +43,12 @@ func TestSecretForWrongHostDegradesSite(t *testing.T) {
 		cause := "the certificate in the Secret shop/tls is only for " + name
 		fault{func(e *Evidence) {
 			addSiteWithSecret(e, "shop/tls", name)
-			checkOnlySite(t, *e, SiteDegraded, cause)
+			checkOnlySite(t, *e, Degraded, cause)
 		}, Warning, []string{"Ingress shop/web cannot use its certificate for www.shop.test", cause, "describe ingress web"}}.check(t, name)
 	}
 	for name, secret := range map[string]string{"WWW.shop.test": "shop/tls", "*.shop.test": "shop/tls", "blog.test": "blog/tls"} {
 		e := healthy()
 		addSiteWithSecret(&e, secret, name)
-		checkOnlySite(t, e, SiteReady)
+		checkOnlySite(t, e, Ready)
 	}
 }

@@ -10,7 +10,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-const gatewayLogs = "kelp kubectl -n " + routing.Namespace + " logs -l app.kubernetes.io/name=gateway --tail=50"
+const (
+	gatewayLogs = "kelp kubectl -n " + routing.Namespace + " logs -l app.kubernetes.io/name=gateway --tail=50"
+	gatewayPods = "kelp kubectl -n " + routing.Namespace + " describe pods"
+)
+
+// gatewayDown is the fact that no pod of the gateway is ready.
+const gatewayDown fact = "gateway"
 
 // siteID returns the name of a site in metrics and alerts.
 func siteID(r routing.Report) string { return r.Kind + "/" + r.Namespace + "/" + r.Name }
@@ -29,22 +35,17 @@ func (f Finding) ofSite(r routing.Report) Finding {
 // checkSites reports sites and Services that do not work. Those with the same cause are one finding.
 func checkSites(e Evidence) []Finding {
 	var found groups
-	x, examined := backendsOf(e), map[string]bool{}
-	for _, w := range e.Cluster.Websites {
-		examined[siteID(w.Report)] = true
-	}
 	for _, r := range e.Cluster.Routes {
-		if f := checkRoute(r); r.Failing || !examined[siteID(routing.Report(r))] {
-			found.add(f.Cause, f)
+		if r.IsGateway() {
+			found.add(string(gatewayDown), checkRoute(r).shows(gatewayDown))
 		}
 	}
-	for _, w := range e.Cluster.Websites {
-		outages, flaws := x.checkSite(w)
-		for _, f := range append(outages, flaws...) {
-			found.add(f.Cause, f.ofSite(w.Report))
+	for _, s := range judgeSites(e) {
+		for _, f := range slices.Concat(s.outages, s.flaws) {
+			found.add(f.Cause+f.logsKey(), f)
 		}
 	}
-	x.checkSelectors(&found)
+	backendsOf(e).checkSelectors(&found)
 	return found.findings()
 }
 
@@ -52,9 +53,6 @@ func checkSites(e Evidence) []Finding {
 func checkRoute(p objects.RouteProblem) Finding {
 	r := routing.Report(p)
 	f := problem(subjectServices, "cannot serve some or all requests", strings.Join(r.Problems, "; "), describeSite(r))
-	if !r.Failing { // an application can be stopped on purpose
-		f.Level, f.Text = Warning, answers503
-	}
 	return f.ofSite(r).ofService(r.Namespace)
 }
 
@@ -70,9 +68,18 @@ func (x *backends) checkSite(w objects.Website) (outages, flaws []Finding) {
 	for _, ignored := range w.Problems {
 		flaws = append(flaws, warning(subjectServices, "does not work as written", ignored, describeSite(w.Report)))
 	}
+	if len(outages) > 0 { // they explain what visitors got
+		return outages, flaws
+	}
+	switch f := x.checkOutcomes(w); f.Level {
+	case Problem:
+		return []Finding{f}, flaws
+	case Warning:
+		return nil, append(flaws, f)
+	}
 	for _, reason := range slices.Sorted(maps.Keys(recent)) {
 		over := reason == routing.NoEndpoint || reason == routing.InvalidRoute // the objects would still show these
-		if reason.IsFault() && !over && len(outages) == 0 {
+		if reason.IsFault() && !over {
 			text := fmt.Sprintf("failed %d of its requests in the last %.0f minutes", recent[reason], routing.ErrorWindow.Minutes())
 			flaws = append(flaws, warning(subjectServices, text, "the gateway reports "+string(reason), gatewayLogs))
 		}

@@ -20,7 +20,7 @@ import (
 // addSite adds a site that works, and returns its backend.
 func addSite(e *Evidence) *objects.Backend {
 	web := metav1.ObjectMeta{Namespace: "shop", Name: "web", Labels: map[string]string{"app": "web"}}
-	gateway := metav1.ObjectMeta{Namespace: routing.Namespace, OwnerReferences: []metav1.OwnerReference{{Name: "gateway", Controller: new(true)}}}
+	gateway := metav1.ObjectMeta{Namespace: routing.Namespace, OwnerReferences: []metav1.OwnerReference{{Kind: "DaemonSet", Name: "gateway", Controller: new(true)}}}
 	spec := corev1.PodSpec{NodeName: "main", Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 8080, Protocol: "TCP"}}}}}
 	ready := corev1.PodStatus{Phase: corev1.PodRunning, PodIPs: []corev1.PodIP{{IP: "10.42.0.5"}}, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: "True"}}}
 	c := &e.Cluster
@@ -108,7 +108,7 @@ func TestExpiryOfTLSSecrets(t *testing.T) {
 	}
 	e := healthy()
 	e.Cluster.TLSSecrets = []objects.SiteCertificate{secret("fine", 300, 15), secret("short", 4, 2), secret("soon", 80, 10), secret("over", 91, -1)}
-	checkSurveyed(t, surveyObjects(e.Cluster, noon).Problems[SiteCertificate], "site-certificate Secret/shop/over error", "site-certificate Secret/shop/soon warning")
+	checkSurveyed(t, survey(e).Problems, "site-certificate Secret/shop/over error", "site-certificate Secret/shop/soon warning")
 	if got := Diagnose(e).Summary(); got != "1 problem, 1 warning" {
 		t.Errorf("the doctor finds %s", got)
 	}

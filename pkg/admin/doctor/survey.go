@@ -3,129 +3,180 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // The codes of findings that no component reports. docs/reference/alerts.md describes them.
 const (
 	APIUnavailable      health.Code = "api-unavailable"
 	CertificateExpiring health.Code = "certificate-expiring"
+	CheckFailed         health.Code = "check-failed"
+	CronJobFailing      health.Code = "cronjob-failing"
 	DiskLow             health.Code = "disk-low"
+	JobFailed           health.Code = "job-failed"
 	NodeLost            health.Code = "node-lost"
 	NodePressure        health.Code = "node-pressure"
+	RolloutStuck        health.Code = "rollout-stuck"
 	SiteCertificate     health.Code = "site-certificate"
 	SiteDown            health.Code = "site-down"
 	UpgradeFailed       health.Code = "upgrade-failed"
+	WorkloadDown        health.Code = "workload-down"
 )
 
-// Survey has the findings about the cluster that are cheap enough for alerts and metrics.
+// Survey has the verdicts about the cluster that need an alert.
 type Survey struct {
-	// Problems has a key for each code that could be checked, also if nothing has that problem.
-	Problems map[health.Code][]health.Problem
-	Nodes    []string // their names, if NodeLost was checked
+	Problems []health.Problem
+	// Checked are the codes that could be checked in full. A problem with another code may still exist.
+	Checked []health.Code
+	Nodes   []string // their names, if NodeLost was checked
 }
 
-// SurveyCluster checks the API, nodes, sites and upgrades from a server. It only reads.
+// Covers reports whether the survey has all problems with a code.
+func (s Survey) Covers(code health.Code) bool { return slices.Contains(s.Checked, code) }
+
+// Has reports whether the survey has a problem with a code.
+func (s Survey) Has(code health.Code) bool {
+	return slices.ContainsFunc(s.Problems, func(p health.Problem) bool { return p.Code == code })
+}
+
+// SurveyCluster checks the API, nodes, sites, workloads and upgrades from a server. It only reads.
 func SurveyCluster(ctx context.Context, cfg config.Config) Survey {
-	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
-	defer cancel()
 	client, err := objects.Connect(cfg, true)
 	if err != nil {
 		return withoutAPI(cfg.Node.Name, err.Error())
 	}
-	if api := checkReadyz(ctx, client); api.Err != "" || len(api.Failed) > 0 {
+	limited, cancel := context.WithTimeout(ctx, apiTimeout)
+	defer cancel()
+	api := checkReadyz(limited, client)
+	if api.Err != "" || len(api.Failed) > 0 {
 		return withoutAPI(cfg.Node.Name, cmp.Or(api.Err, "failed checks: "+strings.Join(api.Failed, ", ")))
 	}
-	return surveyObjects(client.ListForAlerts(ctx), time.Now())
+	e, err := collectApplications(ctx, cfg, apiTimeout)
+	if err != nil {
+		return withoutAPI(cfg.Node.Name, err.Error())
+	}
+	return survey(e)
 }
 
 func withoutAPI(server, cause string) Survey {
 	f := problem(subjectAPI, "the API server is not ready", cause, on(server, "kelp doctor"))
-	return Survey{Problems: map[health.Code][]health.Problem{APIUnavailable: asProblems(APIUnavailable, server, f)}}
+	return Survey{Problems: asProblems(APIUnavailable, server, f), Checked: []health.Code{APIUnavailable}}
 }
 
-// surveyObjects runs checks for one object at a time, because they group and limit their findings.
-func surveyObjects(c objects.Cluster, now time.Time) Survey {
-	s := Survey{Problems: map[health.Code][]health.Problem{APIUnavailable: nil}}
-	add := func(code health.Code, object string, findings ...Finding) {
-		s.Problems[code] = append(s.Problems[code], asProblems(code, object, findings...)...)
-	}
-	for _, n := range c.Nodes {
-		s.Nodes = append(s.Nodes, n.Name)
-		findings := slices.DeleteFunc(checkNode(Evidence{Now: now}, &n), func(f Finding) bool { return f.Level != Problem })
-		add(nodeCode(&n), n.Name, findings...)
-	}
-	for _, r := range c.Routes {
-		add(SiteDown, siteID(routing.Report(r)), checkRoute(r))
-	}
-	for _, secret := range c.TLSSecrets {
-		add(SiteCertificate, secret.Source, checkExpiry(secret, now)...)
-	}
-	for i, cert := range c.Certificates {
-		add(SiteCertificate, cert.Host, checkWebsites(Evidence{Cluster: objects.Cluster{Certificates: c.Certificates[i : i+1]}})...)
-	}
-	for _, u := range c.Upgrades {
-		add(UpgradeFailed, u.Name, checkUpgradeRequest(u, c.Upgrades)...)
-	}
-	for code, resource := range map[health.Code]string{
-		NodeLost: "nodes", NodePressure: "nodes", SiteDown: "routes", SiteCertificate: "certificates", UpgradeFailed: "upgrades",
-	} {
-		add(code, "")
-		if c.Errs[resource] != "" {
-			delete(s.Problems, code)
+func survey(e Evidence) Survey {
+	s := Survey{Checked: checkedCodes(e)}
+	c := e.Cluster
+	quiet := silencedIn(c)
+	add := func(v verdict) {
+		if v.alert.Code != "" && !quiet.has(v) {
+			s.Problems = append(s.Problems, v.alert)
 		}
 	}
-	if c.Errs["routes"] != "" { // TLS Secrets are read with them
-		delete(s.Problems, SiteCertificate)
+	for _, v := range judgeNodes(e) {
+		s.Nodes = append(s.Nodes, v.name)
+		add(v)
+	}
+	for _, site := range judgeSites(e) {
+		add(site.verdict())
+	}
+	for _, v := range judgeWorkloads(e) {
+		if !objects.Silenced(v.object) {
+			add(v.verdict)
+		}
+	}
+	for _, r := range c.Routes {
+		if r.IsGateway() {
+			s.Problems = append(s.Problems, asProblems(SiteDown, siteID(routing.Report(r)), checkRoute(r))...)
+		}
+	}
+	for _, secret := range c.TLSSecrets {
+		s.Problems = append(s.Problems, asProblems(SiteCertificate, secret.Source, checkExpiry(secret, e.Now)...)...)
+	}
+	for i, cert := range c.Certificates {
+		one := Evidence{Cluster: objects.Cluster{Certificates: c.Certificates[i : i+1]}}
+		s.Problems = append(s.Problems, asProblems(SiteCertificate, cert.Host, checkWebsites(one)...)...)
+	}
+	for _, u := range c.Upgrades {
+		s.Problems = append(s.Problems, asProblems(UpgradeFailed, u.Name, checkUpgradeRequest(u, c.Upgrades)...)...)
+	}
+	if unchecked := checkUnchecked(e); len(unchecked) > 0 {
+		s.Problems = append(s.Problems, health.Problem{
+			Code: CheckFailed, Object: subjectCluster, Severity: health.Warning, Cause: unchecked[0].Text, Remedy: on(e.Config.Node.Name, "kelp doctor"),
+		})
 	}
 	return s
 }
 
-func nodeCode(n *corev1.Node) health.Code {
-	if nodefacts.Ready(n) {
-		return NodePressure
+// checkedCodes returns the codes for which the evidence is complete.
+func checkedCodes(e Evidence) []health.Code {
+	codes := []health.Code{APIUnavailable, CheckFailed}
+	if !e.lacks("nodes") {
+		codes = append(codes, NodeLost, NodePressure)
 	}
-	return NodeLost
+	if !e.lacks(sitesNeed...) && e.Traffic.Silent == 0 {
+		codes = append(codes, SiteDown)
+	}
+	if !e.lacks("certificates", "routes") { // TLS Secrets are read with the routes
+		codes = append(codes, SiteCertificate)
+	}
+	if !e.lacks(workloadsNeed...) && !e.lacks("nodes", "events", "namespaces") {
+		codes = append(codes, WorkloadDown, RolloutStuck, JobFailed, CronJobFailing)
+	}
+	if !e.lacks("upgrades") {
+		codes = append(codes, UpgradeFailed)
+	}
+	return codes
 }
 
-func checkUpgradeRequests(e Evidence) (list []Finding) {
-	for _, u := range e.Cluster.Upgrades {
-		list = append(list, checkUpgradeRequest(u, e.Cluster.Upgrades)...)
+// silenced has the namespaces and the sites whose owners want no alerts, by name and by ID.
+type silenced map[string]bool
+
+func silencedIn(c objects.Cluster) silenced {
+	quiet := silenced{}
+	for i := range c.Namespaces {
+		quiet[c.Namespaces[i].Name] = objects.Silenced(&c.Namespaces[i])
 	}
-	return list
+	for i := range c.Ingresses {
+		in := &c.Ingresses[i]
+		quiet[siteID(routing.Report{Kind: "Ingress", Namespace: in.Namespace, Name: in.Name})] = objects.Silenced(in)
+	}
+	for _, r := range c.SilencedRoutes {
+		quiet[siteID(r)] = true
+	}
+	return quiet
 }
 
-// checkUpgradeRequest reports an upgrade, restart or reboot that failed, unless a newer one replaces it.
-func checkUpgradeRequest(u apis.Upgrade, all []apis.Upgrade) []Finding {
-	replaces := func(other apis.Upgrade) bool {
-		return other.Spec.Action == u.Spec.Action && other.CreationTimestamp.After(u.CreationTimestamp.Time)
-	}
-	if u.Status.Phase != apis.Failed || slices.ContainsFunc(all, replaces) {
+func (s silenced) has(v verdict) bool {
+	return v.namespace != "" && (s[v.namespace] || s[v.id()])
+}
+
+// asProblems returns the warnings and problems among the findings about an object as one problem, if
+// there are any.
+func asProblems(code health.Code, object string, findings ...Finding) []health.Problem {
+	bad := slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Level != Warning && f.Level != Problem })
+	if len(bad) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("the %s failed", cmp.Or(strings.ToLower(string(u.Spec.Action)), "upgrade to "+u.Spec.Version))
-	return []Finding{warning(subjectCluster, text, u.Status.Message, deleting("try it again, or delete the request", command("kelp", "kubectl", "delete", "upgrade", u.Name)))}
+	return []health.Problem{asProblem(code, object, bad)}
 }
 
-// asProblems returns the first warning or problem among the findings about an object, if there is one.
-func asProblems(code health.Code, object string, findings ...Finding) []health.Problem {
+// asProblem returns findings as one problem, whose cause has a line for each.
+func asProblem(code health.Code, object string, findings []Finding) health.Problem {
+	p := health.Problem{Code: code, Object: object, Severity: health.Warning, Remedy: strings.Join(findings[0].Next, "; ")}
+	var lines []string
 	for _, f := range findings {
-		if severity, bad := map[Level]health.Severity{Warning: health.Warning, Problem: health.Error}[f.Level]; bad {
-			cause := strings.TrimSuffix(f.Text+": "+f.Cause, ": ")
-			return []health.Problem{{Code: code, Object: object, Severity: severity, Cause: cause, Remedy: strings.Join(f.Next, "; ")}}
+		lines = append(lines, printable.Line(strings.TrimSuffix(f.Text+": "+f.Cause, ": ")))
+		if f.Level == Problem {
+			p.Severity = health.Error
 		}
 	}
-	return nil
+	p.Cause = strings.Join(lines, "\n")
+	return p
 }

@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -11,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
@@ -25,6 +27,8 @@ const (
 	rollbackAge = 24 * time.Hour
 	// diskTimeout limits the survey of a machine.
 	diskTimeout = 2 * time.Second
+	// diskHang is longer than a starved process needs for that survey.
+	diskHang = time.Minute
 	// podLogDir is often on a small file system of its own. If that is full, logs of pods are lost.
 	podLogDir = "/var/log/pods"
 )
@@ -33,20 +37,51 @@ const (
 // machine, in the running process.
 func MachineSurvey(cfg config.Config, snapshot func() supervisor.Snapshot, certificates func() []pki.Status) func() []health.Problem {
 	p := cfg.Paths()
-	survey := func() (any, error) {
+	s := &slowSurvey{load: observeLoad, check: func() []health.Problem {
 		status := &localapi.Status{Snapshot: snapshot(), Upgrade: bootguard.Store{Dir: p.Upgrade}.State()}
 		found := surveyProcess(Evidence{Now: time.Now(), Status: status, Certificates: certificates()})
-		return append(found, surveyDisks(dataDirs(cfg)...)...), nil
+		return append(found, surveyDisks(dataDirs(cfg)...)...)
+	}}
+	return s.problems
+}
+
+// slowSurvey runs a check that can hang on a disk, and keeps only one thread for it.
+type slowSurvey struct {
+	check   func() []health.Problem
+	load    func() Load
+	running singleflight.Group
+	began   latest.Value[time.Time]
+	last    latest.Value[[]health.Problem]
+}
+
+// problems returns the result of the check. If that is late, the last one still holds.
+func (s *slowSurvey) problems() []health.Problem {
+	done := s.running.DoChan("", func() (any, error) {
+		s.began.Set(time.Now())
+		s.last.Set(s.check())
+		s.began.Set(time.Time{})
+		return nil, nil
+	})
+	var late []health.Problem
+	select {
+	case <-done:
+	case <-time.After(diskTimeout):
+		late = []health.Problem{s.lateness()}
 	}
-	var running singleflight.Group // a disk that hangs keeps only one thread
-	return func() []health.Problem {
-		select {
-		case result := <-running.DoChan("", survey):
-			return result.Val.([]health.Problem)
-		case <-time.After(diskTimeout):
-			return asProblems(health.DiskFailing, subjectKelp, problem(subjectKelp, errDisk.Error(), "", "dmesg --level=err,warn | tail"))
-		}
+	last, _, _ := s.last.Peek()
+	return slices.Concat(last, late)
+}
+
+// lateness blames a disk only if the check has hung for long, and nothing else explains that.
+func (s *slowSurvey) lateness() health.Problem {
+	began, _, _ := s.began.Peek()
+	shortages := s.load().shortages()
+	hangs := !began.IsZero() && time.Since(began) > diskHang
+	if hangs && len(shortages) == 0 {
+		return health.Problem{Code: health.DiskFailing, Object: subjectKelp, Severity: health.Error, Cause: errDisk.Error(), Remedy: "dmesg --level=err,warn | tail"}
 	}
+	cause := strings.Join(append([]string{"the disks and certificates could not be checked in time"}, shortages...), "; ")
+	return health.Problem{Code: CheckFailed, Object: subjectMachine, Severity: health.Warning, Cause: cause, Remedy: "kelp doctor"}
 }
 
 func surveyProcess(e Evidence) (found []health.Problem) {

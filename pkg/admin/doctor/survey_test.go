@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -42,20 +41,19 @@ func TestSurveyNamesEachObject(t *testing.T) {
 	}
 	c := objects.Cluster{
 		Nodes:  []corev1.Node{cordoned("fine", "True", "False"), cordoned("full", "True", "True"), cordoned("lost", "Unknown", "Unknown")},
-		Routes: []objects.RouteProblem{{Kind: "Ingress", Namespace: "shop", Name: "web"}},
+		Routes: []objects.RouteProblem{{Kind: "Ingress", Namespace: "shop", Name: "web", Failing: true}},
 		Certificates: []objects.Certificate{
 			{Status: certificates.Status{Host: "fine.test"}},
 			{Status: certificates.Status{Host: "old.test", Server: "acme", Failure: &certificates.Failure{}}},
 		},
 		Upgrades: []apis.Upgrade{failed("replaced", 1), failed("newest", 2)},
 	}
-	checkSurveyed(t, slices.Concat(slices.Collect(maps.Values(surveyObjects(c, time.Now()).Problems))...),
-		"node-lost lost error", "node-pressure full error", "site-certificate old.test warning", "site-down Ingress/shop/web warning", "upgrade-failed newest warning")
+	checkSurveyed(t, survey(Evidence{Now: time.Now(), Cluster: c}).Problems,
+		"node-lost lost error", "node-pressure full error", "site-certificate old.test warning", "site-down Ingress/shop/web error", "upgrade-failed newest warning")
 
-	partial := surveyObjects(objects.Cluster{Errs: map[string]string{"routes": "timeout"}}, time.Now()).Problems
-	_, sites := partial[SiteDown]
-	if _, nodes := partial[NodeLost]; sites || !nodes {
-		t.Errorf("only routes cannot be listed, but these count as checked: %v", partial)
+	partial := survey(Evidence{Cluster: objects.Cluster{Errs: map[string]string{"routes": "timeout"}}})
+	if partial.Covers(SiteDown) || !partial.Covers(NodeLost) {
+		t.Errorf("only routes cannot be listed, but these count as checked: %v", partial.Checked)
 	}
 }
 

@@ -17,6 +17,8 @@ import (
 type Visible struct {
 	Evidence
 	Namespace string // of the workloads, "" for all
+
+	client objects.Client
 }
 
 // CollectVisible lists nodes and workloads with the credentials of a user, who may have only one
@@ -30,20 +32,18 @@ func CollectVisible(ctx context.Context, user *rest.Config, namespace string) (V
 	defer cancel()
 	e := Evidence{Now: time.Now(), Config: config.Default(), API: API{URL: client.URL}}
 	e.Cluster, namespace = client.ListVisible(ctx, namespace)
-	return Visible{e.withoutLeaving(), namespace}, nil
+	return Visible{Evidence: e.withoutLeaving(), Namespace: namespace, client: client}, nil
 }
 
 // Lacks reports whether one of the resources could not be listed.
-func (v Visible) Lacks(resources ...string) bool {
-	return slices.ContainsFunc(resources, func(r string) bool { return v.Cluster.Errs[r] != "" })
-}
+func (v Visible) Lacks(resources ...string) bool { return v.lacks(resources...) }
 
 // Workloads counts the workloads, or returns nil if a kind of them could not be listed.
 func (v Visible) Workloads() *Tally {
-	if v.Lacks("pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs") {
+	if v.lacks(workloadsNeed...) {
 		return nil
 	}
-	return new(tallyWorkloads(v.Cluster))
+	return new(tallyWorkloads(v.Evidence))
 }
 
 // Unchecked says what is missing.

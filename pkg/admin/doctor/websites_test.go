@@ -36,15 +36,7 @@ func TestCertificatesOfWebsites(t *testing.T) {
 
 func TestRoutesThatCannotServe(t *testing.T) {
 	t.Parallel()
-	with := func(failing bool, cause string) func(*Evidence) {
-		return func(e *Evidence) {
-			e.Cluster.Routes = []objects.RouteProblem{{Kind: "IngressRoute", Namespace: "shop", Name: "web", Failing: failing, Problems: []string{cause}}}
-		}
-	}
-	for name, f := range map[string]fault{
-		"rejected": {with(true, "the Secret users does not exist"), Problem, []string{"IngressRoute shop/web cannot serve", "users does not exist", "kelp kubectl -n shop describe ingressroute web"}},
-		"no pod":   {with(false, "the Service shop/web has no ready pod"), Warning, []string{"IngressRoute shop/web answers with the status 503", "no ready pod"}},
-	} {
-		f.check(t, name)
-	}
+	fault{func(e *Evidence) {
+		e.Cluster.Routes = []objects.RouteProblem{{Kind: "IngressRoute", Namespace: "shop", Name: "web", Failing: true, Problems: []string{"the Secret users does not exist"}}}
+	}, Problem, []string{"IngressRoute shop/web cannot serve", "users does not exist", "kelp kubectl -n shop describe ingressroute web"}}.check(t, "rejected")
 }

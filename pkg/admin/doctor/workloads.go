@@ -1,93 +1,126 @@
 package doctor
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 )
 
-// oldJob is the time after which a failed Job is only a warning.
-const oldJob = 24 * time.Hour
-
-// workload is a Deployment, a StatefulSet or a DaemonSet.
+// workload is something that should keep running: a Deployment, a StatefulSet, a DaemonSet, the pods of
+// another controller, or a pod without one.
 type workload struct {
 	*metav1.ObjectMeta
 	kind                   string
 	podLabels              map[string]string
 	wanted, created, ready int32
 	failure                string // why it cannot create pods, if it says so
+	rollingOut             bool
+	overdue                string // why its rollout has missed its deadline, if it has
+	pods                   []*corev1.Pod
 }
 
 func (w workload) String() string { return w.kind + " " + w.Namespace + "/" + w.Name }
 
+// workloadsOf returns the Deployments, StatefulSets and DaemonSets, without their pods.
 func workloadsOf(c objects.Cluster) (list []workload) {
 	for i := range c.Deployments {
-		o, failure := &c.Deployments[i], ""
-		for _, condition := range o.Status.Conditions {
-			if condition.Type == appsv1.DeploymentReplicaFailure && condition.Status == corev1.ConditionTrue {
-				failure = condition.Message
-			}
-		}
-		list = append(list, workload{&o.ObjectMeta, "Deployment", o.Spec.Template.Labels, ptr.Deref(o.Spec.Replicas, 1), o.Status.Replicas, o.Status.AvailableReplicas, failure})
+		list = append(list, ofDeployment(&c.Deployments[i]))
 	}
 	for i := range c.StatefulSets {
 		o := &c.StatefulSets[i]
-		list = append(list, workload{&o.ObjectMeta, "StatefulSet", o.Spec.Template.Labels, ptr.Deref(o.Spec.Replicas, 1), o.Status.Replicas, o.Status.AvailableReplicas, ""})
+		list = append(list, workload{
+			ObjectMeta: &o.ObjectMeta, kind: "StatefulSet", podLabels: o.Spec.Template.Labels,
+			wanted: ptr.Deref(o.Spec.Replicas, 1), created: o.Status.Replicas, ready: o.Status.AvailableReplicas,
+			rollingOut: o.Status.CurrentRevision != o.Status.UpdateRevision && o.Status.UpdatedReplicas > 0,
+		})
 	}
 	for i := range c.DaemonSets {
 		o := &c.DaemonSets[i]
-		list = append(list, workload{&o.ObjectMeta, "DaemonSet", o.Spec.Template.Labels, o.Status.DesiredNumberScheduled, o.Status.CurrentNumberScheduled, o.Status.NumberAvailable, ""})
+		list = append(list, workload{
+			ObjectMeta: &o.ObjectMeta, kind: "DaemonSet", podLabels: o.Spec.Template.Labels,
+			wanted: o.Status.DesiredNumberScheduled, created: o.Status.CurrentNumberScheduled, ready: o.Status.NumberAvailable,
+			rollingOut: o.Status.UpdatedNumberScheduled < o.Status.CurrentNumberScheduled,
+		})
 	}
 	return list
 }
 
-// checkWorkloads reports what no pod shows: pods that do not exist, and Jobs that have failed.
-func checkWorkloads(e Evidence, g *groups) {
-	for _, w := range workloadsOf(e.Cluster) {
-		reported := slices.ContainsFunc(g.keys, func(key string) bool {
-			return strings.HasPrefix(key, w.Namespace+"/"+w.Name+"-") || strings.HasPrefix(key, w.Namespace+"/"+w.Name+" ")
-		})
-		look := describe(strings.ToLower(w.kind), w)
+func ofDeployment(o *appsv1.Deployment) workload {
+	w := workload{
+		ObjectMeta: &o.ObjectMeta, kind: "Deployment", podLabels: o.Spec.Template.Labels,
+		wanted: ptr.Deref(o.Spec.Replicas, 1), created: o.Status.Replicas, ready: o.Status.AvailableReplicas,
+		rollingOut: !o.Spec.Paused && o.Status.UpdatedReplicas < o.Status.Replicas,
+	}
+	for _, c := range o.Status.Conditions {
 		switch {
-		case reported, !overdueObject(e, w):
-		case w.failure != "":
-			g.add(w.String(), problem(subjectPods, w.String()+" cannot create pods", w.failure, look))
-		case w.ready < w.wanted && w.ready == w.created:
-			g.add(w.String(), warning(subjectPods, fmt.Sprintf("%s has %d of %d pods", w, w.created, w.wanted), "its controller has not created the others", look))
+		case c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue:
+			w.failure = c.Message
+		case c.Type == appsv1.DeploymentProgressing && c.Reason == "ProgressDeadlineExceeded":
+			w.overdue = c.Message
 		}
 	}
-	for i := range e.Cluster.Jobs {
-		job := &e.Cluster.Jobs[i]
-		if c := jobFailure(job, e.Cluster.CronJobs); c != nil {
-			f := problem(subjectPods, "Job "+job.Namespace+"/"+job.Name+" has failed", cmp.Or(c.Message, c.Reason),
-				kubectl(job, "logs", "-l", batchv1.JobNameLabel+"="+job.Name), deleting("to delete the Job with the logs of its pods", kubectl(job, "delete", "job", job.Name)))
-			if e.Now.Sub(c.LastTransitionTime.Time) > oldJob {
-				f.Level = Warning
-			}
-			g.add(fmt.Sprint("Job ", job.Namespace, "/", cmp.Or(controllerOf(job).Name, job.Name), " ", f.Level), f)
+	return w
+}
+
+// workloadsWithPods returns all workloads. Pods of Jobs belong to none.
+func workloadsWithPods(c objects.Cluster) []workload {
+	list := workloadsOf(c)
+	known := len(list)
+	index := map[string]int{}
+	for i, w := range list {
+		index[w.String()] = i
+	}
+	for i := range c.Pods {
+		p := &c.Pods[i]
+		w := workloadOfPod(p)
+		replaced := podutil.IsPodTerminal(p) && w.kind != "Pod"
+		if w.kind == "Job" || replaced || p.Status.Phase == corev1.PodSucceeded {
+			continue
 		}
+		at, found := index[w.String()]
+		if !found {
+			at = len(list)
+			index[w.String()] = at
+			list = append(list, w)
+		}
+		list[at].pods = append(list[at].pods, p)
+		if at >= known {
+			list[at].count(p)
+		}
+	}
+	return list
+}
+
+// count adds a pod to a workload that has no status of its own.
+func (w *workload) count(p *corev1.Pod) {
+	if p.DeletionTimestamp != nil {
+		return
+	}
+	w.wanted++
+	w.created++
+	if podutil.IsPodReady(p) {
+		w.ready++
 	}
 }
 
-// jobFailure returns why a Job has failed. It returns nil if it has not, or if its CronJob has succeeded since.
-func jobFailure(job *batchv1.Job, cronJobs []batchv1.CronJob) *batchv1.JobCondition {
-	succeededSince := func(cron batchv1.CronJob) bool {
-		return cron.UID == controllerOf(job).UID && job.CreationTimestamp.Before(cron.Status.LastSuccessfulTime)
+// workloadOfPod returns the kind and the name of the workload of a pod, with the annotations of the pod.
+func workloadOfPod(p *corev1.Pod) workload {
+	controller := controllerOf(p)
+	w := workload{kind: controller.Kind, ObjectMeta: &metav1.ObjectMeta{Namespace: p.Namespace, Name: controller.Name, Annotations: p.Annotations}}
+	deployment, ofDeployment := strings.CutSuffix(controller.Name, "-"+p.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+	switch {
+	case controller.Kind == "ReplicaSet" && ofDeployment:
+		w.kind = "Deployment"
+		w.Name = deployment
+	case controller.Kind == "", controller.Kind == "Node":
+		w.kind = "Pod"
+		w.Name = p.Name
 	}
-	for _, c := range job.Status.Conditions {
-		if c.Type == batchv1.JobFailed && c.Status == corev1.ConditionTrue && !slices.ContainsFunc(cronJobs, succeededSince) {
-			return &c
-		}
-	}
-	return nil
+	return w
 }

@@ -39,7 +39,7 @@ func TestOnlyWorkingWorkloadsAreGood(t *testing.T) {
 		"failed Job":      {job(time.Hour, 2*time.Hour), Problem, []string{"Job shop/dump has failed", "DeadlineExceeded"}},
 		"old Job":         {job(30*time.Hour, 40*time.Hour), Warning, []string{"Job shop/dump has failed"}},
 		"later success":   {job(time.Hour, time.Minute), Good, []string{"pods: "}},
-		"no pods":         {func(e *Evidence) { e.Cluster.StatefulSets = []appsv1.StatefulSet{{}} }, Warning, []string{"StatefulSet", "0 of 1 pods"}},
+		"no pods":         {func(e *Evidence) { e.Cluster.StatefulSets = []appsv1.StatefulSet{{}} }, Problem, []string{"StatefulSet", "0 of 1 pods"}},
 	} {
 		f.check(t, name)
 	}

@@ -2,7 +2,6 @@ package metrics
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -14,13 +13,23 @@ import (
 
 // ClusterFindings returns the source of the findings about the cluster, for a server.
 func ClusterFindings(cfg config.Config) func() []health.Problem {
-	last := map[health.Code][]health.Problem{} // what cannot be checked stays as it was
+	var last []health.Problem
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), 4*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		maps.Copy(last, doctor.SurveyCluster(ctx, cfg).Problems)
-		return slices.Concat(slices.Collect(maps.Values(last))...), nil
+		survey := doctor.SurveyCluster(ctx, cfg)
+		last = updated(last, survey)
+		return last, nil
 	})
+}
+
+// updated returns the problems of a survey. Those that it could not check stay as they were.
+func updated(last []health.Problem, survey doctor.Survey) []health.Problem {
+	kept := slices.DeleteFunc(slices.Clone(last), func(old health.Problem) bool {
+		foundAgain := slices.ContainsFunc(survey.Problems, func(p health.Problem) bool { return p.Code == old.Code && p.Object == old.Object })
+		return survey.Covers(old.Code) || foundAgain
+	})
+	return append(kept, survey.Problems...)
 }
 
 func (c collector) findings(s sink) {

@@ -57,6 +57,16 @@ func Connect(cfg config.Config, server bool) (Client, error) {
 	return For(conf)
 }
 
+// ConnectAs returns a client of a server that has only the permissions of a user, unless that is empty.
+func ConnectAs(cfg config.Config, user rest.ImpersonationConfig) (Client, error) {
+	conf, err := kubeclient.Config(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	if err != nil {
+		return Client{}, err
+	}
+	conf.Impersonate = user
+	return For(conf)
+}
+
 // Nodes returns all nodes.
 func (c Client) Nodes(ctx context.Context) ([]corev1.Node, error) {
 	list, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{ResourceVersion: "0"})

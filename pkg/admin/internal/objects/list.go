@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // Cluster contains the objects that were read. An agent can read only its own node and the pods on
@@ -50,6 +51,7 @@ type Cluster struct {
 	Certificates   []Certificate // for host names of the gateway
 	Routes         []RouteProblem
 	SiteSettings   []RouteProblem // also those without problems
+	SilencedRoutes []routing.Report
 	Websites       []Website
 	TLSSecrets     []SiteCertificate // of users
 	Services       []corev1.Service

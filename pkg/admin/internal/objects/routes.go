@@ -3,7 +3,6 @@ package objects
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
@@ -33,7 +32,7 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 	}
 	all.SiteSettings = gatewaySettingsOf(documents.Items)
 	all.Sites = sitesByOnlyNode(documents.Items, endpoints.Items)
-	all.Routes = append(problemsOfGateway(endpoints.Items), problemsOfDocuments(documents.Items, endpoints.Items)...)
+	all.Routes = append(problemsOfGateway(endpoints.Items), problemsOfDocuments(documents.Items)...)
 	certificates := certificatesOf(documents.Items, time.Now())
 	all.Websites, all.TLSSecrets = websitesOf(documents.Items, endpoints.Items, certificates), certificates.secrets()
 	unserved, err := c.unservedGateways(ctx)
@@ -47,6 +46,9 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 			return err
 		}
 		for _, o := range list {
+			if Silenced(&o) {
+				all.SilencedRoutes = append(all.SilencedRoutes, routing.Report{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()})
+			}
 			var route struct {
 				Status gatewayv1.RouteStatus `json:"status"`
 			}
@@ -74,39 +76,18 @@ func problemsOfGateway(endpoints []discoveryv1.EndpointSlice) []RouteProblem {
 	return []RouteProblem{{Kind: "Service", Namespace: routing.Namespace, Name: names.Gateway, Failing: true, Problems: []string{NoGateway}}}
 }
 
-// problemsOfDocuments returns the reports in documents, and the routes to Services without ready pods.
-func problemsOfDocuments(documents []corev1.Secret, endpoints []discoveryv1.EndpointSlice) (found []RouteProblem) {
-	ready := map[string]bool{}
-	for _, s := range endpoints {
-		if ReadyEndpoints(s) > 0 {
-			ready[s.Namespace+"/"+s.Labels[discoveryv1.LabelServiceName]] = true
-		}
-	}
+// IsGateway reports whether the problem is about the gateway itself, and not about one of its sites.
+func (p RouteProblem) IsGateway() bool { return p.Kind == "Service" }
+
+// problemsOfDocuments returns the reports in documents about routes that reject requests.
+func problemsOfDocuments(documents []corev1.Secret) (found []RouteProblem) {
 	for _, s := range documents {
 		var report routing.Report
-		var route routing.Route
 		if json.Unmarshal(s.Data[routing.ReportKey], &report) == nil && report.Failing {
 			found = append(found, RouteProblem(report))
-		} else if s.Labels[routing.Label] == routing.KindRoute && json.Unmarshal(s.Data[routing.Key], &route) == nil {
-			if empty := emptyServices(route, ready); len(empty) > 0 {
-				found = append(found, RouteProblem{route.Kind, route.Namespace, route.Name, "", false, empty})
-			}
 		}
 	}
 	return found
-}
-
-func emptyServices(route routing.Route, ready map[string]bool) (problems []string) {
-	route.Unguard()
-	for _, rule := range route.Rules {
-		for _, b := range rule.Backends {
-			if name := b.Namespace + "/" + b.Service; b.Weight > 0 && b.Status == 0 && b.Address == "" && !ready[name] {
-				problems = append(problems, fmt.Sprintf("the Service %s has no ready pod", name))
-			}
-		}
-	}
-	slices.Sort(problems)
-	return slices.Compact(problems)
 }
 
 // failedConditions returns why the gateway rejects a route of the Gateway API, or some of its requests.

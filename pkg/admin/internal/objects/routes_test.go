@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -20,12 +19,11 @@ func TestRoutesThatCannotServeAreFound(t *testing.T) {
 			ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{routing.Label: routing.KindRoute}}, Data: map[string][]byte{routing.Key: []byte(route), routing.ReportKey: []byte(report)},
 		}
 	}
-	web := discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Labels: map[string]string{discoveryv1.LabelServiceName: "web"}}, Endpoints: []discoveryv1.Endpoint{{}}}
 	got := problemsOfDocuments([]corev1.Secret{
-		document("web", ""), document("web", `{"problems":["an annotation has no effect"]}`), document("empty", ""),
+		document("web", ""), document("web", `{"problems":["an annotation has no effect"]}`),
 		document("web", `{"kind":"Ingress","namespace":"shop","name":"closed","failing":true,"problems":["no users"]}`),
-	}, []discoveryv1.EndpointSlice{web})
-	if want := "[{Ingress shop empty  false [the Service shop/empty has no ready pod]} {Ingress shop closed  true [no users]}]"; fmt.Sprint(got) != want {
+	})
+	if want := "[{Ingress shop closed  true [no users]}]"; fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
 	}
 	conditions := []metav1.Condition{{Type: "Accepted", Status: "True"}, {Type: "ResolvedRefs", Status: "False", Message: "no Service"}, {Type: "PartiallyInvalid", Status: "True", Message: "rule 2"}}

@@ -11,11 +11,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// ListApplications reads the objects of users, and the nodes.
+// ListApplications reads the objects of users, the nodes and their upgrades.
 func (c Client) ListApplications(ctx context.Context) Cluster {
 	var all Cluster
 	r := &requests{errs: map[string]string{}}
 	r.add("nodes", func() (err error) { all.Nodes, err = c.Nodes(ctx); return err })
+	r.addUntimed("upgrades", func() (err error) { all.Upgrades, err = own[apis.Upgrade](ctx, c, apis.Upgrades); return err })
 	c.listWorkloads(ctx, r, &all)
 	c.listServed(ctx, r, &all)
 	r.running.Wait()

@@ -1,0 +1,63 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+)
+
+// checkOutcomes judges a site by what its visitors got. The level of the finding is empty if that is well.
+func (x *backends) checkOutcomes(w objects.Website) Finding {
+	seen := x.Traffic.Outcomes[siteID(w.Report)]
+	pods := x.readyPods(w)
+	replacedSince := slices.ContainsFunc(pods, func(p *corev1.Pod) bool {
+		ready := podutil.GetPodReadyCondition(p.Status)
+		return ready != nil && x.Now.Sub(ready.LastTransitionTime.Time) < seen.SinceFailure
+	})
+	if !seen.MostFailed() || replacedSince {
+		return Finding{}
+	}
+
+	cause := fmt.Sprintf("%d of its last %d requests failed with the status %d", seen.Failed, seen.Requests, seen.Status)
+	f := problem(subjectServices, "fails most of its requests", cause)
+	if !seen.SiteFails() {
+		f = warning(subjectServices, "fails many requests, but has paths that work", cause)
+	}
+	if reasons := x.gatewayFaults(w); len(reasons) > 0 {
+		f.Cause += "; the gateway reports " + strings.Join(reasons, ", ")
+		f.Next = []string{gatewayLogs}
+	}
+	if len(pods) > 0 {
+		f.Next = append(f.Next, kubectl(pods[0], "logs", pods[0].Name, "--all-containers"))
+		f = f.withLogsOf(pods[0])
+	}
+	return f
+}
+
+// gatewayFaults returns why the gateway itself has recently failed requests of a site.
+func (x *backends) gatewayFaults(w objects.Website) (reasons []string) {
+	for _, reason := range slices.Sorted(maps.Keys(x.Traffic.Errors[siteID(w.Report)])) {
+		if reason.IsFault() {
+			reasons = append(reasons, string(reason))
+		}
+	}
+	return reasons
+}
+
+func (x *backends) readyPods(w objects.Website) (pods []*corev1.Pod) {
+	for _, b := range w.Backends {
+		for _, to := range b.Endpoints {
+			p := named(x.pods[b.Namespace], to.Pod)
+			if to.Ready && p != nil {
+				pods = append(pods, p)
+			}
+		}
+	}
+	return pods
+}
