@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -29,6 +30,7 @@ type alert struct {
 	Node     string          `json:"node,omitempty"` // empty for a problem of the cluster
 	Severity health.Severity `json:"severity"`
 	Cause    string          `json:"cause"`
+	Causes   int             `json:"causes,omitempty"` // the most that it has had at once
 	Remedy   string          `json:"remedy,omitempty"`
 	Source   source          `json:"source"`
 	Server   string          `json:"server"` // that noticed it; it tells clusters apart
@@ -78,10 +80,12 @@ func (l ledger) filter(selected func(alert) bool) []alert {
 	return list
 }
 
-// timers have the times since which problems are present and absent, by key.
-type timers struct{ present, absent map[string]time.Time }
+// timers have the times since which problems are present, are absent, and have more causes, by key.
+type timers struct{ present, absent, grown map[string]time.Time }
 
-func newTimers() timers { return timers{map[string]time.Time{}, map[string]time.Time{}} }
+func newTimers() timers {
+	return timers{present: map[string]time.Time{}, absent: map[string]time.Time{}, grown: map[string]time.Time{}}
+}
 
 // advance starts and ends alerts. One whose source could not be read stays as it is.
 func (t timers) advance(l ledger, v view, now time.Time) {
@@ -103,11 +107,13 @@ func (t timers) advance(l ledger, v view, now time.Time) {
 		a.Started = t.present[key]
 		switch old, known := l[key]; {
 		case known && old.firing():
-			if old.Severity == health.Warning && a.Severity == health.Error {
+			if t.hasWorsened(old, a, now) {
+				delete(t.grown, key)
 				a.Returns = old.Returns
+				a.Causes = max(a.Causes, old.Causes)
 				l.put(a, now)
 			}
-		case now.Sub(a.Started) >= hold && count[a.Code] < maxPerCode:
+		case now.Sub(a.Started) >= holdOf(a.Code) && count[a.Code] < maxPerCode:
 			if known {
 				a.Returns = min(old.Returns+1, maxReturns)
 			}
@@ -117,8 +123,29 @@ func (t timers) advance(l ledger, v view, now time.Time) {
 	}
 }
 
+// hasWorsened reports whether an open alert needs another message: it has become an error, or has had
+// one more cause for some time.
+func (t timers) hasWorsened(old, current alert, now time.Time) bool {
+	key := current.key()
+	if current.Causes <= max(old.Causes, 1) {
+		delete(t.grown, key)
+		return old.Severity == health.Warning && current.Severity == health.Error
+	}
+	t.grown[key] = cmp.Or(t.grown[key], now)
+	return now.Sub(t.grown[key]) >= hold
+}
+
+// holdOf returns how long a problem lasts before its alert starts. Checks are often late for a while.
+func holdOf(code health.Code) time.Duration {
+	if code == doctor.CheckFailed {
+		return 3 * hold
+	}
+	return hold
+}
+
 // miss handles a problem that was present before, and is not in the view.
 func (t timers) miss(l ledger, key string, v view, now time.Time) {
+	delete(t.grown, key)
 	a, known := l[key]
 	firing := known && a.firing()
 	if firing && !v.covers(a) {

@@ -13,6 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
@@ -146,9 +147,9 @@ func TestNextLeaderContinuesWithoutIdleWrites(t *testing.T) {
 	var got []string
 	for _, term := range []string{"..", "ee", "eee", "..", ".."} {
 		s.ledger, s.timers, s.out = ledger{}, newTimers(), outbox{}
-		sender.share(t.Context(), s.ledger)
+		sender.share(t.Context(), s.ledger, nil)
 		messages := s.play(term)
-		sender.share(t.Context(), s.ledger)
+		sender.share(t.Context(), s.ledger, nil)
 		stored, err := state.Applied(t.Context(), sender.Documents, document)
 		if err != nil {
 			t.Fatal(err)
@@ -157,5 +158,42 @@ func TestNextLeaderContinuesWithoutIdleWrites(t *testing.T) {
 	}
 	if want := []string{"0", "ERROR1", "1", "RESOLVED2", "2"}; !slices.Equal(got, want) {
 		t.Errorf("messages and writes are %q, want %q", got, want)
+	}
+}
+
+func (s *story) messages() (list []string) {
+	for len(s.received) > 0 {
+		list = append(list, <-s.received)
+	}
+	return list
+}
+
+func TestSecondProblemOfAnObjectGetsAMessage(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, config.AlertText)
+	for _, cause := range []string{"a.yaml", "a.yaml", "a.yaml\nb.yaml", "a.yaml\nb.yaml", "a.yaml", "a.yaml\nb.yaml", "a.yaml\nb.yaml"} {
+		s.minute(agentHas(health.Problem{Code: "invalid", Object: "manifests", Cause: cause}))
+	}
+	if got := s.messages(); len(got) != 2 || !strings.Contains(got[1], "b.yaml") {
+		t.Errorf("got %q, want one message for each file", got)
+	}
+}
+
+func TestFailedCheckResolvesNothingAndIsReportedIfItLasts(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, config.AlertText)
+	down := doctor.Survey{Problems: []health.Problem{{Code: doctor.SiteDown, Object: "shop"}}, Checked: []health.Code{doctor.SiteDown}}
+	blind := doctor.Survey{Problems: []health.Problem{{Code: doctor.CheckFailed, Severity: health.Warning}}}
+	for _, survey := range []doctor.Survey{down, down, blind, blind} {
+		s.minute(evidence{survey: survey})
+	}
+	if got := s.messages(); len(got) != 1 || !strings.HasPrefix(got[0], "ERROR site-down") {
+		t.Errorf("after a short gap: got %q, want only the site", got)
+	}
+	for range 5 {
+		s.minute(evidence{survey: blind})
+	}
+	if got := s.messages(); len(got) != 1 || !strings.HasPrefix(got[0], "WARNING check-failed") {
+		t.Errorf("after a long gap: got %q, want only the failed check", got)
 	}
 }

@@ -30,12 +30,27 @@ type message struct {
 // slackText keeps names from becoming links or mentions, or from ending the code block around them.
 var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "`", "'", "@", "@\u200b")
 
+// discordText keeps names from ending the code block around them.
+var discordText = strings.NewReplacer("`", "'")
+
+// discordMessage is the body of a request to a webhook of Discord.
+type discordMessage struct {
+	Content         string `json:"content"`
+	AllowedMentions struct {
+		Parse []string `json:"parse"`
+	} `json:"allowed_mentions"`
+}
+
 // message returns one message about a list of alerts, which is not empty.
 func (r receiver) message(list []alert, now time.Time) message {
 	title := "kelp on " + list[0].Server
 	switch r.format {
 	case config.AlertAlertmanager:
 		return jsonMessage(forAlertmanager(list, now))
+	case discord:
+		m := discordMessage{Content: "```\n" + discordText.Replace(title) + "\n" + text(list, discordText.Replace) + "```"}
+		m.AllowedMentions.Parse = []string{}
+		return jsonMessage(m)
 	case config.AlertSlack:
 		return jsonMessage(map[string]string{"text": "```\n" + slackText.Replace(title) + "\n" + text(list, slackText.Replace) + "```"})
 	}

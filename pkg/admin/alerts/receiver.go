@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -21,7 +22,11 @@ import (
 const (
 	requestTimeout   = 20 * time.Second
 	alertmanagerPath = "/api/v2/alerts"
+	// discord is a format that only the URL chooses.
+	discord config.AlertFormat = "discord"
 )
+
+var discordPath = regexp.MustCompile(`^/api(/v\d+)?/webhooks/\d+/[^/]+/?$`)
 
 // receiver is a webhook. The zero value is none.
 type receiver struct {
@@ -48,6 +53,8 @@ func formatOf(u *url.URL) config.AlertFormat {
 	switch {
 	case strings.HasSuffix(u.Path, alertmanagerPath), u.Port() == "9093":
 		return config.AlertAlertmanager
+	case discordPath.MatchString(u.Path):
+		return discord
 	case u.Hostname() == "hooks.slack.com", strings.Contains(u.Path, "/hooks/"), strings.HasSuffix(u.Path, "/slack"):
 		return config.AlertSlack
 	}

@@ -17,12 +17,14 @@ import (
 func TestURLChoosesFormat(t *testing.T) {
 	t.Parallel()
 	for address, want := range map[string]config.AlertFormat{
-		"https://example.com/am/api/v2/alerts":       config.AlertAlertmanager,
-		"http://[2001:db8::1]:9093":                  config.AlertAlertmanager,
-		"https://hooks.slack.com/services/a/b":       config.AlertSlack,
-		"https://chat.example.com/hooks/a":           config.AlertSlack,
-		"https://example.com/api/webhooks/1/a/slack": config.AlertSlack,
-		"https://ntfy.example.com/topic":             config.AlertText,
+		"https://example.com/am/api/v2/alerts":             config.AlertAlertmanager,
+		"http://[2001:db8::1]:9093":                        config.AlertAlertmanager,
+		"https://hooks.slack.com/services/a/b":             config.AlertSlack,
+		"https://chat.example.com/hooks/a":                 config.AlertSlack,
+		"https://example.com/api/webhooks/1/a/slack":       config.AlertSlack,
+		"https://example.com/api/webhooks/1/a?thread_id=2": discord,
+		"https://example.com/api/v10/webhooks/1/a":         discord,
+		"https://ntfy.example.com/topic":                   config.AlertText,
 	} {
 		got := newReceiver(config.Alerts{Webhook: address, Format: config.AlertAuto})
 		if got.format != want || strings.HasSuffix(got.url, alertmanagerPath) != (want == config.AlertAlertmanager) {
@@ -41,6 +43,10 @@ func TestNamesStayText(t *testing.T) {
 	}
 	if got := slack.Text; !strings.Contains(got, "&lt;!channel&gt;") || strings.Contains(got, "<") || strings.Contains(got, "@everyone") || strings.Count(got, "`") != 6 {
 		t.Errorf("Slack gets %q", got)
+	}
+	body := string(receiver{format: discord}.message(list, time.Now()).body)
+	if !strings.HasPrefix(body, `{"content":"`) || !strings.HasSuffix(body, `"allowed_mentions":{"parse":[]}}`) || strings.Count(body, "`") != 6 {
+		t.Errorf("Discord gets %s", body)
 	}
 	m := receiver{format: config.AlertText}.message(list, time.Now())
 	if m.header.Get("Title") != "kelp on one" || strings.Contains(string(m.body), "\nRESOLVED") {

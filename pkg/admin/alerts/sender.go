@@ -64,8 +64,9 @@ func (s *Sender) Run(ctx context.Context) error {
 	defer running.Wait()
 	running.Go(func() { _ = poll.Loop{Every: interval, Warning: "failed to send heartbeat"}.RunTimed(ctx, s.beat) }) // ends with ctx
 	alerts, clock, out := ledger{}, newTimers(), outbox{}
+	own := opinions{}
 	return poll.Loop{Every: interval, Warning: "failed to send alerts"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
-		s.share(ctx, alerts)
+		s.share(ctx, alerts, own)
 		v, acts := s.observe(ctx)
 		if !acts || ctx.Err() != nil {
 			clock, out = newTimers(), outbox{}
@@ -74,7 +75,11 @@ func (s *Sender) Run(ctx context.Context) error {
 			return 0, nil
 		}
 		now := time.Now()
+		before := maps.Clone(alerts)
 		clock.advance(alerts, v, now)
+		if v.isolated() {
+			own.note(before, alerts)
+		}
 		if v.well(alerts) {
 			s.wellUntil.Set(now.Add(wellFor))
 		} else {
@@ -82,7 +87,7 @@ func (s *Sender) Run(ctx context.Context) error {
 		}
 		settings, _, _ := s.settings.Peek()
 		err := out.deliver(ctx, newReceiver(settings), alerts, now)
-		s.share(ctx, alerts)
+		s.share(ctx, alerts, own)
 		warn(ctx, webhookFailed, err)
 		return interval + time.Duration(len(v.survey.Nodes))*intervalPerNode, err
 	})
@@ -103,10 +108,13 @@ func (s *Sender) observe(ctx context.Context) (_ view, acts bool) {
 }
 
 // share merges the ledger with its copy in the cluster state. It writes only if they differ.
-func (s *Sender) share(ctx context.Context, alerts ledger) {
+func (s *Sender) share(ctx context.Context, alerts ledger, own opinions) {
 	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
 	defer cancel()
 	stored, err := state.Get[ledger](ctx, s.Documents, document)
+	if err == nil { // the read needs a quorum
+		own.withdraw(alerts)
+	}
 	alerts.merge(stored, time.Now())
 	if err == nil && !maps.Equal(alerts, stored) {
 		err = state.Update(ctx, s.Documents, document, func(stored *ledger) error {

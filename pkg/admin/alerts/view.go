@@ -3,6 +3,7 @@ package alerts
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -18,8 +19,14 @@ const (
 	fromSurvey  source = "survey"
 )
 
-// maxPerAgent limits the problems that an agent can add.
-const maxPerAgent = 50
+const (
+	// maxPerAgent limits the problems that an agent can add.
+	maxPerAgent = 50
+	// The cause of an alert has some lines of a problem.
+	shownCauses    = 3
+	causeBytes     = 400
+	allCausesBytes = 600
+)
 
 // evidence is what a server has found out in one pass. Machines that gave no report are missing.
 type evidence struct {
@@ -70,16 +77,22 @@ func newView(e evidence, leaderComponents []string) view {
 			}
 		}
 	}
-	// This also works without the API, and for servers without a Node.
-	for name, cause := range e.unreachable {
+	if e.isolated() {
+		v.add(fromSurvey, "", e.isolation())
+	} else {
+		v.addUnreachable()
+	}
+	v.add(fromSurvey, "", e.survey.Problems...)
+	return v
+}
+
+// addUnreachable adds the servers that do not respond. That also works for those without a Node.
+func (v view) addUnreachable() {
+	for name, cause := range v.unreachable {
 		v.add(fromSurvey, "", health.Problem{
-			Code: doctor.NodeLost, Object: name, Cause: "the server does not respond to " + e.self + ": " + cause, Remedy: "kelp doctor",
+			Code: doctor.NodeLost, Object: name, Cause: "the server does not respond to " + v.self + ": " + cause, Remedy: "kelp doctor",
 		})
 	}
-	for _, problems := range e.survey.Problems {
-		v.add(fromSurvey, "", problems...)
-	}
-	return v
 }
 
 func (v view) add(from source, node string, problems ...health.Problem) {
@@ -89,8 +102,18 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 	for _, p := range problems {
 		a := alert{
 			Code: health.Code(clean(string(p.Code), 60)), Object: clean(p.Object, 340), Node: node, Severity: health.Error,
-			Cause: clean(p.Cause, 400), Remedy: clean(p.Remedy, 240), Source: from, Server: v.self,
+			Remedy: clean(p.Remedy, 240), Source: from, Server: v.self,
 		}
+		// The newest cause is usually the last, and must not be cut off.
+		causes := strings.Split(strings.TrimSpace(p.Cause), "\n")
+		a.Causes = len(causes)
+		if len(causes) > shownCauses {
+			causes = append(causes[:shownCauses-1], causes[len(causes)-1])
+		}
+		for i, cause := range causes {
+			causes[i] = clean(cause, min(causeBytes, allCausesBytes/len(causes)))
+		}
+		a.Cause = strings.Join(causes, "; ")
 		if p.Severity == health.Warning {
 			a.Severity = health.Warning
 		}
@@ -102,7 +125,7 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 func (v view) covers(a alert) bool {
 	switch a.Source {
 	case fromSurvey:
-		_, checked := v.survey.Problems[a.Code]
+		checked := v.survey.Covers(a.Code) || a.Code == noQuorum
 		_, lost := v.problems[alert{Code: doctor.NodeLost, Object: a.Object}.key()]
 		hidden := lost && a.Code == doctor.NodePressure
 		return checked && !hidden
@@ -111,8 +134,7 @@ func (v view) covers(a alert) bool {
 	}
 	_, serverReported := v.servers[a.Node]
 	_, agentReported := v.agents[a.Node]
-	_, listed := v.survey.Problems[doctor.NodeLost]
-	removed := listed && !slices.Contains(v.survey.Nodes, a.Node) && !slices.Contains(v.members, a.Node)
+	removed := v.survey.Covers(doctor.NodeLost) && !slices.Contains(v.survey.Nodes, a.Node) && !slices.Contains(v.members, a.Node)
 	return serverReported || agentReported || removed
 }
 
@@ -126,5 +148,5 @@ func (v view) well(l ledger) bool {
 			return false
 		}
 	}
-	return len(v.survey.Problems[doctor.APIUnavailable]) == 0
+	return !v.survey.Has(doctor.APIUnavailable)
 }

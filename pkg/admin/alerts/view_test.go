@@ -34,9 +34,9 @@ func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 
 func TestEndNeedsEvidence(t *testing.T) {
 	t.Parallel()
-	v := newView(evidence{members: []string{"no-kubelet"}, survey: doctor.Survey{Nodes: []string{"lost"}, Problems: map[health.Code][]health.Problem{
-		doctor.NodeLost: {{Code: doctor.NodeLost, Object: "lost"}}, doctor.NodePressure: nil,
-	}}}, nil)
+	v := newView(evidence{members: []string{"no-kubelet"}, survey: doctor.Survey{Nodes: []string{"lost"},
+		Problems: []health.Problem{{Code: doctor.NodeLost, Object: "lost"}}, Checked: []health.Code{doctor.NodeLost, doctor.NodePressure},
+	}}, nil)
 	for a, want := range map[alert]bool{
 		{Source: fromMachine, Node: "deleted"}:                           true,
 		{Source: fromMachine, Node: "lost"}:                              false,
@@ -56,7 +56,7 @@ func TestWellMeansNoLastingError(t *testing.T) {
 	t.Parallel()
 	broken := newView(agentHas(health.Problem{Code: "x"}), nil)
 	warned := newView(agentHas(health.Problem{Code: "x", Severity: health.Warning}), nil)
-	noAPI := newView(evidence{survey: doctor.Survey{Problems: map[health.Code][]health.Problem{doctor.APIUnavailable: {{}}}}}, nil)
+	noAPI := newView(evidence{survey: doctor.Survey{Problems: []health.Problem{{Code: doctor.APIUnavailable}}}}, nil)
 	for name, right := range map[string]bool{
 		"new error":                 broken.well(nil),
 		"lasting error":             !broken.well(broken.problems),
