@@ -7,8 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/go-logr/logr"
 	"github.com/urfave/cli/v2"
 	"google.golang.org/grpc/grpclog"
+	"k8s.io/klog/v2"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -37,13 +39,15 @@ Examples:
 func App() *cli.App {
 	app := &cli.App{
 		Name:        "kelp",
-		Usage:       "kelp runs all of Kubernetes in a single process",
+		Usage:       "Kubernetes for your own machines, with HTTPS, backups and failover",
 		Description: description,
 		HideVersion: true, // versionFlag prints several lines
 		Flags:       []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "Print the versions of kelp, Kubernetes and Go", DisableDefaultText: true}, cli.HelpFlag},
 		Commands: slices.Concat(
-			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), snapshotCommand(), volumeCommand(), migrateCommand(), etcdCommand(), addonCommand(), imageCommand(), upgradeCommand()),
-			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand(), ingressCommand()),
+			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), etcdCommand(), upgradeCommand()),
+			group("Application Commands", ingressCommand(), imageCommand(), addonCommand()),
+			group("Backup and Recovery Commands", snapshotCommand(), volumeCommand(), migrateCommand()),
+			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
 			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), manifestCommand(), packagingCommand(), versionCommand()),
 			[]*cli.Command{helpCommand()},
@@ -137,6 +141,9 @@ func Run(ctx context.Context, args []string) error {
 	if !isDaemon(args) {
 		// gRPC warns of each attempt to reach a stopped etcd member. Commands report that themselves.
 		grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, io.Discard))
+	}
+	if len(args) > 1 && slices.Contains([]string{"status", "doctor"}, args[1]) {
+		klog.SetLogger(logr.Discard()) // client-go logs slow requests, which these commands report themselves
 	}
 	return execute(ctx, App(), args)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/admin/remote"
 	"github.com/kelp-project/kelp/pkg/admin/supportbundle"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
@@ -24,7 +25,8 @@ func doctorCommand() *cli.Command {
 		Name:  "doctor",
 		Usage: "Diagnose problems and suggest fixes",
 		Description: `Checks this machine, the datastore, the API server, nodes, pods, controllers, DNS, certificates and
-the network between nodes. As root, it also works when the API server or kelp is down.
+the network between nodes. As root, it also works when the API server or kelp is down. For a container
+that fails, it shows the last lines of its log, if you may read them.
 Exits with status 0 if it finds no problems, 3 if it finds some, and 1 if it cannot check.
 
 Examples:
@@ -68,6 +70,11 @@ func runDoctor(c *cli.Context) error {
 		}
 		fmt.Fprintf(c.App.ErrWriter, "wrote %s: review it before you share it\n", file)
 	}
+	if e.Server && e.API.Available() {
+		if err := report.AddLogs(c.Context, cfg, remote.User()); err != nil {
+			fmt.Fprintln(c.App.ErrWriter, "note: the logs of containers are missing: "+err.Error())
+		}
+	}
 	if err := printAs(c.App.Writer, given(c, "output"), report, report.Print); err != nil {
 		return fmt.Errorf("print report: %w", err)
 	}
@@ -77,7 +84,7 @@ func runDoctor(c *cli.Context) error {
 // problemsOf returns an error if a report has problems.
 func problemsOf(report doctor.Report) error {
 	if report.Count(doctor.Problem) > 0 {
-		return quiet{errors.New(report.Summary()), notReady}
+		return cli.Exit("", notReady) // the last line of the report says why
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 
 func logsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "logs", Usage: "Print the log of kelp on this machine, or of one component", ArgsUsage: "[COMPONENT]",
-		Description: `Works when kelp is down. Run this as root. For pods, use kelp kubectl logs.
+		Name: "logs", Usage: "Print kelp's own log; for that of an application, use kelp kubectl logs", ArgsUsage: "[COMPONENT]",
+		Description: `Prints the log of this machine, or of one component. Works when kelp is down. Run this as root.
 
 Examples:
   # Print the last 20 lines of the kubelet, and then its new ones

@@ -28,6 +28,7 @@ func (r remoteCall) printVisible(ctx context.Context, stdout, stderr io.Writer, 
 	case visible.Lacks("nodes") && visible.Lacks("pods"):
 	case command == "doctor":
 		report := visible.Diagnose()
+		visible.AddLogs(ctx, report)
 		err = cmp.Or(printAs(stdout, format, report, report.Print), problemsOf(report))
 	case command == "status":
 		err = printAs(stdout, format, partial, func(w io.Writer) error { return partial.Print(w, time.Now()) })

@@ -24,7 +24,8 @@ func statusCommand() *cli.Command {
 		Name:  "status",
 		Usage: "Show cluster and component status",
 		Description: `Shows your sites, workloads, volumes and backups, then the nodes, and the components of this
-machine that are not ready. As root, it also works when the API server is down.
+machine that are not ready. The last line says whether the cluster needs attention. As root, it also
+works when the API server is down.
 Exits with status 0 if all components of this machine are ready, 3 if some are not, and 1 if kelp is
 not running. Sites and workloads change neither the exit status nor --wait.
 A blocked path from pods to the API, DNS, the gateway or other nodes also gives status 3.
@@ -108,6 +109,7 @@ func clusterStatus(c *cli.Context, st localapi.Status) status.Cluster {
 	}
 	cluster := status.Get(c.Context, cfg, st.Components)
 	cluster.AddApplications(c.Context, cfg)
+	cluster.AddSettings(cfg, st.Components, time.Now())
 	cluster.Hostname = newHostname(c)
 	cluster.AddBlockedPaths(st)
 	return cluster
@@ -133,7 +135,11 @@ func printStatus(w io.Writer, format string, st localapi.Status, cluster status.
 			return err
 		}
 		fmt.Fprintln(w)
-		return status.PrintMachine(w, st, format == "wide", time.Now())
+		if err := status.PrintMachine(w, st, format == "wide", time.Now()); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintln(w, cluster.Conclusion(st))
+		return err
 	})
 }
 

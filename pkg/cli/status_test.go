@@ -37,7 +37,7 @@ func TestPrintStatus(t *testing.T) {
 		if err := printStatus(&out, format, st, cluster); err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range []string{"cluster  1 server, 0 agents, all ready, v1\n", "\nmain  server  ready", "\nnode main is ready: 1 of 1 components ready, kelp v1, PID 7"} {
+		for _, want := range []string{"cluster  1 server, 0 agents, all ready, v1\n", "\nmain  server  ready", "\nnode main is ready: ", "\nall is well\n"} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("%s: %q is missing in\n%s", format, want, out.String())
 			}

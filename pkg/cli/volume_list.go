@@ -62,6 +62,7 @@ func volumeState(s volumes.Status) string {
 	add(s.Caveat() != "", "its last backup is "+s.Caveat())
 	add(s.Oversized(), "larger than requested")
 	add(s.Excluded, "excluded")
+	add(len(notes) == 0 && s.Last == nil, "no backup")
 	return cmp.Or(strings.Join(notes, "; "), "ok")
 }
 

@@ -108,3 +108,6 @@ func (s Snapshot) Line(now time.Time) string {
 	}
 	return fmt.Sprintf("waiting for %s (%d s)", s.Pending(), int(now.Sub(oldest).Seconds()))
 }
+
+// DisabledNote is the note of a component that is switched off.
+const DisabledNote = "disabled"

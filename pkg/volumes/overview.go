@@ -64,6 +64,17 @@ func (c *Cluster) ListIfUsed(ctx context.Context, cfg config.Snapshots) ([]Statu
 	return c.List(ctx, cfg)
 }
 
+// RunningBackup returns the progress of a backup, or "" if none runs.
+func (c *Cluster) RunningBackup(ctx context.Context) (string, error) {
+	operations, err := c.Operations.List(ctx)
+	for _, op := range operations {
+		if op.Backup != nil && op.Active() {
+			return cmp.Or(op.Progress, "it waits for its turn"), nil
+		}
+	}
+	return "", err
+}
+
 // List returns the volumes, sorted by claim. It sends no requests to nodes.
 func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, error) {
 	found, err := c.findBackups(ctx)

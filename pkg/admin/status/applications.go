@@ -4,18 +4,30 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// AddApplications adds what users run, if this machine is a server whose API has responded.
+// AddApplications adds what users run and what the nodes use, if this machine is a server whose API has responded.
 func (c *Cluster) AddApplications(ctx context.Context, cfg config.Config) {
-	if c.Problem == "" {
-		c.Applications = new(doctor.SummarizeApplications(ctx, cfg))
+	if c.Problem != "" {
+		return
 	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { c.Applications = new(doctor.SummarizeApplications(ctx, cfg)) })
+	client, err := objects.Connect(cfg, true)
+	if err != nil {
+		return // the summary has this error
+	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	c.addUsage(limited, client.Kube)
 }
 
 // printOwned adds the rows about sites, workloads, volumes and backups.
@@ -27,12 +39,18 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 		t.Row("workloads", tallyLine(a.Workloads, "ready", "kelp doctor"))
 		t.Row("volumes", tallyLine(a.Claims, "bound", "kelp kubectl get pvc -A"))
 	}
-	if c.Volumes.Total > 0 {
+	switch {
+	case c.Volumes.Unknown != "":
+		t.Row("volume backups", "could not be checked: "+c.Volumes.Unknown)
+	case c.Volumes.Total > 0:
 		t.Row("volume backups", c.Volumes.line())
-	} else if known && a.Claims.Total > 0 {
-		t.Row("volume backups", "none found")
+	case known && a.Claims.Total > 0:
+		t.Row("volume backups", "none: see kelp volume backup --help")
 	}
-	if c.Volumes.BackedUp > 0 {
+	if c.Volumes.Running != "" {
+		t.Row("", "a backup is running: "+c.Volumes.Running)
+	}
+	if c.Volumes.BackedUp > 0 && c.Volumes.Running == "" {
 		t.Row("", c.Volumes.checksLine(now))
 	}
 	c.printSnapshots(t, now)
@@ -42,8 +60,6 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 		t.Row("problems", "sites and workloads were not checked: "+a.Unknown)
 	case a.Problems > 0:
 		t.Row("problems", fmt.Sprintf("%d in applications: run kelp doctor", a.Problems))
-	default:
-		t.Row("problems", "none found in applications")
 	}
 }
 
@@ -63,6 +79,9 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 func tallyLine(t doctor.Tally, state, command string) string {
 	if t.Total == 0 {
 		return "none"
+	}
+	if t.Unchecked == t.Total {
+		return fmt.Sprintf("%d could not be checked: see kelp doctor", t.Total)
 	}
 	text := fmt.Sprintf("%d of %d %s", t.Total-len(t.NotReady), t.Total, state)
 	if len(t.NotReady) == 0 {

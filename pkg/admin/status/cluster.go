@@ -38,6 +38,12 @@ type Cluster struct {
 	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.
 	Hostname string `json:"hostname,omitempty"`
+	// Alerts is whether a webhook or a heartbeat is set. It is nil if this machine does not know.
+	Alerts *bool `json:"alerts,omitempty"`
+
+	agent bool // this machine is one
+	// servers counts those that this one knows, with itself, and serversDown those that do not respond.
+	servers, serversDown int
 }
 
 // Node is a machine of the cluster. Servers with --disable-agent have no Node object.
@@ -55,6 +61,10 @@ type Node struct {
 	NeedsRestart []string `json:"needsRestart,omitempty"`
 	// NeedsReboot is whether the operating system asks for a reboot.
 	NeedsReboot bool `json:"needsReboot,omitempty"`
+	// Usage is known only for the nodes in the table of kelp status.
+	Usage Usage `json:"usage,omitzero"`
+
+	milliCPU uint64
 }
 
 // Datastore summarizes the datastore.
@@ -72,6 +82,8 @@ type Certificate struct {
 	Name     string    `json:"name"`
 	NotAfter time.Time `json:"notAfter"`
 	DaysLeft int       `json:"daysLeft"`
+
+	overdue bool // kelp should have renewed it
 }
 
 // Snapshots summarizes the snapshots of all servers.
@@ -83,6 +95,7 @@ type Snapshots struct {
 
 	Incomplete string    `json:"incomplete,omitempty"`    // what the newest one lacks
 	Uploaded   time.Time `json:"newestUploaded,omitzero"` // creation of the newest one with a copy
+	Next       time.Time `json:"next,omitzero"`           // of the schedule, without its jitter
 	Read       time.Time `json:"dataChecked,omitzero"`    // each valid file was read since
 }
 
@@ -94,11 +107,11 @@ type Upgrade struct {
 	Message string `json:"message,omitempty"`
 }
 
-func nextExpiry(list []pki.Status) Certificate {
+func nextExpiry(list []pki.Status, now time.Time) Certificate {
 	var next Certificate
 	for _, c := range list {
 		if !c.NotAfter.IsZero() && (next.Name == "" || c.NotAfter.Before(next.NotAfter)) {
-			next = Certificate{c.Name, c.NotAfter, c.DaysLeft}
+			next = Certificate{Name: c.Name, NotAfter: c.NotAfter, DaysLeft: c.DaysLeft, overdue: doctor.RenewalOverdue(c, now)}
 		}
 	}
 	return next
@@ -158,18 +171,29 @@ func (c *Cluster) findOrAdd(name string, missing Node) *Node {
 
 // markDown marks the servers that do not respond, and adds those without a node.
 func (c *Cluster) markDown(down map[string]bool) {
+	c.servers = len(down) + 1
 	for name, isDown := range down {
 		if isDown {
+			c.serversDown++
 			c.findOrAdd(name, Node{Name: name, Server: true}).setDown("unreachable")
 		}
 	}
 	c.sortNodes()
 }
 
+// markSilent marks the nodes that no server reaches any more.
+func (c *Cluster) markSilent(silent map[string]bool) {
+	for i := range c.Nodes {
+		if silent[c.Nodes[i].Name] {
+			c.Nodes[i].setDown("unreachable")
+		}
+	}
+}
+
 // setDown marks a machine as not ready, for a reason that its Node does not show yet.
 func (n *Node) setDown(state string) {
 	n.Ready = false
-	for _, known := range []string{"ready", "not ready"} {
+	for _, known := range []string{"ready", "not ready", "no node"} {
 		if rest, found := strings.CutPrefix(n.State, known); found {
 			n.State = state + rest
 			return
@@ -191,6 +215,7 @@ func newNode(n *corev1.Node) Node {
 		Name: n.Name, Server: objects.IsServer(n), Ready: nodefacts.Ready(n), State: "not ready",
 		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n), Problems: conditionProblems(n),
 	}
+	node.milliCPU = uint64(max(n.Status.Capacity.Cpu().MilliValue(), 0))
 	report, _ := restartreport.Of(n)
 	node.NeedsRestart, node.NeedsReboot = report.NeedsRestart, report.NeedsReboot
 	if node.Ready {

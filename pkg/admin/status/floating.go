@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -22,6 +23,8 @@ func (c Cluster) printFloating(t printable.Table) {
 			message = "on this machine: " + a.Problem
 		case a.Node == "":
 			message = "no machine has it"
+		case slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == a.Node && !n.Ready }):
+			message = "its node is not ready"
 		}
 		t.Row(a.Address.String(), a.Purpose(), cmp.Or(a.Node, "-"), message)
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -33,6 +34,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		found   objects.Cluster
 		members []voters.Member
 		down    map[string]bool
+		silent  map[string]bool
 		peers   []reach.Peer
 		running sync.WaitGroup
 	)
@@ -40,7 +42,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	server, _ := bundle.Installed(cfg.Paths())
 	running.Go(func() {
 		if list, err := pki.List(cfg); err == nil {
-			c.Certificate = nextExpiry(list)
+			c.Certificate = nextExpiry(list, time.Now())
 		}
 	})
 	if server {
@@ -55,7 +57,12 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		running.Go(func() { c.Drill = getDrill(ctx, cfg, apiProblem(components)) })
 	}
 	if c.Problem = apiProblem(components); c.Problem == "" {
-		running.Go(func() { found, c.Problem = list(ctx, cfg, server) })
+		running.Go(func() {
+			found, c.Problem = list(ctx, cfg, server)
+			if server {
+				silent = doctor.SilentNodes(ctx, cfg, found.Nodes)
+			}
+		})
 		if server {
 			running.Go(func() { c.Volumes = getVolumes(ctx, cfg) })
 			running.Go(func() { c.Stored = getStored(ctx, cfg) })
@@ -63,7 +70,9 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	}
 	running.Wait()
 	c.add(found, members)
+	c.agent = !server
 	c.markDown(down)
+	c.markSilent(silent)
 	for _, p := range peers {
 		c.addProblems(p.Name, true, p.Problems)
 	}

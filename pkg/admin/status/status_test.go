@@ -56,8 +56,8 @@ func TestPrintCluster(t *testing.T) {
 	cordoned := node("server-2", true, corev1.ConditionTrue)
 	cordoned.Spec.Unschedulable = true
 	c := Cluster{Datastore: Datastore{Kind: config.DatastoreEtcd}, Certificate: nextExpiry([]pki.Status{
-		{Name: "ca", NotAfter: noon.AddDate(10, 0, 0), DaysLeft: 3650}, {Name: "missing"}, {Name: "kubelet", NotAfter: noon.AddDate(0, 0, 20), DaysLeft: 20},
-	})}
+		{Name: "ca", NotAfter: noon.AddDate(10, 0, 0), DaysLeft: 3650}, {Name: "missing"}, {Name: "kubelet", NotBefore: noon.AddDate(-1, 0, 0), NotAfter: noon.AddDate(0, 0, 20), DaysLeft: 20},
+	}, noon)}
 	c.add(objects.Cluster{
 		Nodes:     []corev1.Node{node("agent-1", false, corev1.ConditionUnknown), node("server-1", true, corev1.ConditionTrue), cordoned},
 		Leases:    []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: coordinationv1.LeaseSpec{HolderIdentity: ptr.To("server-2")}}},
@@ -81,7 +81,7 @@ NODE       ROLE    STATE            VERSION        ADDRESS   ETCD
 (joining)  server  no node          -              -         learner
 server-1   server  ready            v1.37.2+kelp1  10.0.0.9  leader
 server-2   server  ready, cordoned  v1.37.2+kelp1  10.0.0.9  voter
-server-3   server  no node          -              -         voter, unreachable
+server-3   server  not ready        -              -         voter, unreachable
 agent-1    agent   unreachable      v1.37.2+kelp1  10.0.0.9  -
 `
 	if out.String() != want {

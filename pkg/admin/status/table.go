@@ -22,7 +22,10 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	t := printable.NewTable(w)
 	c.Drill.printSummary(t, now)
 	c.printOwned(t, now)
-	if len(c.Nodes) > 0 {
+	c.printAlerts(t)
+	if text := c.lostMajority(); text != "" {
+		t.Row("cluster", text)
+	} else if len(c.Nodes) > 0 {
 		t.Row("cluster", c.counts())
 	}
 	c.printProblems(t)
@@ -36,7 +39,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 		t.Row("cluster upgrade", c.Upgrade.line())
 	}
 	c.printRestarts(t)
-	if c.Certificate.Name != "" {
+	if c.Certificate.overdue {
 		t.Row("certificates", fmt.Sprintf("next expiry on this machine: %s, in %d days", c.Certificate.Name, c.Certificate.DaysLeft))
 	}
 	if c.Hostname != "" {
@@ -45,17 +48,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	if c.Problem != "" {
 		t.Row("note", c.Problem)
 	}
-	if len(c.Nodes) > 0 {
-		t.Row()
-		t.Row("NODE", "ROLE", "STATE", "VERSION", "ADDRESS", "ETCD")
-	}
-	for _, n := range c.Nodes {
-		role := "agent"
-		if n.Server {
-			role = "server"
-		}
-		t.Row(n.Name, role, n.State, cmp.Or(n.Version, "-"), cmp.Or(n.Address, "-"), cmp.Or(n.Etcd, "-"))
-	}
+	c.printNodes(t)
 	c.printFloating(t)
 	c.Drill.printItems(t)
 	return t.Flush()
@@ -135,6 +128,9 @@ func (s Snapshots) line(now time.Time) string {
 	if s.Failed > 0 {
 		text += fmt.Sprintf(", %d unusable", s.Failed)
 	}
+	if !s.Next.IsZero() {
+		text += "; next in " + duration.HumanDuration(s.Next.Sub(now))
+	}
 	return text
 }
 
@@ -167,8 +163,11 @@ func PrintMachine(w io.Writer, st localapi.Status, all bool, now time.Time) erro
 		state = "not ready"
 	}
 	t := printable.NewTable(w)
-	t.Row(fmt.Sprintf("node %s is %s: %d of %d components ready, kelp %s, PID %d, up %s, API at %s",
-		st.Node, state, ready, len(st.Components), st.Version, st.PID, duration.HumanDuration(now.Sub(st.Started)), st.API))
+	process := "kelp " + st.Version
+	if len(shown) > 0 {
+		process = fmt.Sprintf("%d of %d components ready, %s, PID %d", ready, len(st.Components), process, st.PID)
+	}
+	t.Row(fmt.Sprintf("node %s is %s: %s, up %s, API at %s", st.Node, state, process, duration.HumanDuration(now.Sub(st.Started)), st.API))
 	if line := st.Upgrade.Line(now); line != "" {
 		t.Row("upgrade: " + line)
 	}

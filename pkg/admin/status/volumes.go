@@ -29,19 +29,30 @@ type Volumes struct {
 	NotConsistent int `json:"notConsistent,omitempty"`
 	// Without are the claims that have no backup, and are not excluded.
 	Without []string `json:"without,omitempty"`
+	// Running is the progress of a backup.
+	Running string `json:"running,omitempty"`
+	// Unknown says why nothing was counted.
+	Unknown string `json:"unknown,omitempty"`
 }
 
-// getVolumes returns the zero value if volumes are not backed up, or if that cannot be read.
+// getVolumes returns the zero value if volumes are not backed up.
 func getVolumes(ctx context.Context, cfg config.Config) Volumes {
 	ctx, cancel := context.WithTimeout(ctx, volumesTimeout)
 	defer cancel()
 	cluster, err := volumes.Open(cfg)
 	if err != nil {
-		return Volumes{}
+		return Volumes{Unknown: err.Error()}
 	}
 	defer cluster.Close()
-	list, _ := cluster.ListIfUsed(ctx, cfg.Snapshots) // other lines report the datastore and the API
-	return countVolumes(list)
+	list, err := cluster.ListIfUsed(ctx, cfg.Snapshots)
+	if err != nil {
+		return Volumes{Unknown: err.Error()}
+	}
+	v := countVolumes(list)
+	if len(list) > 0 {
+		v.Running, _ = cluster.RunningBackup(ctx) // the counts hold without it
+	}
+	return v
 }
 
 func countVolumes(list []volumes.Status) Volumes {

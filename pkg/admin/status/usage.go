@@ -1,0 +1,80 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync"
+
+	"k8s.io/client-go/kubernetes"
+	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
+	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+// Usage says how much of its resources a node uses, according to its kubelet.
+type Usage struct {
+	CPU    Share `json:"cpu,omitzero"`    // thousandths of a core
+	Memory Share `json:"memory,omitzero"` // bytes, without caches that the kernel can drop
+	Disk   Share `json:"disk,omitzero"`   // bytes, on the disk of the pods
+}
+
+// Share is a part of a resource. It is zero if it is unknown.
+type Share struct {
+	Used  uint64 `json:"used"`
+	Total uint64 `json:"total"`
+}
+
+// of returns the share in percent, followed by a text for its total.
+func (s Share) of(total string) string {
+	if s.Total == 0 {
+		return "?"
+	}
+	return fmt.Sprintf("%.0f%% of %s", 100*float64(s.Used)/float64(s.Total), total)
+}
+
+func (u Usage) cells() []string {
+	return []string{u.CPU.of(fmt.Sprint(float64(u.CPU.Total) / 1000)), u.Memory.of(printable.Size(u.Memory.Total)), u.Disk.of(printable.Size(u.Disk.Total))}
+}
+
+// addUsage asks the kubelets of the nodes that the table shows.
+func (c *Cluster) addUsage(ctx context.Context, client kubernetes.Interface) {
+	var asking sync.WaitGroup
+	for _, n := range c.shownNodes() {
+		if n.Ready && n.milliCPU > 0 {
+			asking.Go(func() { n.Usage = askUsage(ctx, client, n) })
+		}
+	}
+	asking.Wait()
+}
+
+// askUsage returns the zero value if the kubelet gives no answer.
+func askUsage(ctx context.Context, client kubernetes.Interface, n *Node) Usage {
+	body, err := client.CoreV1().RESTClient().Get().Resource("nodes").Name(n.Name).SubResource("proxy").Suffix("stats/summary").MaxRetries(0).DoRaw(ctx)
+	if err != nil {
+		return Usage{}
+	}
+	var summary struct {
+		Node stats.NodeStats `json:"node"`
+	}
+	if err := json.Unmarshal(body, &summary); err != nil {
+		return Usage{}
+	}
+	return usageOf(summary.Node, n.milliCPU)
+}
+
+func usageOf(node stats.NodeStats, milliCPU uint64) (u Usage) {
+	if cpu := node.CPU; cpu != nil && cpu.UsageNanoCores != nil {
+		u.CPU = Share{Used: *cpu.UsageNanoCores / 1e6, Total: milliCPU}
+	}
+	if m := node.Memory; m != nil && m.AvailableBytes != nil {
+		u.Memory.Used = ptr.Deref(m.WorkingSetBytes, 0)
+		u.Memory.Total = u.Memory.Used + *m.AvailableBytes
+	}
+	if fs := node.Fs; fs != nil && fs.AvailableBytes != nil {
+		u.Disk.Used = ptr.Deref(fs.UsedBytes, 0)
+		u.Disk.Total = u.Disk.Used + *fs.AvailableBytes // as df counts, without the blocks for root
+	}
+	return u
+}
