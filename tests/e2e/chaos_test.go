@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/tests/internal/faults"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 	"github.com/kelp-project/kelp/tests/internal/website"
@@ -69,7 +68,7 @@ func (c *chaos) plan(count, halfBroken uint64) (plan []func() chaosStep) {
 		})
 	}
 	for range halfBroken {
-		plan = append(plan, func() chaosStep { return c.halfBreak(pick(c, faults.All)) })
+		plan = append(plan, func() chaosStep { return pick(c, c.faultSteps()) })
 	}
 	for range 1 + count/10 {
 		for i := range c.volumeSteps() {

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
 	"time"
 
@@ -80,51 +77,14 @@ func fromFirstPage(log website.Log) website.Log {
 	return log[max(slices.IndexFunc(log, func(r website.Request) bool { return r.Err == nil }), 0):]
 }
 
-// heldConnection is that of a client with a pool. It has no timeout.
-type heldConnection struct {
-	io.ReadWriteCloser
-	in    *bufio.Reader
-	ended chan time.Time
-}
-
-// holdConnection connects to a target, and gets one page.
-func holdConnection(ctx context.Context, t website.Target) (*heldConnection, error) {
-	conn, err := t.Dial(ctx, "tcp", t.Address+":80")
-	if err != nil {
-		return nil, err
-	}
-	c := &heldConnection{ReadWriteCloser: conn, in: bufio.NewReader(conn), ended: make(chan time.Time, 1)}
-	if err := c.get(); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	return c, nil
-}
-
-func (c *heldConnection) get() error {
-	if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: held\r\n\r\n"); err != nil {
-		return err
-	}
-	response, err := http.ReadResponse(c.in, nil)
-	if err != nil {
-		return err
-	}
-	return response.Body.Close()
-}
-
-// query sends a request to the dead pod, and notes when its wait ends.
-func (c *heldConnection) query() {
-	_ = c.get() // it can only fail
-	c.ended <- time.Now()
-}
-
-// outage returns for how long the connection has hung after the replacement had served its first page.
-func (c *heldConnection) outage(sinceFault website.Log) (website.Outage, error) {
+// heldOutage returns for how long a connection has hung after the replacement had served its first page.
+func heldOutage(end <-chan time.Time, sinceFault website.Log) (website.Outage, error) {
 	failed := sinceFault.Failed()
 	if len(failed) == 0 {
 		return website.Outage{}, errors.New("the site has not failed")
 	}
 	select {
-	case ended := <-c.ended:
+	case ended := <-end:
 		return website.Outage{Requests: 1, Failed: 1, Seconds: max(ended.Sub(failed[len(failed)-1].Sent).Seconds(), 0.1)}, nil
 	case <-time.After(stepLimit):
 		return website.Outage{}, fmt.Errorf("the connection still hangs after %s", stepLimit)

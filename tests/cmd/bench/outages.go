@@ -91,9 +91,9 @@ func (c outageCluster) measure(ctx context.Context, e event, choose func(context
 	if err := errors.Join(e.prepare.run(ctx, victim), all.await(ctx, calmRequests/2)); err != nil {
 		return fmt.Errorf("before the fault of %s: %w", victim.Name, err)
 	}
-	var held *heldConnection
+	var held *website.HeldConnection
 	if e.held.Address != "" {
-		if held, err = holdConnection(ctx, e.held); err != nil {
+		if held, err = e.held.Hold(ctx); err != nil {
 			return err
 		}
 		defer held.Close()
@@ -104,8 +104,9 @@ func (c outageCluster) measure(ctx context.Context, e event, choose func(context
 		return fmt.Errorf("cause the fault of %s: %w", victim.Name, err)
 	}
 	caused := time.Now()
+	var heldEnd <-chan time.Time
 	if held != nil {
-		go held.query() // ends with the connection
+		heldEnd = held.Query()
 	}
 	if err := all.await(ctx, calmRequests); err != nil {
 		return fmt.Errorf("after the fault of %s: %w", victim.Name, err)
@@ -117,7 +118,7 @@ func (c outageCluster) measure(ctx context.Context, e event, choose func(context
 		case powerCut:
 			seen = fromFirstPage(log.Since(caused)).Outage()
 		case heldOpen:
-			if seen, err = held.outage(log.Since(began)); err != nil {
+			if seen, err = heldOutage(heldEnd, log.Since(began)); err != nil {
 				return err
 			}
 		}
