@@ -72,16 +72,19 @@ func (b *alertInbox) String() string {
 	return b.text
 }
 
+// has returns an error unless all of the texts have arrived.
+func (b *alertInbox) has(all ...string) error {
+	for _, want := range all {
+		if !strings.Contains(b.String(), want) {
+			return fmt.Errorf("%q is missing", want)
+		}
+	}
+	return nil
+}
+
 func (b *alertInbox) await(t *testing.T, all ...string) {
 	t.Helper()
-	hosts.Eventually(t, alertLimit, "the receiver has its messages", func(context.Context) error {
-		for _, want := range all {
-			if !strings.Contains(b.String(), want) {
-				return fmt.Errorf("%q is missing", want)
-			}
-		}
-		return nil
-	})
+	hosts.Eventually(t, alertLimit, "the receiver has its messages", func(context.Context) error { return b.has(all...) })
 }
 
 func newAlertInbox(t *testing.T) (*alertInbox, string) {

@@ -187,7 +187,7 @@ func (c *haCluster) majorityIsUnreachable(t *testing.T) {
 	}
 	resume := holder.PauseKelp(t)
 	started := time.Now()
-	cutOff.AwaitDiagnosis(t, scenario.Stall, "problem", "datastore: the datastore does not respond", "most servers are down or unreachable", "permanently lost")
+	cutOff.AwaitDiagnosis(t, scenario.Stall, "problem", "datastore: the datastore does not respond", "2 of 3 servers do not respond", "permanently lost")
 	scenario.WaitUntilElapsed(t, started, scenario.Stall)
 	resume()
 	if err := scenario.Env.Lab.Reconnect(t.Context(), cutOff.Host); err != nil {
