@@ -19,9 +19,12 @@ const (
 	DiskFailing         Code = "disk-failing"
 	DiskFull            Code = "disk-full"
 	DiskReadOnly        Code = "disk-read-only"
+	InputIgnored        Code = "input-ignored"
+	InputRejected       Code = "input-rejected"
 	MachineCopied       Code = "machine-copied"
 	PathBlocked         Code = "path-blocked"
 	ProbesUnanswered    Code = "probes-unanswered"
+	RuntimeUnusable     Code = "runtime-unusable"
 	ServerOutdated      Code = "server-outdated"
 	SnapshotFailed      Code = "snapshot-failed"
 	SnapshotIncomplete  Code = "snapshot-incomplete"
@@ -48,8 +51,11 @@ var defaults = map[Code]Problem{
 	DiskFailing:        {Remedy: "replace the disk, then restore a snapshot or join the other servers again"},
 	DiskFull:           {Remedy: "free some space: no data was lost, and kelp continues by itself"},
 	DiskReadOnly:       {Remedy: "find out why with dmesg, mount it writable, and restart kelp"},
+	InputIgnored:       {Remedy: "correct or remove it", Severity: Warning},
+	InputRejected:      {Remedy: "correct it; kelp tries again by itself"},
 	MachineCopied:      {Remedy: "on the other one: kelp doctor"},
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
+	RuntimeUnusable:    {Remedy: "install a newer version of it, or remove the setting default-runtime and restart kelp"},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},
 	SnapshotIncomplete: {Remedy: "fix the cause; kelp tries again by itself"},
