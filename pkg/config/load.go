@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/config/inputdir"
 	"github.com/kelp-project/kelp/pkg/internal/nearest"
 )
 
@@ -87,7 +88,7 @@ func dropInFiles(dir string, added *Text) ([]string, error) {
 	}
 	var files []string
 	for _, e := range entries {
-		if ext := filepath.Ext(e.Name()); !e.IsDir() && (ext == ".yaml" || ext == ".yml") {
+		if !e.IsDir() && inputdir.Settings.Reads(e.Name()) {
 			files = append(files, filepath.Join(dir, e.Name()))
 		}
 	}

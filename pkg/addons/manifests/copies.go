@@ -11,6 +11,8 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/manifests"
+
+	"github.com/kelp-project/kelp/pkg/config/inputdir"
 )
 
 // patchedHeader starts the copy of a packaged manifest that has a patch.
@@ -35,7 +37,7 @@ func keepFileOfUser(dir, name string) error {
 	if len(found) == 0 || bytes.HasPrefix(found, header) || bytes.HasPrefix(found, []byte(patchedHeader)) {
 		return nil
 	}
-	kept := path + ".replaced-" + hashOf(found)[:8]
+	kept := path + inputdir.ReplacedMark + hashOf(found)[:8]
 	if err := os.Rename(path, kept); err != nil {
 		return fmt.Errorf("keep file with the name of a packaged manifest: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/config/inputdir"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -80,7 +81,7 @@ func scan(dir string, h *hashes) (files []File, mounts map[string]string, err er
 			skip[name] = true
 			return nil
 		}
-		if isManifest(rel) {
+		if inputdir.Manifests.Reads(rel) {
 			files = append(files, inspect(path, rel, h))
 		}
 		return nil
@@ -112,14 +113,6 @@ func isMountPoint(dir string) bool {
 		return false
 	}
 	return st.Dev_major != parent.Dev_major || st.Dev_minor != parent.Dev_minor
-}
-
-func isManifest(name string) bool {
-	switch strings.ToLower(filepath.Ext(name)) {
-	case ".yaml", ".yml", ".json":
-		return true
-	}
-	return false
 }
 
 func inspect(path, rel string, h *hashes) File {

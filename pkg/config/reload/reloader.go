@@ -168,6 +168,7 @@ func (r *Reloader) do(ctx context.Context, request func(context.Context)) error 
 
 // reload applies the current configuration, or reports why it is invalid.
 func (r *Reloader) reload(ctx context.Context) {
+	health.Report(ctx, health.InputIgnored, unreadInputs(r.opts.Source.File, r.running))
 	desired, origins, _, err := r.load(ctx, nil)
 	if err != nil {
 		r.reject(ctx, err)

@@ -1,0 +1,2 @@
+// Package inputdir knows which files kelp reads in the directories of a user, and names the others.
+package inputdir
