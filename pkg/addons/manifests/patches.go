@@ -2,6 +2,7 @@ package manifests
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
@@ -52,11 +54,22 @@ func (p *Packaged) watchPatches(ctx context.Context, client kubernetes.Interface
 			reportUnknown(ctx, client, after)
 			patches = after.Data
 		}
+		health.Report(ctx, health.InputIgnored, unknownPatches(patches))
 		if p.files.setPatches(patches) {
 			p.trigger.Send()
 		}
 	})
 	informer.RunWithContext(ctx)
+}
+
+// unknownPatches returns a problem for each key that is not the name of a packaged manifest.
+func unknownPatches(patches map[string]string) error {
+	var problems []error
+	for _, key := range slices.DeleteFunc(slices.Sorted(maps.Keys(patches)), isPackaged) {
+		place := fmt.Sprintf("key %s of the ConfigMap %s/%s", key, addonNamespace, patchesName)
+		problems = append(problems, health.Ignored(place, "kelp has no packaged manifest with this name", "use the name of a packaged manifest, such as coredns.yaml"))
+	}
+	return errors.Join(problems...)
 }
 
 // reportUnknown reports keys of the ConfigMap that are not the name of a packaged manifest. They are
