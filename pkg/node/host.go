@@ -59,7 +59,7 @@ func InspectHost(ctx context.Context, cfg config.Config) (Host, error) {
 	if _, err := knftables.New(knftables.IPv4Family, "kelp-probe"); err == nil {
 		h.NFTables = true
 	} else if _, missing := exec.LookPath("iptables"); missing != nil && cfg.KubeProxyEnabled() {
-		return h, fmt.Errorf("%w (nft: %w)", ErrNoPacketFilter, err)
+		return h, fmt.Errorf("%w (nft: %w; iptables: %w)", ErrNoPacketFilter, err, missing)
 	}
 	return h, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
@@ -36,13 +37,15 @@ func (d Dir) Images(p config.Paths) imagestore.Opener {
 func openImages(p config.Paths, get func(context.Context, string) (io.ReadCloser, error)) imagestore.Opener {
 	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
 		keys, err := backup.BlobKeys(p)
+		failures := []error{err}
 		for _, key := range keys {
-			var file io.ReadCloser
-			if file, err = get(ctx, path.Join(imagesDir, key.Name(d))); err == nil {
+			file, err := get(ctx, path.Join(imagesDir, key.Name(d)))
+			if err == nil {
 				return &decrypted{file: recorded{ReadCloser: file}, key: key}, nil
 			}
+			failures = append(failures, err)
 		}
-		return nil, err
+		return nil, attempts.Join(failures...)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
@@ -29,10 +30,10 @@ func (open Opener) Or(second Opener) Opener {
 			return blob, nil
 		}
 		blob, err := second(ctx, d)
-		if errors.Is(err, fs.ErrNotExist) && !errors.Is(firstErr, fs.ErrNotExist) {
-			err = firstErr
+		if err != nil {
+			return nil, attempts.Join(firstErr, err)
 		}
-		return blob, err
+		return blob, nil
 	}
 }
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
@@ -36,16 +36,19 @@ func (s *sources) prefer(i int) { s.peers[0], s.peers[i] = s.peers[i], s.peers[0
 
 // get returns the response of the first server that has a blob, which the next call asks first.
 func (s *sources) get(ctx context.Context, d digest.Digest) (*http.Response, error) {
-	reasons := []string{fmt.Sprintf("blob %s is missing", d)}
+	var failures []error
 	for i, p := range s.peers {
 		response, err := s.client.do(ctx, p, http.MethodGet, blobsPath+d.String(), nil)
 		if err == nil {
 			s.prefer(i)
 			return response, nil
 		}
-		reasons = append(reasons, fmt.Sprintf("server %s: %v", p.name, err))
+		failures = append(failures, fmt.Errorf("server %s: %w", p.name, err))
 	}
-	return nil, errors.New(strings.Join(reasons, "; "))
+	if len(failures) == 0 {
+		return nil, fmt.Errorf("blob %s is missing", d)
+	}
+	return nil, fmt.Errorf("blob %s is missing; %s", d, attempts.Join(failures...).Error())
 }
 
 // copy stores a blob of another server. The function report may be nil.

@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -111,16 +112,16 @@ func (m *Member) try(ctx context.Context, known bool, do func(context.Context, *
 		if err != nil {
 			return err
 		}
-		var problems []string
+		var problems []error
 		for _, server := range servers {
 			err := m.request(ctx, server, known, do)
 			var rejected *RejectedError
 			if err == nil || errors.As(err, &rejected) || errors.Is(err, ErrOtherCluster) {
 				return err
 			}
-			problems = append(problems, err.Error())
+			problems = append(problems, err)
 		}
-		last := errors.New(strings.Join(problems, "; "))
+		last := errors.New(fmt.Sprint(attempts.Join(problems...))) // no type of one server's error holds for all
 		report.Do(func() {
 			log.G(ctx).WithError(last).WithField("retry", retryInterval).Info("waiting for a server")
 			process.NotifyWaiting("waiting for a server: "+strings.Join(servers, ", "), 3*waitLogInterval)

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -112,7 +113,7 @@ func (p Peers) confirm(ctx context.Context, found comparison) error {
 		}
 		problems = append(problems, fmt.Errorf("confirm epoch with server %s: %w", s.Name, err))
 	}
-	return errors.Join(problems...)
+	return attempts.Join(problems...)
 }
 
 // Known returns the generation of this server's data, and the other servers.

@@ -3,7 +3,6 @@ package release
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"helm.sh/helm/v4/pkg/registry"
 
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -50,9 +50,10 @@ func (s Source) pull(ctx context.Context, reference string) ([]byte, error) {
 		}
 	}
 	resolver := docker.NewResolver(docker.ResolverOptions{Hosts: hosts})
-	full, manifest, err := resolver.Resolve(ctx, host+"/"+repository+tag)
+	watched, tried := attempts.WatchRegistries(ctx, nil)
+	full, manifest, err := resolver.Resolve(watched, host+"/"+repository+tag)
 	if err != nil {
-		return nil, fmt.Errorf("resolve %s: %w", reference+tag, err)
+		return nil, fmt.Errorf("resolve %s: %w", reference+tag, tried.Explain(err))
 	}
 	fetcher, err := resolver.Fetcher(ctx, full)
 	if err != nil {
@@ -106,9 +107,9 @@ func (s Source) tag(ctx context.Context, hosts docker.RegistryHosts, host, repos
 		if newest, found := Newest(versions, s.Version); found {
 			return ":" + strings.ReplaceAll(newest, "+", "_"), nil
 		}
-		errs = append(errs, fmt.Errorf("no tag matches %q", s.Version))
+		errs = append(errs, fmt.Errorf("%s: no tag matches %q", m.Host, s.Version))
 	}
-	return "", errors.Join(errs...)
+	return "", attempts.Join(errs...)
 }
 
 // nextPage matches the header Link of a response that is not complete.

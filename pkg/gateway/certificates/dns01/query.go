@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 )
 
 const (
@@ -34,10 +36,15 @@ func question(name string, kind uint16) *dns.Msg { return new(dns.Msg).SetQuesti
 
 // query asks a server by UDP, and by TCP if the answer is too long or is lost.
 func query(ctx context.Context, server string, m *dns.Msg) (*dns.Msg, error) {
-	if answer, err := exchange(ctx, dns.Client{Timeout: queryTimeout}, server, m); err == nil && !answer.Truncated {
+	answer, overUDP := exchange(ctx, dns.Client{Timeout: queryTimeout}, server, m)
+	if overUDP == nil && !answer.Truncated {
 		return answer, nil
 	}
-	return exchange(ctx, dns.Client{Net: "tcp", Timeout: queryTimeout}, server, m)
+	answer, err := exchange(ctx, dns.Client{Net: "tcp", Timeout: queryTimeout}, server, m)
+	if err != nil {
+		return nil, attempts.Join(overUDP, err)
+	}
+	return answer, nil
 }
 
 // exchange sends a message. A name that does not exist is not an error.

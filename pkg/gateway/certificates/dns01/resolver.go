@@ -1,7 +1,6 @@
 package dns01
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 )
 
 // maxAliases limits a chain of CNAME records.
@@ -44,15 +44,18 @@ func NewResolver(settings config.ACMEDNS) Resolver {
 }
 
 func (r Resolver) ask(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
-	var first error
+	if len(r.servers) == 0 {
+		return nil, errors.New("this machine has no resolver: set gateway.acme.dns.resolvers")
+	}
+	var failures []error
 	for _, server := range r.servers {
 		answer, err := query(ctx, withPort(server), m)
 		if err == nil {
 			return answer, nil
 		}
-		first = cmp.Or(first, err)
+		failures = append(failures, err)
 	}
-	return nil, cmp.Or(first, errors.New("this machine has no resolver: set gateway.acme.dns.resolvers"))
+	return nil, attempts.Join(failures...)
 }
 
 // RecordName returns the name of the record for a host name or a wildcard. It follows CNAME records.
