@@ -27,7 +27,7 @@ func readCredentials(ctx context.Context, cfg config.S3, kube func() (kubernetes
 		if _, err := os.Stat(cfg.CredentialsFile); err != nil {
 			return nil, cfg, nil, fmt.Errorf("s3.credentialsFile: %w", err)
 		}
-		return credentials.NewFileAWSCredentials(cfg.CredentialsFile, ""), cfg, nil, nil
+		return credentialsOfFile(cfg.CredentialsFile), cfg, nil, nil
 	case cfg.AccessKey != "":
 		return credentials.NewStaticV4(cfg.AccessKey, cfg.SecretKey, cfg.SessionToken), cfg, nil, nil
 	case cfg.AuthFrom == "" && cfg.InstanceRole:
