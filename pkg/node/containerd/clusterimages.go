@@ -48,6 +48,7 @@ type ImageSource interface {
 type clusterImages struct {
 	source              ImageSource
 	socket, snapshotter string
+	proxy               *registryProxy // for the names of mirrors in errors
 	// lifetime ends when containerd stops. A pull continues after its request, because the kubelet
 	// waits only shortly for the status of an image.
 	lifetime context.Context
@@ -57,9 +58,9 @@ type clusterImages struct {
 // clusterImagesKey is the key of the clusterImages in the context of containerd's plugins.
 type clusterImagesKey struct{}
 
-func withClusterImages(ctx context.Context, cfg config.Config, source ImageSource) context.Context {
+func withClusterImages(ctx context.Context, cfg config.Config, source ImageSource, proxy *registryProxy) context.Context {
 	return context.WithValue(ctx, clusterImagesKey{}, &clusterImages{
-		source: source, socket: cfg.Paths().ContainerdSocket, snapshotter: string(cfg.Containerd.Snapshotter),
+		source: source, proxy: proxy, socket: cfg.Paths().ContainerdSocket, snapshotter: string(cfg.Containerd.Snapshotter),
 		lifetime: namespaces.WithNamespace(ctx, criNamespace),
 	})
 }

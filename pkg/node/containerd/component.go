@@ -56,7 +56,7 @@ func (c *Containerd) SetRegistriesFile(file string) { c.hosts.setFile(file) }
 
 // Revision returns a hash of the configuration files that Run reads.
 func (c *Containerd) Revision() string {
-	return watch.Digest(c.cfg.Containerd.ConfigDir, c.hosts.path())
+	return watch.Digest(append(c.hosts.inputs(), c.cfg.Containerd.ConfigDir)...)
 }
 
 // Run runs containerd until ctx ends. Containers keep running. It may be called again after an
@@ -68,8 +68,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 		if !c.hosts.loadedBefore() {
 			return err
 		}
-		log.G(ctx).WithError(err).WithField("path", c.hosts.path()).Error("invalid registries file ignored")
-		if err := c.hosts.loadLastValid(); err != nil {
+		if err := c.hosts.loadLastValid(); err != nil { // watch reports why the current one is invalid
 			log.G(ctx).WithError(err).Error("failed to apply last valid registries file")
 		}
 	}
@@ -84,15 +83,18 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	inner, cancel := context.WithCancel(quiet(context.WithoutCancel(ctx)))
 	defer cancel()
 	c.logger.Store(log.G(inner).Logger)
+	dropIns, _ := readDropIns(c.cfg.Containerd.ConfigDir) // Effective returns the error
 	conf, err := c.Effective()
 	if err != nil {
 		return err
 	}
+	trial := c.runtimeTrial()
+	trial.removeUnusable(ctx, conf, c.in.Runtimes)
 	if err := server.CreateTopLevelDirectories(conf); err != nil {
 		return fmt.Errorf("create directories of containerd: %w", err)
 	}
 	restore := klogVerbosity()
-	srv, err := server.New(withClusterImages(inner, c.cfg, source), conf)
+	srv, err := server.New(withClusterImages(inner, c.cfg, source, &c.hosts.proxy), conf)
 	restore()
 	if err != nil {
 		return supervisor.RestartRequired(fmt.Errorf("initialise plugins of containerd: %w", err))
@@ -118,10 +120,9 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { layers.Repair(ctx, p.ContainerdSocket, string(c.cfg.Containerd.Snapshotter)) })
-	if err := c.hosts.watch(ctx); err != nil {
-		log.G(ctx).WithError(err).Warn("failed to watch registries file; changes need a restart")
-	}
-	<-ctx.Done()
+	wg.Go(func() { trial.reportDefault(ctx, conf) })
+	wg.Go(func() { c.reportDropIns(ctx, dropIns) })
+	c.hosts.watch(ctx)
 	return nil
 }
 

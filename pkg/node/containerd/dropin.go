@@ -19,6 +19,7 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/inputdir"
 )
 
 // dropIn is a TOML file of the user's, in any version of the configuration that containerd
@@ -44,7 +45,7 @@ func readDropIns(dir string) ([]dropIn, error) {
 	var found []dropIn
 	var problems []error
 	for _, e := range entries {
-		if e.IsDir() || filepath.Ext(e.Name()) != ".toml" {
+		if e.IsDir() || !inputdir.Containerd.Reads(e.Name()) {
 			continue
 		}
 		path := filepath.Join(dir, e.Name())

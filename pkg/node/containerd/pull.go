@@ -13,6 +13,7 @@ import (
 	"github.com/distribution/reference"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
+	"github.com/kelp-project/kelp/pkg/internal/attempts"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
@@ -96,7 +97,9 @@ func (p puller) PullImage(ctx context.Context, r *cri.PullImageRequest) (*cri.Pu
 		id, err := p.cluster.ensure(ctx, p.imageService, image)
 		return &cri.PullImageResponse{ImageRef: id}, err
 	}
-	pulled, err := p.imageService.PullImage(ctx, r)
+	watched, hosts := attempts.WatchRegistries(ctx, p.cluster.proxy.hostBehind)
+	pulled, err := p.imageService.PullImage(watched, r)
+	err = hosts.Explain(err)
 	if err != nil {
 		if local := p.imported(ctx, r); local != nil {
 			log.G(ctx).WithError(err).WithField("name", named.String()).Warn("failed to pull image; using the imported one")

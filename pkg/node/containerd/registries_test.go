@@ -175,7 +175,7 @@ func TestChangedRegistriesAreApplied(t *testing.T) {
 	write(t, theirs, "server = \"https://theirs.example\"\n")
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- h.watch(ctx) }()
+	go func() { h.watch(ctx); close(done) }()
 
 	exists := func(registry string, want bool) func(context.Context) error {
 		return func(context.Context) error {

@@ -2,7 +2,6 @@ package containerd
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,18 +9,15 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/containerd/log"
-
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
-	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
 
 // registryHosts generates containerd's hosts directory from registries.yaml.
 type registryHosts struct {
 	dir     string // containerd's config_path
 	changed wakeup.Signal
-	last    []byte // the last content that was applied or rejected
+	applied string // the fingerprint of the inputs in effect; empty after a failure
 	proxy   registryProxy
 
 	mu   sync.Mutex
@@ -48,17 +44,21 @@ func (h *registryHosts) path() string {
 
 // load applies the file.
 func (h *registryHosts) load() error {
+	h.applied = ""
+	inputs := h.fingerprint()
 	file := h.path()
 	data, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read registries file: %w", err)
 	}
-	h.last = data
 	if err := h.apply(file, data); err != nil {
 		return err
 	}
-	_, err = atomicfile.WriteIfChanged(filepath.Join(h.dir, lastValid), data, 0o600)
-	return err
+	if _, err := atomicfile.WriteIfChanged(filepath.Join(h.dir, lastValid), data, 0o600); err != nil {
+		return err
+	}
+	h.applied = inputs
+	return nil
 }
 
 // lastValid is the copy of the last valid registries.yaml in the hosts directory.
@@ -93,23 +93,6 @@ func (h *registryHosts) apply(file string, data []byte) error {
 // loadedBefore reports whether a valid file was applied on this machine, also by an earlier process.
 // containerd can start with that.
 func (h *registryHosts) loadedBefore() bool { return atomicfile.Exists(h.dir) }
-
-// watch applies the file whenever it changes, until ctx ends. An invalid file changes nothing.
-func (h *registryHosts) watch(ctx context.Context) error {
-	return watch.Files(ctx, func() []string { return []string{h.path()} }, h.changed, func() { h.reload(ctx) })
-}
-
-func (h *registryHosts) reload(ctx context.Context) {
-	if data, _ := os.ReadFile(h.path()); bytes.Equal(data, h.last) {
-		return
-	}
-	logger := log.G(ctx).WithField("path", h.path())
-	if err := h.load(); err != nil {
-		logger.WithError(err).Error("invalid registries file ignored")
-		return
-	}
-	logger.Info("applied registries file")
-}
 
 // syncHosts writes files below dir, and removes generated files that are not among them. Only
 // root can read them, because they contain credentials.

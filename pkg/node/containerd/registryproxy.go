@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -66,6 +67,24 @@ func (p *registryProxy) root(id string) (string, error) {
 		})
 	}
 	return "http://" + p.listener.Addr().String() + "/" + id, nil
+}
+
+// hostBehind returns the registry or mirror to which the proxy forwards a request, or else the host of
+// the request.
+func (p *registryProxy) hostBehind(host, address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return host
+	}
+	id, _, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	e, forwarded := p.endpoints[id]
+	if !forwarded {
+		return host
+	}
+	root, _ := e.root(u.Query().Get("ns"))
+	return root.Host
 }
 
 // close stops the proxy. The next call of root starts it again.
