@@ -18,6 +18,8 @@ import (
 	"github.com/containerd/containerd/v2/pkg/archive/compression"
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/config/inputdir"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -31,6 +33,7 @@ type archives struct {
 	known  map[string]imported
 	broken map[string]imported  // reported once each
 	retry  map[string]time.Time // when to import an archive again whose images did not come back
+	failed map[string]error     // why the last import of an archive failed
 	store  store
 	now    func() time.Time
 }
@@ -47,6 +50,7 @@ type imported struct {
 func (a *archives) read() error {
 	a.known, a.broken = map[string]imported{}, map[string]imported{}
 	a.retry = map[string]time.Time{}
+	a.failed = map[string]error{}
 	_, err := atomicfile.ReadJSON(a.record, &a.known)
 	if err != nil {
 		a.known = map[string]imported{}
@@ -81,6 +85,8 @@ func (a *archives) scan(ctx context.Context) (again bool) {
 	}
 	deleteMissing(a.known, files)
 	deleteMissing(a.broken, files)
+	deleteMissing(a.failed, files)
+	a.report(ctx)
 	if err := a.store.unpin(ctx, unreferenced(before, a.known)); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to unpin images of removed archives")
 	}
@@ -88,6 +94,16 @@ func (a *archives) scan(ctx context.Context) (again bool) {
 		log.G(ctx).WithError(err).Warn("failed to record imported archives; importing them again at the next start")
 	}
 	return again
+}
+
+// report reports the archives whose last import failed.
+func (a *archives) report(ctx context.Context) {
+	var problems []error
+	for _, name := range slices.Sorted(maps.Keys(a.failed)) {
+		path := filepath.Join(a.dir, name)
+		problems = append(problems, health.Rejected(path, fmt.Errorf("import image archive %s: %w", path, a.failed[name])))
+	}
+	health.Report(ctx, health.InputRejected, errors.Join(problems...))
 }
 
 // list returns the archives in the directory by name.
@@ -114,7 +130,7 @@ func isArchive(name string) bool {
 	if strings.HasPrefix(name, ".") { // temporary files, for example of rsync
 		return false
 	}
-	return slices.ContainsFunc([]string{".tar", ".tar.gz", ".tgz", ".tar.zst"}, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
+	return inputdir.Images.Reads(name)
 }
 
 // importFile imports an archive, unless its content has been imported.
@@ -122,10 +138,18 @@ func (a *archives) importFile(ctx context.Context, name string, info fs.FileInfo
 	now := imported{Size: info.Size(), Modified: info.ModTime()}
 	last, known := a.known[name]
 	wasValid := known && now.sameFile(last)
-	if wasValid && (last.inStore(have) || a.now().Before(a.retry[name])) {
+	if wasValid && last.inStore(have) {
+		delete(a.failed, name)
 		return
 	}
-	if old, ok := a.broken[name]; ok && now.sameFile(old) {
+	waits := a.now().Before(a.retry[name])
+	if wasValid && waits {
+		return
+	}
+	old, broken := a.broken[name]
+	failedBefore := broken && now.sameFile(old)
+	retryIsDue := !waits && isFaultOfDisk(a.failed[name])
+	if failedBefore && !retryIsDue {
 		return
 	}
 	started := time.Now()
@@ -135,24 +159,31 @@ func (a *archives) importFile(ctx context.Context, name string, info fs.FileInfo
 		return
 	}
 	logger := log.G(ctx).WithField("path", path)
-	if err != nil && wasValid { // the cause is on this machine, such as a full disk
+	if err != nil {
+		a.failed[name] = err
 		a.retry[name] = a.now().Add(retryDelay)
+	}
+	if err != nil && wasValid { // the cause is on this machine, such as a full disk
 		logger.WithError(err).WithField("retry", retryDelay).Error("failed to import removed images again")
 		return
 	}
 	if err != nil {
 		a.broken[name] = now
 		delete(a.known, name)
-		logger.WithError(err).Error("failed to import image archive; retrying when the file changes")
+		logger.WithError(err).Error("failed to import image archive")
 		return
 	}
 	delete(a.broken, name)
+	delete(a.failed, name)
+	delete(a.retry, name)
 	a.known[name] = now
 	if fresh {
 		logger.WithField("name", strings.Join(slices.Sorted(maps.Keys(now.Images)), " ")).
 			WithField("duration", time.Since(started).Round(time.Millisecond)).Info("imported image archive")
 	}
 }
+
+func isFaultOfDisk(err error) bool { return err != nil && health.DiskFault(err.Error()) != "" }
 
 // load imports an archive and sets its hash and images. It returns false if an archive with the
 // same content has been imported, and its images are still in the store.
@@ -227,8 +258,8 @@ func unreferenced(before, now map[string]imported) []string {
 	return slices.Sorted(maps.Keys(gone))
 }
 
-func deleteMissing(known map[string]imported, files map[string]fs.FileInfo) {
-	maps.DeleteFunc(known, func(name string, _ imported) bool {
+func deleteMissing[V any](known map[string]V, files map[string]fs.FileInfo) {
+	maps.DeleteFunc(known, func(name string, _ V) bool {
 		_, ok := files[name]
 		return !ok
 	})

@@ -7,13 +7,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -115,11 +118,36 @@ func TestInvalidArchiveDoesNotBlockOthers(t *testing.T) {
 		t.Error("an unchanged invalid archive is imported again")
 	}
 	drop(t, a, "a-broken.tar", mended)
-	a.scan(testContext(t))
+	tracker := health.NewTracker("images")
+	a.scan(tracker.Context(testContext(t)))
+	if got := tracker.Problems(); len(got) != 2 || got[0].Object != filepath.Join(a.dir, "b-text.tar") {
+		t.Errorf("problems: %v, want the text and the nameless one", got)
+	}
 	wantImages(t, s, "example.test/mended:1")
 	if len(a.broken) != 2 {
 		t.Errorf("broken: %v, want the text and the nameless one", a.broken)
 	}
+}
+
+// onFullDisk is a store that cannot write.
+type onFullDisk struct{ store }
+
+func (onFullDisk) load(context.Context, io.Reader) (map[string]string, error) {
+	return nil, syscall.ENOSPC
+}
+
+func TestArchiveIsImportedWhenTheDiskHasSpaceAgain(t *testing.T) {
+	t.Parallel()
+	s := newStore(t)
+	a := newArchives(t, onFullDisk{s})
+	archive, _ := makeArchive(t, "example.test/late:1", "1")
+	drop(t, a, "late.tar", archive)
+	a.scan(testContext(t))
+	later := a.now().Add(retryDelay)
+	a.now = func() time.Time { return later }
+	a.store = s
+	a.scan(testContext(t))
+	wantImages(t, s, "example.test/late:1")
 }
 
 func TestRemovedImageIsImportedAgain(t *testing.T) {
