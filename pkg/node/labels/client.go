@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
@@ -27,6 +28,8 @@ const (
 	maxResponse = 64 << 10
 	// retryInterval is the pause after a failed request.
 	retryInterval = time.Second
+	// rejectedInterval is the pause after a request that a server has not fulfilled completely.
+	rejectedInterval = time.Minute
 )
 
 // Response is the response of a server.
@@ -74,24 +77,39 @@ func (c *Client) Run(ctx context.Context) error {
 	}
 	server.Limit = maxResponse
 	loop := poll.Loop{Changed: c.changed, Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to set node labels and taints"}
-	return loop.Run(ctx, func(ctx context.Context) error { return c.send(ctx, server) })
+	logged := ""
+	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
+		ignored, err := c.send(ctx, server)
+		if err != nil {
+			return 0, err
+		}
+		if ignored == "" {
+			health.Report(ctx, health.InputIgnored, nil)
+			return 0, nil
+		}
+		if ignored != logged {
+			log.G(ctx).WithField("reason", ignored).Warn("node labels or taints not set")
+			logged = ignored
+		}
+		health.Report(ctx, health.InputIgnored, health.Ignored("a part of node.labels and node.taints", ignored, ""))
+		return rejectedInterval, nil
+	})
 }
 
-// send sends a request. It returns an error if a retry can help.
-func (c *Client) send(ctx context.Context, server peer.Client) error {
+// send sends a request. It returns why the server has not set all labels and taints, or "".
+func (c *Client) send(ctx context.Context, server peer.Client) (ignored string, err error) {
 	want, _, _ := c.want.Peek()
 	var response Response
-	err := server.Call(ctx, http.MethodPost, Path, want, &response)
+	err = server.Call(ctx, http.MethodPost, Path, want, &response)
 	status, responded := errors.AsType[*peer.StatusError](err)
 	rejected := responded && status.Status == http.StatusBadRequest && json.Valid(status.Body)
 	switch {
 	case rejected:
-		// A retry cannot help until the configuration changes.
-		log.G(ctx).WithError(err).Error("server rejected node labels and taints")
+		return "the server rejects them: " + err.Error(), nil
 	case err != nil:
-		return fmt.Errorf("send labels and taints: %w", err)
+		return "", fmt.Errorf("send labels and taints: %w", err)
 	case len(response.Conflicts) > 0:
-		log.G(ctx).WithField("name", strings.Join(response.Conflicts, " ")).Warn("taints not set: the node has others with the same key and effect; remove them with kubectl taint")
+		return "the node has other taints with the key and effect of " + strings.Join(response.Conflicts, ", ") + "; remove them with kubectl taint", nil
 	}
-	return nil
+	return "", nil
 }

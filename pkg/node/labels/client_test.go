@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // The client sends at the start, after each change, and again if a server is not ready. It does
@@ -38,7 +39,8 @@ func TestConfiguredLabelsAreSent(t *testing.T) {
 		return config.Config{Node: config.Node{Labels: []string{label}, Taints: []string{"t=:NoExecute"}}}
 	}
 	k := New(labelled("a=1"), kubeconfig)
-	ctx, stop := context.WithCancel(t.Context())
+	tracker := health.NewTracker("labels")
+	ctx, stop := context.WithCancel(tracker.Context(t.Context()))
 	ended := make(chan error, 1)
 	go func() { ended <- k.Run(ctx) }()
 	expect := func(label string, answer int) {
@@ -50,6 +52,12 @@ func TestConfiguredLabelsAreSent(t *testing.T) {
 	}
 	expect("a=1", http.StatusServiceUnavailable)
 	expect("a=1", http.StatusBadRequest)
+	k.Reapply()
+	<-asked // the next pass has begun
+	if got := fmt.Sprint(tracker.Problems()); !strings.Contains(got, "the server rejects them") {
+		t.Errorf("the problems after a rejection are %s", got)
+	}
+	status <- http.StatusBadRequest
 	if err := k.Apply(ctx, labelled("b=2")); err != nil {
 		t.Fatal(err)
 	}
