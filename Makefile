@@ -72,6 +72,7 @@ test-unit: ## run the unit tests and the rules, which need no root, no network a
 
 test-unit-all: ## like test-unit, with the slow tests
 	go test $(TESTFLAGS) -timeout=30m $(PACKAGES)
+	$(if $(filter ./...,$(PKG)),CGO_ENABLED=0 go test -C scripts/modules/coredns $(TESTFLAGS) .)
 
 test-race: ## run the unit tests of kelp's packages with the race detector; tests/races.txt lists those of upstream
 	GORACE="suppressions=$(CURDIR)/tests/races.txt" go test $(TESTFLAGS) -race -timeout=30m ./cmd/... ./pkg/...

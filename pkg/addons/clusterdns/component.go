@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -71,6 +72,11 @@ func (c *Controller) Run(ctx context.Context) error {
 	if nodes.WaitForSync(ctx) != nil {
 		return nil // ctx is done
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	watching.Go(func() { c.watchCustom(ctx, changed.Send) })
 	loop := poll.Loop{
 		Every: resyncInterval, Changed: changed, Settle: batchPeriod,
 		Backoff: poll.Backoff{Min: retryInterval}, Warning: "failed to adapt CoreDNS to the nodes",

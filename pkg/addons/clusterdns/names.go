@@ -10,9 +10,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	applyv1 "k8s.io/client-go/applyconfigurations/core/v1"
+	"k8s.io/client-go/tools/cache"
 
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 )
 
 const (
@@ -48,6 +51,15 @@ func (c *Controller) writeNames(ctx context.Context, nodes []*corev1.Node) error
 		return fmt.Errorf("write names of nodes to ConfigMap %s: %w", namesConfigMap, err)
 	}
 	return nil
+}
+
+// watchCustom announces changes of the operator's additions, until ctx is done. CoreDNS rejects a new
+// directive hosts until that of kelp is gone.
+func (c *Controller) watchCustom(ctx context.Context, changed func()) {
+	custom := cache.NewListWatchFromClient(c.client.CoreV1().RESTClient(), "configmaps", namespace, fields.OneTermEqualSelector("metadata.name", customConfigMap))
+	informer := cache.NewSharedInformer(custom, &corev1.ConfigMap{}, 0)
+	kubewatch.Notify(nil, informer, changed)
+	informer.RunWithContext(ctx)
 }
 
 // Remove deletes the names of nodes.

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"cmp"
+	"os"
+
 	_ "github.com/coredns/caddy/onevent"
 	_ "github.com/coredns/coredns/plugin/acl"
 	_ "github.com/coredns/coredns/plugin/any"
@@ -58,4 +61,12 @@ import (
 	"github.com/coredns/coredns/coremain"
 )
 
-func main() { coremain.Run() }
+func main() {
+	if depth := os.Getenv(trialVariable); depth != "" {
+		runTrial(trialDepth(depth))
+	}
+	l := &loader{report: cmp.Or(os.Getenv(reportVariable), terminationLog), try: tryInChild}
+	l.install()
+	reloadOnSignal()
+	coremain.Run()
+}
