@@ -119,27 +119,43 @@ func (k *checker) outsideCIDRs(path string, a netip.Addr) {
 	check(serviceCIDRs, k.cfg.Network.ServiceCIDRs)
 }
 
-// nodeMask checks that the controller-manager can split a pod CIDR into node CIDRs. Their default
-// size is /24 for IPv4 and /64 for IPv6.
-func (k *checker) nodeMask(p netip.Prefix) {
-	mask, flag := 24, "node-cidr-mask-size-ipv4"
+// NodeMask returns the prefix length of the part of a pod CIDR that each node gets. By default, it is 24
+// for IPv4 and 64 for IPv6.
+func (c Config) NodeMask(p netip.Prefix) (int, error) {
+	mask := 24
 	if p.Addr().Is6() {
-		mask, flag = 64, "node-cidr-mask-size-ipv6"
+		mask = 64
 	}
-	for _, arg := range k.cfg.Args.ControllerManager {
+	for _, arg := range c.Args.ControllerManager {
 		name, value, _ := strings.Cut(arg, "=")
-		if name != flag && name != "node-cidr-mask-size" {
+		if name != nodeMaskFlag(p) && name != "node-cidr-mask-size" {
 			continue
 		}
 		n, err := strconv.Atoi(value)
 		if err != nil {
-			return // reported by the controller-manager's parser
+			return 0, err
 		}
 		mask = n
 	}
+	return mask, nil
+}
+
+func nodeMaskFlag(p netip.Prefix) string {
+	if p.Addr().Is6() {
+		return "node-cidr-mask-size-ipv6"
+	}
+	return "node-cidr-mask-size-ipv4"
+}
+
+// nodeMask checks that the controller-manager can split a pod CIDR into node CIDRs.
+func (k *checker) nodeMask(p netip.Prefix) {
+	mask, err := k.cfg.NodeMask(p)
+	if err != nil {
+		return // reported by the controller-manager's parser
+	}
 	switch {
 	case p.Bits() > mask:
-		k.addf(clusterCIDRs, "%s is too small, because each node gets a /%d; use /%d or larger, or set %s in args.controllerManager", p, mask, mask, flag)
+		k.addf(clusterCIDRs, "%s is too small, because each node gets a /%d; use /%d or larger, or set %s in args.controllerManager", p, mask, mask, nodeMaskFlag(p))
 	case p.Addr().Is6() && mask-p.Bits() > 16: // clusterSubnetMaxDiff of the controller-manager
 		k.addf(clusterCIDRs, "%s is too large, because each node gets a /%d and Kubernetes supports 65536 nodes; use /%d or smaller", p, mask, mask-16)
 	}

@@ -92,6 +92,23 @@ func TestHostChanges(t *testing.T) {
 			t.Errorf("CoreDNS was restarted: it was %s and is %s", before, now)
 		}
 	})
+	t.Run("coredns-custom", func(t *testing.T) { // after the signal for the new DNS servers
+		s.MustKubectl(t, "-n", "kube-system", "create", "configmap", "coredns-custom",
+			"--from-literal=lan.server=home.test:53 {\nhosts {\n192.0.2.5 nas.home.test\n}\n}", "--from-literal=typo.override=cahce 5")
+		defer s.MustKubectl(t, "-n", "kube-system", "delete", "configmap", "coredns-custom")
+		// The annotation makes the kubelet update the files at once.
+		s.MustKubectl(t, "-n", "kube-system", "annotate", "pods", "-l", "k8s-app=kube-dns", "test=custom")
+		s.AwaitName(t, 2*scenario.Ready, "nas.home.test", "192.0.2.5")
+		hosts.Eventually(t, scenario.Ready, "kelp status names the rejected key", func(ctx context.Context) error {
+			r, err := s.Exec(ctx, "", hosts.KelpPath, "status", "-o", "json")
+			if err == nil && !strings.Contains(r.Stdout, "key typo.override of the ConfigMap kube-system/coredns-custom") {
+				err = errors.New(r.Stdout + r.Stderr)
+			}
+			return err
+		})
+		s.MustKubectl(t, "-n", "kube-system", "delete", "pods", "-l", "k8s-app=kube-dns")
+		s.AwaitName(t, scenario.Ready, "nas.home.test", "192.0.2.5")
+	})
 	t.Run("name", func(t *testing.T) {
 		s.MustStopKelp(t)
 		s.MustShell(t, "echo renamed >/etc/hostname; hostname renamed")

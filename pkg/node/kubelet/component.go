@@ -39,6 +39,7 @@ type Kubelet struct {
 	in      Inputs
 	healthz atomic.Pointer[string] // the address of /healthz, "" if disabled
 
+	dropIns []DropIn    // with which it has started
 	started time.Time   // set before healthz
 	renewed atomic.Bool // whether the node's lease was renewed since
 
@@ -134,6 +135,7 @@ func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck, stop shutdow
 	if server.HealthzPort > 0 {
 		address = net.JoinHostPort(server.HealthzBindAddress, strconv.Itoa(int(server.HealthzPort)))
 	}
+	k.dropIns = dropIns
 	k.started = time.Now()
 	k.renewed.Store(false)
 	k.synced.Store(false)

@@ -17,6 +17,7 @@ import (
 	kubeletv1beta1 "k8s.io/kubelet/config/v1beta1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/kelp-project/kelp/pkg/config/inputdir"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/document"
 )
@@ -38,7 +39,7 @@ func ReadDropIns(dir string) ([]DropIn, error) {
 		if errors.Is(err, fs.ErrNotExist) && path == dir {
 			return fs.SkipAll
 		}
-		if err != nil || entry.IsDir() || filepath.Ext(path) != ".conf" {
+		if err != nil || entry.IsDir() || !inputdir.Kubelet.Reads(path) {
 			return err
 		}
 		data, err := os.ReadFile(path)

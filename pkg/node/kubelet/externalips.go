@@ -17,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 	typed "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // rejectedPause is how long the kubelet reports no external addresses after a server rejected them.
@@ -27,7 +29,8 @@ const rejectedPause = time.Minute
 // it. Upstream's kubelet only knows those that a cloud controller has set, and removes others.
 type externalIPs struct {
 	addresses []netip.Addr
-	rejected  atomic.Int64 // when a server rejected them last, in Unix seconds
+	rejected  atomic.Int64           // when a server rejected them last, in Unix seconds
+	reason    atomic.Pointer[string] // why; nil after a server has accepted them
 }
 
 // client returns a client that reports the addresses. Without any it returns the same one.
@@ -64,6 +67,9 @@ func (n externalNodes) Patch(ctx context.Context, name string, kind types.PatchT
 		return nil, err
 	}
 	patched, err := n.NodeInterface.Patch(ctx, name, kind, complete, opts, sub...)
+	if len(complete) != len(data) && err == nil {
+		n.e.reason.Store(nil)
+	}
 	if len(complete) != len(data) && apierrors.IsForbidden(err) {
 		reason := err
 		if patched, err = n.NodeInterface.Patch(ctx, name, kind, data, opts, sub...); err == nil {
@@ -137,7 +143,17 @@ func (e *externalIPs) hide(node *corev1.Node) *corev1.Node {
 // reject records that a server has rejected the external addresses, but not the others.
 func (e *externalIPs) reject(ctx context.Context, reason error) {
 	e.rejected.Store(time.Now().Unix())
+	e.reason.Store(new(reason.Error()))
 	log.G(ctx).WithError(reason).WithField("retry", rejectedPause).Warn("server rejected the external addresses of this node")
+}
+
+// problem returns a problem while the Node lacks the external addresses because of a rejection.
+func (e *externalIPs) problem() error {
+	reason := e.reason.Load()
+	if reason == nil {
+		return nil
+	}
+	return health.Ignored("node.externalIPs", *reason, "")
 }
 
 // addTo adds the external addresses to a patch of a Node's status, if it contains the others.

@@ -133,8 +133,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 	if err := connect(ctx, server, deps); err != nil {
 		return err
 	}
+	external := &externalIPs{addresses: k.cfg.Node.ExternalIPs}
+	wg.Go(func() { k.reportInputs(ctx, server, external) })
 	if server.CloudProvider != "external" { // otherwise that sets the addresses
-		external := &externalIPs{addresses: k.cfg.Node.ExternalIPs}
 		deps.KubeClient, deps.HeartbeatClient = external.client(deps.KubeClient), external.client(deps.HeartbeatClient)
 	}
 	deps.KubeClient = k.rejection.client(deps.KubeClient)

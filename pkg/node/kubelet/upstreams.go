@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
-	kubelettypes "k8s.io/kubelet/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -95,14 +94,11 @@ func (u *upstreams) follow(ctx context.Context, socket string) {
 }
 
 func (u *upstreams) updateAll(ctx context.Context, runtime cri.RuntimeServiceClient) error {
-	running, err := runtime.ListContainers(ctx, &cri.ListContainersRequest{Filter: &cri.ContainerFilter{
-		State:         &cri.ContainerStateValue{State: cri.ContainerState_CONTAINER_RUNNING},
-		LabelSelector: map[string]string{kubelettypes.KubernetesPodNamespaceLabel: "kube-system", kubelettypes.KubernetesContainerNameLabel: "coredns"},
-	}})
+	running, err := runningCoreDNS(ctx, runtime)
 	if err != nil {
-		return fmt.Errorf("list containers: %w", err)
+		return err
 	}
-	for _, c := range running.GetContainers() {
+	for _, c := range running {
 		err = errors.Join(err, u.update(ctx, runtime, c.GetId()))
 	}
 	return err
