@@ -47,7 +47,8 @@ Examples:
 				Name: "validate", Usage: "Check a configuration file", ArgsUsage: "FILE",
 				Action: takesOne("file", "kelp config validate "+config.DefaultFile, validateConfig),
 				Description: `Checks the file and the files in the directory FILE.d, without the environment. On a machine that
-belongs to a cluster, also checks whether kelp could start with the file there.
+belongs to a cluster, also checks whether kelp could start with the file there. FILE can also be a
+registries.yaml.
 
 Examples:
   # Check the configuration file

@@ -23,6 +23,13 @@ import (
 // cluster, it returns an error whenever the next start would reject the file.
 func validateConfig(c *cli.Context) error {
 	file := c.Args().First()
+	if isRegistriesFile(file) {
+		if err := checkRegistriesFile(file); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintf(c.App.Writer, "%s: valid\n", file)
+		return err
+	}
 	opts := config.LoadOptions{File: file}
 	if _, err := os.Lstat(file); errors.Is(err, os.ErrNotExist) && atomicfile.Exists(config.DropIns(file)) {
 		opts.Replacement = &config.Text{Name: file} // kelp starts with drop-ins alone
@@ -38,6 +45,11 @@ func validateConfig(c *cli.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	if missing == nil {
+		if err := checkNodeInputs(c.Context, cfg); err != nil {
+			return err
+		}
 	}
 	for _, notice := range origins.Notices() {
 		fmt.Fprintln(c.App.ErrWriter, notice)
