@@ -122,7 +122,9 @@ func (v view) conflictsEverywhere(s *corev1.Service, owners inUse) []conflict {
 	var conflicts []conflict
 	for _, p := range portsOf(s) {
 		inRange := int32(v.nodePorts.First) <= p.Number && p.Number <= int32(v.nodePorts.Last)
-		own := slices.ContainsFunc(s.Spec.Ports, func(o corev1.ServicePort) bool { return o.NodePort == p.Number })
+		own := slices.ContainsFunc(s.Spec.Ports, func(o corev1.ServicePort) bool {
+			return Port{o.NodePort, cmp.Or(o.Protocol, corev1.ProtocolTCP)} == p
+		})
 		if by, taken := owners[p]; taken {
 			conflicts = append(conflicts, conflict{port: p, why: usedBy + by})
 		} else if inRange && !own {

@@ -169,6 +169,12 @@ func TestDecide(t *testing.T) {
 			view{services: []*corev1.Service{service("mine", 0, 30080, nodePort(30080)), service("thief", 1, 30081, nodePort(30082))}, nodes: nodes},
 			[]string{"mine: 10.0.0.1 10.0.0.2", "thief: port 30081/TCP is in the node port range 30000-32767, and the service's nodePort is not 30081"},
 		},
+		"its own node port has the same protocol": {
+			view{services: []*corev1.Service{service("mixed", 0, 30080, func(s *corev1.Service) {
+				s.Spec.Ports = append(s.Spec.Ports, corev1.ServicePort{Port: 53, NodePort: 30080, Protocol: corev1.ProtocolUDP})
+			})}, nodes: nodes},
+			[]string{"mixed: port 30080/TCP is in the node port range 30000-32767, and the service's nodePort is not 30080"},
+		},
 		"no port of a process, on that node": {
 			view{services: []*corev1.Service{service("web", 0, 80)}, nodes: nodes, reports: map[string]inUse{"one": tcp(80, "a process"), "two": tcp(81, "a process")}},
 			[]string{"web: 10.0.0.2 port 80/TCP is used by a process on node one"},

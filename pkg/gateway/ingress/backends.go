@@ -91,9 +91,18 @@ func (c *compiler) resolvePort(s *corev1.Service, wanted networkingv1.ServiceBac
 	if c.route.Kind == ingressKind && c.class.name != nginxClass && hasMiddlewares(s) {
 		return routing.Backend{}, fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
 	}
+	selected := func(p corev1.ServicePort) bool {
+		if wanted.Name != "" {
+			return p.Name == wanted.Name
+		}
+		return p.Port == wanted.Number
+	}
 	i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool {
-		return wanted.Name != "" && p.Name == wanted.Name || wanted.Name == "" && p.Port == wanted.Number
+		return selected(p) && cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP
 	})
+	if i < 0 && slices.ContainsFunc(s.Spec.Ports, selected) {
+		return routing.Backend{}, fmt.Errorf("the port %s of the Service %s does not have the protocol TCP", cmp.Or(wanted.Name, strconv.Itoa(int(wanted.Number))), s.Name)
+	}
 	port := corev1.ServicePort{Port: wanted.Number}
 	if i >= 0 {
 		port = s.Spec.Ports[i]

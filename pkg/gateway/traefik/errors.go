@@ -108,7 +108,7 @@ func (o *errorPages) setService(c *chain, page *routing.ErrorPage) error {
 		i := slices.IndexFunc(found.Spec.Ports, func(p corev1.ServicePort) bool {
 			named := p.Name != "" && p.Name == port.StrVal
 			selected := named || p.Port == port.IntVal
-			return selected && p.Protocol != corev1.ProtocolUDP
+			return selected && cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP
 		})
 		if i < 0 {
 			return fmt.Errorf("the Service %s has no port %s", s.Name, port.String())

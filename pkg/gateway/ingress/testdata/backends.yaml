@@ -16,6 +16,13 @@ spec:
           - {path: /none, pathType: Prefix, backend: {service: {name: none, port: {number: 80}}}}
           - {path: /port, pathType: Prefix, backend: {service: {name: ports, port: {name: none}}}}
           - {path: /bucket, pathType: Prefix, backend: {resource: {kind: Bucket, name: files}}}
+          - {path: /quic, pathType: Prefix, backend: {service: {name: quic, port: {number: 443}}}}
+          - {path: /udp, pathType: Prefix, backend: {service: {name: quic, port: {name: h3}}}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: quic, namespace: shop}
+spec: {ports: [{name: h3, port: 443, protocol: UDP}, {name: h2, port: 443, protocol: TCP}]}
 ---
 apiVersion: v1
 kind: Service
