@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/gateway-api/pkg/client/clientset/versioned"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/placeholder"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -99,9 +101,13 @@ func (c *Controller) serve(ctx context.Context, client clients, served api) erro
 	var discovery sync.WaitGroup
 	defer discovery.Wait()
 	defer stop()
-	if missing := served.missing(); len(missing) > 0 && !slices.Equal(missing, []string{tlsRoutes}) {
+	var tooOld error
+	missing := served.missing()
+	if len(missing) > 0 && !slices.Equal(missing, []string{tlsRoutes}) {
+		tooOld = health.Ignored("a part of the installed Gateway API", "kelp needs a newer version of "+strings.Join(missing, ", "), "upgrade the Gateway API")
 		log.G(ctx).WithField("version", served.version).WithField("name", missing).Warn("installed Gateway API is too old; upgrade it, or delete its CustomResourceDefinitions")
 	}
+	health.Report(ctx, health.InputIgnored, tooOld)
 	if err := client.createClass(ctx, served); err != nil {
 		return err
 	}
