@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -119,6 +120,8 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 		return []Finding{failure(check, dir+" is not a directory", move)}
 	case d.NotDir:
 		return []Finding{failure(check, fmt.Sprintf("cannot create %s: %s is not a directory", dir, d.Path), move)}
+	case d.ReadOnly && wasReady(cfg): // another directory would lack the data
+		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).withCode(health.DiskReadOnly)}
 	case d.ReadOnly:
 		return []Finding{failure(check, dir+" is on a read-only file system", "mount it writable, or "+move).withCode(health.DiskReadOnly)}
 	case d.Free < minFree:
@@ -139,7 +142,20 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 		found = append(found, good(check, fmt.Sprintf("%s has %s of free space", dir, printable.Size(d.Free))))
 	}
 	if name, bad := noOverlay[d.Magic]; bad && !cfg.Components.DisableAgent && usesOverlay(cfg) {
-		found = append(found, failure(check, fmt.Sprintf("%s is on %s, which overlayfs does not support", dir, name), "use a directory on a local disk, or --snapshotter=native").withCommand(useNativeSnapshotter))
+		found = append(found, overlayFailure(cfg, fmt.Sprintf("%s is on %s, which overlayfs does not support", dir, name), "a local disk"))
 	}
 	return found
+}
+
+// wasReady reports whether kelp was ready with this data directory. Then the snapshotter cannot change.
+func wasReady(cfg config.Config) bool { return atomicfile.Exists(cfg.Paths().LastConfig) }
+
+// overlayFailure advises a place on which overlayfs works, and the other snapshotter if kelp would
+// accept it.
+func overlayFailure(cfg config.Config, text, place string) Finding {
+	const check = "data directory"
+	if wasReady(cfg) {
+		return failure(check, text, "move the data directory to "+place+"; the snapshotter of this node can no longer be changed")
+	}
+	return failure(check, text, "use a directory on "+place+", or --snapshotter=native").withCommand(useNativeSnapshotter)
 }

@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/tests/need"
 )
 
 func TestCheckDisk(t *testing.T) {
@@ -52,6 +54,42 @@ func TestCheckDisk(t *testing.T) {
 		if c.level != Error && texts(found, Error) != "" {
 			t.Errorf("%s: got errors: %+v", name, found)
 		}
+	}
+}
+
+func TestAdviceForNodeThatHasRunKeepsItsSnapshotterAndData(t *testing.T) {
+	t.Parallel()
+	cfg := config.Default()
+	cfg.DataDir = t.TempDir()
+	last := cfg.Paths().LastConfig
+	if err := errors.Join(os.MkdirAll(filepath.Dir(last), 0o700), os.WriteFile(last, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for want, d := range map[string]Disk{
+		"move the data directory to a local disk": {Free: 50 << 30, Magic: unix.OVERLAYFS_SUPER_MAGIC},
+		"find out why with dmesg":                 {ReadOnly: true},
+	} {
+		found := checkDisk(cfg, d, nil)
+		if got := found[len(found)-1]; !strings.HasPrefix(got.Fix, want) || got.Command != "" {
+			t.Errorf("got %+v, want the advice %q", got, want)
+		}
+	}
+}
+
+func TestOverlayTrialBlamesReadOnlyDisk(t *testing.T) {
+	need.Privileges(t)
+	t.Parallel()
+	cfg := config.Config{DataDir: t.TempDir()}
+	root := cfg.Paths().ContainerdRoot
+	if err := os.MkdirAll(root, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount("tmpfs", root, "tmpfs", unix.MS_RDONLY, ""); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(root, unix.MNT_DETACH) })
+	if got := tryOverlay(cfg); len(got) != 1 || got[0].Fix != health.DiskReadOnly.Remedy() || got[0].Command != "" {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -99,6 +99,8 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 	case !usesOverlay(cfg):
 	case k.Overlay:
 		found = append(found, good(check, "overlayfs is available"))
+	case wasReady(cfg):
+		found = append(found, failure(check, "overlayfs is not available", "load the module overlay; the snapshotter of this node can no longer be changed"))
 	default:
 		found = append(found, failure(check, "overlayfs is not available", "load the module overlay, or use --snapshotter=native, which needs more disk space").withCommand(useNativeSnapshotter))
 	}

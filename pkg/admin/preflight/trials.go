@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/knftables"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/network"
 )
 
@@ -24,7 +25,7 @@ func tryNode(cfg config.Config) []Finding {
 	defer cancel()
 	var found []Finding
 	if usesOverlay(cfg) {
-		found = tryOverlay(cfg.Paths().ContainerdRoot)
+		found = tryOverlay(cfg)
 	}
 	if cfg.Network.Backend != config.BackendNone {
 		if err := network.CheckRules(ctx); err != nil {
@@ -37,10 +38,14 @@ func tryNode(cfg config.Config) []Finding {
 	return found
 }
 
-// tryOverlay mounts an overlay on the file system of dir, as containerd does.
-func tryOverlay(dir string) []Finding {
+// tryOverlay mounts an overlay on the file system of containerd's data, as containerd does.
+func tryOverlay(cfg config.Config) []Finding {
 	const check = "data directory"
+	dir := cfg.Paths().ContainerdRoot
 	d, err := observeDisk(dir)
+	if d.ReadOnly {
+		return diskFault(cfg, health.DiskReadOnly, dir+" is on a read-only file system")
+	}
 	if err == nil {
 		if before, err := os.Stat(d.Path); err == nil { // a check leaves no trace
 			defer func() { _ = os.Chtimes(d.Path, time.Time{}, before.ModTime()) }()
@@ -48,9 +53,23 @@ func tryOverlay(dir string) []Finding {
 		err = overlayutils.Supported(d.Path)
 	}
 	if err != nil {
-		return []Finding{failure(check, fmt.Sprintf("cannot use overlayfs in %s: %v", dir, err), "use a directory on ext4, xfs or btrfs, or --snapshotter=native").withCommand(useNativeSnapshotter)}
+		text := fmt.Sprintf("cannot use overlayfs in %s: %v", dir, err)
+		if code := health.DiskFault(text); code != "" {
+			return diskFault(cfg, code, text)
+		}
+		return []Finding{overlayFailure(cfg, text, "ext4, xfs or btrfs")}
 	}
 	return []Finding{good(check, "an overlay mount works in "+d.Path)}
+}
+
+// diskFault blames the disk, and not its type of file system. It returns nothing if the check of the
+// data directory reports the same.
+func diskFault(cfg config.Config, code health.Code, text string) []Finding {
+	d, _ := observeDisk(cfg.DataDir) // that check reports an error
+	if d.ReadOnly {
+		return nil
+	}
+	return []Finding{failure("data directory", text, code.Remedy()).withCode(code)}
 }
 
 // moduleRule is a rule that needs a kernel module.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/nettest"
 	"github.com/kelp-project/kelp/pkg/node/network"
@@ -29,13 +30,13 @@ func TestOnlyRulesThatTheKernelRejectsAreReported(t *testing.T) {
 func TestRefusalEndsWithOneCommand(t *testing.T) {
 	t.Parallel()
 	// In a large directory, a library of containerd fails the pointer checks of the race detector.
-	const readOnly = "/proc/fs/absent"
+	noOverlay := config.Config{DataDir: "/proc/fs/absent"}
 	device := filepath.Join(t.TempDir(), "kmsg")
 	r := Report{Findings: slices.Concat(
 		checkKernelLog(os.DevNull, ""),
 		checkKernelLog(device+"-unprivileged", "0 100000 65536"),
 		checkKernelLog(device, "0 0 4294967295"),
-		tryOverlay(readOnly), tryOverlay(readOnly),
+		tryOverlay(noOverlay), tryOverlay(noOverlay),
 	)}
 	if got, want := hint.Of(r.refusal()), "mknod -m 644 "+device+" c 1 11 && "+useNativeSnapshotter; got != want {
 		t.Errorf("got %q, want %q", got, want)
