@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -13,12 +14,14 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/rest"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -122,4 +125,28 @@ func askAgent(ctx context.Context, tunnels *tunnel.Hub, name string) (r Report, 
 	defer response.Body.Close()
 	err = json.NewDecoder(io.LimitReader(response.Body, maxReport)).Decode(&r)
 	return r, err == nil && response.StatusCode == http.StatusOK
+}
+
+// problemsOfOthers returns the problems of the other machines that answer in time.
+func (s *Sender) problemsOfOthers(ctx context.Context) doctor.MachineProblems {
+	ctx, cancel := context.WithTimeout(ctx, doctor.MachinesTimeout)
+	defer cancel()
+	e := evidence{servers: map[string]Report{}, unreachable: map[string]string{}}
+	var asking sync.WaitGroup
+	asking.Go(func() { e.agents = askAgents(ctx, s.Tunnels) })
+	_ = e.askServers(ctx, s.Config.Paths()) // the agents can answer without them
+	asking.Wait()
+	maps.Copy(e.agents, e.servers)
+	delete(e.agents, s.Config.Node.Name)
+
+	found := doctor.MachineProblems{}
+	for name, r := range e.agents {
+		for _, p := range r.Problems[:min(len(r.Problems), maxPerAgent)] {
+			found[name] = append(found[name], health.Problem{
+				Code: health.Code(printable.Shorten(string(p.Code), 60)), Object: printable.Shorten(p.Object, 340), Severity: p.Severity,
+				Cause: printable.Shorten(printable.Redact(p.Cause), causeBytes),
+			})
+		}
+	}
+	return found
 }

@@ -63,6 +63,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		e.Certificates = list
 	})
 	if e.Server {
+		running.Go(func() { e.Machines = AskMachines(ctx, cfg) })
 		running.Go(func() { e.Peers = before(ctx, func() []reach.Peer { return reach.Peers(ctx, cfg) }, nil) })
 		running.Go(func() {
 			e.Datastore = before(ctx, func() Datastore { return observeDatastore(ctx, cfg) }, Datastore{Err: whyLate(e.Load).Error()})

@@ -31,8 +31,10 @@ type Evidence struct {
 	// Servers are the attempts to connect to the API of the other servers of the cluster.
 	Servers []Connection
 	Peers   []reach.Peer // what the other servers report about themselves
-	Load    Load
-	Disks   []health.Problem // that are filling
+	// Machines is empty on an agent.
+	Machines MachineProblems
+	Load     Load
+	Disks    []health.Problem // that are filling
 
 	Certificates    []pki.Status
 	CertificatesErr string

@@ -21,10 +21,13 @@ func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 	failing := doctor.Tally{Total: 5, NotReady: []string{"a", "b"}, Failing: 2}
 	for want, change := range map[string]func(*Cluster, *localapi.Status){
 		"all is well": func(*Cluster, *localapi.Status) {},
-		"no problems found; 1 workload not ready yet":             func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads.NotReady = []string{"a"} },
-		"needs attention: 2 workloads failing; run kelp doctor":   func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads = failing },
-		"needs attention: 1 node not ready; run kelp doctor":      func(c *Cluster, _ *localapi.Status) { c.markSilent(map[string]bool{"b": true}) },
-		"needs attention: this machine has problems; run":         func(_ *Cluster, st *localapi.Status) { st.Problems = []health.Problem{{}} },
+		"no problems found; 1 workload not ready yet":           func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads.NotReady = []string{"a"} },
+		"needs attention: 2 workloads failing; run kelp doctor": func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads = failing },
+		"needs attention: 1 node not ready; run kelp doctor":    func(c *Cluster, _ *localapi.Status) { c.markSilent(map[string]bool{"b": true}) },
+		"needs attention: this machine has problems; run":       func(_ *Cluster, st *localapi.Status) { st.Problems = []health.Problem{{}} },
+		"needs attention: 1 other node with problems": func(c *Cluster, _ *localapi.Status) {
+			c.addReports(doctor.MachineProblems{"b": {{Code: health.PathBlocked, Severity: health.Error}}})
+		},
 		"could not check the applications; run kelp doctor":       func(c *Cluster, _ *localapi.Status) { c.Applications.Unknown = "timeout" },
 		"could not check the backups of volumes; run kelp doctor": func(c *Cluster, _ *localapi.Status) { c.Volumes.Unknown = "timeout" },
 		"this agent works; for the cluster":                       func(c *Cluster, _ *localapi.Status) { c.agent = true },

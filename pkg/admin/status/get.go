@@ -36,6 +36,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		down    map[string]bool
 		silent  map[string]bool
 		peers   []reach.Peer
+		others  doctor.MachineProblems
 		running sync.WaitGroup
 	)
 	running.Go(func() { down = unreachableServers(ctx, cfg) })
@@ -48,6 +49,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	if server {
 		c.Datastore.Kind = datastore.Kind(cfg)
 		running.Go(func() { peers = reach.Peers(ctx, cfg) })
+		running.Go(func() { others = doctor.AskMachines(ctx, cfg) })
 		running.Go(func() {
 			var err error
 			if members, err = etcdMembers(ctx, cfg); err != nil {
@@ -76,6 +78,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	for _, p := range peers {
 		c.addProblems(p.Name, true, p.Problems)
 	}
+	c.addReports(others)
 	c.addProblems(cfg.Node.Name, server, componentProblems(components))
 	c.Floating = floating.Statuses(cfg.Paths(), found.Nodes)
 	return c

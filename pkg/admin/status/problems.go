@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -58,6 +59,22 @@ func (c *Cluster) addProblems(name string, server bool, problems []string) {
 	n := c.findOrAdd(name, Node{Name: name, Server: server})
 	n.Problems = slices.Concat(problems, n.Problems)
 	c.sortNodes()
+}
+
+// addReports adds the errors that other machines report, unless they already have a problem.
+func (c *Cluster) addReports(reports doctor.MachineProblems) {
+	for i := range c.Nodes {
+		n := &c.Nodes[i]
+		if len(n.Problems) > 0 {
+			continue
+		}
+		for _, p := range reports[n.Name] {
+			cause, _, _ := strings.Cut(p.Cause, "\n")
+			if p.Severity == health.Error {
+				n.Problems = append(n.Problems, string(p.Code)+": "+cause)
+			}
+		}
+	}
 }
 
 // printOwnProblems adds a table with the problems of this machine.
