@@ -107,7 +107,8 @@ func pullCause(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cause strin
 	message := cmp.Or(newestEvent(e, "Pod", p, func(v *corev1.Event) bool {
 		return v.Reason == "Failed" && strings.Contains(v.Message, "pull image")
 	}), s.State.Waiting.Message)
-	text := strings.ToLower(strings.ReplaceAll(message, s.Image, "")) // a digest can contain 403
+	mostTelling, _, _ := strings.Cut(message, "; ")                       // after mirrors, the message has the failure of each
+	text := strings.ToLower(strings.ReplaceAll(mostTelling, s.Image, "")) // a digest can contain 403
 	message = pullWrappers.ReplaceAllString(message, "")
 	if name, rest, found := strings.Cut(message, ": "); found && strings.Contains(name, s.Image) && !strings.Contains(name, " ") {
 		message = rest

@@ -34,7 +34,7 @@ type check func(Evidence) []Finding
 var (
 	// machineChecks also work without the API.
 	machineChecks = []check{
-		checkKelp, checkBoot, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkPaths, checkOpenPorts,
+		checkKelp, checkBoot, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkMachines, checkPaths, checkOpenPorts,
 		checkHiddenListeners, checkFloating,
 	}
 	clusterChecks = []check{
@@ -42,7 +42,7 @@ var (
 	}
 	// applicationChecks are those that kelp status counts.
 	applicationChecks = []check{
-		checkDNSPolicies, checkPods, checkServed, checkSites, checkWebsites, checkTLSSecrets, checkDeletions, checkManifests, checkCharts, checkSilences,
+		checkDNSPolicies, checkPods, checkServed, checkSites, checkWebsites, checkTLSSecrets, checkDeletions, checkManifests, checkCharts, checkAnnotations,
 	}
 	furtherChecks = []check{
 		checkFailover, checkLonghorn, checkRoleSelectors, checkOtherLoadBalancers, checkClosedServices, checkSnapshots, checkUpgradeRequests,

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -61,6 +62,9 @@ func failedRun(kind string, o metav1.Object, code health.Code, run runFailure) w
 	v := newWorkloadVerdict(kind, o)
 	v.state = Failing
 	v.finding = run.finding
+	if job := run.job; job != nil {
+		v.silenced = v.silenced || objects.Silenced(job) || objects.Silenced(&job.Spec.Template)
+	}
 	v.raise(code, health.Warning, run.cause, "kelp doctor")
 	return v
 }

@@ -87,7 +87,7 @@ func survey(e Evidence) Survey {
 		add(site.verdict())
 	}
 	for _, v := range judgeWorkloads(e) {
-		if !objects.Silenced(v.object) {
+		if !v.silenced {
 			add(v.verdict)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -22,13 +23,13 @@ var workloadsNeed = []string{"pods", "deployments", "statefulsets", "daemonsets"
 // workloadVerdict is the verdict about a workload, a Job or a CronJob.
 type workloadVerdict struct {
 	verdict
-	object metav1.Object
+	silenced bool // by its own annotation, or by that of its pods or Jobs
 	// finding has what no finding about its pods says. Its level can be empty.
 	finding Finding
 }
 
 func newWorkloadVerdict(kind string, o metav1.Object) workloadVerdict {
-	return workloadVerdict{verdict: verdict{kind: kind, namespace: o.GetNamespace(), name: o.GetName(), state: Ready}, object: o}
+	return workloadVerdict{verdict: verdict{kind: kind, namespace: o.GetNamespace(), name: o.GetName(), state: Ready}, silenced: objects.Silenced(o)}
 }
 
 // judgeWorkloads returns a verdict for each workload that should run, and for each Job and CronJob that fails.
@@ -45,8 +46,9 @@ func judgeWorkloads(e Evidence) (list []workloadVerdict) {
 	list = append(list, judgeJobs(e)...)
 	if e.lacks(workloadsNeed...) {
 		for i := range list {
-			list[i] = newWorkloadVerdict(list[i].kind, list[i].object)
 			list[i].state = Unchecked
+			list[i].alert = health.Problem{}
+			list[i].finding = Finding{}
 		}
 	}
 	return list
@@ -94,6 +96,7 @@ func (t *podTally) hinder(f Finding) {
 
 func judgeWorkload(e Evidence, w workload, pods podTally) workloadVerdict {
 	v := newWorkloadVerdict(w.kind, w)
+	v.silenced = v.silenced || slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return objects.Silenced(p) })
 	look := describe(strings.ToLower(w.kind), w)
 	lacksPods := w.ready < w.wanted && w.ready == w.created && len(w.pods) < int(w.wanted) && !pods.stopping && overdueObject(e, w)
 	cause := pods.obstacle.Text

@@ -109,10 +109,10 @@ func (w *workload) count(p *corev1.Pod) {
 	}
 }
 
-// workloadOfPod returns the kind and the name of the workload of a pod, with the annotations of the pod.
+// workloadOfPod returns the kind and the name of the workload of a pod.
 func workloadOfPod(p *corev1.Pod) workload {
 	controller := controllerOf(p)
-	w := workload{kind: controller.Kind, ObjectMeta: &metav1.ObjectMeta{Namespace: p.Namespace, Name: controller.Name, Annotations: p.Annotations}}
+	w := workload{kind: controller.Kind, ObjectMeta: &metav1.ObjectMeta{Namespace: p.Namespace, Name: controller.Name}}
 	deployment, ofDeployment := strings.CutSuffix(controller.Name, "-"+p.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
 	switch {
 	case controller.Kind == "ReplicaSet" && ofDeployment:

@@ -6,7 +6,7 @@ import "slices"
 type annotation struct {
 	key     string
 	kinds   []string
-	boolean bool // its reader takes an invalid value for false
+	boolean bool // its reader ignores an invalid value
 }
 
 var onPods = []string{"Pod"}
@@ -24,6 +24,9 @@ var forUsers = []annotation{
 	{key: "backup.kelp.io/post-container", kinds: onPods},
 	{key: "backup.kelp.io/post-on-error", kinds: onPods},
 	{key: "backup.kelp.io/post-timeout", kinds: onPods},
+	{key: "kelp.io/alerts", boolean: true, kinds: []string{
+		"Namespace", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Pod", "Ingress", "HTTPRoute", "GRPCRoute", "TLSRoute",
+	}},
 	{key: "kelp.io/certificates", kinds: []string{"Ingress", "IngressRoute", "Gateway", "HTTPRoute", "GRPCRoute"}},
 	{key: "kelp.io/own-address", kinds: []string{"Service"}},
 	{key: "kelp.io/share-address-with", kinds: []string{"Service"}},

@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/annotations"
+)
+
+// checkAnnotations reports annotations and labels for kelp that have no effect.
+func checkAnnotations(e Evidence) []Finding {
+	var found groups
+	c := e.Cluster
+	addIgnored(&found, "Namespace", c.Namespaces)
+	addIgnored(&found, "Node", c.Nodes)
+	addIgnored(&found, "Deployment", c.Deployments)
+	addIgnored(&found, "StatefulSet", c.StatefulSets)
+	addIgnored(&found, "DaemonSet", c.DaemonSets)
+	addIgnored(&found, "CronJob", c.CronJobs)
+	addIgnored(&found, "Job", c.Jobs)
+	addIgnored(&found, "Pod", c.Pods)
+	addIgnored(&found, "Service", c.Services)
+	addIgnored(&found, "Ingress", c.Ingresses)
+	addIgnored(&found, "IngressClass", c.IngressClasses)
+	addIgnored(&found, "PersistentVolumeClaim", c.Claims)
+	addIgnored(&found, "PersistentVolume", c.Volumes)
+	return found.findings()
+}
+
+// object is a pointer to an object of the API.
+type object[T any] interface {
+	*T
+	metav1.Object
+}
+
+func addIgnored[T any, P object[T]](found *groups, kind string, list []T) {
+	for i := range list {
+		o := P(&list[i])
+		for _, cause := range annotations.Ignored(kind, o) {
+			name := kind + " " + strings.TrimPrefix(o.GetNamespace()+"/"+o.GetName(), "/")
+			f := warning(subjectCluster, "kelp ignores a part of "+name, cause, describe(strings.ToLower(kind), o))
+			f.name = name
+			found.add(cause, f)
+		}
+	}
+}
