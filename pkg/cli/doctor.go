@@ -84,7 +84,7 @@ func runDoctor(c *cli.Context) error {
 // problemsOf returns an error if a report has problems.
 func problemsOf(report doctor.Report) error {
 	if report.Count(doctor.Problem) > 0 {
-		return cli.Exit("", notReady) // the last line of the report says why
+		return quiet{errors.New(""), notReady} // the last line of the report says why
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func BenchmarkProbesOf1000Nodes(b *testing.B) {
 	p.table.setPeers(places)
 	s, err := openSockets(false)
 	if err != nil {
-		b.Skipf("needs an ICMP socket: %v", err)
+		b.Fatal(err)
 	}
 	defer s.close()
 
