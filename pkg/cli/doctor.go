@@ -25,8 +25,8 @@ func doctorCommand() *cli.Command {
 		Name:  "doctor",
 		Usage: "Diagnose problems and suggest fixes",
 		Description: `Checks this machine, the datastore, the API server, nodes, pods, controllers, DNS, certificates and
-the network between nodes. As root, it also works when the API server or kelp is down. For a container
-that fails, it shows the last lines of its log, if you may read them.
+the network between nodes. As root, it also works when the API server or kelp is down.
+For a container that fails, it shows the last lines of its log, if you may read them.
 Exits with status 0 if it finds no problems, 3 if it finds some, and 1 if it cannot check.
 
 Examples:
