@@ -636,7 +636,12 @@ restart_service() {
 outdated() {
 	"$bin/kelp" status >"$work/status" 2>&1 || true
 	grep -q '^configuration: .*needs restart: ' "$work/status" && return
-	grep -q ', PID ' "$work/status" && ! grep -qF "kelp $version, PID " "$work/status"
+	runs_other_version
+}
+
+# runs_other_version returns true if the last status is that of a kelp with another version.
+runs_other_version() {
+	grep '^node .* API at ' "$work/status" | grep -qvF "kelp $version, "
 }
 
 # wait_for_unit waits until the unit is active, and prints its status every few seconds.
@@ -672,7 +677,7 @@ wait_until_ready() {
 		esac
 		die "kelp runs with its last valid configuration, not with the new settings: correct them and run this script again"
 	fi
-	if grep -q ', PID ' "$work/status" && ! grep -qF "kelp $version, PID " "$work/status"; then
+	if runs_other_version; then
 		die "the service runs another version than $version: see $(service_file $service) and what overrides it"
 	fi
 	sed -n -e '/^error: /d' -e '/^PROBLEM /,$p' "$work/status" >&2
