@@ -151,7 +151,10 @@ func (c contest) holder(now time.Time) string {
 
 // silence returns the time without a claim after which the address is free.
 func (c contest) silence() time.Duration {
-	if c.source != direct {
+	switch c.source {
+	case throughAPI: // reports are late on a busy server
+		return silence + beatValidity
+	case vouched:
 		return silence + hearsayDelay
 	}
 	return silence
