@@ -9,6 +9,8 @@ const (
 	OutcomeWindow = 5 * time.Minute
 	// minFailed keeps a single accident from deciding about a quiet site.
 	minFailed = 3
+	// neverWorkedPerVote is how many directories that have never worked weigh as much as a URL that has.
+	neverWorkedPerVote = 3
 )
 
 // RecentOutcomes has the outcomes by route, such as Ingress/shop/web.
@@ -53,6 +55,12 @@ func (o Outcomes) MostFailed() bool { return o.Failed >= minFailed && 2*o.Failed
 
 // SiteFails reports whether most requests have failed, and not only because someone repeats a broken one.
 func (o Outcomes) SiteFails() bool {
-	onlyOnePathFails := o.HasWorked && o.Broken == 0 && o.NeverWorked == 1
-	return o.MostFailed() && !onlyOnePathFails && o.Broken+o.NeverWorked > o.Working
+	if !o.MostFailed() {
+		return false
+	}
+	if o.Working > 0 {
+		return o.Broken+o.NeverWorked/neverWorkedPerVote > o.Working
+	}
+	onlyOnePathFails := o.HasWorked && o.Broken == 0 && o.NeverWorked <= 1
+	return !onlyOnePathFails
 }

@@ -20,8 +20,8 @@ const (
 	maxNeverWorked = 8
 	// resultsPerURL is how many of its last requests decide whether a URL works.
 	resultsPerURL = 5
-	// worksFor is how long a URL counts as working without another request. It delays the verdict about
-	// a site that has just broken.
+	// worksFor is how long a URL counts as working, or as one that has never worked, without another
+	// request. It delays the verdict about a site that has just broken.
 	worksFor = 90 * time.Second
 )
 
@@ -147,7 +147,7 @@ func (o *outcomes) recent(now time.Duration) routing.Outcomes {
 		}
 	}
 	for _, r := range o.neverWorked {
-		if now-r.at < routing.OutcomeWindow {
+		if now-r.at < worksFor {
 			sum.NeverWorked++
 		}
 	}

@@ -56,6 +56,8 @@ func TestVisitorCannotMakeSiteFail(t *testing.T) {
 	home := visits{1, "/", 200}
 	for name, story := range map[string][]visits{
 		"one broken path":        {home, {60, "/broken", 500}},
+		"and a second one":       {home, {60, "/broken", 500}, {1, "/api/x", 500}},
+		"after a bad start":      {{1, "/install", 500}, home, pause(time.Minute), {60, "/broken", 500}},
 		"on a quiet site":        {home, pause(time.Hour), {600, "/broken", 500}},
 		"with queries":           {home, {600, "/broken?#", 500}},
 		"with a query at home":   {home, {600, "/?id=#", 500}},
