@@ -53,6 +53,9 @@ var siteListing = listing[doctor.Site]{
 		for _, reason := range slices.Sorted(maps.Keys(s.Errors)) {
 			recent = append(recent, fmt.Sprintf("%d %s", s.Errors[reason], reason))
 		}
+		if s.Failed > 0 {
+			recent = append(recent, fmt.Sprintf("5xx for %d of the last %d requests", s.Failed, s.Requests))
+		}
 		return []string{
 			s.Namespace + "/" + s.Name, s.Kind, orDash(strings.Join(hosts, ",")), string(s.State), fmt.Sprintf("%d/%d", s.ReadyBackends, s.Backends),
 			orDash(strings.Join(slices.Compact(certificates), ", ")), orDash(strings.Join(recent, ", ")), orDash(strings.Join(s.Problems, "; ")),

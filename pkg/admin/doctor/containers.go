@@ -47,6 +47,9 @@ func checkCrash(e Evidence, p *corev1.Pod, s corev1.ContainerStatus, t *corev1.C
 		cause = "it could not be started: " + innermost(t.Message)
 	case t.Reason == "OOMKilled":
 		cause = "OOMKilled: it used more memory than its limit"
+		if s.Resources != nil && !s.Resources.Limits.Memory().IsZero() {
+			cause += " of " + s.Resources.Limits.Memory().String()
+		}
 	case cause != "":
 		cause = fmt.Sprintf("it exited with status %d after: %s", t.ExitCode, cause)
 	case t.ExitCode == 0:
@@ -57,7 +60,7 @@ func checkCrash(e Evidence, p *corev1.Pod, s corev1.ContainerStatus, t *corev1.C
 	logs := kubectl(p, "logs", p.Name, "-c", s.Name, "--previous")
 	f := problem(subjectPods, fmt.Sprintf("%s: container %s is in a crash loop (%d restarts)", podName(p), s.Name, s.RestartCount), cause, logs)
 	f = f.withLog(p, s, true)
-	f.Details = probes
+	f.Details = append(probes, describeDependencies(e, p)...)
 	if s.RestartCount < 2 {
 		f.Level = Warning
 		f.Text = fmt.Sprintf("%s: container %s crashed and is being restarted", podName(p), s.Name)

@@ -95,9 +95,10 @@ func checkJob(e Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFailure, fa
 		}
 		run.cause = name + " has failed: " + c.Reason
 		run.finding = problem(subjectPods, name+" has failed", cmp.Or(c.Message, c.Reason),
-			kubectl(job, "logs", "-l", batchv1.JobNameLabel+"="+job.Name), deleting("to delete the Job with the logs of its pods", kubectl(job, "delete", "job", job.Name)))
+			logsOfJob(job, pod), deleting("to delete the Job with the logs of its pods", kubectl(job, "delete", "job", job.Name)))
 		if pod != nil {
 			run.finding = run.finding.withLogsOf(pod)
+			run.finding.Details = describeDependencies(e, pod)
 		}
 		if e.Now.Sub(c.LastTransitionTime.Time) > oldJob {
 			run.finding.Level = Warning
@@ -110,6 +111,13 @@ func checkJob(e Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFailure, fa
 	f, _ := checkPod(e, pod)
 	run.cause = name + " cannot run: " + f.Text
 	return run, f.Level == Problem
+}
+
+func logsOfJob(job *batchv1.Job, pod *corev1.Pod) string {
+	if pod == nil && job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyOnFailure {
+		return "Kubernetes has deleted its pod with the log; restartPolicy: Never keeps it"
+	}
+	return kubectl(job, "logs", "-l", batchv1.JobNameLabel+"="+job.Name)
 }
 
 // checkLastRun reports a CronJob whose last run has not succeeded, and whose Job is gone.

@@ -1,10 +1,9 @@
 package doctor
 
 import (
+	"bytes"
 	"context"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,11 +19,9 @@ import (
 
 // Limits of the logs in a report.
 const (
-	logTimeout   = 4 * time.Second
-	maxLogs      = 20
-	logsPerPod   = 2
-	logLines     = 8
-	logLineBytes = 240
+	logTimeout = 4 * time.Second
+	maxLogs    = 20
+	logsPerPod = 2
 	// Some lines are empty or frames of a stack, so more are read than shown.
 	readLines, readBytes int64 = 200, 1 << 20
 )
@@ -93,7 +90,12 @@ func (r Report) addLogs(ctx context.Context, client kubernetes.Interface) {
 		}
 		reading.Go(func() {
 			for _, from := range f.logs {
-				if log, allowed := readLog(ctx, client, from); allowed {
+				log, allowed := readLog(ctx, client, from)
+				if log.Err != "" { // the container may have started or ended since it was listed
+					from.previous = !from.previous
+					log, allowed = readLog(ctx, client, from)
+				}
+				if allowed {
 					f.Logs = append(f.Logs, log)
 				}
 			}
@@ -111,36 +113,13 @@ func readLog(ctx context.Context, client kubernetes.Interface, from logSource) (
 		return Log{}, false
 	case err != nil:
 		log.Err = requestCause(err.Error())
+	case bytes.HasPrefix(text, []byte("unable to retrieve container logs for ")): // the kubelet writes that
+		log.Err = "the container has just been replaced"
 	default:
 		log.Lines = lastLines(string(text))
 	}
 	return log, true
 }
-
-// lastLines returns the end of a log as text for a terminal. Of indented lines, such as the frames of a
-// stack, it keeps only the first ones, and of a line that repeats only one.
-func lastLines(log string) []string {
-	const maxIndented = 2
-	lines := []string{}
-	indented := 0
-	for raw := range strings.Lines(log) {
-		line := printable.Shorten(printable.Line(printable.Redact(colors.ReplaceAllString(raw, ""))), logLineBytes)
-		if line == "" {
-			continue
-		}
-		indented++
-		if raw[0] != ' ' && raw[0] != '\t' {
-			indented = 0
-		}
-		if indented <= maxIndented {
-			lines = append(slices.DeleteFunc(lines, func(earlier string) bool { return earlier == line }), line)
-		}
-	}
-	return lines[max(0, len(lines)-logLines):]
-}
-
-// colors matches the escape sequences with which programs color their logs.
-var colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 func (l Log) print(t printable.Table) {
 	name := "log of " + l.Pod + ", container " + l.Container

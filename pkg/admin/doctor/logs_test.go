@@ -106,3 +106,36 @@ func TestProbeIsShownWithoutItsArguments(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestErrorIsNotHiddenByLaterLines(t *testing.T) {
+	t.Parallel()
+	log := "[ERROR] unknown variable 'mysqlx_port'\n"
+	for i := range 30 {
+		log += fmt.Sprintf("advice %c\n10.42.0.1 [09:49:%02d] \"GET /\" 200\n", 'A'+i, i)
+	}
+	got := lastLines(log)
+	if len(got) != logLines || !strings.Contains(got[0], "mysqlx_port") || strings.Count(fmt.Sprint(got), "GET") != 1 {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestFailingSiteNamesServiceThatCannotAnswer(t *testing.T) {
+	t.Parallel()
+	for host, want := range map[string]string{
+		"mysql":          "DB_HOST is mysql, but the namespace shop has no Service mysql",
+		"db:3306":        "that Service has no port 3306",
+		"db.shop.svc":    "that Service has no ready pod",
+		"db.example.com": "",
+		"web":            "",
+	} {
+		e := healthy()
+		addApplication(&e, "db", 0)
+		a := addApplication(&e, "web", 1)
+		a.answer(allFail)
+		a.pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_HOST", Value: host}}
+		text := printed(t, Diagnose(e))
+		if !strings.Contains(text, want) || strings.Contains(text, "DB_HOST") != (want != "") {
+			t.Errorf("%s: want %q in\n%s", host, want, text)
+		}
+	}
+}

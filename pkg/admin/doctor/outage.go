@@ -15,6 +15,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
+// settleTime is how long machines get to return after the start of the servers.
+const settleTime = 90 * time.Second
+
 // checkOutages says which pods of unreachable nodes move, and when.
 func checkOutages(e Evidence, f fleet) (list []Finding) {
 	for i := range e.Cluster.Nodes {
@@ -33,6 +36,8 @@ func checkOutages(e Evidence, f fleet) (list []Finding) {
 
 func outageOf(e Evidence, f fleet, n *corev1.Node) Finding {
 	early := !e.Config.Failover.Disable && e.Failover.dead[n.Name] && f.canFailOver(n.Name)
+	justStarted := e.Status != nil && e.Now.Sub(e.Status.Started) < settleTime
+	settling := !e.Config.Failover.Disable && justStarted && e.Failover.silent[n.Name] && f.canFailOver(n.Name)
 	needsPerson := len(e.Failover.volumes[n.Name]) > 0
 	fates := namesByFate{}
 	for _, p := range e.Failover.pods[n.Name] {
@@ -45,6 +50,8 @@ func outageOf(e Evidence, f fleet, n *corev1.Node) Finding {
 			fates.add("pods that already have a replacement", p.name)
 		case p.early && early:
 			fates.add("pods that move within about 30s", p.name)
+		case p.early && settling:
+			fates.add("pods that move within about 90s of the start of the servers", p.name)
 		default:
 			fates.add("pods that move "+evictionTime(e.Now, n, p.toleration), p.name)
 		}

@@ -32,7 +32,7 @@ func checkRunning(e Evidence, p *corev1.Pod) (Finding, string) {
 			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
 			text := fmt.Sprintf("%s: container %s runs, but is not ready", podName(p), s.Name)
 			f := problem(subjectPods, text, cause, kubectl(p, "logs", p.Name, "-c", s.Name), describe("pod", p))
-			f.Details = describeProbes(p, s.Name, "readiness")
+			f.Details = append(describeProbes(p, s.Name, "readiness"), describeDependencies(e, p)...)
 			return f.withLog(p, s, false), "unready"
 		case restartsOften(s) && age < stableAfter:
 			f, _ := checkCrash(e, p, s, s.LastTerminationState.Terminated)

@@ -21,7 +21,10 @@ type Site struct {
 	Backends      int                    `json:"backends"`
 	ReadyBackends int                    `json:"readyBackends"`
 	Errors        map[routing.Reason]int `json:"recentErrors,omitempty"`
-	Problems      []string               `json:"problems,omitempty"`
+	// Requests counts the recent ones, and Failed those of them that ended with 5xx.
+	Requests int      `json:"recentRequests,omitempty"`
+	Failed   int      `json:"recentFailures,omitempty"`
+	Problems []string `json:"problems,omitempty"`
 
 	outages []Finding // why requests fail now
 	flaws   []Finding // what else is wrong
@@ -109,6 +112,8 @@ func (s Site) verdict() verdict {
 func (x *backends) describe(s *Site, w objects.Website) {
 	s.Hosts = w.Hosts
 	s.Errors = x.Traffic.Errors[siteID(w.Report)]
+	s.Requests = x.Traffic.Outcomes[siteID(w.Report)].Requests
+	s.Failed = x.Traffic.Outcomes[siteID(w.Report)].Failed
 	for _, b := range w.Backends {
 		for _, to := range b.Endpoints {
 			s.Backends++

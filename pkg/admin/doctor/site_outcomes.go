@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -15,12 +16,7 @@ import (
 // checkOutcomes judges a site by what its visitors got. The level of the finding is empty if that is well.
 func (x *backends) checkOutcomes(w objects.Website) Finding {
 	seen := x.Traffic.Outcomes[siteID(w.Report)]
-	pods := x.readyPods(w)
-	replacedSince := slices.ContainsFunc(pods, func(p *corev1.Pod) bool {
-		ready := podutil.GetPodReadyCondition(p.Status)
-		return ready != nil && x.Now.Sub(ready.LastTransitionTime.Time) < seen.SinceFailure
-	})
-	if !seen.MostFailed() || replacedSince {
+	if !seen.MostFailed() || x.failuresAreOver(w) {
 		return Finding{}
 	}
 
@@ -29,15 +25,30 @@ func (x *backends) checkOutcomes(w objects.Website) Finding {
 	if !seen.SiteFails() {
 		f = warning(subjectServices, "fails many requests, but has paths that work", cause)
 	}
-	if reasons := x.gatewayFaults(w); len(reasons) > 0 {
+	reasons := x.gatewayFaults(w)
+	if len(reasons) > 0 && seen.Status != http.StatusInternalServerError { // that status is the application's
 		f.Cause += "; the gateway reports " + strings.Join(reasons, ", ")
 		f.Next = []string{gatewayLogs}
 	}
-	if len(pods) > 0 {
+	if pods := x.readyPods(w); len(pods) > 0 {
+		f.Details = describeDependencies(x.Evidence, pods[0])
 		f.Next = append(f.Next, kubectl(pods[0], "logs", pods[0].Name, "--all-containers"))
 		f = f.withLogsOf(pods[0])
 	}
 	return f
+}
+
+// failuresAreOver reports whether the last requests of a site have all worked, or have failed only before
+// its newest pod was ready.
+func (x *backends) failuresAreOver(w objects.Website) bool {
+	seen := x.Traffic.Outcomes[siteID(w.Report)]
+	if seen.Failed == 0 {
+		return seen.Requests > 0
+	}
+	return slices.ContainsFunc(x.readyPods(w), func(p *corev1.Pod) bool {
+		ready := podutil.GetPodReadyCondition(p.Status)
+		return ready != nil && x.Now.Sub(ready.LastTransitionTime.Time) < seen.SinceFailure
+	})
 }
 
 // gatewayFaults returns why the gateway itself has recently failed requests of a site.

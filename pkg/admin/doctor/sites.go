@@ -77,6 +77,9 @@ func (x *backends) checkSite(w objects.Website) (outages, flaws []Finding) {
 	case Warning:
 		return nil, append(flaws, f)
 	}
+	if x.failuresAreOver(w) {
+		return nil, flaws
+	}
 	for _, reason := range slices.Sorted(maps.Keys(recent)) {
 		over := reason == routing.NoEndpoint || reason == routing.InvalidRoute // the objects would still show these
 		if reason.IsFault() && !over {

@@ -304,3 +304,18 @@ func TestNoTwoSurfacesDisagree(t *testing.T) {
 		t.Errorf("the states had only the alerts %v", seen)
 	}
 }
+
+func TestReplacedPodOfDeadNodeLeavesWorkloadReady(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	a := addApplication(&e, "web", 1)
+	old := a.pod(0).DeepCopy()
+	old.Spec.NodeName = "dead"
+	old.DeletionTimestamp = new(ago(time.Hour))
+	e.Cluster.Pods = append(e.Cluster.Pods, *old)
+	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("dead"))
+	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
+	if got := tallyWorkloads(e); got.Total != 1 || len(got.NotReady) > 0 {
+		t.Errorf("got %+v", got)
+	}
+}

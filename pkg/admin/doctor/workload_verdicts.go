@@ -113,7 +113,9 @@ func judgeWorkload(e Evidence, w workload, pods podTally) workloadVerdict {
 
 	hasEnded := w.kind == "Pod" && w.pods[0].Status.Phase == corev1.PodFailed
 	isStuck := w.rollingOut && (pods.obstacle.Level != "" || w.failure != "")
+	isReplaced := pods.serving >= int(w.wanted) && !w.rollingOut && v.finding.Level == "" && w.overdue == ""
 	switch {
+	case isReplaced: // its other pods are on their way out, for example on a dead node
 	case cause == "" && w.ready >= max(w.wanted, w.created):
 	case hasEnded: // nothing says that it should run
 		v.state = Degraded
