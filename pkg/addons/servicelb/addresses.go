@@ -23,7 +23,8 @@ func (v view) nodesFor(s *corev1.Service) []*corev1.Node {
 	}
 	var nodes []*corev1.Node
 	for _, n := range v.nodes {
-		if nodefacts.ServesLoadBalancers(n) && (local[n.Name] || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal) {
+		reachesPods := local[n.Name] || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal
+		if nodefacts.ServesLoadBalancers(n) && reachesPods {
 			nodes = append(nodes, n)
 		}
 	}

@@ -104,7 +104,8 @@ func checkNode(e Evidence, n *corev1.Node) []Finding {
 		list = append(list, ofNode(e, n, checkNotReady(e, n, c)))
 	}
 	for _, p := range pressures {
-		if c := nodefacts.Condition(n, p.condition); c != nil && c.Status == corev1.ConditionTrue {
+		c := nodefacts.Condition(n, p.condition)
+		if c != nil && c.Status == corev1.ConditionTrue {
 			f := problem(subjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, on(n.Name, p.command))
 			f.Next = append(f.Next, "if enough is free again, the kubelet still waits five minutes; to end that: "+on(n.Name, "systemctl restart "+unitOf(e, n.Name)))
 			if p.condition == corev1.NodeDiskPressure {

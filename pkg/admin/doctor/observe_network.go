@@ -102,7 +102,8 @@ func kubeletAddress(ip string) string { return net.JoinHostPort(ip, strconv.Itoa
 // podNetworkIP returns the address of a node's flannel interface, which is the first of its pod
 // CIDR. The backend host-gw has no such interface.
 func podNetworkIP(cfg config.Config, n *corev1.Node) string {
-	if cfg.Components.DisableAgent || cfg.Network.Backend != config.BackendVXLAN && cfg.Network.Backend != config.BackendWireGuard || !nodefacts.Ready(n) {
+	hasTunnel := cfg.Network.Backend == config.BackendVXLAN || cfg.Network.Backend == config.BackendWireGuard
+	if cfg.Components.DisableAgent || !hasTunnel || !nodefacts.Ready(n) {
 		return ""
 	}
 	if cidr, err := netip.ParsePrefix(n.Spec.PodCIDR); err == nil {

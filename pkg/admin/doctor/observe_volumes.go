@@ -35,7 +35,9 @@ func observeStorage(ctx context.Context, cfg config.Config, client objects.Clien
 	}
 	var found []Storage
 	for i := range nodes {
-		if n := &nodes[i]; n.Name == cfg.Node.Name || nodefacts.Ready(n) && len(found) < maxNodes {
+		n := &nodes[i]
+		canBeAsked := nodefacts.Ready(n) && len(found) < maxNodes
+		if n.Name == cfg.Node.Name || canBeAsked {
 			found = append(found, Storage{Node: n.Name})
 		}
 	}

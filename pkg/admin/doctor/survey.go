@@ -154,7 +154,9 @@ func silencedIn(c objects.Cluster) silenced {
 }
 
 func (s silenced) has(v verdict) bool {
-	return v.namespace != "" && (s[v.namespace] || s[v.id()])
+	isNode := v.namespace == ""
+	annotated := s[v.namespace] || s[v.id()]
+	return annotated && !isNode
 }
 
 // asProblems returns the warnings and problems among the findings about an object as one problem, if

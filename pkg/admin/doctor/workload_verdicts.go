@@ -112,7 +112,8 @@ func judgeWorkload(e Evidence, w workload, pods podTally) workloadVerdict {
 	}
 
 	hasEnded := w.kind == "Pod" && w.pods[0].Status.Phase == corev1.PodFailed
-	isStuck := w.rollingOut && (pods.obstacle.Level != "" || w.failure != "")
+	isHindered := pods.obstacle.Level != "" || w.failure != ""
+	isStuck := w.rollingOut && isHindered
 	isReplaced := pods.serving >= int(w.wanted) && !w.rollingOut && v.finding.Level == "" && w.overdue == ""
 	switch {
 	case isReplaced: // its other pods are on their way out, for example on a dead node

@@ -31,7 +31,8 @@ func User() rest.ImpersonationConfig {
 		return rest.ImpersonationConfig{}
 	}
 	var as rest.ImpersonationConfig
-	if err := json.Unmarshal([]byte(text), &as); err != nil || as.UserName == "" {
+	err := json.Unmarshal([]byte(text), &as)
+	if err != nil || as.UserName == "" {
 		return rest.ImpersonationConfig{UserName: user.Anonymous}
 	}
 	return as

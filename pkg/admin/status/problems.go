@@ -24,7 +24,8 @@ const maxProblems = 10
 func conditionProblems(n *corev1.Node) []string {
 	var problems []string
 	for _, kind := range []corev1.NodeConditionType{corev1.NodeDiskPressure, corev1.NodeMemoryPressure, corev1.NodePIDPressure} {
-		if c := nodefacts.Condition(n, kind); c != nil && c.Status == corev1.ConditionTrue {
+		c := nodefacts.Condition(n, kind)
+		if c != nil && c.Status == corev1.ConditionTrue {
 			problems = append(problems, fmt.Sprintf("%s: %s", kind, c.Message))
 		}
 	}

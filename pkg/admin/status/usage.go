@@ -65,14 +65,17 @@ func askUsage(ctx context.Context, client kubernetes.Interface, n *Node) Usage {
 }
 
 func usageOf(node stats.NodeStats, milliCPU uint64) (u Usage) {
-	if cpu := node.CPU; cpu != nil && cpu.UsageNanoCores != nil {
+	cpu := node.CPU
+	if cpu != nil && cpu.UsageNanoCores != nil {
 		u.CPU = Share{Used: *cpu.UsageNanoCores / 1e6, Total: milliCPU}
 	}
-	if m := node.Memory; m != nil && m.AvailableBytes != nil {
+	m := node.Memory
+	if m != nil && m.AvailableBytes != nil {
 		u.Memory.Used = ptr.Deref(m.WorkingSetBytes, 0)
 		u.Memory.Total = u.Memory.Used + *m.AvailableBytes
 	}
-	if fs := node.Fs; fs != nil && fs.AvailableBytes != nil {
+	fs := node.Fs
+	if fs != nil && fs.AvailableBytes != nil {
 		u.Disk.Used = ptr.Deref(fs.UsedBytes, 0)
 		u.Disk.Total = u.Disk.Used + *fs.AvailableBytes // as df counts, without the blocks for root
 	}

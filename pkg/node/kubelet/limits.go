@@ -19,7 +19,8 @@ func (k *Kubelet) CheckPods() error {
 		return err
 	}
 	problems := []error{checkMaxPods(k.cfg, int(server.MaxPods))}
-	if file := server.ResolverConfig; file != "" && file != k.in.ResolvConf {
+	file := server.ResolverConfig
+	if file != "" && file != k.in.ResolvConf {
 		if _, err := os.Stat(file); err != nil {
 			problems = append(problems, fmt.Errorf("resolv-conf of the kubelet: %w", err))
 		}

@@ -21,7 +21,8 @@ import (
 func (c Client) VolumeLister(nodes []corev1.Node, port int) (func(ctx context.Context, node string) (volumedir.Inventory, error), error) {
 	var servers []string
 	for i := range nodes {
-		if n := &nodes[i]; IsServer(n) && nodefacts.Ready(n) {
+		n := &nodes[i]
+		if IsServer(n) && nodefacts.Ready(n) {
 			servers = append(servers, net.JoinHostPort(InternalIP(n), strconv.Itoa(port)))
 		}
 	}
