@@ -76,7 +76,7 @@ spec:
 func TestOwnerHearsOfBrokenApplications(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	inbox, url := newAlertInbox(t)
-	s := scenario.OwnServer(t, scenario.SpecNamed("owner"), scenario.WithGateway+"disable: [helm, metrics-server]\nalerts: {webhook: '"+url+"'}\n")
+	s := scenario.OwnServer(t, scenario.SpecNamed("hears"), scenario.WithGateway+"disable: [helm, metrics-server]\nalerts: {webhook: '"+url+"'}\n")
 	s.MustStartKelp(t)
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp status | tail -n 1", "all is well")
 	expectIn(t, s.MustShell(t, "kelp status"), "set up", "next in", "MEMORY", "% of ")
