@@ -197,3 +197,14 @@ func TestFailedCheckResolvesNothingAndIsReportedIfItLasts(t *testing.T) {
 		t.Errorf("after a long gap: got %q, want only the failed check", got)
 	}
 }
+
+func TestShortenedMessageNamesWhatDoesNotFit(t *testing.T) {
+	t.Parallel()
+	var list []alert
+	for i := range 8 {
+		list = append(list, alert{Code: "down", Object: fmt.Sprint("shop-", i), Cause: strings.Repeat("long ", 80)})
+	}
+	if got := text(list, strings.Clone); !strings.HasSuffix(got, "shop-6, shop-7\n") {
+		t.Errorf("got %s", got)
+	}
+}

@@ -18,7 +18,7 @@ const (
 	// validFor is how long Alertmanager keeps an alert that is not repeated. It covers a change of leader.
 	validFor = 15 * time.Minute
 	// The sizes of the two parts of a text in bytes. Discord accepts 2,000 characters, and ntfy 4,096 bytes.
-	maxDetails, maxCounts = 1400, 300
+	maxDetails, maxCounts = 1400, 330
 )
 
 // message is the content of a request.
@@ -93,25 +93,31 @@ func forAlertmanager(list []alert, now time.Time) (all []postableAlert) {
 // text describes as many alerts as fit, first one of each kind, and counts the others.
 func text(list []alert, escape func(string) string) string {
 	var first, further []alert
-	left := map[string]int{}
+	seen := map[string]int{}
 	for _, a := range list {
-		if left[a.kind()]++; left[a.kind()] == 1 {
+		seen[a.kind()]++
+		if seen[a.kind()] == 1 {
 			first = append(first, a)
 		} else {
 			further = append(further, a)
 		}
 	}
 	var details, counts strings.Builder
+	omitted := map[string][]string{}
 	for _, a := range append(first, further...) {
 		if lines := escape(a.lines()); details.Len()+len(lines) <= maxDetails {
 			details.WriteString(lines)
-			left[a.kind()]--
+		} else {
+			omitted[a.kind()] = append(omitted[a.kind()], a.Object)
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(left)) {
-		if left[kind] > 0 {
-			fmt.Fprintf(&counts, "%s: %d more\n", escape(kind), left[kind])
+	for _, kind := range slices.Sorted(maps.Keys(omitted)) {
+		line := fmt.Sprintf("%s: %d more", kind, len(omitted[kind]))
+		names := strings.Join(omitted[kind], ", ")
+		if len(line)+len(names) < maxCounts/len(omitted)-len(": \n") {
+			line += ": " + names
 		}
+		counts.WriteString(escape(line) + "\n")
 	}
 	return details.String() + printable.Shorten(counts.String(), maxCounts)
 }
