@@ -53,7 +53,8 @@ func (c Component) withSwitch() Component {
 	if c.Ready != nil {
 		c.Ready = c.Enabled.Ready(c.Ready)
 	}
-	disabled, message := c.Enabled.Message(DisabledNote), c.Message
+	disabled := c.Enabled.Message(DisabledNote)
+	message := c.Message
 	c.Message = func() string {
 		if text := disabled(); text != "" || message == nil {
 			return text

@@ -151,7 +151,8 @@ func (c *Cluster) likelyTarget(ctx context.Context, found Found, lost string, pl
 		}
 	}
 	for _, name := range candidates {
-		if node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil && nodefacts.Ready(node) {
+		node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+		if err == nil && nodefacts.Ready(node) {
 			return name
 		}
 	}
