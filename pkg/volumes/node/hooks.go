@@ -20,6 +20,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 )
 
@@ -157,7 +158,7 @@ func (m Machine) finishInterrupted(ctx context.Context) {
 		var u unfinished
 		file := filepath.Join(m.Paths.VolumeHooks, e.Name())
 		_, _ = atomicfile.ReadJSON(file, &u) // nothing followed a write that did not finish
-		freezerAt(m.Cgroups).thawAll(u.Frozen)
+		freezer.At(m.Cgroups).Thaw(u.Frozen)
 		left[file] = u
 	}
 	for file, u := range left {

@@ -45,7 +45,7 @@ func (r Repository) Backup(ctx context.Context, dir string, tags ...string) (Sna
 
 func (r Repository) backup(ctx context.Context, dir string, flags ...string) (Snapshot, error) {
 	// With a constant host, the previous snapshot is the parent also after a move to another node.
-	// confine hides other mounts. --one-file-system would also skip the subvolumes of btrfs, and all
+	// Its mount hides other mounts. --one-file-system would also skip the subvolumes of btrfs, and all
 	// files on some overlay file systems.
 	args := append([]string{"backup", "--json", "--host=kelp"}, flags...)
 	out, err := r.run(ctx, command{args: append(args, "--", filepath.Base(dir)), dir: filepath.Dir(dir), confined: dir, readOnly: true})

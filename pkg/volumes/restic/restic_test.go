@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/volumes/internal/confined"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
@@ -77,8 +78,8 @@ func TestConfinedThreadFollowsNoLinks(t *testing.T) {
 	if err := os.Symlink(t.TempDir(), dir+"/link"); err != nil {
 		t.Fatal(err)
 	}
-	err := onOwnThread(func() error {
-		if err := confine(dir, true); err != nil {
+	err := confined.OnOwnThread(func() error {
+		if err := confined.Restrict(dir, true); err != nil {
 			return err
 		}
 		_, err := os.ReadDir(dir + "/link")

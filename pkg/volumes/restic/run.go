@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/confined"
 )
 
 // Repository is a repository, and how restic reaches it.
@@ -92,11 +93,11 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 		cmd.Args = append(cmd.Args, "--cache-dir="+r.CacheDir, "--cleanup-cache")
 	}
 	cmd.Args = append(cmd.Args, c.args...)
-	err := onOwnThread(func() error {
+	err := confined.OnOwnThread(func() error {
 		if !r.Urgent {
 			lowerPriority()
 		}
-		if err := confine(c.confined, c.readOnly); err != nil {
+		if err := confined.Restrict(c.confined, c.readOnly); err != nil {
 			return err
 		}
 		return child.RunExpendable(cmd)
