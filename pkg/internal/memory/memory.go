@@ -35,6 +35,13 @@ func Available(root fs.FS) uint64 {
 	return available
 }
 
+// Unwritten returns the bytes in the machine's page cache that are on no disk yet, or 0 if they are unknown.
+func Unwritten(root fs.FS) uint64 {
+	dirty, _ := number(root, "proc/meminfo", "Dirty:")
+	writing, _ := number(root, "proc/meminfo", "Writeback:")
+	return (dirty + writing) << 10
+}
+
 // Reserved returns what this process has mapped for data, used or not. RLIMIT_DATA limits it.
 func Reserved(root fs.FS) uint64 {
 	kibibytes, _ := number(root, "proc/self/status", "VmData:")

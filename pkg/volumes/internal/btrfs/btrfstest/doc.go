@@ -1,0 +1,2 @@
+// Package btrfstest gives tests a file system with btrfs.
+package btrfstest
