@@ -79,18 +79,29 @@ func (c Client) At(address string) Client {
 // raw is a request that is sent as it is.
 type raw []byte
 
-// Open sends a request, as JSON unless it is nil, and returns a successful response. The caller closes
-// its body. Other responses are a *StatusError. No error contains the URL, which can have a grant.
-func (c Client) Open(ctx context.Context, method, path string, request any) (*http.Response, error) {
-	var text bytes.Buffer
-	if data, isRaw := request.(raw); isRaw {
-		text.Write(data)
-	} else if request != nil {
-		if err := json.NewEncoder(&text).Encode(request); err != nil {
-			return nil, fmt.Errorf("encode request: %w", err)
-		}
+// encode returns the body of a request: a reader or raw bytes as they are, and all else as JSON.
+func encode(request any) (io.Reader, error) {
+	switch r := request.(type) {
+	case nil:
+		return http.NoBody, nil
+	case raw:
+		return bytes.NewReader(bytes.Clone(r)), nil // the transport can read it after the response
+	case io.Reader:
+		return r, nil
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.URL+path, &text)
+	var text bytes.Buffer
+	err := json.NewEncoder(&text).Encode(request)
+	return &text, err
+}
+
+// Open sends a request, as JSON unless it is nil or a reader, and returns a successful response. The caller
+// closes its body. Other responses are a *StatusError. No error contains the URL, which can have a grant.
+func (c Client) Open(ctx context.Context, method, path string, request any) (*http.Response, error) {
+	content, err := encode(request)
+	if err != nil {
+		return nil, fmt.Errorf("encode request: %w", err)
+	}
+	req, err := http.NewRequestWithContext(ctx, method, c.URL+path, content)
 	if err != nil {
 		return nil, fmt.Errorf("create request: %w", cmp.Or(errors.Unwrap(err), err))
 	}
