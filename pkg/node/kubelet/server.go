@@ -111,7 +111,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 			return err
 		}
 	}
-	if err := guardVolumes(ctx, deps.VolumePlugins, checkVolume); err != nil {
+	if err := guardVolumes(ctx, deps.VolumePlugins, checkVolume, server.RootDirectory); err != nil {
 		return err
 	}
 	guard, err := newCSIGuard(deps.VolumePlugins, func(ctx context.Context) error {

@@ -24,12 +24,13 @@ const (
 // use it. The PersistentVolume is nil for a host path in a pod.
 type VolumeCheck func(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error)
 
-// volumeGuard is a VolumeCheck for the plugins, which pass no context.
-type volumeGuard func(*volume.Spec) (ours bool, err error)
+// volumeGuard is volumeWaits.admit for the plugins, which pass no context.
+type volumeGuard func(*volume.Spec, *corev1.Pod) (ours bool, err error)
 
 // guardVolumes makes the plugins for host paths and local volumes reject what check rejects.
-func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, check VolumeCheck) error {
-	g := func(spec *volume.Spec) (bool, error) { return check(ctx, directoryOf(spec), spec.PersistentVolume) }
+func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, check VolumeCheck, kubeletRoot string) error {
+	waits := newVolumeWaits(check, kubeletRoot)
+	g := func(spec *volume.Spec, pod *corev1.Pod) (bool, error) { return waits.admit(ctx, spec, pod) }
 	for i, p := range plugins {
 		switch p.GetPluginName() {
 		case hostPathPluginName:
@@ -65,7 +66,7 @@ type guardedHostPaths struct {
 
 // NewMounter returns an error if the volume is missing.
 func (p guardedHostPaths) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	if _, err := p.guard(spec); err != nil {
+	if _, err := p.guard(spec, pod); err != nil {
 		return nil, err
 	}
 	mounter, err := p.VolumePlugin.NewMounter(spec, pod)
@@ -87,7 +88,7 @@ type missingVolumeDirectory struct {
 // GetPath returns "" if the volume is missing. Then the kubelet does not create the container.
 func (m missingVolumeDirectory) GetPath() string {
 	path := m.Mounter.GetPath()
-	if _, err := m.guard(m.spec); err == nil {
+	if _, err := m.guard(m.spec, nil); err == nil {
 		return path
 	}
 	return ""
@@ -109,7 +110,7 @@ type guardedLocalVolumes struct {
 // NewMounter returns an error if the volume is missing or held, unless the pod has it mounted already.
 // After a restart, the kubelet unmounts a local volume only once it has mounted it again.
 func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume.Mounter, error) {
-	ours, refusal := p.guard(spec)
+	ours, refusal := p.guard(spec, pod)
 	mounter, err := p.localPlugin.NewMounter(spec, pod)
 	if err != nil {
 		return nil, cmp.Or(refusal, err)
@@ -120,7 +121,8 @@ func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (vol
 	if !ours {
 		return mounter, nil
 	}
-	return sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}, nil
+	owned := sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}
+	return volumeWithoutLease{owned, p.guard, spec}, nil
 }
 
 func isMounted(m volume.Mounter) bool {

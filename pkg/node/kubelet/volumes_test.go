@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/containerd/containerd/v2/core/mount"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/kubernetes/pkg/volume"
 	"k8s.io/kubernetes/pkg/volume/hostpath"
 	"k8s.io/kubernetes/pkg/volume/local"
 	"k8s.io/kubernetes/pkg/volume/util/hostutil"
-	"k8s.io/mount-utils"
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -33,7 +33,7 @@ func TestKubeletNeverCreatesDirectoryOfVolume(t *testing.T) {
 	storage := filepath.Join(t.TempDir(), "storage")
 	dir := filepath.Join(storage, "pvc-01234567-89ab-cdef-0123-456789abcdef_shop_data")
 	plugins := slices.Concat(hostpath.ProbeVolumePlugins(volume.VolumeConfig{}), local.ProbeVolumePlugins())
-	if err := guardVolumes(t.Context(), plugins, (volumedir.Guard{Paths: config.Paths{LocalStorage: storage}}).Check); err != nil {
+	if err := guardVolumes(t.Context(), plugins, (volumedir.Guard{Paths: config.Paths{LocalStorage: storage}}).Check, t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
 	hostPaths, localVolumes := plugins[0], plugins[1]

@@ -1,7 +1,6 @@
 package volumedir
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,8 +59,11 @@ func (s Storage) CheckMount(ctx context.Context, path string) (ours bool, err er
 		return false, nil
 	}
 	v, err := s.Inspect(name)
-	if err := cmp.Or(err, v.Err()); err != nil {
+	if err != nil {
 		return true, err
+	}
+	if err := v.Err(); err != nil {
+		return true, Refusal{Cause: err}
 	}
 	if err := s.Mark(name); err != nil { // a full disk must not stop the pod
 		log.G(ctx).WithError(err).WithField("path", v.Path).Warn("failed to mark volume")

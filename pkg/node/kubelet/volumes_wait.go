@@ -1,0 +1,111 @@
+package kubelet
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moby/sys/mountinfo"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/kubernetes/pkg/volume"
+	"k8s.io/utils/lru"
+	utilstrings "k8s.io/utils/strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+const (
+	// volumeWaitLimit is below the life of an event, which the end of each wait renews.
+	volumeWaitLimit = 30 * time.Minute
+	// maxRefusals limits the pods and volumes whose last refusal is remembered.
+	maxRefusals = 1000
+)
+
+// temporaryRefusal is an error of a VolumeCheck that ends when the volume is back at its path.
+type temporaryRefusal interface {
+	error
+	// StopsContainers reports whether it also holds for a pod that has the volume mounted.
+	StopsContainers() bool
+}
+
+// volumeWaits lets pods start as soon as their volumes are back. The kubelet doubles its pause after each
+// refused mount, up to two minutes. So only a new reason is refused at once, for its event, and the next
+// attempt waits.
+type volumeWaits struct {
+	check    VolumeCheck
+	podsDir  string
+	refusals *lru.Cache // the last text, by podVolume
+}
+
+type podVolume struct {
+	pod types.UID
+	dir string
+}
+
+func newVolumeWaits(check VolumeCheck, kubeletRoot string) volumeWaits {
+	return volumeWaits{check: check, podsDir: filepath.Join(kubeletRoot, "pods"), refusals: lru.New(maxRefusals)}
+}
+
+// admit is the VolumeCheck for a mount. Without a pod, it never waits.
+func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.Pod) (ours bool, err error) {
+	dir := directoryOf(spec)
+	ours, err = w.check(ctx, dir, spec.PersistentVolume)
+	if pod == nil || pod.Name == "" { // a kubelet that starts knows only the UIDs, and mounts nothing
+		return ours, err
+	}
+	key := podVolume{pod.UID, dir}
+	if w.repeats(key, err) && !w.isMounted(spec) { // the kubelet unmounts nothing during a mount of the same volume
+		_ = poll.Until(ctx, volumeWaitLimit, func(context.Context) error { // err has the result
+			ours, err = w.check(ctx, dir, spec.PersistentVolume)
+			if w.repeats(key, err) {
+				return err
+			}
+			return nil
+		})
+	}
+	if err == nil {
+		w.refusals.Remove(key)
+	} else {
+		w.refusals.Add(key, err.Error())
+	}
+	return ours, err
+}
+
+// repeats reports whether a pod that still exists has been told of a temporary refusal.
+func (w volumeWaits) repeats(key podVolume, err error) bool {
+	if _, temporary := errors.AsType[temporaryRefusal](err); !temporary {
+		return false
+	}
+	last, _ := w.refusals.Get(key)
+	return last == err.Error() && atomicfile.Exists(filepath.Join(w.podsDir, string(key.pod)))
+}
+
+// isMounted reports whether any pod has a local volume mounted, even if its directory is gone.
+func (w volumeWaits) isMounted(spec *volume.Spec) bool {
+	suffix := "/" + utilstrings.EscapeQualifiedName(localPluginName) + "/" + spec.Name()
+	mounts, err := mountinfo.GetMounts(nil)
+	return err != nil || slices.ContainsFunc(mounts, func(m *mountinfo.Info) bool { return strings.HasSuffix(m.Mountpoint, suffix) })
+}
+
+// volumeWithoutLease checks a mounted volume again for each container. The kubelet's error has the name
+// of this type.
+type volumeWithoutLease struct {
+	volume.Mounter
+	guard volumeGuard
+	spec  *volume.Spec
+}
+
+// GetPath returns "" while another node may have the volume. Then the kubelet does not create the container.
+func (m volumeWithoutLease) GetPath() string {
+	_, err := m.guard(m.spec, nil)
+	refusal, temporary := errors.AsType[temporaryRefusal](err)
+	if temporary && refusal.StopsContainers() {
+		return ""
+	}
+	return m.Mounter.GetPath()
+}
