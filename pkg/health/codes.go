@@ -33,10 +33,14 @@ const (
 	SnapshotUnchecked   Code = "snapshot-unchecked"
 	SnapshotUpload      Code = "snapshot-upload"
 	SpreadFailed        Code = "spread-failed"
+	StandbyLagging      Code = "standby-lagging"
+	StandbyMissing      Code = "standby-missing"
 	StartFailed         Code = "start-failed"
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
 	VolumeCheckFailed   Code = "volume-check-failed"
+	VolumeFailedOver    Code = "volume-failed-over"
+	VolumeFrozen        Code = "volume-frozen"
 	VolumeHidden        Code = "volume-hidden"
 	VolumeLeftBehind    Code = "volume-left-behind"
 	VolumeShrank        Code = "volume-shrank"
@@ -64,7 +68,10 @@ var defaults = map[Code]Problem{
 	SnapshotUnchecked:  {Remedy: "check that the keys may list and read the bucket", Severity: Warning},
 	SpreadFailed:       {Remedy: "give that node what the pod lacks, such as its image, and then run: kelp kubectl rollout restart deployment NAME", Severity: Warning},
 	SnapshotUpload:     {Remedy: "check the settings below s3, and the credentials; kelp tries again by itself"},
+	StandbyLagging:     {Severity: Warning},
+	StandbyMissing:     {Severity: Warning},
 	VolumeBackupFailed: {Severity: Warning},
+	VolumeFailedOver:   {Severity: Warning},
 	VolumeCheckFailed:  {Severity: Warning},
 	VolumeShrank:       {Severity: Warning},
 }

@@ -12,6 +12,7 @@ var treeDeleters = map[string]string{
 	"pkg/volumes/volumedir/tree.go":    "the mechanism",
 	"pkg/volumes/volumedir/trash.go":   "entries of the trash",
 	"pkg/volumes/volumedir/discard.go": "a deleted claim's volume on a disk that has no room for an entry",
+	"pkg/volumes/volumedir/standby.go": "snapshots that a newer standby copy has replaced, or that the trash has",
 	"pkg/volumes/volumedir/clean.go":   "copies that were never swapped in",
 }
 

@@ -32,6 +32,7 @@ var forUsers = []annotation{
 	{key: "kelp.io/share-address-with", kinds: []string{"Service"}},
 	{key: "kelp.io/serve-from", kinds: []string{"IngressClass"}},
 	{key: "kelp.io/serve-like", kinds: []string{"IngressClass"}},
+	{key: "kelp.io/standby", kinds: []string{"PersistentVolumeClaim"}},
 }
 
 // otherKeys are the labels for users, and the names that kelp sets itself.

@@ -6,6 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 )
 
 const (
@@ -32,6 +34,11 @@ type Inventory struct {
 // Inventory returns the directory and its volumes.
 func (s Storage) Inventory() (Inventory, error) {
 	list, err := s.List()
+	for i, v := range list {
+		if found, err := btrfs.Inspect(v.Path); err == nil {
+			list[i].Subvolume = found.UUID
+		}
+	}
 	found := Inventory{Dir: s.dir, Volumes: list}
 	var stat unix.Statfs_t
 	if unix.Statfs(s.dir, &stat) == nil { // it is created with the first volume

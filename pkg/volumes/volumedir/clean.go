@@ -16,7 +16,7 @@ import (
 // Data that a swap has replaced goes to the trash, with the claim and shape of origin. With the reason
 // NodeLost, it stays there until a person deletes it.
 func (s Storage) Clean(ctx context.Context, name string, origin Origin) error {
-	if origin.Reason != NodeLost {
+	if origin.Reason != NodeLost && origin.Reason != Converted {
 		origin.Reason = DataReplaced
 	}
 	origin.MovedTo = ""
@@ -108,7 +108,11 @@ func (s Storage) MakeShadow(ctx context.Context, path string) (string, error) {
 
 // DropShadow deletes the directory of MakeShadow.
 func (s Storage) DropShadow(ctx context.Context, path string) error {
-	return deleteTree(ctx, filepath.Join(s.dir, shadowsDir, keyOf(path)))
+	dir := filepath.Join(s.dir, shadowsDir, keyOf(path))
+	if _, err := dropSnapshotsIn(ctx, dir, ""); err != nil {
+		return err
+	}
+	return deleteTree(ctx, dir)
 }
 
 // DropShadows deletes the temporary copies of all volumes.

@@ -7,6 +7,8 @@
 //	storage/pvc-UID.hold               pods must not mount it: it is being restored or moved
 //	storage/.staging-pvc-UID.ID/       the directory that replaces it, and afterwards the old one
 //	storage/.trash/ID/                 data/ is a former volume, and entry.json describes it
+//	storage/.standby/send/ID/          the snapshot of a volume that its standby has, too
+//	storage/.standby/receive/ID/       the standby copy of another node's volume
 //
 // The marker is on the disk of the data, and the record is not. So a record without a marker means
 // that the disk is missing or another one. Volumes of earlier versions and copied ones have neither,

@@ -17,6 +17,8 @@ const (
 	ClaimDeleted Reason = "deleted"
 	DataReplaced Reason = "replaced" // by a restore or an undelete
 	VolumeMoved  Reason = "moved"
+	Converted    Reason = "converted" // into a subvolume, for a standby copy
+	StandbyEnded Reason = "standby"
 )
 
 // Origin is what the leader tells a node about data that goes to the trash. A leader of format 3
@@ -30,7 +32,12 @@ type Origin struct {
 	Until time.Time `json:"until,omitzero"`
 	// MovedTo is the node that has got the volume, if the reason is a move.
 	MovedTo string `json:"movedTo,omitempty"`
+	// CopyOf is set for a standby copy. It is the UUID of its source, a subvolume on the node in Shape.
+	CopyOf string `json:"copyOf,omitempty"`
 }
+
+// IsStandby reports whether the data is or was a standby copy.
+func (o Origin) IsStandby() bool { return o.CopyOf != "" }
 
 // Shape is what is needed to create a claim and its PersistentVolume again.
 type Shape struct {
@@ -68,10 +75,13 @@ var validID = regexp.MustCompile(`^[a-z2-7]{10}$`)
 // ValidID reports whether an entry of the trash could have this ID.
 func ValidID(id string) bool { return validID.MatchString(id) }
 
+// NewID returns a random ID for an entry.
+func NewID() string { return strings.ToLower(rand.Text()[:10]) }
+
 // newEntry returns the entry for the data of a volume. Its name gives the claim, unless origin does.
 func newEntry(name string, origin Origin) Entry {
 	if origin.Claim == "" {
 		origin.Claim = ClaimOf(name)
 	}
-	return Entry{ID: strings.ToLower(rand.Text()[:10]), Origin: origin, Directory: name, Deleted: time.Now()}
+	return Entry{ID: NewID(), Origin: origin, Directory: name, Deleted: time.Now()}
 }

@@ -10,6 +10,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 )
 
 const (
@@ -38,10 +40,24 @@ func removeTree(ctx context.Context, parent *os.Root, name string) error {
 
 // remove removes a file, a link or an empty directory, if there is one.
 func remove(parent *os.Root, name string) error {
-	if err := parent.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+	err := parent.Remove(name)
+	if errors.Is(err, unix.EROFS) && makeWritable(parent) == nil {
+		err = parent.Remove(name)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// makeWritable succeeds if a directory is a subvolume of btrfs. Any user can create a read-only one.
+func makeWritable(dir *os.Root) error {
+	top, err := dir.Open(".")
+	if err != nil {
 		return err
 	}
-	return nil
+	defer top.Close()
+	return btrfs.MakeWritable(top)
 }
 
 // isFull reports whether a directory was not removed because it is not empty.

@@ -28,6 +28,8 @@ type Volume struct {
 	State State  `json:"state"`
 	// Held is set while a restore or a move keeps pods from mounting it.
 	Held bool `json:"held,omitempty"`
+	// Subvolume is the UUID of the directory in an Inventory, if that is a subvolume of btrfs.
+	Subvolume string `json:"subvolume,omitempty"`
 }
 
 // Inspect returns the state of a volume. It changes nothing.

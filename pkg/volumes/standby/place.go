@@ -1,0 +1,115 @@
+package standby
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+)
+
+// setUpAdvice is the remedy for a machine without btrfs.
+const setUpAdvice = `install btrfs-progs, and put the storage directory on btrfs: see "Standby copies" in the manual`
+
+// Place returns the server for a new copy of the claim, or why there is none. It takes the one to avoid
+// in no case.
+func (v View) Place(avoid string) (string, error) {
+	if err := v.checkVolume(); err != nil {
+		return "", err
+	}
+	var suited []Machine
+	var reasons []string
+	remedy := "join another server, or move the volume to an agent"
+	for _, m := range v.servers() {
+		if m.Name == v.Node || m.Name == avoid {
+			continue
+		}
+		if err := v.checkServer(m); err != nil {
+			reasons = append(reasons, err.Error())
+			remedy = hint.Of(err)
+			continue
+		}
+		suited = append(suited, m)
+	}
+	if len(suited) == 0 {
+		return "", hint.New(cmp.Or(strings.Join(reasons, "; "), "there is no server besides its node "+v.Node), remedy)
+	}
+	return slices.MaxFunc(suited, func(a, b Machine) int { return cmp.Compare(a.Room, b.Room) }).Name, nil
+}
+
+// checkVolume returns why no server can have a copy.
+func (v View) checkVolume() error {
+	if err := v.checkClaim(); err != nil {
+		return err
+	}
+	if v.Node == "" {
+		return hint.New("it has no lasting volume of the class local-path", "use such a claim, or remove the annotation "+Annotation)
+	}
+	node := v.Machines[v.Node]
+	if err := node.check(); err != nil {
+		return err
+	}
+	subvolume, present := node.Volumes[v.Directory]
+	switch {
+	case !present:
+		return hint.New("its volume is missing on node "+v.Node, "kelp doctor")
+	case subvolume == "" && v.Unconverted != "":
+		return hint.New("its conversion to a subvolume has failed: "+v.Unconverted, "correct the cause, remove the annotation "+Annotation+", and set it again")
+	}
+	return nil
+}
+
+func (v View) checkClaim() error {
+	switch {
+	case v.Mode == Invalid:
+		return hint.New("the annotation "+Annotation+" is neither manual nor auto", "correct it, or remove it")
+	case v.SharedPod != "":
+		return hint.New("pod "+v.SharedPod+" has several claims, whose copies would be from different moments", "give the pod one claim, with a subPath for each directory")
+	}
+	return nil
+}
+
+func (m Machine) check() error {
+	switch {
+	case errors.Is(m.Err, peer.ErrUnsupported):
+		return hint.New("the version of kelp on "+m.Name+" has no standby copies", "upgrade it")
+	case !m.Responds():
+		return hint.New(m.Name+" does not respond", "kelp doctor")
+	case m.Unsuited != "":
+		return hint.New("on "+m.Name+", "+m.Unsuited, setUpAdvice)
+	}
+	return nil
+}
+
+func (v View) checkServer(m Machine) error {
+	if err := m.check(); err != nil {
+		return err
+	}
+	if m.Room <= v.Bytes {
+		return hint.New(m.Name+" has no room for it", "free some space there: kelp volume list --deleted shows the trash")
+	}
+	return v.checkFit(m.Name)
+}
+
+func (v View) checkFit(server string) error {
+	if v.Unfit[server] {
+		return hint.New("its pods cannot run on "+server, "check that the server is ready and not cordoned, and the pods' node selectors and tolerations")
+	}
+	return nil
+}
+
+// checkAuto returns why a pair works only as with Manual.
+func (v View) checkAuto(p Pair) error {
+	switch {
+	case len(v.servers()) < 3:
+		return hint.New("the cluster has fewer than three servers", "join more servers, or set "+Annotation+" to manual")
+	case v.FailoverDisabled:
+		return hint.New("failover.disable is set", "remove that setting, or set "+Annotation+" to manual")
+	}
+	if err := v.checkClaim(); err != nil {
+		return err
+	}
+	return v.checkFit(p.Standby)
+}

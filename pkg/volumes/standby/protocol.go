@@ -1,0 +1,98 @@
+package standby
+
+import (
+	"net/http"
+	"time"
+)
+
+// Path is where servers answer primaries. The ID of a pair and one of the requests follow.
+const Path = "/v1-kelp/volume-standbys/"
+
+// The requests. Any server answers RecordRequest, and only the standby the others, also without quorum.
+const (
+	// RecordRequest takes a Change, and returns an Outcome.
+	RecordRequest = "/record"
+	// LeaseRequest succeeds until the standby closes the pair.
+	LeaseRequest = "/lease"
+	// SyncRequest ends a stream that still runs. It takes the Snapshot that equals the volume, or an empty
+	// one, and returns the one that counts.
+	SyncRequest = "/sync"
+	// CopyRequest takes a stream. The name of its snapshot follows, and AgeQuery.
+	CopyRequest = "/copies/"
+	// AgeQuery is the parameter for the time since a snapshot was begun.
+	AgeQuery = "age"
+)
+
+// StatusRejected is the response to a stream that only a full one can replace.
+const StatusRejected = http.StatusUnprocessableEntity
+
+// Snapshot names a snapshot of a pair.
+type Snapshot struct {
+	Name string `json:"name,omitempty"`
+}
+
+// Assignment is what the leader tells a node about a pair.
+type Assignment struct {
+	Pair
+	// Auto lets the primary arm the pair.
+	Auto bool `json:"auto,omitempty"`
+}
+
+// Survey is what a node reports about its sides of all pairs. Its times are those of its own clock.
+type Survey struct {
+	Now time.Time `json:"now"`
+	// Unsuited is why its storage directory cannot have subvolumes, or "".
+	Unsuited string `json:"unsuited,omitempty"`
+	// Room is the space for more copies, in bytes.
+	Room int64 `json:"room"`
+	// Volumes has the UUID of each volume that is present, by its directory. It is "" for a plain directory.
+	Volumes map[string]string `json:"volumes,omitempty"`
+	// Sources and Replicas are by the ID of their pair.
+	Sources  map[string]Source  `json:"sources,omitempty"`
+	Replicas map[string]Replica `json:"replicas,omitempty"`
+}
+
+// Source is the side of the primary.
+type Source struct {
+	Auto  bool `json:"auto,omitempty"`
+	Armed bool `json:"armed,omitempty"`
+	// Current is when the standby last had all writes. It is zero after a start.
+	Current time.Time `json:"current,omitzero"`
+	// Problem is why the last copy has failed, and OfStandby whether another standby could help.
+	Problem   string `json:"problem,omitempty"`
+	OfStandby bool   `json:"ofStandby,omitempty"`
+}
+
+// Replica is the side of the standby.
+type Replica struct {
+	Pair
+	// Current is until when the copy has all writes. It is zero until the first one counts.
+	Current time.Time `json:"current,omitzero"`
+	// Idle is set if the last word of the primary was that nothing has changed. Then Current advances
+	// only in memory.
+	Idle bool `json:"idle,omitempty"`
+	// Closed is set if the standby no longer answers the primary.
+	Closed bool `json:"closed,omitempty"`
+	// Heard is the last request of the primary since the start of the standby.
+	Heard time.Time `json:"heard,omitzero"`
+}
+
+// AdjustTo converts the times to the clock of a reader that has just got the survey.
+func (s *Survey) AdjustTo(now time.Time) {
+	adjust := func(t time.Time) time.Time {
+		if t.IsZero() {
+			return t
+		}
+		return now.Add(-max(s.Now.Sub(t), 0))
+	}
+	for id, one := range s.Sources {
+		one.Current = adjust(one.Current)
+		s.Sources[id] = one
+	}
+	for id, one := range s.Replicas {
+		one.Current = adjust(one.Current)
+		one.Heard = adjust(one.Heard)
+		s.Replicas[id] = one
+	}
+	s.Now = now
+}

@@ -1,0 +1,122 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// sync returns the snapshot that counts. If the primary says that it equals the volume, it is current.
+func (r *replica) sync(ctx context.Context, unchanged standby.Snapshot) (standby.Snapshot, error) {
+	asked := time.Now()
+	_, done := r.takeTurn(ctx)
+	defer done()
+	name := r.state().Snapshot
+	if r.checkReceived(name) != nil {
+		return standby.Snapshot{}, nil
+	}
+	if unchanged.Name != name {
+		return standby.Snapshot{Name: name}, nil
+	}
+	err := r.update(func(s *saved) bool {
+		wasIdle := s.Idle
+		s.Idle = true
+		s.Current = asked
+		return !wasIdle
+	})
+	return standby.Snapshot{Name: name}, err
+}
+
+// checkReceived returns an error unless a name is that of a complete snapshot. A stream can also leave a
+// link to another volume there.
+func (r *replica) checkReceived(name string) error {
+	found, err := btrfs.Inspect(filepath.Join(r.inbox(), name))
+	if err != nil || !found.Received || found.HasNested {
+		return fmt.Errorf("%w: it has not created snapshot %s", btrfs.ErrRejected, name)
+	}
+	return nil
+}
+
+// stream is a snapshot on its way.
+type stream struct {
+	io.Reader
+	name  string
+	taken time.Time
+	abort func() // ends a Read
+}
+
+// receive makes the snapshot of a stream count. Until then, the previous one does.
+func (r *replica) receive(ctx context.Context, in stream) error {
+	ctx, done := r.takeTurn(ctx)
+	defer done()
+	if !volumedir.ValidID(in.name) || in.name == r.state().Snapshot {
+		return fmt.Errorf("%w: invalid name %q", btrfs.ErrRejected, in.name)
+	}
+	err := r.update(func(s *saved) bool {
+		wasIdle := s.Idle
+		s.Idle = false
+		return wasIdle
+	})
+	if err != nil {
+		return err
+	}
+	if err := r.dropOthers(ctx); err != nil { // after a crash
+		return err
+	}
+	if err := r.write(ctx, in); err != nil {
+		undropped := r.dropOthers(ctx)
+		btrfs.Reclaim(ctx, r.inbox())
+		return errors.Join(err, undropped)
+	}
+	err = r.update(func(s *saved) bool {
+		s.Snapshot = in.name
+		s.Current = in.taken
+		return true
+	})
+	if err != nil {
+		return err // the file can name either snapshot
+	}
+	return r.dropOthers(ctx)
+}
+
+// write puts the snapshot of a stream on the disk.
+func (r *replica) write(ctx context.Context, in stream) error {
+	aborted := make(chan struct{})
+	keep := context.AfterFunc(ctx, func() {
+		in.abort()
+		close(aborted)
+	})
+	err := btrfs.Receive(ctx, r.inbox(), in)
+	if !keep() {
+		<-aborted // it must not outlive the request
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.checkReceived(in.name); err != nil {
+		return err
+	}
+	return atomicfile.SyncFileSystem(r.inbox())
+}
+
+// dropOthers deletes all but the snapshot that the file names. After a failed write, that can be another
+// one than in memory.
+func (r *replica) dropOthers(ctx context.Context) error {
+	var onDisk saved
+	if _, err := atomicfile.ReadJSON(r.file, &onDisk); err != nil {
+		return err
+	}
+	if onDisk.Snapshot != r.state().Snapshot {
+		return r.update(func(*saved) bool { return true })
+	}
+	_, err := r.store.storage.DropSnapshots(context.WithoutCancel(ctx), volumedir.Receiving, r.id, onDisk.Snapshot)
+	return err
+}

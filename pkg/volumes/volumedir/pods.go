@@ -1,0 +1,67 @@
+package volumedir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+	"k8s.io/apimachinery/pkg/util/sets"
+)
+
+var (
+	// kubeletMount matches the mounts that the kubelet makes for a pod, also as a container sees them that
+	// has the root of the host.
+	kubeletMount = regexp.MustCompile(`/pods/([0-9a-f-]{32,36})/(volumes|volume-subpaths)/`)
+	// podCgroup matches the cgroup of a pod with both drivers.
+	podCgroup = regexp.MustCompile(`[/-]pod([0-9a-f_-]{32,36})(\.slice)?/`)
+)
+
+// PodsWith returns the UIDs of the pods that have a volume mounted. It needs neither the API nor the runtime.
+func (s Storage) PodsWith(name string) ([]string, error) {
+	dir, err := filepath.EvalSymlinks(filepath.Join(s.dir, name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	own, err := readMounts("/proc/self")
+	if err != nil {
+		return nil, fmt.Errorf("read mounts: %w", err)
+	}
+	data, err := sourceOf(own, dir)
+	if err != nil {
+		return nil, err
+	}
+	pods := sets.New[string]()
+	for _, m := range own {
+		match := kubeletMount.FindStringSubmatch(m.Mountpoint)
+		if match != nil && data.isMountOf(m) {
+			pods.Insert(match[1])
+		}
+	}
+	isDirect := func(m *mountinfo.Info) bool { return data.isMountOf(m) && !kubeletMount.MatchString(m.Mountpoint) }
+	err = eachNamespace("/proc", func(process string, mounts []*mountinfo.Info) bool {
+		if slices.ContainsFunc(mounts, isDirect) { // the kubelet mounts nothing for a host path
+			pods.Insert(podOf(process))
+		}
+		return true
+	})
+	return sets.List(pods.Delete("")), err
+}
+
+// podOf returns the UID of the pod of a process, or "".
+func podOf(process string) string {
+	text, _ := os.ReadFile(filepath.Join(process, "cgroup")) // it may have ended
+	match := podCgroup.FindSubmatch(text)
+	if match == nil {
+		return ""
+	}
+	return strings.ReplaceAll(string(match[1]), "_", "-")
+}
