@@ -39,6 +39,8 @@ type Controller struct {
 	Kubeconfig string
 	Nodes      *nodecache.Cache
 	Witness    Witness
+	// MoveVolumes may be nil.
+	MoveVolumes MoveVolumes
 }
 
 // Run watches for dead nodes until ctx ends. It sleeps while the cluster has one node.
@@ -61,7 +63,7 @@ func (c Controller) Run(ctx context.Context) error {
 	if nodes.WaitForSync(ctx) != nil {
 		return nil // ctx has ended
 	}
-	m := &monitor{witness: c.Witness, client: clients.Kube, servers: servers, now: time.Now}
+	m := &monitor{witness: c.Witness, client: clients.Kube, servers: servers, now: time.Now, moveVolumes: c.MoveVolumes}
 	loop := poll.Loop{Changed: changed, Settle: interval, Warning: "failed to replace pods of dead nodes"}
 	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		list, err := nodes.Lister().List(labels.Everything())
@@ -79,10 +81,11 @@ func (c Controller) Run(ctx context.Context) error {
 
 // monitor is the state of one Run.
 type monitor struct {
-	witness Witness
-	client  kubernetes.Interface
-	servers peer.Client
-	now     func() time.Time
+	witness     Witness
+	client      kubernetes.Interface
+	servers     peer.Client
+	now         func() time.Time
+	moveVolumes MoveVolumes
 
 	suspects    map[string]*suspect
 	outage      time.Time // when most nodes were last unreachable
@@ -154,7 +157,7 @@ func (m *monitor) checkSilentNode(ctx context.Context, s *suspect, all reports, 
 	if !s.heartbeat.stale(asked) || !all.agreeOnLoss(s.name) {
 		return nil
 	}
-	switch err := m.replacePods(ctx, s, reachable); {
+	switch err := m.handleDeadNode(ctx, s, reachable); {
 	case errors.Is(err, errReturned):
 		return nil
 	case err != nil:

@@ -34,13 +34,9 @@ var errReturned = errors.New("the node has returned")
 // replacePods deletes the pods of a dead node that may run twice. Without any, it changes nothing. A pod
 // whose owners cannot be read stays, and does not keep the others.
 func (m *monitor) replacePods(ctx context.Context, s *suspect, reachable []*corev1.Node) error {
-	list, err := m.client.CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=" + s.name})
+	all, err := m.podsOn(ctx, s.name)
 	if err != nil {
-		return fmt.Errorf("list pods: %w", err)
-	}
-	var all []*corev1.Pod
-	for i := range list.Items {
-		all = append(all, &list.Items[i])
+		return err
 	}
 	replaceable, unread := m.replaceable(ctx, all, reachable)
 	if len(replaceable) == 0 {
