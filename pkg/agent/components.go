@@ -10,7 +10,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // components lists what an agent runs.
@@ -25,6 +24,7 @@ func components(s *subsystems) []supervisor.Component {
 		{Name: names.CertificateRenewal, After: afterBalancer, Run: update.run},
 		{Name: names.Tunnel, After: afterBalancer, Run: s.tunnels.Run},
 		{Name: names.VolumeJobs, Run: s.volumes.Run},
+		{Name: names.VolumeStandby, Run: s.volumes.Sources.Run},
 		{Name: names.VolumeTrash, Run: s.trash.Run},
 		node.FloatingAddresses(announcer),
 		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},
@@ -33,7 +33,7 @@ func components(s *subsystems) []supervisor.Component {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })
 	}}
 	// An agent without its node has nothing to keep running.
-	ofNode := node.Components(s.config, s.node, volumedir.GuardOf(s.config).Check, node.Options{
+	ofNode := node.Components(s.config, s.node, s.volumes.CheckVolume, node.Options{
 		After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true,
 		Announcer: announcer, Restart: s.restart,
 	})

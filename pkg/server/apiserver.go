@@ -26,6 +26,7 @@ func newListener(s *subsystems, api *latest.Value[listener.API], endpoints []end
 	s.join.Register(l.Handle)
 	s.images.Register(l.Handle)
 	s.volumes.endpoint.Register(l.Handle)
+	standbyEndpoint(s).Register(l.Handle)
 	l.Handle("GET "+tunnel.Path, s.tunnels)
 	l.Handle(cluster.ProgramHandler(s.config, s.join.NodeFromCertificate))
 	for _, e := range endpoints {

@@ -32,7 +32,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // datastoreGrace is how long a stop waits for a datastore that is still replaying its log, which
@@ -257,7 +256,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 		return append(list, probesWithoutNode(s))
 	}
 	role, account := labels.NewRoleLabeler(s.kubeconfig, s.config.Node.Name), serviceaccount.New(s.kubeconfig)
-	list := node.Components(s.config, s.node, volumedir.GuardOf(s.config).Check, node.Options{
+	list := node.Components(s.config, s.node, s.volumes.worker.CheckVolume, node.Options{
 		After: []string{names.Certificates}, API: s.waitForServing()[0], Images: imagestore.NewSource(s.config.Paths()),
 		Announcer: s.announcer, Restart: s.restart,
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/volumes/leader"
 )
 
 const failoverSetting = "failover.disable"
@@ -39,8 +40,13 @@ func podFailover(s *subsystems) supervisor.Component {
 	if s.drill != nil {
 		return supervisor.Skipped(names.Failover, "a drill reaches no other machine")
 	}
-	c := failover.Controller{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Witness: newWitness(s)}
+	promoter := leader.Promoter{Config: s.config, Documents: s.documents, Failover: volumeFailover(s)}
+	c := failover.Controller{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Witness: newWitness(s), MoveVolumes: promoter.Promote}
 	return supervisor.Component{Name: names.Failover, After: []string{names.APIServer}, Run: c.Run, Enabled: s.failover}
+}
+
+func volumeFailover(s *subsystems) leader.Failover {
+	return leader.Failover{Enabled: s.failover.On, Reached: newWitness(s).Reaches}
 }
 
 func replicaSpread(s *subsystems) supervisor.Component {

@@ -17,6 +17,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/leader"
 	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
 )
 
 // volumeBackups are the parts of a server that back up, restore and move volumes.
@@ -45,9 +47,19 @@ func (v volumeBackups) jobs(p *nodeProxy) endpoint {
 	return endpoint{volumenode.ServerPath, p.forServers(volumenode.ServerPath, volumenode.Path, v.worker), []string{http.MethodGet, http.MethodPut, http.MethodDelete}}
 }
 
+// standbyEndpoint returns the endpoint at which nodes reach the standbys of their volumes.
+func standbyEndpoint(s *subsystems) replica.Endpoint {
+	return replica.Endpoint{Store: s.volumes.worker.Replicas, Records: standby.Store{Documents: s.documents}, Identify: s.join.NodeFromCertificate}
+}
+
 func volumeJobs(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{
 		{Name: names.VolumeJobs, Run: s.volumes.worker.Run}, // does not wait for the API, because it may have to thaw pods
+		{
+			// It starts at once, because it may have to freeze pods. It stops first, to give up its leases.
+			Name: names.VolumeStandby, Wants: []string{names.APIListener, names.MachineRegistry}, WantsLimit: time.Nanosecond,
+			Run: s.volumes.worker.Sources.Run,
+		},
 		{Name: names.VolumeTrash, Run: s.volumes.trash.Run},
 		// It is not Once, because the server is ready also while a claim waits for its backup.
 		{Name: names.VolumeRecovery, Waits: s.waitForServing(), Run: func(ctx context.Context) error {
@@ -69,7 +81,7 @@ func volumeOperations(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.VolumeOperations, After: []string{names.APIServer},
 		Run: func(ctx context.Context) error {
-			return leader.Run(ctx, s.config, s.documents, s.nodes, s.snapshots.Settings)
+			return leader.Run(ctx, s.config, leader.Options{Documents: s.documents, Nodes: s.nodes, Settings: s.snapshots.Settings, Failover: volumeFailover(s)})
 		},
 	}}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
 const (
@@ -33,11 +34,12 @@ type Client struct {
 	Documents    *state.Store
 	Operations   operation.Store
 	Repositories repository.Records
+	Standbys     standby.Store
 }
 
 // NewClient returns a Client for a server's cluster state.
 func NewClient(documents *state.Store) *Client {
-	return &Client{documents, operation.Store{Documents: documents}, repository.Records{Documents: documents}}
+	return &Client{documents, operation.Store{Documents: documents}, repository.Records{Documents: documents}, standby.Store{Documents: documents}}
 }
 
 // Backup backs up volumes and returns the set, which lists those that failed. Progress may be nil.

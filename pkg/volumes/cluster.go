@@ -108,6 +108,9 @@ func (v Volume) Identity() copies.Identity {
 	return copies.IdentityOf(v.PV.Name, volumedir.ShapeOf(v.PV))
 }
 
+// MayHaveStandby reports whether the provisioner has created the volume for a claim that outlasts its pods.
+func (v Volume) MayHaveStandby() bool { return isLocal(v.PV) && !v.Ephemeral() }
+
 // isLocal reports whether the provisioner has created a PersistentVolume.
 func isLocal(pv *corev1.PersistentVolume) bool {
 	dir := filepath.Base(volumedir.PathOf(pv))

@@ -47,6 +47,8 @@ func evidenceOf(volume string, backups []repository.Stored, op operation.Operati
 		return e
 	case t.Kept:
 		e.Recovered = []string{"was recovered from the directory that node " + t.Target + " still had"}
+	case t.Standby:
+		e.Recovered = []string{fmt.Sprintf("was recovered from its standby copy on node %s, with data from %s", t.Target, t.DataTime.UTC().Format(time.RFC3339))}
 	case t.Entry != "":
 		e.Recovered = []string{fmt.Sprintf("was recovered from the trash of node %s, with data from %s", t.Target, t.DataTime.UTC().Format(time.RFC3339))}
 	default:

@@ -162,6 +162,13 @@ func (c *Cluster) askNodes(ctx context.Context, f Found, s Search) (Found, error
 		return Found{}, err
 	}
 	f.facts.Homes = homesIn(f.operations, s.Homes)
+	pairs, err := c.Standbys.List(ctx)
+	if err != nil {
+		return Found{}, err
+	}
+	for _, p := range pairs {
+		f.facts.Homes[p.Claim] = append(slices.Clone(f.facts.Homes[p.Claim]), p.Standby)
+	}
 	f.facts.Now = time.Now()
 	f.byClaim = copies.List(f.facts)
 	return f, ctx.Err()
@@ -200,7 +207,7 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 	if err != nil {
 		return copies.Node{Err: err}
 	}
-	answer := copies.Node{Trash: entriesOf(node.Name, trash), Volumes: inventory.Volumes, Disk: trash.Disk}
+	answer := copies.Node{Trash: entriesOf(node.Name, trash.Trash), Standbys: entriesOf(node.Name, trash.StandbyCopies), Volumes: inventory.Volumes, Disk: trash.Disk}
 	var strays []string
 	for _, v := range inventory.Volumes {
 		name := filepath.Base(v.Path)

@@ -27,6 +27,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 	problems := map[string]string{}
 	var nodes errgroup.Group
 	nodes.SetLimit(32)
+	c.measureLags(ctx, list, &nodes)
 	for node, volumes := range byNode {
 		nodes.Go(func() error {
 			j := job.Job{Kind: job.Measure}

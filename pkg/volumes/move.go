@@ -54,7 +54,7 @@ func (c *Cluster) roomForMove(ctx context.Context, t operation.Transfer) *copies
 	if err != nil {
 		return nil
 	}
-	target := copies.Node{Trash: entriesOf(t.Target, trash), Disk: trash.Disk}
+	target := copies.Node{Trash: entriesOf(t.Target, trash.Trash), Disk: trash.Disk}
 	room := copies.RoomOn(t.Target, target, func(string) bool { return false })
 	if _, err := room.Reserve(sizes.Used[t.Directory]); err != nil {
 		return nil

@@ -45,6 +45,8 @@ type Status struct {
 	// Operation is the progress of a restore or move, and Failed why the last one failed.
 	Operation string `json:"operation,omitempty"`
 	Failed    string `json:"failed,omitempty"`
+	// Standby is nil unless the claim asks for a standby copy.
+	Standby *StandbyStatus `json:"standby,omitempty"`
 	Evidence
 
 	directory string
@@ -111,7 +113,7 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 		s.Unprotected = cmp.Or(elsewhere, s.Unprotected)
 		list = append(list, s)
 	}
-	return list, nil
+	return list, c.addStandbys(ctx, list, found.bound)
 }
 
 // history is what the cluster state says about volumes.

@@ -79,7 +79,7 @@ func (c *Cluster) start(ctx context.Context, p *Plan) {
 		return
 	}
 	kind := operation.Restore
-	if p.Taken.Kind == copies.Trash {
+	if p.Taken.Entry.ID != "" {
 		kind = operation.Undelete
 	}
 	p.running, p.Err = c.begin(ctx, kind, p.transfer)
@@ -157,6 +157,8 @@ func (c *Cluster) result(ctx context.Context, op operation.Operation, err error,
 	switch {
 	case t.Kept:
 		r.From = copies.Directory
+	case t.Standby:
+		r.From = copies.Standby
 	case t.Entry != "":
 		r.From = copies.Trash
 	case t.Backup.ID != "":

@@ -150,6 +150,7 @@ func (c *Cluster) chooseFor(ctx context.Context, found Found, r claimRequest, pr
 // chooseForCopy is chooseFor if another claim gets the data. The original stays, so there is nothing to ask.
 func chooseForCopy(all []copies.Copy, rule copies.Rule) (copies.Choice, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool { return c.Kind == copies.Directory && c.State != copies.Released })
+	all = slices.DeleteFunc(all, func(c copies.Copy) bool { return c.Kind == copies.Standby && c.Entry.ID != rule.Entry }) // the original would lose it
 	choice, err := copies.Choose(all, rule)
 	choice.Newer = nil
 	choice.ForCopy = true

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
 // Rescue is a volume, and the copy that it gets if its node is lost.
@@ -21,6 +22,8 @@ type Rescue struct {
 	Volume
 	Copy copies.Copy
 	Err  error // why there is none
+	// Pair has the volume's standby copy, unless it is zero.
+	Pair standby.Record
 }
 
 // Rescues returns the volumes by node, without those that are deleted with their pod. For a node that
@@ -33,6 +36,10 @@ func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Se
 	if err != nil {
 		return nil, err
 	}
+	pairs, err := c.Standbys.List(ctx)
+	if err != nil {
+		return nil, err
+	}
 	byNode := map[string][]Rescue{}
 	for _, v := range slices.DeleteFunc(found.volumes(), Volume.Ephemeral) {
 		rule := rescueRule(v)
@@ -40,7 +47,7 @@ func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Se
 			rule.Wants = copies.Backup
 		}
 		choice, err := copies.Choose(found.Of(v.Name()), rule)
-		byNode[v.Node()] = append(byNode[v.Node()], Rescue{Volume: v, Copy: choice.Taken, Err: err})
+		byNode[v.Node()] = append(byNode[v.Node()], Rescue{Volume: v, Copy: choice.Taken, Err: err, Pair: pairOf(pairs, v)})
 	}
 	return byNode, nil
 }
@@ -121,6 +128,9 @@ func (c *Cluster) planNode(ctx context.Context, found Found, list []Volume, r Re
 		t, err := c.requestedTransferOf(ctx, v)
 		p.Err = cmp.Or(noTarget, err)
 		p.Node = target
+		if p.Taken.Kind == copies.Standby && r.Node == "" { // its pods have no other claim
+			p.Node = p.Taken.Node
+		}
 		t.Target = target
 		t.AddNote(c.ephemeralNote(ctx, target))
 		t.AddNote(unaskedNote(found.unaskedBesides(v)))
@@ -146,7 +156,7 @@ func (c *Cluster) likelyTarget(ctx context.Context, found Found, lost string, pl
 		}
 	}
 	for _, p := range plans {
-		if p.Taken.Kind == copies.Trash || p.Taken.Kind == copies.Directory {
+		if p.Taken.Kind != "" && p.Taken.Kind != copies.Backup {
 			candidates = append(candidates, p.Taken.Node)
 		}
 	}

@@ -15,12 +15,21 @@ import (
 // SetAside moves the directories of a returned node to its trash if their volumes are now on other
 // nodes. They stay there until a person deletes them. It tells where each one is kept.
 func (c *Cluster) SetAside(ctx context.Context, node string, tell func(message string)) error {
+	return c.setAside(ctx, node, func(string) bool { return true }, tell)
+}
+
+// SetAsideOne is SetAside for the directory with a name.
+func (c *Cluster) SetAsideOne(ctx context.Context, node, directory string, tell func(message string)) error {
+	return c.setAside(ctx, node, func(name string) bool { return name == directory }, tell)
+}
+
+func (c *Cluster) setAside(ctx context.Context, node string, wanted func(directory string) bool, tell func(message string)) error {
 	operations, err := c.Operations.List(ctx) // first, because they change the volumes
 	if err != nil {
 		return err
 	}
 	for _, op := range operations {
-		if op.Active() && isRescue(op, node) {
+		if op.Active() && isRescue(op, node) && wanted(op.Transfer.Directory) {
 			return fmt.Errorf("claim %s is being restored", op.Transfer.Claim)
 		}
 	}
@@ -28,7 +37,7 @@ func (c *Cluster) SetAside(ctx context.Context, node string, tell func(message s
 	if err != nil {
 		return err
 	}
-	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.Node() == node })
+	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.Node() == node || !wanted(v.Directory()) })
 	if len(volumes) == 0 {
 		return nil
 	}

@@ -38,8 +38,8 @@ func (t Trash) Expendable() []Deleted {
 }
 
 // entriesOf returns the entries in the report of a node. Their IDs end up in commands that users paste.
-func entriesOf(node string, r job.Report) (list []Deleted) {
-	for _, d := range r.Trash {
+func entriesOf(node string, reported []Deleted) (list []Deleted) {
+	for _, d := range reported {
 		d.Node = node
 		d.Expires = time.Time{}
 		if volumedir.ValidID(d.ID) {
@@ -69,7 +69,7 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 			if err != nil {
 				trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", node.Name, err))
 			}
-			for _, d := range entriesOf(node.Name, r) {
+			for _, d := range entriesOf(node.Name, r.Trash) {
 				if d.Expendable() {
 					d.Expires = d.Deleted.Add(keep)
 				}

@@ -31,6 +31,7 @@ const (
 	Drill            = "drill"             // isolates a copy of a cluster from the original
 	VolumeJobs       = "volume-jobs"       // copies the data of this machine's volumes
 	VolumeRecovery   = "volume-recovery"   // requests the restores of volumes after that of a snapshot
+	VolumeStandby    = "volume-standby"    // copies this machine's volumes to their standbys
 	VolumeTrash      = "volume-trash"      // empties the trash of this machine's volumes
 	VolumeOperations = "volume-operations" // backs up, restores and moves volumes
 )

@@ -33,7 +33,7 @@ var migrations = []migration{
 	{to: 3},
 	// Format 4 only adds, too. A missing record or field means what it meant in format 3.
 	{to: 4},
-	// Format 5 has the layout of format 4.
+	// Format 5 only adds: the lineage of volumes, and standby copies.
 	{to: 5},
 }
 

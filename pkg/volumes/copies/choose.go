@@ -58,7 +58,7 @@ type Choice struct {
 // that a person has replaced.
 func (c Choice) PassedEntries() (ids []string) {
 	for _, other := range c.PassedOver {
-		if other.Kind == Trash && other.State == Usable && other.IsOf(c.Taken.Identity) && len(ids) < maxNotes {
+		if other.Entry.ID != "" && other.State == Usable && other.IsOf(c.Taken.Identity) && len(ids) < maxNotes {
 			ids = append(ids, other.Entry.ID)
 		}
 	}
@@ -76,7 +76,7 @@ func (noCopy) Is(target error) bool { return target == ErrNoCopy }
 
 // Choose returns which of the copies of a claim a recovery takes. They are the result of List.
 func Choose(all []Copy, r Rule) (Choice, error) {
-	all = r.visible(all)
+	all = r.withoutRedundant(r.visible(all))
 	wanted, err := r.wanted(all)
 	volume := r.Of
 	if volume.Origin == "" {

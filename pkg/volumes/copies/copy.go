@@ -17,6 +17,7 @@ const (
 	Directory Kind = "directory" // in the storage directory of a node
 	Trash     Kind = "trash"
 	Backup    Kind = "backup"
+	Standby   Kind = "standby" // on a server that gets the changes of the volume
 )
 
 // State says whether a recovery may take a copy without the decision of a person.
@@ -71,8 +72,10 @@ type Copy struct {
 	Lacks []string
 
 	Path   string            // of a Directory, if its node has responded
-	Entry  job.Deleted       // of the Trash
+	Entry  job.Deleted       // of the Trash, or what a Standby would be there
 	Backup repository.Stored // of a Backup
+
+	subvolume string // the UUID, if it is one and is in a storage directory or a trash
 }
 
 // IsOf reports whether the copy has data of a volume. What has left the directory of a PersistentVolume
@@ -101,6 +104,8 @@ func (c Copy) String() string {
 		return fmt.Sprintf("the backup in %s, with data from %s", c.Backup.Set, at)
 	case c.Kind == Trash:
 		return fmt.Sprintf("%s in the trash of node %s, with data from %s", c.Entry.ID, c.Node, at)
+	case c.Kind == Standby:
+		return fmt.Sprintf("the standby copy on node %s, with data from %s", c.Node, at)
 	case c.State == InUse:
 		return "the current data on node " + c.Node
 	case c.State == Unreachable:
@@ -135,7 +140,7 @@ func (c Copy) Command() string {
 		return ""
 	case c.Kind == Backup:
 		return fmt.Sprintf("kelp volume restore %s --snapshot %s", c.Claim, c.Backup.Set)
-	case c.Kind == Trash:
+	case c.Kind == Trash, c.Kind == Standby:
 		return fmt.Sprintf("kelp volume undelete %s --id %s", c.Claim, c.Entry.ID)
 	}
 	return ""

@@ -33,9 +33,10 @@ type Facts struct {
 // Node is the response of a node.
 type Node struct {
 	// Err is why it has not responded. Then the other fields are empty.
-	Err     error
-	Trash   []job.Deleted
-	Volumes []volumedir.Volume
+	Err      error
+	Trash    []job.Deleted
+	Standbys []job.Deleted
+	Volumes  []volumedir.Volume
 	// Strays describes its directories that no PersistentVolume leads to, by their names.
 	Strays map[string]job.Tree
 	// Disk is nil if the node has format 4 or older.

@@ -24,12 +24,14 @@ func List(f Facts) map[string][]Copy {
 	add(f.backups())
 	for name, node := range f.Nodes {
 		add(f.trashOf(name, node))
+		add(f.standbysOf(name, node))
 		add(f.directoriesOf(name, node))
 	}
 	add(f.unreachableDirectories())
 	for claim, list := range all {
 		f.markUnconfirmed(claim, list)
 		dateDiverged(list)
+		rankStandbys(list)
 		list = append(list, f.unreachableTargets(list)...)
 		slices.SortFunc(list, newestFirst)
 		all[claim] = list
@@ -79,6 +81,7 @@ func (f Facts) trashOf(name string, node Node) (list []Copy) {
 	for _, d := range node.Trash {
 		c := Copy{Kind: Trash, State: Usable, Claim: d.Claim, Time: f.notAfterNow(d.DataTime()), Bytes: d.Bytes, Node: name, Entry: d, Lacks: d.Shape.Lacks()}
 		c.Identity = IdentityOf(volumedir.VolumeOf(d.Directory), d.Shape)
+		c.subvolume = d.Subvolume
 		if d.Reason == volumedir.DataReplaced {
 			c.State = Replaced
 		}
@@ -101,7 +104,7 @@ func (f Facts) directoriesOf(name string, node Node) (list []Copy) {
 		if v.State != volumedir.Present || !volumedir.ValidName(directory) {
 			continue
 		}
-		c := Copy{Kind: Directory, Time: f.Now, Bytes: -1, Node: name, Path: v.Path}
+		c := Copy{Kind: Directory, Time: f.Now, Bytes: -1, Node: name, Path: v.Path, subvolume: v.Subvolume}
 		c.Claim, c.Identity = f.ownerOf(directory)
 		switch pv := f.Volumes[c.Volume]; {
 		case f.IsStray(name, directory):
@@ -165,7 +168,7 @@ func (f Facts) unreachableDirectories() (list []Copy) {
 func (f Facts) unreachableTargets(list []Copy) []Copy {
 	var last Copy
 	for _, c := range list {
-		if c.Kind != Backup && c.State != Unconfirmed && c.Time.After(last.Time) {
+		if c.Kind != Backup && !c.Entry.IsStandby() && c.State != Unconfirmed && c.Time.After(last.Time) {
 			last = c
 		}
 	}
@@ -180,7 +183,7 @@ func (f Facts) unreachableTargets(list []Copy) []Copy {
 // all that a later backup of it has.
 func dateDiverged(list []Copy) {
 	for i, c := range list {
-		if !c.hasDiverged() {
+		if !c.hasDiverged() || c.Entry.IsStandby() {
 			continue
 		}
 		for _, b := range list {

@@ -40,7 +40,7 @@ func (f Facts) homesOf(claim string, list []Copy) homes {
 	for known := -1; known != len(h.nodes); {
 		known = len(h.nodes)
 		for _, c := range list {
-			if c.Kind != Trash || !f.trusts(h, c.Node) {
+			if c.Entry.ID == "" || !f.trusts(h, c.Node) {
 				continue
 			}
 			h.add(c.Entry.Shape.Nodes()...)

@@ -100,7 +100,7 @@ func checkOneVolume(backups []Copy) error {
 func (r Rule) wantedEntry(all []Copy) (Copy, error) {
 	entries := filter(all, func(c Copy) bool { return c.Kind == Trash && c.State != Unreachable })
 	if r.Entry != "" {
-		if c, found := first(entries, func(c Copy) bool { return c.Entry.ID == r.Entry }); found {
+		if c, found := first(all, func(c Copy) bool { return c.Entry.ID == r.Entry && c.State != Unreachable }); found {
 			return c, nil
 		}
 		return Copy{}, fmt.Errorf("%w with the ID %q: kelp volume list --deleted shows the IDs", errNoEntry, r.Entry)

@@ -21,6 +21,11 @@ import (
 // changed, so bind deletes the object and creates it again. The claim is Lost for that moment.
 func (m *mover) bind(ctx context.Context) error {
 	m.c.show(ctx, m.op, "binding the claim to node %s", m.Target)
+	if m.Lost && m.Source != m.Target {
+		if err := m.c.Standbys.Depose(ctx, m.Source, m.Directory); err != nil {
+			return err
+		}
+	}
 	api := m.c.Kube.CoreV1().PersistentVolumes()
 	pv, err := api.Get(ctx, m.Volume, metav1.GetOptions{})
 	switch {

@@ -116,7 +116,14 @@ func (m *mover) findNewBackups(ctx context.Context) error {
 
 // takeFromTrash stages the entry of the transfer. A recovery chooses again if that has left the trash.
 func (m *mover) takeFromTrash(ctx context.Context) error {
-	m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
+	if err := m.confirmPromotion(ctx); err != nil {
+		return err
+	}
+	if m.Standby {
+		m.c.show(ctx, m.op, "promoting the standby copy on node %s", m.Target)
+	} else {
+		m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
+	}
 	_, err := m.runJob(ctx, m.Target, job.Undelete)
 	if !m.Recovery || !job.IsFailure(err) {
 		return err

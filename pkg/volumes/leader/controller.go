@@ -35,10 +35,19 @@ const (
 	orderLife = time.Hour
 )
 
+// Options are what Run needs from the rest of a server.
+type Options struct {
+	Documents *state.Store
+	Nodes     *nodecache.Cache
+	// Settings returns the current settings of snapshots.
+	Settings func() config.Snapshots
+	Failover Failover
+}
+
 // Run performs the operations of the cluster and checks its backups until ctx is done. Only the leader
 // may call it.
-func Run(ctx context.Context, cfg config.Config, documents *state.Store, nodes *nodecache.Cache, settings func() config.Snapshots) error {
-	cluster, err := volumes.Connect(documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+func Run(ctx context.Context, cfg config.Config, o Options) error {
+	cluster, err := volumes.Connect(o.Documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
 	if err != nil {
 		return err
 	}
@@ -50,12 +59,17 @@ func Run(ctx context.Context, cfg config.Config, documents *state.Store, nodes *
 	if err != nil {
 		return err
 	}
+	watching, err := kubeclient.New(pki.KubeconfigOf(cfg.Paths(), pki.Kelp)) // the client of cluster has a timeout
+	if err != nil {
+		return err
+	}
 	c := newController(cluster, own, epoch)
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return c.run(ctx) })
-	tasks.Go(func() error { return c.followDirectories(ctx, nodes) })
+	tasks.Go(func() error { return c.followDirectories(ctx, o.Nodes) })
 	if epoch.Drill == nil { // the original looks after its backups
-		u := &upkeep{controller: c, paths: cfg.Paths(), settings: settings}
+		u := &upkeep{controller: c, paths: cfg.Paths(), settings: o.Settings}
+		tasks.Go(func() error { return newPairs(c, o.Failover).run(ctx, watching) })
 		tasks.Go(func() error { return u.run(ctx) })
 	}
 	return tasks.Wait()
@@ -67,16 +81,17 @@ type controller struct {
 	own   repository.Location // the snapshot directory of this server
 	epoch fencing.Epoch
 
-	locks   locks
-	staging chan struct{} // limits the restores
-	changed wakeup.Signal // an operation or a check has ended
+	locks        locks
+	staging      chan struct{} // limits the restores
+	changed      wakeup.Signal // an operation or a check has ended
+	pairsChanged wakeup.Signal // an operation has ended, or the annotation of a claim has changed
 
 	mu      sync.Mutex
 	cancels map[string]context.CancelCauseFunc // of the operations that run, by ID
 }
 
 func newController(c *volumes.Cluster, own repository.Location, epoch fencing.Epoch) *controller {
-	return &controller{Cluster: c, own: own, epoch: epoch, changed: wakeup.New(), staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{}}
+	return &controller{Cluster: c, own: own, epoch: epoch, changed: wakeup.New(), pairsChanged: wakeup.New(), staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{}}
 }
 
 func (c *controller) run(ctx context.Context) error {
@@ -132,7 +147,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	switch op.Kind {
 	case operation.Backup:
 		err = c.backUp(ctx, wanted, &op)
-	case operation.Restore, operation.Move, operation.Undelete, operation.Import, operation.Rebind:
+	case operation.Restore, operation.Move, operation.Undelete, operation.Import, operation.Rebind, operation.Convert:
 		err = c.transfer(ctx, wanted, &op)
 	case operation.Prune:
 		err = c.retry(wanted, func() error { return c.prune(wanted) })
@@ -154,6 +169,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 		}
 	}) == nil {
 		c.changed.Send()
+		c.pairsChanged.Send()
 		c.deleteFinished(ctx)
 	}
 }

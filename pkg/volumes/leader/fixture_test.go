@@ -48,6 +48,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/tests/need"
 )
@@ -62,6 +64,7 @@ type world struct {
 	dir      repository.Location
 	url      string
 	machines map[string]node.Machine
+	workers  map[string]*node.Worker
 	keys     config.Paths
 	// moreAgents are the names of further machines.
 	moreAgents []string
@@ -144,12 +147,13 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	w.catalogs = catalog.New(keys, documents, w.stores)
 	w.stores.SyncCatalog = w.catalogs.Sync
 	mux, serving := http.NewServeMux(), certificate(t, "kube-apiserver")
-	(&repository.Endpoint{Documents: documents, Stores: w.stores, Identify: func(r *http.Request) string {
+	identify := func(r *http.Request) string {
 		if len(r.TLS.PeerCertificates) == 0 {
 			return ""
 		}
 		return r.TLS.PeerCertificates[0].Subject.CommonName
-	}}).Register(mux.Handle)
+	}
+	(&repository.Endpoint{Documents: documents, Stores: w.stores, Identify: identify}).Register(mux.Handle)
 	pair, err := tls.LoadX509KeyPair(serving.Cert, serving.Key)
 	must(t, err)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(res http.ResponseWriter, req *http.Request) {
@@ -198,6 +202,8 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
 		}}))
 	}
+	w.workers = workers
+	replica.Endpoint{Store: workers["server"].Replicas, Records: standby.Store{Documents: documents}, Identify: identify}.Register(mux.Handle)
 	w.Cluster = &volumes.Cluster{Client: volumes.NewClient(documents), Kube: w.api, Jobs: job.Caller{Pause: 10 * time.Millisecond}}
 	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		return w.Jobs.SendData(ctx, method, path, nil)

@@ -51,7 +51,7 @@ func (s *site) expectRecords(claim, node string, want int) {
 func siteWithNewerData(t *testing.T) *site {
 	t.Parallel()
 	need.Privileges(t)
-	s := newSite(t)
+	s := newSite(t, false)
 	s.play(step{action: install}, step{action: write}, step{action: backUp}, step{action: write})
 	return s
 }

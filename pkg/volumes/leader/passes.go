@@ -53,6 +53,7 @@ func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activ
 	at.Directory = m.Directory
 	j.Kind, j.Operation, j.Targets = job.Stage, m.op.ID, []job.Target{at}
 	j.Room = m.Room
+	j.Subvolume = m.wantsSubvolume()
 	answer, err := m.c.Jobs.Run(ctx, m.Target, j, func(r job.Report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
 	if len(answer.Purged) > 0 {
 		m.AddNote("to make room, node " + m.Target + " deleted data of these claims from its trash: " + job.Reason(strings.Join(answer.Purged, ", ")))
@@ -103,7 +104,9 @@ func (m *mover) copyAndCompare(ctx context.Context, r repository.Record) error {
 	if !copies.equal() {
 		return m.describeDifference(ctx, copies)
 	}
-	_, err = m.c.Jobs.Run(ctx, m.Target, m.comparisonJob(job.Complete, nil), nil)
+	complete := m.comparisonJob(job.Complete, nil)
+	complete.Subvolume = m.wantsSubvolume()
+	_, err = m.c.Jobs.Run(ctx, m.Target, complete, nil)
 	return err
 }
 

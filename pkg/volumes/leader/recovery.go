@@ -135,7 +135,7 @@ func (r recovery) pick(all []copies.Copy, v copies.Identity) (_ copies.Choice, r
 
 func (r recovery) submitOne(ctx context.Context, v volumes.Volume, all []copies.Copy) error {
 	op, err := r.Operations.Get(ctx, operation.TransferName(v.Name()))
-	inThisEpoch := op.Accepted && op.Epoch == r.Epoch && op.Kind != operation.Rebind
+	inThisEpoch := op.Accepted && op.Epoch == r.Epoch && op.Kind != operation.Rebind && op.Kind != operation.Convert
 	if err != nil || inThisEpoch {
 		return err // submitted before, or the user was faster
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -30,15 +31,17 @@ type ledger struct {
 	// lastUsed is when pods could last write to a directory.
 	lastUsed map[inode]int
 	backups  map[string]foundCopy // by their restic ID
+	copied   map[string]int       // when each pair's standby copy was last current
 }
 
 type inode struct {
-	node   string
-	number uint64
+	node      string
+	number    uint64
+	subvolume string // all subvolumes have the same number
 }
 
 func newLedger() ledger {
-	return ledger{owners: map[string]string{}, lastNode: map[string]string{}, damaged: map[string]bool{}, lastUsed: map[inode]int{}, backups: map[string]foundCopy{}}
+	return ledger{owners: map[string]string{}, lastNode: map[string]string{}, damaged: map[string]bool{}, lastUsed: map[inode]int{}, backups: map[string]foundCopy{}, copied: map[string]int{}}
 }
 
 // foundCopy is a directory on a disk, or an intact backup.
@@ -53,9 +56,12 @@ type foundCopy struct {
 	reason     volumedir.Reason // of an entry of the trash
 	inUse      bool
 	repository string
+	copyOf     string // the subvolume of which it is a standby copy
 }
 
-func (c foundCopy) isExpendable() bool { return c.reason != "" && c.reason != volumedir.NodeLost }
+func (c foundCopy) isExpendable() bool {
+	return c.reason != "" && c.reason != volumedir.NodeLost && c.reason != liveStandby
+}
 
 func (c foundCopy) String() string {
 	return fmt.Sprintf("%s (%s %s%s, step %d) with %v", c.name, c.reason, c.node, c.repository, c.time/2, sets.List(c.files))
@@ -98,7 +104,8 @@ func (s *site) readCopy(node, dir string) foundCopy {
 	}
 	info, err := os.Stat(dir)
 	must(s.t, err)
-	c.inode = inode{node, info.Sys().(*syscall.Stat_t).Ino}
+	subvolume, _ := btrfs.Inspect(dir) // most are none
+	c.inode = inode{node, info.Sys().(*syscall.Stat_t).Ino, subvolume.UUID}
 	c.time = s.lastUsed[c.inode]
 	return c
 }
@@ -132,8 +139,11 @@ func (s *site) findCopies() (all []foundCopy) {
 			c.name = e.ID
 			c.claim = e.Claim
 			c.reason = e.Reason
+			c.time = max(c.time, s.copied[e.ID])
+			c.copyOf = e.CopyOf
 			all = append(all, c)
 		}
+		all = append(all, s.findStandbys(node)...)
 	}
 	return append(all, s.findBackups(all)...)
 }
@@ -240,7 +250,7 @@ func (s *site) checkAge(before []foundCopy, taken foundCopy, e effect, said stri
 		if !named {
 			return violation{"a command has taken older data, and has not said so", details}
 		}
-		if e.takesNewest && s.couldBeTaken(c, taken, said) {
+		if e.takesNewest && s.couldBeTaken(c, taken, said) && !isCopyOfReplaced(c, before) {
 			return violation{"a command has not taken the newest copy", details}
 		}
 	}

@@ -62,16 +62,22 @@ type site struct {
 
 var resticVersion = sync.OnceValues(exec.Command("restic", "version").Output)
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, withBtrfs bool) *site {
 	s := &site{ledger: newLedger(), evicted: map[string]bool{}}
 	s.world = newSerialWorld(t, func(w *world) { w.moreAgents = sequenceNodes[2:] })
 	for _, m := range s.machines {
 		version, err := resticVersion()
 		must(t, err, os.WriteFile(m.Paths.Bin+"/restic-version", version, 0o600))
+		if withBtrfs {
+			continue
+		}
 		dir := m.Paths.LocalStorage
 		must(t, os.MkdirAll(dir, 0o700))
 		must(t, unix.Mount("none", dir, "tmpfs", 0, fmt.Sprint("size=", siteDiskSize)))
 		t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+	}
+	if withBtrfs {
+		s.mountBtrfs()
 	}
 	s.clients = withControllers(s.api)
 	s.api.PrependReactor("create", "events", s.recordEvent)

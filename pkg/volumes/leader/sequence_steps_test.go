@@ -24,9 +24,10 @@ import (
 
 // action is a kind of step.
 type action struct {
-	forms     []string // a description of each variant
-	isCommand bool     // it can be interrupted
-	run       func(context.Context, *site, step) effect
+	forms      []string // a description of each variant
+	needsBtrfs bool
+	isCommand  bool // it can be interrupted
+	run        func(context.Context, *site, step) effect
 }
 
 // volumeOf returns the volume of a claim, if it has one.

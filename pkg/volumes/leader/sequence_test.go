@@ -87,13 +87,16 @@ func randomSequence(seed uint64) []step {
 			add(restoreVolume, undelete, restoreNamespace, restoreNamespace, declareLost, declareLost, evict, restoreCluster, bringBack)
 		}
 	}
+	if seed%2 == 0 {
+		return withStandbys(seed, steps)
+	}
 	return steps
 }
 
 // runSequence runs steps in a new cluster. It returns the first violation and the steps up to that.
 func runSequence(t *testing.T, steps []step) (found violation, taken []step) {
 	t.Run("run", func(t *testing.T) {
-		s := newSite(t)
+		s := newSite(t, slices.ContainsFunc(steps, func(s step) bool { return s.action.needsBtrfs }))
 		for i, next := range steps {
 			if found = s.take(next); found.rule != "" {
 				taken = steps[:i+1]

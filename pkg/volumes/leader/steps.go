@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -58,11 +59,15 @@ func (m *mover) job(node string, kind job.Kind) job.Job {
 	j.Origin = m.originOn(node)
 	j.IfMissing = m.KeepsExisting(time.Now())
 	j.IfEmpty = m.IfEmpty
+	j.Subvolume = m.wantsSubvolume()
 	if m.Entry != "" {
 		j.IDs = []string{m.Entry}
 	}
 	return j
 }
+
+// wantsSubvolume reports whether the claim asks for a standby copy.
+func (m *mover) wantsSubvolume() bool { return standby.ModeOf(m.Shape.OfClaim.Annotations).WantsCopy() }
 
 // originOn describes the directory that the transfer moves to the trash of a node.
 func (m *mover) originOn(node string) volumedir.Origin {
@@ -71,6 +76,8 @@ func (m *mover) originOn(node string) volumedir.Origin {
 	case node != m.Source: // it has kept a directory that the claim did not use
 		origin.Reason = volumedir.NodeLost
 		origin.Until = time.Time{}
+	case m.op.Kind == operation.Convert:
+		origin.Reason = volumedir.Converted
 	case m.op.Kind == operation.Move:
 		origin.Reason = volumedir.VolumeMoved
 		origin.MovedTo = m.Target

@@ -81,6 +81,9 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 		err = m.stopPods(ctx)
 	case operation.CopyAndCompare:
 		err = m.withCopyLocks(ctx, m.copyAndCompare)
+	case operation.CloneToSubvolume:
+		m.c.show(ctx, m.op, "cloning the files into a subvolume on node %s", m.Target)
+		return m.runJob(ctx, m.Target, job.Convert)
 	case operation.Swap: // the node checks all conditions once more
 		m.c.show(ctx, m.op, "swapping the directory on node %s", m.Target)
 		return m.runJob(ctx, m.Target, job.Swap)
@@ -104,7 +107,7 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	entry := log.G(ctx).WithField("name", t.Claim).WithField("node", t.Target)
 	switch {
 	case t.Cause != "":
-		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed", operation.Import: "VolumeImportFailed", operation.Rebind: "VolumeMoveFailed"}
+		reasons := map[operation.Kind]string{operation.Move: "VolumeMoveFailed", operation.Undelete: "VolumeUndeleteFailed", operation.Restore: "VolumeRestoreFailed", operation.Import: "VolumeImportFailed", operation.Rebind: "VolumeMoveFailed", operation.Convert: "VolumeConversionFailed"}
 		c.event(ctx, t.Claim, true, reasons[op.Kind], t.Cause)
 		return errors.New(t.Cause)
 	case op.Kind == operation.Move:
@@ -113,6 +116,12 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	case op.Kind == operation.Rebind:
 		entry.WithField("path", t.Path).Info("bound volume to the new data directory")
 		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from %s to %s with the data directory of node %s", t.SourcePath, t.Path, t.Target))
+	case op.Kind == operation.Convert:
+		entry.Info("converted volume to a subvolume")
+		c.event(ctx, t.Claim, false, "VolumeConverted", "converted to a subvolume of btrfs, which can have a standby copy")
+	case t.Standby && !t.Kept:
+		entry.Warn("promoted standby copy of volume")
+		c.event(ctx, t.Claim, true, "StandbyPromoted", describePromotion(*t))
 	case t.Entry != "" && !t.Kept:
 		entry.Info("undeleted volume")
 		c.event(ctx, t.Claim, false, "VolumeUndeleted", fmt.Sprintf("brought %s back from the trash of node %s", t.Entry, t.Target))

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -21,10 +23,11 @@ import (
 
 // The methods of backups.
 const (
-	methodIdle   = "idle" // no pod was running
-	methodLive   = "live" // pods were running
-	methodHooks  = "hooks"
-	methodFreeze = "freeze"
+	methodIdle     = "idle" // no pod was running
+	methodLive     = "live" // pods were running
+	methodHooks    = "hooks"
+	methodFreeze   = "freeze"
+	methodSnapshot = "snapshot"
 )
 
 // source is a volume that is being backed up.
@@ -108,6 +111,13 @@ func (t *task) sourcePath(at job.Target) (string, error) {
 
 // copyConsistently copies the sources as their pods ask for, and returns the method.
 func (t *task) copyConsistently(ctx context.Context, sources []source, pods []hook.Plan) (string, error) {
+	if t.canSnapshot(sources) {
+		method, err := t.copyFromSnapshot(ctx, sources[0], pods)
+		if !errors.Is(err, unix.ENOSPC) {
+			return method, err
+		}
+		btrfs.Reclaim(ctx, t.Paths.LocalStorage)
+	}
 	var limit time.Duration
 	for _, p := range pods {
 		if p.Freeze > 0 {

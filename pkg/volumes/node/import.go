@@ -36,7 +36,7 @@ func (t *task) receive(ctx context.Context, at job.Target) error {
 	if err := t.inboxes.Receive(ctx, t.Operation, func(r io.Reader) error { return unpack(ctx, r, filepath.Join(dir, "data")) }); err != nil {
 		return err
 	}
-	return staging.Complete()
+	return t.complete(ctx, staging)
 }
 
 // reserve keeps pods from a volume that is empty and unused, and returns an error for any other.

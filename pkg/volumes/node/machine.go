@@ -36,6 +36,8 @@ type Machine struct {
 	Identity pki.Files // of the node, which servers have even without an agent
 	// ServerURL returns where this machine reaches a server.
 	ServerURL func(name string) (string, error)
+	// Servers returns the names of all servers.
+	Servers func() ([]string, error)
 	// Exec runs a hook.
 	Exec func(context.Context, hook.Hook) error
 	// Cgroups is where the cgroup file systems are mounted.
@@ -50,7 +52,8 @@ func MachineOf(cfg config.Config) Machine {
 	return Machine{
 		Name: cfg.Node.Name, Paths: paths, CAFile: pki.CAFiles(paths, pki.ServerCA).Cert, Identity: pki.FilesOf(paths, pki.Kubelet),
 		Exec: execThrough(paths.ContainerdSocket), Cgroups: "/sys/fs/cgroup",
-		API: func() (kubernetes.Interface, error) { return kubeclient.New(pki.KubeconfigOf(paths, pki.Kubelet)) },
+		API:     func() (kubernetes.Interface, error) { return kubeclient.New(pki.KubeconfigOf(paths, pki.Kubelet)) },
+		Servers: func() ([]string, error) { return serversOf(cfg) },
 		ServerURL: func(name string) (string, error) {
 			if name == cfg.Node.Name {
 				return pki.ServerURL(cfg), nil
@@ -61,7 +64,7 @@ func MachineOf(cfg config.Config) Machine {
 			}
 			i := slices.IndexFunc(known.Servers, func(s membership.Server) bool { return s.Name == name })
 			if i < 0 {
-				return "", fmt.Errorf("the backups are on %s, which is not a server of the cluster", name)
+				return "", fmt.Errorf("%s is not a server of the cluster", name)
 			}
 			return "https://" + known.Servers[i].API, nil
 		},
@@ -86,7 +89,7 @@ func (t *task) open(ctx context.Context, at job.Target) (restic.Repository, []ho
 	}
 	server, err := t.ServerURL(at.Location.Server)
 	if err != nil {
-		return r, nil, err
+		return r, nil, fmt.Errorf("reach the backups: %w", err)
 	}
 	for _, file := range []string{t.Identity.Cert, t.Identity.Key} {
 		pem, err := os.ReadFile(file)

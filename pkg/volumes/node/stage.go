@@ -45,7 +45,7 @@ func (t *task) stage(ctx context.Context, at job.Target, result *job.Report) err
 	if result.ChangedLink, err = findChangedLink(ctx, dir); err != nil {
 		return err
 	}
-	return staging.Complete()
+	return t.complete(ctx, staging)
 }
 
 func (t *task) stagesMove() bool { return t.Preliminary || t.Compare }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -15,6 +16,7 @@ import (
 type task struct {
 	Machine
 	job.Job
+	standbys
 	stores   *repository.Stores // nil on an agent
 	progress func(done, total int64)
 	inboxes  *job.Inboxes
@@ -25,7 +27,10 @@ func (t *task) storage() volumedir.Storage { return volumedir.At(t.Paths.LocalSt
 
 // check returns an error if a name in the job could lead outside the volumes or the repositories.
 func (t *task) check() error {
-	forWholeNode := t.Kind == job.Measure || t.Kind == job.FindHidden || t.Kind == job.ListTrash || t.Kind == job.Purge || t.Kind == job.Date
+	if t.isForPair() {
+		return t.Standby.Check()
+	}
+	forWholeNode := slices.Contains([]job.Kind{job.Measure, job.FindHidden, job.ListTrash, job.Purge, job.Date, job.SurveyStandbys}, t.Kind)
 	lacksTarget := !forWholeNode && len(t.Targets) == 0
 	lacksEntry := t.Kind == job.Undelete && len(t.IDs) != 1
 	badOperation := t.Operation != "" && !repository.ValidName.MatchString(t.Operation)
@@ -52,7 +57,18 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.FindHidden:
 		return t.findHidden(result)
 	case job.ListTrash:
+		if err := t.listStandbyCopies(result); err != nil { // first, because they move to the trash
+			return err
+		}
 		return t.listTrash(ctx, result)
+	case job.SurveyStandbys:
+		return t.surveyStandbys(&result.Standbys)
+	case job.CreateStandby:
+		return t.Replicas.Create(ctx, t.Standby.Pair, t.Origin.Shape)
+	case job.RetireStandby:
+		return t.Replicas.Retire(ctx, t.Standby.ID, t.Origin.Reason)
+	case job.AssignStandby:
+		return t.Sources.Assign(t.Standby)
 	case job.Purge:
 		return t.purge(ctx)
 	case job.Date:
@@ -77,7 +93,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.Digest:
 		result.Digest, err = t.digest(ctx, at)
 	case job.Complete:
-		err = t.storage().Staging(at.Directory, t.Operation).Complete()
+		err = t.complete(ctx, t.storage().Staging(at.Directory, t.Operation))
+	case job.Convert:
+		err = t.sparingTrash(ctx, at, func(ctx context.Context) error { return t.convert(ctx, at) })
 	case job.Hold:
 		err = t.storage().Hold(at.Directory)
 	case job.Swap:
@@ -85,7 +103,7 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.Users:
 		err = t.findUsers(at, result)
 	case job.Undelete:
-		err = t.storage().Staging(at.Directory, t.Operation).Undelete(ctx, t.IDs[0])
+		err = t.undelete(ctx, at)
 	case job.Undo:
 		err = t.storage().Staging(at.Directory, t.Operation).Undo()
 	case job.Release:

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -36,7 +37,10 @@ func (t *task) listTrash(ctx context.Context, result *job.Report) error {
 		if err == nil {
 			d.Bytes = u.bytes
 		}
-		if e.Reason == volumedir.NodeLost {
+		if found, err := btrfs.Inspect(trash.Path(e.ID)); err == nil {
+			d.Subvolume = found.UUID
+		}
+		if e.Reason == volumedir.NodeLost && !e.IsStandby() {
 			d.Changed = u.changed
 		}
 		result.Trash = append(result.Trash, d)

@@ -33,6 +33,7 @@ const ServerPath, Path = job.ServerPath, job.NodePath
 
 // Worker runs the jobs of the leader on this machine. It is safe for concurrent use.
 type Worker struct {
+	standbys
 	machine Machine
 	stores  *repository.Stores // nil on an agent
 	starts  chan *running
@@ -56,7 +57,7 @@ type running struct {
 
 // NewWorker returns a Worker that is not running yet. Only a server has stores.
 func NewWorker(m Machine, stores *repository.Stores) *Worker {
-	return &Worker{machine: m, stores: stores, starts: make(chan *running), jobs: map[string]*running{}}
+	return &Worker{standbys: m.newStandbys(), machine: m, stores: stores, starts: make(chan *running), jobs: map[string]*running{}}
 }
 
 // Run runs jobs until ctx is done. First it ends the backups that a crash has interrupted.
@@ -117,7 +118,7 @@ func (w *Worker) run(ctx context.Context, r *running, earlier []*running) {
 		other.cancel()
 		<-other.done
 	}
-	t := &task{Machine: w.machine, Job: r.Job, stores: w.stores, inboxes: &w.inboxes, progress: func(done, total int64) {
+	t := &task{Machine: w.machine, Job: r.Job, standbys: w.standbys, stores: w.stores, inboxes: &w.inboxes, progress: func(done, total int64) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		r.report.Bytes, r.report.Total = done, total

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -29,7 +30,7 @@ type provisioner struct {
 	volumes corelisters.PersistentVolumeLister
 	deleted deletedClaims
 	nodes   interface {
-		create(ctx context.Context, node, volume string, others bool) (path string, err error)
+		create(ctx context.Context, node, volume string, how creation) (path string, err error)
 		remove(ctx context.Context, node, volume, path string, origin volumedir.Origin) error
 	}
 }
@@ -49,7 +50,8 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 	others := slices.ContainsFunc(all, func(pv *corev1.PersistentVolume) bool {
 		return volumedir.NodeOf(pv) == o.SelectedNodeName && pv.Status.Phase == corev1.VolumeBound
 	})
-	path, err := p.nodes.create(ctx, o.SelectedNodeName, directoryOf(o), others)
+	how := creation{others: others, subvolume: standby.ModeOf(o.PVC.Annotations).WantsCopy()}
+	path, err := p.nodes.create(ctx, o.SelectedNodeName, directoryOf(o), how)
 	if err != nil {
 		return nil, controller.ProvisioningReschedule, err
 	}
@@ -91,10 +93,16 @@ func (p *provisioner) Delete(ctx context.Context, cached *corev1.PersistentVolum
 // nodes creates and removes volumes on nodes.
 type nodes struct{ client *peer.Nodes }
 
-// create creates a volume on a node and returns its path. With others, the node first checks that the
-// disk of its other volumes is there.
-func (n *nodes) create(ctx context.Context, node, volume string, others bool) (string, error) {
-	path, err := n.client.Do(ctx, http.MethodPut, pathAt(node, volume)+"?"+url.Values{othersQuery: {strconv.FormatBool(others)}}.Encode())
+// creation is how a node creates a volume.
+type creation struct {
+	others    bool // it first checks that the disk of its other volumes is there
+	subvolume bool
+}
+
+// create creates a volume on a node and returns its path.
+func (n *nodes) create(ctx context.Context, node, volume string, how creation) (string, error) {
+	query := url.Values{othersQuery: {strconv.FormatBool(how.others)}, subvolumeQuery: {strconv.FormatBool(how.subvolume)}}
+	path, err := n.client.Do(ctx, http.MethodPut, pathAt(node, volume)+"?"+query.Encode())
 	if err != nil {
 		return "", fmt.Errorf("create volume on node %s: %w", node, err)
 	}

@@ -24,7 +24,7 @@ type recorder struct {
 	err   error
 }
 
-func (r *recorder) create(_ context.Context, node, volume string, _ bool) (string, error) {
+func (r *recorder) create(_ context.Context, node, volume string, _ creation) (string, error) {
 	r.asked = append(r.asked, "create "+node+" "+volume)
 	return "/var/lib/kelp/storage/" + volume, r.err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -56,6 +57,19 @@ func (v Volumes) Create(name string) (string, error) {
 	return path, volumedir.At(v.dir).Mark(name)
 }
 
+// prepareSubvolume creates a new volume as a subvolume, if the node can. Otherwise the leader converts it
+// later, or says why it has no standby copy.
+func (v Volumes) prepareSubvolume(ctx context.Context, name string) error {
+	path, err := v.path(name)
+	if err != nil || atomicfile.Exists(path) || btrfs.Check(v.dir) != nil {
+		return err
+	}
+	if err := volumedir.At(v.dir).Make(); err != nil {
+		return err
+	}
+	return btrfs.Create(ctx, path)
+}
+
 // Remove moves a volume to the trash. It returns an error if the path is not in the storage directory,
 // or if a container uses it. A former storage directory stays as it is: the copy goes to the trash once it
 // has all its data.
@@ -94,6 +108,8 @@ const (
 	originQuery = "origin"
 	// othersQuery is true if the cluster has other volumes on the node.
 	othersQuery = "others"
+	// subvolumeQuery is true if the claim asks for a standby copy.
+	subvolumeQuery = "subvolume"
 )
 
 // ServeHTTP creates, removes and lists volumes. The caller must check that the client is a server of the
@@ -109,6 +125,9 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case http.MethodPut:
 		if r.URL.Query().Get(othersQuery) == "true" {
 			err = volumedir.At(v.dir).CheckDisk()
+		}
+		if err == nil && r.URL.Query().Get(subvolumeQuery) == "true" {
+			err = v.prepareSubvolume(r.Context(), name)
 		}
 		if err == nil {
 			path, err = v.Create(name)

@@ -54,7 +54,7 @@ type Backup struct {
 	Time time.Time `json:"time"`
 	// BeforeLoss is set if the next backup had lost most of the data. It does not expire then.
 	BeforeLoss bool `json:"beforeLoss,omitempty"`
-	// Method is how the copy was kept consistent: idle, live, hooks, freeze or hooks+freeze.
+	// Method is how the copy was kept consistent: idle, live, hooks, freeze, snapshot, or hooks with one of the last two.
 	Method string `json:"method"`
 	Bytes  int64  `json:"bytes"`            // the size of the files
 	Used   int64  `json:"used"`             // the space that they took on the disk

@@ -23,9 +23,6 @@ type Guard struct {
 	Node  string
 }
 
-// GuardOf returns the Guard of the machine with a configuration.
-func GuardOf(cfg config.Config) Guard { return Guard{cfg.Paths(), cfg.Node.Name} }
-
 // Check is Storage.CheckMount, and also checks static volumes. The PersistentVolume may be nil.
 func (g Guard) Check(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error) {
 	storage := At(g.Paths.LocalStorage)

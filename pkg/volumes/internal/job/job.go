@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -44,6 +45,15 @@ const (
 	Undelete  Kind = "undelete" // stages the entry with the first of IDs
 	Purge     Kind = "purge"    // deletes the entries with IDs
 	Date      Kind = "date"     // returns the size and the last change of the directories with the names in IDs
+)
+
+// Jobs for standby copies. Only Convert has a target, so the others end no job that runs.
+const (
+	SurveyStandbys Kind = "survey-standbys"
+	CreateStandby  Kind = "create-standby" // on the standby
+	RetireStandby  Kind = "retire-standby" // on the standby: moves the copy to the trash
+	AssignStandby  Kind = "assign-standby" // on the primary
+	Convert        Kind = "convert"        // stages a subvolume with the files of the volume
 )
 
 // Jobs that compare the copy of a move with its source.
@@ -108,6 +118,10 @@ type Job struct {
 	Room Room `json:"room,omitzero"`
 	// Claim limits a listing of the trash, unless the node has format 4.
 	Claim string `json:"claim,omitempty"`
+	// Standby is the pair of a job for standby copies.
+	Standby standby.Assignment `json:"standby,omitzero"`
+	// Subvolume makes a staged directory a subvolume, if the node can do that.
+	Subvolume bool `json:"subvolume,omitempty"`
 }
 
 // Target is a volume, a repository, or both.
@@ -155,6 +169,9 @@ type Report struct {
 	InUse string    `json:"inUse,omitempty"` // what has the volume mounted
 	Kept  bool      `json:"kept,omitempty"`  // because of IfMissing
 	Trash []Deleted `json:"trash,omitempty"`
+	// StandbyCopies are listed with the trash, because an undelete can take them, too.
+	StandbyCopies []Deleted      `json:"standbyCopies,omitempty"`
+	Standbys      standby.Survey `json:"standbys,omitzero"`
 	// Disk is that of the trash. A node of format 4 reports none.
 	Disk *Disk `json:"disk,omitempty"`
 	// Trees is the result of a date job, by directory.

@@ -13,6 +13,8 @@ type Deleted struct {
 	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
 	// Expires is when the node deletes it, unless space is short earlier.
 	Expires time.Time `json:"expires,omitzero"`
+	// Subvolume is the UUID of the data, if that is a subvolume of btrfs.
+	Subvolume string `json:"subvolume,omitempty"`
 	// Changed is the last change of a file that the node has seen. It is set only for data of a lost node.
 	Changed time.Time `json:"changed,omitzero"`
 }

@@ -28,6 +28,7 @@ const (
 	CopyWhilePodsRun
 	StopPods
 	CopyAndCompare
+	CloneToSubvolume
 	Swap
 	Bind
 	StartPods
@@ -77,7 +78,7 @@ func Decide(v View) Decision {
 		return Decision{Action: ChooseCopy, Transfer: v.Transfer}
 	case stepIsDone && v.Step == StepUndo:
 		return v.advance(StepDone)
-	case stepIsDone, v.Step == StepCopy && v.Kind != Move:
+	case stepIsDone, v.skipsStep():
 		return v.advance(Steps[slices.Index(Steps, v.Step)+1])
 	case v.Last == 0 && v.needsInspection():
 		return Decision{Action: InspectTarget, Transfer: v.Transfer}
@@ -85,6 +86,14 @@ func Decide(v View) Decision {
 		return v.refuse(job.Failf("the version of kelp on the leader has no step %q", v.Step))
 	}
 	return Decision{Action: v.actionOfStep(), Transfer: v.Transfer}
+}
+
+// skipsStep reports whether the kind of transfer has nothing to do at its step.
+func (v *View) skipsStep() bool {
+	if v.Kind == Convert {
+		return v.Step == StepStage
+	}
+	return v.Step == StepCopy && v.Kind != Move
 }
 
 // needsInspection reports whether the step depends on the directory on the target. An earlier step may
@@ -156,6 +165,8 @@ func (v *View) actionOfStep() Action {
 		return TakeFromTrash
 	case v.Step == StepStage:
 		return stageActions[v.Kind]
+	case v.Step == StepCopy && v.Kind == Convert:
+		return CloneToSubvolume
 	case v.Step == StepClean && sourceIsObsolete:
 		return CleanTargetAndSource
 	case v.Step == StepUndo && v.Restored: // pods may have used the new directory

@@ -32,8 +32,10 @@ const (
 	Import   Kind = "import"
 	// Rebind binds a volume to its directory in the current storage directory of its node.
 	Rebind Kind = "rebind"
-	Prune  Kind = "prune"
-	Verify Kind = "verify"
+	// Convert makes a volume a subvolume, which can have a standby copy.
+	Convert Kind = "conversion"
+	Prune   Kind = "prune"
+	Verify  Kind = "verify"
 )
 
 // Operation is a request for the leader, and how far it has come.
@@ -146,6 +148,18 @@ func (s Store) Submit(ctx context.Context, op Operation) error {
 		default:
 			*now = op
 		}
+		return nil
+	})
+}
+
+// SubmitAfter is Submit for a transfer that was decided while another one was the claim's last. It returns
+// ErrReplaced if one has come between them.
+func (s Store) SubmitAfter(ctx context.Context, op, last Operation) error {
+	return state.Update(ctx, s.Documents, Document(op.Name), func(now *Operation) error {
+		if now.ID != last.ID || last.Active() {
+			return ErrReplaced
+		}
+		*now = op
 		return nil
 	})
 }

@@ -1,0 +1,140 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/standby/primary"
+	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// standbys are this machine's sides of its pairs.
+type standbys struct {
+	// Sources must run as a component of their own.
+	Sources *primary.Sources
+	// Replicas get their copies through the endpoint of a server.
+	Replicas *replica.Store
+}
+
+func (m Machine) newStandbys() standbys {
+	return standbys{Sources: primary.New(m.AsPrimary()), Replicas: replica.NewStore(m.Paths.LocalStorage, standby.Uptime)}
+}
+
+// AsPrimary returns what the primary of a pair needs to know about the machine.
+func (m Machine) AsPrimary() primary.Machine {
+	return primary.Machine{Storage: m.Paths.LocalStorage, Cgroups: m.Cgroups, Servers: m.Servers, Connect: m.connect, Now: standby.Uptime}
+}
+
+// connect returns a client for a server, with the current certificate of the node.
+func (m Machine) connect(server string) (peer.Client, error) {
+	address, err := m.ServerURL(server)
+	if err != nil {
+		return peer.Client{}, err
+	}
+	own, err := tls.LoadX509KeyPair(m.Identity.Cert, m.Identity.Key)
+	if err != nil {
+		return peer.Client{}, fmt.Errorf("read node certificate: %w", err)
+	}
+	ca, err := os.ReadFile(m.CAFile)
+	if err != nil {
+		return peer.Client{}, err
+	}
+	settings, err := pki.ClientTLS(ca, own)
+	if err != nil {
+		return peer.Client{}, err
+	}
+	return peer.New(address, settings, 0), nil
+}
+
+// serversOf returns the names of the servers that a machine knows, its own first.
+func serversOf(cfg config.Config) (list []string, _ error) {
+	if atomicfile.Exists(cfg.Paths().TokenFile) {
+		list = append(list, cfg.Node.Name)
+	}
+	known, _, err := membership.Read(cfg.Paths())
+	for _, s := range known.Servers {
+		list = append(list, s.Name)
+	}
+	return list, err
+}
+
+// CheckVolume is volumedir.Guard.Check, and also rejects a volume whose standby may have taken over.
+func (w *Worker) CheckVolume(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error) {
+	if err := w.Sources.CheckMount(path); err != nil {
+		return true, err
+	}
+	return volumedir.Guard{Paths: w.machine.Paths, Node: w.machine.Name}.Check(ctx, path, pv)
+}
+
+// isForPair reports whether the job changes this machine's side of a pair.
+func (t *task) isForPair() bool {
+	return t.Kind == job.CreateStandby || t.Kind == job.RetireStandby || t.Kind == job.AssignStandby
+}
+
+func (t *task) surveyStandbys(result *standby.Survey) error {
+	dir := t.Paths.LocalStorage
+	if err := btrfs.Check(dir); err != nil {
+		result.Unsuited = err.Error()
+	}
+	space, err := disk.Measure(dir)
+	if err != nil {
+		return err
+	}
+	result.Room = space.Spare() - btrfs.ReceiveMargin
+	result.Volumes, err = t.listSubvolumes()
+	if err != nil {
+		return err
+	}
+	result.Sources = t.Sources.Survey()
+	result.Replicas, err = t.Replicas.Survey()
+	result.Now = time.Now()
+	return err
+}
+
+// listSubvolumes returns the value of standby.Survey.Volumes.
+func (t *task) listSubvolumes() (map[string]string, error) {
+	list, err := t.storage().List()
+	found := map[string]string{}
+	for _, v := range list {
+		subvolume, err := btrfs.Inspect(v.Path)
+		isKnown := err == nil || errors.Is(err, btrfs.ErrNoSubvolume)
+		if isKnown && v.State == volumedir.Present {
+			found[filepath.Base(v.Path)] = subvolume.UUID
+		}
+	}
+	return found, err
+}
+
+// listStandbyCopies adds the copies that count to a listing of the trash.
+func (t *task) listStandbyCopies(result *job.Report) error {
+	entries, err := t.Replicas.Entries()
+	for _, e := range entries {
+		result.StandbyCopies = append(result.StandbyCopies, job.Deleted{Entry: e, Bytes: -1})
+	}
+	return err
+}
+
+// undelete stages an entry of the trash, or the standby copy with its ID.
+func (t *task) undelete(ctx context.Context, at job.Target) error {
+	if err := t.Replicas.Promote(ctx, t.IDs[0]); err != nil {
+		return fmt.Errorf("promote standby copy: %w", err)
+	}
+	return t.storage().Staging(at.Directory, t.Operation).Undelete(ctx, t.IDs[0])
+}

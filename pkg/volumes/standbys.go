@@ -1,0 +1,98 @@
+package volumes
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+)
+
+// StandbyStatus describes the standby copy of a claim.
+type StandbyStatus struct {
+	Mode standby.Mode `json:"mode"`
+	Node string       `json:"node,omitempty"` // that has the copy
+	// Armed is set if the copy takes over by itself.
+	Armed bool `json:"armed"`
+	// Current is until when the copy has all writes, and Empty is set until the first one is complete.
+	// Measure sets them if the node responds.
+	Current time.Time `json:"current,omitzero"`
+	Empty   bool      `json:"empty,omitempty"`
+	// Problem is what the leader reports about it, or "".
+	Problem string `json:"problem,omitempty"`
+
+	id string
+}
+
+// pairOf returns the record of the pair whose primary has a volume, or zero.
+func pairOf(all []standby.Record, v Volume) standby.Record {
+	for _, r := range all {
+		if r.State != standby.Ended && r.Primary == v.Node() && r.Directory == v.Directory() {
+			return r
+		}
+	}
+	return standby.Record{}
+}
+
+// addStandbys completes the status of each of the volumes.
+func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volume) error {
+	asks := func(v Volume) bool { return standby.ModeOf(v.Claim.Annotations) != "" }
+	if !slices.ContainsFunc(volumes, asks) {
+		return nil
+	}
+	pairs, err := c.Standbys.List(ctx)
+	if err != nil {
+		return err
+	}
+	problems, err := c.Standbys.Problems(ctx)
+	if err != nil {
+		return err
+	}
+	for i, v := range volumes {
+		if !asks(v) {
+			continue
+		}
+		r := pairOf(pairs, v)
+		list[i].Standby = &StandbyStatus{
+			Mode: standby.ModeOf(v.Claim.Annotations), Node: r.Standby, Armed: r.State == standby.Armed, Problem: problems[v.Name()], id: r.ID,
+		}
+	}
+	return nil
+}
+
+// SurveyStandbys asks a machine for its sides of all pairs. The times are those of this machine's clock.
+func (c *Cluster) SurveyStandbys(ctx context.Context, node string) (standby.Survey, error) {
+	r, err := c.askOnce(ctx, node, job.Job{Kind: job.SurveyStandbys})
+	if r.Error == "invalid job" { // format 4 expects a target in each job that it does not know
+		return standby.Survey{}, peer.ErrUnsupported
+	}
+	if err != nil {
+		return standby.Survey{}, err
+	}
+	r.Standbys.AdjustTo(time.Now())
+	return r.Standbys, nil
+}
+
+// measureLags asks the standbys of the volumes for the times of their copies, in a group.
+func (c *Cluster) measureLags(ctx context.Context, list []Status, asking *errgroup.Group) {
+	byNode := map[string][]*StandbyStatus{}
+	for _, s := range list {
+		if s.Standby != nil && s.Standby.Node != "" {
+			byNode[s.Standby.Node] = append(byNode[s.Standby.Node], s.Standby)
+		}
+	}
+	for node, standbys := range byNode {
+		asking.Go(func() error {
+			survey, err := c.SurveyStandbys(ctx, node)
+			for _, s := range standbys {
+				s.Current = survey.Replicas[s.id].Current
+				s.Empty = err == nil && s.Current.IsZero()
+			}
+			return nil
+		})
+	}
+}
