@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	human "k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kelp-project/kelp/pkg/admin/lost"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -154,7 +155,11 @@ func (l lostCall) restore(ctx context.Context, plans []volumes.Plan) error {
 	if unattended || l.cli.Bool("no-restore") {
 		return errDeclined
 	}
-	consequence := "This restores these copies on node " + plans[0].Node + ". The applications continue without newer changes."
+	nodes := sets.New[string]()
+	for _, p := range plans {
+		nodes.Insert(p.Node)
+	}
+	consequence := "This restores these copies on node " + strings.Join(sets.List(nodes), " and node ") + ". The applications continue without newer changes."
 	if err := l.confirm(ctx, strings.TrimSpace(consequence+"\n"+describeLosses(plans, l.config))); err != nil {
 		return err
 	}

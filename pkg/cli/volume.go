@@ -170,6 +170,16 @@ Examples:
   kelp volume cancel shop/data`,
 			Flags: flags(), Action: withVolumes(1, 1, cancelVolume),
 		}, {
+			Name: "resume", Usage: "Thaw the pods of a volume that has lost its standby and quorum", ArgsUsage: "CLAIM",
+			Description: `Run this on the node of the volume, as root, when you know that its standby is off. With
+kelp.io/standby: auto, a node that reaches neither the standby nor a server with quorum freezes the
+pods. If only the network is broken, the standby takes over, and both would accept writes.
+
+Examples:
+  # Continue on the last machine that works
+  kelp volume resume shop/data`,
+			Flags: flags(yesFlag()), Action: takesOne("claim", "kelp status shows the frozen ones", loading(loadAsRoot, resumeVolume)),
+		}, {
 			Name: "credentials", Usage: "Print what restic needs to read the backups of a volume", ArgsUsage: "CLAIM",
 			Description: `Prints the repository and its password as commands for a shell. For a bucket, restic also needs
 your access keys.

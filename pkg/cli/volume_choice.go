@@ -78,6 +78,8 @@ func (v volumeCall) printRecovered(r volumes.Result) {
 		v.printf("Claim %s has its newest data already, on node %s. Nothing was changed.", r.Claim, r.Node)
 	case r.From == copies.Backup:
 		v.printf("Restored %s on node %s from %s, backed up at %s.", r.Claim, r.Node, r.Backup.Set, r.Backup.Time.UTC().Format(time.RFC3339))
+	case r.From == copies.Standby:
+		v.printf("Claim %s has the data of its standby copy, on node %s, with all writes until %s.", r.Claim, r.Node, r.DataTime.UTC().Format(time.RFC3339))
 	case r.From == copies.Trash:
 		v.printf("Claim %s has the data from the trash, on node %s, with all writes until %s.", r.Claim, r.Node, r.DataTime.UTC().Format(time.RFC3339))
 	default:

@@ -52,6 +52,8 @@ func copyNote(c volumes.Copy, current string) string {
 	add(c.Kind == copies.Directory && c.State == copies.Usable, "no PersistentVolume leads to it")
 	add(c.Reason == volumedir.ClaimDeleted, "its claim was deleted")
 	add(c.Reason == volumedir.VolumeMoved, "source of a move")
+	add(c.Reason == volumedir.Converted, "from before the conversion to a subvolume")
+	add(c.Reason == volumedir.StandbyEnded, "former standby copy")
 	add(c.Reason == volumedir.NodeLost, "kept by a node that was lost")
 	add(c.Warning != "", c.Warning)
 	add(c.Caveat() != "", c.Caveat())

@@ -54,6 +54,9 @@ func volumeState(s volumes.Status) string {
 	if s.Hidden != nil {
 		notes = append(notes, s.Hidden.Cause())
 	}
+	if s.Standby != nil {
+		add(s.Standby.Problem != "", s.Standby.Problem)
+	}
 	add(s.Unwritable, "its disk is read-only or full")
 	add(s.Unmeasured, "its node did not report on it")
 	add(s.Omitted != "" && !s.Excluded, "not backed up: "+s.Omitted)
@@ -101,7 +104,7 @@ func listVolumes(ctx context.Context, v volumeCall) error {
 	if format != "name" && format != "json" {
 		defer v.noteRecoveries(list)
 	}
-	return volumeListing.print(v.cli.App.Writer, format, list)
+	return withStandbys(volumeListing, list).print(v.cli.App.Writer, format, list)
 }
 
 // resticAccess is the JSON output of kelp volume credentials.

@@ -78,6 +78,9 @@ func backupAges(e Evidence, node string) []string {
 	var saved []string
 	unsaved := namesByFate{}
 	for _, r := range list {
+		if r.Pair.ID != "" && r.Copy.Kind != copies.Standby {
+			unsaved.add("volumes whose standby is "+r.Pair.Standby, r.Name())
+		}
 		if r.Err != nil {
 			unsaved.add("volumes with no backup outside this machine", r.Name())
 			continue

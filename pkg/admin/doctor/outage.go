@@ -43,6 +43,8 @@ func outageOf(e Evidence, f fleet, n *corev1.Node) Finding {
 	for _, p := range e.Failover.pods[n.Name] {
 		switch {
 		case p.workload == gatewayWorkload:
+		case e.Failover.silent[n.Name] && followsStandby(e, f, n.Name, p):
+			fates.add("pods that move to their standby copy within about 60s", p.name)
 		case p.until != "":
 			needsPerson = needsPerson || p.until == untilLost
 			fates.add("pods that wait until "+p.until, p.name)

@@ -35,6 +35,7 @@ var unreachableTaint = corev1.Taint{Key: corev1.TaintNodeUnreachable, Effect: co
 type placedPod struct {
 	name, workload string
 	ready, deleted bool
+	claims         []string
 	until          string        // empty if it needs no person
 	early          bool          // kelp may replace it before Kubernetes does
 	toleration     time.Duration // after which Kubernetes replaces it
@@ -97,7 +98,7 @@ func (x placement) place(p *corev1.Pod) placedPod {
 	toleration, expires := unreachableToleration(p)
 	placed := placedPod{
 		name: p.Namespace + "/" + p.Name, workload: workloadOf(p, owners), ready: podutil.IsPodReady(p), deleted: p.DeletionTimestamp != nil,
-		early: failover.WhyPodStays(p, owners, x.nodes) == "", toleration: toleration,
+		early: failover.WhyPodStays(p, owners, x.nodes) == "", toleration: toleration, claims: claimsOfPod(p),
 	}
 	pinned := owners.ReplicaSet != nil && owners.ReplicaSet.Spec.Template.Spec.NodeName != ""
 	replacesTerminating := slices.Contains([]string{"ReplicaSet", "ReplicationController", "Job"}, controller.Kind)

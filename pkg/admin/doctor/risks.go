@@ -72,6 +72,8 @@ func riskOf(e Evidence, f fleet, name string, spread map[string]sets.Set[string]
 		case len(on) > 1 || !on.Has(name):
 		case noAPI != "":
 			fates.add("all replicas are down until "+name+" returns", p.workload)
+		case followsStandby(e, f, name, p):
+			fates.add("all replicas are down for about 60s, and lose their last writes", p.workload)
 		case p.until != "":
 			fates.add("all replicas are down until "+p.until, p.workload)
 		case p.early && early:

@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/standby/primary"
+)
+
+func resumeVolume(c *cli.Context, cfg config.Config) error {
+	v := volumeCall{cli: c, config: cfg}
+	claim, err := v.claim()
+	if err != nil {
+		return err
+	}
+	err = primary.Resume(c.Context, volumenode.MachineOf(cfg).AsPrimary(), claim, func(p standby.Pair) error {
+		return confirm(c, fmt.Sprintf("This lets the pods of %s run without their standby.\nMake sure that %s is off: behind a broken network, both would accept writes.", claim, p.Standby))
+	})
+	switch {
+	case errors.Is(err, primary.ErrNotFrozen):
+		v.printf("No pod of %s is frozen on this machine. Nothing was changed.", claim)
+	case errors.Is(err, primary.ErrNoPair):
+		return hint.Wrap(fmt.Errorf("resume %s: %w", claim, err), "run this on the node of the volume, where kelp status shows the frozen claims")
+	case err != nil:
+		return err
+	default:
+		v.printf("The pods of %s run again. If its standby has taken over, kelp stops them when it learns that.", claim)
+	}
+	return nil
+}
+
+// withStandbys adds columns before the state if a claim asks for a standby copy.
+func withStandbys(table listing[volumes.Status], list []volumes.Status) listing[volumes.Status] {
+	if !slices.ContainsFunc(list, func(s volumes.Status) bool { return s.Standby != nil }) {
+		return table
+	}
+	at := len(table.columns) - 1
+	plain := table.row
+	table.columns = slices.Insert(slices.Clone(table.columns), at, "STANDBY", "LAG", "FAILOVER")
+	table.row = func(s volumes.Status) []string {
+		return slices.Insert(plain(s), at, standbyCells(s.Standby, time.Now())...)
+	}
+	return table
+}
+
+// standbyCells returns the node, the lag, and who would promote the copy now.
+func standbyCells(s *volumes.StandbyStatus, now time.Time) []string {
+	switch {
+	case s == nil:
+		return []string{"-", "-", "-"}
+	case s.Node == "":
+		return []string{"none", "-", "-"}
+	case s.Empty:
+		return []string{s.Node, "no copy yet", "-"}
+	case s.Current.IsZero():
+		return []string{s.Node, "unknown", "-"}
+	case s.Armed:
+		return []string{s.Node, ageAt(now, s.Current), string(standby.Auto)}
+	}
+	return []string{s.Node, ageAt(now, s.Current), string(standby.Manual)}
+}
