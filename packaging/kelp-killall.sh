@@ -102,6 +102,15 @@ stop_pods() {
 	wait_until_gone shims 10 || die "a container shim did not stop"
 }
 
+# kill_frozen_pods ends the pods that kelp has frozen. With cgroup v1, they die only when they are thawed.
+kill_frozen_pods() {
+	find /sys/fs/cgroup/freezer/kubepods* -name freezer.self_freezing -exec grep -lx 1 {} + 2>/dev/null | while read -r file; do
+		# shellcheck disable=SC2046 # a list of numbers
+		kill -KILL $(find "${file%/*}" -name cgroup.procs -exec grep -hvx 0 {} +) 2>/dev/null || true
+		echo THAWED >"${file%/*}/freezer.state" || say "cannot thaw ${file%/*}"
+	done
+}
+
 # pod_processes prints the IDs of the processes in the cgroups of pods.
 pod_processes() {
 	find /sys/fs/cgroup/kubepods* /sys/fs/cgroup/pids/kubepods* -name cgroup.procs -exec cat {} + 2>/dev/null || true
@@ -276,6 +285,7 @@ main() {
 	stop_kelp
 	floating_addresses
 	limited_pods=$(pod_interfaces 2>/dev/null) # before their network namespaces are gone
+	kill_frozen_pods
 	remove_host_pods
 	stop_pods
 	unmount

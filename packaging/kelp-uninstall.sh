@@ -66,6 +66,7 @@ confirm() {
 	announce "the volume" "$data"/storage/pvc-*_*_*
 	announce "the data of an unfinished move or restore in" "$data"/storage/.staging-*
 	is_kept "$data/storage/.trash" || announce "the volume in the trash" "$data"/storage/.trash/*
+	announce "the standby copy" "$data"/storage/.standby/receive/*
 	announce "the manifests in" "$data/server/manifests"
 	announce "the imported images in" "$data/server/images"
 	is_kept "$data/images" || announce "the image archive" "$data"/images/*.tar "$data"/images/*.tar.* "$data"/images/*.tgz
@@ -195,7 +196,10 @@ release_cni() {
 wipe_data() {
 	wipe "$data/server/db/etcd" "$data/server/db/sqlite" "$data/server/db" "$data/server/tls" "$data/server"
 	wipe "$data"/agent/containerd/io.containerd.* "$data/agent/containerd" "$data/agent" "$data/upgrade"
-	remove "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash"
+	for snapshot in "$data"/storage/.standby/*/*/snapshots/*; do # they are read-only
+		[ -L "$snapshot" ] || btrfs subvolume delete "$snapshot" >/dev/null 2>&1 || true
+	done
+	remove "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/storage/.standby"
 	remove "$data"/storage/pvc-*.volume "$data"/storage/pvc-*.hold "$data/version.json" "$data/format.json" "$data/identity.json"
 	for link in "$data"/bin/*; do
 		case $(readlink "$link" || true) in */.versions/*) rm -f "$link" ;; esac

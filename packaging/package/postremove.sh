@@ -72,7 +72,11 @@ purge_data() {
 		say "kept $data, because it has a link to another place"
 		return
 	fi
-	for path in "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/server/db" "$data/server/snapshots"; do
+	# find enters no subvolumes of btrfs, and snapshots are read-only.
+	for path in "$data"/storage/.standby/*/*/snapshots/* "$data"/storage/.trash/*/data; do
+		[ -L "$path" ] || btrfs subvolume delete "$path" >/dev/null 2>&1 || true
+	done
+	for path in "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/storage/.standby" "$data/server/db" "$data/server/snapshots"; do
 		[ -e "$path" ] || continue
 		say "deleting $path"
 		delete "$path"
