@@ -24,22 +24,17 @@ var (
 )
 
 // faultSteps lists the ways in which a machine half works, or dies in an awkward way.
-func (c *chaos) faultSteps() (list []chaosStep) {
+func (c *chaos) faultSteps(victims []*scenario.Server) (list []chaosStep) {
 	for _, f := range faults.All {
-		list = append(list, chaosStep{"it " + f.Name, true, c.servers, func(t *testing.T, victim *scenario.Server) { c.halfBreak(t, f, victim) }})
+		list = append(list, chaosStep{"it " + f.Name, true, victims, func(t *testing.T, victim *scenario.Server) { c.halfBreak(t, f, victim) }})
 	}
 	return append(list,
-		chaosStep{"it stays off after a power cut", true, c.servers, c.cutPower},
-		chaosStep{"it dies with a pod to which a client holds a connection", true, c.servers, c.dieWithConnection})
+		chaosStep{"it stays off after a power cut", true, victims, c.cutPower},
+		chaosStep{"it dies with a pod to which a client holds a connection", true, victims, c.dieWithConnection})
 }
 
-// prepareFault makes three servers work, and starts a visitor who gets pages from the victim, too.
+// prepareFault starts a visitor who gets pages from the victim, too.
 func (c *chaos) prepareFault(t *testing.T, victim *scenario.Server) (v *website.Visitor, other, observer *scenario.Server) {
-	c.heal(t)
-	for len(c.servers) < 3 {
-		c.join(t, c.spare[0])
-		c.heal(t)
-	}
 	others := except(c.servers, victim)
 	other = pick(c, others)
 	observer = except(others, other)[0]
@@ -75,6 +70,7 @@ func (c *chaos) halfBreak(t *testing.T, f faults.Fault, victim *scenario.Server)
 		t.Fatal(err)
 	}
 	c.checkVisitor(t, v, began, observer, victim)
+	c.checkOrdersDuring(t, f, victim, began)
 }
 
 // unplug disconnects a host, and returns the function that connects it again.
@@ -102,6 +98,7 @@ func (c *chaos) cutPower(t *testing.T, victim *scenario.Server) {
 		t.Fatal(err)
 	}
 	c.checkVisitor(t, v, began, observer, victim)
+	c.awaitOrdersWithout(t, victim, began)
 }
 
 // dieWithConnection checks that a connection to the only pod of a Service ends when that has a replacement.
@@ -131,6 +128,7 @@ func (c *chaos) dieWithConnection(t *testing.T, victim *scenario.Server) {
 		}
 		return nil
 	})
+	c.awaitOrdersWithout(t, victim, began)
 }
 
 // checkBeforeKubernetes fails the test if a request has failed after the node controller had given up on a node.

@@ -136,7 +136,7 @@ func (c *chaos) join(t *testing.T, s *scenario.Server) {
 }
 
 func (c *chaos) leave(t *testing.T, s *scenario.Server) {
-	c.heal(t)
+	c.clearOfOrders(t, s)
 	s.MustShell(t, hosts.KelpPath+" server leave")
 	s.MustWriteFile(t, "/usr/local/bin/kelp-killall.sh", scenario.Packaged(t, "kelp-killall.sh"))
 	s.MustShell(t, "sh /usr/local/bin/kelp-killall.sh; rm -rf "+scenario.DataDir+"/server "+scenario.DataDir+"/agent")

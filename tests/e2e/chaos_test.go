@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/pgtest"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 	"github.com/kelp-project/kelp/tests/internal/website"
 )
@@ -27,6 +28,8 @@ type chaos struct {
 	agent    *scenario.Server
 	writer   *chaosWriter
 	volume   chaosVolume
+	orders   *scenario.Orders
+	pair     pgtest.Volume // of the orders, before the current fault
 	visitors []*website.Visitor
 	drills   int      // how many have started
 	done     []string // the steps so far
@@ -45,7 +48,7 @@ func TestChaos(t *testing.T) {
 	scenario.NeedThreeServers(t)
 	c := newChaos(t, seed)
 	t.Cleanup(func() { t.Logf("seed %d, steps:\n%s", seed, strings.Join(c.done, "\n")) })
-	for _, choose := range c.plan(count, numberFrom(t, "KELP_CHAOS_FAULTS", 2)) {
+	for _, choose := range c.plan(t, count, numberFrom(t, "KELP_CHAOS_FAULTS", 2)) {
 		step := choose()
 		target := pick(c, step.targets)
 		c.log("%s: %s", target.Name, step.name)
@@ -55,22 +58,23 @@ func TestChaos(t *testing.T) {
 	c.heal(t)
 	c.checkOneCluster(t)
 	c.checkRecords(t, c.servers[0])
+	c.log("the database has lost %d of %d rows to a trash", c.orders.Check(t, c.servers[0]), len(c.orders.Rows()))
 	c.checkFloating(t)
 	c.awaitSites(t)
 }
 
 // plan returns a function for each step of the sequence, which chooses it when its turn has come. Among
-// the random steps, each step for the volume occurs once, and once more for every ten of them.
-func (c *chaos) plan(count, halfBroken uint64) (plan []func() chaosStep) {
+// the random steps, each step for the volume occurs once for every ten of them, rounded up.
+func (c *chaos) plan(t *testing.T, count, halfBroken uint64) (plan []func() chaosStep) {
 	for range count {
 		plan = append(plan, func() chaosStep {
 			return pick(c, slices.DeleteFunc(c.steps(), func(s chaosStep) bool { return !s.possible }))
 		})
 	}
 	for range halfBroken {
-		plan = append(plan, func() chaosStep { return pick(c, c.faultSteps()) })
+		plan = append(plan, func() chaosStep { return pick(c, c.faultSteps(c.pairOfOrders(t))) })
 	}
-	for range 1 + count/10 {
+	for range (count + 9) / 10 {
 		for i := range c.volumeSteps() {
 			plan = append(plan, func() chaosStep { return c.volumeSteps()[i] })
 		}
@@ -98,6 +102,7 @@ func numberFrom(t *testing.T, variable string, otherwise uint64) uint64 {
 func pick[T any](c *chaos, from []T) T { return from[c.random.IntN(len(from))] }
 
 // newChaos starts three servers, and an agent with two volumes. One of them and the API have a writer.
+// So has a database on the servers.
 func newChaos(t *testing.T, seed uint64) *chaos {
 	one := scenario.OwnServer(t, scenario.SpecNamed("chaos-1"), scenario.WithGateway+"disable: [helm, metrics-server]\n"+withChaosAddresses)
 	c := &chaos{random: rand.New(rand.NewPCG(seed, 0)), servers: []*scenario.Server{one}, backups: map[*scenario.Server]bool{}}
@@ -107,8 +112,10 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		c.spare = append(c.spare, scenario.OwnHost(t, scenario.SpecNamed(fmt.Sprintf("chaos-%d", i+2)), "server", scenario.ServerConfig(one, one.ServerToken(t))))
 	}
 	for _, s := range slices.Concat(c.spare, []*scenario.Server{one, c.agent}) { // as packaged
+		s.MustMountBtrfs(t)
 		s.MustShell(t, "sed -i s/^Restart=no/Restart=always/ /etc/systemd/system/kelp.service; systemctl daemon-reload; systemctl enable -q kelp")
 	}
+	c.orders = one.StartOrders(t, one.Name, slices.Concat(c.spare, []*scenario.Server{one, c.agent})...)
 	c.agent.MustStartKelp(t)
 	one.MakeNamespace(t, "keep")
 	one.Apply(t, strings.Replace(fmt.Sprintf(scenario.PodWithVolume, "db"), "  containers:", "  nodeSelector: {kubernetes.io/hostname: chaos-agent}\n  containers:", 1))

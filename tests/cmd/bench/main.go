@@ -128,6 +128,10 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 			if err := b.outages(ctx, report); err != nil {
 				return fmt.Errorf("measure outages: %w", err)
 			}
+		case "standby":
+			if err := b.standby(ctx, report); err != nil {
+				return fmt.Errorf("measure standby copies: %w", err)
+			}
 		case "slow-disk", "disk-wear", "reboot":
 			if err := b.measureSingle(ctx, name, &report.Single); err != nil {
 				return fmt.Errorf("measure %s: %w", name, err)

@@ -8,7 +8,7 @@ import (
 
 const (
 	compared   = "kelp-sqlite,kelp-etcd,separate"
-	allSystems = "outages,floating,disk-wear," + compared + ",slow-disk,reboot,cluster"
+	allSystems = "outages,standby,floating,disk-wear," + compared + ",slow-disk,reboot,cluster"
 	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
 )
 

@@ -22,6 +22,8 @@ type Report struct {
 	Single SingleFigures `json:"single,omitzero"`
 	// Outages has what visitors saw of faults, or is nil.
 	Outages *OutageFigures `json:"outages,omitempty"`
+	// Standby has the results for standby copies, or is nil.
+	Standby *StandbyFigures `json:"standby,omitempty"`
 	// Cluster has the results for three servers and an agent, or is nil.
 	Cluster *ClusterFigures `json:"cluster,omitempty"`
 	// Floating has the results for floating addresses, or is nil.

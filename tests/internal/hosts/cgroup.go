@@ -124,12 +124,15 @@ func removeTree(dir string) error {
 			_ = unix.Kill(pid, unix.SIGKILL) // fails if it has exited
 		}
 	}
+	var failed []error
 	for _, e := range entries {
 		if e.IsDir() {
-			if err := removeTree(filepath.Join(dir, e.Name())); err != nil {
-				return err
-			}
+			failed = append(failed, removeTree(filepath.Join(dir, e.Name())))
 		}
+	}
+	_ = setLimit(filepath.Join(dir, "freezer.state"), "THAWED") // in version 1, a frozen process does not die
+	if err := errors.Join(failed...); err != nil {
+		return err
 	}
 	if err := unix.Rmdir(dir); err != nil && !errors.Is(err, unix.ENOENT) {
 		return fmt.Errorf("remove cgroup %s: %w", dir, err)

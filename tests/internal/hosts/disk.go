@@ -64,6 +64,7 @@ func (h *Host) prepareDisk() error {
 		"etc/hosts":                            "127.0.0.1 localhost\n::1 localhost\n" + h.Address + " " + h.Name + "\n",
 		"etc/fstab":                            "# none of the machine's disks\n",
 		"etc/resolv.conf":                      "# offline: no name servers\n",
+		"etc/tmpfiles.d/test-host.conf":        loopDevices(),
 		"etc/test-host":                        fmt.Sprintf(prepareScript, h.Address, h.Address6, gateway),
 		"etc/systemd/system/test-host.service": prepareUnit,
 		"etc/systemd/journald.conf.d/test-host.conf": "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n",

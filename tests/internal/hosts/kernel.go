@@ -10,7 +10,7 @@ import (
 
 // modules are those that hosts use. The machine loads them, because the root file system of a host
 // need not have the modules of the running kernel.
-var modules = []string{"overlay", "loop", "bridge", "veth", "vxlan", "nf_conntrack", "nf_tables", "wireguard"}
+var modules = []string{"overlay", "loop", "btrfs", "bridge", "veth", "vxlan", "nf_conntrack", "nf_tables", "wireguard"}
 
 // defaultIPv4 is a script that gives a network namespace the kernel's own defaults.
 const defaultIPv4 = `for file in ip_forward conf/all/route_localnet; do echo 0 >/proc/sys/net/ipv4/$file; done

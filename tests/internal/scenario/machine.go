@@ -8,9 +8,7 @@ import (
 // MountDisk mounts a new disk on dir and returns its device number, MAJOR:MINOR.
 func (s *Server) MountDisk(t *testing.T, dir, size string) string {
 	t.Helper()
-	return s.MustShell(t, fmt.Sprintf(`test -e /dev/loop-control || mknod /dev/loop-control c 10 237
-for i in $(seq 0 63); do test -e /dev/loop$i || mknod /dev/loop$i b 7 $i; done
-truncate -s %[2]s /var/lib/kubelet/disk
+	return s.MustShell(t, fmt.Sprintf(`truncate -s %[2]s /var/lib/kubelet/disk
 mkfs.ext4 -q -m 0 /var/lib/kubelet/disk
 (umask 077; mkdir -p %[1]s)
 mount -o loop /var/lib/kubelet/disk %[1]s
@@ -18,11 +16,11 @@ chmod 700 %[1]s
 mountpoint -d %[1]s`, dir, size))
 }
 
-// BackUpMachine writes what a backup of the machine has, without images, to an archive. kelp must
-// be stopped or paused.
+// BackUpMachine writes what a backup of the machine has, without images and other disks, to an archive.
+// kelp must be stopped or paused.
 func (s *Server) BackUpMachine(t *testing.T, archive string) {
 	t.Helper()
-	s.MustShell(t, "tar -C / --exclude=var/lib/kelp/agent/containerd --exclude=var/lib/kelp/bin --exclude=var/lib/kelp/images --exclude='*.tmp' -czf "+archive+" var/lib/kelp etc/kelp")
+	s.MustShell(t, "tar -C / --one-file-system --exclude=var/lib/kelp/agent/containerd --exclude=var/lib/kelp/bin --exclude=var/lib/kelp/images --exclude='*.tmp' -czf "+archive+" var/lib/kelp etc/kelp")
 }
 
 // RestoreMachine replaces the data and the configuration with an archive. kelp must be stopped.

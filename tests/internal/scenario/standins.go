@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/pgtest"
 )
 
 // StandIn is an image from Debian's packages that takes the place of an official one, because test
@@ -23,7 +24,7 @@ type StandIn struct {
 var (
 	WordPressImage = StandIn{Name: "docker.io/library/wordpress:7.1-apache", recipe: "wordpress"}
 	MariaDBImage   = StandIn{Name: "docker.io/library/mariadb:11.8", recipe: "mariadb"}
-	PostgresImage  = StandIn{Name: "docker.io/library/postgres:17", recipe: "postgres"}
+	PostgresImage  = StandIn{Name: pgtest.Image, recipe: "postgres"}
 	SQLiteImage    = StandIn{Name: "example.test/sqlite:3", recipe: "sqlite"}
 )
 
