@@ -91,7 +91,7 @@ test-main: check-hosts deps-test build ## run the main scenarios on test hosts, 
 	@$(SUITE) -tags=$(TAGS),e2e -short
 
 test-e2e: check-hosts deps-test build ## run all scenarios on test hosts, as root; for one of them: E2E=name
-	@scripts/deps browser
+	@scripts/deps ansible browser
 	@$(SUITE) -tags=$(TAGS),e2e -run='$(value E2E)'
 
 test-chaos: check-hosts deps-test build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
