@@ -87,6 +87,9 @@ source_text() {
 
 current=() # programs that this run built or found unchanged
 
+# recipe_of PROGRAM prints the path of the file with the module and the arguments that have built it.
+recipe_of() { echo "$build/recipes/${1#"$programs/"}"; }
+
 # program OUTPUT MODULE PACKAGE [LDFLAGS [ARGUMENT…]] builds a static program from a module
 # directory, with C if cgo=1 is set. For a program of kelp's own module, the array sources must
 # contain the directories of its packages. With tests=1, the program runs the tests of the package.
@@ -101,6 +104,7 @@ program() {
 		(cd "$modules/$module" && CGO_ENABLED=${cgo:-0} "$INSPECT" "$@" "$package")
 		return
 	fi
+	printf '%s\n' "$module" "${cgo:-0}" "$@" "$package" | install -D --mode=644 /dev/stdin "$(recipe_of "$output")"
 	print=$(fingerprint "$modules/$module/"{go.mod,go.sum} "$(cat "$modules/$module/"*.go 2>/dev/null)" \
 		${sources:+"$(source_text)"} \
 		"$package" "$ldflags" "${cgo:-0}" "$@")

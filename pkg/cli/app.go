@@ -49,7 +49,7 @@ func App() *cli.App {
 			group("Backup and Recovery Commands", snapshotCommand(), volumeCommand(), migrateCommand()),
 			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
-			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), manifestCommand(), packagingCommand(), versionCommand()),
+			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), licensesCommand(), manifestCommand(), packagingCommand(), versionCommand()),
 			[]*cli.Command{helpCommand()},
 		),
 		Action:                root,
