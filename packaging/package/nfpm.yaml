@@ -37,8 +37,10 @@ contents:
   - dst: /usr/share/doc/kelp
     type: dir
     file_info: {mode: 0o755}
-  - src: LICENSE
+  # Systems that leave out documentation still install a file with this name.
+  - src: ${LICENSES}
     dst: /usr/share/doc/kelp/copyright
+    expand: true
     file_info: {mode: 0o644}
 scripts:
   postinstall: packaging/package/postinstall.sh
