@@ -35,6 +35,9 @@ A server saves a snapshot first.
 A URL is that of a program, or of a directory made with "make dist". A .sha256 file or SHA256SUMS
 must be next to the program. The program can be compressed (.zst or .gz).
 
+A signed build of kelp also requires a .sig file that fits one of its keys. Use --public-key for
+another key, and --sha256 for an unsigned build.
+
 Examples:
   # Upgrade this machine
   kelp upgrade https://kelp.example/
@@ -50,8 +53,8 @@ Examples:
 			&cli.BoolFlag{Name: "cordon", Usage: "With --cluster, mark each node unschedulable during its upgrade", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "drain", Usage: "With --cluster, evict the pods of each node before its upgrade", DisableDefaultText: true},
 			durationFlag("timeout", machine.DefaultTimeout, "Roll back if the new version is not ready after this `DURATION`"),
-			&cli.StringFlag{Name: "sha256", Usage: "Expected `CHECKSUM` of the program, instead of that in the .sha256 file"},
-			&cli.StringFlag{Name: "public-key", Usage: "Verify the program's .sig file with the public key in `FILE` (PEM)"},
+			&cli.StringFlag{Name: "sha256", Usage: "Expected `CHECKSUM` of the program, instead of the .sha256 file and the keys of this build"},
+			&cli.StringFlag{Name: "public-key", Usage: "Verify the program's .sig file with the public key in `FILE` (PEM), instead of the keys of this build"},
 			outputFlag("table", "json"),
 		},
 		Subcommands: []*cli.Command{{

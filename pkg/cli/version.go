@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"errors"
 	"io"
 	"runtime"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/upgrade/machine"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -25,8 +27,14 @@ func versionCommand() *cli.Command {
 		Description: `Examples:
   # Print the versions as JSON
   kelp version -o json`,
-		Flags: []cli.Flag{outputFlag("text", "yaml", "json")},
+		Flags: []cli.Flag{
+			outputFlag("text", "yaml", "json"),
+			&cli.BoolFlag{Name: "public-keys", Usage: "Print the keys with which a signed build verifies upgrades (PEM)", DisableDefaultText: true},
+		},
 		Action: func(c *cli.Context) error {
+			if c.Bool("public-keys") {
+				return printPublicKeys(c)
+			}
 			versions := versionOutput{
 				Version: version.Version, Commit: version.Commit, Kubernetes: version.KubernetesVersion,
 				Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
@@ -41,4 +49,16 @@ func versionCommand() *cli.Command {
 			return err
 		},
 	}
+}
+
+func printPublicKeys(c *cli.Context) error {
+	if c.IsSet("output") {
+		return errors.New("--public-keys cannot be used with --output")
+	}
+	keys, err := machine.BuiltinKeys()
+	if err != nil {
+		return err
+	}
+	_, err = c.App.Writer.Write(keys)
+	return err
 }

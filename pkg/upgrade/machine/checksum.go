@@ -51,7 +51,7 @@ func expectedChecksum(ctx context.Context, client *http.Client, s source, r Requ
 		}
 		return strings.ToLower(r.SHA256), nil
 	}
-	if s.url != nil && s.url.Scheme != "https" && r.PublicKey == "" {
+	if s.url != nil && s.url.Scheme != "https" && !r.needsSignature() {
 		return "", fmt.Errorf("%w for %s: checksums from plain HTTP are not trusted; use HTTPS, --sha256 or --public-key", errNoChecksum, s)
 	}
 	own, all := s.withSuffix(".sha256"), s.sibling(sumsName)
@@ -82,6 +82,7 @@ func expectedChecksum(ctx context.Context, client *http.Client, s source, r Requ
 // Stage.
 func (u *Upgrade) Checksums(ctx context.Context, r Request, fetched string) (map[string]string, error) {
 	sums := map[string]string{runtime.GOARCH: fetched}
+	mayBeUnsigned := !r.needsSignature()
 	r.SHA256 = ""
 	for arch := range machines {
 		if arch == runtime.GOARCH {
@@ -96,7 +97,10 @@ func (u *Upgrade) Checksums(ctx context.Context, r Request, fetched string) (map
 			continue
 		}
 		if err == nil {
-			err = u.checkSignature(ctx, s, r.PublicKey, sum)
+			err = u.checkSignature(ctx, s, r, sum)
+		}
+		if mayBeUnsigned && errors.Is(err, errNotSigned) {
+			continue // the checksum of the request vouches for only one architecture
 		}
 		if err != nil {
 			return nil, err

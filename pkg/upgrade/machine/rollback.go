@@ -32,7 +32,7 @@ func (u *Upgrade) Rollback(ctx context.Context, timeout time.Duration) error {
 	if _, err := os.Stat(previous); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("no previous version to roll back to: %s does not exist", previous)
 	}
-	return u.Run(ctx, Request{Source: previous, Timeout: timeout})
+	return u.Run(ctx, Request{Source: previous, Timeout: timeout, ranBefore: true})
 }
 
 // Run upgrades this machine and waits for the result.

@@ -30,10 +30,12 @@ const DefaultTimeout = 5 * time.Minute
 type Request struct {
 	Source      string        // a file or a URL
 	SHA256      string        // the checksum of the program; by default that of a file next to it
-	PublicKey   string        // a file with the key that must have signed the program, if any
+	PublicKey   string        // a file with the keys that may sign the program; by default those of this build
 	Version     string        // the expected version, if any
 	RequestedBy string        // the UID of the Upgrade object, if any
 	Timeout     time.Duration // how long a start may take to become ready
+
+	ranBefore bool // the source is the previous binary of this machine, which has no .sig file
 }
 
 // Upgrade replaces the kelp that is running on this machine.
@@ -217,17 +219,5 @@ func (u *Upgrade) fetch(ctx context.Context, s source, r Request, path string) (
 	if want != "" && got != want {
 		return "", fmt.Errorf("checksum mismatch: %s has SHA-256 %s, want %s", s, got, want)
 	}
-	return got, u.checkSignature(ctx, s, r.PublicKey, got)
-}
-
-// checkSignature verifies the .sig file next to the program, if a public key is given.
-func (u *Upgrade) checkSignature(ctx context.Context, s source, publicKey, sum string) error {
-	if publicKey == "" {
-		return nil
-	}
-	signature, err := s.withSuffix(".sig").text(ctx, u.Client)
-	if err != nil {
-		return fmt.Errorf("read signature of %s: %w", s, err)
-	}
-	return verifySignature(publicKey, signature, sum)
+	return got, u.checkSignature(ctx, s, r, got)
 }
