@@ -165,11 +165,11 @@ critest: check-hosts deps-test build ## run the official tests of container runt
 	@go build -o .build/run-conformance ./tests/cmd/conformance
 	@exec .build/run-conformance -runtime -focus='$(FOCUS)'
 
-dist: build ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
+dist: deps ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
 	@scripts/deps dist
 	@scripts/dist
 
-publish: build ## sign the release files of a tag, and attach them to a draft on GitHub; see scripts/publish
+publish: deps ## sign the release files of a tag, and attach them to a draft on GitHub; see scripts/publish
 	@scripts/deps dist publish
 	@scripts/publish
 

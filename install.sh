@@ -20,13 +20,17 @@
 #	INSTALL_KELP_BIN_DIR      directory for the program, by default /usr/local/bin or, if that is
 #	                          read-only, /opt/bin
 #	INSTALL_KELP_VERSION      install from URL/VERSION/ instead of URL/
-#	INSTALL_KELP_CHANNEL      install the version in the file URL/channels/CHANNEL
+#	INSTALL_KELP_CHANNEL      install the version in the file URL/channels/CHANNEL; on a release page,
+#	                          stable is the latest release
 #	INSTALL_KELP_SHA256       expected checksum of the program, instead of the one at URL
 #	INSTALL_KELP_PUBLIC_KEY   file with the public key (PEM) that must have signed the program
 #	INSTALL_KELP_EXEC         arguments, as one string
 #	INSTALL_KELP_SKIP_START   true: do not start or restart kelp
 #	INSTALL_KELP_SKIP_ENABLE  true: do not start kelp at boot
 #	INSTALL_KELP_TIMEOUT      seconds to wait until kelp is ready, 300 by default
+#
+# The script of a signed build has its public keys, and verifies the signature with openssl.
+# INSTALL_KELP_PUBLIC_KEY or INSTALL_KELP_SHA256 takes the place of these keys.
 #
 # K3S_URL, K3S_TOKEN, INSTALL_K3S_EXEC and other variables of k3s work, too.
 #
@@ -38,6 +42,8 @@ umask 022
 
 # scripts/dist sets this to the URL that the script is served from.
 default_url=''
+# For a signed build, it sets this to the public keys: DER in base64, with spaces between them.
+default_keys=''
 
 bin=/usr/local/bin
 etc=/etc/kelp
@@ -230,24 +236,42 @@ read_only() {
 	LC_ALL=C touch -c -r "$1" "$1" 2>&1 | grep -q 'Read-only'
 }
 
+# is_release_page returns true if the URL is one of GitHub's for the files of releases.
+is_release_page() {
+	case $url/ in */releases/download/* | */releases/latest/download/) ;; *) return 1 ;; esac
+}
+
+# read_channel NAME sets version to that of a channel. A release page has no directory for channels,
+# but it knows its latest release.
+read_channel() {
+	channel=$url/channels/$1
+	if is_release_page; then
+		case $1 in stable | latest) ;; *) die "a release page has no channel $1: use stable, or set INSTALL_KELP_VERSION" ;; esac
+		channel=${url%/releases/*}/releases/latest/download/version
+	fi
+	fetch "$channel" "$work/channel"
+	version=$(LC_ALL=C tr -cd '!-~\n' <"$work/channel" | sed -n 1p) # without what editors add
+	[ -n "$version" ] || die "$channel does not contain a version"
+}
+
 # choose_source sets from to the URL of the files.
 choose_source() {
 	from=$url asked=${INSTALL_KELP_VERSION:-}
 	[ -z "${INSTALL_KELP_BIN:-}" ] || return 0
-	if unsafe "$url" && [ -z "${INSTALL_KELP_SHA256:-}${INSTALL_KELP_PUBLIC_KEY:-}" ]; then
+	if unsafe "$url" && [ -z "${INSTALL_KELP_SHA256:-}${INSTALL_KELP_PUBLIC_KEY:-}$default_keys" ]; then
 		die "$url is plain HTTP, where an attacker can change the program and its checksum: use HTTPS, or set INSTALL_KELP_SHA256 or INSTALL_KELP_PUBLIC_KEY"
 	fi
 	[ -n "$from" ] || die "no source: set INSTALL_KELP_URL to the URL of a directory made with make dist, or INSTALL_KELP_BIN to a kelp program"
 	version=${INSTALL_KELP_VERSION:-}
 	if [ -z "$version" ] && [ -n "${INSTALL_KELP_CHANNEL:-}" ]; then
-		fetch "$from/channels/$INSTALL_KELP_CHANNEL" "$work/channel"
-		read -r version <"$work/channel" || true # fails without a newline
+		read_channel "$INSTALL_KELP_CHANNEL"
 	fi
 	case $version in
 	'') return ;;
 	*[!A-Za-z0-9.+_-]*) die "\"$version\" is not a version" ;;
 	esac
 	asked=$version
+	if is_release_page; then from=${url%/releases/*}/releases/download; fi
 	from=$from/$(echo "$version" | sed 's/+/%2B/g')
 }
 
@@ -309,18 +333,43 @@ get_program() {
 	esac
 }
 
+# choose_keys sets keys to the public keys of which one must have signed the program, if any.
+choose_keys() {
+	keys=
+	if [ -n "${INSTALL_KELP_PUBLIC_KEY:-}" ]; then
+		[ -r "$INSTALL_KELP_PUBLIC_KEY" ] || die "INSTALL_KELP_PUBLIC_KEY does not name a file"
+		keys=$(LC_ALL=C tr -cd 'A-Za-z0-9+/=-' <"$INSTALL_KELP_PUBLIC_KEY" | grep -o 'BEGINPUBLICKEY-----[^-]*' | sed 's/.*-//')
+		[ -n "$keys" ] || die "$INSTALL_KELP_PUBLIC_KEY is not a PEM file with a PUBLIC KEY"
+		return
+	fi
+	[ -n "$default_keys" ] || return 0
+	[ -z "${INSTALL_KELP_SHA256:-}" ] || return 0 # the user has chosen exactly this program
+	[ "$kelp" != "$bin/kelp" ] || return 0        # it is installed already
+	# A join or a recovery uses the binary of another machine, which has no .sig file.
+	if [ -n "$file" ] && [ ! -e "$program.sig" ] && [ ! -e "$bin/kelp" ]; then
+		info "$program.sig does not exist: installing your file without a check of its signature"
+		return
+	fi
+	keys=$default_keys
+}
+
 check_signature() {
-	key=${INSTALL_KELP_PUBLIC_KEY:-}
-	[ -n "$key" ] || return 0
+	choose_keys
+	[ -n "$keys" ] || return 0
 	command -v openssl >/dev/null || die "openssl is required to verify the signature: install it"
 	signature=$work/sig
+	unsigned="for an unsigned build of your own, set only INSTALL_KELP_SHA256 to its checksum"
 	if [ -n "$file" ]; then
-		cp "$program.sig" "$signature" || die "$program.sig does not exist"
+		cp "$program.sig" "$signature" 2>/dev/null || die "$program.sig does not exist: copy it from the release; $unsigned"
 	else
-		fetch "$program.sig" "$signature"
+		(fetch "$program.sig" "$signature") || die "cannot verify $program without its signature; $unsigned"
 	fi
-	openssl dgst -sha256 -verify "$key" -signature "$signature" "$kelp" >/dev/null 2>&1 ||
-		die "$program is not signed by the key in $key"
+	for key in $keys; do
+		echo "$key" | openssl base64 -d -A >"$work/key"
+		if openssl dgst -sha256 -keyform DER -verify "$work/key" -signature "$signature" "$kelp" >/dev/null 2>&1; then return; fi
+	done
+	[ -z "${INSTALL_KELP_PUBLIC_KEY:-}" ] || die "$program is not signed by the key in $INSTALL_KELP_PUBLIC_KEY"
+	die "$program is not signed by a key of this script: it was altered, or needs another key in INSTALL_KELP_PUBLIC_KEY"
 }
 
 # next FILE and old FILE print the names of its new version and its backup.

@@ -94,13 +94,16 @@ func StartFileServer(t *testing.T) *FileServer {
 	return s
 }
 
-// makeDist writes the release files to dir, signed with a new key, whose public part is key.pub.
+// makeDist writes the release files to dir, and signs the binary with a new key, whose public part is
+// key.pub. The build does not carry that key, which would take another link of the binary.
+// TestPublishedReleases tests builds that do.
 func makeDist(ctx context.Context, dir string) error {
 	key := dir + ".key"
-	variables := []string{"ARCHS=" + runtime.GOARCH, "DIST=" + dir, "DIST_URL=http://" + distAddress, "SIGNING_KEY=" + key, "LEVEL=1"}
+	variables := []string{"ARCHS=" + runtime.GOARCH, "DIST=" + dir, "DIST_URL=http://" + distAddress, "LEVEL=1"}
 	for _, args := range [][]string{
 		{"openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key},
 		{"make", "--no-print-directory", "dist"},
+		{"openssl", "dgst", "-sha256", "-sign", key, "-out", filepath.Join(dir, "kelp-"+runtime.GOARCH+".sig"), "bin/kelp"},
 		{"openssl", "ec", "-in", key, "-pubout", "-out", filepath.Join(dir, "key.pub")},
 	} {
 		if err := inCheckout(ctx, variables, args...); err != nil {
