@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: check-hosts deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -43,7 +43,7 @@ run: build ## start a cluster on this machine
 # The steps of the three tiers. Each test is run by one of them, which tests/rules checks.
 TEST_STEPS := test-unit test-main
 FULL_STEPS := lint test-unit-all test-hosts test-e2e test-vm test-race test-fuzz
-RELEASE_STEPS := test-upgrades test-addons test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
+RELEASE_STEPS := test-publish test-upgrades test-addons test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
 
 # In a tier, a unit test that lacks a tool fails instead of skipping.
 TIER := KELP_TEST_STRICT=1 scripts/steps
@@ -54,7 +54,7 @@ test: check-hosts deps-test build ## run the unit tests and the main scenarios; 
 test-full: check-hosts deps-test build ## run lint, all unit tests and scenarios, virtual machines, the race detector and fuzzing; for some steps: ONLY=names
 	@REPEAT=1 $(TIER) $(or $(ONLY),$(FULL_STEPS))
 
-test-release: check-hosts deps-test build ## run upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
+test-release: check-hosts deps-test build ## run the rehearsal of a release, upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
 	@$(TIER) $(or $(ONLY),$(RELEASE_STEPS))
 
 test-quick: check-hosts deps-test build ## run lint, the unit tests and a failover test with three servers
@@ -124,6 +124,9 @@ UPGRADES ?= TestRelease
 
 test-upgrades: check-hosts deps-test build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=2h -run='$(value UPGRADES)'
+
+test-publish: check-hosts deps-test build ## publish the last commit as two signed releases on a local server; install, upgrade and roll back
+	@$(SUITE) -tags=$(TAGS),e2e,release -run=TestPublishedReleases
 
 test-addons: check-hosts deps-test build ## run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=1h -run=TestRealAddons
