@@ -101,6 +101,7 @@ var k3sDisabled = map[string]struct {
 	"rke2-metrics-server": {"metrics-server", "read as metrics-server"},
 	"traefik-crd":         {"", "kelp does not include Traefik"},
 	"rke2-traefik-crd":    {"", "kelp does not include Traefik"},
+	"gateway-api-crd":     {"", "kelp has its own definitions of the Gateway API; to remove them, disable gateway-api"},
 	"ccm":                 {"", "kelp does not include a cloud controller manager"},
 	"rolebindings":        {"", "kelp does not include this component"},
 }

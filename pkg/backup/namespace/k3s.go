@@ -1,6 +1,7 @@
 package namespace
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ var (
 	// k3sManifests are the names of the Addons that k3s ships.
 	k3sManifests = []string{
 		"ccm", "coredns", "local-storage", "rolebindings", "runtimes", "traefik", "aggregated-metrics-reader", "auth-delegator",
-		"auth-reader", "metrics-apiservice", "metrics-server-deployment", "metrics-server-service", "resource-reader",
+		"auth-reader", "metrics-apiservice", "metrics-server-deployment", "metrics-server-service", "resource-reader", "gateway-api-crd",
 	}
 	// k3sObjects are what k3s creates without a manifest.
 	k3sObjects = []string{"secrets/kube-system/k3s-serving", "configmaps/kube-system/cluster-dns", "serviceaccounts/kube-system/svclb"}
@@ -64,8 +65,24 @@ func (it *item) isInK3sManifest() bool {
 	return slices.Contains(k3sManifests, it.GetAnnotations()["objectset.rio.cattle.io/owner-name"])
 }
 
-// isK3sRelease tells the Traefik of k3s from one that the user has installed.
+// isK3sRelease tells a chart of k3s, such as Traefik, from one that the user has installed.
 func (x index) isK3sRelease(namespace, name string) bool {
 	chart := x.byRef[objects.Ref{Group: "helm.cattle.io", Resource: "helmcharts", Namespace: namespace, Name: name}]
 	return chart != nil && chart.isInK3sManifest()
+}
+
+// k3sUpgradeImage matches the image that upgrades k3s, in any registry and with any tag.
+var k3sUpgradeImage = regexp.MustCompile(`(^|/)k3s-upgrade($|[:@])`)
+
+// upgradesK3s reports whether an object is a Plan of system-upgrade-controller for k3s, or a Job of one.
+// Such a Job cordons its node, fails without k3s, and leaves the node cordoned.
+func (x index) upgradesK3s(it *item) bool {
+	plan := it
+	if name := it.GetLabels()["upgrade.cattle.io/plan"]; name != "" {
+		plan = x.byRef[objects.Ref{Group: "upgrade.cattle.io", Resource: "plans", Namespace: it.Namespace, Name: name}]
+	}
+	if plan == nil || !plan.is("plans.upgrade.cattle.io") {
+		return false
+	}
+	return k3sUpgradeImage.MatchString(field[string](plan.saved(), "spec", "upgrade", "image"))
 }

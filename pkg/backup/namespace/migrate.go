@@ -38,6 +38,9 @@ func selectExported(all []objects.Object) (list []*item, x index) {
 		case x.byOwners(it, x.isOfK3s):
 			it.end(Skipped, "it is part of k3s")
 			list = append(list, it)
+		case x.byOwners(it, x.upgradesK3s):
+			it.end(Skipped, "it upgrades k3s, and would cordon the nodes; use kelp upgrade --cluster")
+			list = append(list, it)
 		default:
 			x.adapt(it)
 			list = append(list, it)
