@@ -67,7 +67,7 @@ var k3sSettings = map[string]k3sSetting{
 	"nonroot-devices":                   unsupported(containerdDrop),
 	"docker":                            unsupported("kelp has no cri-dockerd; remove the setting, or set container-runtime-endpoint"),
 	"rootless":                          unsupported("kelp requires root; remove the setting"),
-	"selinux":                           unsupported("kelp does not label containers; remove the setting, and label volumes with chcon"),
+	"selinux":                           unsupported("kelp does not label containers, so SELinux does not confine pods; remove the setting"),
 	"embedded-registry":                 unsupported("kelp has no registry mirror; use image archives, or a mirror in registries.yaml"),
 	"disable-default-registry-endpoint": unsupported("kelp always tries the registry itself after its mirrors; block it in the firewall"),
 	"disable-apiserver-lb":              unsupported("kelp always uses its load balancer; remove the setting"),

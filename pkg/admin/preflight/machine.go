@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/inotify"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -136,12 +135,12 @@ func observeSecurity(root string) Security {
 	}
 }
 
-func checkSecurity(cfg config.Config, s Security) []Finding {
+func checkSecurity(s Security) []Finding {
 	const check = "security modules"
 	switch {
 	case s.SELinux:
-		return []Finding{warning(check, "SELinux is enforcing, but kelp does not label containers: access to files may be denied",
-			"check ausearch -m avc -ts recent; install container-selinux, label volumes with chcon -Rt container_file_t, and run semanage fcontext -a -t container_var_lib_t '"+cfg.DataDir+"(/.*)?' && restorecon -R "+cfg.DataDir+"; kelp is not tested with SELinux")}
+		return []Finding{warning(check, "SELinux is enforcing, but kelp does not label containers: it does not confine pods, and seLinuxOptions have no effect",
+			"restrict pods with Pod Security Admission and seccomp; kelp is not tested with SELinux")}
 	case s.AppArmor && !s.Parser:
 		return []Finding{warning(check, "AppArmor is enabled, but apparmor_parser is missing: containers run without a profile", "install the package apparmor")}
 	case s.AppArmor:

@@ -61,15 +61,14 @@ func TestObserveMachine(t *testing.T) {
 
 func TestCheckSecurity(t *testing.T) {
 	t.Parallel()
-	cfg := config.Default()
 	for want, s := range map[string]Security{
 		"neither SELinux nor AppArmor is active":                               {},
-		"SELinux is enforcing, but kelp does not label containers":             {SELinux: true, AppArmor: true},
+		"it does not confine pods":                                             {SELinux: true, AppArmor: true},
 		"AppArmor is enabled, but apparmor_parser is missing":                  {AppArmor: true},
 		"AppArmor is enabled, and containers get the default profile":          {AppArmor: true, Parser: true},
 		"apparmor_parser is missing: containers run without a profile: instal": {AppArmor: true},
 	} {
-		found := checkSecurity(cfg, s)
+		found := checkSecurity(s)
 		if got := texts(found, Warning) + texts(found, Good); !strings.Contains(got, want) {
 			t.Errorf("%+v: got %q, want %q", s, got, want)
 		}

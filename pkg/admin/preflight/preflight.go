@@ -97,7 +97,7 @@ func Inspect(cfg config.Config, role Role) Report {
 			add(checkPacketFilters(observePacketFilters())...)
 		}
 		add(checkKernelBuild(observeKernelBuild("/"))...)
-		add(checkSecurity(cfg, observeSecurity("/"))...)
+		add(checkSecurity(observeSecurity("/"))...)
 	}
 	add(checkSoftware(cfg, observeSoftware("/proc"))...)
 	add(inspectFirewall(cfg)...)
