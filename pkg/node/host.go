@@ -80,7 +80,7 @@ func modules(b config.NetworkBackend) []string {
 }
 
 func loadModules(ctx context.Context, b config.NetworkBackend) {
-	args := append([]string{"--all", "--quiet"}, modules(b)...)
+	args := append([]string{"-a", "-q"}, modules(b)...) // BusyBox has no long options
 	if _, err := child.Output(ctx, "modprobe", args...); err != nil {
 		log.G(ctx).WithError(err).Debug("failed to load some kernel modules")
 	}

@@ -89,7 +89,7 @@ func hasFilesystem(list, name string) bool {
 
 // loadModule loads a kernel module and reports whether that succeeded.
 func loadModule(module string) bool {
-	return exec.Command("modprobe", "--quiet", module).Run() == nil
+	return exec.Command("modprobe", "-q", module).Run() == nil // BusyBox has no long options
 }
 
 func checkKernel(cfg config.Config, k Kernel) []Finding {
