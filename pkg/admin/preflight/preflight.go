@@ -98,6 +98,7 @@ func Inspect(cfg config.Config, role Role) Report {
 		}
 		add(checkKernelBuild(observeKernelBuild("/"))...)
 		add(checkSecurity(observeSecurity("/"))...)
+		add(checkShutdown(observeSystemd())...)
 	}
 	add(checkSoftware(cfg, observeSoftware("/proc"))...)
 	add(inspectFirewall(cfg)...)
