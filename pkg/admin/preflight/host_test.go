@@ -103,6 +103,7 @@ func TestCheckCgroups(t *testing.T) {
 	}{
 		"v2":              {Cgroups{Unified: true, Controllers: strings.Fields("cpuset cpu io memory hugetlb pids")}, Good, "cgroup v2 with cpu, cpuset, memory, pids"},
 		"v1":              {Cgroups{Controllers: mountedControllers(v1)}, Warning, "cgroup v1 is deprecated"},
+		"Raspberry Pi":    {Cgroups{Unified: true, BootFile: "/boot/firmware/cmdline.txt"}, Error, "cgroup_memory=1/' /boot/firmware/cmdline.txt"},
 		"no memory":       {Cgroups{Unified: true, Controllers: strings.Fields("cpuset cpu pids")}, Error, "missing cgroup controllers: memory: add cgroup_enable=memory"},
 		"none":            {Cgroups{}, Error, "missing cgroup controllers: cpu, cpuset, memory, pids"},
 		"v1, one missing": {Cgroups{Controllers: mountedControllers(strings.ReplaceAll(v1, "rw,cpuset", "rw,blkio"))}, Error, "missing cgroup controllers: cpuset: mount /sys/fs/cgroup"},
