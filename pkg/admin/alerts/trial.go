@@ -54,7 +54,7 @@ func (s *Sender) try(ctx context.Context) (t trial) {
 		} else if err := request(ctx, address, m); err != nil {
 			t.Errors = append(t.Errors, fmt.Sprintf("%s: send %s: %v", setting, what, err))
 		} else {
-			t.Lines = append(t.Lines, setting+": the receiver accepted "+what)
+			t.Lines = append(t.Lines, setting+": the receiver accepted "+what+"; check that it has arrived")
 		}
 	}
 	settings, _, _ := s.settings.Peek()
