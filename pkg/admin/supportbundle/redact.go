@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/backup/s3keys"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -143,6 +144,9 @@ func localSecrets(cfg config.Config) []string {
 				secrets = append(secrets, password)
 			}
 		}
+	}
+	if keys, err := s3keys.Read(cfg.S3.CredentialsFile); err == nil {
+		secrets = append(secrets, keys.Secret, keys.Session)
 	}
 	for _, from := range []string{cfg.Datastore.Endpoint, cfg.S3.Proxy} {
 		for _, m := range userinfo.FindAllStringSubmatch(from, -1) {
