@@ -19,6 +19,7 @@ import (
 
 	"github.com/containerd/log"
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -71,7 +72,11 @@ func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Inte
 		return nil, err
 	}
 	host, plain := strings.CutPrefix(cfg.Endpoint, "http://")
-	client, err := minio.New(strings.TrimPrefix(host, "https://"), &minio.Options{
+	host = strings.TrimPrefix(host, "https://")
+	if cfg.Region == config.Default().S3.Region { // minio-go would replace a regional endpoint of AWS
+		cfg.Region = cmp.Or(s3utils.GetRegionFromURL(url.URL{Host: host}), cfg.Region)
+	}
+	client, err := minio.New(host, &minio.Options{
 		Creds: keys, Secure: !plain, Region: cfg.Region, Transport: transport, MaxRetries: maxAttempts,
 	})
 	if err != nil {
