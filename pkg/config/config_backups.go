@@ -33,7 +33,7 @@ type Snapshots struct {
 	Name string `yaml:"name" flag:"snapshot-name" alias:"etcd-snapshot-name" scope:"cluster" change:"live"`
 
 	// Directory for snapshots (default: server/snapshots in the data directory).
-	Dir string `yaml:"dir" flag:"snapshot-dir" alias:"etcd-snapshot-dir" scope:"node" change:"restart"`
+	Dir string `yaml:"dir" flag:"snapshot-dir" alias:"etcd-snapshot-dir" scope:"node" change:"live"`
 
 	// Compress snapshots with zstd.
 	Compress bool `yaml:"compress" flag:"snapshot-compress" alias:"etcd-snapshot-compress" scope:"cluster" change:"live"`
@@ -54,47 +54,47 @@ type Volumes struct {
 // S3 configures the upload of snapshots.
 type S3 struct {
 	// Existing bucket to upload snapshots to.
-	Bucket string `yaml:"bucket" flag:"s3-bucket" alias:"etcd-s3-bucket" scope:"cluster" change:"restart"`
+	Bucket string `yaml:"bucket" flag:"s3-bucket" alias:"etcd-s3-bucket" scope:"cluster" change:"live"`
 
 	// Folder for snapshots in the bucket.
-	Folder string `yaml:"folder" flag:"s3-folder" alias:"etcd-s3-folder" scope:"cluster" change:"restart"`
+	Folder string `yaml:"folder" flag:"s3-folder" alias:"etcd-s3-folder" scope:"cluster" change:"live"`
 
 	// S3 endpoint, as HOST[:PORT]. Prefix with http:// to disable TLS.
-	Endpoint string `yaml:"endpoint" flag:"s3-endpoint" alias:"etcd-s3-endpoint" scope:"cluster" change:"restart"`
+	Endpoint string `yaml:"endpoint" flag:"s3-endpoint" alias:"etcd-s3-endpoint" scope:"cluster" change:"live"`
 
 	// Region of the bucket.
-	Region string `yaml:"region" flag:"s3-region" alias:"etcd-s3-region" scope:"cluster" change:"restart"`
+	Region string `yaml:"region" flag:"s3-region" alias:"etcd-s3-region" scope:"cluster" change:"live"`
 
 	// Secret in kube-system with the credentials: accessKey and secretKey, or the keys of k3s.
-	AuthFrom string `yaml:"authFrom" flag:"s3-auth-from" alias:"etcd-s3-config-secret" scope:"cluster" change:"restart"`
+	AuthFrom string `yaml:"authFrom" flag:"s3-auth-from" alias:"etcd-s3-config-secret" scope:"cluster" change:"live"`
 
 	// AWS credentials file. Unlike a Secret, it also works for a restore on a new machine.
-	CredentialsFile string `yaml:"credentialsFile" flag:"s3-credentials-file" scope:"node" change:"restart"`
+	CredentialsFile string `yaml:"credentialsFile" flag:"s3-credentials-file" scope:"node" change:"live"`
 
 	// Access key ID, if it is in no file or Secret.
-	AccessKey string `yaml:"accessKey" flag:"s3-access-key" alias:"etcd-s3-access-key" scope:"node" change:"restart" secret:"true"`
+	AccessKey string `yaml:"accessKey" flag:"s3-access-key" alias:"etcd-s3-access-key" scope:"node" change:"live" secret:"true"`
 
 	// Secret access key, if it is in no file or Secret.
-	SecretKey string `yaml:"secretKey" flag:"s3-secret-key" alias:"etcd-s3-secret-key" scope:"node" change:"restart" secret:"true"`
+	SecretKey string `yaml:"secretKey" flag:"s3-secret-key" alias:"etcd-s3-secret-key" scope:"node" change:"live" secret:"true"`
 
 	// Session token of temporary credentials.
-	SessionToken string `yaml:"sessionToken" flag:"s3-session-token" alias:"etcd-s3-session-token" scope:"node" change:"restart" secret:"true"`
+	SessionToken string `yaml:"sessionToken" flag:"s3-session-token" alias:"etcd-s3-session-token" scope:"node" change:"live" secret:"true"`
 
 	// Get credentials from the metadata service of the EC2 instance, if no others are set.
-	InstanceRole bool `yaml:"instanceRole" flag:"s3-instance-role" scope:"cluster" change:"restart"`
+	InstanceRole bool `yaml:"instanceRole" flag:"s3-instance-role" scope:"cluster" change:"live"`
 
 	// Do not verify the certificate of the S3 endpoint.
-	SkipTLSVerify bool `yaml:"skipTLSVerify" flag:"s3-skip-tls-verify" alias:"etcd-s3-skip-ssl-verify" scope:"cluster" change:"restart"`
+	SkipTLSVerify bool `yaml:"skipTLSVerify" flag:"s3-skip-tls-verify" alias:"etcd-s3-skip-ssl-verify" scope:"cluster" change:"live"`
 
 	// CA certificate of the S3 endpoint (default: the system's CAs).
-	CAFile string `yaml:"caFile" flag:"s3-ca-file" alias:"etcd-s3-endpoint-ca" scope:"node" change:"restart"`
+	CAFile string `yaml:"caFile" flag:"s3-ca-file" alias:"etcd-s3-endpoint-ca" scope:"node" change:"live"`
 
 	// URL of a proxy for the S3 endpoint.
-	Proxy string `yaml:"proxy" flag:"s3-proxy" alias:"etcd-s3-proxy" scope:"cluster" change:"restart"`
+	Proxy string `yaml:"proxy" flag:"s3-proxy" alias:"etcd-s3-proxy" scope:"cluster" change:"live"`
 
 	// Number of scheduled snapshots per server to keep in the bucket, 0 for all.
-	Retain int `yaml:"retain" flag:"s3-retention" alias:"etcd-s3-retention" scope:"cluster" change:"restart"`
+	Retain int `yaml:"retain" flag:"s3-retention" alias:"etcd-s3-retention" scope:"cluster" change:"live"`
 
 	// Timeout for uploading a snapshot.
-	Timeout Duration `yaml:"timeout" flag:"s3-timeout" alias:"etcd-s3-timeout" scope:"cluster" change:"restart"`
+	Timeout Duration `yaml:"timeout" flag:"s3-timeout" alias:"etcd-s3-timeout" scope:"cluster" change:"live"`
 }

@@ -144,10 +144,10 @@ func snapshotComponents(s *subsystems) []supervisor.Component {
 	if s.config.Snapshots.EveryServer {
 		list = append(list, snapshotSchedule(s))
 	}
-	if s.config.S3.Enabled() {
-		list = append(list, supervisor.Component{Name: names.SnapshotUpload, After: []string{names.APIServer}, Run: s.snapshots.Upload, Ready: s.snapshots.UploadError})
-	}
-	return list
+	return append(list, supervisor.Component{
+		Name: names.SnapshotUpload, After: []string{names.APIServer},
+		Run: s.snapshots.Upload, Ready: s.snapshots.UploadError, Enabled: s.uploads,
+	})
 }
 
 func snapshotSchedule(s *subsystems) supervisor.Component {

@@ -26,7 +26,7 @@ func TestDrillIgnoresSettingsThatLeadToTheOriginal(t *testing.T) {
 	runs := func(name string) bool {
 		return slices.ContainsFunc(components(s), func(c supervisor.Component) bool { return c.Name == name })
 	}
-	if s.announcer.Enabled.On() || s.scheduledSnapshots.On() || runs(names.SnapshotUpload) || !runs(names.Drill) {
+	if s.announcer.Enabled.On() || s.scheduledSnapshots.On() || s.uploads.On() || !runs(names.Drill) {
 		t.Error("the drill has floating addresses, scheduled snapshots or uploads, or no firewall")
 	}
 	var applied config.Config

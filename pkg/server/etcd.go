@@ -28,8 +28,9 @@ const leaseTimeout = 10 * time.Second
 // addServer returns a function that prepares the cluster for another server. With SQLite it
 // restarts this server, which then migrates its data to etcd. With etcd it starts the leader
 // election. Until the cluster is prepared, the function returns a temporary registry.RejectedError.
-func addServer(cfg config.Config, candidate *election.Candidate, restart func()) func(context.Context) error {
+func addServer(current func() config.Config, candidate *election.Candidate, restart func()) func(context.Context) error {
 	return func(ctx context.Context) error {
+		cfg := current()
 		if datastore.Kind(cfg) != config.DatastoreSQLite {
 			ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 			defer cancel()

@@ -1,12 +1,24 @@
 package server
 
 import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/opencontainers/go-digest"
+
 	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 )
 
-// imageBackup returns where a server gets the imported images that no server has, or nil. A drill reads
-// the bucket of the original.
+// imageBackup returns where a server gets the imported images that no server has. A drill reads the
+// bucket of the original.
 func imageBackup(s *subsystems) imagestore.Opener {
-	return restore.ImageSource(s.config.Paths(), s.configured.S3, s.connect)
+	return func(ctx context.Context, blob digest.Digest) (io.ReadCloser, error) {
+		open := restore.ImageSource(s.config.Paths(), s.backupConfig().S3, s.connect)
+		if open == nil {
+			return nil, errors.New("no bucket is configured")
+		}
+		return open(ctx, blob)
+	}
 }

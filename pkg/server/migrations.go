@@ -26,7 +26,7 @@ func afterMigrations(s *subsystems, list []supervisor.Component) []supervisor.Co
 			if s.onTrial {
 				return nil // kelp upgrade has saved one
 			}
-			return save.ForPrevious(ctx, save.SourceOf(s.config), format)
+			return save.ForPrevious(ctx, save.SourceOf(s.writingConfig()), format)
 		},
 	}
 	return append(list,

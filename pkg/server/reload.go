@@ -14,12 +14,6 @@ import (
 	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
 )
 
-// snapshotSettings are the settings of snapshots that change without a restart.
-var snapshotSettings = []string{
-	"snapshots.schedule", "snapshots.jitter", "snapshots.retain", "snapshots.maxAge", "snapshots.name", "snapshots.compress",
-	"snapshots.volumes", "snapshots.keepDaily", "snapshots.keepWeekly", "snapshots.keepMonthly", "snapshots.checkDataEvery",
-}
-
 // siteSettings are the settings that apply to all sites.
 var siteSettings = []string{"gateway.redirectToHTTPS", "gateway.defaultCertificate", "gateway.allowCrossNamespace"}
 
@@ -41,9 +35,9 @@ const disable = "components.disable"
 // appliers returns the functions that apply changed settings without a restart.
 func appliers(s *subsystems) []reload.Applier {
 	list := append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"snapshots.disable", "alerts.format", disable, volumenode.KeepSetting}, snapshotSettings, siteSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"alerts.format", disable, volumenode.KeepSetting}, backupSettings(), siteSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile", "gateway.acme.dns.hook"}, acmeSettings...), Apply: s.websites.Apply},
-		reload.Applier{Name: names.Snapshots, Settings: snapshotSettings, Apply: s.snapshots.Apply},
+		reload.Applier{Name: names.Snapshots, Settings: backupSettings(), Apply: s.applySnapshots},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumenode.KeepSetting}, Apply: s.volumes.trash.Apply},
 		reload.Applier{Name: names.Alerts, Settings: []string{"alerts.webhook", "alerts.heartbeat", "alerts.format"}, Apply: s.alerts.secrets.Apply},
@@ -67,7 +61,8 @@ func (s *subsystems) newSwitch(name, setting string, enabled func(config.Config)
 
 func newReloader(s *subsystems) *reload.Reloader {
 	return reload.New(reload.Options{
-		Source: s.source, Running: s.configured, WatchFiles: []string{s.config.Paths().ClusterFile}, Appliers: s.withEffective(appliers(s)), Restart: s.restart,
+		Source: s.source, Running: s.configured, WatchFiles: []string{s.config.Paths().ClusterFile}, Restart: s.restart,
+		Appliers: append(s.withEffective(appliers(s)), backupConfigApplier(s)),
 		// A setting that needs a restart may repair a failed component.
 		RestartNow: func() bool {
 			return slices.ContainsFunc(s.snapshot().Components, func(c supervisor.Status) bool { return c.State == supervisor.Failing })

@@ -70,6 +70,8 @@ type subsystems struct {
 	maintenance  *maintenance.Manager
 	documents    *state.Store
 	snapshots    *save.Scheduler
+	backups      latest.Value[config.Config] // see backupConfig
+	uploads      *toggle.Switch
 	volumes      volumeBackups
 
 	election   *election.Candidate
@@ -122,13 +124,15 @@ func newSubsystems(opts options) (*subsystems, error) {
 	})
 	s.documents = state.OpenAt(cfg, s.datastore)
 	s.snapshots = save.NewScheduler(cfg, s.kubeconfig, opts.source.File)
+	s.backups.Set(configured)
+	s.uploads = toggle.New(cfg.S3.Enabled())
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
 	s.prober = newProber(s)
 	s.machines = registry.NewController(cfg, s.documents)
 	s.join = join.NewServer(join.Options{
 		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines, Nodes: s.nodes,
-		AddServer: addServer(cfg, s.election, s.restart), Signed: recordRenewal(cfg, s.documents), Responds: s.responds,
+		AddServer: addServer(s.writingConfig, s.election, s.restart), Signed: recordRenewal(cfg, s.documents), Responds: s.responds,
 		Displace: newEphemeral(s).Displace, InstallScript: kelp.InstallScript,
 		Generation: func() (fencing.Generation, error) { return datastore.Generation(cfg) },
 		Superseded: func(ctx context.Context, newer fencing.Known) error {

@@ -32,7 +32,7 @@ type volumeBackups struct {
 
 func newVolumeBackups(s *subsystems) volumeBackups {
 	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
-		return store.VolumeBucket(ctx, s.configured.S3, s.connect)
+		return store.VolumeBucket(ctx, s.backupConfig().S3, s.connect)
 	})
 	catalogs := catalog.New(s.config.Paths(), s.documents, stores)
 	stores.SyncCatalog, stores.Spool = catalogs.Sync, s.config.DataDir
@@ -66,7 +66,7 @@ func volumeJobs(s *subsystems) []supervisor.Component {
 			err := leader.Recover(ctx, s.config, s.documents, leader.Storage{
 				Stores: s.volumes.stores, Catalogs: s.volumes.catalogs,
 				Destination: func(ctx context.Context) (volumes.Location, error) {
-					return store.OwnerOf(s.configured).VolumeLocation(ctx, s.connect)
+					return store.OwnerOf(s.backupConfig()).VolumeLocation(ctx, s.connect)
 				},
 			})
 			if err == nil {
@@ -81,7 +81,7 @@ func volumeOperations(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.VolumeOperations, After: []string{names.APIServer},
 		Run: func(ctx context.Context) error {
-			return leader.Run(ctx, s.config, leader.Options{Documents: s.documents, Nodes: s.nodes, Settings: s.snapshots.Settings, Failover: volumeFailover(s)})
+			return leader.Run(ctx, s.writingConfig(), leader.Options{Documents: s.documents, Nodes: s.nodes, Settings: s.snapshots.Settings, Failover: volumeFailover(s)})
 		},
 	}}
 }

@@ -66,7 +66,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 // firstDue returns when the first snapshot after a start is due: soon if one was missed.
 func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 	now, last, incomplete := s.now(), time.Time{}, false
-	list, _ := s.dir.List() // saving a snapshot reports the error
+	list, _ := s.source().Dir.List() // saving a snapshot reports the error
 	for _, e := range list {
 		if e.Reason == store.Scheduled && e.Created.Before(now) {
 			last, incomplete = e.Created, e.LacksVolumes()

@@ -33,7 +33,6 @@ const (
 type Scheduler struct {
 	current    *latest.Value[Source]
 	kubeconfig string
-	dir        store.Dir
 	now        func() time.Time
 	save       func(context.Context, Source, Request) (store.Entry, error)
 	// These announce new settings.
@@ -55,13 +54,13 @@ type Scheduler struct {
 func NewScheduler(cfg config.Config, kubeconfig, configFile string) *Scheduler {
 	from := SourceOf(cfg)
 	from.ConfigFile = configFile
-	return &Scheduler{current: latest.Of(from), kubeconfig: kubeconfig, dir: from.Dir, now: time.Now, save: Live, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
+	return &Scheduler{current: latest.Of(from), kubeconfig: kubeconfig, now: time.Now, save: Live, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
 }
 
-// Apply changes the configuration, except for the directory.
+// Apply changes the configuration.
 func (s *Scheduler) Apply(_ context.Context, cfg config.Config) error {
 	from := SourceOf(cfg)
-	from.Dir, from.ConfigFile = s.dir, s.source().ConfigFile
+	from.ConfigFile = s.source().ConfigFile
 	s.current.Set(from)
 	s.wakeSync.Send()
 	s.wakeRun.Send()
@@ -84,18 +83,19 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 	var backups forgetter
 	var synced, compared string
 	return poll.Loop{Every: checkInterval, Changed: s.wakeSync}.Run(ctx, func(ctx context.Context) error {
-		deleted, err := s.dir.Prune(s.source().Owner, s.now())
+		from := s.source() // the directory must not change between the list and the decisions about it
+		deleted, err := from.Dir.Prune(from.Owner, s.now())
 		if err != nil {
 			return err
 		}
 		for _, e := range deleted {
 			log.G(ctx).WithField("path", e.Location).Debug("deleted old snapshot")
 		}
-		list, err := s.dir.List()
+		list, err := from.Dir.List()
 		if err != nil {
 			return err
 		}
-		s.checkDir(ctx, list)
+		s.checkDir(ctx, from, list)
 		text, _ := json.Marshal(list) // the entries were decoded from JSON
 		now := string(text)
 		if now != synced {
@@ -104,7 +104,7 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		if err == nil {
 			synced = now
 		}
-		backups.run(ctx, s.source(), list, now != compared, s.now())
+		backups.run(ctx, from, list, now != compared, s.now())
 		compared = now
 		return err
 	})
@@ -125,8 +125,8 @@ func (s *Scheduler) connect() (*apiClient, error) {
 }
 
 // checkDir compares the directory with what the server knows about it, and reads a snapshot if it is time.
-func (s *Scheduler) checkDir(ctx context.Context, list []store.Entry) {
-	from, o := s.source(), s.observe(list)
+func (s *Scheduler) checkDir(ctx context.Context, from Source, list []store.Entry) {
+	o := s.observe(list)
 	health.Report(ctx, health.SnapshotLost, cmp.Or(from.CheckDir(), o.damaged))
 	err := from.AdoptDir()
 	if slices.ContainsFunc(list, func(e store.Entry) bool { return e.Problem == "" && !e.Pinned }) {

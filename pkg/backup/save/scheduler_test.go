@@ -34,7 +34,7 @@ func TestFailedSnapshotIsReportedUntilNextSuccess(t *testing.T) {
 	c.kube = kube
 	for _, failure := range []error{errors.New("no space left on device"), nil} {
 		s.save = func(_ context.Context, from Source, r Request) (store.Entry, error) {
-			if r.Reason != store.Scheduled || r.Name != cfg.Snapshots.Name || from.Dir != s.dir || r.Pinned {
+			if r.Reason != store.Scheduled || r.Name != cfg.Snapshots.Name || from.Dir != s.source().Dir || r.Pinned {
 				t.Errorf("request: %+v", r)
 			}
 			return entry("kelp-one-1", store.Scheduled, "one", 0), failure
@@ -89,7 +89,7 @@ func TestFirstDue(t *testing.T) {
 		s := NewScheduler(cfg, "", "")
 		s.now = func() time.Time { return now }
 		for _, e := range c.existing {
-			drop(t, s.dir, e)
+			drop(t, s.source().Dir, e)
 		}
 		due := s.firstDue(schedule)
 		if due.Before(c.from) || due.After(c.from.Add(time.Duration(cfg.Snapshots.Jitter))) {

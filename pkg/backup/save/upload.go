@@ -19,7 +19,8 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	u := &store.Uploader{Dir: s.dir, Now: s.now, Kube: func() (kubernetes.Interface, error) { return c.kube, nil }}
+	defer s.endUploads()
+	u := &store.Uploader{Now: s.now, Kube: func() (kubernetes.Interface, error) { return c.kube, nil }}
 	u.Servers = func(ctx context.Context) ([]string, error) {
 		documents := s.source().Datastore.State()
 		defer documents.Close()
@@ -52,9 +53,19 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 	})
 }
 
+// endUploads forgets the errors of a bucket that may no longer be configured.
+func (s *Scheduler) endUploads() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.uploadErr = nil
+	s.bucketErr = nil
+}
+
 // uploadNext reports whether there may be more to upload.
 func (s *Scheduler) uploadNext(ctx context.Context, c *apiClient, u *store.Uploader) bool {
-	more, err := u.Step(ctx, s.source().Owner)
+	owner := s.source().Owner
+	u.Dir = owner.Dir
+	more, err := u.Step(ctx, owner)
 	if ctx.Err() != nil {
 		return false
 	}

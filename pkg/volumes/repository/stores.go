@@ -33,6 +33,13 @@ type Stores struct {
 // NewStores returns the Stores of a server. It calls open when a repository is in a bucket.
 func NewStores(open func(context.Context) (Bucket, error)) *Stores { return &Stores{open: open} }
 
+// Reconnect makes the next use of a bucket read its settings and credentials again.
+func (s *Stores) Reconnect() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.bucket = Bucket{}
+}
+
 // unrestricted returns the store of a repository, which accepts changes.
 func (s *Stores) unrestricted(ctx context.Context, at Location, name string, a Access) (Store, error) {
 	bucket, folder, ok := at.bucket()

@@ -1,0 +1,49 @@
+package server
+
+import (
+	"context"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/reload"
+)
+
+// backupSettings returns the settings of snapshots and of the bucket that change without a restart.
+func backupSettings() (paths []string) {
+	for _, f := range config.Fields() {
+		section, _, _ := strings.Cut(f.Path, ".")
+		ofBackups := section == "snapshots" || section == "s3"
+		if ofBackups && f.Change == config.Live {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}
+
+func (s *subsystems) applySnapshots(ctx context.Context, cfg config.Config) error {
+	if err := s.snapshots.Apply(ctx, cfg); err != nil {
+		return err
+	}
+	s.uploads.Set(cfg.S3.Enabled())
+	return nil
+}
+
+// backupConfig returns the configuration with the current settings of backups. A drill does not restrict
+// it, because it reads the backups of the original.
+func (s *subsystems) backupConfig() config.Config {
+	cfg, _, _ := s.backups.Peek()
+	return cfg
+}
+
+// writingConfig is backupConfig for components that write backups. A drill restricts it.
+func (s *subsystems) writingConfig() config.Config { return s.effective(s.backupConfig()) }
+
+// backupConfigApplier updates backupConfig. It is the last applier, so all others have those settings.
+func backupConfigApplier(s *subsystems) reload.Applier {
+	return reload.Applier{Name: names.VolumeJobs, Settings: backupSettings(), Apply: func(_ context.Context, cfg config.Config) error {
+		s.backups.Set(cfg)
+		s.volumes.stores.Reconnect()
+		return nil
+	}}
+}
