@@ -37,8 +37,8 @@ With several servers: stop kelp on all of them, restore on one and start it, the
 which rejoin.
 
 A new machine needs the cluster's server token. It also gets the settings, manifests and chart
-archives in the snapshot, and replaces all servers. The URL of a folder means its newest snapshot.
-The restore stops if a server of the cluster still responds.
+archives in the snapshot, and replaces all servers. The URL of a folder, or the path of a directory,
+means its newest snapshot. The restore stops if a server of the cluster still responds.
 
 With --drill, a spare machine gets a copy that cannot touch the running cluster.
 

@@ -3,10 +3,12 @@ package store
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
@@ -49,4 +51,31 @@ func onlyWithPrefix(names []string, prefix string) (string, error) {
 		return names[0], nil
 	}
 	return "", hint.New(fmt.Sprintf("the names of %d snapshots begin with %q", len(names), prefix), "use a full name from kelp snapshot list, such as "+names[len(names)-1])
+}
+
+// newestIfDirectory returns the cluster's newest snapshot if source is the path of a directory, and else
+// source. A word without a slash is the name of a snapshot.
+func newestIfDirectory(source string, ring backup.Keyring) (string, error) {
+	info, err := os.Stat(source)
+	if err != nil || !info.IsDir() || !strings.ContainsRune(source, filepath.Separator) {
+		return source, nil
+	}
+	list, err := Dir(source).List()
+	if err != nil {
+		return "", err
+	}
+	if len(list) == 0 {
+		return "", fmt.Errorf("%s has no snapshots: check that its disk is mounted", source)
+	}
+	var found []described
+	for _, e := range list {
+		found = append(found, described{e.Name, e.Metadata})
+	}
+	// A file without a description has the time at which it was copied.
+	slices.SortStableFunc(found, func(a, b described) int { return cmp.Compare(nameTime(b.name), nameTime(a.name)) })
+	name, err := chooseNewest(found, ring.ClusterHash())
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", source, err)
+	}
+	return filepath.Abs(filepath.Join(source, name))
 }

@@ -37,11 +37,14 @@ func ParseURL(text string) (u URL, remote bool, err error) {
 
 // Fetch downloads a snapshot if source is s3://bucket/folder/name, or the newest one if it is
 // s3://bucket/folder. It uses the configured object store without the API server, and returns the path
-// of the local file. Other paths are returned unchanged.
+// of the local file. The path of a directory means its newest snapshot. Other paths are returned unchanged.
 func Fetch(ctx context.Context, owner Owner, ring backup.Keyring, source string) (string, error) {
 	u, remote, err := ParseURL(source)
-	if err != nil || !remote {
+	if err != nil {
 		return source, err
+	}
+	if !remote {
+		return newestIfDirectory(source, ring)
 	}
 	store := owner.S3
 	store.Bucket, store.Folder = u.Bucket, u.Folder
@@ -132,7 +135,7 @@ func chooseNewest(list []described, caHash string) (string, error) {
 	newest := own[0]
 	for _, d := range own[1:] {
 		if d.Epoch.ID != newest.Epoch.ID && !newest.Epoch.At.IsZero() && d.Created.After(newest.Epoch.At) {
-			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s: add the name of one to the URL", newest.name, d.name)
+			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s: add the name of one to the URL or path", newest.name, d.name)
 		}
 	}
 	return newest.name, nil
