@@ -19,9 +19,11 @@ import (
 
 	"github.com/containerd/log"
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/backup/s3keys"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -50,6 +52,7 @@ type Copy struct {
 type Bucket struct {
 	client *minio.Client
 	cfg    config.S3
+	ca     []byte // from a Secret
 }
 
 // OpenBucket returns the configured bucket. It does not connect yet. The credentials are in a file,
@@ -67,6 +70,18 @@ func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Inte
 	if cfg.Bucket == "" {
 		return nil, fmt.Errorf("no bucket: set s3.bucket, or etcd-s3-bucket in the Secret kube-system/%s", cfg.AuthFrom)
 	}
+	return newBucket(cfg, keys, ca)
+}
+
+// OpenWithKeys is OpenBucket for keys and CA certificates that are not stored yet.
+func OpenWithKeys(cfg config.S3, keys s3keys.Keys, ca []byte) (*Bucket, error) {
+	return newBucket(cfg, credentials.NewStaticV4(keys.Access, keys.Secret, keys.Session), ca)
+}
+
+// Settings returns the settings in effect, with those of the Secret, and the CA certificates of the Secret.
+func (b *Bucket) Settings() (config.S3, []byte) { return b.cfg, b.ca }
+
+func newBucket(cfg config.S3, keys *credentials.Credentials, ca []byte) (*Bucket, error) {
 	transport, err := newTransport(cfg, ca)
 	if err != nil {
 		return nil, err
@@ -82,7 +97,7 @@ func OpenBucket(ctx context.Context, cfg config.S3, kube func() (kubernetes.Inte
 	if err != nil {
 		return nil, fmt.Errorf("object store %s: %w", cfg.Endpoint, err)
 	}
-	return &Bucket{client, cfg}, nil
+	return &Bucket{client, cfg, ca}, nil
 }
 
 // newTransport returns the transport for an object store. It trusts the CA certificates in ca, or those
