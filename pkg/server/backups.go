@@ -2,9 +2,10 @@ package server
 
 import (
 	"context"
-	"strings"
+	"net/http"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/backup/setup"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 )
@@ -12,9 +13,7 @@ import (
 // backupSettings returns the settings of snapshots and of the bucket that change without a restart.
 func backupSettings() (paths []string) {
 	for _, f := range config.Fields() {
-		section, _, _ := strings.Cut(f.Path, ".")
-		ofBackups := section == "snapshots" || section == "s3"
-		if ofBackups && f.Change == config.Live {
+		if setup.Sets(f) {
 			paths = append(paths, f.Path)
 		}
 	}
@@ -46,4 +45,9 @@ func backupConfigApplier(s *subsystems) reload.Applier {
 		s.volumes.stores.Reconnect()
 		return nil
 	}}
+}
+
+func backupSetupEndpoint(s *subsystems) endpoint {
+	steps := setup.Server{Source: s.source, Running: s.backupConfig, Kube: s.connect, Reconnect: s.volumes.stores.Reconnect}
+	return endpoint{setup.Path, onlyServers(steps), []string{http.MethodPost}}
 }

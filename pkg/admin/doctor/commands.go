@@ -2,29 +2,19 @@ package doctor
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
-
-// unquoted matches words that a shell does not interpret.
-var unquoted = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)
-
-// quote returns a word that a shell reads as one argument.
-func quote(word string) string {
-	if unquoted.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
 
 // command returns a command that root can paste into a shell. Use it for all commands with words
 // that are not constant.
 func command(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
-		quoted[i] = quote(word)
+		quoted[i] = printable.ShellWord(word)
 	}
 	return strings.Join(quoted, " ")
 }
@@ -45,7 +35,7 @@ func describe(kind string, o metav1.Object) string {
 }
 
 // on returns an instruction to run a command on another machine.
-func on(machine, command string) string { return "on " + quote(machine) + ": " + command }
+func on(machine, command string) string { return "on " + printable.ShellWord(machine) + ": " + command }
 
 // componentStatus returns the command that shows the status of a component.
 func componentStatus(component string) string {

@@ -1,0 +1,71 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+)
+
+// parallelNodes is how many nodes are asked for restic at the same time.
+const parallelNodes = 32
+
+// resticOfNode is what is known about restic on a node.
+type resticOfNode struct {
+	node    string
+	needed  bool // it is a server, or has a volume to back up
+	problem string
+	unasked error
+}
+
+// CheckRestic returns an error if servers or nodes with volumes lack restic, and warns of other nodes.
+func (c *Cluster) CheckRestic(ctx context.Context) error {
+	c.Progress.Step("Looking for restic on all nodes")
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	all, err := c.volumes.Volumes(ctx)
+	if err != nil {
+		return err
+	}
+	hasVolume := map[string]bool{}
+	for _, v := range all {
+		if v.Wanted() {
+			hasVolume[v.Node()] = true
+		}
+	}
+	found := make([]resticOfNode, len(c.machines))
+	var nodes errgroup.Group
+	nodes.SetLimit(parallelNodes)
+	for i, m := range c.machines {
+		nodes.Go(func() error {
+			problem, err := c.volumes.ResticProblem(ctx, m.Name)
+			found[i] = resticOfNode{node: m.Name, needed: m.Role == registry.Server || hasVolume[m.Name], problem: problem, unasked: err}
+			return nil
+		})
+	}
+	_ = nodes.Wait() // none fails
+	return judgeRestic(found, c.Warn)
+}
+
+func judgeRestic(found []resticOfNode, warn func(string)) error {
+	var lacking []error
+	for _, r := range found {
+		switch {
+		case r.unasked != nil:
+			warn(fmt.Sprintf("could not check restic on %s: %v", r.node, r.unasked))
+		case r.problem == "":
+		case r.needed:
+			lacking = append(lacking, fmt.Errorf("node %s: %s", r.node, r.problem))
+		default:
+			warn(fmt.Sprintf("node %s needs restic before it gets a volume: %s", r.node, r.problem))
+		}
+	}
+	if len(lacking) == 0 {
+		return nil
+	}
+	return hint.Wrap(errors.Join(lacking...), "run apt-get install restic there, or leave out all volumes with --snapshot-volumes=false")
+}
