@@ -110,8 +110,8 @@ func readLine(ctx context.Context, input *os.File) string {
 		if ready == 0 || errors.Is(err, unix.EINTR) {
 			continue
 		}
-		line := make([]byte, 256)
-		n, _ := input.Read(line) // without a line the answer is no
+		line := make([]byte, 4096) // the longest line of a terminal
+		n, _ := input.Read(line)   // without a line the answer is no
 		return string(line[:n])
 	}
 	return ""

@@ -29,8 +29,9 @@ func snapshotCommand() *cli.Command {
 	return &cli.Command{
 		Name:    "snapshot",
 		Aliases: []string{"etcd-snapshot"},
-		Usage:   "Save, list, verify and restore datastore snapshots",
+		Usage:   "Set up backups, and save, list, verify and restore snapshots",
 		Subcommands: []*cli.Command{
+			snapshotSetupCommand(),
 			{
 				Name: "save", Usage: "Save and verify a snapshot",
 				Description: `The snapshot is kept until you delete it. With a bucket, the command uploads it with the imported

@@ -72,12 +72,12 @@ func (r Request) place(p Plan) (string, error) {
 		return r.Place, nil
 	case bucket != "":
 		return store.S3Scheme + path.Join(bucket, r.Current.S3.Folder), nil
+	case r.Ask != nil:
+		return r.Ask(Question{Text: "Bucket (s3://BUCKET/FOLDER) or directory", Default: dir})
 	case dir != "":
 		return dir, nil
-	case r.Ask == nil:
-		return "", hint.New("name a bucket or a directory for the backups", "kelp snapshot setup s3://BUCKET/FOLDER")
 	}
-	return r.Ask(Question{Text: "Bucket (s3://BUCKET/FOLDER) or directory"})
+	return "", hint.New("name a bucket or a directory for the backups", "kelp snapshot setup s3://BUCKET/FOLDER")
 }
 
 func (r Request) planDirectory(p Plan, dir string) error {
@@ -122,4 +122,11 @@ func (r Request) planBucket(p *Plan, u store.URL) error {
 // sameStore reports whether a plan keeps the object store that is in use.
 func (r Request) sameStore(p Plan) bool {
 	return r.Current.S3.Enabled() && p.get("s3-endpoint") == r.Current.S3.Endpoint
+}
+
+// LeavesBucket reports whether a plan replaces the folder that has the backups so far.
+func (r Request) LeavesBucket(p Plan) bool {
+	old := r.Current.S3
+	same := r.sameStore(p) && p.get("s3-bucket") == old.Bucket && p.get("s3-folder") == strings.Trim(old.Folder, "/")
+	return old.Enabled() && !same
 }

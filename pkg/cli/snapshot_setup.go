@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/kelp-project/kelp/pkg/backup/setup"
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/process"
+)
+
+func snapshotSetupCommand() *cli.Command {
+	return &cli.Command{
+		Name: "setup", Usage: "Set up backups, prove them, and print a recovery sheet", ArgsUsage: "[s3://BUCKET/FOLDER|DIRECTORY]",
+		Description: `Looks for restic, and tries the bucket or directory from each server. If that fails, nothing
+changes. Then applies the settings without a restart, saves a snapshot with all volumes, and reads
+it back. On a terminal, asks for what is missing. It is safe to repeat, for example with new keys.
+Also takes the other flags of kelp server for snapshots and S3, such as --snapshot-volumes=false.
+
+Examples:
+  # Answer questions, and save the recovery sheet
+  kelp snapshot setup >recovery.txt
+
+  # Back up to a bucket, without questions
+  kelp snapshot setup s3://backups/clusters/one --s3-endpoint s3.example.com --s3-credentials-file keys.csv
+
+  # Back up to a mounted disk
+  kelp snapshot setup /mnt/backups`,
+		Flags:  setupFlags(),
+		Action: loading(loadForSetup, setUpBackups),
+	}
+}
+
+// setupFlags returns the flags of all settings, and shows those in the help that most buckets need.
+func setupFlags() []cli.Flag {
+	shown := map[string]string{
+		"s3-endpoint":         "Use the object store at `HOST[:PORT]`; with http:// in front, without TLS",
+		"s3-region":           "Use this `REGION` of the object store",
+		"s3-credentials-file": "Read the keys of the bucket from `FILE`",
+		"s3-ca-file":          "Trust the CA in `FILE` for the object store",
+	}
+	flags := withConfigFlags(yesFlag())
+	for _, flag := range flags {
+		if f, ok := flag.(*cli.StringFlag); ok && shown[f.Name] != "" {
+			*f = cli.StringFlag{Name: f.Name, Usage: shown[f.Name], DefaultText: f.DefaultText}
+		}
+	}
+	return flags
+}
+
+// loadForSetup returns the configuration of the service. The flags of the command are changes to it.
+func loadForSetup(c *cli.Context) (config.Config, error) {
+	if c.NArg() > 1 {
+		return config.Config{}, errors.New("kelp snapshot setup takes one bucket or directory")
+	}
+	cfg, err := loadOnServer(c)
+	if err != nil {
+		return cfg, err
+	}
+	cfg, _, err = lastConfig(cfg)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = hint.New("kelp has not been ready on this server yet", "kelp status --wait")
+	}
+	return cfg, err
+}
+
+func setUpBackups(c *cli.Context, cfg config.Config) error {
+	// The temporary datastore of the proof logs how it starts and stops.
+	ctx, stop := process.Setup(config.Log{Level: config.LogError, Format: cfg.Log.Format}, c.Bool("debug"))
+	defer stop()
+	c.Context = ctx
+	documents := state.Open(cfg)
+	defer documents.Close()
+	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	cluster, err := setup.Connect(limited, cfg, documents)
+	if err != nil {
+		return explainTimeout(err)
+	}
+	cluster.Progress = progressTo(c.App.ErrWriter)
+	cluster.Warn = func(text string) { fmt.Fprintln(c.App.ErrWriter, "warning:", printable.Text(text)) }
+
+	plan, err := planBackups(c, cluster)
+	if errors.Is(err, errDeclined) {
+		return err
+	}
+	if err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
+	const again = "fix the cause, and run the command again"
+	if err := cluster.Apply(ctx, plan); err != nil {
+		return hint.Wrap(fmt.Errorf("not all servers have the new settings: %w", err), again)
+	}
+	e, err := cluster.Prove(ctx, configFile(c))
+	if err != nil {
+		return hint.Wrap(fmt.Errorf("the settings apply, but the backup failed: %w", err), cmp.Or(hint.Of(err), again))
+	}
+	return printSetup(c, cluster, e)
+}
+
+// planBackups returns a plan that all servers have tried.
+func planBackups(c *cli.Context, cluster *setup.Cluster) (setup.Plan, error) {
+	request := setup.Request{Place: c.Args().First(), Flags: givenFlags(c)}
+	delete(request.Flags, "data-dir") // these two are for the command itself
+	delete(request.Flags, "debug")
+	request.Current, request.CA = cluster.Current(c.Context)
+	if asks(c) {
+		request.Ask = func(q setup.Question) (string, error) { return prompt(c, q) }
+	}
+	if !c.IsSet("snapshot-volumes") || c.Bool("snapshot-volumes") {
+		if err := cluster.CheckRestic(c.Context); err != nil { // before the user types keys
+			return setup.Plan{}, err
+		}
+	}
+	plan, err := request.Plan()
+	if err != nil {
+		return plan, err
+	}
+	if err := cluster.Try(c.Context, plan); err != nil {
+		return plan, err
+	}
+	if request.LeavesBucket(plan) {
+		err = confirm(c, "The backups in "+setup.Place(request.Current)+" stay there. kelp no longer deletes them, and reads them only if the new keys can.")
+	}
+	return plan, err
+}
+
+// printSetup prints the result. The standard output gets only the sheet.
+func printSetup(c *cli.Context, cluster *setup.Cluster, e store.Entry) error {
+	cfg := cluster.Config
+	warnOfSnapshot(c, cfg, e)
+	if !cfg.S3.Enabled() {
+		warnOfImages(c, cfg)
+	}
+	fmt.Fprintf(c.App.ErrWriter, "Saved and read back %s, volumes: %s\n", e.Name, volumesOf(e))
+	if !cfg.Snapshots.Disable {
+		fmt.Fprintf(c.App.ErrWriter, "Further backups follow the schedule %q.\n\n", cfg.Snapshots.Schedule)
+	}
+	_, err := fmt.Fprint(c.App.Writer, cluster.Sheet(c.Context))
+	return err
+}
