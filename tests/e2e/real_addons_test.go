@@ -153,12 +153,3 @@ func outputOf(t *testing.T, name string, args ...string) string {
 	}
 	return strings.TrimSpace(string(out))
 }
-
-func textOf(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
