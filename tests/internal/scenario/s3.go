@@ -22,8 +22,7 @@ var s3Servers atomic.Int32
 // BootS3Server boots a host with an S3 server that uses TLS.
 func BootS3Server(t *testing.T) *Server {
 	t.Helper()
-	program := BuildProgram(t, "../../scripts/modules/versitygw", "versitygw", "github.com/versity/versitygw/cmd/versitygw")
-	h, err := Env.Lab.Boot(t.Context(), hosts.Spec{Name: fmt.Sprint("s3-store-", s3Servers.Add(1)), Bind: map[string]string{"/usr/local/bin/versitygw": program}})
+	h, err := Env.Lab.Boot(t.Context(), hosts.Spec{Name: fmt.Sprint("s3-store-", s3Servers.Add(1))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,6 +32,18 @@ func BootS3Server(t *testing.T) *Server {
 			t.Error(err)
 		}
 	})
+	s.StartS3(t)
+	return s
+}
+
+// StartS3 starts an S3 server on port 7070 of a host, with the bucket backups and the CA /etc/db/ca.crt.
+func (s *Server) StartS3(t *testing.T) {
+	t.Helper()
+	program := BuildProgram(t, "../../scripts/modules/versitygw", "versitygw", "github.com/versity/versitygw/cmd/versitygw")
+	if err := s.CopyIn(t.Context(), program, "/var/lib/kubelet/versitygw"); err != nil {
+		t.Fatal(err)
+	}
+	s.MustShell(t, "mv /var/lib/kubelet/versitygw /usr/local/bin/; chmod +x /usr/local/bin/versitygw")
 	s.MustShell(t, "ADDRESS="+s.Address+CreateCertificates+"mkdir -p /var/tmp/store/backups /var/tmp/meta")
 	s.MustShell(t, fmt.Sprintf("systemd-run -q --unit=s3 --property=Restart=on-failure -E ROOT_ACCESS_KEY=%s -E ROOT_SECRET_KEY=%s /usr/local/bin/versitygw --port=%s:7070 --cert=/etc/db/db.crt --key=/etc/db/db.key posix --sidecar=/var/tmp/meta /var/tmp/store",
 		S3Access, S3Secret, s.Address))
@@ -44,5 +55,4 @@ func BootS3Server(t *testing.T) *Server {
 		}
 		return nil
 	})
-	return s
 }
