@@ -148,3 +148,15 @@ func TestLagOfMinutesIsProblemWithItsCause(t *testing.T) {
 		t.Errorf("the problem is %#v", p)
 	}
 }
+
+
+func TestCopyThatIsBeingPromotedDoesNotLag(t *testing.T) {
+	t.Parallel()
+	s := newScene()
+	hourOld(false, true)(s)
+	s.record.State = Promoted
+	s.Busy = true
+	if err := s.Judge(s.record); err != nil {
+		t.Error(err)
+	}
+}

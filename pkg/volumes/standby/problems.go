@@ -19,6 +19,9 @@ func (v View) Missing(reason error) error {
 
 // Judge returns the problem of a live pair, or nil.
 func (v View) Judge(r Record) error {
+	if r.State == Promoted && v.Busy {
+		return nil // the copy is becoming the volume
+	}
 	current := v.current(r.Pair)
 	if v.Now.Sub(later(current, r.Created)) > lagLimit {
 		return v.problem(health.StandbyLagging, fmt.Sprintf("the standby copy of %s on %s is minutes behind", v.Claim, r.Standby), v.whyLagging(r))
