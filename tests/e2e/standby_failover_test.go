@@ -93,7 +93,9 @@ func (c standbyCluster) cutOff(t *testing.T, r standbyRoles) {
 
 // reboot keeps the machine away for longer than a failover takes, as a slow firmware does.
 func (c standbyCluster) reboot(t *testing.T, r standbyRoles) {
-	r.primary.MustShell(t, "systemctl disable -q kelp")
+	// The unit is disabled during the shutdown, because kelp node reboot checks that it is enabled.
+	r.primary.MustShell(t, `systemctl enable -q kelp
+		systemd-run -q --remain-after-exit -p 'ExecStop=rm /etc/systemd/system/multi-user.target.wants/kelp.service' true`)
 	boots := r.primary.Boots()
 	r.third.MustShell(t, "systemd-run -q kelp node reboot "+r.primary.Name)
 	if err := r.primary.AwaitBoot(t.Context(), boots); err != nil {
