@@ -70,7 +70,6 @@ func (p *pagesTest) quickStart(t *testing.T) {
 	one.AwaitNode(t, two.Name, scenario.Soon)
 	one.RunBlock(t, "start.md", "quick-settings", nil)
 	one.RunBlock(t, "start.md", "quick-doctor", nil)
-	one.MustShell(t, deleteSite)
 }
 
 // checkSite checks that commands ended with the page of the application web: the name of its pod.
@@ -81,26 +80,20 @@ func checkSite(t *testing.T, out string) {
 	}
 }
 
-// ingress runs the commands that create an HTTPS site.
+// ingress runs the commands that inspect the site of the quick start.
 func (p *pagesTest) ingress(t *testing.T) {
 	one := p.one
-	if commands := strings.Count(strings.ReplaceAll(scenario.Block(t, "applications.md", "site"), "\\\n", ""), "\n"); commands != 5 {
-		t.Errorf("an HTTPS site needs %d commands, want 5", commands)
-	}
-	if !strings.HasPrefix(scenario.Block(t, "applications.md", "helm-install"), scenario.BlockLines(t, "applications.md", "site")[0]+"\n") {
-		t.Error("the examples for Helm and Ingresses have different commands to install kelp")
-	}
-	checkSite(t, one.RunBlock(t, "applications.md", "site", p.withURL("10.0.0.1", one.Address)))
+	checkSite(t, one.RunBlock(t, "start.md", "quick-ask", scenario.Placeholders{"10.0.0.1", one.Address}))
 	if out := p.runLines(t, "applications.md", "ingress-debug", nil); !strings.Contains(out, "www.example.com") || !strings.Contains(out, one.Address) {
 		t.Errorf("the commands for troubleshooting show neither the host nor the address of the Ingress: %s", out)
 	}
 	one.MustShell(t, deleteSite)
 }
 
-// gatewayAPI is like ingress, for a Gateway.
+// gatewayAPI creates and inspects the same site with a Gateway.
 func (p *pagesTest) gatewayAPI(t *testing.T) {
 	one := p.one
-	checkSite(t, one.RunBlock(t, "applications.md", "gateway-site", p.withURL("10.0.0.1", one.Address)))
+	checkSite(t, one.RunBlock(t, "applications.md", "gateway-site", scenario.Placeholders{"10.0.0.1", one.Address}))
 	if out := p.runLines(t, "reference/gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
 		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
 	}

@@ -64,7 +64,7 @@ func TestHelmChartIsInstalled(t *testing.T) {
 	repository := serveCharts(t, "podinfo", "1.0.0", "1.1.0")
 	defer s.MustShell(t, hosts.KelpPath+" kubectl delete namespace podinfo --ignore-not-found --wait=false")
 	values := scenario.Placeholders{"https://stefanprodan.github.io/podinfo", repository, "10.0.0.1", s.Address}
-	_, commands, _ := strings.Cut(values.ReplaceIn(t, scenario.Block(t, "applications.md", "helm-install")), "\n") // kelp is installed
+	commands := values.ReplaceIn(t, scenario.Block(t, "applications.md", "helm-install"))
 	if out := s.MustShell(t, "cd /root\n"+commands); !strings.Contains(out, "hello from podinfo-") {
 		t.Errorf("the commands printed %s", out)
 	}
