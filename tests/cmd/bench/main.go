@@ -21,7 +21,6 @@ import (
 
 // The pages that contain results.
 const (
-	readme         = "README.md"
 	outagesPage    = "docs/grow.md"
 	benchmarksPage = "docs/internals/benchmarks.md"
 )
@@ -87,7 +86,7 @@ func run(ctx context.Context, o options) (err error) {
 	case o.nodes == scaleNodes && o.changes == scaleChanges:
 		return results.WriteSection(benchmarksPage, "make bench-scale", report.Table())
 	case o.nodes == "" && o.changes == 0 && o.systems == allSystems && o.steps == allSteps:
-		return errors.Join(results.WriteSection(benchmarksPage, "make bench", report.Table()), results.WriteSection(readme, "make bench", report.Summary()))
+		return results.WriteSection(benchmarksPage, "make bench", report.Table())
 	}
 	return nil
 }

@@ -98,17 +98,6 @@ func (r Report) Table() string {
 	return text
 }
 
-// summary lists the names of the rows in the summary.
-var summary = []string{
-	"start: node Ready, s", "start: first pod Running, s", "idle: anonymous memory, with shims and pods, MB",
-	"idle: CPU, with shims and pods, % of a core", "40 pods: apply to all ready, s",
-}
-
-// Summary returns the most important rows of the table.
-func (r Report) Summary() string {
-	return r.header() + r.table(slices.DeleteFunc(slices.Clone(rows), func(row row) bool { return !slices.Contains(summary, row.name) }))
-}
-
 func (r Report) header() string { return fmt.Sprintf("%s, %s\n\n", r.Machine, r.When) }
 
 func (r Report) table(rows []row) string {
