@@ -144,7 +144,7 @@ lab: check-hosts deps-test build ## run a cluster on test hosts until Ctrl-C; .b
 	@go build -o .build/run-lab ./tests/cmd/lab
 	@exec .build/run-lab -servers=$(SERVERS) -agents=$(AGENTS) -bare=$(BARE) -config="$$CONFIG"
 
-picture: build ## draw docs/status.svg from the output of a cluster
+picture: build ## draw docs/status.svg from the output of kelp doctor for a site with a mistake
 	go run ./tests/cmd/picture
 
 gateway-conformance: check-hosts deps-test build ## run the official tests of the Gateway API, and write docs/reference/gateway-api-conformance.yaml; for one of them: TEST=name
