@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
 )
 
 func TestStartOrder(t *testing.T) {
@@ -16,7 +17,7 @@ func TestStartOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	order, err := supervisor.Order(components(&subsystems{options: options{config: cfg, node: &node.Node{NFTables: true}}}))
+	order, err := supervisor.Order(components(&subsystems{volumes: &volumenode.Worker{}, options: options{config: cfg, node: &node.Node{NFTables: true}}}))
 	if err != nil {
 		t.Fatal(err)
 	}
