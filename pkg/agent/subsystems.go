@@ -75,7 +75,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	handler := http.NewServeMux()
 	s.tunnels = &tunnel.Agent{Servers: s.balancer.Usable, Addresses: cfg.Node.IPs, TLS: opts.member.TLS, Allow: isLocal(cfg), Handler: handler}
 	sources := metricsSources(s)
-	sources.Findings = doctor.MachineSurvey(cfg, s.snapshot, sources.Certificates)
+	sources.Findings = doctor.MachineSurvey(s.currentConfig, s.snapshot, sources.Certificates)
 	s.status = metrics.Endpoints(s.snapshot, sources)
 	handler.Handle(alerts.Path, alerts.Machine{Snapshot: s.snapshot, Findings: sources.Findings})
 	handler.Handle("/", s.status)
@@ -106,3 +106,6 @@ func isLocal(cfg config.Config) func(netip.Addr) bool {
 		return slices.Contains(cfg.Node.IPs, a) || slices.ContainsFunc(cfg.Network.ClusterCIDRs, func(r netip.Prefix) bool { return r.Contains(a) })
 	}
 }
+
+// currentConfig serves components that follow the snapshot directory of a server. An agent has none.
+func (s *subsystems) currentConfig() config.Config { return s.config }

@@ -262,7 +262,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 	})
 	return append(list,
 		kubeletRedirects(s),
-		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.config, s.restart, s.reloader).Run},
+		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.writingConfig, s.restart, s.reloader).Run},
 		supervisor.Component{Name: names.NodeRole, After: []string{names.Kubelet}, Run: role.Run, Ready: role.Ready},
 		supervisor.Component{
 			Name: names.DefaultServiceAccount, After: []string{names.Certificates}, Waits: s.waitForServing(), Run: account.Run, Ready: account.Ready,

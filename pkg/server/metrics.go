@@ -24,7 +24,7 @@ func metricsSources(s *subsystems) metrics.Sources {
 		// The certificates are two dozen files.
 		Certificates: metrics.Cached(time.Minute, func() ([]pki.Status, error) { return pki.List(s.config) }),
 	}
-	sources.Findings = doctor.MachineSurvey(s.config, s.snapshot, sources.Certificates)
+	sources.Findings = doctor.MachineSurvey(s.writingConfig, s.snapshot, sources.Certificates)
 	sources.ClusterFindings = metrics.ClusterFindings(s.config)
 	if kind != config.DatastoreExternal {
 		sources.Usage = s.maintenance.Usage

@@ -35,12 +35,12 @@ const (
 
 // MachineSurvey returns a function that checks the disks, certificates and last upgrade of this
 // machine, in the running process.
-func MachineSurvey(cfg config.Config, snapshot func() supervisor.Snapshot, certificates func() []pki.Status) func() []health.Problem {
-	p := cfg.Paths()
+func MachineSurvey(current func() config.Config, snapshot func() supervisor.Snapshot, certificates func() []pki.Status) func() []health.Problem {
+	p := current().Paths()
 	s := &slowSurvey{load: observeLoad, check: func() []health.Problem {
 		status := &localapi.Status{Snapshot: snapshot(), Upgrade: bootguard.Store{Dir: p.Upgrade}.State()}
 		found := surveyProcess(Evidence{Now: time.Now(), Status: status, Certificates: certificates()})
-		return append(found, surveyDisks(dataDirs(cfg)...)...)
+		return append(found, surveyDisks(dataDirs(current())...)...)
 	}}
 	return s.problems
 }

@@ -30,6 +30,7 @@ import (
 // node.
 type NodeUpgrader struct {
 	cfg      config.Config
+	current  func() config.Config // has the snapshot directory, which can change
 	restart  func()
 	reported types.UID // the Upgrade whose failure was reported
 	restarts *restarter
@@ -37,8 +38,9 @@ type NodeUpgrader struct {
 
 // NewNodeUpgrader returns a NodeUpgrader. The function restart restarts a kelp that is not a
 // systemd service.
-func NewNodeUpgrader(cfg config.Config, restart func(), running Configuration) *NodeUpgrader {
-	return &NodeUpgrader{cfg: cfg, restart: restart, restarts: &restarter{
+func NewNodeUpgrader(current func() config.Config, restart func(), running Configuration) *NodeUpgrader {
+	cfg := current()
+	return &NodeUpgrader{cfg: cfg, current: current, restart: restart, restarts: &restarter{
 		node: cfg.Node.Name, process: rand.Text(), host: machine.Local{Config: cfg, Reexec: restart}, config: running,
 	}}
 }
@@ -114,7 +116,7 @@ func (m *NodeUpgrader) upgrade(ctx context.Context, u apis.Upgrade) error {
 	entry := log.G(ctx).WithField("version", u.Spec.Version)
 	entry.WithField("address", u.Spec.URL).Info("starting node upgrade")
 	upgrade := &machine.Upgrade{
-		Running: running, Config: m.cfg, Progress: func(p progress.Update) { entry.WithField("output", p.String()).Info("upgrading node") },
+		Running: running, Config: m.current(), Progress: func(p progress.Update) { entry.WithField("output", p.String()).Info("upgrading node") },
 		Restart: func(context.Context) error { m.restart(); return nil },
 	}
 	if isServerURL(u.Spec.URL) {

@@ -64,6 +64,11 @@ func Run(ctx context.Context, cfg config.Config, o Options) error {
 		return err
 	}
 	c := newController(cluster, own, epoch)
+	c.forMoves = func() (repository.Location, error) {
+		current := cfg
+		current.Snapshots = o.Settings()
+		return volumes.DirectoryOf(current)
+	}
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return c.run(ctx) })
 	tasks.Go(func() error { return c.followDirectories(ctx, o.Nodes) })
@@ -80,6 +85,8 @@ type controller struct {
 	*volumes.Cluster
 	own   repository.Location // the snapshot directory of this server
 	epoch fencing.Epoch
+	// forMoves returns that directory as it is configured now.
+	forMoves func() (repository.Location, error)
 
 	locks        locks
 	staging      chan struct{} // limits the restores
@@ -91,7 +98,10 @@ type controller struct {
 }
 
 func newController(c *volumes.Cluster, own repository.Location, epoch fencing.Epoch) *controller {
-	return &controller{Cluster: c, own: own, epoch: epoch, changed: wakeup.New(), pairsChanged: wakeup.New(), staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{}}
+	return &controller{
+		Cluster: c, own: own, epoch: epoch, forMoves: func() (repository.Location, error) { return own, nil },
+		changed: wakeup.New(), pairsChanged: wakeup.New(), staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{},
+	}
 }
 
 func (c *controller) run(ctx context.Context) error {

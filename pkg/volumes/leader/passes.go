@@ -77,7 +77,11 @@ type round struct {
 
 // withCopyLocks calls do with the locks of the directory, and of the repository for its move.
 func (m *mover) withCopyLocks(ctx context.Context, do func(context.Context, repository.Record) error) error {
-	r := repository.Record{Volume: m.Volume, Claim: m.Claim, Location: m.c.own, Move: m.op.ID}
+	at, err := m.c.forMoves()
+	if err != nil {
+		return err
+	}
+	r := repository.Record{Volume: m.Volume, Claim: m.Claim, Location: at, Move: m.op.ID}
 	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
 	if err != nil {
 		return err
