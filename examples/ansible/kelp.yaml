@@ -18,7 +18,7 @@
         - not hostvars[groups.servers[0]].kelp_identity.stat.exists | default(true)
 
     - name: Install packages
-      ansible.builtin.apt: {name: [nftables, iproute2, kmod, restic], cache_valid_time: 86400}
+      ansible.builtin.apt: {name: [nftables, iproute2, kmod, openssl, restic], cache_valid_time: 86400}
       tags: packages
 
     - name: Copy install.sh and the binary
