@@ -54,6 +54,7 @@ func (m *mover) bind(ctx context.Context) error {
 	if _, err := api.Create(ctx, pv, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create PersistentVolume: %w", err)
 	}
+	wakeClaim(ctx, m.c.Kube, m.Claim)
 	restoreManagers(ctx, m, api, pv.Name, m.Shape.OfVolume.Managers)
 	return nil
 }
