@@ -56,6 +56,7 @@ func volumeState(s volumes.Status) string {
 	}
 	if s.Standby != nil {
 		add(s.Standby.Problem != "", s.Standby.Problem)
+		add(s.Standby.Problem == "" && (s.Standby.Empty || s.Standby.Node == ""), "no standby copy yet")
 	}
 	add(s.Unwritable, "its disk is read-only or full")
 	add(s.Unmeasured, "its node did not report on it")

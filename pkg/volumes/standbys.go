@@ -58,7 +58,7 @@ func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volu
 		}
 		r := pairOf(pairs, v)
 		list[i].Standby = &StandbyStatus{
-			Mode: standby.ModeOf(v.Claim.Annotations), Node: r.Standby, Armed: r.State == standby.Armed, Problem: problems[v.Name()], id: r.ID,
+			Mode: standby.ModeOf(v.Claim.Annotations), Node: r.Standby, Armed: r.State == standby.Armed || r.State == standby.Promoted, Problem: problems[v.Name()], id: r.ID,
 		}
 	}
 	return nil

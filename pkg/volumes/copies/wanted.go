@@ -106,7 +106,7 @@ func (r Rule) wantedEntry(all []Copy) (Copy, error) {
 		return Copy{}, fmt.Errorf("%w with the ID %q: kelp volume list --deleted shows the IDs", errNoEntry, r.Entry)
 	}
 	if len(entries) == 0 {
-		return Copy{}, fmt.Errorf("%w: data leaves the trash when it expires or the disk fills up", errNoEntry)
+		return Copy{}, fmt.Errorf("%w: data leaves the trash when it is undeleted, when it expires or the disk fills up", errNoEntry)
 	}
 	slices.SortStableFunc(entries, func(a, b Copy) int { return a.Entry.Deleted.Compare(b.Entry.Deleted) })
 	last := entries[len(entries)-1]

@@ -149,13 +149,22 @@ func TestLagOfMinutesIsProblemWithItsCause(t *testing.T) {
 	}
 }
 
-
 func TestCopyThatIsBeingPromotedDoesNotLag(t *testing.T) {
 	t.Parallel()
 	s := newScene()
 	hourOld(false, true)(s)
 	s.record.State = Promoted
 	s.Busy = true
+	if err := s.Judge(s.record); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestMoveToStandbyIsNoProblem(t *testing.T) {
+	t.Parallel()
+	s := newScene()
+	s.Node = s.record.Standby
+	s.Unfit = map[string]bool{s.Node: true}
 	if err := s.Judge(s.record); err != nil {
 		t.Error(err)
 	}

@@ -22,6 +22,9 @@ func (v View) Judge(r Record) error {
 	if r.State == Promoted && v.Busy {
 		return nil // the copy is becoming the volume
 	}
+	if !v.holds(r.Pair) {
+		return nil // the volume has moved, and the pair is about to end
+	}
 	current := v.current(r.Pair)
 	if v.Now.Sub(later(current, r.Created)) > lagLimit {
 		return v.problem(health.StandbyLagging, fmt.Sprintf("the standby copy of %s on %s is minutes behind", v.Claim, r.Standby), v.whyLagging(r))
@@ -30,7 +33,7 @@ func (v View) Judge(r Record) error {
 	if v.Mode == Auto && v.Machines[r.Standby].Responds() { // one that is down gets the time of a reboot
 		reason = v.checkAuto(r.Pair)
 	}
-	if reason != nil {
+	if reason != nil && !v.Busy { // a transfer replaces the pods
 		return v.problem(health.StandbyMissing, "claim "+v.Claim+" does not fail over by itself", reason)
 	}
 	return nil
