@@ -58,7 +58,7 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 		v.ServeHTTP(w, r)
 	})
 	n := asking(t, answer(http.StatusNotFound, "no tunnel"), mux)
-	path, err := n.create(t.Context(), "node-1", volumeName, false)
+	path, err := n.create(t.Context(), "node-1", volumeName, creation{})
 	if want := filepath.Join(dir, volumeName); err != nil || path != want || !exists(t, want) {
 		t.Fatalf("created %q, %v, want %s", path, err, want)
 	}
@@ -81,7 +81,7 @@ func TestAllServersAreTriedToReachNode(t *testing.T) {
 func TestStoppedServerMakesNodeUnreachable(t *testing.T) {
 	t.Parallel()
 	n := &nodes{client: clientOf(t, &rest.Config{Host: "https://127.0.0.1:1"})}
-	if _, err := n.create(t.Context(), "node-1", volumeName, false); !errors.Is(err, peer.ErrUnreachable) || !strings.Contains(err.Error(), "127.0.0.1:1") {
+	if _, err := n.create(t.Context(), "node-1", volumeName, creation{}); !errors.Is(err, peer.ErrUnreachable) || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -90,7 +90,7 @@ func TestPathWithoutVolumeNameIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{"", "/", "/etc", "relative/" + volumeName, "/storage/../etc/" + volumeName, "/storage/pvc-2_shop_data", "/storage/" + volumeName + "/.."} {
 		lies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(path)) })
-		if got, err := asking(t, lies).create(t.Context(), "node-1", volumeName, false); err == nil {
+		if got, err := asking(t, lies).create(t.Context(), "node-1", volumeName, creation{}); err == nil {
 			t.Errorf("the path %q was accepted as %q", path, got)
 		}
 	}
@@ -108,10 +108,10 @@ func TestNoVolumeIsCreatedWhileDiskOfOthersIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := strings.Replace(volumeName, "0123", "4567", 1)
-	if _, err := n.create(t.Context(), "node-1", next, true); err == nil || !strings.Contains(err.Error(), "mount its disk") || exists(t, dir) {
+	if _, err := n.create(t.Context(), "node-1", next, creation{others: true}); err == nil || !strings.Contains(err.Error(), "mount its disk") || exists(t, dir) {
 		t.Errorf("with other volumes: %v", err)
 	}
-	if _, err := n.create(t.Context(), "node-1", next, false); err != nil {
+	if _, err := n.create(t.Context(), "node-1", next, creation{}); err != nil {
 		t.Errorf("after the other volumes were deleted: %v", err)
 	}
 }
