@@ -11,7 +11,7 @@ import (
 // send alerts, configure the gateway and have the virtual address.
 func TestAgentsApplyLiveSettings(t *testing.T) {
 	t.Parallel()
-	onlyServers := regexp.MustCompile(`^(snapshots\.|alerts\.|gateway\.|api\.virtualAddress$)`)
+	onlyServers := regexp.MustCompile(`^(snapshots\.|s3\.|alerts\.|gateway\.|api\.virtualAddress$)`)
 	applied := map[string]bool{"volumes.keepDeleted": true}
 	for _, a := range Appliers(&Node{}) {
 		for _, s := range a.Settings {
