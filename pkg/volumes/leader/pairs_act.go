@@ -88,7 +88,11 @@ func (p *pairs) act(ctx context.Context, c *pairedClaim, r standby.Record, actio
 		}
 		return p.Standbys.Set(ctx, r, standby.Ended, p.epoch.ID)
 	case standby.Retire:
-		if err := p.retire(ctx, r.Pair, volumedir.StandbyEnded); err != nil {
+		reason := volumedir.StandbyEnded
+		if c.MayBeLastCopy(r.Pair) {
+			reason = volumedir.NodeLost // it does not expire
+		}
+		if err := p.retire(ctx, r.Pair, reason); err != nil {
 			return err
 		}
 		return p.Standbys.Delete(ctx, r.ID)

@@ -170,3 +170,18 @@ func TestNodeArmsOnlyItsOwnPairsAndPromotesNone(t *testing.T) {
 		}
 	}
 }
+
+func TestLastCopyOfClaimDoesNotExpireWithAnnotation(t *testing.T) {
+	for name, lose := range map[string]func(w *world, dir string){
+		"node": func(w *world, _ string) { w.evict("agent") },
+		"disk": func(w *world, dir string) { must(w.t, os.RemoveAll(dir)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newPairWorld(t, "data")
+			lose(w, dir)
+			w.annotate("shop/data", "")
+			w.maintainPairs(fencing.Epoch{})
+			w.expectInTrashOfServer(volumedir.NodeLost, "data")
+		})
+	}
+}

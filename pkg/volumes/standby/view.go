@@ -94,3 +94,10 @@ func later(a, b time.Time) time.Time {
 	}
 	return b
 }
+
+// MayBeLastCopy reports whether the claim still leads to the volume of a pair, but its node has not shown
+// that volume.
+func (v View) MayBeLastCopy(p Pair) bool {
+	_, present := v.Machines[p.Primary].Volumes[p.Directory]
+	return v.holds(p) && !present
+}
