@@ -54,10 +54,8 @@ func volumeState(s volumes.Status) string {
 	if s.Hidden != nil {
 		notes = append(notes, s.Hidden.Cause())
 	}
-	if s.Standby != nil {
-		add(s.Standby.Problem != "", s.Standby.Problem)
-		add(s.Standby.Problem == "" && (s.Standby.Empty || s.Standby.Node == ""), "no standby copy yet")
-	}
+	ofStandby := standbyNote(s.Standby)
+	add(ofStandby != "", ofStandby)
 	add(s.Unwritable, "its disk is read-only or full")
 	add(s.Unmeasured, "its node did not report on it")
 	add(s.Omitted != "" && !s.Excluded, "not backed up: "+s.Omitted)

@@ -68,3 +68,18 @@ func standbyCells(s *volumes.StandbyStatus, now time.Time) []string {
 	}
 	return []string{s.Node, ageAt(now, s.Current), string(standby.Manual)}
 }
+
+// standbyNote returns why the standby copy of a claim is not known to be ok, or "".
+func standbyNote(s *volumes.StandbyStatus) string {
+	switch {
+	case s == nil:
+		return ""
+	case s.Problem != "":
+		return s.Problem
+	case s.Node == "", s.Empty:
+		return "no standby copy yet"
+	case s.Current.IsZero():
+		return "its standby did not respond"
+	}
+	return ""
+}

@@ -45,7 +45,7 @@ func (v View) checkVolume() error {
 		return err
 	}
 	if v.Node == "" {
-		return hint.New("it has no lasting volume of the class local-path", "use such a claim, or remove the annotation "+Annotation)
+		return hint.New("it is ephemeral, or not of the class local-path", "use a persistent local-path claim, or remove the annotation "+Annotation)
 	}
 	node := v.Machines[v.Node]
 	if err := node.check(); err != nil {

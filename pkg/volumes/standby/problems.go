@@ -40,7 +40,7 @@ func (v View) Judge(r Record) error {
 }
 
 func (v View) whyLagging(r Record) error {
-	sent, _ := v.sourceOf(r.Pair)
+	sent, assigned := v.sourceOf(r.Pair)
 	_, present := v.Machines[r.Primary].Volumes[r.Directory]
 	switch {
 	case !v.Machines[r.Primary].Responds():
@@ -49,10 +49,12 @@ func (v View) whyLagging(r Record) error {
 		return hint.New("its volume is missing on node "+r.Primary, "mount its disk, or take the copy: kelp volume restore "+v.Claim+" --prefer newest")
 	case !v.Machines[r.Standby].Responds():
 		return hint.New(r.Standby+" does not respond", "start it; after ten minutes, kelp takes another server that is suited")
+	case !assigned:
+		return hint.New("node "+r.Primary+" has not started to copy it", "run kelp doctor on "+r.Primary)
 	case sent.Problem != "":
 		return hint.New(sent.Problem, "correct the cause; kelp tries again by itself")
 	}
-	return hint.New("a copy is still being sent", "wait, or check the speed of the network and of both disks")
+	return hint.New("the current copy has not finished", "wait, or check the speed of the network and of both disks")
 }
 
 func (v View) problem(code health.Code, text string, reason error) error {

@@ -163,7 +163,7 @@ func (s *sender) inspect() (btrfs.Subvolume, error) {
 	case err != nil:
 		return found, fmt.Errorf("%w: %w", errUnfit, err)
 	case found.UUID != s.Subvolume:
-		return found, fmt.Errorf("%w: it has got other data", errUnfit)
+		return found, fmt.Errorf("%w: its data was replaced", errUnfit)
 	case found.HasNested:
 		return found, fmt.Errorf("%w: it contains a subvolume, which snapshots leave out; on %s, btrfs subvolume list -o %s shows it", errUnfit, s.Primary, s.volume())
 	}
