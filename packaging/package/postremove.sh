@@ -74,6 +74,7 @@ purge_data() {
 	fi
 	# find enters no subvolumes of btrfs, and snapshots are read-only.
 	for path in "$data"/storage/.standby/*/*/snapshots/* "$data"/storage/.trash/*/data; do
+		[ ! -L "${path%/*/*}" ] || continue # a trash that is a link stays
 		[ -L "$path" ] || btrfs subvolume delete "$path" >/dev/null 2>&1 || true
 	done
 	for path in "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/storage/.standby" "$data/server/db" "$data/server/snapshots"; do
