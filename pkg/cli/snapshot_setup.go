@@ -50,7 +50,8 @@ func setupFlags() []cli.Flag {
 	}
 	flags := withConfigFlags(yesFlag())
 	for _, flag := range flags {
-		if f, ok := flag.(*cli.StringFlag); ok && shown[f.Name] != "" {
+		f, isString := flag.(*cli.StringFlag)
+		if isString && shown[f.Name] != "" {
 			*f = cli.StringFlag{Name: f.Name, Usage: shown[f.Name], DefaultText: f.DefaultText}
 		}
 	}
