@@ -7,50 +7,42 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// busyShare is the share of a core above which garbage collection counts as busy.
-const busyShare = 0.075
+const (
+	// rateWindow is the time over which allocations are counted. It spans the periodic work of a node.
+	rateWindow = 20 * time.Second
+	// idleInterval is the time between two checks whether the load has ended.
+	idleInterval = 4 * time.Second
+)
 
-// idleInterval is the time between two checks whether the load has ended.
-const idleInterval = 4 * time.Second
-
-// usage is what the process has used until a time.
+// usage is what the process has used until a time. It has no CPU times: Go's figures for collections
+// include the time in which they wait for a core, and so depend on other programs.
 type usage struct {
-	at  time.Time
-	cpu time.Duration // of the process, as the kernel counts it
-	// collecting is Go's estimate of the CPU time of all collections. It includes the time in which
-	// their threads waited for a core.
-	collecting time.Duration
-	live       uint64 // what a collection scans, and to which its target refers, in bytes
+	at        time.Time
+	allocated uint64 // since the start, in bytes
+	live      uint64 // what a collection scans, and to which its target refers, in bytes
 }
 
 func readUsage() usage {
-	samples := []metrics.Sample{{Name: "/cpu/classes/gc/total:cpu-seconds"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
 	metrics.Read(samples)
-	var own syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &own) // fails only for invalid arguments
-	return usage{
-		at: time.Now(), cpu: time.Duration(own.Utime.Nano() + own.Stime.Nano()),
-		collecting: time.Duration(samples[0].Value.Float64() * float64(time.Second)), live: samples[1].Value.Uint64() + samples[2].Value.Uint64(),
-	}
+	return usage{at: time.Now(), allocated: samples[0].Value.Uint64(), live: samples[1].Value.Uint64() + samples[2].Value.Uint64()}
 }
 
-// collector adapts the target of the garbage collector: it doubles the target while collections take
-// much CPU time, and halves it while they do not. After a burst it returns memory to the system.
+// collector adapts the target of the garbage collector to the rate of allocations.
 type collector struct {
 	setTarget func(percent int)
 
 	mu      sync.Mutex
 	targets targets
-	target  int
-	last    usage         // at the last collection
-	cost    time.Duration // its CPU time
+	target  int     // 0 before begin
+	peak    int     // the highest target since the end of the last burst
+	recent  []usage // spans rateWindow
 }
 
 // heap is the collector of this process.
@@ -61,9 +53,9 @@ func userTuned() bool { return os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT"
 
 // DelayGC delays the first garbage collection until the process uses the given number of bytes. A
 // start needs them anyway, and saves a dozen collections. Memory profiles are disabled unless
-// debugging is true.
-func DelayGC(first int64, debugging bool) {
-	if !debugging {
+// profiling is true.
+func DelayGC(first int64, profiling bool) {
+	if !profiling {
 		runtime.MemProfileRate = 0
 	}
 	if userTuned() {
@@ -79,14 +71,12 @@ func DelayGC(first int64, debugging bool) {
 	})
 }
 
-// AdaptGC adapts the target of the garbage collector to the load until ctx is done.
+// AdaptGC adapts the target of the garbage collector to the load until ctx is done. After a burst it
+// returns memory to the system.
 func AdaptGC(ctx context.Context) error {
-	if userTuned() {
-		<-ctx.Done()
-		return nil
-	}
 	for poll.Pause(ctx, idleInterval); ctx.Err() == nil; poll.Pause(ctx, idleInterval) {
-		if heap.idle(time.Now()) {
+		heap.adapt(readUsage)
+		if heap.endBurst() {
 			debug.FreeOSMemory()
 		}
 	}
@@ -97,50 +87,50 @@ func AdaptGC(ctx context.Context) error {
 func (c *collector) begin(limits targets, now usage) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.targets, c.last = limits, now
+	c.targets = limits
+	c.recent = []usage{{at: limits.started}}
 	c.set(limits.busy(now))
 }
 
-// follow calls collected after each collection.
+// follow adapts the target after each collection.
 func (c *collector) follow() {
 	afterCollection(func() {
-		c.collected(readUsage())
+		c.adapt(readUsage)
 		c.follow()
 	})
 }
 
-// collected raises the target if collections are busy, and keeps it within what the machine allows.
-func (c *collector) collected(now usage) {
+// adapt sets the target for the allocations within rateWindow.
+func (c *collector) adapt(read func() usage) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.cost = min(now.collecting-c.last.collecting, now.cpu-c.last.cpu)
-	target := c.target
-	if c.busy(now.at) {
-		target *= 2
+	if c.target == 0 {
+		return
 	}
-	c.set(min(target, c.targets.busy(now)))
-	c.last = now
+	now := read()
+	c.recent = append(c.recent, now)
+	for now.at.Sub(c.recent[1].at) >= rateWindow {
+		c.recent = c.recent[1:]
+	}
+	first := c.recent[0]
+	perSecond := float64(now.allocated-first.allocated) / max(now.at.Sub(first.at), time.Second).Seconds()
+	c.set(c.targets.next(c.target, now, perSecond))
 }
 
-// idle lowers the target unless collections are busy. It reports whether that has ended a burst.
-func (c *collector) idle(now time.Time) (ended bool) {
+// endBurst reports once that the target has halved.
+func (c *collector) endBurst() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.target <= c.targets.idle() || c.busy(now) { // the target is 0 before begin
+	if c.target == 0 || 2*c.target > c.peak {
 		return false
 	}
-	c.set(max(c.target/2, c.targets.idle()))
-	return c.target == c.targets.idle()
-}
-
-// busy reports whether a collection takes more than busyShare of the time since the last one. The
-// caller must hold c.mu.
-func (c *collector) busy(now time.Time) bool {
-	return c.cost.Seconds() > busyShare*now.Sub(c.last.at).Seconds()
+	c.peak = c.target
+	return true
 }
 
 // set changes the target. The caller must hold c.mu.
 func (c *collector) set(target int) {
+	c.peak = max(c.peak, target)
 	if target != c.target {
 		c.target = target
 		c.setTarget(target)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"runtime"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -31,90 +30,103 @@ func TestAfterCollectionCallsOnce(t *testing.T) {
 	}
 }
 
-// simulated is a collector with a clock, on a large machine and long after its start.
+// simulated is a collector with a clock, long after its start.
 type simulated struct {
 	collector
-	now     usage
-	history []int
+	now             usage
+	changes, bursts int
 }
 
-func simulate() *simulated {
-	s := &simulated{now: usage{at: time.Now(), live: 100 << 20}}
-	s.setTarget = func(percent int) { s.history = append(s.history, percent) }
-	s.targets, s.target, s.last = targets{memory: 16 << 30}, maxIdle, s.now
+func simulate(memory, live uint64) *simulated {
+	s := &simulated{now: usage{at: time.Now(), live: live}}
+	s.setTarget = func(int) { s.changes++ }
+	s.begin(targets{memory: memory, started: s.now.at}, s.now)
+	s.allocate(0, 2*startTime)
+	s.changes, s.bursts = 0, 0
 	return s
 }
 
-// collect ends a collection after a time, in which the process has used cpu.
-func (s *simulated) collect(after, cpu, collecting time.Duration) {
-	s.now.at, s.now.cpu, s.now.collecting = s.now.at.Add(after), s.now.cpu+cpu, s.now.collecting+collecting
-	s.collected(s.now)
-}
-
-func TestCollectorAdaptsItsTarget(t *testing.T) {
-	t.Parallel()
-	const cost = 150 * time.Millisecond
-	s := simulate()
-	idle := func(after time.Duration, want bool) {
-		t.Helper()
-		s.now.at = s.now.at.Add(after)
-		if got := s.idle(s.now.at); got != want {
-			t.Errorf("after %v: burst ended %v, want %v", s.history, got, want)
+// allocate does what AdaptGC does while the process allocates so many bytes per second.
+func (s *simulated) allocate(perSecond uint64, during time.Duration) {
+	for range during / idleInterval {
+		s.now.at = s.now.at.Add(idleInterval)
+		s.now.allocated += perSecond * uint64(idleInterval.Seconds())
+		s.adapt(func() usage { return s.now })
+		if s.endBurst() {
+			s.bursts++
 		}
 	}
-	s.collect(time.Minute, time.Second, cost)
-	for range 4 { // a burst
-		s.collect(time.Second/2, time.Second, cost)
-		idle(time.Second/2, false)
-	}
-	idle(idleInterval, false)
-	idle(idleInterval, false)
-	idle(idleInterval, true)
-	idle(idleInterval, false)
-	if want := []int{30, 60, 100, 50, 25, 15}; !slices.Equal(s.history, want) {
-		t.Errorf("targets %v, want %v", s.history, want)
-	}
 }
 
-func TestLoadIsJudgedByCPUTime(t *testing.T) {
+func TestTargetFollowsAllocations(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		after, cpu, collecting time.Duration
-		want                   int
+		memory, live, perSecond uint64
+		least, most             int
 	}{
-		"frequent collections of a small heap":       {time.Second, time.Second, 20 * time.Millisecond, maxIdle},
-		"rare collections on a slow machine":         {10 * time.Second, 10 * time.Second, 2 * time.Second, 2 * maxIdle},
-		"collections that wait for a core of others": {10 * time.Second, 300 * time.Millisecond, 2 * time.Second, maxIdle},
+		"idle server":                    {16 << 30, 160 << 20, 1 << 20, 15, 15},
+		"server with pods":               {16 << 30, 200 << 20, 6 << 20, 28, 36},
+		"server with pods and 512 MB":    {512 << 20, 200 << 20, 6 << 20, 10, 10},
+		"busy server":                    {16 << 30, 200 << 20, 100 << 20, 100, 100},
+		"busy server with 512 MB":        {512 << 20, 200 << 20, 100 << 20, 20, 20},
+		"idle agent":                     {16 << 30, 16 << 20, 1 << 10, 50, 50},
+		"heap that outgrows its machine": {16 << 30, 2 << 30, 1 << 30, 50, 50},
 	} {
-		s := simulate()
-		if s.collect(c.after, c.cpu, c.collecting); s.target != c.want {
-			t.Errorf("%s: the target is %d, want %d", name, s.target, c.want)
+		s := simulate(c.memory, c.live)
+		s.allocate(c.perSecond, time.Minute)
+		if s.target < c.least || s.target > c.most {
+			t.Errorf("%s: the target is %d, want %d to %d", name, s.target, c.least, c.most)
 		}
 	}
 }
 
-func TestTargetFallsWhenTheHeapOutgrowsTheMachine(t *testing.T) {
+func TestMemoryIsReturnedOnceAfterABurst(t *testing.T) {
 	t.Parallel()
-	s := simulate()
-	s.target, s.now.live = maxBusy, 2<<30
-	if s.collect(time.Second, time.Second, time.Second); s.target != 50 {
-		t.Errorf("the target is %d, want 50", s.target)
+	s := simulate(16<<30, 160<<20)
+	s.allocate(100<<20, time.Minute)
+	if s.bursts != 0 {
+		t.Error("memory was returned during the burst")
+	}
+	s.allocate(1<<20, time.Hour)
+	if s.bursts != 1 || s.target != maxIdle {
+		t.Errorf("memory was returned %d times, and the target is %d", s.bursts, s.target)
 	}
 }
 
-func TestNothingIsLoweredBeforeTheFirstCollection(t *testing.T) {
+func TestPeriodicWorkKeepsTheTarget(t *testing.T) {
+	t.Parallel()
+	s := simulate(16<<30, 200<<20)
+	work := func() {
+		for range 20 {
+			s.allocate(4<<20, idleInterval)
+			s.allocate(8<<20, idleInterval)
+		}
+	}
+	work()
+	s.changes = 0
+	work()
+	if s.changes != 0 || s.bursts != 0 {
+		t.Errorf("the target changed %d times, and memory was returned %d times", s.changes, s.bursts)
+	}
+}
+
+func TestNothingIsSetBeforeTheFirstCollection(t *testing.T) {
 	t.Parallel()
 	c := collector{setTarget: func(percent int) { t.Errorf("the target was set to %d", percent) }}
-	if c.idle(time.Now()) {
+	c.adapt(readUsage)
+	if c.endBurst() {
 		t.Error("a burst ended")
 	}
 }
 
-func TestUsageGrowsWithACollection(t *testing.T) {
+func TestUsageCountsAllocations(t *testing.T) {
 	t.Parallel()
+	const size = 16 << 20
 	before := readUsage()
+	data := make([]byte, size)
 	runtime.GC()
-	if now := readUsage(); now.collecting <= before.collecting || now.cpu == 0 || now.live == 0 {
+	if now := readUsage(); now.allocated < before.allocated+size || now.live < size {
 		t.Errorf("the usage was %+v and is %+v", before, now)
 	}
+	runtime.KeepAlive(data)
 }

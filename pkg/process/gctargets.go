@@ -22,6 +22,12 @@ const (
 	startTime   = time.Minute
 	// garbagePart is the part of the machine's memory that garbage may fill: a sixteenth.
 	garbagePart = 16
+	// The time between two collections is a second for each pauseStep bytes of the machine, if the
+	// bounds allow it.
+	pauseStep          = 256 << 20
+	minPause, maxPause = 2, 12
+	// minGarbage is what a small heap, such as that of an agent, may grow by in any case.
+	minGarbage = 8 << 20
 )
 
 // idle returns the target that keeps an idle process small.
@@ -36,4 +42,17 @@ func (t targets) busy(now usage) int {
 	}
 	fitting := t.memory / garbagePart / max(now.live/100, 1)
 	return max(int(min(fitting, highest)), 2*t.idle())
+}
+
+// next returns the target of a process that allocates so many bytes per second. Between the bounds it
+// ignores small differences, because each change moves memory to or from the system.
+func (t targets) next(current int, now usage, perSecond float64) int {
+	pause := min(max(t.memory/pauseStep, minPause), maxPause)
+	garbage := max(perSecond*float64(pause), minGarbage)
+	wanted := int(100 * garbage / float64(max(now.live, 1)))
+	near := 4*wanted > 3*current && 4*wanted < 5*current
+	if near && wanted > t.idle() {
+		wanted = current
+	}
+	return min(max(wanted, t.idle()), t.busy(now))
 }
