@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/process/timerslack"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
@@ -18,6 +19,7 @@ func components(s *subsystems) []supervisor.Component {
 	afterBalancer := []string{names.LoadBalancer}
 	list := []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
+		{Name: names.Timers, Run: timerslack.Run},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.LoadBalancer, Essential: true, Run: s.balancer.Run, Ready: s.balancer.Ready},
 		{Name: names.ServerList, After: afterBalancer, Run: update.watchServers},

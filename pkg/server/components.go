@@ -29,6 +29,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/node/network/podlink"
 	"github.com/kelp-project/kelp/pkg/process"
+	"github.com/kelp-project/kelp/pkg/process/timerslack"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
@@ -48,6 +49,7 @@ func components(s *subsystems) []supervisor.Component {
 func processComponents(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
+		{Name: names.Timers, Run: timerslack.Run},
 		{Name: names.Clock, Run: func(ctx context.Context) error { return s.clock.Run(ctx, s.restart) }},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.Certificates, Essential: true, Once: true, Run: s.pki.Ensure},

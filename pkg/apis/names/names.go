@@ -100,4 +100,5 @@ const (
 	Clock        = "clock"
 	ConfigReload = "config-reload"
 	Memory       = "memory"
+	Timers       = "timers"
 )

@@ -1,0 +1,105 @@
+package timerslack
+
+import (
+	"context"
+	"errors"
+	"syscall"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+)
+
+const (
+	// idleSlack is how late a timer of the idle process may be.
+	idleSlack = 50 * time.Millisecond
+	// busyShare is the share of a core from which the process is busy. One garbage collection within
+	// loadPeriod stays below it.
+	busyShare = 0.6
+	// loadPeriod is the time over which the load is measured.
+	loadPeriod = time.Second
+)
+
+// Run merges timers whenever the process is idle, until ctx is done.
+func Run(ctx context.Context) error {
+	if err := follow(ctx); err != nil {
+		log.G(ctx).WithError(err).Debug("failed to set timer slack, timers are not merged")
+		<-ctx.Done()
+	}
+	return nil
+}
+
+func follow(ctx context.Context) error {
+	precise, err := ownSlack()
+	if err != nil {
+		return err
+	}
+	// Without CAP_SYS_NICE, a thread could change its own slack, and no other could restore it.
+	if err := setAll(precise); err != nil {
+		return err
+	}
+	for ctx.Err() == nil {
+		before := readLoad()
+		poll.Pause(ctx, loadPeriod)
+		if readLoad().busySince(before) {
+			continue
+		}
+		if err := withSlack(precise, func() { awaitWork(ctx) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withSlack calls wait while all threads have idleSlack, and no child can start.
+func withSlack(precise time.Duration, wait func()) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	err := setAll(idleSlack)
+	if err == nil {
+		wait()
+	}
+	return errors.Join(err, setAll(precise))
+}
+
+// awaitWork returns when the process wants to start a child or is busy, or when ctx is done.
+func awaitWork(ctx context.Context) {
+	before := readLoad()
+	for ctx.Err() == nil && !childWaits() {
+		poll.Pause(ctx, poll.Interval)
+		if time.Since(before.at) < loadPeriod {
+			continue
+		}
+		now := readLoad()
+		if now.busySince(before) {
+			return
+		}
+		before = now
+	}
+}
+
+// childWaits reports whether a goroutine waits to start a child. It then blocks further readers.
+func childWaits() bool {
+	if !syscall.ForkLock.TryRLock() {
+		return true
+	}
+	syscall.ForkLock.RUnlock()
+	return false
+}
+
+// load is the CPU time of the process until a time.
+type load struct {
+	at  time.Time
+	cpu time.Duration
+}
+
+func readLoad() load {
+	var own syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &own) // fails only for invalid arguments
+	return load{at: time.Now(), cpu: time.Duration(own.Utime.Nano() + own.Stime.Nano())}
+}
+
+func (l load) busySince(before load) bool {
+	return (l.cpu - before.cpu).Seconds() > busyShare*l.at.Sub(before.at).Seconds()
+}

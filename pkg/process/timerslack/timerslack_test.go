@@ -1,0 +1,69 @@
+package timerslack
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/tests/need"
+)
+
+func awaitSlack(t *testing.T, want time.Duration) {
+	t.Helper()
+	err := poll.Until(t.Context(), time.Minute, func(context.Context) error {
+		slack, err := ownSlack()
+		if err == nil && slack != want {
+			return fmt.Errorf("the slack is %s, want %s", slack, want)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestNoChildInheritsTheSlack(t *testing.T) {
+	need.Privileges(t)
+	precise, err := ownSlack()
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	ended := make(chan error, 1)
+	go func() { ended <- follow(ctx) }()
+	for range 2 {
+		awaitSlack(t, idleSlack)
+		var children sync.WaitGroup
+		for range 20 {
+			children.Go(func() {
+				// 0 selects the default, which a child also inherits.
+				out, err := exec.CommandContext(ctx, "/bin/sh", "-c", "f=/proc/self/timerslack_ns; cat $f; echo 0 >$f; cat $f").Output()
+				if want := fmt.Sprintf("%d\n%[1]d\n", precise.Nanoseconds()); err != nil || string(out) != want {
+					t.Errorf("a child has the slack %q, want %q: %v", out, want, err)
+				}
+			})
+		}
+		children.Wait()
+	}
+	awaitSlack(t, idleSlack)
+	stop()
+	if err := <-ended; err != nil {
+		t.Fatal(err)
+	}
+	awaitSlack(t, precise)
+}
+
+func TestOneCollectionIsNoLoad(t *testing.T) {
+	before := load{at: time.Now(), cpu: time.Hour}
+	for used, want := range map[time.Duration]bool{400 * time.Millisecond: false, 900 * time.Millisecond: true} {
+		now := load{at: before.at.Add(loadPeriod), cpu: before.cpu + used}
+		if got := now.busySince(before); got != want {
+			t.Errorf("with %s of CPU time, busy is %v", used, got)
+		}
+	}
+}
