@@ -62,9 +62,12 @@ func Conflist(cfg config.Config, in Inputs, node Node) ([]byte, error) {
 					"ranges":  ranges,
 					"dataDir": ipamDir(cfg),
 				},
+				"capabilities": map[string]bool{"portMappings": true, "bandwidth": true},
+				"optional": []any{
+					portmap(cfg, rules),
+					map[string]any{"type": "bandwidth", "capabilities": map[string]bool{"bandwidth": true}},
+				},
 			},
-			portmap(cfg, rules),
-			map[string]any{"type": "bandwidth", "capabilities": map[string]bool{"bandwidth": true}},
 		},
 	}
 	return indent(conf, "CNI configuration")

@@ -65,15 +65,43 @@ func (a attachment) portmapInput() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(list.Plugins, func(p *libcni.PluginConfig) bool { return p.Network.Type == "portmap" })
+	plugins, err := withOptional(list.Plugins)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(plugins, func(p *libcni.PluginConfig) bool { return p.Network.Type == "portmap" })
 	if i < 0 {
 		return nil, errors.New("its network has no plugin portmap")
 	}
-	plugin, err := libcni.InjectConf(list.Plugins[i], map[string]any{"name": list.Name, "cniVersion": list.CNIVersion, "runtimeConfig": a.CapabilityArgs, "prevResult": a.Result})
+	plugin, err := libcni.InjectConf(plugins[i], map[string]any{"name": list.Name, "cniVersion": list.CNIVersion, "runtimeConfig": a.CapabilityArgs, "prevResult": a.Result})
 	if err != nil {
 		return nil, err
 	}
 	return plugin.Bytes, nil
+}
+
+// withOptional adds the plugins that kelp-ptp runs. Pods of format 4 have them in the list itself.
+func withOptional(plugins []*libcni.PluginConfig) ([]*libcni.PluginConfig, error) {
+	all := slices.Clone(plugins)
+	for _, p := range plugins {
+		if p.Network.Type != "kelp-ptp" {
+			continue
+		}
+		var own struct {
+			Optional []json.RawMessage `json:"optional"`
+		}
+		if err := json.Unmarshal(p.Bytes, &own); err != nil {
+			return nil, err
+		}
+		for _, text := range own.Optional {
+			plugin, err := libcni.NetworkPluginConfFromBytes(text)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, plugin)
+		}
+	}
+	return all, nil
 }
 
 // mapHostPorts runs portmap for each pod with host ports, as containerd did when it created the pod.

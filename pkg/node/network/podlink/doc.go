@@ -9,7 +9,7 @@
 // The hardware addresses are static and there is no duplicate address detection, so a pod can send
 // at once.
 //
-// The plugin host-local reserves the addresses, on a tmpfs. kelp-ptp tells it which ones, from the
+// The packages of host-local reserve the addresses, on a tmpfs. kelp-ptp selects them from the
 // History: host-local alone would assign an address again right after a reboot or a deletion.
 //
 // Plugin is the CNI plugin kelp-ptp, which creates links. Package network repairs them. This

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/containernetworking/cni/pkg/invoke"
+	"github.com/containernetworking/cni/pkg/skel"
 	"github.com/containernetworking/cni/pkg/types"
 )
 
@@ -29,8 +30,9 @@ type hostLocal struct {
 	} `json:"ipam"`
 }
 
-// reserve calls the IPAM plugin, with the addresses that the history allows.
-func reserve(ctx context.Context, conf config, text []byte) (result types.Result, err error) {
+// reserve reserves the addresses that the history allows. Without one, it calls the IPAM plugin.
+func reserve(ctx context.Context, conf config, args *skel.CmdArgs) (result types.Result, err error) {
+	text := args.StdinData
 	var ipam hostLocal
 	if err := json.Unmarshal(text, &ipam); err != nil && conf.History != "" {
 		return nil, fmt.Errorf("decode configuration of host-local: %w", err)
@@ -50,10 +52,7 @@ func reserve(ctx context.Context, conf config, text []byte) (result types.Result
 		cidrs = append(cidrs, set[0].Subnet)
 	}
 	err = history.assign(cidrs, time.Now(), func(addresses []netip.Addr) error {
-		request, err := requesting(text, addresses)
-		if err == nil {
-			result, err = invoke.DelegateAdd(ctx, conf.IPAM.Type, request, nil)
-		}
+		result, err = allocate(args, addresses)
 		return err
 	})
 	return result, err
@@ -67,16 +66,6 @@ func checkNotRebooted(reserved string) error {
 		return errors.New("kelp has not updated the CNI configuration of the previous release yet")
 	}
 	return err
-}
-
-// requesting returns a configuration that asks host-local for these addresses.
-func requesting(text []byte, addresses []netip.Addr) ([]byte, error) {
-	var conf map[string]any
-	if err := json.Unmarshal(text, &conf); err != nil {
-		return nil, err
-	}
-	conf["args"] = map[string]any{"cni": map[string]any{"ips": addresses}}
-	return json.Marshal(conf)
 }
 
 // reservations is the state of host-local.

@@ -23,6 +23,10 @@ type config struct {
 	MTU int `json:"mtu"`
 	// History is the file of the History. Without it, the IPAM plugin chooses the addresses.
 	History string `json:"history"`
+	// Optional has the configurations of the plugins that run only for some pods.
+	Optional []json.RawMessage `json:"optional"`
+	// RuntimeConfig has what the pod asks for, by capability.
+	RuntimeConfig map[string]json.RawMessage `json:"runtimeConfig"`
 }
 
 func parse(text []byte) (config, error) {
@@ -39,13 +43,17 @@ func add(args *skel.CmdArgs) error {
 		return err
 	}
 	ctx := context.Background()
-	reserved, err := reserve(ctx, conf, args.StdinData)
+	reserved, err := reserve(ctx, conf, args)
 	if err != nil {
 		return fmt.Errorf("reserve addresses: %w", err)
 	}
-	result, err := connect(args, conf.MTU, reserved)
+	connected, err := connect(args, conf.MTU, reserved)
 	if err != nil {
-		return errors.Join(err, invoke.DelegateDel(ctx, conf.IPAM.Type, args.StdinData, nil))
+		return errors.Join(err, release(ctx, conf, args))
+	}
+	result, err := conf.addOptional(ctx, connected)
+	if err != nil {
+		return err
 	}
 	return types.PrintResult(result, conf.CNIVersion)
 }
@@ -82,10 +90,14 @@ func del(args *skel.CmdArgs) error {
 	if err != nil {
 		return err
 	}
+	ctx := context.Background()
+	if err := conf.runOptional(ctx, invoke.DelegateDel); err != nil {
+		return err
+	}
 	if err := Remove(args.ContainerID); err != nil {
 		return err
 	}
-	if err := invoke.DelegateDel(context.Background(), conf.IPAM.Type, args.StdinData, nil); err != nil {
+	if err := release(ctx, conf, args); err != nil {
 		return fmt.Errorf("release addresses: %w", err)
 	}
 	return nil
@@ -102,5 +114,5 @@ func check(args *skel.CmdArgs) error {
 	if err := invoke.DelegateCheck(context.Background(), conf.IPAM.Type, args.StdinData, nil); err != nil {
 		return fmt.Errorf("check addresses: %w", err)
 	}
-	return nil
+	return conf.runOptional(context.Background(), invoke.DelegateCheck)
 }
