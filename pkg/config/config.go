@@ -38,6 +38,9 @@ type Config struct {
 	// Enable debug logs and profiling endpoints.
 	Debug bool `yaml:"debug" flag:"debug" scope:"node" change:"restart"`
 
+	// Enable profiling endpoints, without debug logs.
+	Profiling bool `yaml:"profiling" flag:"enable-pprof" scope:"node" change:"restart"`
+
 	// Defaults for the cluster: default, or hardened to pass the CIS Kubernetes Benchmark.
 	Profile Profile `yaml:"profile" flag:"profile" scope:"cluster" change:"restart"`
 
@@ -253,6 +256,9 @@ type Containerd struct {
 
 	// Runtime of pods without a runtimeClassName, such as nvidia or crun (default: runc).
 	DefaultRuntime string `yaml:"defaultRuntime" flag:"default-runtime" scope:"node" change:"restart"`
+
+	// Most pods that share a shim, and restart together if it is killed. With 1, each new pod has its own.
+	PodsPerShim int `yaml:"podsPerShim" flag:"pods-per-shim" scope:"node" change:"restart"`
 
 	// Socket of the host's containerd or CRI-O, which then replaces the embedded containerd.
 	Endpoint string `yaml:"endpoint" flag:"container-runtime-endpoint" scope:"node" change:"restart"`

@@ -33,6 +33,6 @@ func Default() Config {
 		Gateway:    Gateway{ACME: ACME{Server: "https://acme-v02.api.letsencrypt.org/directory"}},
 		Kubeconfig: Kubeconfig{Path: "/etc/kelp/kubeconfig.yaml", Mode: 0o600},
 		Kubelet:    Kubelet{ConfigDir: "/etc/kelp/kubelet.conf.d"},
-		Containerd: Containerd{ConfigDir: "/etc/kelp/containerd.conf.d", Registries: "/etc/kelp/registries.yaml", Snapshotter: SnapshotterOverlayFS},
+		Containerd: Containerd{ConfigDir: "/etc/kelp/containerd.conf.d", Registries: "/etc/kelp/registries.yaml", Snapshotter: SnapshotterOverlayFS, PodsPerShim: 10},
 	}
 }

@@ -49,7 +49,6 @@ var k3sSettings = map[string]k3sSetting{
 	"tls-san-security":                  onlyWhen("true", "kelp adds no names of requests to its certificate; add them to tls-san"),
 	"supervisor-metrics":                needless(metricsOn),
 	"lb-server-port":                    accepts("the port is always 6444; remove the setting", "6444"),
-	"enable-pprof":                      unsupported("use debug"),
 	"log":                               ignored(inJournal),
 	"alsologtostderr":                   needless(inJournal),
 	"v":                                 ignored(inJournal),

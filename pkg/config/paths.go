@@ -175,3 +175,6 @@ func (c Config) KubeProxyEnabled() bool {
 
 // Disabled reports whether a packaged component is disabled.
 func (c Config) Disabled(name string) bool { return slices.Contains(c.Components.Disable, name) }
+
+// ProfilingEnabled reports whether the components serve profiles.
+func (c Config) ProfilingEnabled() bool { return c.Profiling || c.Debug }

@@ -17,6 +17,9 @@ func (c Containerd) ImageSocket() string { return strings.TrimPrefix(c.ImageEndp
 func (k *checker) runtime() {
 	k.socket("containerd.endpoint", k.cfg.Containerd.Endpoint)
 	k.socket("containerd.imageEndpoint", k.cfg.Containerd.ImageEndpoint)
+	if k.cfg.Containerd.PodsPerShim < 1 {
+		k.addf("containerd.podsPerShim", "must be at least 1, which gives each pod its own shim")
+	}
 }
 
 func (k *checker) socket(path, value string) {

@@ -68,7 +68,7 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 		return false, err
 	}
 	defer lock.Release()
-	process.DelayGC(role.StartMemory, cfg.Debug)
+	process.DelayGC(role.StartMemory, cfg.ProfilingEnabled())
 	entry := log.G(ctx).WithField("version", version.Version).WithField("path", cfg.DataDir)
 	if cfg.Node.Name != "" { // an agent completes its configuration later
 		entry = entry.WithField("node", cfg.Node.Name)

@@ -61,6 +61,9 @@ func ignoredSettings(c config.Containerd) []string {
 	if c.DefaultRuntime != "" {
 		ignored = append(ignored, "containerd.defaultRuntime")
 	}
+	if c.PodsPerShim > 1 && c.PodsPerShim != config.Default().Containerd.PodsPerShim {
+		ignored = append(ignored, "containerd.podsPerShim")
+	}
 	if c.Snapshotter != config.SnapshotterOverlayFS {
 		ignored = append(ignored, "containerd.snapshotter")
 	}

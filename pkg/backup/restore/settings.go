@@ -19,7 +19,7 @@ import (
 // portable are the settings of one node, or their sections, that also fit another machine. A setting
 // that is not listed is left out and reported. Taints would keep pods from the only node.
 var portable = []string{
-	"debug", "log", "node.labels", "api.httpsPort", "api.tlsSANs", "s3", "gateway", "kubeconfig.path", "kubeconfig.mode",
+	"debug", "profiling", "log", "node.labels", "api.httpsPort", "api.tlsSANs", "s3", "gateway", "kubeconfig.path", "kubeconfig.mode",
 	"kubelet.configDir", "containerd.configDir", "containerd.registries", "args",
 }
 

@@ -49,7 +49,7 @@ func Args(cfg config.Config, p config.Paths, store Datastore, gates []string) *a
 	s.Config("service-cluster-ip-range", config.Texts(cfg.Network.ServiceCIDRs)...)
 	s.Config("service-node-port-range", cfg.Network.ServiceNodePortRange.String())
 	s.Default("allow-privileged", "true") // CNI and storage pods need it
-	s.Config("profiling", strconv.FormatBool(cfg.Debug))
+	s.Config("profiling", strconv.FormatBool(cfg.ProfilingEnabled()))
 	// Connect to endpoints instead of Service addresses, which would require kube-proxy.
 	s.Default("enable-aggregator-routing", "true")
 	s.Default(egressArg, EgressFile(p))

@@ -18,7 +18,7 @@ var rejectedFlags = map[string]string{
 	"discovery-srv":                ownPeers,
 	"discovery-token":              ownPeers,
 	"enable-log-rotation":          ownLogs,
-	"enable-pprof":                 "set debug instead",
+	"enable-pprof":                 "set profiling instead",
 	"force-new-cluster":            "it would remove the other members at each start",
 	"host-whitelist":               "all clients need a certificate",
 	"log-format":                   ownLogs,

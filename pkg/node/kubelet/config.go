@@ -106,7 +106,7 @@ func Configuration(cfg config.Config, in Inputs) *kubeletv1beta1.KubeletConfigur
 		ProtectKernelDefaults:          cfg.Kubelet.ProtectKernelDefaults,
 		SeccompDefault:                 ptr.To(true),
 		PodPidsLimit:                   podPids,
-		EnableProfilingHandler:         ptr.To(cfg.Debug),
+		EnableProfilingHandler:         ptr.To(cfg.ProfilingEnabled()),
 
 		KubeAPIQPS:   ptr.To[int32](apiQPS),
 		KubeAPIBurst: 2 * apiQPS,

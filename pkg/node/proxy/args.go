@@ -54,7 +54,7 @@ func Args(cfg config.Config, in Inputs) (*arguments.Set, error) {
 		// It would set route_localnet, with which neighbors can reach the loopback addresses.
 		s.Default("iptables-localhost-nodeports", "false")
 	}
-	s.Config("profiling", strconv.FormatBool(cfg.Debug))
+	s.Config("profiling", strconv.FormatBool(cfg.ProfilingEnabled()))
 	// 0 does not change the kernel's value.
 	if !in.ConntrackLimits {
 		s.Config("conntrack-max-per-core", "0")

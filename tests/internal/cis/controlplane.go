@@ -34,7 +34,7 @@ func apiServer() []Control {
 		{"1.2.12", "The admission plugin ServiceAccount is enabled", Passes, "", lacks(name, "disable-admission-plugins", "ServiceAccount")},
 		{"1.2.13", "The admission plugin NamespaceLifecycle is enabled", Passes, "", lacks(name, "disable-admission-plugins", "NamespaceLifecycle")},
 		{"1.2.14", "The admission plugin NodeRestriction is enabled", Passes, "", contains(name, "enable-admission-plugins", "NodeRestriction")},
-		{"1.2.15", "Profiling is disabled", Passes, "`debug` enables it", argument(name, "profiling", "false")},
+		{"1.2.15", "Profiling is disabled", Passes, "`profiling` or `debug` enables it", argument(name, "profiling", "false")},
 		{"1.2.16", "There is an audit log", Hardened, "`audit-log-path`", given(name, "audit-log-path", "audit-policy-file")},
 		{"1.2.17", "The audit log is kept for 30 days", Hardened, "`audit-log-maxage=30`", atLeast(name, "audit-log-maxage", 30)},
 		{"1.2.18", "Ten old files of the audit log are kept", Hardened, "`audit-log-maxbackup=10`", atLeast(name, "audit-log-maxbackup", 10)},

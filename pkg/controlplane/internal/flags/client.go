@@ -29,7 +29,7 @@ func ClientArgs(s *arguments.Set, cfg config.Config, p config.Paths, id Identity
 	s.Owned("tls-private-key-file", serving.Key, own)
 	s.Default("bind-address", "127.0.0.1")
 	s.Default("secure-port", strconv.Itoa(id.Port))
-	s.Config("profiling", strconv.FormatBool(cfg.Debug))
+	s.Config("profiling", strconv.FormatBool(cfg.ProfilingEnabled()))
 	// A lease per component would cause more writes to the datastore.
 	const elected = "kelp has one leader election for all components"
 	s.Owned("leader-elect", "false", elected)
