@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -77,6 +78,10 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	}
 	if err := prepare(ctx, p); err != nil {
 		return err
+	}
+	// Package shim reads it. A drop-in would replace it in containerd's list of variables for shims.
+	if err := os.Setenv("PODS_PER_SHIM", strconv.Itoa(c.cfg.Containerd.PodsPerShim)); err != nil {
+		return fmt.Errorf("set environment of shims: %w", err)
 	}
 	// The plugins' context ends after they were closed. Their logger has a higher level,
 	// because they log 80 times "loading plugin".

@@ -69,8 +69,13 @@ func Config(cfg config.Config, in Inputs) *srvconfig.Config {
 			"io.containerd.snapshotter.v1." + string(cfg.Containerd.Snapshotter),
 			pluginTask, pluginCRI, pluginCRIImages, pluginCRIRuntime, pluginGRPC, pluginTTRPC,
 		},
-		// At its start, containerd kills the containers of a shim that does not answer within 5 s.
-		Timeouts: map[string]string{"io.containerd.timeout.shim.load": "30s"},
+		Timeouts: map[string]string{
+			// At its start, containerd kills the containers of a shim that does not answer within 5 s.
+			"io.containerd.timeout.shim.load": "30s",
+			// It kills all containers of a dead shim at once. After 5 s, it would report those as ended
+			// that still run.
+			"io.containerd.timeout.shim.cleanup": "2m",
+		},
 		Plugins: map[string]any{
 			pluginGRPC:  map[string]any{"address": p.ContainerdSocket, "uid": 0, "gid": 0},
 			pluginTTRPC: map[string]any{"address": p.ContainerdSocket + ".ttrpc", "uid": 0, "gid": 0},

@@ -12,7 +12,7 @@
   - {keys: advertise-address, why: &node "from the settings `node.*`"}
   - {keys: service-cluster-ip-range, why: &network "from the settings `network.*`, with the defaults of k3s"}
   - {keys: etcd-servers storage-backend, why: kelp runs the datastore}
-  - {keys: profiling, why: &profiling "profiles reveal internals; `debug` enables them"}
+  - {keys: profiling, why: &profiling "profiles reveal internals; `profiling` or `debug` enables them"}
   - {keys: tls-min-version tls-cipher-suites, why: &tls only ciphers with forward secrecy and without CBC}
   - keys: requestheader-allowed-names requestheader-extra-headers-prefix requestheader-group-headers
       requestheader-uid-headers requestheader-username-headers
@@ -101,6 +101,7 @@
       nri.v1.nri.plugin_request_timeout
     why: containers wait for the rules of their network policies
   - {keys: snapshotter.v1.overlayfs.upperdir_label, why: kelp finds and repairs damaged layers}
+  - {keys: timeouts.io.containerd.timeout.shim.cleanup, why: all containers of a dead shim end before they start again}
   - {keys: timeouts.io.containerd.timeout.shim.load, why: containers survive a restart of kelp on a busy machine}
   - {keys: required_plugins, why: containerd would only log that they failed}
   - {keys: disabled_plugins, why: "they would probe the disk, change `PATH` or use the network"}

@@ -1,0 +1,66 @@
+package shim
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/opencontainers/runtime-spec/specs-go"
+)
+
+// Annotations of containerd.
+const (
+	groupAnnotation = "io.containerd.runc.v2.group"
+	typeAnnotation  = "io.kubernetes.cri.container-type"
+)
+
+// Files of a bundle.
+const (
+	specFile = "config.json"
+	// logFile is a pipe, which containerd copies to its log.
+	logFile = "log"
+	// deletedFile exists when the runtime has deleted the container, and its files are unmounted.
+	deletedFile = "deleted"
+)
+
+// bundle is the directory of a container. Its name is the container's ID.
+type bundle struct {
+	dir  string
+	spec specs.Spec
+}
+
+func readBundle(dir string) (*bundle, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, fmt.Errorf("find bundle: %w", err)
+	}
+	text, err := os.ReadFile(filepath.Join(dir, specFile))
+	if err != nil {
+		return nil, err
+	}
+	b := &bundle{dir: dir}
+	if err := json.Unmarshal(text, &b.spec); err != nil {
+		return nil, fmt.Errorf("decode %s of %s: %w", specFile, dir, err)
+	}
+	return b, nil
+}
+
+func (b *bundle) save() error {
+	text, err := json.Marshal(b.spec)
+	if err != nil {
+		return fmt.Errorf("encode %s of %s: %w", specFile, b.dir, err)
+	}
+	return os.WriteFile(filepath.Join(b.dir, specFile), text, 0o600)
+}
+
+// isSandbox reports whether this is the pause container of a pod.
+func (b *bundle) isSandbox() bool { return b.spec.Annotations[typeAnnotation] == "sandbox" }
+
+// allowOnlyNativeCalls removes the system calls of 32-bit programs from the seccomp filter. runc
+// compiles the filter for each container, and spends most of that time on them.
+func (b *bundle) allowOnlyNativeCalls() {
+	if linux := b.spec.Linux; linux != nil && linux.Seccomp != nil {
+		linux.Seccomp.Architectures = nil
+	}
+}

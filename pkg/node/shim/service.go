@@ -1,0 +1,136 @@
+package shim
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	task "github.com/containerd/containerd/api/runtime/task/v3"
+	runctask "github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/task"
+	upstream "github.com/containerd/containerd/v2/pkg/shim"
+	"github.com/containerd/containerd/v2/pkg/shutdown"
+	"github.com/containerd/containerd/v2/plugins"
+	"github.com/containerd/log"
+	"github.com/containerd/plugin"
+	"github.com/containerd/plugin/registry"
+	"github.com/containerd/ttrpc"
+	"golang.org/x/sys/unix"
+	"google.golang.org/protobuf/types/known/emptypb"
+)
+
+// abandonedCheck is how often a shim checks whether its pods have gone without a request, as after a
+// crash of containerd.
+const abandonedCheck = time.Minute
+
+// sharedGCPercent replaces upstream's 40, which suits a shim for each pod. Upstream still returns all
+// garbage to the system twice a minute.
+const sharedGCPercent = 150
+
+// service is upstream's service for containers.
+type service struct {
+	task.TTRPCTaskService
+	bundles string // the directory with those of all containers
+	group   group  // "" if the shim is not shared
+}
+
+func registerService() {
+	needs := []plugin.Type{plugins.EventPlugin, plugins.InternalPlugin}
+	registry.Register(&plugin.Registration{Type: plugins.TTRPCPlugin, ID: "task", Requires: needs, InitFn: newService})
+}
+
+func newService(ic *plugin.InitContext) (any, error) {
+	publisher, err := pluginOf[upstream.Publisher](ic, plugins.EventPlugin, "publisher")
+	if err != nil {
+		return nil, err
+	}
+	exit, err := pluginOf[shutdown.Service](ic, plugins.InternalPlugin, "shutdown")
+	if err != nil {
+		return nil, err
+	}
+	first, err := os.Getwd()
+	if err != nil {
+		return nil, fmt.Errorf("find bundle: %w", err)
+	}
+	tasks, err := runctask.NewTaskService(ic.Context, publisher, exit)
+	if err != nil {
+		return nil, err
+	}
+	s := &service{TTRPCTaskService: tasks, bundles: filepath.Dir(first), group: group(os.Getenv(groupVariable))}
+	if s.group != "" {
+		debug.SetGCPercent(sharedGCPercent)
+		exit.RegisterCallback(func(context.Context) error {
+			s.group.removeFiles()
+			return nil
+		})
+		s.endWhenAbandoned(ic.Context)
+	}
+	return s, nil
+}
+
+func pluginOf[T any](ic *plugin.InitContext, kind plugin.Type, id string) (T, error) {
+	instance, err := ic.GetByID(kind, id)
+	typed, ok := instance.(T)
+	if err == nil && !ok {
+		err = fmt.Errorf("plugin %s is a %T", id, instance)
+	}
+	return typed, err
+}
+
+// RegisterTTRPC adds the service to the server of the shim.
+func (s *service) RegisterTTRPC(server *ttrpc.Server) error {
+	task.RegisterTTRPCTaskService(server, s)
+	return nil
+}
+
+// Delete deletes a container or one of its processes.
+func (s *service) Delete(ctx context.Context, r *task.DeleteRequest) (*task.DeleteResponse, error) {
+	response, err := s.TTRPCTaskService.Delete(ctx, r)
+	if err == nil && r.ExecID == "" {
+		_ = os.WriteFile(filepath.Join(s.bundles, r.ID, deletedFile), nil, 0o600) // without it, Stop deletes again
+	}
+	return response, err
+}
+
+// Shutdown follows the deletion of each container. Upstream ends the shim if it has none left, also
+// while it creates that of a new pod.
+func (s *service) Shutdown(ctx context.Context, r *task.ShutdownRequest) (*emptypb.Empty, error) {
+	if s.group == "" {
+		return s.TTRPCTaskService.Shutdown(ctx, r)
+	}
+	if s.group.leave(r.ID) {
+		s.moveLog()
+	}
+	if !s.group.endIfEmpty() {
+		return &emptypb.Empty{}, nil
+	}
+	return s.TTRPCTaskService.Shutdown(ctx, r)
+}
+
+// moveLog sends the log to the pipe of a remaining pod. Nobody reads that of a deleted one.
+func (s *service) moveLog() {
+	bundles, _ := s.group.members()
+	for _, dir := range bundles {
+		pipe, err := unix.Open(filepath.Join(dir, logFile), unix.O_WRONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+		if err != nil {
+			continue
+		}
+		err = unix.Dup3(pipe, unix.Stderr, 0)
+		_ = unix.Close(pipe)
+		if err == nil {
+			log.L.Logger.SetOutput(os.Stderr)
+			return
+		}
+	}
+}
+
+func (s *service) endWhenAbandoned(ctx context.Context) {
+	time.AfterFunc(abandonedCheck, func() {
+		if s.group.endIfEmpty() {
+			_, _ = s.TTRPCTaskService.Shutdown(ctx, &task.ShutdownRequest{}) // it has no errors
+		}
+		s.endWhenAbandoned(ctx)
+	})
+}
