@@ -23,6 +23,7 @@ type expectedError struct{ pattern, reason string }
 // always are errors that are normal at any time.
 var always = []expectedError{
 	{`context canceled`, "stop, or closed connection of a client"},
+	{`^Unable to record event.*broadcaster already stopped`, "stop of the kubelet, once for each pod that it still works on"},
 	{`http2: stream closed`, "closed connection of a client"},
 	{`Unable to authenticate the request`, "any client can cause it, and the audit log has it"},
 	{`the object has been modified; please apply your changes to the latest version`, "optimistic locking: retried"},

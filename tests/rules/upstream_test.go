@@ -53,6 +53,7 @@ var ties = map[string][]tie{
 	},
 	"pkg/process/expected.go": {
 		{"apimachinery/pkg/api/errors/errors.go", "the server is currently unable to handle the request", true},
+		{"apimachinery/pkg/watch/mux.go", "broadcaster already stopped", true},
 		{"apiserver/pkg/endpoints/filters/authentication.go", "Unable to authenticate the request", true},
 		{"kubernetes/pkg/controlplane/controller/kubernetesservice/controller.go", "Found stale data, removed previous endpoints", true},
 		{"apiserver/pkg/registry/generic/registry/store.go", "the object has been modified; please apply your changes to the latest version", true},
