@@ -19,7 +19,7 @@ printf '%s\n' '[network]' 'default_subnet = "10.99.0.0/24"' '[containers]' "defa
 rm -f /etc/cni/net.d/*podman*
 `
 
-// containerPod needs the mount program of the image for its subPath, and leaves an orphaned shim.
+// containerPod needs the mount program of the image for its subPath.
 const containerPod = `
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -62,13 +62,14 @@ func TestContainerImage(t *testing.T) {
 	s.MustShell(t, kubectl+"create -f /root/site.yaml")
 	awaitSite()
 
-	// Zombies are listed, too.
-	const countShims = "pgrep --count containerd-shim"
-	shims := s.MustShell(t, countShims)
 	s.MustWriteFile(t, "/root/pod.yaml", containerPod)
 	s.MustShell(t, kubectl+"create -f /root/pod.yaml")
 	s.MustShell(t, kubectl+"wait --timeout=5m --for=jsonpath={.status.phase}=Succeeded pod/once; "+kubectl+"delete pod/once")
-	s.AwaitOutputWithin(t, time.Minute, countShims, shims)
+
+	// A shim is an orphan, and must not remain as a zombie.
+	shim := s.MustShell(t, "pgrep --oldest ^containerd-shim")
+	s.MustShell(t, "kill -KILL "+shim)
+	s.AwaitOutput(t, "test ! -e /proc/"+shim, "")
 
 	if status := s.MustShell(t, "podman stop --time=60 kelp >/dev/null; podman wait kelp"); status != "0" {
 		t.Errorf("the container stopped with status %s", status)

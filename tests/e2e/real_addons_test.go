@@ -114,6 +114,7 @@ spec:
 			s.MustShell(t, "systemctl restart kelp; kelp status --wait")
 		}
 	}
+	s.StartPortPod(t, "port", 8101).Delete(t)
 }
 
 // importPrograms imports an image with programs in a directory. The first one is its entry point.

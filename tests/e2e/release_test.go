@@ -65,9 +65,7 @@ func checkUpgradeWithSQLite(t *testing.T, r release) {
 func checkRollbackAfterMigration(t *testing.T, s *scenario.Server, data oldData) {
 	t.Helper()
 	old := s.Version(t)
-	// The confirmation needs this name for a link.
-	s.MustShell(t, "mkdir -p "+hosts.KelpPath+".keep/blocked; systemd-run --quiet kelp upgrade --timeout=20m "+newKelp)
-	hosts.Eventually(t, 2*scenario.Ready, "the new version is ready", logged(s, "failed to complete upgrade"))
+	startUnconfirmedUpgrade(t, s)
 	s.MustKubectl(t, "create", "secret", "generic", "on-trial", "--from-literal=password=trial")
 	s.MustShell(t, "kelp upgrade --rollback; rm -r "+hosts.KelpPath+".keep")
 	if now := s.Version(t); now != old {
@@ -76,6 +74,13 @@ func checkRollbackAfterMigration(t *testing.T, s *scenario.Server, data oldData)
 	data.checkObjects(t, s)
 	s.AwaitOutput(t, "kelp kubectl get secret on-trial -o jsonpath={.data.password} | base64 -d", "trial")
 	s.MustShell(t, "kelp secrets-encrypt rotate") // the next upgrade must migrate this key, too
+}
+
+func startUnconfirmedUpgrade(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	// The confirmation needs this name for a link.
+	s.MustShell(t, "mkdir -p "+hosts.KelpPath+".keep/blocked; systemd-run --quiet kelp upgrade --timeout=20m "+newKelp)
+	hosts.Eventually(t, 2*scenario.Ready, "the new version is ready", logged(s, "failed to complete upgrade"))
 }
 
 // checkOldSnapshot restores a snapshot of the old release on its server after a rotation of the CAs,

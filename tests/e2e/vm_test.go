@@ -10,8 +10,8 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/vm"
 )
 
-// vmPods are a pod that stays within its memory limit and records how it is stopped, and one that
-// exceeds its limit.
+// vmPods are a pod that stays within its memory limit and records how it is stopped, one that exceeds
+// its limit, and one that Debian's crun runs.
 const vmPods = `
 apiVersion: v1
 kind: Pod
@@ -36,6 +36,18 @@ spec:
     image: kelp.local/busybox:v1.35.0
     command: [dd, if=/dev/zero, of=/dev/null, bs=200M, count=1]
     resources: {limits: {memory: 64Mi}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: crun}
+spec:
+  runtimeClassName: crun
+  terminationGracePeriodSeconds: 1
+  containers:
+  - name: main
+    image: kelp.local/busybox:v1.35.0
+    command: [sleep, 88888d]
+    resources: {limits: {memory: 64Mi}}
 `
 
 const restartCount = ".status.containerStatuses[0].restartCount"
@@ -53,6 +65,7 @@ func TestVirtualMachineWithCgroupV2(t *testing.T) {
 	m.apply(vmPods)
 	m.awaitExample("https", 443)
 	m.checkKernelFeatures()
+	m.checkCrun()
 	m.checkReboot()
 	m.checkPowerFailure()
 	m.checkClockJumpsForward()
@@ -61,11 +74,7 @@ func TestVirtualMachineWithCgroupV2(t *testing.T) {
 }
 
 func (m *machine) checkKernelFeatures() {
-	m.awaitReady("pod/fits")
-	const want = "67108864\ncri-containerd.apparmor.d (enforce)"
-	if got := m.kubectl("exec", "fits", "--", "cat", "/sys/fs/cgroup/memory.max", "/proc/1/attr/current"); got != want {
-		m.t.Errorf("the memory limit and the AppArmor profile are %q, want %q", got, want)
-	}
+	m.checkConfined("fits")
 	// The reason can be Error instead of OOMKilled: on a slow machine, the shim may report the exit
 	// before the lack of memory.
 	m.awaitField("pod/greedy", ".status.containerStatuses[0].state.terminated.exitCode", "137")
@@ -73,6 +82,26 @@ func (m *machine) checkKernelFeatures() {
 		m.t.Errorf("no packets went through WireGuard:\n%s", out)
 	}
 	m.passed("AppArmor, memory limits and WireGuard")
+}
+
+func (m *machine) checkConfined(pod string) {
+	m.awaitReady("pod/" + pod)
+	const want = "67108864\ncri-containerd.apparmor.d (enforce)"
+	if got := m.kubectl("exec", pod, "--", "cat", "/sys/fs/cgroup/memory.max", "/proc/1/attr/current"); got != want {
+		m.t.Errorf("the memory limit and the AppArmor profile of %s are %q, want %q", pod, got, want)
+	}
+}
+
+// checkCrun checks that crun runs the two containers of its pod, below a shim that has no others.
+func (m *machine) checkCrun() {
+	m.checkConfined("crun")
+	const bundles = `$(grep -l /crun /run/kelp/containerd/*.task/k8s.io/*/runtime | xargs dirname)`
+	m.check(`for b in `+bundles+`; do
+	shim=$(grep PPid /proc/$(cat $b/init.pid)/status)
+	grep -sx "$shim" /proc/[0-9]*/status | wc -l || true
+done`, "2\n2")
+	m.kubectl("delete", "pod/crun")
+	m.passed(m.run("crun --version | grep 'crun version'"))
 }
 
 // checkReboot checks that the kubelet stops the pods, and that systemd has to kill nothing.
