@@ -164,7 +164,7 @@ conformance-etcd:
 
 critest: check-hosts deps-test build ## run the official tests of container runtimes, and write docs/internals/conformance.md; for a part: FOCUS=regexp
 	@scripts/deps conformance
-	@scripts/conformance
+	@scripts/conformance --runtime
 	@go build -o .build/run-conformance ./tests/cmd/conformance
 	@exec .build/run-conformance -runtime -focus='$(FOCUS)'
 
@@ -182,7 +182,7 @@ advisories: build ## list known vulnerabilities in kelp that have no VEX stateme
 bench: check-hosts deps-test build ## measure outages, compare kelp with the same components as separate processes, and write the results to the docs; for a part: ONLY=outages; to continue: RESUME=1
 	@scripts/deps bench
 	@go build -o .build/run-bench ./tests/cmd/bench
-	@exec .build/run-bench $(if $(ONLY),-only=$(ONLY)) $(if $(RESUME),-resume)
+	@exec .build/run-bench $(if $(ONLY),-only=$(ONLY)) $(if $(RELEASE),-release=$(RELEASE)) $(if $(RESUME),-resume)
 
 # Numbers of nodes of "make bench-scale".
 NODES ?= 100,500,1000

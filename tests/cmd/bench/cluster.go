@@ -24,6 +24,14 @@ type ClusterFigures struct {
 	Agent        float64   `json:"agentReadySeconds"`
 	Failovers    []float64 `json:"failoverSeconds"` // longest time between two writes
 	AgentUsage   Usage     `json:"agent"`
+	Servers      Usage     `json:"servers"` // their sum
+	WriteP50     float64   `json:"apiWriteP50Milliseconds"`
+	WriteP99     float64   `json:"apiWriteP99Milliseconds"`
+
+	// These include shims and pods.
+	FortyPodsCPU    float64 `json:"fortyPodsCPUSeconds"`
+	AgentWithPods   Usage   `json:"agentWithPods"`
+	ServersWithPods Usage   `json:"serversWithPods"`
 }
 
 // failovers is how often the leader is killed.
@@ -44,19 +52,9 @@ func (b *bench) measureCluster(ctx context.Context) (f *ClusterFigures, err erro
 	if err := pause(ctx, b.settle); err != nil {
 		return f, err
 	}
-	agent := &subject{bench: b, system: kelp{}, host: cluster.Agents[0]}
-	before, err := agent.processes(ctx)
-	if err != nil {
+	if err := b.measureClusterCost(ctx, cluster, f); err != nil {
 		return f, err
 	}
-	if err := pause(ctx, b.idle); err != nil {
-		return f, err
-	}
-	after, err := agent.processes(ctx)
-	if err != nil {
-		return f, err
-	}
-	f.AgentUsage, _, _ = usage(before, after, b.idle.Seconds())
 	for range failovers {
 		gap, err := failover(ctx, cluster)
 		if err != nil {

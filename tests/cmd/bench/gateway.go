@@ -45,7 +45,7 @@ http {
 
 // measureGateway measures an Ingress whose backend responds with a short text.
 func (m *subject) measureGateway(ctx context.Context, f *Figures) error {
-	if m.system.packaged() == 0 {
+	if m.isSeparate() {
 		return nil
 	}
 	memory, err := m.host.Shell(ctx, `awk '/^Pss:/ {print $2}' /proc/$(pidof kelp-gateway)/smaps_rollup`)

@@ -18,20 +18,11 @@ func (m *subject) measureIdle(ctx context.Context, f *Figures) error {
 	if err != nil {
 		return err
 	}
-	before, err := m.processes(ctx)
-	if err != nil {
-		return err
-	}
 	began := time.Now()
-	if err := pause(ctx, m.idle); err != nil {
-		return err
-	}
-	after, err := m.processes(ctx)
-	if err != nil {
+	if f.IdleUsage, err = m.watchIdle(ctx); err != nil {
 		return err
 	}
 	took := time.Since(began).Seconds()
-	f.Daemons, f.Shims, f.Pods = usage(before, after, took)
 	later, err := m.revision(ctx)
 	if err != nil {
 		return err
@@ -97,15 +88,22 @@ func percentile(took []time.Duration, percent int) float64 {
 	return sorted[len(sorted)*percent/100].Seconds() * 1000
 }
 
-// measurePods measures the time from the creation of a Deployment until its 40 pods are ready.
-func (m *subject) measurePods(ctx context.Context, f *Figures) error {
+// startPods measures the time from the creation of a Deployment until its 40 pods are ready.
+func (m *subject) startPods(ctx context.Context, f *Figures) error {
 	const pods = int32(40)
 	replicas, labels := pods, map[string]string{"app": "forty"}
 	spec := webPod()
 	spec.Containers[0].Args = []string{"serve", "8080"}
+	spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{
+		MaxSkew: 1, TopologyKey: corev1.LabelHostname, WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: &metav1.LabelSelector{MatchLabels: labels},
+	}}
+	before, err := m.cpuTime()
+	if err != nil {
+		return err
+	}
 	began := time.Now()
 	deployments := m.client.AppsV1().Deployments("default")
-	_, err := deployments.Create(ctx, &appsv1.Deployment{
+	_, err = deployments.Create(ctx, &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Name: "forty"},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &replicas, Selector: &metav1.LabelSelector{MatchLabels: labels},
@@ -122,5 +120,10 @@ func (m *subject) measurePods(ctx context.Context, f *Figures) error {
 		}
 		return err
 	})
+	if err != nil {
+		return err
+	}
+	after, err := m.cpuTime()
+	f.FortyPodsCPU = (after - before).Seconds()
 	return err
 }

@@ -27,9 +27,9 @@ const (
 
 // options are the flags.
 type options struct {
-	systems, steps, nodes, output string
-	changes                       int
-	quick, resume                 bool
+	systems, steps, nodes, output, release string
+	changes                                int
+	quick, resume                          bool
 }
 
 func main() {
@@ -39,6 +39,7 @@ func main() {
 	flag.IntVar(&o.changes, "changes", 0, fmt.Sprintf("measure single changes instead, among this many Ingresses, such as %d, and ten times as many", scaleChanges))
 	flag.StringVar(&o.output, "o", ".build/bench.json", "file for the results in JSON")
 	flag.StringVar(&o.steps, "steps", allSteps, "the measurements after the start")
+	flag.StringVar(&o.release, "release", lastRelease, "the commit of the earlier release")
 	flag.BoolVar(&o.quick, "quick", false, "use a tenth of the idle times, for tests of this program")
 	flag.BoolVar(&o.resume, "resume", false, "keep the parts that the last run has finished")
 	flag.Parse()
@@ -55,7 +56,7 @@ func run(ctx context.Context, o options) (err error) {
 	if o, err = o.selected(); err != nil {
 		return err
 	}
-	report := Report{Machine: results.Machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: o.quick, Steps: o.steps}
+	report := Report{Machine: results.Machine(), When: time.Now().UTC().Format(time.DateOnly), Quick: o.quick, Steps: o.steps, Release: &Report{Commit: o.release}}
 	if o.resume {
 		if report, err = resumed(o.output, report); err != nil {
 			return err
@@ -85,10 +86,22 @@ func run(ctx context.Context, o options) (err error) {
 		return nil
 	case o.nodes == scaleNodes && o.changes == scaleChanges:
 		return results.WriteSection(benchmarksPage, "make bench-scale", report.Table())
-	case o.nodes == "" && o.changes == 0 && o.systems == allSystems && o.steps == allSteps:
-		return results.WriteSection(benchmarksPage, "make bench", report.Table())
 	}
-	return nil
+	return report.writeComparisons()
+}
+
+// writeComparisons writes each section of the page of benchmarks that the report can fill.
+func (r Report) writeComparisons() error {
+	if r.has(releaseParts, releaseSteps) {
+		if err := results.WriteSection(benchmarksPage, "make bench ONLY=against-release", r.header()+r.releaseTable()); err != nil {
+			return err
+		}
+	}
+	if !r.has(separateParts, allSteps) {
+		return nil
+	}
+	r.Release = nil
+	return results.WriteSection(benchmarksPage, "make bench", r.Table())
 }
 
 // scale measures a server with different numbers of nodes, and then with those of other objects.
@@ -122,33 +135,13 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 			continue
 		}
 		fmt.Fprintf(os.Stderr, "measuring %s\n", name)
-		switch name {
-		case "outages":
-			if err := b.outages(ctx, report); err != nil {
-				return fmt.Errorf("measure outages: %w", err)
-			}
-		case "standby":
-			if err := b.standby(ctx, report); err != nil {
-				return fmt.Errorf("measure standby copies: %w", err)
-			}
-		case "slow-disk", "disk-wear", "reboot":
-			if err := b.measureSingle(ctx, name, &report.Single); err != nil {
-				return fmt.Errorf("measure %s: %w", name, err)
-			}
-		case "cluster":
-			if report.Cluster, err = b.measureCluster(ctx); err != nil {
-				return fmt.Errorf("measure a cluster: %w", err)
-			}
-		case "floating":
-			if report.Floating, err = b.measureFloating(ctx); err != nil {
-				return fmt.Errorf("measure floating addresses: %w", err)
-			}
-		default:
-			f, err := b.measure(ctx, name)
-			if err != nil {
-				return fmt.Errorf("measure %s: %w", name, err)
-			}
-			report.Figures = append(report.Figures, f)
+		if strings.HasPrefix(name, releaseSystem) {
+			err = b.measureRelease(ctx, name, report.Release)
+		} else {
+			err = b.measurePart(ctx, name, report)
+		}
+		if err != nil {
+			return fmt.Errorf("measure %s: %w", name, err)
 		}
 		// Keep the results if the next measurement fails.
 		report.Finished = append(report.Finished, name)
@@ -157,6 +150,29 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 		}
 	}
 	return nil
+}
+
+// measurePart adds the results of a part to the report.
+func (b *bench) measurePart(ctx context.Context, name string, report *Report) (err error) {
+	switch name {
+	case "outages":
+		err = b.outages(ctx, report)
+	case "standby":
+		err = b.standby(ctx, report)
+	case "slow-disk", "disk-wear", "reboot":
+		err = b.measureSingle(ctx, name, &report.Single)
+	case "cluster":
+		report.Cluster, err = b.measureCluster(ctx)
+	case "floating":
+		report.Floating, err = b.measureFloating(ctx)
+	case crunSystem:
+		report.Crun, err = b.withSteps("pods").measure(ctx, name)
+	default:
+		var f Figures
+		f, err = b.measure(ctx, name)
+		report.Figures = append(report.Figures, f)
+	}
+	return err
 }
 
 // outages measures and prints the table of outages, which has a page of its own.

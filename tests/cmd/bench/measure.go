@@ -31,12 +31,13 @@ type Figures struct {
 
 	Peak float64 `json:"peakAnonymousMegabytes,omitzero"` // of the daemons, in the first minute
 
-	Daemons Usage `json:"daemons,omitzero"` // the process, or the separate processes
-	Shims   Usage `json:"shims,omitzero"`   // containerd shims
-	Pods    Usage `json:"pods,omitzero"`    // containers of the packaged components
+	IdleUsage            // with only the packaged pods
+	WithPods   IdleUsage `json:"withFortyPods,omitzero"`
+	BesideBusy float64   `json:"anonymousMegabytesBesideBusyPrograms,omitzero"`
 
 	DatastoreWrites float64 `json:"datastoreWritesPerSecondIdle,omitzero"`
 	FortyPods       float64 `json:"fortyPodsReadySeconds,omitzero"`
+	FortyPodsCPU    float64 `json:"fortyPodsCPUSeconds,omitzero"`
 	WriteP50        float64 `json:"apiWriteP50Milliseconds,omitzero"`
 	WriteP99        float64 `json:"apiWriteP99Milliseconds,omitzero"`
 
@@ -82,7 +83,7 @@ func (m *subject) measure(ctx context.Context, f *Figures) error {
 	for _, step := range []struct {
 		name    string
 		measure func(context.Context, *Figures) error
-	}{{"idle", m.measureIdle}, {"writes", m.measureWrites}, {"gateway", m.measureGateway}, {"pods", m.measurePods}, {"restart", m.restart}, {"volumes", m.measureVolumes}, {"snapshot", m.snapshot}} {
+	}{{"idle", m.measureIdle}, {"busy", m.measureBusy}, {"writes", m.measureWrites}, {"pods", m.measurePods}, {"gateway", m.measureGateway}, {"restart", m.restart}, {"volumes", m.measureVolumes}, {"snapshot", m.snapshot}} {
 		if !slices.Contains(m.steps, step.name) {
 			continue
 		}
@@ -127,13 +128,12 @@ func (m *subject) start(ctx context.Context, f *Figures, settle time.Duration) e
 		f.FirstPod, err = since(ctx, began, "the first pod runs", m.firstPod)
 		podUp <- err
 	}()
+	dnsErr := m.addDNS(ctx)
 	f.NodeReady, err = since(ctx, began, "the node is ready", m.nodeReady(time.Time{}))
-	if err := errors.Join(err, <-podUp); err != nil {
+	if err := errors.Join(err, dnsErr, <-podUp); err != nil {
 		return err
 	}
-	if m.system.packaged() > 0 {
-		f.PackagedReady, err = since(ctx, began, "the packaged components are ready", m.packagedReady)
-	}
+	f.PackagedReady, err = since(ctx, began, "the packaged components are ready", m.packagedReady)
 	if err != nil {
 		return err
 	}
@@ -244,8 +244,11 @@ func (m *subject) packagedReady(ctx context.Context) error {
 			waiting = append(waiting, d.Name)
 		}
 	}
-	if len(list.Items) < m.system.packaged() || len(waiting) > 0 {
+	if len(list.Items) == 0 || len(waiting) > 0 {
 		return fmt.Errorf("%d deployments, waiting for %s", len(list.Items), strings.Join(waiting, ", "))
+	}
+	if m.isSeparate() {
+		return nil
 	}
 	// kubectl top reads the usage of nodes from here.
 	usage, err := m.client.CoreV1().RESTClient().Get().AbsPath("/apis/metrics.k8s.io/v1beta1/nodes").DoRaw(ctx)

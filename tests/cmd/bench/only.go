@@ -8,8 +8,12 @@ import (
 
 const (
 	compared   = "kelp-sqlite,kelp-etcd,separate"
-	allSystems = "outages,standby,floating,disk-wear," + compared + ",slow-disk,reboot,cluster"
-	allSteps   = "idle,writes,gateway,pods,restart,volumes,snapshot"
+	allSystems = "outages,standby,floating,disk-wear,slow-disk,kelp-etcd,separate," + releaseParts
+	allSteps   = releaseSteps + ",gateway,restart,volumes,snapshot"
+	// The page of benchmarks has a section for each of the two comparisons.
+	separateParts = compared + ",floating,disk-wear,slow-disk"
+	releaseParts  = "kelp-sqlite,release,kelp-crun,reboot,release-reboot,cluster,release-cluster"
+	releaseSteps  = "idle,busy,writes,pods"
 )
 
 // selected returns the options with the steps in -only moved to -steps. Unless it also has one of the
@@ -19,7 +23,8 @@ func (o options) selected() (options, error) {
 		return func(name string) bool { return slices.Contains(strings.Split(list, ","), name) }
 	}
 	var systems, steps []string
-	for name := range strings.SplitSeq(o.systems, ",") {
+	only := strings.Replace(o.systems, "against-release", releaseParts+","+releaseSteps, 1)
+	for name := range strings.SplitSeq(only, ",") {
 		switch {
 		case in(allSystems)(name):
 			systems = append(systems, name)
@@ -40,4 +45,11 @@ func (o options) selected() (options, error) {
 	}
 	o.systems, o.steps = strings.Join(systems, ","), strings.Join(steps, ",")
 	return o, nil
+}
+
+// has reports whether these parts were measured with these steps.
+func (r Report) has(parts, steps string) bool {
+	measured := slices.Concat(r.Finished, strings.Split(r.Steps, ","))
+	missing := func(name string) bool { return !slices.Contains(measured, name) }
+	return !slices.ContainsFunc(strings.Split(parts+","+steps, ","), missing)
 }

@@ -18,6 +18,11 @@ type Report struct {
 	Steps string `json:"steps,omitempty"`
 	// Finished lists the parts that a resumed run skips.
 	Finished []string `json:"finished,omitempty"`
+	// Crun has the start of pods with crun.
+	Crun Figures `json:"crun,omitzero"`
+	// Release has the results of an earlier release, and there Commit names it.
+	Release *Report `json:"release,omitempty"`
+	Commit  string  `json:"commit,omitempty"`
 	// Single has the results for the disk and the reboot of a single node.
 	Single SingleFigures `json:"single,omitzero"`
 	// Outages has what visitors saw of faults, or is nil.
@@ -58,8 +63,12 @@ var rows = []row{
 	{"idle: PSS, with shims and pods, MB", func(f Figures) float64 { return f.Daemons.PSS + f.Shims.PSS + f.Pods.PSS }, "%.0f", true},
 	{"idle: CPU, daemons, % of a core", func(f Figures) float64 { return f.Daemons.CPU }, "%.1f", true},
 	{"idle: CPU, with shims and pods, % of a core", func(f Figures) float64 { return f.Daemons.CPU + f.Shims.CPU + f.Pods.CPU }, "%.1f", true},
+	{"idle: wake-ups per s, daemons", func(f Figures) float64 { return f.Daemons.WakeUps }, "%.0f", true},
 	{"idle: datastore writes per s", func(f Figures) float64 { return f.DatastoreWrites }, "%.2f", true},
 	{"40 pods: apply to all ready, s", func(f Figures) float64 { return f.FortyPods }, "%.2f", true},
+	{"40 pods: CPU time of their start, s", func(f Figures) float64 { return f.FortyPodsCPU }, "%.1f", true},
+	{"40 idle pods: CPU of all, % of a core", func(f Figures) float64 { return f.WithPods.all().CPU }, "%.1f", true},
+	{"40 idle pods: anonymous memory of all, MB", func(f Figures) float64 { return f.WithPods.all().Anonymous }, "%.0f", true},
 	{"API writes at 20/s: p50, ms", func(f Figures) float64 { return f.WriteP50 }, "%.1f", true},
 	{"API writes at 20/s: p99, ms", func(f Figures) float64 { return f.WriteP99 }, "%.1f", true},
 	{"Ingress: created to first response, s", func(f Figures) float64 { return f.Gateway.FirstResponse }, "%.2f", false},
@@ -80,11 +89,11 @@ func (r Report) Table() string {
 	if len(r.Figures) > 0 {
 		text += r.table(slices.Concat(rows, volumeRows))
 	}
+	if r.Release != nil && len(r.Finished) > 0 {
+		text += "\n" + r.releaseTable()
+	}
 	if r.Single != (SingleFigures{}) {
 		text += "\n" + r.Single.table()
-	}
-	if r.Cluster != nil {
-		text += "\n" + r.Cluster.table()
 	}
 	if r.Floating != nil {
 		text += "\n" + r.Floating.table()
@@ -126,13 +135,13 @@ func (r Report) table(rows []row) string {
 	return text.String()
 }
 
-// table returns the results for a cluster as a Markdown table.
-func (c *ClusterFigures) table() string {
+// figures returns the rows for a cluster.
+func (c ClusterFigures) figures() []figure {
 	var median, longest float64
 	if n := len(c.Failovers); n > 0 {
 		median, longest = c.Failovers[n/2], c.Failovers[n-1]
 	}
-	return column("three servers and an agent", []figure{
+	return []figure{
 		{"second server, with the migration from SQLite to etcd: Ready, s", "%.2f", c.SecondServer},
 		{"third server: Ready, s", "%.2f", c.ThirdServer},
 		{"agent: Ready, s", "%.2f", c.Agent},
@@ -141,7 +150,18 @@ func (c *ClusterFigures) table() string {
 		{"agent, idle: PSS, MB", "%.0f", c.AgentUsage.PSS},
 		{"agent, idle: anonymous memory, MB", "%.0f", c.AgentUsage.Anonymous},
 		{"agent, idle: CPU, % of a core", "%.1f", c.AgentUsage.CPU},
-	})
+		{"agent, idle: wake-ups per s", "%.0f", c.AgentUsage.WakeUps},
+		{"three idle servers together: CPU, % of a core", "%.1f", c.Servers.CPU},
+		{"three idle servers together: wake-ups per s", "%.0f", c.Servers.WakeUps},
+		{"three idle servers together: anonymous memory, MB", "%.0f", c.Servers.Anonymous},
+		{"three servers, API writes at 20/s: p50, ms", "%.1f", c.WriteP50},
+		{"three servers, API writes at 20/s: p99, ms", "%.1f", c.WriteP99},
+		{"four nodes, start of 40 pods: CPU time, s", "%.1f", c.FortyPodsCPU},
+		{"three servers with 30 idle pods: CPU of all, % of a core", "%.1f", c.ServersWithPods.CPU},
+		{"three servers with 30 idle pods: anonymous memory of all, MB", "%.0f", c.ServersWithPods.Anonymous},
+		{"agent with 10 idle pods: CPU of all, % of a core", "%.1f", c.AgentWithPods.CPU},
+		{"agent with 10 idle pods: anonymous memory of all, MB", "%.0f", c.AgentWithPods.Anonymous},
+	}
 }
 
 // figure is a row of a table with one column.

@@ -10,8 +10,8 @@ import (
 func TestTableHasRatiosToTheSeparateProcesses(t *testing.T) {
 	t.Parallel()
 	table := Report{Machine: "a machine", When: "today", Figures: []Figures{
-		{System: "kelp-sqlite", NodeReady: 3, PackagedReady: 8, Daemons: Usage{Anonymous: 150}, Pods: Usage{Anonymous: 50}},
-		{System: "separate", NodeReady: 30, Daemons: Usage{Anonymous: 400}},
+		{System: "kelp-sqlite", NodeReady: 3, PackagedReady: 8, IdleUsage: IdleUsage{Daemons: Usage{Anonymous: 150}, Pods: Usage{Anonymous: 50}}},
+		{System: "separate", NodeReady: 30, IdleUsage: IdleUsage{Daemons: Usage{Anonymous: 400}}},
 	}}.Table()
 	table = regexp.MustCompile(` +`).ReplaceAllString(table, " ")
 	for _, want := range []string{
@@ -25,12 +25,19 @@ func TestTableHasRatiosToTheSeparateProcesses(t *testing.T) {
 	}
 }
 
-func TestTableHasClusterFigures(t *testing.T) {
+func TestTableHasRatiosToTheRelease(t *testing.T) {
 	t.Parallel()
-	table := Report{Cluster: &ClusterFigures{SecondServer: 7, Failovers: []float64{1, 2, 4}, AgentUsage: Usage{PSS: 120}}}.Table()
+	table := Report{
+		Finished: []string{"cluster"},
+		Figures:  []Figures{{System: "kelp-sqlite", FortyPodsCPU: 24}},
+		Crun:     Figures{FortyPodsCPU: 15},
+		Cluster:  &ClusterFigures{SecondServer: 7, Failovers: []float64{1, 2, 4}, AgentUsage: Usage{PSS: 120}},
+		Release:  &Report{Figures: []Figures{{System: releaseSystem, FortyPodsCPU: 30}}},
+	}.Table()
 	table = regexp.MustCompile(` +`).ReplaceAllString(table, " ")
 	for _, want := range []string{
-		"| second server, with the migration from SQLite to etcd: Ready, s | 7.00 |", "pause, p50, s | 2.00 |", "pause, max, s | 4.00 |", "| agent, idle: PSS, MB | 120 |",
+		"| second server, with the migration from SQLite to etcd: Ready, s | 7.00 |", "pause, p50, s | 2.00 |", "pause, max, s | 4.00 |", "| agent, idle: PSS, MB | 120 | – | – |",
+		"| start of 40 pods: CPU time, s | 24.0 | 30.0 | 0.80 |", "with runc: CPU time, s | 15.0 | 30.0 | 0.50 |",
 	} {
 		if !strings.Contains(table, want) {
 			t.Errorf("no line %q in\n%s", want, table)

@@ -19,6 +19,8 @@ func resumed(path string, next Report) (last Report, err error) {
 		return last, fmt.Errorf("resume %s: it is from another machine: %s", path, last.Machine)
 	case last.Steps != next.Steps || last.Quick != next.Quick:
 		return last, fmt.Errorf("resume %s: it has other rows or shorter measurements", path)
+	case last.Release == nil || last.Release.Commit != next.Release.Commit:
+		return last, fmt.Errorf("resume %s: it compares with another release", path)
 	}
 	return last, nil
 }

@@ -8,7 +8,7 @@ import (
 
 func TestOnlyTheSameMeasurementIsResumed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "bench.json")
-	same := Report{Machine: "small", Steps: allSteps}
+	same := Report{Machine: "small", Steps: allSteps, Release: &Report{Commit: lastRelease}}
 	if _, err := resumed(path, same); err == nil {
 		t.Error("a run without results was resumed")
 	}
@@ -23,6 +23,7 @@ func TestOnlyTheSameMeasurementIsResumed(t *testing.T) {
 	for _, other := range []Report{
 		{Machine: "large", Steps: allSteps},
 		{Machine: "small", Steps: "idle"},
+		{Machine: "small", Steps: allSteps, Release: &Report{Commit: "65a0f96"}},
 		{Machine: "small", Steps: allSteps, Quick: true},
 	} {
 		if _, err := resumed(path, other); err == nil {

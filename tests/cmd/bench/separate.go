@@ -19,6 +19,7 @@ var upstream = map[string]string{
 	"kube-proxy":              "k8s.io/kubernetes/cmd/kube-proxy",
 	"etcd":                    "go.etcd.io/etcd/server/v3",
 	"network":                 "./tests/cmd/bench/network", // flannel, as kelp uses it
+	"containerd-shim-runc-v2": "github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2",
 	"containerd":              "github.com/containerd/containerd/v2/cmd/containerd",
 }
 
@@ -26,6 +27,7 @@ var upstream = map[string]string{
 const (
 	helpers      = ".build/programs/payload/runtime"
 	pauseArchive = "pkg/node/images/embedded/pause.tar"
+	dnsArchive   = "pkg/node/images/embedded/coredns.tar"
 )
 
 // buildUpstream builds the separate programs with the same options as kelp, and returns their
@@ -53,7 +55,7 @@ func buildUpstream(ctx context.Context) (string, error) {
 type separate struct{}
 
 func (separate) kubeconfig() string { return "/etc/upstream/admin.kubeconfig" }
-func (separate) packaged() int      { return 0 }
+
 func (separate) units() []string {
 	return []string{
 		"upstream-etcd", "upstream-containerd", "upstream-kube-apiserver", "upstream-kube-controller-manager",
@@ -68,7 +70,7 @@ func (s separate) install(ctx context.Context, b *bench, h *hosts.Host) error {
 	}
 	for from, to := range map[string]string{
 		programs: "/var/lib/kelp/upstream", helpers: "/var/lib/kelp/bin",
-		pauseArchive: "/var/lib/kelp/pause.tar", b.archive: "/var/lib/kelp/web.tar",
+		pauseArchive: "/var/lib/kelp/pause.tar", dnsArchive: "/var/lib/kelp/coredns.tar", b.archive: "/var/lib/kelp/web.tar",
 	} {
 		if err := h.CopyIn(ctx, from, to); err != nil {
 			return err
@@ -92,7 +94,7 @@ func (s separate) install(ctx context.Context, b *bench, h *hosts.Host) error {
 	// Import the images before the start, because kelp includes its images.
 	_, err = h.Shell(ctx, `systemctl daemon-reload
 systemctl start upstream-containerd
-for archive in pause web; do kelp ctr -a /run/upstream/containerd.sock -n k8s.io images import /var/lib/kelp/$archive.tar >/dev/null; done
+for archive in pause coredns web; do kelp ctr -a /run/upstream/containerd.sock -n k8s.io images import /var/lib/kelp/$archive.tar >/dev/null; done
 systemctl stop upstream-containerd`)
 	return err
 }

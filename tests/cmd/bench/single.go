@@ -25,8 +25,6 @@ func (f SingleFigures) table() string {
 		{"disk with 100 write IOPS, 64 clients: p99, ms", "%.0f", f.SlowP99},
 		{"idle minute: written to the disk, MB", "%.2f", f.IdleWritten},
 		{"idle minute: write requests to the disk", "%.0f", f.IdleRequests},
-		{"20 pods: shutdown, s", "%.1f", f.Shutdown},
-		{"20 pods: boot to site, s", "%.1f", f.BootToSite},
 	})
 }
 

@@ -20,13 +20,13 @@ type system interface {
 	units() []string
 	// kubeconfig returns the path of the administrator's kubeconfig on the host.
 	kubeconfig() string
-	// packaged returns the number of packaged Deployments.
-	packaged() int
 }
 
 func systemOf(name string) (system, error) {
 	switch name {
-	case "kelp-sqlite":
+	case crunSystem:
+		return withCrun{kelp{datastore: "sqlite", config: "containerd: {defaultRuntime: crun}\n"}}, nil
+	case "kelp-sqlite", releaseSystem:
 		return kelp{datastore: "sqlite"}, nil
 	case "kelp-etcd":
 		return kelp{datastore: "etcd"}, nil
@@ -41,7 +41,6 @@ type kelp struct{ datastore, config string }
 
 func (kelp) units() []string    { return []string{"kelp"} }
 func (kelp) kubeconfig() string { return "/etc/kelp/kubeconfig.yaml" }
-func (kelp) packaged() int      { return 1 }
 
 func (k kelp) install(ctx context.Context, b *bench, h *hosts.Host) error {
 	if err := h.CopyIn(ctx, b.archive, "/var/lib/kelp/images/web.tar"); err != nil {

@@ -56,8 +56,7 @@ hostnameOverride: ` + h.Name + "\n",
 	}
 }
 
-// upstreamUnits returns the systemd units by name. Units that start before their dependencies are
-// ready exit and are restarted.
+// upstreamUnits returns the systemd units by name.
 func upstreamUnits(h *hosts.Host) map[string]string {
 	const api = "upstream-kube-apiserver.service"
 	units := map[string]string{
@@ -88,6 +87,7 @@ func upstreamUnits(h *hosts.Host) map[string]string {
 			" -kubeconfig=/etc/upstream/admin.kubeconfig -data-dir=/var/lib/kelp/network"),
 		"upstream-kube-proxy.service": unit("exec", api, "kube-proxy --config=/etc/upstream/proxy.yaml"),
 	}
+	units[api] += awaitAPI
 	var names []string
 	for name := range units {
 		names = append(names, name)
@@ -103,7 +103,7 @@ func unit(kind, after, command string) string {
 Environment=GODEBUG=http2server=1
 Type=` + kind + `
 ExecStart=/var/lib/kelp/upstream/` + command + `
-Environment=PATH=/var/lib/kelp/bin:/usr/sbin:/usr/bin:/sbin:/bin
+Environment=PATH=/var/lib/kelp/upstream:/var/lib/kelp/bin:/usr/sbin:/usr/bin:/sbin:/bin
 Delegate=yes
 KillMode=process
 Restart=on-failure
@@ -113,3 +113,8 @@ TasksMax=infinity
 OOMScoreAdjust=-500
 `
 }
+
+// awaitAPI delays the other units until the API server has created the roles. It notifies systemd
+// earlier, and the controller manager would exit. curl retries only after a second.
+const awaitAPI = `ExecStartPost=sh -c 'cd /etc/upstream; until curl -fso /dev/null --noproxy 127.0.0.1 --cacert ca.crt --cert admin.crt --key admin.key https://127.0.0.1:6443/readyz; do sleep 0.1; done'
+`
