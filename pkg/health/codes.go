@@ -26,6 +26,7 @@ const (
 	ProbesUnanswered    Code = "probes-unanswered"
 	RuntimeUnusable     Code = "runtime-unusable"
 	ServerOutdated      Code = "server-outdated"
+	ShimUnresponsive    Code = "shim-unresponsive"
 	SnapshotFailed      Code = "snapshot-failed"
 	SnapshotIncomplete  Code = "snapshot-incomplete"
 	SnapshotLost        Code = "snapshot-lost"
@@ -61,6 +62,7 @@ var defaults = map[Code]Problem{
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
 	RuntimeUnusable:    {Remedy: "install a newer version of it, or remove the setting default-runtime and restart kelp"},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
+	ShimUnresponsive:   {Remedy: "send SIGKILL to that process; its pods then restart"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},
 	SnapshotIncomplete: {Remedy: "fix the cause; kelp tries again by itself"},
 	SnapshotLost:       {Remedy: "check the disk, or the lifecycle rules of the bucket; then run: kelp snapshot verify"},

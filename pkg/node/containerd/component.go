@@ -98,6 +98,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	if err := server.CreateTopLevelDirectories(conf); err != nil {
 		return fmt.Errorf("create directories of containerd: %w", err)
 	}
+	killHangingShims(ctx, conf)
 	restore := klogVerbosity()
 	srv, err := server.New(withClusterImages(inner, c.cfg, source, &c.hosts.proxy), conf)
 	restore()
@@ -127,6 +128,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	wg.Go(func() { layers.Repair(ctx, p.ContainerdSocket, string(c.cfg.Containerd.Snapshotter)) })
 	wg.Go(func() { trial.reportDefault(ctx, conf) })
 	wg.Go(func() { c.reportDropIns(ctx, dropIns) })
+	wg.Go(func() { reportShims(ctx, p.ContainerdState) })
 	c.hosts.watch(ctx)
 	return nil
 }

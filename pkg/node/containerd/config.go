@@ -71,7 +71,7 @@ func Config(cfg config.Config, in Inputs) *srvconfig.Config {
 		},
 		Timeouts: map[string]string{
 			// At its start, containerd kills the containers of a shim that does not answer within 5 s.
-			"io.containerd.timeout.shim.load": "30s",
+			shimLoadTimeout: "30s",
 			// It kills all containers of a dead shim at once. After 5 s, it would report those as ended
 			// that still run.
 			"io.containerd.timeout.shim.cleanup": "2m",
