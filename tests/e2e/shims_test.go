@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ const (
 	podsOfShims = "for shim in $(pgrep ^containerd-shim); do pgrep -P $shim -x pause | wc -l; done | sort -n | xargs"
 	// webProcesses prints the processes of the test application, also those that have lost their shim.
 	webProcesses = "pgrep -x web"
+	webRestarts  = "kelp kubectl get pods -l app=web --no-headers | awk '{print $2, $4}' | sort | xargs"
 )
 
 // Pods share shims, and come back when theirs is killed. Only kelp's own timers have slack.
@@ -35,24 +37,41 @@ func TestSharedShims(t *testing.T) {
 
 	checkOnlyPodsOfKilledShimRestart(t, s)
 	port.Check(t)
-	port.Delete(t)
+	s.MustShell(t, "nft flush chain ip cni_hostport hostports")
+	port.Check(t)
+	s.MustShell(t, "systemctl stop kelp; nft flush table ip cni_hostport; systemctl start kelp")
+	port.Check(t)
+	const rules = "nft --handle list chain ip cni_hostport hostports"
+	intact := s.MustShell(t, rules)
 
 	before := s.MustShell(t, webProcesses)
 	s.MustStopKelp(t)
 	s.MustWriteFile(t, "/etc/kelp/config.yaml.d/shims.yaml", "containerd: {podsPerShim: 1}\n")
 	s.MustStartKelp(t)
 	s.AwaitOutput(t, "kelp kubectl exec deployment/web -- true; "+webProcesses, before)
+	s.AwaitOutput(t, rules, intact)
+	port.Delete(t)
 	s.MustKubectl(t, "delete", "pods", "--selector=app=web", "--timeout=2m")
 	s.AwaitOutputWithin(t, scenario.Ready, podsOfShims, "1 1 1 1")
+
+	s.AwaitDeployments(t, "default", 1, scenario.Ready)
+	stopped := s.MustShell(t, "ps -o ppid= -C web | head -1")
+	s.MustShell(t, "kill -STOP "+stopped+"; systemctl restart kelp; test ! -e /proc/"+stopped)
+	s.AwaitOutputWithin(t, scenario.Ready, webRestarts, "1/1 0 1/1 0 1/1 1")
 }
 
-// checkOnlyPodsOfKilledShimRestart kills the shim of CoreDNS, which has one of the three web pods.
+// checkOnlyPodsOfKilledShimRestart stops and then kills the shim of CoreDNS, which has one of the three
+// web pods.
 func checkOnlyPodsOfKilledShimRestart(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	before := strings.Fields(s.MustShell(t, webProcesses))
-	s.MustShell(t, "kill -KILL $(ps -o ppid= -C coredns)")
-	const restarts = "kelp kubectl get pods -l app=web --no-headers | awk '{print $2, $4}' | sort | xargs"
-	s.AwaitOutputWithin(t, 2*scenario.Ready, restarts, "1/1 0 1/1 0 1/1 1")
+	shim := s.MustShell(t, "ps -o ppid= -C coredns")
+	s.MustShell(t, "kill -STOP "+shim)
+	const problem = "kelp status | grep 'process ID %s does not respond.*default/port' | wc -l"
+	s.AwaitOutputWithin(t, 2*scenario.Ready, fmt.Sprintf(problem, shim), "1")
+	s.MustShell(t, "kill -KILL "+shim)
+	s.AwaitOutputWithin(t, scenario.Ready, fmt.Sprintf(problem, shim), "0")
+	s.AwaitOutputWithin(t, 2*scenario.Ready, webRestarts, "1/1 0 1/1 0 1/1 1")
 	s.AwaitOutputWithin(t, scenario.Ready, podsOfShims, "2 3")
 	after := strings.Fields(s.MustShell(t, webProcesses))
 	started := slices.DeleteFunc(slices.Clone(after), func(pid string) bool { return slices.Contains(before, pid) })

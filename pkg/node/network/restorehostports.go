@@ -22,8 +22,11 @@ import (
 // hostPortTable is the nftables table of the CNI plugin portmap, which never deletes it.
 const hostPortTable = "cni_hostport"
 
+// hostPortChain has a rule for each host port, and portInterface is where it leads in the pod.
+const hostPortChain, portInterface = "hostports", "eth0"
+
 // restoreHostPorts sets the rules for the host ports of pods again when another program has deleted
-// their table, also while kelp was stopped, until ctx ends. Reserved is the directory of the CNI plugin
+// them, also while kelp was stopped, until ctx ends. Reserved is the directory of the CNI plugin
 // host-local.
 func restoreHostPorts(ctx context.Context, plugins, reserved string) {
 	err := restoreOnDamage(ctx, unix.NETLINK_NETFILTER, []uint{unix.NFNLGRP_NFTABLES}, hostPortsDeleted, func() {
@@ -41,10 +44,12 @@ func hostPortsDeleted(m syscall.NetlinkMessage) bool {
 	switch m.Header.Type {
 	case unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_DELTABLE:
 		return string(netevents.Attribute(m, nl.SizeofNfgenmsg, unix.NFTA_TABLE_NAME)) == hostPortTable+"\x00"
-	case netevents.Lost:
-		return netevents.Table{Family: unix.NFPROTO_IPV4, Name: hostPortTable}.Missing() && netevents.Table{Family: unix.NFPROTO_IPV6, Name: hostPortTable}.Missing()
+	case unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_DELRULE:
+		table := netevents.Attribute(m, nl.SizeofNfgenmsg, unix.NFTA_RULE_TABLE)
+		chain := netevents.Attribute(m, nl.SizeofNfgenmsg, unix.NFTA_RULE_CHAIN)
+		return string(table) == hostPortTable+"\x00" && string(chain) == hostPortChain+"\x00"
 	}
-	return false
+	return m.Header.Type == netevents.Lost
 }
 
 // attachment is what the CNI library of containerd stores about a pod's interface.
@@ -104,32 +109,47 @@ func withOptional(plugins []*libcni.PluginConfig) ([]*libcni.PluginConfig, error
 	return all, nil
 }
 
-// mapHostPorts runs portmap for each pod with host ports, as containerd did when it created the pod.
+// mapHostPorts restores the rules of each pod with host ports that lacks some.
 func mapHostPorts(ctx context.Context, portmap, reserved string) error {
-	const podInterface = "eth0"
 	pods, err := podAddresses(reserved)
 	if err != nil {
 		return err
 	}
 	var failed []error
 	done := map[string]bool{}
-	for _, sandbox := range pods {
+	for address, sandbox := range pods {
 		var a attachment
-		text, err := os.ReadFile(filepath.Join(libcni.CacheDir, "results", networkName+"-"+sandbox+"-"+podInterface))
+		text, err := os.ReadFile(filepath.Join(libcni.CacheDir, "results", networkName+"-"+sandbox+"-"+portInterface))
 		if err != nil || done[sandbox] || json.Unmarshal(text, &a) != nil || len(a.CapabilityArgs.PortMappings) == 0 {
 			continue // without the file, the pod is being created or deleted
 		}
 		done[sandbox] = true
-		input, err := a.portmapInput()
-		for _, command := range []string{"DEL", "ADD"} { // ADD does not replace rules
-			if err == nil {
-				args := &invoke.Args{Command: command, ContainerID: sandbox, NetNS: a.NetNS, IfName: podInterface, Path: filepath.Dir(portmap)}
-				err = invoke.ExecPluginWithoutResult(ctx, portmap, input, args, nil)
-			}
-		}
-		if err != nil {
+		if err := a.restore(ctx, portmap, sandbox, filepath.Join(reserved, address.String())); err != nil {
 			failed = append(failed, fmt.Errorf("map host ports of pod sandbox %s: %w", sandbox, err))
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// restore runs portmap as at the start of the pod, unless the pod has its rules.
+func (a attachment) restore(ctx context.Context, portmap, sandbox, reservation string) error {
+	input, err := a.portmapInput()
+	if err != nil {
+		return err
+	}
+	run := func(command string) error {
+		args := &invoke.Args{Command: command, ContainerID: sandbox, NetNS: a.NetNS, IfName: portInterface, Path: filepath.Dir(portmap)}
+		return invoke.ExecPluginWithoutResult(ctx, portmap, input, args, nil)
+	}
+	if err := run("CHECK"); err == nil {
+		return nil
+	}
+	if err := run("DEL"); err != nil { // ADD does not replace rules
+		return err
+	}
+	err = run("ADD")
+	if _, gone := os.Stat(reservation); errors.Is(gone, os.ErrNotExist) {
+		return run("DEL") // the pod was deleted meanwhile
+	}
+	return err
 }

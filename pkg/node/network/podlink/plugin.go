@@ -91,16 +91,14 @@ func del(args *skel.CmdArgs) error {
 		return err
 	}
 	ctx := context.Background()
-	if err := conf.runOptional(ctx, invoke.DelegateDel); err != nil {
-		return err
-	}
 	if err := Remove(args.ContainerID); err != nil {
 		return err
 	}
 	if err := release(ctx, conf, args); err != nil {
 		return fmt.Errorf("release addresses: %w", err)
 	}
-	return nil
+	// These come last, because kelp restores the host ports of a pod that has addresses.
+	return conf.runOptional(ctx, invoke.DelegateDel)
 }
 
 func check(args *skel.CmdArgs) error {
