@@ -114,7 +114,7 @@ func checkTerminating(e Evidence, p *corev1.Pod) (Finding, string) {
 
 // checkInit reports an init container that runs for long. It may do real work, such as a migration.
 func checkInit(e Evidence, p *corev1.Pod, s corev1.ContainerStatus) (Finding, string) {
-	if restartsOften(s) {
+	if restartsOften(p, s) {
 		return checkCrash(e, p, s, s.LastTerminationState.Terminated)
 	}
 	age := e.Now.Sub(s.State.Running.StartedAt.Time)

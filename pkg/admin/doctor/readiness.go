@@ -26,7 +26,7 @@ func checkRunning(e Evidence, p *corev1.Pod) (Finding, string) {
 		}
 		age := e.Now.Sub(s.State.Running.StartedAt.Time)
 		switch {
-		case restartsOften(s) && age < readyDelay:
+		case restartsOften(p, s) && age < readyDelay:
 			return checkCrash(e, p, s, s.LastTerminationState.Terminated)
 		case !s.Ready && age > readyDelay+probeDelays(p, s):
 			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
@@ -34,7 +34,7 @@ func checkRunning(e Evidence, p *corev1.Pod) (Finding, string) {
 			f := problem(subjectPods, text, cause, kubectl(p, "logs", p.Name, "-c", s.Name), describe("pod", p))
 			f.Details = append(describeProbes(p, s.Name, "readiness"), describeDependencies(e, p)...)
 			return f.withLog(p, s, false), "unready"
-		case restartsOften(s) && age < stableAfter:
+		case restartsOften(p, s) && age < stableAfter:
 			f, _ := checkCrash(e, p, s, s.LastTerminationState.Terminated)
 			f.Level, f.Text = Warning, fmt.Sprintf("%s: container %s runs again after %d restarts", podName(p), s.Name, s.RestartCount)
 			return f, "restarts"
@@ -48,10 +48,19 @@ func checkRunning(e Evidence, p *corev1.Pod) (Finding, string) {
 	return Finding{}, ""
 }
 
-// restartsOften reports whether the last of several runs was short. A reboot has the reason Unknown.
-func restartsOften(s corev1.ContainerStatus) bool {
+// restartsOften reports whether the last of several runs was short, and has ended by itself. A power
+// failure has the reason Unknown. After a reboot or the end of a shim, the sandbox is newer than the run.
+func restartsOften(p *corev1.Pod, s corev1.ContainerStatus) bool {
 	last := s.LastTerminationState.Terminated
-	return s.RestartCount >= 3 && last != nil && last.Reason != "Unknown" && last.FinishedAt.Sub(last.StartedAt.Time) < stableAfter
+	if s.RestartCount < 3 || last == nil || last.Reason == "Unknown" {
+		return false
+	}
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodReadyToStartContainers && !c.LastTransitionTime.Before(&last.FinishedAt) {
+			return false
+		}
+	}
+	return last.FinishedAt.Sub(last.StartedAt.Time) < stableAfter
 }
 
 // probeDelays returns the time that the probes of a container allow for its start.
