@@ -59,7 +59,7 @@ func parse(t reflect.Type, text string) (reflect.Value, error) {
 	case *int:
 		n, err := strconv.ParseUint(text, 10, 31)
 		if err != nil {
-			return v, fmt.Errorf("%q is not a number; use 0 or more", text)
+			return v, fmt.Errorf("%q is not a whole number without a sign", text)
 		}
 		*dst = int(n)
 	case *uint16:

@@ -1,3 +1,3 @@
-# want: snapshot-retain.bad.yaml:3: snapshots.retain: "-1" is not a number; use 0 or more
+# want: snapshot-retain.bad.yaml:3: snapshots.retain: "-1" is not a whole number without a sign
 snapshots:
   retain: -1
