@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/process/timerslack"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
@@ -58,6 +59,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(api.Context, cancel)()
+	timerslack.CountRequest()
 	api.Handler.ServeHTTP(w, r.WithContext(ctx))
 }
 

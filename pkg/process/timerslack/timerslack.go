@@ -3,6 +3,7 @@ package timerslack
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -17,9 +18,17 @@ const (
 	// busyShare is the share of a core from which the process is busy. One garbage collection within
 	// loadPeriod stays below it.
 	busyShare = 0.6
+	// busyRequests is the number of requests within loadPeriod from which it is busy, too. Slack also
+	// lengthens the short pauses of Go's runtime, which delays the slowest requests.
+	busyRequests = 10
 	// loadPeriod is the time over which the load is measured.
 	loadPeriod = time.Second
 )
+
+var requests atomic.Uint64
+
+// CountRequest records a request to this process. Timers are precise while there are many.
+func CountRequest() { requests.Add(1) }
 
 // Run merges timers whenever the process is idle, until ctx is done.
 func Run(ctx context.Context) error {
@@ -68,7 +77,7 @@ func awaitWork(ctx context.Context) {
 	before := readLoad()
 	for ctx.Err() == nil && !childWaits() {
 		poll.Pause(ctx, poll.Interval)
-		if time.Since(before.at) < loadPeriod {
+		if time.Since(before.at) < loadPeriod && requests.Load()-before.requests < busyRequests {
 			continue
 		}
 		now := readLoad()
@@ -88,18 +97,22 @@ func childWaits() bool {
 	return false
 }
 
-// load is the CPU time of the process until a time.
+// load is the work of the process until a time.
 type load struct {
-	at  time.Time
-	cpu time.Duration
+	at       time.Time
+	cpu      time.Duration
+	requests uint64
 }
 
 func readLoad() load {
 	var own syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &own) // fails only for invalid arguments
-	return load{at: time.Now(), cpu: time.Duration(own.Utime.Nano() + own.Stime.Nano())}
+	return load{at: time.Now(), cpu: time.Duration(own.Utime.Nano() + own.Stime.Nano()), requests: requests.Load()}
 }
 
 func (l load) busySince(before load) bool {
+	if l.requests-before.requests >= busyRequests {
+		return true
+	}
 	return (l.cpu - before.cpu).Seconds() > busyShare*l.at.Sub(before.at).Seconds()
 }

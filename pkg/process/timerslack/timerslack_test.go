@@ -67,3 +67,20 @@ func TestOneCollectionIsNoLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestsEndTheSlack(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	var client sync.WaitGroup
+	defer client.Wait()
+	defer cancel()
+	client.Go(func() {
+		for ctx.Err() == nil {
+			CountRequest()
+			poll.Pause(ctx, loadPeriod/busyRequests/10)
+		}
+	})
+	awaitWork(ctx)
+	if ctx.Err() != nil {
+		t.Error("the process counts as idle")
+	}
+}
