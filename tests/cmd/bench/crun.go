@@ -16,6 +16,8 @@ const unpackCrun = `dir=.build/crun
 rm -rf $dir
 scripts/unpack-debian "$(dpkg --print-architecture)" $dir crun
 cd $dir
+rm -rf dev
+find . -xtype l -delete
 libraries=/opt/crun/$(echo usr/lib/*-linux-gnu)
 loader=$(basename "$(patchelf --print-interpreter usr/bin/crun)")
 patchelf --set-interpreter "$libraries/$loader" --force-rpath --set-rpath "$libraries" --output crun usr/bin/crun`
