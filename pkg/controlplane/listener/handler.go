@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/process/timerslack"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
+
+	"github.com/kelp-project/kelp/pkg/process/timerslack"
 )
 
 // apiTimeout is how long requests wait for the API server to start, which takes about two seconds.

@@ -23,12 +23,23 @@ const (
 	busyRequests = 10
 	// loadPeriod is the time over which the load is measured.
 	loadPeriod = time.Second
+	// childPeriod replaces it after the start of a child. An idle node starts some each minute.
+	childPeriod = 300 * time.Millisecond
 )
 
-var requests atomic.Uint64
+var (
+	requests atomic.Uint64
+	lastSlot atomic.Int64 // of a request
+)
 
 // CountRequest records a request to this process. Timers are precise while there are many.
-func CountRequest() { requests.Add(1) }
+// Those within one poll.Interval count once, because idle controllers send bursts.
+func CountRequest() {
+	slot := time.Now().UnixNano() / int64(poll.Interval)
+	if previous := lastSlot.Swap(slot); previous != slot {
+		requests.Add(1)
+	}
+}
 
 // Run merges timers whenever the process is idle, until ctx is done.
 func Run(ctx context.Context) error {
@@ -48,13 +59,21 @@ func follow(ctx context.Context) error {
 	if err := setAll(precise); err != nil {
 		return err
 	}
+	period := loadPeriod
+	wait := func() {
+		awaitWork(ctx)
+		if childWaits() {
+			period = childPeriod
+		}
+	}
 	for ctx.Err() == nil {
 		before := readLoad()
-		poll.Pause(ctx, loadPeriod)
+		poll.Pause(ctx, period)
+		period = loadPeriod
 		if readLoad().busySince(before) {
 			continue
 		}
-		if err := withSlack(precise, func() { awaitWork(ctx) }); err != nil {
+		if err := withSlack(precise, wait); err != nil {
 			return err
 		}
 	}
