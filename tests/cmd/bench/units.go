@@ -65,7 +65,7 @@ func upstreamUnits(h *hosts.Host) map[string]string {
 			" --listen-peer-urls=http://127.0.0.1:2380 --initial-advertise-peer-urls=http://127.0.0.1:2380 --initial-cluster=default=http://127.0.0.1:2380"+
 			" --cert-file=/etc/upstream/server.crt --key-file=/etc/upstream/server.key --client-cert-auth --trusted-ca-file=/etc/upstream/ca.crt"),
 		"upstream-containerd.service": unit("notify", "", "containerd --config=/etc/upstream/containerd.toml"),
-		api: unit("notify", "upstream-etcd.service", "kube-apiserver --etcd-servers=https://127.0.0.1:2379"+
+		api: unit("notify", "upstream-etcd.service", "kube-apiserver --shutdown-watch-termination-grace-period=1s --etcd-servers=https://127.0.0.1:2379"+
 			" --etcd-cafile=/etc/upstream/ca.crt --etcd-certfile=/etc/upstream/admin.crt --etcd-keyfile=/etc/upstream/admin.key"+
 			" --advertise-address="+h.Address+" --secure-port=6443 --service-cluster-ip-range=10.43.0.0/16 --authorization-mode=Node,RBAC"+
 			" --enable-admission-plugins=NodeRestriction --client-ca-file=/etc/upstream/ca.crt"+
