@@ -45,6 +45,7 @@ func TestContainerImage(t *testing.T) {
 	files := scenario.StartFileServer(t)
 	s := scenario.BareHost(t, "podman")
 	s.InstallPackage(t, "podman")
+	s.InstallPackage(t, "runc") // test hosts do not see the crun of the machine
 	s.MustShell(t, podmanSettings+"cd /root; curl -sf --create-dirs -o dist/kelp-amd64.oci.tar "+files.URL+"/kelp-amd64.oci.tar")
 	s.RunBlock(t, "start.md", "container", nil)
 	s.MustShell(t, "podman cp kelp:/usr/local/bin/kelp /root/kubectl")
