@@ -3,10 +3,10 @@ package process
 import (
 	"errors"
 	"fmt"
-	"os"
-	"strconv"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/threads"
 )
 
 // The lowest priorities with which a process still makes progress: sched(7), ioprio_set(2).
@@ -18,30 +18,7 @@ const (
 
 // LowerPriority lowers the CPU and disk priority of the process. It is for commands that run for
 // long while kelp is running.
-func LowerPriority() error {
-	// Each thread has its own priorities, which new threads inherit. One that starts meanwhile can
-	// inherit the old ones, so this repeats until it finds no new thread.
-	var errs []error
-	lowered := map[int]bool{}
-	for known := -1; len(lowered) > known; {
-		known = len(lowered)
-		tasks, err := os.ReadDir("/proc/self/task")
-		if err != nil {
-			return fmt.Errorf("list threads of this process: %w", err)
-		}
-		for _, t := range tasks {
-			id, err := strconv.Atoi(t.Name())
-			if err != nil {
-				return fmt.Errorf("list threads of this process: %w", err)
-			}
-			if !lowered[id] {
-				lowered[id] = true
-				errs = append(errs, lowerThread(id))
-			}
-		}
-	}
-	return errors.Join(errs...)
-}
+func LowerPriority() error { return threads.ChangeAll(lowerThread) }
 
 func lowerThread(id int) error {
 	var errs []error

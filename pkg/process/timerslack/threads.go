@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/threads"
 )
 
 // ownSlack returns the slack of the calling thread.
@@ -20,29 +22,14 @@ func ownSlack() (time.Duration, error) {
 	return time.Duration(slack), nil
 }
 
-// setAll sets the slack of all threads. One that starts meanwhile can inherit the old value, so this
-// repeats until it finds no new thread.
+// setAll sets the slack of all threads.
 func setAll(slack time.Duration) error {
-	var errs []error
-	done := map[string]bool{}
-	for known := -1; len(done) > known; {
-		known = len(done)
-		threads, err := os.ReadDir("/proc/self/task")
-		if err != nil {
-			return fmt.Errorf("list threads of this process: %w", err)
-		}
-		for _, t := range threads {
-			if !done[t.Name()] {
-				done[t.Name()] = true
-				errs = append(errs, set(t.Name(), slack))
-			}
-		}
-	}
-	return errors.Join(errs...)
+	return threads.ChangeAll(func(id int) error { return set(id, slack) })
 }
 
-func set(thread string, slack time.Duration) error {
-	err := os.WriteFile("/proc/"+thread+"/timerslack_ns", strconv.AppendInt(nil, slack.Nanoseconds(), 10), 0)
+func set(thread int, slack time.Duration) error {
+	path := fmt.Sprintf("/proc/%d/timerslack_ns", thread)
+	err := os.WriteFile(path, strconv.AppendInt(nil, slack.Nanoseconds(), 10), 0)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH) {
 		return nil // the thread has ended
 	}

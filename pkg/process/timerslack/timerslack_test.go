@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -69,18 +70,20 @@ func TestOneCollectionIsNoLoad(t *testing.T) {
 }
 
 func TestRequestsEndTheSlack(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	var client sync.WaitGroup
-	defer client.Wait()
-	defer cancel()
-	client.Go(func() {
-		for ctx.Err() == nil {
-			CountRequest()
-			poll.Pause(ctx, loadPeriod/busyRequests/10)
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), loadPeriod)
+		var client sync.WaitGroup
+		defer client.Wait()
+		defer cancel()
+		client.Go(func() {
+			for ctx.Err() == nil {
+				CountRequest()
+				poll.Pause(ctx, loadPeriod/busyRequests/10)
+			}
+		})
+		awaitWork(ctx)
+		if ctx.Err() != nil {
+			t.Error("the process counts as idle")
 		}
 	})
-	awaitWork(ctx)
-	if ctx.Err() != nil {
-		t.Error("the process counts as idle")
-	}
 }
