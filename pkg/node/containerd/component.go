@@ -29,6 +29,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/watch"
 	"github.com/kelp-project/kelp/pkg/node/images/layers"
+	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -79,8 +80,8 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	if err := prepare(ctx, p); err != nil {
 		return err
 	}
-	// Package shim reads it. A drop-in would replace it in containerd's list of variables for shims.
-	if err := os.Setenv("PODS_PER_SHIM", strconv.Itoa(c.cfg.Containerd.PodsPerShim)); err != nil {
+	// A drop-in would replace it in containerd's list of variables for shims.
+	if err := os.Setenv(shimclient.SizeVariable, strconv.Itoa(c.cfg.Containerd.PodsPerShim)); err != nil {
 		return fmt.Errorf("set environment of shims: %w", err)
 	}
 	// The plugins' context ends after they were closed. Their logger has a higher level,

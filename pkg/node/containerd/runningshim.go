@@ -1,21 +1,14 @@
 package containerd
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
-	task "github.com/containerd/containerd/api/runtime/task/v3"
-	"github.com/containerd/ttrpc"
 	"github.com/prometheus/procfs"
 
 	"github.com/kelp-project/kelp/pkg/health"
@@ -49,20 +42,6 @@ func runningShims(dir string) []runningShim {
 func readBundleFile(bundle, name string, into any) bool {
 	text, err := os.ReadFile(filepath.Join(bundle, name))
 	return err == nil && json.Unmarshal(text, into) == nil
-}
-
-// hangs reports whether a request gets no response. A shim with another API responds with an error.
-func (s runningShim) hangs(ctx context.Context, limit time.Duration) bool {
-	conn, err := net.Dial("unix", s.socket)
-	if err != nil {
-		return errors.Is(err, syscall.EAGAIN) // its queue of connections is full
-	}
-	client := ttrpc.NewClient(conn)
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	_, err = task.NewTTRPCTaskClient(client).Connect(ctx, &task.ConnectRequest{})
-	return errors.Is(err, context.DeadlineExceeded)
 }
 
 func (s runningShim) problem() error {

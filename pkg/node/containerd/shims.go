@@ -13,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
 
 const (
@@ -57,7 +58,7 @@ func hangingShims(ctx context.Context, state string, limit time.Duration) (hangi
 	for _, s := range runningShims(filepath.Join(state, pluginTask, "k8s.io")) {
 		asking.Go(func() {
 			for range 2 { // the whole machine may be paused during one request
-				if !s.hangs(ctx, limit/2) {
+				if !shimclient.Hangs(ctx, s.socket, limit/2) {
 					return
 				}
 			}

@@ -60,7 +60,8 @@ func (b *bundle) isSandbox() bool { return b.spec.Annotations[typeAnnotation] ==
 // allowOnlyNativeCalls removes the system calls of 32-bit programs from the seccomp filter. runc
 // compiles the filter for each container, and spends most of that time on them.
 func (b *bundle) allowOnlyNativeCalls() {
-	if linux := b.spec.Linux; linux != nil && linux.Seccomp != nil {
+	linux := b.spec.Linux
+	if linux != nil && linux.Seccomp != nil {
 		linux.Seccomp.Architectures = nil
 	}
 }

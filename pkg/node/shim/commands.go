@@ -10,11 +10,11 @@ import (
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/manager"
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/runc"
 	upstream "github.com/containerd/containerd/v2/pkg/shim"
+
+	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
 
 const (
-	// sizeVariable has the most pods of a group. Package containerd sets it.
-	sizeVariable = "PODS_PER_SHIM"
 	// groupVariable passes the directory of the group to the process that serves it.
 	groupVariable = "SHIM_GROUP"
 	// taskAPIVersion is the version of the API that service implements.
@@ -51,7 +51,7 @@ func (c commands) Start(ctx context.Context, params *bootapi.BootstrapParams) (*
 
 // groupSize returns how many pods may share the shim of a pod.
 func groupSize(b *bundle, params *bootapi.BootstrapParams) int {
-	size, err := strconv.Atoi(os.Getenv(sizeVariable))
+	size, err := strconv.Atoi(os.Getenv(shimclient.SizeVariable))
 	_, groupedByUser := b.spec.Annotations[groupAnnotation]
 	isolatesCores := os.Getenv("SCHED_CORE") != "" // from those of other shims
 	if err != nil || groupedByUser || isolatesCores || params.GetSocketDir() == "" {

@@ -10,8 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	task "github.com/containerd/containerd/api/runtime/task/v3"
-	"github.com/containerd/ttrpc"
+	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
 
 // responseTimeout is the time after which a new pod prefers another shim.
@@ -102,14 +101,5 @@ func (g group) dead() bool {
 
 // hangs reports whether the shim exists and does not respond.
 func (g group) hangs(ctx context.Context) bool {
-	conn, err := net.Dial("unix", g.socket())
-	if err != nil {
-		return errors.Is(err, syscall.EAGAIN) // its queue of connections is full
-	}
-	client := ttrpc.NewClient(conn)
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
-	defer cancel()
-	_, err = task.NewTTRPCTaskClient(client).Connect(ctx, &task.ConnectRequest{})
-	return err != nil
+	return shimclient.Hangs(ctx, g.socket(), responseTimeout)
 }

@@ -12,6 +12,8 @@ import (
 	bootapi "github.com/containerd/containerd/api/runtime/bootstrap/v1"
 	"github.com/containerd/containerd/api/types/runc/options"
 	"github.com/opencontainers/runtime-spec/specs-go"
+
+	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
 
 // node has groups of three. Its shims are sockets that never respond.
@@ -151,7 +153,7 @@ func TestGroupOfTheUserAndOtherContainerdsAreLeftAlone(t *testing.T) {
 		variable, annotation string
 		want                 int
 	}{{"10", typeAnnotation, 10}, {"10", groupAnnotation, 1}, {"", typeAnnotation, 1}} {
-		t.Setenv(sizeVariable, c.variable)
+		t.Setenv(shimclient.SizeVariable, c.variable)
 		b := &bundle{spec: specs.Spec{Annotations: map[string]string{c.annotation: "sandbox"}}}
 		if got := groupSize(b, &bootapi.BootstrapParams{SocketDir: new("/run/s")}); got != c.want {
 			t.Errorf("%+v: the size is %d", c, got)
