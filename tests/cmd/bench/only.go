@@ -31,7 +31,7 @@ func (o options) selected() (options, error) {
 		case in(allSteps)(name):
 			steps = append(steps, name)
 		default:
-			return o, fmt.Errorf("unknown part %q: use some of %s,%s", name, allSystems, allSteps)
+			return o, fmt.Errorf("unknown part %q: use some of against-release,%s,%s", name, allSystems, allSteps)
 		}
 	}
 	if len(steps) == 0 {
@@ -46,6 +46,8 @@ func (o options) selected() (options, error) {
 	o.systems, o.steps = strings.Join(systems, ","), strings.Join(steps, ",")
 	return o, nil
 }
+
+func isReleasePart(name string) bool { return slices.Contains(strings.Split(releaseParts, ","), name) }
 
 // has reports whether these parts were measured with these steps.
 func (r Report) has(parts, steps string) bool {

@@ -89,7 +89,7 @@ func (r Report) Table() string {
 	if len(r.Figures) > 0 {
 		text += r.table(slices.Concat(rows, volumeRows))
 	}
-	if r.Release != nil && len(r.Finished) > 0 {
+	if r.Release != nil && slices.ContainsFunc(r.Finished, isReleasePart) {
 		text += "\n" + r.releaseTable()
 	}
 	if r.Single != (SingleFigures{}) {
