@@ -72,13 +72,13 @@ func (m *subject) measureGateway(ctx context.Context, f *Figures) error {
 	return m.compareProxies(ctx, f)
 }
 
-// startNginx starts nginx in the network namespace of a process.
+// startNginx starts nginx in the network namespace of the newest process with a name.
 func (m *subject) startNginx(ctx context.Context, process string, port int, location, more string) error {
 	path := fmt.Sprintf("/root/nginx-%d.conf", port)
 	if err := m.host.WriteFile(ctx, path, fmt.Sprintf(nginxConfig, port, location, more)); err != nil {
 		return err
 	}
-	_, err := m.host.Shell(ctx, fmt.Sprintf("nsenter --net=/proc/$(pidof %s)/ns/net nginx -c %s", process, path))
+	_, err := m.host.Shell(ctx, fmt.Sprintf("nsenter --net=/proc/$(pgrep --newest --exact %s)/ns/net nginx -c %s", process, path))
 	return err
 }
 
