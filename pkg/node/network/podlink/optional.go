@@ -19,6 +19,13 @@ type optional struct {
 	text         json.RawMessage
 }
 
+// optionalForDeletion replaces a missing list: for DEL, Multus 4.3 passes only the fields that the
+// specification of CNI defines.
+var optionalForDeletion = []json.RawMessage{
+	[]byte(`{"type": "portmap", "capabilities": {"portMappings": true}, "backend": "nftables"}`),
+	[]byte(`{"type": "bandwidth", "capabilities": {"bandwidth": true}}`),
+}
+
 // inherited is what a runtime adds to the configuration of a plugin.
 type inherited struct {
 	Name          string                     `json:"name"`

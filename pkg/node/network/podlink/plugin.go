@@ -94,11 +94,16 @@ func del(args *skel.CmdArgs) error {
 	if err := Remove(args.ContainerID); err != nil {
 		return err
 	}
-	if err := release(ctx, conf, args); err != nil {
-		return fmt.Errorf("release addresses: %w", err)
+	unreleased := release(ctx, conf, args)
+	if unreleased != nil {
+		unreleased = fmt.Errorf("release addresses: %w", unreleased)
 	}
-	// These come last, because kelp restores the host ports of a pod that has addresses.
-	return conf.runOptional(ctx, invoke.DelegateDel)
+	if conf.Optional == nil {
+		conf.Optional = optionalForDeletion
+	}
+	// These come last, because kelp restores the host ports of a pod that has addresses. They also run
+	// after a failure, because Multus does not repeat a deletion.
+	return errors.Join(unreleased, conf.runOptional(ctx, invoke.DelegateDel))
 }
 
 func check(args *skel.CmdArgs) error {
