@@ -20,8 +20,10 @@ type optional struct {
 }
 
 // optionalForDeletion replaces a missing list: for DEL, Multus 4.3 passes only the fields that the
-// specification of CNI defines.
+// specification of CNI defines. The backend is unknown then. iptables runs last, because it fails on a
+// node without that program.
 var optionalForDeletion = []json.RawMessage{
+	[]byte(`{"type": "portmap", "capabilities": {"portMappings": true}, "backend": "iptables"}`),
 	[]byte(`{"type": "portmap", "capabilities": {"portMappings": true}, "backend": "nftables"}`),
 	[]byte(`{"type": "bandwidth", "capabilities": {"bandwidth": true}}`),
 }
