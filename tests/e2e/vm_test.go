@@ -55,7 +55,7 @@ const restartCount = ".status.containerStatuses[0].restartCount"
 // install.sh gives a site on Debian 13, where AppArmor, memory limits and WireGuard work. kelp survives
 // a reboot, a power failure, a clock that jumps in both directions, and the expiry of all certificates.
 func TestVirtualMachineWithCgroupV2(t *testing.T) {
-	t.Parallel()
+	needMachine(t)
 	files := installFiles(t, kelpBinary(t))
 	outside(t, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", filepath.Join(files, "network.test"), "./pkg/node/network")
 	m := bootMachine(t, vm.Spec{Arch: "amd64", Memory: 3072, Files: files})
