@@ -110,7 +110,7 @@ func (m *machine) checkReboot() {
 	m.check("cat /root/stops", "preStop\nSIGTERM")
 	journal := m.run("journalctl --boot=-1 --output=cat _PID=1 + _TRANSPORT=kernel + _TRANSPORT=audit")
 	if !strings.Contains(journal, "kelp.service: Deactivated successfully") {
-		m.t.Errorf("kelp did not stop cleanly:\n%s", journal)
+		m.t.Errorf("kelp did not stop cleanly:\n%s", m.run("journalctl --boot=-1 --output=cat --unit=kelp --lines=100"))
 	}
 	for line := range strings.Lines(journal) {
 		for _, fault := range []string{"timed out. Killing", "Failed unmounting", `apparmor="DENIED"`} {
