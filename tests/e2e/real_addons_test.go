@@ -114,7 +114,13 @@ spec:
 			s.MustShell(t, "systemctl restart kelp; kelp status --wait")
 		}
 	}
-	s.StartPortPod(t, "port", 8101).Delete(t)
+	pod := s.StartPortPod(t, "port", 8101)
+	s.MustShell(t, "nft delete table ip cni_hostport")
+	pod.Check(t)
+	reservation := "/run/kelp/cni/kelp/" + s.MustKubectl(t, "get", "pod", "port", "-o=jsonpath={.status.podIP}")
+	s.MustShell(t, "test -f "+reservation)
+	pod.Delete(t)
+	s.MustShell(t, "test ! -e "+reservation)
 }
 
 // importPrograms imports an image with programs in a directory. The first one is its entry point.

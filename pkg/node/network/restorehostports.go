@@ -64,6 +64,20 @@ type portMappings struct {
 	PortMappings []json.RawMessage `json:"portMappings"`
 }
 
+// readAttachment reads the cache of containerd, or that of Multus if it has called kelp's plugin.
+func readAttachment(sandbox string) (a attachment, err error) {
+	name := filepath.Join("results", networkName+"-"+sandbox+"-"+portInterface)
+	text, err := os.ReadFile(filepath.Join(libcni.CacheDir, name))
+	if errors.Is(err, os.ErrNotExist) {
+		text, err = os.ReadFile(filepath.Join(libcni.CacheDir, "multus", name))
+	}
+	if err != nil {
+		return a, err
+	}
+	err = json.Unmarshal(text, &a)
+	return a, err
+}
+
 // portmapInput returns the input of the CNI plugin portmap, as the CNI library builds it.
 func (a attachment) portmapInput() ([]byte, error) {
 	list, err := libcni.ConfListFromBytes(a.Config)
@@ -118,9 +132,8 @@ func mapHostPorts(ctx context.Context, portmap, reserved string) error {
 	var failed []error
 	done := map[string]bool{}
 	for address, sandbox := range pods {
-		var a attachment
-		text, err := os.ReadFile(filepath.Join(libcni.CacheDir, "results", networkName+"-"+sandbox+"-"+portInterface))
-		if err != nil || done[sandbox] || json.Unmarshal(text, &a) != nil || len(a.CapabilityArgs.PortMappings) == 0 {
+		a, err := readAttachment(sandbox)
+		if err != nil || done[sandbox] || len(a.CapabilityArgs.PortMappings) == 0 {
 			continue // without the file, the pod is being created or deleted
 		}
 		done[sandbox] = true

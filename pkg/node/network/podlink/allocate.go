@@ -53,6 +53,9 @@ func allocate(args *skel.CmdArgs, addresses []netip.Addr) (*current.Result, erro
 
 // release frees the addresses of a pod.
 func release(ctx context.Context, conf config, args *skel.CmdArgs) error {
+	if conf.stripped() {
+		return releaseOwn(args)
+	}
 	if conf.History == "" {
 		return invoke.DelegateDel(ctx, conf.IPAM.Type, args.StdinData, nil)
 	}

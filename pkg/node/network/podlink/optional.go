@@ -19,15 +19,6 @@ type optional struct {
 	text         json.RawMessage
 }
 
-// optionalForDeletion replaces a missing list: for DEL, Multus 4.3 passes only the fields that the
-// specification of CNI defines. The backend is unknown then. iptables runs last, because it fails on a
-// node without that program.
-var optionalForDeletion = []json.RawMessage{
-	[]byte(`{"type": "portmap", "capabilities": {"portMappings": true}, "backend": "iptables"}`),
-	[]byte(`{"type": "portmap", "capabilities": {"portMappings": true}, "backend": "nftables"}`),
-	[]byte(`{"type": "bandwidth", "capabilities": {"bandwidth": true}}`),
-}
-
 // inherited is what a runtime adds to the configuration of a plugin.
 type inherited struct {
 	Name          string                     `json:"name"`

@@ -98,8 +98,8 @@ func del(args *skel.CmdArgs) error {
 	if unreleased != nil {
 		unreleased = fmt.Errorf("release addresses: %w", unreleased)
 	}
-	if conf.Optional == nil {
-		conf.Optional = optionalForDeletion
+	if conf.stripped() {
+		conf.Optional = optionalOfStripped
 	}
 	// These come last, because kelp restores the host ports of a pod that has addresses. They also run
 	// after a failure, because Multus does not repeat a deletion.
