@@ -94,7 +94,7 @@ func controlPlaneComponents(s *subsystems) []supervisor.Component {
 		{Name: names.EgressSelector, Essential: true, Run: egress.Run, Ready: egress.Ready},
 		{
 			Name: names.APIServer, Essential: true, After: []string{names.Datastore, names.APIListener, names.EgressSelector, names.CAAdoption, names.SecretsKeys},
-			Run: s.apiServer.Run, Ready: s.apiServer.Ready, AbandonStartAfter: supervisor.StartGrace,
+			Run: s.apiServer.Run, Ready: s.apiServer.Ready, AbandonStartAfter: supervisor.StartGrace, AbandonIf: s.apiServer.Withdrawing,
 		},
 		{
 			Name: names.Manifests, After: []string{names.APIServer}, Wants: []string{names.Images},

@@ -44,16 +44,21 @@ func (c Component) withAbandonedStart(stopping <-chan struct{}) Component {
 			case <-event:
 			}
 		}
-		if started.Load() {
-			return <-returned
-		}
+		wasReady := started.Load()
 		select {
 		case err := <-returned:
 			return err
 		case <-time.After(c.AbandonStartAfter):
-			log.G(ctx).WithField("duration", c.AbandonStartAfter).Info("component is still starting, stopping without it")
-			return nil
 		}
+		switch {
+		case !wasReady:
+			log.G(ctx).WithField("duration", c.AbandonStartAfter).Info("component is still starting, stopping without it")
+		case c.AbandonIf != nil && c.AbandonIf():
+			log.G(ctx).WithField("duration", c.AbandonStartAfter).Info("component cannot clean up, stopping without it")
+		default:
+			return <-returned
+		}
+		return nil
 	}
 	return c
 }

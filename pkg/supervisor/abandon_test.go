@@ -107,6 +107,24 @@ func TestComponentThatWasReadyIsNotAbandonedSilently(t *testing.T) {
 	})
 }
 
+func TestStopIsAbandonedOnlyInAStepThatMayBeLeftOut(t *testing.T) {
+	t.Parallel()
+	for _, optional := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			slow := newSlowStarter()
+			defer close(slow.step)
+			slow.ready.Store(true)
+			c := slow.component()
+			c.AbandonIf = func() bool { return optional }
+			_, stop := begin(t, []Component{c}, Options{})
+			after(time.Minute)
+			if err := stop(); (err == nil) != optional {
+				t.Errorf("got %v; the step may be left out: %t", err, optional)
+			}
+		})
+	}
+}
+
 func TestStartIsNotAbandonedWhileTheProcessContinues(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -57,6 +57,9 @@ type Component struct {
 	// waits this long for Run, and then ends without it and without an error. It must be shorter than
 	// the five seconds that each component has to stop.
 	AbandonStartAfter time.Duration
+	// AbandonIf extends AbandonStartAfter to a component that was ready. It reports whether the stop
+	// hangs in a step that may be left out. It may be nil.
+	AbandonIf func() bool
 }
 
 // Wait is a condition of another component, other than its readiness. It counts for the start

@@ -36,9 +36,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
-// stopGrace is how long requests may continue after a stop. Watches would continue forever.
-const stopGrace = 300 * time.Millisecond
-
 // identityInterval is how often the API server renews the lease that contains its identity. The lease is
 // valid for an hour. Upstream renews it every 10 s, which would be a third of the writes of an idle
 // cluster.
@@ -67,6 +64,7 @@ type APIServer struct {
 	cfg        config.Config
 	in         Inputs
 	loopback   atomic.Pointer[loopback]
+	listener   atomic.Pointer[nopListener]
 	served     chan struct{}  // closed when the API server first serves requests
 	once       sync.Once      // closes it
 	background sync.WaitGroup // goroutines that post-start hooks have started
@@ -111,14 +109,16 @@ func (a *APIServer) Run(ctx context.Context) error {
 	}
 	controller.EncryptionConfigFileChangePollDuration = encryptionPollInterval
 	controlplane.IdentityLeaseRenewIntervalPeriod = identityInterval
-	api, endAPI := context.WithCancel(context.WithoutCancel(ctx))
-	defer endAPI()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, endAPI) })()
 
+	var api context.Context
 	var server *aggregator.APIAggregator
 	var specs *openAPISpecs
 	address := &net.TCPAddr{IP: loopbackOf(a.cfg.API).AsSlice(), Port: int(a.cfg.API.HTTPSPort)}
-	opts.SecureServing.Listener = newNopListener(address, func() { a.publish(api, server, specs) })
+	l := newNopListener(address, func() { a.publish(api, server, specs) })
+	a.listener.Store(l)
+	opts.SecureServing.Listener = l
+	api, endAPI := requestContext(ctx, l)
+	defer endAPI()
 
 	completed, err := complete(ctx, opts)
 	if err != nil {
