@@ -77,7 +77,7 @@ func (r Request) place(p Plan) (string, error) {
 	case dir != "":
 		return dir, nil
 	}
-	return "", hint.New("name a bucket or a directory for the backups", "kelp snapshot setup s3://BUCKET/FOLDER")
+	return "", hint.New("name a bucket or a directory for the backups", "kelp snapshot setup s3://BUCKET/FOLDER, or kelp snapshot setup /mnt/backups")
 }
 
 func (r Request) planDirectory(p Plan, dir string) error {

@@ -62,7 +62,8 @@ func (s Sheet) toKeep() []string {
 	}
 	switch {
 	case !s.config.S3.Enabled():
-		lines = append(lines, "- The whole directory "+Place(s.config)+", for the same path.")
+		lines = append(lines, "- The whole directory "+Place(s.config)+", for the same path.",
+			"- The archives of imported images, if any: a directory has only their names.")
 	case s.usesRole():
 		lines = append(lines, "- The name of the instance role, which the new machine needs, too.")
 	default:
@@ -114,5 +115,6 @@ func (s Sheet) notes() []string {
 	if s.servers > 1 {
 		lines = append(lines, "Each server saves backups while it is the leader. Unless they share the directory, keep that of each.")
 	}
+	lines = append(lines, "After the start, run kelp image import for each image that the restore names.")
 	return append(lines, "When the volumes are back, resume the backups: kelp snapshot setup "+printable.ShellWord(Place(s.config)))
 }
