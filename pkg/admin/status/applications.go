@@ -45,7 +45,7 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 	case c.Volumes.Total > 0:
 		t.Row("volume backups", c.Volumes.line())
 	case known && a.Claims.Total > 0:
-		t.Row("volume backups", "none: see kelp volume backup --help")
+		t.Row("volume backups", "none: see kelp snapshot setup --help")
 	}
 	if c.Volumes.Running != "" {
 		t.Row("", "a backup is running: "+c.Volumes.Running)

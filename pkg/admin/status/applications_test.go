@@ -14,7 +14,7 @@ func TestStatusStartsWithApplications(t *testing.T) {
 		`sites           1 of 2 ready, but not shop/web: see kelp ingress list
 workloads       none
 volumes         1 of 1 bound
-volume backups  none: see kelp volume backup --help
+volume backups  none: see kelp snapshot setup --help
 problems        1 in applications: run kelp doctor
 cluster `: {Sites: doctor.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: doctor.Tally{Total: 1}, Problems: 1},
 	} {
