@@ -32,7 +32,7 @@ func requestContext(ctx context.Context, l *nopListener) (context.Context, conte
 }
 
 // Withdrawing reports whether an API server that stops is still removing its endpoints and leases.
-// It cannot without a quorum, and need not: they expire.
+// That needs a quorum. If it is left out, they remain as after a crash.
 func (a *APIServer) Withdrawing() bool {
 	l := a.listener.Load()
 	if l == nil {
