@@ -44,6 +44,8 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 		t.Row("volume backups", "could not be checked: "+c.Volumes.Unknown)
 	case c.Volumes.Total > 0:
 		t.Row("volume backups", c.Volumes.line())
+	case known && a.Claims.Total > 0 && c.Datastore.Kind == config.DatastoreExternal: // it has no snapshots
+		t.Row("volume backups", "none: see kelp volume backup --help")
 	case known && a.Claims.Total > 0:
 		t.Row("volume backups", "none: see kelp snapshot setup --help")
 	}

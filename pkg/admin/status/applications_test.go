@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/config"
 )
 
 func TestStatusStartsWithApplications(t *testing.T) {
@@ -22,5 +23,18 @@ cluster `: {Sites: doctor.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claim
 		if err := (Cluster{Applications: &a, Nodes: []Node{{}}}).Print(&out, noon); err != nil || !strings.HasPrefix(out.String(), want) {
 			t.Errorf("got %v and\n%s\nwant\n%s", err, &out, want)
 		}
+	}
+}
+
+func TestExternalDatastoreIsNotSentToTheSetupOfSnapshots(t *testing.T) {
+	t.Parallel()
+	c := Cluster{
+		Datastore:    Datastore{Kind: config.DatastoreExternal},
+		Applications: &doctor.Applications{Claims: doctor.Tally{Total: 1}},
+		Nodes:        []Node{{}},
+	}
+	var out strings.Builder
+	if err := c.Print(&out, noon); err != nil || !strings.Contains(out.String(), "none: see kelp volume backup --help") {
+		t.Errorf("got %v and\n%s", err, &out)
 	}
 }
