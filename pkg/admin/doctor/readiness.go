@@ -14,6 +14,8 @@ import (
 const (
 	// readyDelay is how long a container may run without being ready, after the delays of its probes.
 	readyDelay = time.Minute
+	// statusLag is how long after a restart the kubelet may report that the pod is no longer ready.
+	statusLag = 10 * time.Second
 	// stableAfter is the run time after which the kubelet, too, forgets the crashes of a container.
 	stableAfter = 10 * time.Minute
 )
@@ -63,8 +65,19 @@ func restartsOften(p *corev1.Pod, s corev1.ContainerStatus) bool {
 	return last.FinishedAt.Sub(last.StartedAt.Time) < stableAfter
 }
 
-// probeDelays returns the time that the probes of a container allow for its start.
+// wasReady reports whether a running container that is not ready has been ready in this run.
+func wasReady(p *corev1.Pod, s corev1.ContainerStatus) bool {
+	c := podutil.GetContainersReadyCondition(p.Status)
+	started := s.Started != nil && *s.Started
+	return started && c != nil && c.LastTransitionTime.Sub(s.State.Running.StartedAt.Time) > statusLag
+}
+
+// probeDelays returns the time that the probes of a running container allow for its start, or 0 if
+// the start is over.
 func probeDelays(p *corev1.Pod, s corev1.ContainerStatus) time.Duration {
+	if wasReady(p, s) {
+		return 0
+	}
 	var seconds int32
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		if probe := c.ReadinessProbe; c.Name == s.Name && probe != nil {
