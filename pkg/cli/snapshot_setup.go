@@ -97,15 +97,22 @@ func setUpBackups(c *cli.Context, cfg config.Config) error {
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	const again = "fix the cause, and run the command again"
 	if err := cluster.Apply(ctx, plan); err != nil {
-		return hint.Wrap(fmt.Errorf("not all servers have the new settings: %w", err), again)
+		return unfinishedSetup(ctx, "not all servers have the new settings", err)
 	}
 	e, err := cluster.Prove(ctx, configFile(c))
 	if err != nil {
-		return hint.Wrap(fmt.Errorf("the settings apply, but the backup failed: %w", err), cmp.Or(hint.Of(err), again))
+		return unfinishedSetup(ctx, "the settings apply, but the backup failed", err)
 	}
 	return printSetup(c, cluster, e)
+}
+
+// unfinishedSetup returns the error of a setup that has changed something, and prints no sheet.
+func unfinishedSetup(ctx context.Context, outcome string, err error) error {
+	if ctx.Err() != nil {
+		return hint.New(outcome+": interrupted", "run the command again to finish, and to get the recovery sheet")
+	}
+	return hint.Wrap(fmt.Errorf("%s: %w", outcome, err), cmp.Or(hint.Of(err), "fix the cause, and run the command again"))
 }
 
 // planBackups returns a plan that all servers have tried.
