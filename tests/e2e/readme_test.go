@@ -15,6 +15,9 @@ import (
 // withoutBuild makes the targets do nothing that this test is part of.
 const withoutBuild = `make() { command make --old-file=build --old-file=test "$@"; }` + "\n"
 
+// stopByHint stops kelp as make run advises, and waits for its end.
+const stopByHint = `pid=$(cat .build/kelp.pid); kill $pid; tail --pid=$pid -f /dev/null`
+
 // The commands of the README work in a checkout, one after the other and without a second attempt.
 func TestReadme(t *testing.T) {
 	scenario.NeedHosts(t, 1)
@@ -57,4 +60,13 @@ func TestReadme(t *testing.T) {
 	if out := paste(scenario.Block(t, "../README.md", "run")); !strings.Contains(out, "kelp is running") || !strings.Contains(out, page) {
 		t.Errorf("the commands do not work a second time:\n%s", out)
 	}
+
+	paste(stopByHint)
+	if out := paste("! scripts/demo 2>&1"); !strings.Contains(out, "run make run first") {
+		t.Errorf("the demo does not say that kelp is stopped:\n%s", out)
+	}
+	if out := paste("scripts/run & scripts/run; wait $!"); strings.Count(out, "starting kelp") != 1 {
+		t.Errorf("two runs at the same time must start kelp once:\n%s", out)
+	}
+	paste(stopByHint)
 }
