@@ -25,6 +25,7 @@ deps: ## install what a build and a run need: missing Debian packages, and Go
 
 check-hosts: ## say whether test hosts can run on this machine
 	@scripts/check-hosts
+	@$(if $(filter $@,$(MAKECMDGOALS)),echo "test hosts can run on this machine")
 
 deps-test: ## install what the tests need, too; databases and other services are not started
 	@scripts/deps build run test
