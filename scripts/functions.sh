@@ -5,6 +5,7 @@
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=$root/.build
 modules=$root/scripts/modules
+progress=$root/scripts/progress
 
 # Run one build at a time, because one embeds the output of another.
 mkdir -p "$build"
@@ -72,7 +73,7 @@ version_of() {
 as_package() {
 	local files file
 	mkdir -p "$3"
-	files=$(cd "$modules/$1" && go list -f '{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}' "$2")
+	files=$(cd "$modules/$1" && "$progress" "download ${3##*/}" go list -f '{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}' "$2")
 	for file in $files; do
 		sed -e "s/^package main$/package ${3##*/}/" -e 's/^func main()/func Main()/' "$file" >"$3/${file##*/}"
 	done
@@ -111,10 +112,10 @@ program() {
 	local stamp=program-${output#"$programs/"}
 	stamp=${stamp//\//-} # payload/runtime/runc: program-payload-runtime-runc
 	unchanged "$stamp" "$print" "$output" && return
-	echo "build ${output#"$programs/"} from $package"
 	mkdir -p "$(dirname "$output")"
 	rm -f "$output" # go does not notice a changed C library
-	(cd "$modules/$module" && CGO_ENABLED=${cgo:-0} go "${command[@]}" -mod=readonly -ldflags "$ldflags" "$@" -o "$output" "$package")
+	(cd "$modules/$module" && CGO_ENABLED=${cgo:-0} "$progress" "build ${output##*/}" \
+		go "${command[@]}" -mod=readonly -ldflags "$ldflags" "$@" -o "$output" "$package")
 	done_with "$stamp" "$print"
 }
 

@@ -8,7 +8,7 @@ go_parts() {
 	shift 3
 	# shellcheck disable=SC2016 # a template of Go
 	printf -v format '{{if and .Module (not .Module.Main)}}{{with or .Module.Replace .Module}}go\t%s\t{{.Path}}\t{{.Version}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}' "$name"
-	CGO_ENABLED=$cgo go list -C "$modules/$module" -deps -f "$format" "$@"
+	CGO_ENABLED=$cgo "$progress" "download for $name" go list -C "$modules/$module" -deps -f "$format" "$@"
 }
 
 # embedded_parts prints the packages of the embedded programs. It fails for a program that the
@@ -40,7 +40,7 @@ collect_licenses() {
 	print=$(fingerprint "$parts" "$build"/stamps/program-{payload,images}-* LICENSE scripts/licenses.sh scripts/mklicenses/*)
 	unchanged licenses "$print" "$output" "$output.gz" && return
 	embedded_parts >>"$parts"
-	on_host go run ./scripts/mklicenses -own LICENSE -goroot "$(go env GOROOT)" <"$parts" >"$output.new"
+	on_host "$progress" "collect the licenses" go run ./scripts/mklicenses -own LICENSE -goroot "$(go env GOROOT)" <"$parts" >"$output.new"
 	mv "$output.new" "$output"
 	gzip --no-name --best --keep --force "$output"
 	done_with licenses "$print"
