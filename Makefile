@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test build dist publish advisories run test test-full test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: check-hosts deps deps-test deps-e2e build dist publish advisories run test test-changed test-full test-night test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -17,6 +17,12 @@ export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=$(DWARF) -tags=$
 # without a login, PATH lacks the programs of root.
 export PATH := $(CURDIR)/.build/go/bin:$(PATH):/usr/sbin:/sbin
 
+# A first build has gigabytes of temporary files, and Debian 13 keeps /tmp in memory.
+export GOTMPDIR ?= $(or $(TMPDIR),/var/tmp)
+
+# scripts/progress counts from here.
+export KELP_PROGRESS_BEGAN := $(shell date +%s)
+
 # Regular expression for the names of the tests that test-e2e runs.
 E2E ?= .
 
@@ -27,11 +33,18 @@ check-hosts: ## say whether test hosts can run on this machine
 	@scripts/check-hosts
 	@$(if $(filter $@,$(MAKECMDGOALS)),echo "test hosts can run on this machine")
 
-deps-test: ## install what the tests need, too; databases and other services are not started
+deps-test: ## install what make test needs, too; services are not started
 	@scripts/deps build run test
 	@scripts/restic 0.14 >/dev/null
 	@scripts/restic 0.18 >/dev/null
 	@go mod download -C scripts/modules/pebble
+
+deps-e2e: deps-test ## install what all other scenarios need, too, such as databases
+	@scripts/deps scenarios
+
+# The other groups of scripts/deps. They come before build, so that a missing package shows at once.
+deps-%:
+	@scripts/deps $*
 
 build: deps ## build bin/kelp with its embedded programs and images
 	@scripts/payload
@@ -41,9 +54,10 @@ build: deps ## build bin/kelp with its embedded programs and images
 run: build ## start a cluster on this machine
 	@scripts/run
 
-# The steps of the three tiers. Each test is run by one of them, which tests/rules checks.
+# The steps of the four tiers. Each test is run by one of them, which tests/rules checks.
 TEST_STEPS := test-unit test-main
-FULL_STEPS := lint test-unit-all test-hosts test-e2e test-vm test-race test-fuzz
+FULL_STEPS := lint test-unit-all test-hosts test-e2e
+NIGHT_STEPS := test-vm test-race test-fuzz
 RELEASE_STEPS := test-publish test-upgrades test-addons test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
 
 # In a tier, a unit test that lacks a tool fails instead of skipping.
@@ -52,10 +66,13 @@ TIER := KELP_TEST_STRICT=1 scripts/steps
 test: check-hosts deps-test build ## run the unit tests and the main scenarios; to continue any tier: RESUME=1
 	@$(TIER) $(TEST_STEPS)
 
-test-full: check-hosts deps-test build ## run lint, all unit tests and scenarios, virtual machines, the race detector and fuzzing; for some steps: ONLY=names
+test-full: check-hosts deps-e2e deps-ansible deps-browser deps-lint build ## run lint, and all unit tests and scenarios; for some steps: ONLY=names
 	@REPEAT=1 $(TIER) $(or $(ONLY),$(FULL_STEPS))
 
-test-release: check-hosts deps-test build ## run the rehearsal of a release, upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
+test-night: deps-test deps-vm build ## run virtual machines, the race detector and fuzzing; for some steps: ONLY=names
+	@REPEAT=1 $(TIER) $(or $(ONLY),$(NIGHT_STEPS))
+
+test-release: check-hosts deps-e2e deps-vm deps-conformance build ## run the rehearsal of a release, upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
 	@$(TIER) $(or $(ONLY),$(RELEASE_STEPS))
 
 test-quick: check-hosts deps-test build ## run lint, the unit tests and a failover test with three servers
@@ -69,6 +86,7 @@ PKG ?= ./...
 PACKAGES = $(addprefix ./,$(patsubst ./%,%,$(PKG)))
 
 test-unit: ## run the unit tests and the rules, which need no root, no network and no tools; for some packages: PKG=pkg/config
+	@scripts/progress "download for the tests" go list -deps -test -f "{{/* nothing */}}" $(PACKAGES)
 	go test $(TESTFLAGS) -short -timeout=20m $(PACKAGES)
 
 test-unit-all: ## like test-unit, with the slow tests
@@ -91,71 +109,67 @@ SUITE = go run ./tests/cmd/suite -step=$(or $(RESULTS),$@) $(if $(RESUME),-resum
 test-main: check-hosts deps-test build ## run the main scenarios on test hosts, as root
 	@$(SUITE) -tags=$(TAGS),e2e -short
 
-test-e2e: check-hosts deps-test build ## run all scenarios on test hosts, as root; for one of them: E2E=name
-	@scripts/deps ansible browser
+test-e2e: check-hosts deps-e2e deps-ansible deps-browser build ## run all scenarios on test hosts, as root; for one of them: E2E=name
 	@$(SUITE) -tags=$(TAGS),e2e -run='$(value E2E)'
 
-test-chaos: check-hosts deps-test build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
+test-chaos: check-hosts deps-e2e build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) KELP_CHAOS_FAULTS=$(FAULTS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
 
 test-sequences: deps-test ## search for a sequence of deletions and recoveries that loses data of a volume, as root; set SEED and SEEDS
 	go test $(TESTFLAGS) -count=1 -timeout=4h ./pkg/volumes/leader -run=RandomSequences -seed=$(or $(SEED),1) -seeds=$(or $(SEEDS),500)
 
-test-soak: check-hosts deps-test build ## keep three servers busy for 45 minutes, and fail if their use of a resource keeps growing; set DURATION
+test-soak: check-hosts deps-e2e build ## keep three servers busy for 45 minutes, and fail if their use of a resource keeps growing; set DURATION
 	@go build -o .build/run-soak ./tests/cmd/soak
 	@exec .build/run-soak $(if $(DURATION),-duration=$(DURATION))
 
-test-hosts: check-hosts deps-test build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
+test-hosts: check-hosts deps-e2e build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/internal/hosts ./pkg/node ./pkg/node/floating
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=20m -run='SIGKILL|FullDisk' ./pkg/volumes/leader
 
-test-vm: deps-test build ## install kelp and run its container image on emulated machines with Debian 13 and cgroup v2
+test-vm: deps-test deps-vm build ## install kelp and run its container image on emulated machines with Debian 13 and cgroup v2
 	@$(SUITE) -tags=$(TAGS),vm -run=VirtualMachine
 
-test-cgroup2: deps-test build ## follow the README on an emulated machine with Debian 13, and run test hosts there with systemd's cgroup driver
+test-cgroup2: deps-test deps-vm build ## follow the README on an emulated machine with Debian 13, and run test hosts there with systemd's cgroup driver
 	@$(SUITE) -tags=$(TAGS),vm -run=OrdinaryMachine
 
-test-arm64: deps-test build ## build kelp for arm64, and run a site on an emulated arm64 machine
-	@scripts/deps arm64
+test-arm64: deps-test deps-vm deps-arm64 build ## build kelp for arm64, and run a site on an emulated arm64 machine
 	@scripts/build-for arm64
 	@$(SUITE) -tags=$(TAGS),vm -run=ARM64
 
 # Regular expression for the names of the tests that test-upgrades runs.
 UPGRADES ?= TestRelease
 
-test-upgrades: check-hosts deps-test build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
+test-upgrades: check-hosts deps-e2e build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=2h -run='$(value UPGRADES)'
 
-test-publish: check-hosts deps-test build ## publish the last commit as two signed releases on a local server; install, upgrade and roll back
+test-publish: check-hosts deps-e2e build ## publish the last commit as two signed releases on a local server; install, upgrade and roll back
 	@$(SUITE) -tags=$(TAGS),e2e,release -run=TestPublishedReleases
 
-test-addons: check-hosts deps-test build ## run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path
+test-addons: check-hosts deps-e2e build ## run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=1h -run=TestRealAddons
 
-test-debian13: check-hosts deps-test build ## build kelp on Debian 13, and run a site on a host with Debian 13
-	@scripts/deps conformance
-	@scripts/test-debian13
+test-debian13: check-hosts deps-test deps-image ## run the commands of the README and make dist on a new Debian 13, with the last commit or COMMIT; to debug: KEEP=1
+	@scripts/test-debian13 -commit='$(or $(COMMIT),HEAD)' $(if $(KEEP),-keep)
 
 # Number of hosts of "make lab", by role.
 SERVERS ?= 3
 AGENTS ?= 1
 BARE ?= 0
 
-lab: check-hosts deps-test build ## run a cluster on test hosts until Ctrl-C; .build/lab/HOST runs commands there; set SERVERS, AGENTS, BARE, CONFIG
+lab: check-hosts deps-e2e build ## run a cluster on test hosts until Ctrl-C; .build/lab/HOST runs commands there; set SERVERS, AGENTS, BARE, CONFIG
 	@go build -o .build/run-lab ./tests/cmd/lab
 	@exec .build/run-lab -servers=$(SERVERS) -agents=$(AGENTS) -bare=$(BARE) -config="$$CONFIG"
 
 picture: build ## draw docs/status.svg from the output of kelp doctor for a site with a mistake
 	go run ./tests/cmd/picture
 
-gateway-conformance: check-hosts deps-test build ## run the official tests of the Gateway API, and write docs/reference/gateway-api-conformance.yaml; for one of them: TEST=name
+gateway-conformance: check-hosts deps-e2e build ## run the official tests of the Gateway API, and write docs/reference/gateway-api-conformance.yaml; for one of them: TEST=name
 	go test -C tests/e2e/gatewayconformance -tags=$(TAGS),conformance -vet=off -ldflags='-s -w' -count=1 -timeout=3h $(if $(TEST),-run='Conformance/$(TEST)$$')
 
 # Datastore of "make conformance": sqlite or etcd.
 DATASTORE ?= sqlite
 
-conformance: check-hosts deps-test build ## run the official conformance tests of Kubernetes, and write docs/internals/conformance.md; set DATASTORE=etcd; for a part: FOCUS=regexp
-	@scripts/deps conformance
+conformance: check-hosts deps-e2e deps-conformance build ## run the official conformance tests of Kubernetes, and write docs/internals/conformance.md; set DATASTORE=etcd; for a part: FOCUS=regexp
 	@scripts/conformance
 	@go build -o .build/run-conformance ./tests/cmd/conformance
 	@exec .build/run-conformance -datastore=$(DATASTORE) -focus='$(FOCUS)'
@@ -163,25 +177,22 @@ conformance: check-hosts deps-test build ## run the official conformance tests o
 conformance-etcd:
 	@$(MAKE) --no-print-directory conformance DATASTORE=etcd
 
-critest: check-hosts deps-test build ## run the official tests of container runtimes, and write docs/internals/conformance.md; for a part: FOCUS=regexp
-	@scripts/deps conformance
+critest: check-hosts deps-e2e deps-conformance build ## run the official tests of container runtimes, and write docs/internals/conformance.md; for a part: FOCUS=regexp
 	@scripts/conformance --runtime
 	@go build -o .build/run-conformance ./tests/cmd/conformance
 	@exec .build/run-conformance -runtime -focus='$(FOCUS)'
 
 dist: deps ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
-	@scripts/deps dist
 	@scripts/dist
 
 publish: deps ## sign the release files of a tag, and attach them to a draft on GitHub; see scripts/publish
-	@scripts/deps dist publish
+	@scripts/deps publish
 	@scripts/publish
 
 advisories: build ## list known vulnerabilities in kelp that have no VEX statement
 	@scripts/advisories
 
-bench: check-hosts deps-test build ## measure outages, compare kelp with the same components as separate processes, and write the results to the docs; for a part: ONLY=outages; to continue: RESUME=1
-	@scripts/deps bench
+bench: check-hosts deps-e2e deps-bench build ## measure outages, compare kelp with the same components as separate processes, and write the results to the docs; for a part: ONLY=outages; to continue: RESUME=1
 	@go build -o .build/run-bench ./tests/cmd/bench
 	@exec .build/run-bench $(if $(ONLY),-only=$(ONLY)) $(if $(RELEASE),-release=$(RELEASE)) $(if $(RESUME),-resume)
 
@@ -190,7 +201,7 @@ NODES ?= 100,500,1000
 # Number of Ingresses among which it measures single changes. If only NODES is set, it measures none.
 CHANGES ?= $(if $(filter file,$(origin NODES)),200,0)
 
-bench-scale: check-hosts deps-test build ## measure one server with 100, 500 and 1,000 fake nodes, and single changes among many objects, and write the results to the docs; for a short run: NODES=20
+bench-scale: check-hosts deps-e2e build ## measure one server with 100, 500 and 1,000 fake nodes, and single changes among many objects, and write the results to the docs; for a short run: NODES=20
 	@go build -o .build/run-bench ./tests/cmd/bench
 	@exec .build/run-bench -nodes=$(NODES) -changes=$(CHANGES) -o=.build/bench-scale.json
 

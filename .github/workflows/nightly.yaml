@@ -4,20 +4,20 @@ on:
   workflow_dispatch:
 permissions: {contents: read}
 jobs:
-  test-full:
+  test:
     strategy:
       fail-fast: false
       matrix:
         include:
-          - {step: test-unit-all, cache: build}
-          - {step: test-hosts, cache: build}
-          - {step: test-e2e, cache: build}
-          - {step: test-vm, cache: build}
-          - {step: test-race, cache: race}
-          - {step: test-fuzz, cache: fuzz}
+          - {tier: test-full, step: test-unit-all, cache: build}
+          - {tier: test-full, step: test-hosts, cache: build}
+          - {tier: test-full, step: test-e2e, cache: build}
+          - {tier: test-night, step: test-vm, cache: build}
+          - {tier: test-night, step: test-race, cache: race}
+          - {tier: test-night, step: test-fuzz, cache: fuzz}
     uses: ./.github/workflows/make.yaml
     with:
       name: ${{ matrix.step }}
-      arguments: test-full ONLY=${{ matrix.step }}
+      arguments: ${{ matrix.tier }} ONLY=${{ matrix.step }}
       cache: ${{ matrix.cache }}
       minutes: 360

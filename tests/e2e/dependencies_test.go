@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -46,19 +45,23 @@ cat >/root/tools/apt-get <<'END'
 #!/bin/sh
 [ "$1" != install ] || { echo "$*" >/root/installed; dpkg -i /root/package.deb; }
 END
+cat >/root/tools/apt-cache <<'END'
+#!/bin/sh
+printf '%s:\n  Candidate: 1\n' "$@"
+END
 chmod +x /root/tools/*
 `
 
-// make run installs no databases, and the services of what the tests need do not run.
+// make run and make test install no databases, and the services of what the tests need do not run.
 func TestDependenciesStartNoServices(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := scenario.BareHost(t, "deps")
-	script, err := os.ReadFile("../../scripts/deps")
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"deps", "progress"} {
+		s.MustWriteFile(t, "/root/kelp/scripts/"+name, scenario.Packaged(t, name))
 	}
-	s.MustWriteFile(t, "/root/kelp/scripts/deps", string(script))
-	s.MustWriteFile(t, "/root/kelp/scripts/toolchain", "#!/bin/sh\n")
+	for _, name := range []string{"debian-sources", "toolchain"} {
+		s.MustWriteFile(t, "/root/kelp/scripts/"+name, "#!/bin/sh\n")
+	}
 	const state = "systemctl is-active kelp-test || true; systemctl is-enabled kelp-test || true"
 	s.MustShell(t, "rm -f /usr/sbin/policy-rc.d; chmod +x /root/kelp/scripts/*"+makePackage+fakeTools+"dpkg -i /root/package.deb")
 	if out := s.MustShell(t, state); out != "active\nenabled" {
@@ -66,18 +69,22 @@ func TestDependenciesStartNoServices(t *testing.T) {
 	}
 	s.MustShell(t, "systemctl disable --now kelp-test; dpkg --purge kelp-test-service; find /var/lib/systemd -name 'kelp-test*' -delete")
 
-	s.MustShell(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps build run test")
+	s.MustShell(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps build run test scenarios")
 	if out := s.MustShell(t, state+"; ls /usr/sbin/policy-rc.d 2>/dev/null || true"); out != "inactive\ndisabled" {
 		t.Errorf("after the installation, the service is %s", out)
 	}
 	if out := s.MustShell(t, "cat /root/installed"); !strings.Contains(out, "mariadb-server") {
 		t.Errorf("the packages for tests are %s", out)
 	}
-	s.MustShell(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps")
-	out := s.MustShell(t, "cat /root/installed")
-	for _, name := range []string{"mariadb", "postgresql", "haproxy", "qemu", "systemd-container"} {
-		if strings.Contains(out, name) {
-			t.Errorf("a build and a run need %s: %s", name, out)
+	for _, c := range []struct{ groups, unwanted string }{
+		{"build run", "mariadb postgresql haproxy qemu systemd-container"},
+		{"test", "mariadb postgresql qemu mmdebstrap rpm"},
+	} {
+		out := s.MustShell(t, "PATH=/root/tools:$PATH /root/kelp/scripts/deps "+c.groups+"; cat /root/installed")
+		for name := range strings.FieldsSeq(c.unwanted) {
+			if strings.Contains(out, name) {
+				t.Errorf("the groups %s install %s: %s", c.groups, name, out)
+			}
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (r testRun) runs(s source, test string) bool {
 	})
 }
 
-// tierRuns returns the go test commands of make test, test-full and test-release.
+// tierRuns returns the go test commands of the tiers.
 func tierRuns(t *testing.T) (runs []testRun) {
 	t.Helper()
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
@@ -93,7 +93,7 @@ func TestEveryTestIsInATier(t *testing.T) {
 				continue
 			}
 			if !slices.ContainsFunc(runs, func(r testRun) bool { return r.runs(s, f.Name.Name) }) {
-				t.Errorf("%s: neither make test, test-full nor test-release runs %s: add its package or build tag to a step in the Makefile", s.at(f.Pos()), f.Name)
+				t.Errorf("%s: no tier runs %s: add its package or build tag to a step in the Makefile", s.at(f.Pos()), f.Name)
 			}
 		}
 	}
