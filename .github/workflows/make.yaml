@@ -37,7 +37,8 @@ jobs:
         env:
           # Other faults each night.
           KELP_CHAOS_SEED: ${{ github.run_number }}
-      - if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
+      # A key is never replaced, so the partial cache of a failed run would stay.
+      - if: ${{ success() && steps.cache.outputs.cache-hit != 'true' }}
         uses: actions/cache/save@v4
         with: {path: /cache, key: "${{ steps.cache.outputs.cache-primary-key }}"}
       # A job with a flaky scenario passes, so its logs are kept, too.
