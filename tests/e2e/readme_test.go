@@ -28,7 +28,6 @@ func TestReadme(t *testing.T) {
 	}
 	s := &scenario.Server{Host: h}
 	s.StopAfter(t)
-	// scripts/test-debian13 sets the variable.
 	if want, err := os.ReadFile(os.Getenv("KELP_TEST_ROOT") + "/etc/debian_version"); err != nil || s.MustShell(t, "cat /etc/debian_version")+"\n" != string(want) {
 		t.Errorf("the host does not run Debian %s: %v", want, err)
 	}

@@ -112,6 +112,9 @@ exec systemd-nspawn "$@"' sh "$@"`
 	for path, machine := range h.Bind {
 		args = append(args, "--bind-ro="+machine+":"+path)
 	}
+	for path, machine := range h.BindWritable {
+		args = append(args, "--bind="+machine+":"+path)
+	}
 	cmd := exec.Command("sh", args...)
 	cmd.Env = []string{
 		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",

@@ -22,6 +22,8 @@ type Spec struct {
 	Name string
 	// Bind lists files of the machine that are mounted read-only: machine path by host path.
 	Bind map[string]string
+	// BindWritable is like Bind, for directories to which the host may write.
+	BindWritable map[string]string
 	// NoRoute leaves the host without a default route.
 	NoRoute bool
 	// IPv4Only leaves the host without an IPv6 address.
