@@ -42,7 +42,7 @@ spec:
 // The documented commands give a cluster in a container, and a kubeconfig for the host.
 func TestContainerImage(t *testing.T) {
 	scenario.NeedHosts(t, 1)
-	files := scenario.StartFileServer(t)
+	files := scenario.StartFullFileServer(t)
 	s := scenario.BareHost(t, "podman")
 	s.InstallPackage(t, "podman")
 	s.InstallPackage(t, "runc") // test hosts do not see the crun of the machine

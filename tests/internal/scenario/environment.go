@@ -73,6 +73,10 @@ func newEnvironment(ctx context.Context, lab *hosts.Lab) (*Environment, error) {
 	if err != nil {
 		return nil, err
 	}
+	_, NextVersion, err = versionsOf(ctx, binary)
+	if err != nil {
+		return nil, err
+	}
 	archive, err := files.WebArchive(ctx)
 	if err != nil {
 		return nil, err

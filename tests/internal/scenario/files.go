@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -55,14 +56,38 @@ func (f Files) Binary(ctx context.Context) (string, error) {
 	})
 }
 
-// NextBinary returns a build of the same source with NextVersion.
+// NextBinary returns a copy of the binary under test that reports NextVersion. It replaces the text of
+// the version, which is all that another link would change.
 func (f Files) NextBinary(ctx context.Context) (string, error) {
 	return f.once("kelp-next", func(path string) error {
-		if err := inCheckout(ctx, []string{"STAMP=" + NextVersion}, "scripts/build"); err != nil {
+		binary, err := f.Binary(ctx)
+		if err != nil {
 			return err
 		}
-		return inCheckout(ctx, nil, "cp", ".build/stamped/kelp", path)
+		now, next, err := versionsOf(ctx, binary)
+		if err != nil {
+			return err
+		}
+		program, err := os.ReadFile(binary)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(path, bytes.ReplaceAll(program, []byte(now), []byte(next)), 0o755)
 	})
+}
+
+// versionsOf returns the version of a binary, and another one of the same length.
+func versionsOf(ctx context.Context, binary string) (now, next string, err error) {
+	out, err := exec.CommandContext(ctx, binary, "--version").Output()
+	if err != nil {
+		return "", "", fmt.Errorf("read the version of %s: %w", binary, err)
+	}
+	line, _, _ := strings.Cut(string(out), "\n")
+	now = strings.TrimPrefix(line, "kelp ")
+	if !strings.Contains(now, "+kelp") {
+		return "", "", fmt.Errorf("%s has the version %q, want one with +kelp", binary, now)
+	}
+	return now, strings.Replace(now, "+kelp", "+next", 1), nil
 }
 
 // WebArchive returns the archive of WebImage.

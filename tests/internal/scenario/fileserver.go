@@ -68,10 +68,23 @@ func (s *FileServer) Downloads(h *Server) int {
 // distAddress is the same in all labs, because install.sh contains it.
 const distAddress = hosts.Gateway + ":8099"
 
-// StartFileServer serves the files until the end of the test. The first call of a run makes them.
+// StartFileServer serves install.sh and the files that it needs until the end of the test. The first
+// call of a run makes them.
 func StartFileServer(t *testing.T) *FileServer {
 	t.Helper()
-	dir, err := Env.Files.once("dist", func(dir string) error { return makeDist(t.Context(), dir) })
+	return serveDist(t, "dist", "MINIMAL=1")
+}
+
+// StartFullFileServer also serves the packages and the container image, which take minutes to make.
+func StartFullFileServer(t *testing.T) *FileServer {
+	t.Helper()
+	return serveDist(t, "dist-full", "MINIMAL=")
+}
+
+// serveDist serves the output of make dist with a variable. The run keeps it under this name.
+func serveDist(t *testing.T, name, variable string) *FileServer {
+	t.Helper()
+	dir, err := Env.Files.once(name, func(dir string) error { return makeDist(t.Context(), dir, variable) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,9 +110,9 @@ func StartFileServer(t *testing.T) *FileServer {
 // makeDist writes the release files to dir, and signs the binary with a new key, whose public part is
 // key.pub. The build does not carry that key, which would take another link of the binary.
 // TestPublishedReleases tests builds that do.
-func makeDist(ctx context.Context, dir string) error {
+func makeDist(ctx context.Context, dir, variable string) error {
 	key := dir + ".key"
-	variables := []string{"ARCHS=" + runtime.GOARCH, "DIST=" + dir, "DIST_URL=http://" + distAddress, "LEVEL=1"}
+	variables := []string{"ARCHS=" + runtime.GOARCH, "DIST=" + dir, "DIST_URL=http://" + distAddress, "LEVEL=1", variable}
 	for _, args := range [][]string{
 		{"openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key},
 		{"make", "--no-print-directory", "dist"},

@@ -13,10 +13,10 @@ import (
 )
 
 // NextVersion is the version that the tests upgrade to: the same source with another version
-// number.
-var NextVersion = ModuleVersion("k8s.io/kubernetes") + "+kelp.next"
+// number. Main sets it.
+var NextVersion string
 
-// BuildNextVersion builds it once, and returns its path.
+// BuildNextVersion creates its binary once, and returns its path.
 func BuildNextVersion() (string, error) { return Env.Files.NextBinary(context.Background()) }
 
 // Upgradable is a host whose kelp program can be replaced.
