@@ -1,0 +1,41 @@
+package claims
+
+// diagnosis has the scenarios about status, the doctor, alerts and metrics.
+var diagnosis = []Claim{
+	{Name: "TestStatus", Packages: []string{"pkg/admin/status", "pkg/process/localapi"}},
+	{Name: "TestClusterStatus", Packages: []string{"pkg/admin/status", "pkg/admin/internal/objects"}},
+	{Name: "TestCommandsWithKubeconfig", Packages: []string{"pkg/admin/remote", "pkg/admin/status"}},
+	{Name: "TestEmbeddedTools", Packages: []string{"pkg/cli", "pkg/cli/crictl"}},
+	{
+		Name:     "TestMetricsAndHealth",
+		Packages: []string{"pkg/admin/metrics", "pkg/internal/counters"},
+		Files:    []string{"packaging/grafana"},
+	},
+	{Name: "TestSupportBundleContainsNoSecrets", Packages: []string{"pkg/admin/supportbundle", "pkg/admin/logs"}},
+	{
+		Name:     "TestAlerts",
+		Packages: []string{"pkg/admin/alerts", "pkg/admin/metrics", "pkg/health"},
+		Files:    []string{"scripts/debs"},
+	},
+	{Name: "TestAlertsWithoutQuorum", Packages: []string{"pkg/admin/alerts"}},
+	{Name: "TestOwnerHearsOfBrokenApplications", Packages: []string{"pkg/admin/alerts"}},
+	{
+		Name:     "TestAdviceOfDoctorMendsSite",
+		Packages: []string{"pkg/admin/doctor", "pkg/gateway/ingress", "pkg/gateway/policy"},
+		Files:    []string{"tests/internal/advice"},
+	},
+	{Name: "TestAdviceOfDoctorMendsServer", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestAdviceOfDoctorMendsNodes", Packages: []string{"pkg/admin/doctor", "pkg/admin/internal/reach"}},
+	{Name: "TestAdviceOfDoctorMendsEtcd", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestAdviceOfDoctorMendsNetwork", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestAdviceOfDoctorMendsStorage", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestDoctorEscapesTextOfTenants", Packages: []string{"pkg/admin/doctor", "pkg/internal/printable"}},
+	{Name: "TestDoctorReportsHangingKelp", Packages: []string{"pkg/admin/doctor", "pkg/process/localapi"}},
+	{Name: "TestDoctorReportsOldKubelet", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestDoctorReportsNodePressure", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestDoctorReportsWhyPodsDoNotRun", Packages: []string{"pkg/admin/doctor", "pkg/admin/internal/objects"}},
+	{Name: "TestDoctorReportsUnservedObjects", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestDoctorReportsWhyDNSFails", Packages: []string{"pkg/admin/doctor"}, Files: []string{"scripts/modules/coredns"}},
+	{Name: "TestDoctorReportsMissingControllerManagerRole", Packages: []string{"pkg/admin/doctor"}},
+	{Name: "TestDoctorWithoutKelp", Packages: []string{"pkg/admin/doctor", "pkg/internal/initsystem"}},
+}

@@ -1,0 +1,55 @@
+package claims
+
+// nodes has the scenarios about the runtime, the network and the host of a node.
+var nodes = []Claim{
+	{Name: "TestPodsKeepRunningWhileKelpIsStopped", Packages: []string{"pkg/daemon", "pkg/node/containerd", "pkg/node/shim"}},
+	{Name: "TestPodsRestartAfterReboot", Packages: []string{"pkg/node/shutdown"}},
+	{Name: "TestShutdownStopsPodsInOrder", Packages: []string{"pkg/node/shutdown"}},
+	{
+		Name:     "TestFailedNodeLeavesTheControlPlaneRunning",
+		Packages: []string{"pkg/node/kubelet", "pkg/supervisor", "pkg/internal/document"},
+	},
+	{
+		Name: "TestSharedShims",
+		Packages: []string{
+			"pkg/node/shim", "pkg/node/shim/shimclient", "pkg/process/timerslack", "pkg/internal/threads",
+			"cmd/kelp-shim",
+		},
+	},
+	{Name: "TestCgroupDriverOfTheMachine", Packages: []string{"pkg/node/shim", "pkg/volumes/internal/freezer"}},
+	{Name: "TestSiteIsServedWithContainerdOfDebian", Packages: []string{"pkg/node/hostruntime"}},
+	{Name: "TestNodeSwitchesToTheRuntimeOfTheHostAndBack", Packages: []string{"pkg/node/hostruntime", "pkg/node/links"}},
+	{Name: "TestPowerCuts", Packages: []string{"pkg/node/images/layers"}},
+	{
+		Name:     "TestPodsOnDifferentNodesReachEachOther",
+		Packages: []string{"pkg/node/network", "pkg/node/network/podlink", "pkg/node/proxy"},
+		Files:    []string{"scripts/modules/cni"},
+	},
+	{
+		Name:     "TestDualStack",
+		Packages: []string{"pkg/node/network", "pkg/node/network/podlink", "pkg/node/networkpolicy", "pkg/node/proxy"},
+		Files:    []string{"scripts/modules/cni"},
+	},
+	{Name: "TestBringYourOwnCNI", Packages: []string{"pkg/node/network", "pkg/node/links", "pkg/node/proxy"}},
+	{Name: "TestBlockedPaths", Packages: []string{"pkg/node/paths", "pkg/node/firewall"}},
+	{Name: "TestTwoNetworks", Packages: []string{"pkg/node/network", "pkg/internal/netevents", "pkg/admin/preflight"}},
+	{Name: "TestHostWithoutDefaultRoute", Packages: []string{"pkg/config", "pkg/node/network"}},
+	{
+		Name:     "TestHostChanges",
+		Packages: []string{"pkg/config/reload", "pkg/node/kubelet"},
+		Files:    []string{"scripts/modules/coredns"},
+	},
+	{Name: "TestProxyIsOnlyForTheOutside", Packages: []string{"pkg/process", "pkg/host/membership"}},
+	{
+		Name:     "TestVirtualMachineWithCgroupV2",
+		Packages: []string{"pkg/process/clock", "pkg/node/network", "pkg/node/kubelet", "pkg/pki"},
+		Files:    []string{"tests/internal/vm", "scripts/vmdisk", "scripts/unpack-debian"},
+		Command:  "make test-vm",
+	},
+	{
+		Name:     "TestVirtualMachineWith512MB",
+		Packages: []string{"pkg/internal/memory", "pkg/process"},
+		Files:    []string{"tests/internal/vm", "scripts/vmdisk"},
+		Command:  "make test-vm",
+	},
+}

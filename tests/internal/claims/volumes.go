@@ -1,0 +1,50 @@
+package claims
+
+// volumes has the scenarios about volumes, their backups and standby copies.
+var volumes = []Claim{
+	{
+		Name:     "TestVolumeKeepsDataAfterPodDeletion",
+		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir"},
+		Files:    []string{"manifests/local-storage.yaml"},
+	},
+	{Name: "TestVolumeIsImportedSharedAndGrown", Packages: []string{"pkg/volumes", "pkg/volumes/provision", "pkg/volumes/node"}},
+	{
+		Name:     "TestVolumeFollowsDataDirectory",
+		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir"},
+		Files:    []string{"tests/stand-ins/postgres", "tests/internal/scenario/postgres.go"},
+	},
+	{
+		Name: "TestVolumeBackups",
+		Packages: []string{
+			"pkg/volumes", "pkg/volumes/copies", "pkg/volumes/leader", "pkg/volumes/node", "pkg/volumes/repository",
+			"pkg/volumes/restic", "pkg/volumes/volumedir", "pkg/volumes/internal/confined",
+			"pkg/volumes/internal/freezer", "pkg/volumes/internal/hook", "pkg/volumes/internal/job",
+			"pkg/volumes/internal/operation", "pkg/volumes/internal/shadow",
+		},
+		Files: []string{"scripts/restic"},
+	},
+	{
+		Name: "TestStandbyCopy",
+		Packages: []string{
+			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
+			"pkg/volumes/internal/btrfs", "pkg/volumes/copies", "pkg/volumes/leader",
+		},
+		Files: []string{"tests/internal/scenario/standby.go"},
+	},
+	{
+		Name: "TestStandbyFailover",
+		Packages: []string{
+			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
+			"pkg/volumes/leader",
+		},
+		Files: []string{"tests/internal/scenario/standby.go", "tests/internal/pgtest"},
+	},
+	{
+		Name: "TestStandbyPowerCuts",
+		Packages: []string{
+			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
+			"pkg/volumes/internal/btrfs",
+		},
+		Command: "make test-e2e E2E=TestStandbyPowerCuts",
+	},
+}
