@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,6 +40,21 @@ func (s scenario) pattern() string {
 		levels = append(levels, s.part)
 	}
 	return strings.Join(levels, "/")
+}
+
+// without returns the scenarios whose test function does not match a pattern. An empty one keeps all.
+func without(scenarios []scenario, pattern string) ([]scenario, error) {
+	if pattern == "" {
+		return scenarios, nil
+	}
+	skip, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, fmt.Errorf("read -skip: %w", err)
+	}
+	return slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool {
+		function, _, _ := strings.Cut(s.name, "/")
+		return skip.MatchString(function)
+	}), nil
 }
 
 // job has the scenarios of one process, which runs them one after another.

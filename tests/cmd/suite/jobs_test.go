@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -53,6 +54,19 @@ func (m *machine) change(j job, sign int) {
 			m.t.Errorf("%s has no process of its own", s.name)
 		}
 		m.runs[s.name] += max(sign, 0)
+	}
+}
+
+func TestSkipLeavesOutWholeTestFunctions(t *testing.T) {
+	all := []scenario{{name: "TestUpgrade"}, {name: "TestStores/etcd"}, {name: "TestUpgradeCluster"}}
+	for pattern, want := range map[string][]scenario{"": all, "^()$": all, "^(TestStores|TestUpgrade)$": all[2:]} {
+		got, err := without(all, pattern)
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("-skip=%s keeps %v, %v, want %v", pattern, got, err, want)
+		}
+	}
+	if _, err := without(all, "("); err == nil {
+		t.Error("an invalid pattern was accepted")
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 
 // options are the flags.
 type options struct {
-	step, tags, run       string
+	step, tags, run, skip string
 	short, resume, repeat bool
 	limit                 time.Duration
 }
@@ -26,6 +26,7 @@ func main() {
 	flag.StringVar(&o.step, "step", "test-e2e", "name under which the results are recorded")
 	flag.StringVar(&o.tags, "tags", "e2e", "build tags")
 	flag.StringVar(&o.run, "run", ".", "regular expression for the scenarios, as for go test")
+	flag.StringVar(&o.skip, "skip", "", "regular expression for the test functions to leave out")
 	flag.BoolVar(&o.short, "short", false, "run only the main scenarios")
 	flag.BoolVar(&o.resume, "resume", false, "run only scenarios that have not passed")
 	flag.BoolVar(&o.repeat, "repeat", false, "repeat a failed scenario once, alone, and list a pass as flaky")
@@ -62,6 +63,10 @@ func run(ctx context.Context, o options) error {
 	}
 	if len(scenarios) == 0 {
 		return fmt.Errorf("no scenario matches %q", o.run)
+	}
+	scenarios, err = without(scenarios, o.skip)
+	if err != nil {
+		return err
 	}
 	if o.limit > 0 {
 		for i := range scenarios {
