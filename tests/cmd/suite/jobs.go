@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -96,14 +97,25 @@ func jobsFor(scenarios []scenario) []job {
 	return jobs
 }
 
-// schedule calls run for each job in a goroutine, as soon as enough hosts are free. It returns when all
-// have ended.
-func schedule(jobs []job, run func(job)) {
+// hostsOfMachine returns how many hosts scenarios may run together. A kelp on the machine itself, as after
+// the first command of the README, takes the place of one.
+func hostsOfMachine() int {
+	running, err := net.Dial("unix", "/run/kelp/kelp.sock")
+	if err != nil {
+		return plan.MaxHosts
+	}
+	_ = running.Close()
+	return plan.MaxHosts - 1
+}
+
+// schedule calls run for each job in a goroutine, as soon as enough of the hosts are free. A job that
+// needs more than all of them runs alone. It returns when all have ended.
+func schedule(jobs []job, hosts int, run func(job)) {
 	waiting := slices.Clone(jobs)
-	free := plan.MaxHosts
+	free := hosts
 	ended := make(chan job)
-	for len(waiting) > 0 || free < plan.MaxHosts {
-		i := slices.IndexFunc(waiting, func(j job) bool { return j.hosts() <= free })
+	for len(waiting) > 0 || free < hosts {
+		i := slices.IndexFunc(waiting, func(j job) bool { return min(j.hosts(), hosts) <= free })
 		if i < 0 {
 			done := <-ended
 			free += done.hosts()

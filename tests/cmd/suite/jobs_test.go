@@ -25,7 +25,8 @@ func randomScenarios(random *rand.Rand) []scenario {
 
 // machine checks what runs at the same time.
 type machine struct {
-	t *testing.T
+	t     *testing.T
+	limit int // of hosts
 
 	mu                 sync.Mutex
 	hosts, jobs, alone int
@@ -43,7 +44,7 @@ func (m *machine) change(j job, sign int) {
 		m.alone += sign
 	}
 	m.mostJobs = max(m.mostJobs, m.jobs)
-	if m.hosts > 5 {
+	if m.hosts > m.limit {
 		m.t.Errorf("%d hosts run at the same time", m.hosts)
 	}
 	if m.alone > 0 && m.jobs > 1 {
@@ -74,8 +75,8 @@ func TestEachScenarioRunsOnceWithinTheLimitOfHosts(t *testing.T) {
 	for seed := range uint64(50) {
 		synctest.Test(t, func(t *testing.T) {
 			scenarios := randomScenarios(rand.New(rand.NewPCG(seed, 0)))
-			m := &machine{t: t, runs: map[string]int{}}
-			schedule(jobsFor(scenarios), func(j job) {
+			m := &machine{t: t, limit: 4 + int(seed%2), runs: map[string]int{}}
+			schedule(jobsFor(scenarios), m.limit, func(j job) {
 				m.change(j, 1)
 				<-time.After(j.limit()) // on the clock of synctest
 				m.change(j, -1)

@@ -31,7 +31,7 @@ func (s *suite) run(ctx context.Context, scenarios []scenario) error {
 		return err
 	}
 	fmt.Fprintf(s.out, "running %d of %d scenarios\n", len(pending), len(scenarios))
-	schedule(jobsFor(pending), func(j job) { s.tests.runJob(ctx, j, s.logs, s.recordFirst) })
+	schedule(jobsFor(pending), hostsOfMachine(), func(j job) { s.tests.runJob(ctx, j, s.logs, s.recordFirst) })
 	if s.repeat {
 		for _, again := range s.failures {
 			fmt.Fprintln(s.out, "repeating", again.id())
