@@ -66,6 +66,11 @@ TIER := KELP_TEST_STRICT=1 scripts/steps
 test: check-hosts deps-test build ## run the unit tests and the main scenarios; to continue any tier: RESUME=1
 	@$(TIER) $(TEST_STEPS)
 
+test-changed: ## run lint, and the unit tests and scenarios for the files that differ from the main branch or from BASE; to see only the choice: DRY_RUN=1
+	@$(if $(DRY_RUN),,scripts/deps build)
+	@go build -o .build/run-changed ./tests/cmd/changed
+	@exec .build/run-changed -base="$$BASE" $(if $(DRY_RUN),-dry-run) $(if $(RESUME),-resume)
+
 test-full: check-hosts deps-e2e deps-ansible deps-browser deps-lint build ## run lint, and all unit tests and scenarios; for some steps: ONLY=names
 	@REPEAT=1 $(TIER) $(or $(ONLY),$(FULL_STEPS))
 
@@ -111,6 +116,21 @@ test-main: check-hosts deps-test build ## run the main scenarios on test hosts, 
 
 test-e2e: check-hosts deps-e2e deps-ansible deps-browser build ## run all scenarios on test hosts, as root; for one of them: E2E=name
 	@$(SUITE) -tags=$(TAGS),e2e -run='$(value E2E)'
+
+# The steps of test-changed, which sets the variables. Their names keep their results apart from those
+# of the tiers. Root gets the tools of the unit tests, and for other users such a test skips.
+.PHONY: changed-lint changed-unit changed-e2e changed-main
+changed-lint: lint
+
+IS_ROOT := $(filter 0,$(shell id -u))
+changed-unit: $(if $(IS_ROOT),deps-test)
+	@$(MAKE) --no-print-directory test-unit PKG="$$CHANGED_PACKAGES"
+
+changed-e2e: check-hosts deps-e2e deps-ansible deps-browser build
+	@$(SUITE) -tags=$(TAGS),e2e -run="$$CHANGED_SCENARIOS"
+
+changed-main: check-hosts deps-test build
+	@$(SUITE) -tags=$(TAGS),e2e -short -skip="$$CHANGED_SCENARIOS"
 
 test-chaos: check-hosts deps-e2e build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) KELP_CHAOS_FAULTS=$(FAULTS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'

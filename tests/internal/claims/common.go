@@ -27,7 +27,7 @@ var withoutScenario = []string{
 	".ci", ".github", ".gitignore", "docs", "examples/addons", "scripts/advisories", "scripts/conformance",
 	"scripts/fuzz", "scripts/lint", "scripts/steps", "scripts/test-debian13", "scripts/modules/govulncheck",
 	"scripts/modules/kwok", "scripts/modules/staticcheck", "tests/cmd/bench", "tests/cmd/changed",
-	"tests/cmd/conformance", "tests/cmd/lab", "tests/cmd/picture", "tests/cmd/soak",
+	"tests/cmd/conformance", "tests/cmd/lab", "tests/cmd/newmachine", "tests/cmd/picture", "tests/cmd/soak",
 	"tests/e2e/gatewayconformance", "tests/internal/claims", "tests/internal/results", "tests/hide",
 	"tests/need", "tests/races.txt", "tests/rules",
 }
@@ -41,8 +41,11 @@ var suites = []Claim{
 	},
 	{Name: "unit tests of CoreDNS", Files: []string{"scripts/modules/coredns"}, Command: "make test-unit-all"},
 	{
-		Name:    "build on Debian 13",
-		Files:   []string{"scripts/deps", "scripts/test-debian13", "scripts/toolchain", "scripts/unpack-debian"},
+		Name: "the README on Debian 13",
+		Files: []string{
+			"scripts/debian-sources", "scripts/deps", "scripts/dist", "scripts/test-debian13", "scripts/toolchain",
+			"scripts/unpack-debian", "tests/cmd/newmachine",
+		},
 		Command: "make test-debian13",
 	},
 	{

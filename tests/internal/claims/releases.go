@@ -16,7 +16,7 @@ var releases = []Claim{
 	},
 	{
 		Name:  "TestRepeatedBuildDoesNothing",
-		Files: []string{"Makefile", "scripts/build", "scripts/functions.sh", "scripts/images", "scripts/payload"},
+		Files: []string{"Makefile", "scripts/build", "scripts/functions.sh", "scripts/images", "scripts/payload", "scripts/progress"},
 	},
 	{Name: "TestDependenciesStartNoServices", Files: []string{"scripts/deps"}},
 	{Name: "TestUnwellSharedServerIsReplaced", Files: []string{"tests/internal/scenario/shared.go"}},
@@ -30,10 +30,15 @@ var releases = []Claim{
 		},
 	},
 	{
-		Name: "TestInstall",
+		Name:  "TestInstall",
+		Files: []string{"install.sh", "embed.go", "packaging/kelp-uninstall.sh", "packaging/remove.go", "scripts/dist"},
+	},
+	{Name: "TestInstallFromClone", Files: []string{"install.sh"}},
+	{
+		Name: "TestInstallPackages",
 		Files: []string{
-			"install.sh", "embed.go", "packaging/kelp-uninstall.sh", "packaging/remove.go", "packaging/package",
-			"scripts/dist", "scripts/modules/nfpm",
+			"packaging/remove.go", "packaging/package", "scripts/dist", "scripts/modules/nfpm", "scripts/sbom",
+			"scripts/debian-urls",
 		},
 	},
 	{Name: "TestOpenRC", Packages: []string{"pkg/internal/initsystem"}, Files: []string{"install.sh", "packaging/kelp.openrc"}},
@@ -43,7 +48,7 @@ var releases = []Claim{
 	{
 		Name:     "TestContainerImage",
 		Packages: []string{"pkg/process/container"},
-		Files:    []string{"scripts/container", "scripts/unpack-debian"},
+		Files:    []string{"scripts/container", "scripts/unpack-debian", "scripts/debian-sources"},
 	},
 	{
 		Name:     "TestUpgrade",
