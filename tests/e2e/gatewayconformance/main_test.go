@@ -17,9 +17,7 @@ import (
 	"testing"
 	"time"
 
-	confv1 "sigs.k8s.io/gateway-api/conformance/apis/v1"
-	"sigs.k8s.io/yaml"
-
+	"github.com/kelp-project/kelp/tests/internal/gatewayreport"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 )
 
@@ -103,17 +101,17 @@ func run(ctx context.Context) (err error) {
 		return fmt.Errorf("create log of the suite: %w", err)
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	report, err := test(ctx, lab, server, log)
+	result, err := test(ctx, lab, server, log)
 	server.Dump(ctx, log)
 	if err != nil {
 		return fmt.Errorf("%w; see %s", err, logFile)
 	}
-	return publish(report)
+	return publish(result)
 }
 
-// test runs the suite and returns its report. It prints the names of the tests, and writes all output
+// test runs the suite and returns its outcome. It prints the names of the tests, and writes all output
 // to log.
-func test(ctx context.Context, lab *hosts.Lab, server *hosts.Host, log io.Writer) ([]byte, error) {
+func test(ctx context.Context, lab *hosts.Lab, server *hosts.Host, log io.Writer) (*gatewayreport.Outcome, error) {
 	kubeconfig, err := server.Run(ctx, hosts.KelpPath, "kubeconfig")
 	if err != nil {
 		return nil, err
@@ -147,41 +145,27 @@ func test(ctx context.Context, lab *hosts.Lab, server *hosts.Host, log io.Writer
 			break
 		}
 	}
-	if err := cmd.Wait(); err != nil {
-		fmt.Println("the suite:", err) // the report tells whether that matters
-	}
+	exit := cmd.Wait()
 	text, err := os.ReadFile(report)
 	if err != nil {
-		return nil, fmt.Errorf("the suite has written no report: %w", err)
+		return nil, errors.Join(exit, fmt.Errorf("the suite has written no report: %w", err))
 	}
-	return text, nil
+	return &gatewayreport.Outcome{Report: text, Exit: exit}, nil
 }
 
 // selected returns the regular expression for the tests to run.
 func selected() string { return flag.Lookup("test.run").Value.String() }
 
-// publish writes the report to the documentation, if all tests have run. It returns an error if a core
-// test has failed.
-func publish(text []byte) error {
-	var report confv1.ConformanceReport
-	if err := yaml.Unmarshal(text, &report); err != nil {
-		return fmt.Errorf("read the report: %w", err)
-	}
+// publish writes the report to the documentation, if all tests have run. It returns an error if a test
+// has failed.
+func publish(result *gatewayreport.Outcome) error {
 	if selected() == "" {
-		if err := os.WriteFile(publishedReport, text, 0o644); err != nil {
+		if err := os.WriteFile(publishedReport, result.Report, 0o644); err != nil {
 			return fmt.Errorf("write the report: %w", err)
 		}
 	}
-	var failed []string
-	for _, profile := range report.ProfileReports {
-		fmt.Printf("%s: %s\n", profile.Name, profile.Summary)
-		failed = append(failed, profile.Core.FailedTests...)
-		if profile.Extended != nil && len(profile.Extended.FailedTests) > 0 {
-			fmt.Println("failed tests of extended features:", strings.Join(profile.Extended.FailedTests, ", "))
-		}
-	}
-	if len(failed) > 0 {
-		return fmt.Errorf("failed core tests: %s; see %s", strings.Join(failed, ", "), logFile)
+	if err := result.Judge(os.Stdout); err != nil {
+		return fmt.Errorf("%w; see %s", err, logFile)
 	}
 	return nil
 }
