@@ -71,6 +71,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + os.TempDir()}
 	// HTTP/1.1 saves the server a quarter of its CPU time. restic 0.18 sets up HTTP/2 itself, and ignores this.
 	cmd.Env = append(cmd.Env, "GODEBUG=http2client=0")
+	cmd.Env = append(cmd.Env, "RESTIC_FEATURES="+r.Program.features())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	for flag, secret := range map[string][]byte{"--password-file": []byte(r.Password), "--tls-client-cert": r.Identity} {
 		if secret == nil {
