@@ -18,7 +18,7 @@ func loopDevices() string {
 // boot mounts it again.
 func (h *Host) MountBtrfs(ctx context.Context) error {
 	_, err := h.Shell(ctx, `truncate -s 4G /var/lib/kelp-storage.img
-mkfs.btrfs -q /var/lib/kelp-storage.img
+mkfs.btrfs -q --sectorsize 4096 /var/lib/kelp-storage.img
 echo '/var/lib/kelp-storage.img /var/lib/kelp/storage btrfs loop,noatime,nodiscard 0 0' >>/etc/fstab
 mkdir -p /var/lib/kelp/storage
 mount /var/lib/kelp/storage`)

@@ -16,7 +16,7 @@ func Mount(t testing.TB, dir string, size int64) {
 	t.Helper()
 	need.Privileges(t)
 	need.Programs(t, "btrfs", "mkfs.btrfs")
-	const script = `truncate -s "$3" "$2"; mkfs.btrfs -q "$2"; mkdir -p "$1"; mount -o loop,noatime "$2" "$1"`
+	const script = `truncate -s "$3" "$2"; mkfs.btrfs -q --sectorsize 4096 "$2"; mkdir -p "$1"; mount -o loop,noatime "$2" "$1"`
 	file := filepath.Join(t.TempDir(), "disk")
 	if _, err := child.Output(t.Context(), "sh", "-ec", script, "sh", dir, file, fmt.Sprint(size)); err != nil {
 		need.Missing(t, "needs loop devices and btrfs: %v", err)
