@@ -117,9 +117,9 @@ func expectIn(t *testing.T, text string, parts ...string) {
 func (c *volumeCluster) backUp(t *testing.T) {
 	s := c.server
 	c.agent.MustShell(t, "mv /usr/bin/restic /root/restic")
-	s.CheckError(t, "restic is not installed on vol-agent: install the package restic", "volume", "backup")
+	s.CheckError(t, "restic is not installed on vol-agent: run apt-get install restic", "volume", "backup")
 	out, _ := c.agent.Kelp(t, "check")
-	expectIn(t, out, "install the package restic")
+	expectIn(t, out, "apt-get install restic", "/usr/local/bin")
 	s.AwaitDiagnosis(t, scenario.Soon, "problem", "node vol-agent cannot back up or restore its volumes")
 	s.AwaitEvent(t, "shop", "data", "VolumeBackupFailed")
 	out, _ = s.Kelp(t, "status")

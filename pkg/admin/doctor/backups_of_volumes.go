@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // Volumes are the local volumes of the cluster, with their sizes and backups.
@@ -54,7 +55,7 @@ func checkVolumeBackups(e Evidence) (list []Finding) {
 		if slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool {
 			return s.Node == node && !s.Excluded && (e.Config.Snapshots.Volumes || s.Unprotected != "" || s.Operation != "")
 		}) {
-			list = append(list, problem(subjectVolumes, "node "+node+" cannot back up or restore its volumes", e.Volumes.Restic[node], on(node, "apt-get install restic")))
+			list = append(list, problem(subjectVolumes, "node "+node+" cannot back up or restore its volumes", e.Volumes.Restic[node], on(node, restic.InstallHint)))
 		}
 	}
 	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Last != nil })

@@ -14,6 +14,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 	for want, s := range map[string]volumes.Status{
 		"[]":                         {Node: "bare"}, // no backups are configured, so restic is not needed
 		"apt-get install restic":     {Node: "bare", Unprotected: "snapshot one lacks it"},
+		"into /usr/local/bin":        {Node: "bare", Operation: "restore"},
 		"has no recent backup":       {Unprotected: "it was never backed up"},
 		"kelp volume restore --lost": {Lost: true, Last: &volumes.Backup{}},
 		"it has no backup":           {Lost: true},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 // parallelNodes is how many nodes are asked for restic at the same time.
@@ -61,11 +62,11 @@ func judgeRestic(found []resticOfNode, warn func(string)) error {
 		case r.needed:
 			lacking = append(lacking, fmt.Errorf("node %s: %s", r.node, r.problem))
 		default:
-			warn(fmt.Sprintf("node %s needs restic before it gets a volume: %s", r.node, r.problem))
+			warn(fmt.Sprintf("node %s needs restic before it gets a volume: %s; %s", r.node, r.problem, restic.InstallHint))
 		}
 	}
 	if len(lacking) == 0 {
 		return nil
 	}
-	return hint.Wrap(errors.Join(lacking...), "run apt-get install restic there, or leave out all volumes with --snapshot-volumes=false")
+	return hint.Wrap(errors.Join(lacking...), "on each of these nodes, "+restic.InstallHint+"; to leave out all volumes, use --snapshot-volumes=false")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // load returns the completed configuration of a server with a file.
@@ -146,6 +147,9 @@ func TestOnlyNodesThatNeedResticStopSetup(t *testing.T) {
 	}, func(text string) { warnings = append(warnings, text) })
 	if fmt.Sprint(err) != "node database: missing" || len(warnings) != 2 {
 		t.Errorf("got %v and the warnings %q", err, warnings)
+	}
+	if advice := hint.Of(err); !strings.Contains(advice, "/usr/local/bin") {
+		t.Errorf("the hint %q does not help if the package is too old", advice)
 	}
 }
 

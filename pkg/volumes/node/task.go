@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -183,8 +184,8 @@ func (t *task) own(at job.Target) (volumedir.Volume, error) {
 
 // measureAll reports the space that each volume takes, and whether restic works.
 func (t *task) measureAll(ctx context.Context, result *job.Report) error {
-	if _, err := t.findRestic(ctx); err != nil {
-		result.Restic = err.Error()
+	if _, err := restic.Find(ctx, t.Paths.Bin); err != nil {
+		result.Restic = err.Error() // the reader adds the node and the advice
 	}
 	found, err := t.storage().Inventory()
 	result.Used, result.Unwritable = map[string]int64{}, found.ReadOnly || found.Full

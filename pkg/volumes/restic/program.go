@@ -11,8 +11,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/child"
 )
 
-// InstallHint says how to get restic.
-const InstallHint = "install the package restic, version 0.14 or later"
+// InstallHint says how to get restic. It fits a machine without restic and one whose package is too old,
+// such as Ubuntu 22.04, because the first can turn out to be the second.
+const InstallHint = "run apt-get install restic, or put a release from restic.net into /usr/local/bin if the package is older than 0.14"
 
 // ErrMissing is returned by Find if the machine has no restic.
 var ErrMissing = errors.New("restic is not installed")

@@ -37,7 +37,6 @@ var Tested = map[string][]string{
 
 // Untested has the other kinds, by the reason why no scenario takes them from the doctor's output.
 var Untested = map[string][]string{
-	"test hosts have no package mirror":           {"apt-get install"},
 	"test hosts have no kernel log of their own":  {"dmesg"},
 	"needs a containerd that hangs, but not kelp": {"kelp crictl info"},
 }
