@@ -95,6 +95,14 @@ data:
   uploads.ini: |
     upload_max_filesize = 64M
     post_max_size = 64M
+  workers.conf: |
+    # Apache's default of 150 workers does not fit into the container's memory. Each one can take
+    # PHP's memory_limit of 128 MB, and they share 128 MB of compiled code.
+    MaxRequestWorkers 12
+    # Further requests wait in this queue.
+    ListenBacklog 4096
+    # Each idle connection of the gateway would occupy a worker.
+    KeepAlive Off
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -150,9 +158,10 @@ spec:
           volumeMounts:
             - {name: files, mountPath: /var/www/html, subPath: site}
             - {name: php, mountPath: /usr/local/etc/php/conf.d/uploads.ini, subPath: uploads.ini}
+            - {name: php, mountPath: /etc/apache2/conf-enabled/workers.conf, subPath: workers.conf}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            limits: {memory: 2Gi} # 150Mi for each worker, and 200Mi for the rest
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
@@ -160,14 +169,25 @@ spec:
             tcpSocket: {port: http}
             periodSeconds: 5
             failureThreshold: 120
-          # This page fails without the database. Unlike the others, it never redirects, neither
-          # before nor after the installation.
+          # No probe requests a page: plugins forbid pages in .htaccess, and a request waits while
+          # all workers are busy. Either would take the only pod offline.
           readinessProbe:
-            httpGet: {port: http, path: "/wp-admin/install.php?step=1"}
+            exec:
+              command:
+                - php
+                - -r
+                - |
+                  try {
+                    new mysqli(getenv('WORDPRESS_DB_HOST'), getenv('WORDPRESS_DB_USER'),
+                      getenv('WORDPRESS_DB_PASSWORD'), getenv('WORDPRESS_DB_NAME'));
+                  } catch (mysqli_sql_exception $error) {
+                    echo 'connect to the database: ', $error->getMessage();
+                    exit(1);
+                  }
             timeoutSeconds: 10
-          # A static file, because a restart does not help if the database is down.
+          # It fails if Apache's queue stays full. A restart does not help if the database is down.
           livenessProbe:
-            httpGet: {port: http, path: /wp-includes/images/blank.gif}
+            tcpSocket: {port: http}
             periodSeconds: 30
             timeoutSeconds: 10
             failureThreshold: 4

@@ -62,15 +62,29 @@ func (w *WordPress) logIn(ctx context.Context) error {
 	return nil
 }
 
-// request sends a form and returns the body of the response. A status other than 2xx is an error.
+// Visit returns a page as a visitor who is not logged in, and who waits until the context ends.
+func (w WordPress) Visit(ctx context.Context, path string) (string, error) {
+	w.cookies = nil
+	body, err := w.send(ctx, http.MethodGet, path, nil)
+	return string(body), err
+}
+
+// request is send with a time limit.
 func (w WordPress) request(ctx context.Context, method, path string, form url.Values) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, 4*Soon)
+	defer cancel()
+	return w.send(ctx, method, path, form)
+}
+
+// send sends a form and returns the body of the response. A status other than 2xx is an error.
+func (w WordPress) send(ctx context.Context, method, path string, form url.Values) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, WordPressURL+path, strings.NewReader(form.Encode()))
 	if err != nil {
 		return nil, fmt.Errorf("create request for %s: %w", path, err)
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	transport := &http.Transport{DialContext: w.dial, TLSClientConfig: &tls.Config{RootCAs: w.roots}, DisableKeepAlives: true}
-	client := http.Client{Transport: transport, Jar: w.cookies, Timeout: 4 * Soon}
+	client := http.Client{Transport: transport, Jar: w.cookies}
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
