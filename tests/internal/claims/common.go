@@ -29,7 +29,7 @@ var withoutScenario = []string{
 	"scripts/modules/kwok", "scripts/modules/staticcheck", "tests/cmd/bench", "tests/cmd/changed",
 	"tests/cmd/conformance", "tests/cmd/lab", "tests/cmd/newmachine", "tests/cmd/picture", "tests/cmd/soak",
 	"tests/e2e/gatewayconformance", "tests/internal/claims", "tests/internal/results", "tests/hide",
-	"tests/need", "tests/races.txt", "tests/rules",
+	"tests/need", "tests/races.txt", "tests/rules", "tests/internal/gatewayreport",
 }
 
 var suites = []Claim{

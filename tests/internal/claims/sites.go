@@ -30,6 +30,10 @@ var sites = []Claim{
 			"pkg/gateway/certificates", "pkg/gateway/certificates/dns01", "pkg/gateway/certificates/dns01/dnstest",
 		},
 	},
+	{
+		Name:  "TestWordPressStaysOnline",
+		Files: []string{"examples/wordpress.yaml", "tests/stand-ins/wordpress", "tests/internal/scenario/wordpress_api.go"},
+	},
 	{Name: "TestLoadBalancerPortConflicts", Packages: []string{"pkg/addons/servicelb", "pkg/internal/sockets"}},
 	{
 		Name:     "TestFloatingAddresses",
