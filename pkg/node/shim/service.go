@@ -9,6 +9,7 @@ import (
 	"time"
 
 	task "github.com/containerd/containerd/api/runtime/task/v3"
+	tasktypes "github.com/containerd/containerd/api/types/task"
 	runctask "github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/task"
 	upstream "github.com/containerd/containerd/v2/pkg/shim"
 	"github.com/containerd/containerd/v2/pkg/shutdown"
@@ -92,6 +93,27 @@ func (s *service) Delete(ctx context.Context, r *task.DeleteRequest) (*task.Dele
 		_ = os.WriteFile(filepath.Join(s.bundles, r.ID, deletedFile), nil, 0o600) // without it, Stop deletes again
 	}
 	return response, err
+}
+
+// Pids lists the processes of a container. A container that runs always has its first process, even if
+// another program has moved that out of its cgroup.
+//
+// Upstream (containerd 2.4): at its start, it forgets a container without processes, and the kubelet then
+// starts a second copy. Remove it when containerd asks for the state instead.
+// TestContainerOutsideItsCgroupRunsOnce fails without it.
+func (s *service) Pids(ctx context.Context, r *task.PidsRequest) (*task.PidsResponse, error) {
+	listed, err := s.TTRPCTaskService.Pids(ctx, r)
+	if err != nil || len(listed.Processes) > 0 {
+		return listed, err
+	}
+	state, err := s.State(ctx, &task.StateRequest{ID: r.ID})
+	if err != nil {
+		return nil, err
+	}
+	if state.Status != tasktypes.Status_STOPPED {
+		listed.Processes = []*tasktypes.ProcessInfo{{Pid: state.Pid}}
+	}
+	return listed, nil
 }
 
 // Shutdown follows the deletion of each container. Upstream ends the shim if it has none left, also

@@ -16,6 +16,7 @@ var nodes = []Claim{
 			"cmd/kelp-shim",
 		},
 	},
+	{Name: "TestContainerOutsideItsCgroupRunsOnce", Packages: []string{"pkg/node/shim"}},
 	{Name: "TestCgroupDriverOfTheMachine", Packages: []string{"pkg/node/shim", "pkg/volumes/internal/freezer"}},
 	{Name: "TestSiteIsServedWithContainerdOfDebian", Packages: []string{"pkg/node/hostruntime"}},
 	{Name: "TestNodeSwitchesToTheRuntimeOfTheHostAndBack", Packages: []string{"pkg/node/hostruntime", "pkg/node/links"}},
