@@ -752,7 +752,7 @@ failed() {
 	systemd)
 		journalctl --unit=$service.service --lines=10 --no-pager --output=cat >&2 || true
 		[ -z "$former" ] || die "$1: see journalctl -u $service"
-		die "$1: see journalctl -u $service. $service keeps retrying in the background: stop it with systemctl stop $service, or remove it with kelp-uninstall.sh"
+		die "$1: see journalctl -u $service. $service keeps retrying in the background: stop it with systemctl stop $service"
 		;;
 	openrc)
 		tail -n 10 /var/log/$service.log >&2 || true
