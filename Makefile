@@ -67,7 +67,7 @@ test: check-hosts deps-test build ## run the unit tests and the main scenarios; 
 	@$(TIER) $(TEST_STEPS)
 
 test-changed: ## run lint, and the unit tests and scenarios for the files that differ from the main branch or from BASE; to see only the choice: DRY_RUN=1
-	@$(if $(DRY_RUN),,scripts/deps build)
+	@command -v go >/dev/null && scripts/toolchain || scripts/deps build
 	@go build -o .build/run-changed ./tests/cmd/changed
 	@exec .build/run-changed -base="$$BASE" $(if $(DRY_RUN),-dry-run) $(if $(RESUME),-resume)
 
@@ -126,7 +126,8 @@ IS_ROOT := $(filter 0,$(shell id -u))
 changed-unit: $(if $(IS_ROOT),deps-test)
 	@$(MAKE) --no-print-directory test-unit PKG="$$CHANGED_PACKAGES"
 
-changed-e2e: check-hosts deps-e2e deps-ansible deps-browser build
+IF_CHOSEN = $(if $(findstring $(1),$(value CHANGED_SCENARIOS)),$(2))
+changed-e2e: check-hosts deps-e2e $(call IF_CHOSEN,Ansible,deps-ansible) $(call IF_CHOSEN,WordPress,deps-browser) build
 	@$(SUITE) -tags=$(TAGS),e2e -run="$$CHANGED_SCENARIOS"
 
 changed-main: check-hosts deps-test build

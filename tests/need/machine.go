@@ -13,7 +13,7 @@ func Programs(t testing.TB, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if _, err := exec.LookPath(name); err != nil {
-			Missing(t, "needs a program that make deps-test installs: %v", err)
+			Missing(t, "needs a program that make deps-test or deps-e2e installs: %v", err)
 		}
 	}
 }

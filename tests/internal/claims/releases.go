@@ -30,8 +30,11 @@ var releases = []Claim{
 		},
 	},
 	{
-		Name:  "TestInstall",
-		Files: []string{"install.sh", "embed.go", "packaging/kelp-uninstall.sh", "packaging/remove.go", "scripts/dist"},
+		Name: "TestInstall",
+		Files: []string{
+			"install.sh", "embed.go", "packaging/kelp-uninstall.sh", "packaging/remove.go", "scripts/dist",
+			"scripts/build-for",
+		},
 	},
 	{Name: "TestInstallFromClone", Files: []string{"install.sh"}},
 	{
@@ -41,7 +44,11 @@ var releases = []Claim{
 			"scripts/debian-urls",
 		},
 	},
-	{Name: "TestOpenRC", Packages: []string{"pkg/internal/initsystem"}, Files: []string{"install.sh", "packaging/kelp.openrc"}},
+	{
+		Name:     "TestOpenRC",
+		Packages: []string{"pkg/internal/initsystem"},
+		Files:    []string{"install.sh", "packaging/kelp.openrc", "packaging/kelp-uninstall.sh", "scripts/debs"},
+	},
 	{Name: "TestKillAllRemovesOnlyWhatKelpCreated", Files: []string{"packaging/kelp-killall.sh"}},
 	{Name: "TestAnsible", Files: []string{"examples/ansible"}},
 	{Name: "TestAnsibleWithThreeServers", Files: []string{"examples/ansible"}},
