@@ -56,7 +56,9 @@ func TestWordPressStaysOnline(t *testing.T) {
 	t.Run("200 visitors get heavy pages", func(t *testing.T) { serveCrowd(t, s, site) })
 	t.Run("a plugin hardens .htaccess", func(t *testing.T) {
 		writeIntoWordPress(t, s, ".htaccess", hardenedHtaccess)
-		if _, err := site.Visit(t.Context(), "/wp-admin/install.php"); !strings.Contains(fmt.Sprint(err), "403 Forbidden") {
+		ctx, cancel := context.WithTimeout(t.Context(), scenario.Ready)
+		defer cancel()
+		if _, err := site.Visit(ctx, "/wp-admin/install.php"); !strings.Contains(fmt.Sprint(err), "403 Forbidden") {
 			t.Fatalf("the installer is not forbidden: %v", err)
 		}
 		awaitWordPressProbes(t, s)
@@ -83,6 +85,7 @@ func TestWordPressStaysOnline(t *testing.T) {
 func serveCrowd(t *testing.T, s *scenario.Server, site scenario.WordPress) {
 	writeIntoWordPress(t, s, "wp-content/mu-plugins/heavy.php", heavyPlugin)
 	s.MustShell(t, inWordPress+"touch /tmp/hold")
+	defer s.MustShell(t, inWordPress+"rm -f /tmp/hold wp-content/mu-plugins/heavy.php")
 	var visitors errgroup.Group
 	defer func() { _ = visitors.Wait() }() // after a failure
 	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
