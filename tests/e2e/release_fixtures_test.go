@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -27,7 +28,7 @@ const fixturesDir = "../../pkg/upgrade/formats/formatstest/testdata"
 // A release writes the fixtures that are missing: the data directories of a server with SQLite, of
 // a server that joined it later and of an agent, and a snapshot. Since format 3, the first server also
 // has the backup of a volume and an imported image. Since format 4, it has a volume in its trash, and
-// fills a bucket.
+// fills a bucket. Since format 5, it has an open alert, and the standby copy of a volume of the agent.
 func TestReleaseHasFixtures(t *testing.T) {
 	eachRelease(t, func(t *testing.T, r release) {
 		scenario.NeedHosts(t, 4)
@@ -53,6 +54,11 @@ func writeFixtures(t *testing.T, r release, dir string) {
 	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
+	agentFiles := "server"
+	if r.format > 4 {
+		r.startOngoing(t, standby.Manual, agent, s)
+		agentFiles += " storage"
+	}
 	data := r.fill(t, s, s)
 	if r.format > 2 {
 		backUpVolumes(t, s)
@@ -77,7 +83,7 @@ func writeFixtures(t *testing.T, r release, dir string) {
 	s.AwaitVoters(t, scenario.Soon, 1, 1)
 	second.MustStopKelp(t)
 	agent.MustStopKelp(t)
-	saveFixture(t, agent, filepath.Join(dir, "agent.tar.zst"), "server")
+	saveFixture(t, agent, filepath.Join(dir, "agent.tar.zst"), agentFiles)
 	saveFixture(t, second, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
 }
 

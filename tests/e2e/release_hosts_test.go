@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -21,13 +22,18 @@ type release struct {
 	commit string
 }
 
-var releases = []release{{1, "8f89735"}, {2, "4218dfd"}, {3, "65a0f96"}, {4, "6e60a73"}}
+var releases = []release{{1, "8f89735"}, {2, "4218dfd"}, {3, "65a0f96"}, {4, "6e60a73"}, {5, "3cfd3c8"}}
 
 // eachRelease runs a subtest for each release. Its name is the commit, so -run=TestRelease/COMMIT
 // builds and tests only that release.
-func eachRelease(t *testing.T, test func(*testing.T, release)) {
+func eachRelease(t *testing.T, test func(*testing.T, release)) { eachReleaseSince(t, 1, test) }
+
+// eachReleaseSince is like eachRelease, without the releases before a format.
+func eachReleaseSince(t *testing.T, format int, test func(*testing.T, release)) {
 	for _, r := range releases {
-		t.Run(r.commit, func(t *testing.T) { test(t, r) })
+		if r.format >= format {
+			t.Run(r.commit, func(t *testing.T) { test(t, r) })
+		}
 	}
 }
 
@@ -49,7 +55,8 @@ func (r release) build(t *testing.T) string {
 	return filepath.Join(strings.TrimSpace(string(dir)), "bin", "kelp")
 }
 
-// boot boots a host on which the release is installed, but not started.
+// boot boots a host on which the release is installed, but not started. Since format 5, its volumes are
+// on btrfs, which standby copies need.
 func (r release) boot(t *testing.T, name, command, config string) *scenario.Server {
 	t.Helper()
 	h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: name, Bind: map[string]string{oldKelp: r.build(t), newKelp: scenario.Env.Binary}})
@@ -58,6 +65,9 @@ func (r release) boot(t *testing.T, name, command, config string) *scenario.Serv
 	}
 	s := &scenario.Server{Host: h}
 	s.StopAfter(t)
+	if r.format > 4 {
+		s.MustMountBtrfs(t)
+	}
 	s.MustShell(t, "cp "+oldKelp+" "+hosts.KelpPath)
 	if err := h.InstallKelp(t.Context(), command, config); err != nil {
 		t.Fatal(err)
@@ -165,6 +175,7 @@ func awaitMigrated(t *testing.T, s *scenario.Server) {
 		}
 		return err
 	})
+	s.AwaitOutput(t, `sed -n 's/.*"format": *\([0-9]*\).*/\1/p' `+scenario.DataDir+"/format.json", fmt.Sprint(datadir.Current))
 }
 
 // logged returns a condition that holds when kelp has logged a message.

@@ -9,17 +9,25 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// Pods with host ports and bandwidth limits keep running during an upgrade of the last release and its
+// Pods with host ports and bandwidth limits keep running during an upgrade of a release and its
 // rollback. Each version deletes the pods of the other, whose shims then end.
-func TestReleaseSharesPodsWithThisVersion(t *testing.T) {
+func TestReleaseSharesPodsWithThisVersion(t *testing.T) { eachReleaseSince(t, 4, checkSharedPods) }
+
+func checkSharedPods(t *testing.T, r release) {
 	scenario.NeedHosts(t, 1)
-	s := releases[len(releases)-1].boot(t, "old-pods", "server", "")
+	const installedShim = "readlink -f " + scenario.DataDir + "/bin/containerd-shim-runc-v2"
+	s := r.boot(t, "p-"+r.commit, "server", "")
 	s.MustStartKelp(t)
 	old := s.StartPortPod(t, "old", 8101)
+	oldShim := s.MustShell(t, installedShim)
 	startUnconfirmedUpgrade(t, s)
 	deleted := s.StartPortPod(t, "deleted", 8102)
 	kept := s.StartPortPod(t, "kept", 8103)
-	s.AwaitOutput(t, "ps -o ppid= -C httpd | sort -u | wc -l", "2")
+	shims := "2"
+	if s.MustShell(t, installedShim) == oldShim {
+		shims = "1" // both versions embed the same programs, so the new pods join the shim of the old one
+	}
+	s.AwaitOutput(t, "ps -o ppid= -C httpd | sort -u | wc -l", shims)
 
 	s.MustShell(t, "kelp upgrade --rollback; rm -r "+hosts.KelpPath+".keep")
 	deleted.Check(t)
@@ -35,5 +43,5 @@ func TestReleaseSharesPodsWithThisVersion(t *testing.T) {
 	kept.Delete(t)
 	s.MustKubectl(t, "delete", "pods", "--all", "--all-namespaces", "--timeout=2m")
 	const programs = "for shim in $(pgrep ^containerd-shim); do readlink /proc/$shim/exe; done"
-	s.AwaitOutputWithin(t, scenario.Ready, programs, s.MustShell(t, "readlink -f "+scenario.DataDir+"/bin/containerd-shim-runc-v2"))
+	s.AwaitOutputWithin(t, scenario.Ready, programs, s.MustShell(t, installedShim))
 }

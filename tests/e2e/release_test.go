@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -31,15 +32,20 @@ func checkUpgradeWithSQLite(t *testing.T, r release) {
 	if r.format > 3 {
 		fillTrash(t, s, agent)
 	}
+	work := r.startOngoing(t, standby.Manual, agent, s)
 
 	checkRollbackAfterMigration(t, s, data)
+	work.checkCopying(t, "rolled-back")
 	if out, _ := s.Upgrade(t, newKelp); out.Code != 0 {
 		t.Fatalf("kelp upgrade: %+v", out)
 	}
+	work.failAnotherJob(t)
+	work.checkCopying(t, "server-upgraded")
 	replaceKelp(t, agent, newKelp)
 	agent.MustWriteFile(t, "/etc/kelp/config.yaml", fmt.Sprintf("server: https://%s:6443\n", s.Address)) // it needs no token
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
+	work.checkCopying(t, "agent-upgraded")
 	data.check(t, s, "new")
 	awaitMigrated(t, s)
 	s.AwaitOutput(t, "kelp kubectl get node "+agent.Name+" -o jsonpath={.spec.taints}", "")
@@ -57,6 +63,7 @@ func checkUpgradeWithSQLite(t *testing.T, r release) {
 		late.MustStartKelp(t)
 		s.AwaitNode(t, late.Name, scenario.Joined)
 	})
+	work.checkAlertEnds(t)
 	t.Run("an old snapshot restores", func(t *testing.T) { checkOldSnapshot(t, s, data) })
 }
 
@@ -187,12 +194,14 @@ func checkClusterUpgrade(t *testing.T, r release) {
 	one.MustKubectl(t, "-n", "old", "create", "ingress", "site", "--rule=site.example.com/*=on-"+agent.Name+":80")
 	site := "curl -sf -H 'Host: site.example.com' http://" + agent.Address + "/ | grep -c 'hello from'"
 	one.AwaitOutput(t, site, "1")
+	work := r.startOngoing(t, standby.Auto, agent, servers...)
 	l := scenario.StartLedger(t, one.ClientThrough(t, agent))
 	l.AwaitWrites(t, scenario.Soon)
 
 	if out, _ := one.Upgrade(t, "--cluster", "--timeout=15m", newKelp); out.Code != 0 {
 		t.Fatalf("kelp upgrade --cluster: %+v", out)
 	}
+	work.failAnotherJob(t)
 	want := strings.Fields(one.MustShell(t, newKelp+" --version"))[1]
 	for _, s := range append(servers, agent) {
 		if got := s.Version(t); got != want {
@@ -207,4 +216,7 @@ func checkClusterUpgrade(t *testing.T, r release) {
 	awaitMigrated(t, one)
 	one.MustKubectl(t, "-n", "kelp-gateway", "rollout", "status", "daemonset", "--timeout=10m")
 	one.AwaitOutput(t, site, "1")
+	work.checkCopying(t, "upgraded")
+	work.checkAlertEnds(t)
+	work.checkFailover(t)
 }

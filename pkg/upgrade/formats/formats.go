@@ -35,6 +35,8 @@ var migrations = []migration{
 	{to: 4},
 	// Format 5 only adds: the lineage of volumes, and standby copies.
 	{to: 5},
+	// Format 6 has the records of format 5.
+	{to: 6},
 }
 
 // migrationsFrom returns the migrations that data of a format needs.

@@ -25,7 +25,7 @@ import (
 var fixtures embed.FS
 
 // Formats are the formats of all earlier releases.
-var Formats = []int{1, 2, 3, 4}
+var Formats = []int{1, 2, 3, 4, 5}
 
 // Since returns the formats of the earlier releases from one on.
 func Since(first int) []int { return Formats[slices.Index(Formats, first):] }
@@ -59,6 +59,17 @@ const (
 	// BucketFolder is the folder of the bucket with a later snapshot of the Server, its Image and a
 	// backup of its volume.
 	BucketFolder = "clusters/one"
+)
+
+// What the cluster has since format 5.
+const (
+	// CopiedClaim has its volume on the Agent, and a standby copy on the Server. Its CopiedFile contains
+	// Copied. Subvolumes and snapshots are unpacked as plain directories.
+	CopiedClaim = "default/data-ledger-0"
+	CopiedFile  = "log"
+	Copied      = "start,"
+	// FailedJob is a Job in the namespace default. Its alert is open, and the webhook has received it.
+	FailedJob = "report"
 )
 
 // UnpackBucket returns a directory with a file for each object of the bucket.
