@@ -13,7 +13,7 @@ import (
 
 const (
 	// lastRelease is the commit with which this build is compared.
-	lastRelease = "6e60a73"
+	lastRelease = "3cfd3c8"
 	// releaseSystem is that release with SQLite.
 	releaseSystem = "release"
 )
