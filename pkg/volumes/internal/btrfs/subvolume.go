@@ -94,23 +94,37 @@ func Send(ctx context.Context, snapshot, parent string, stream *os.File) error {
 }
 
 // runStreaming runs a command whose input or output is set, and returns its last complaint as the error.
+//
+// Upstream (btrfs-progs 6.14): receive reports a clone whose source it cannot reach, leaves that data out,
+// and exits with 0. So a reported error is a failure, too. Remove it when no supported version does that.
+// TestStreamReachesNoOtherVolume fails without it on Debian 13.
 func runStreaming(cmd *exec.Cmd) error {
-	var complaints lastWrites
-	cmd.Stderr = &complaints
-	if err := child.RunExpendable(cmd); err != nil {
-		lines := strings.Split(strings.TrimSpace(string(complaints)), "\n")
+	var stderr complaints
+	cmd.Stderr = &stderr
+	err := child.RunExpendable(cmd)
+	if err == nil && stderr.hasError {
+		err = errors.New("continued after an error")
+	}
+	if err != nil {
+		lines := strings.Split(strings.TrimSpace(stderr.end), "\n")
 		return fmt.Errorf("btrfs %s: %w: %s", cmd.Args[1], err, printable.Line(lines[len(lines)-1]))
 	}
 	return nil
 }
 
-// lastWrites keeps the end of an output.
-type lastWrites []byte
+// complaints keeps the end of the standard error of btrfs, and whether any line of it was an error.
+type complaints struct {
+	end      string
+	hasError bool
+}
 
 // Write implements io.Writer.
-func (w *lastWrites) Write(text []byte) (int, error) {
+func (c *complaints) Write(text []byte) (int, error) {
 	const kept = 1000
-	all := append(*w, text...)
-	*w = all[max(len(all)-kept, 0):]
+	all := c.end + string(text)
+	if strings.Contains("\n"+all, "\nERROR: ") {
+		c.hasError = true
+	}
+	c.end = all[max(len(all)-kept, 0):]
 	return len(text), nil
 }
