@@ -81,7 +81,7 @@ func TestFullDiskOfVolumeLosesNothing(t *testing.T) {
 	want := describe(t, dir)
 	var once sync.Once
 	w.setIntercept(func(next http.Handler, res http.ResponseWriter, req *http.Request) {
-		if strings.Contains(req.URL.Path, "/snapshots/") {
+		if strings.Contains(req.URL.Path, "/index/") {
 			once.Do(func() { writeRandom(storage+"/filler", diskSize) })
 		}
 		next.ServeHTTP(res, req)

@@ -175,7 +175,8 @@ func TestRestoreGivesWayWhenDiskFillsUpMeanwhile(t *testing.T) {
 	agent := s.machines["agent"]
 	var once sync.Once
 	s.setIntercept(func(next http.Handler, res http.ResponseWriter, req *http.Request) {
-		if strings.Contains(req.URL.Path, "/snapshots/") {
+		// Each version of restic lists the index. Newer ones take the snapshot from their cache.
+		if strings.Contains(req.URL.Path, "/index/") {
 			once.Do(func() {
 				writeRandom(agent.Paths.LocalStorage+"/filler", siteDiskSize)
 				must(t, agent.Sweeper(time.Hour).Sweep(t.Context()))
