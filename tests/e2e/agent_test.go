@@ -108,9 +108,9 @@ func TestAgent(t *testing.T) {
 		agent.AwaitDiagnosis(t, scenario.Soon, "good", "nodes: 1 of 1 nodes are ready")
 		// The allocator can skip ranges, so the second node does not always get the second one.
 		pods, _, _ := strings.Cut(s.MustKubectl(t, "get", "node", "agent", "-o", "jsonpath={.spec.podCIDR}"), "/")
-		agent.MustShell(t, "nft 'add table inet vxlan; add chain inet vxlan in { type filter hook input priority -300; }; add rule inet vxlan in udp dport 8472 drop'")
+		agent.MustShell(t, "nft 'add table inet overlay; add chain inet overlay in { type filter hook input priority -300; }; add rule inet overlay in udp dport 8472 drop'")
 		s.AwaitDiagnosis(t, scenario.Soon, "problem", "network: the pod network of node agent is unreachable at "+pods+":10250", "packets between pods on different nodes are dropped", "allow in the firewalls: 8472/udp between nodes", "ip -brief link")
-		agent.MustShell(t, "nft delete table inet vxlan")
+		agent.MustShell(t, "nft delete table inet overlay")
 		s.AwaitNoProblem(t, scenario.Soon, "network")
 		agent.MustStopKelp(t)
 		s.AwaitDiagnosis(t, scenario.Soon, "problem", "nodes: the API server cannot reach the kubelet of node agent", "on agent: kelp status")

@@ -28,7 +28,7 @@ gateway: {acme: {email: admin@example.com, server: "https://127.0.0.1:14000/dir"
 	startWithoutUnit(t, agent, "kelp agent")
 	s.AwaitDiagnosis(t, scenario.Ready, "problem", "there is no pod CIDR for it").Follow(t, "delete node", "NAME", "gone")
 	s.AwaitNode(t, agent.Name, scenario.Ready)
-	agent.MustShell(t, "nft 'add table inet vxlan; add chain inet vxlan in { type filter hook input priority -300; }; add rule inet vxlan in udp dport 8472 drop'")
+	agent.MustShell(t, "nft 'add table inet overlay; add chain inet overlay in { type filter hook input priority -300; }; add rule inet overlay in udp dport 8472 drop'")
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "the pod network of node late is unreachable", "ip route")
 }
 
