@@ -99,9 +99,15 @@ func TestAgent(t *testing.T) {
 	t.Run("load balancers skip nodes with the port in use", func(t *testing.T) { checkPortsInUse(t, s, agent) })
 	t.Run("provisions volumes", func(t *testing.T) { checkVolumesOnAgent(t, s, agent, namespace) })
 	t.Run("runs no pods with administrator permissions", func(t *testing.T) { checkNoPodIsAdmin(t, s) })
-	t.Run("network policies", func(t *testing.T) { checkNetworkPolicies(t, s, agent, namespace) })
+	t.Run("network policies", func(t *testing.T) {
+		scenario.FullOnly(t)
+		checkNetworkPolicies(t, s, agent, namespace)
+	})
 	t.Run("is reachable only through its tunnel", func(t *testing.T) { checkTunnel(t, s, agent, namespace) })
-	t.Run("restores routes to other nodes", func(t *testing.T) { checkRestoredRoutes(t, s, agent, namespace) })
+	t.Run("restores routes to other nodes", func(t *testing.T) {
+		scenario.FullOnly(t)
+		checkRestoredRoutes(t, s, agent, namespace)
+	})
 	t.Run("doctor reports network problems", func(t *testing.T) {
 		s.AwaitDiagnosis(t, scenario.Soon, "good", "network: 2 addresses of other nodes and their pod networks are reachable")
 		agent.AwaitDiagnosis(t, scenario.Soon, "good", "api: https://127.0.0.1:6444 responds")

@@ -120,6 +120,7 @@ spec:
 `
 
 func TestDoctorReportsWhyPodsDoNotRun(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	scenario.CheckAdvice(t)
 	s.Namespace(t, "doctor")
@@ -185,6 +186,7 @@ spec: {storageClassName: unserved, accessModes: [ReadWriteOnce], resources: {req
 `
 
 func TestDoctorReportsUnservedObjects(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	s.Namespace(t, "unserved")
 	s.Apply(t, unserved)

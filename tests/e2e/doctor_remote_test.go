@@ -32,6 +32,7 @@ func (u laptopUser) expect(t *testing.T, line string, status int, parts ...strin
 }
 
 func TestCommandsWithKubeconfig(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: "remote-user", Bind: map[string]string{hosts.KelpPath: scenario.Env.Binary}})
 	if err != nil {

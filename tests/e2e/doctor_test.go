@@ -24,6 +24,7 @@ func awaitHealthy(t *testing.T, s *scenario.Server) {
 }
 
 func TestDoctorReportsWhyDNSFails(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	scenario.CheckAdvice(t)
 	s.AwaitNoProblem(t, scenario.Ready, "dns")
@@ -52,6 +53,7 @@ func TestDoctorReportsMissingControllerManagerRole(t *testing.T) {
 
 // While kelp is stopped, the doctor reports why, and its suggestions work.
 func TestDoctorWithoutKelp(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	scenario.CheckAdvice(t)
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready) // the bundle contains the log of CoreDNS

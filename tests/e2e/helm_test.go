@@ -137,6 +137,7 @@ spec: {valuesContent: "dashboard: {enabled: true}"}
 
 // Files for k3s work in the manifests directory, with charts from a registry and from archives.
 func TestHelmChartsOfK3s(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	address, file := scenario.StartRegistry(t, "team/web:3"), scenario.ManifestsDir+"/charts.yaml"
 	scenario.PushChart(t, address, "store", "1.0.0")
@@ -169,6 +170,7 @@ func TestHelmChartsOfK3s(t *testing.T) {
 
 // The page patches CoreDNS. An invalid patch changes nothing.
 func TestPackagedComponentsCanBePatched(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	await := func(want string) {
 		t.Helper()

@@ -67,9 +67,18 @@ func TestInstall(t *testing.T) {
 		t.Errorf("want an enabled service, a node and links to the tools, got %s", out)
 	}
 	t.Run("second run", func(t *testing.T) { checkSecondInstall(t, first, web) })
-	t.Run("other settings", func(t *testing.T) { checkChangedSettings(t, first, web) })
-	t.Run("settings without effect", func(t *testing.T) { checkSettingsWithoutEffect(t, first, web) })
-	t.Run("read-only /usr", func(t *testing.T) { checkReadOnlyUsr(t, second, web, first) })
+	t.Run("other settings", func(t *testing.T) {
+		scenario.FullOnly(t)
+		checkChangedSettings(t, first, web)
+	})
+	t.Run("settings without effect", func(t *testing.T) {
+		scenario.FullOnly(t)
+		checkSettingsWithoutEffect(t, first, web)
+	})
+	t.Run("read-only /usr", func(t *testing.T) {
+		scenario.FullOnly(t)
+		checkReadOnlyUsr(t, second, web, first)
+	})
 	t.Run("agent", func(t *testing.T) { installAgent(t, first, second, web, printed) })
 	t.Run("reboot", func(t *testing.T) { checkReboot(t, first) })
 	t.Run("uninstall", func(t *testing.T) {

@@ -25,6 +25,7 @@ var fatalSettings = map[string]string{
 // All commands reject what the next start would reject. If such a file is there all the same, kelp
 // starts with the last valid configuration and reports that.
 func TestInvalidConfigurationDoesNotStopKelp(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	original := s.MustShell(t, "cat "+scenario.ConfigFile)
 	t.Cleanup(func() {

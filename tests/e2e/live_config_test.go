@@ -164,6 +164,7 @@ func checkDisabledComponents(t *testing.T, s *scenario.Server, original string) 
 // A configuration that is applied with --try is reverted unless it is confirmed, also if kelp is
 // restarted or stopped at that time.
 func TestUnconfirmedConfigurationIsReverted(t *testing.T) {
+	scenario.FullOnly(t)
 	s := scenario.SharedServer(t)
 	original := s.MustShell(t, "cat "+scenario.ConfigFile)
 	t.Cleanup(func() {

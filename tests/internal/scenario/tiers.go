@@ -38,7 +38,7 @@ func declareOwn(t *testing.T, needs plan.Needs) {
 	plan.Declare(t, needs)
 }
 
-// FullOnly leaves the test to make test-full.
+// FullOnly leaves the test to make test-full, and to make test-changed if that chooses it.
 func FullOnly(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
