@@ -84,9 +84,9 @@ func TestEachSuggestedCommandHasScenario(t *testing.T) {
 		}
 	}
 	for name := range advice.Tested {
-		checked := regexp.MustCompile(`\nfunc ` + name + `\(.*\n.*\n\tscenario.CheckAdvice\(t\)`)
+		checked := regexp.MustCompile(`\nfunc ` + name + `\(.*\n(\tscenario.FullOnly\(t\)\n)?.*\n\tscenario.CheckAdvice\(t\)`)
 		if !slices.ContainsFunc(all, func(s source) bool { return strings.HasPrefix(s.path, "tests/e2e/") && checked.MatchString(s.text) }) {
-			t.Errorf("tests/internal/advice/tested.go names %s, which does not call scenario.CheckAdvice in its second line", name)
+			t.Errorf("tests/internal/advice/tested.go names %s, which does not call scenario.CheckAdvice right after it has said what it needs", name)
 		}
 	}
 }
