@@ -100,6 +100,7 @@ func (c *compiler) compile() (routing.Route, []string) {
 	}
 	c.requestCertificates(c.domains())
 	c.attach(listeners)
+	c.nameCertificates()
 	c.checkCertificates()
 	c.reportUnsupported(c.class)
 	c.reportOthers(c.class)

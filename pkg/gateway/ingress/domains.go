@@ -5,6 +5,9 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kelp-project/kelp/pkg/gateway/documents"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // maxDomains limits the certificates that an object requests besides those of its hosts.
@@ -21,6 +24,17 @@ func (c *compiler) domains() (names []string) {
 		}
 	}
 	return names
+}
+
+// nameCertificates records which of the listener's certificates are the route's own.
+func (c *compiler) nameCertificates() {
+	for _, t := range c.in.Spec.TLS {
+		if t.SecretName == "" {
+			continue
+		}
+		published := documents.NameOf(newSet().Source, routing.KindCertificate, secretKind, c.in.Namespace, t.SecretName)
+		c.route.Certificates = append(c.route.Certificates, routing.RouteCertificate{Name: published, Hosts: t.Hosts})
+	}
 }
 
 // requestCertificates records the names that need a certificate although no rule has them: wildcards,

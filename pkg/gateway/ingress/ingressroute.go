@@ -73,6 +73,7 @@ func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 	}
 	c.requestCertificates(r.Spec.TLS.Names())
 	c.attach(c.listenersOf(r.Spec.EntryPoints, r.Spec.TLS != nil))
+	c.nameCertificates()
 	c.checkCertificates()
 	c.limitToClass()
 	c.closeIfRejected()

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/containerd/log"
 
@@ -34,6 +35,7 @@ func (b *builder) updateRoutes(ctx context.Context, d *documents) {
 		if old := b.routes[name]; old != nil {
 			replaced = append(replaced, old)
 			b.present(name, old, false)
+			b.removeNames(old.document)
 			b.table.Put(name, nil)
 			delete(b.routes, name)
 		}
@@ -41,6 +43,7 @@ func (b *builder) updateRoutes(ctx context.Context, d *documents) {
 			c := b.compile(ctx, document, d.certificates)
 			c.Metrics, b.routes[name] = b.metrics.Route(labelOf(document)), c
 			b.present(name, c, true)
+			b.addNames(document)
 			b.count(c, 1)
 			b.table.Put(name, c.Route)
 		}
@@ -54,6 +57,24 @@ func (b *builder) updateRoutes(ctx context.Context, d *documents) {
 func (b *builder) present(name string, c *compiledRoute, uses bool) {
 	for certificate := range c.certificates {
 		b.presenting.Set(certificate, name, uses)
+	}
+}
+
+// addNames adds a route to those that name its hosts. Snapshots share the lists, so it copies them.
+func (b *builder) addNames(r *routing.Route) {
+	for _, host := range r.NamedHosts() {
+		b.naming.Set(host, append(slices.Clone(b.naming.Get(host)), r))
+	}
+}
+
+func (b *builder) removeNames(r *routing.Route) {
+	for _, host := range r.NamedHosts() {
+		others := slices.DeleteFunc(slices.Clone(b.naming.Get(host)), func(other *routing.Route) bool { return other == r })
+		if len(others) == 0 {
+			b.naming.Delete(host)
+		} else {
+			b.naming.Set(host, others)
+		}
 	}
 }
 

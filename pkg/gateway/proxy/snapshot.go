@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/backend"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/certificate"
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/internal/cow"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/rule"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/telemetry"
@@ -46,15 +47,16 @@ type builder struct {
 	labels     map[string]int               // number of routes, by their name in metrics
 	ports      map[backend.Port]int         // number of routes
 	automatic  certificate.Set
-	provided   map[string]bool // certificates that listeners can have
-	tls        tlsState        // of the last snapshot
+	naming     cow.Map[[]*routing.Route] // see tlsState
+	provided   cow.Map[*tls.Certificate] // certificates that listeners can have
+	tls        tlsState                  // of the last snapshot
 }
 
 func newBuilder(services *backend.Services, clients *backend.Clients, fallback *tls.Certificate) *builder {
 	return &builder{
 		services: services, clients: clients, mirrors: rule.NewMirrors(), metrics: telemetry.NewMetrics(), table: table.NewBuilder(nil),
 		listeners: map[string]*routing.Listener{}, routes: map[string]*compiledRoute{}, presenting: multimap.Map[string, string]{},
-		labels: map[string]int{}, ports: map[backend.Port]int{}, provided: map[string]bool{}, tls: tlsState{fallback: fallback},
+		labels: map[string]int{}, ports: map[backend.Port]int{}, tls: tlsState{fallback: fallback},
 	}
 }
 
@@ -65,6 +67,8 @@ func (b *builder) build(ctx context.Context, d *documents) *snapshot {
 	listeners := b.updateListeners(d)
 	b.updateCertificates(d, listeners)
 	b.updateRoutes(ctx, d)
+	b.tls.provided = b.provided.Clone()
+	b.tls.naming = b.naming.Clone()
 	d.unbuilt = map[string]bool{}
 	s := &snapshot{table: b.table.Table(), routes: len(b.routes), tls: b.tls, challenges: map[string]string{}, altSvc: map[int32][]string{}}
 	s.settings = portSettings(b.listeners, b.proxies)
@@ -108,9 +112,11 @@ func (b *builder) updateCertificates(d *documents, listenersChanged bool) {
 	changed := listenersChanged
 	for name := range d.unbuilt {
 		b.automatic.Put(name, d.automatic[name])
-		changed = changed || b.provided[name] || d.certificates[name] != nil
-		if b.provided[name] = true; d.certificates[name] == nil {
-			delete(b.provided, name)
+		changed = changed || b.provided.Get(name) != nil || d.certificates[name] != nil
+		if c := d.certificates[name]; c != nil {
+			b.provided.Set(name, c)
+		} else {
+			b.provided.Delete(name)
 		}
 	}
 	if b.tls.automatic = b.automatic.Clone(); !changed {

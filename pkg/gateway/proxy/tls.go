@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/certificate"
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/internal/cow"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -17,6 +18,8 @@ type tlsState struct {
 	clients   map[*routing.Listener]*x509.CertPool // CAs of clients
 	automatic *certificate.Set
 	fallback  *tls.Certificate
+	provided  cow.Map[*tls.Certificate] // those of users, by the name of their document
+	naming    cow.Map[[]*routing.Route] // by each of their NamedHosts
 }
 
 // certificate returns the certificate for a client.
@@ -24,6 +27,9 @@ func (s *tlsState) certificate(host *table.Host, hello *tls.ClientHelloInfo) *tl
 	var listeners []*routing.Listener
 	if host != nil {
 		listeners = host.Listeners
+	}
+	if c := s.ownCertificate(listeners, hello); c != nil {
+		return c
 	}
 	var expired *tls.Certificate
 	for _, l := range listeners {
@@ -42,6 +48,22 @@ func (s *tlsState) certificate(host *table.Host, hello *tls.ClientHelloInfo) *tl
 		}
 	}
 	return cmp.Or(s.automatic.First(), s.fallback)
+}
+
+// ownCertificate returns a valid certificate that the host's own Ingress names and a listener has, or nil.
+func (s *tlsState) ownCertificate(listeners []*routing.Listener, hello *tls.ClientHelloInfo) *tls.Certificate {
+	for _, group := range routing.OwnCertificates(table.NameOf(hello.ServerName), s.naming.Get) {
+		var own []*tls.Certificate
+		for _, name := range group {
+			own = append(own, s.provided.Get(name))
+		}
+		for _, l := range listeners {
+			if c := s.listeners[l].FindAmong(own, hello); c != nil {
+				return c
+			}
+		}
+	}
+	return nil
 }
 
 // tlsConfig returns the configuration for the connections of a port. It follows the snapshots.

@@ -114,6 +114,8 @@ type Route struct {
 	AcrossHosts bool `json:"acrossHosts,omitempty"`
 	// Domains need certificates like the hostnames, but select no requests. The pods ignore them.
 	Domains []string `json:"domains,omitempty"`
+	// Certificates are those that an Ingress names. See OwnCertificates.
+	Certificates []RouteCertificate `json:"certificates,omitempty"`
 }
 
 // Attachment makes a Route available on a Listener.

@@ -41,11 +41,15 @@ type siteCertificates struct {
 	now        time.Time
 	ofListener map[[2]string][]SiteCertificate // by parent and name, for those that terminate TLS
 	automatic  []SiteCertificate
+	provided   map[string][]SiteCertificate // by the name of their document
+	naming     map[string][]*routing.Route  // by each of their NamedHosts
 }
 
 func certificatesOf(all []corev1.Secret, now time.Time) siteCertificates {
 	found := siteCertificates{now: now, ofListener: map[[2]string][]SiteCertificate{}}
 	own := map[string][]SiteCertificate{}
+	found.provided = own
+	found.naming = routesByHost(all)
 	for _, s := range all {
 		chain, err := pki.ParseChain(s.Data[corev1.TLSCertKey])
 		if err != nil || len(chain) == 0 {
@@ -78,17 +82,41 @@ func certificatesOf(all []corev1.Secret, now time.Time) siteCertificates {
 	return found
 }
 
+func routesByHost(all []corev1.Secret) map[string][]*routing.Route {
+	byHost := map[string][]*routing.Route{}
+	for _, s := range all {
+		var route routing.Route
+		if s.Labels[routing.Label] != routing.KindRoute || json.Unmarshal(s.Data[routing.Key], &route) != nil {
+			continue
+		}
+		for _, host := range route.NamedHosts() {
+			byHost[host] = append(byHost[host], &route)
+		}
+	}
+	return byHost
+}
+
 // find returns the certificate for a host, or the zero value. Like the gateway, it prefers a Secret
-// that has not expired, and an exact name.
+// that has not expired, that of the host's own Ingress, and an exact name.
 func (s siteCertificates) find(a routing.Attachment, host string) SiteCertificate {
 	own, encrypted := s.ofListener[[2]string{a.Parent, a.Listener}]
 	covers := func(c SiteCertificate) bool { return c.Covers(host) }
 	valid := func(c SiteCertificate) bool { return c.Covers(host) && s.now.Before(c.NotAfter) }
 	exact := func(c SiteCertificate) bool { return slices.Contains(c.Names, host) && valid(c) }
-	for _, choice := range []struct {
+	type choice struct {
 		list []SiteCertificate
 		fits func(SiteCertificate) bool
-	}{{own, exact}, {own, valid}, {s.automatic, exact}, {s.automatic, covers}, {own, covers}} {
+	}
+	var choices []choice
+	for _, group := range routing.OwnCertificates(host, func(name string) []*routing.Route { return s.naming[name] }) {
+		var named []SiteCertificate
+		for _, name := range group {
+			named = append(named, s.provided[name]...)
+		}
+		choices = append(choices, choice{named, exact}, choice{named, valid})
+	}
+	choices = append(choices, []choice{{own, exact}, {own, valid}, {s.automatic, exact}, {s.automatic, covers}, {own, covers}}...)
+	for _, choice := range choices {
 		if i := slices.IndexFunc(choice.list, choice.fits); encrypted && i >= 0 {
 			return choice.list[i]
 		}

@@ -3,6 +3,7 @@ package certificate
 import (
 	"cmp"
 	"crypto/tls"
+	"slices"
 	"strings"
 	"time"
 )
@@ -53,6 +54,17 @@ func (i *Index) First() *tls.Certificate { return i.first }
 // or nil.
 func (i *Index) Find(hello *tls.ClientHelloInfo) *tls.Certificate {
 	return find(hello, func(name string) []*tls.Certificate { return i.byName[name] })
+}
+
+// FindAmong is like Find for some of the certificates, but returns only one that the client can use.
+func (i *Index) FindAmong(allowed []*tls.Certificate, hello *tls.ClientHelloInfo) *tls.Certificate {
+	c := find(hello, func(name string) []*tls.Certificate {
+		return slices.DeleteFunc(slices.Clone(allowed), func(c *tls.Certificate) bool { return !slices.Contains(i.byName[name], c) })
+	})
+	if c == nil || time.Now().After(c.Leaf.NotAfter) || hello.SupportsCertificate(c) != nil {
+		return nil
+	}
+	return c
 }
 
 func find(hello *tls.ClientHelloInfo, byName func(string) []*tls.Certificate) *tls.Certificate {
