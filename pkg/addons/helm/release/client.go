@@ -32,9 +32,10 @@ var _ genericclioptions.RESTClientGetter = (*client)(nil)
 
 // cluster has the clients for an operation.
 type cluster struct {
-	helm     *action.Configuration
-	kube     kubernetes.Interface
-	metadata metadata.Interface
+	helm      *action.Configuration
+	kube      kubernetes.Interface
+	metadata  metadata.Interface
+	discovery discovery.DiscoveryInterface
 }
 
 // connect returns the clients for the releases of a namespace.
@@ -65,7 +66,7 @@ func connect(kubeconfig, namespace string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &cluster{helm: cfg, kube: all.Kube, metadata: all.Metadata}, nil
+	return &cluster{helm: cfg, kube: all.Kube, metadata: all.Metadata, discovery: c.discovery}, nil
 }
 
 // ToRESTConfig returns the configuration of clients.

@@ -52,13 +52,21 @@ func Union(lists ...[]Object) (all []Object) {
 	return all
 }
 
-// objectsOf returns the objects that revisions can have created: the newest one that was deployed, and
-// all that failed.
-func objectsOf(client kube.Interface, history []*v1.Release) (all []Object) {
+// inEffect returns the revisions whose objects can exist: the newest one that was deployed, and all
+// that failed.
+func inEffect(history []*v1.Release) (list []*v1.Release) {
 	for i, rel := range history {
 		if revisionOf(rel).worked() && slices.ContainsFunc(history[i+1:], func(later *v1.Release) bool { return revisionOf(later).worked() }) {
 			continue
 		}
+		list = append(list, rel)
+	}
+	return list
+}
+
+// objectsOf returns the objects that the revisions in effect can have created.
+func objectsOf(client kube.Interface, history []*v1.Release) (all []Object) {
+	for _, rel := range inEffect(history) {
 		// The result lacks only objects that are invalid or of unknown kinds, which cannot exist.
 		infos, _ := client.Build(strings.NewReader(rel.Manifest), false)
 		for _, info := range infos {

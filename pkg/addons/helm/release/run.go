@@ -35,6 +35,11 @@ func (r Request) run(ctx context.Context) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
+	if r.Uninstall {
+		if err := c.followRemovedKinds(history); err != nil {
+			return Response{}, err
+		}
+	}
 	objects := objectsOf(c.helm.KubeClient, history)
 	if r.Uninstall {
 		if err := r.uninstall(c.helm); err != nil {
@@ -70,6 +75,9 @@ func (r Request) apply(ctx context.Context, c *cluster, history []*v1.Release) (
 	}
 	values, err := merge(r.Values, r.Set)
 	if err != nil {
+		return Response{}, err
+	}
+	if err := c.followRemovedKinds(history); err != nil {
 		return Response{}, err
 	}
 	var past []revision
