@@ -76,6 +76,14 @@ func (p *peer) needsTCP() bool {
 	return p.missed%tcpEvery == tcpAfter
 }
 
+// gave reports whether an answer for the peer's address is from its machine or one of its own pods.
+func (p *peer) gave(a answer) bool {
+	if a.kind == podAnswers && !p.pods.Contains(a.pod) {
+		return false
+	}
+	return a.from == a.node || p.pods.Contains(a.from)
+}
+
 // fault returns why the pods of the peer are avoided, or "".
 func (p *peer) fault() string {
 	switch {
@@ -99,7 +107,7 @@ type table struct {
 
 	peers     []*peer
 	byName    map[string]*peer
-	byAddress map[netip.Addr]*peer
+	byAddress map[netip.Addr][]*peer // a Node that is off keeps its address, which DHCP can give to another
 	round     int
 	cursor    int // the last peer that had its turn for a routine probe
 	agreed    int // the last round in which no member reached a peer that this node avoids
@@ -110,7 +118,7 @@ func (t *table) setPeers(places map[string]place) {
 	old := t.byName
 	t.peers = nil
 	t.byName = make(map[string]*peer, len(places))
-	t.byAddress = make(map[netip.Addr]*peer, len(places))
+	t.byAddress = make(map[netip.Addr][]*peer, len(places))
 	for name, at := range places {
 		p := old[name]
 		if p == nil || p.address != at.address {
@@ -119,7 +127,7 @@ func (t *table) setPeers(places map[string]place) {
 		p.place = at
 		t.peers = append(t.peers, p)
 		t.byName[name] = p
-		t.byAddress[at.address.Addr()] = p
+		t.byAddress[at.address.Addr()] = append(t.byAddress[at.address.Addr()], p)
 	}
 	slices.SortFunc(t.peers, func(a, b *peer) int { return cmp.Compare(a.name, b.name) })
 }
@@ -130,8 +138,10 @@ func (t *table) cycle() int { return max(routineRounds, (len(t.peers)+maxRoutine
 // record takes the answers since the last round, and returns the peers to avoid.
 func (t *table) record(answers []answer, stalled bool) (avoided []*peer) {
 	for _, a := range answers {
-		if p := t.byAddress[a.node]; p != nil && (a.from == a.node || p.pods.Contains(a.from)) {
-			t.hear(p, a, stalled)
+		for _, p := range t.byAddress[a.node] {
+			if p.gave(a) {
+				t.hear(p, a, stalled)
+			}
 		}
 	}
 	othersAnswer := slices.ContainsFunc(t.peers, func(p *peer) bool { return p.state == Alive && p.missed == 0 })

@@ -185,3 +185,16 @@ func TestStandingShowsWhoseFaultItIs(t *testing.T) {
 		}
 	}
 }
+
+func TestLiveNodeIsNotAvoidedForSharingItsAddressWithAnOldOne(t *testing.T) {
+	t.Parallel()
+	for range 10 { // the order of a map differs each time
+		peers := tableOf(2)
+		live := peers.byName["0"].place
+		peers.setPeers(map[string]place{"0": live, "1": {address: live.address, pods: peers.byName["1"].pods}})
+		simulate(t, peers, 10, false, always)
+		if avoided := simulate(t, peers, 100, false, except(with(machineAnswers))); !avoided.Equal(sets.New("1")) {
+			t.Fatalf("%v are avoided, want only the node whose pods are gone", sets.List(avoided))
+		}
+	}
+}
