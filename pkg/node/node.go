@@ -59,6 +59,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	prober := NewProber(cfg, nodes)
 	proxyIn := proxyInputs(cfg, host, err)
 	proxyIn.Avoided = prober.AvoidedNodes
+	proxyIn.InPodCIDR = prober.InPodCIDR
 	n := &Node{
 		Peers:      prober,
 		Nodes:      nodes,

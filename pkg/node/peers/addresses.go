@@ -3,6 +3,7 @@ package peers
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/kubernetes/pkg/cluster/ports"
@@ -49,6 +50,17 @@ func (p *Prober) podCIDROf(n *corev1.Node) netip.Prefix {
 		}
 	}
 	return netip.Prefix{}
+}
+
+// InPodCIDR reports whether an address is in one of the pod CIDRs of a node.
+func (p *Prober) InPodCIDR(node string, address netip.Addr) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	n := p.nodes[node]
+	return n != nil && slices.ContainsFunc(n.Spec.PodCIDRs, func(text string) bool {
+		cidr, err := netip.ParsePrefix(text)
+		return err == nil && cidr.Contains(address)
+	})
 }
 
 // UsePods sets the source of the pods that are probed, which lists those of kelp first. Call it before Run.

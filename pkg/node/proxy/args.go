@@ -31,6 +31,8 @@ type Inputs struct {
 	OOMScoreAdj *int32
 	// Avoided are the nodes whose endpoints get no new connections, or nil.
 	Avoided AvoidedNodes
+	// InPodCIDR must be set together with Avoided.
+	InPodCIDR InPodCIDR
 	// HostError is why kube-proxy cannot run on this host, or nil.
 	HostError error
 }

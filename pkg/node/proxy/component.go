@@ -117,7 +117,7 @@ func (p *Proxy) run(ctx context.Context, o *app.Options) error {
 		if err != nil {
 			return err
 		}
-		direct := &headless{client: client, avoided: p.in.Avoided, pods: p.cfg.Network.ClusterCIDRs}
+		direct := &headless{client: client, avoided: p.in.Avoided, inPodCIDR: p.in.InPodCIDR}
 		wg.Go(func() { direct.run(following) })
 	}
 	follow := make(chan func(), 1)

@@ -19,13 +19,17 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
+// InPodCIDR reports whether a pod of a node can have an address. An EndpointSlice can claim that of
+// any address, also of another tenant's pod elsewhere.
+type InPodCIDR func(node string, address netip.Addr) bool
+
 // headless ends the connections to pods of headless Services that are gone for good. Their clients connect
 // to the pods themselves, and kube-proxy does not watch their EndpointSlices.
 type headless struct {
-	client  kubernetes.Interface
-	avoided AvoidedNodes
-	pods    []netip.Prefix
-	doubts  map[netip.Addr]doubt
+	client    kubernetes.Interface
+	avoided   AvoidedNodes
+	inPodCIDR InPodCIDR
+	doubts    map[netip.Addr]doubt
 }
 
 // run watches these slices only while a node is avoided, or an endpoint is in doubt.
@@ -78,7 +82,7 @@ func (h *headless) gone(list []*discoveryv1.EndpointSlice, avoided sets.Set[stri
 	for _, slice := range list {
 		for address, e := range endpointsOf(slice) {
 			node := ptr.Deref(e.NodeName, "")
-			if avoided.Has(node) && inAny(h.pods, address) {
+			if avoided.Has(node) && h.inPodCIDR(node, address) {
 				h.doubts[address] = doubt{node: node}
 			}
 			if !avoided.Has(node) || !ptr.Deref(e.Conditions.Terminating, false) {

@@ -57,12 +57,16 @@ func TestOnlyEndpointThatEndedOnAvoidedNodeIsGone(t *testing.T) {
 
 func TestPodOfHeadlessServiceIsGoneOnceDeletedOnAvoidedNode(t *testing.T) {
 	t.Parallel()
-	h := headless{pods: []netip.Prefix{netip.MustParsePrefix("10.42.0.0/16")}, doubts: map[netip.Addr]doubt{}}
+	cidrs := map[string]string{"lost": "10.42.0.0/24", "alive": "10.42.1.0/24"}
+	h := headless{doubts: map[netip.Addr]doubt{}}
+	h.inPodCIDR = func(node string, a netip.Addr) bool { return netip.MustParsePrefix(cidrs[node]).Contains(a) }
+	untrue := sliceOf("tenant IPv4 web lost")
+	untrue.Endpoints[0].Addresses = []string{"10.42.1.3"}
 	onHost := sliceOf("agent IPv4 metrics lost")
 	onHost.Endpoints[0].Addresses = []string{"192.0.2.1"}
 	healthy := sliceOf("cache IPv4 redis alive")
 	healthy.Endpoints[0].Addresses = []string{"10.42.1.2"}
-	all := []*discoveryv1.EndpointSlice{sliceOf("db IPv4 sql lost"), onHost, healthy}
+	all := []*discoveryv1.EndpointSlice{sliceOf("db IPv4 sql lost"), onHost, healthy, untrue}
 	if gone := h.gone(all, sets.New("lost"), time.Now()); len(gone) > 0 {
 		t.Errorf("%v is gone while it is listed", gone)
 	}
