@@ -110,7 +110,6 @@ func (s Spreader) moveOne(ctx context.Context, p *placement, now time.Time) erro
 	if past, err = s.review(ctx, p, past, now); err != nil {
 		return err
 	}
-	spared := spared(past)
 	for set, m := range past {
 		if m.From != "" || p.sets[set].unready && now.Sub(m.Last) < firstMovePause {
 			return nil
@@ -133,6 +132,7 @@ func (s Spreader) moveOne(ctx context.Context, p *placement, now time.Time) erro
 			return fmt.Errorf("list nodes: %w", err)
 		}
 		from := slices.IndexFunc(nodes.Items, func(n corev1.Node) bool { return n.Name == r.node })
+		spared := past[set].spared()
 		takes := func(to corev1.Node) bool {
 			return !slices.Contains(spared, to.Name) && p.fits(pod, &nodes.Items[from], &to) && past[set].allow(r, &to, now)
 		}

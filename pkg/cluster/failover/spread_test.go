@@ -28,6 +28,7 @@ type crowd struct {
 	set        appsv1.ReplicaSet
 	old, new   corev1.Pod
 	from, to   corev1.Node
+	others     []runtime.Object
 	noBudget   bool
 	now        time.Time
 	documents  *state.Store
@@ -61,7 +62,7 @@ func (c *crowd) ago(d time.Duration) metav1.Time { return metav1.NewTime(c.now.A
 // evicted returns the names of the pods that one pass of a new leader evicts.
 func (c *crowd) evicted(t *testing.T) (names string) {
 	t.Helper()
-	client := fake.NewClientset(&c.deployment, &c.set, &c.old, &c.new, &c.from, &c.to)
+	client := fake.NewClientset(append(c.others, &c.deployment, &c.set, &c.old, &c.new, &c.from, &c.to)...)
 	client.PrependReactor("create", "pods", func(a clienttesting.Action) (bool, runtime.Object, error) {
 		if c.noBudget {
 			return true, nil, apierrors.NewTooManyRequests("disruption budget", 0)
@@ -171,5 +172,22 @@ func TestMoveWhosePodDoesNotStartIsUndone(t *testing.T) {
 		if problem := problemsOf(past); err != nil || problem == nil || !strings.Contains(problem.Error(), "on node to ("+reason) {
 			t.Errorf("%s: the problem is %v; %v", reason, problem, err)
 		}
+	}
+}
+
+func TestFailureOfOneDeploymentDoesNotStopOthers(t *testing.T) {
+	c := newCrowd(t)
+	broken := c.old.DeepCopy()
+	broken.Name = "broken"
+	broken.OwnerReferences[0].UID = "broken-set"
+	c.others = []runtime.Object{broken}
+	if err := state.Update(t.Context(), c.documents, movesDocument, func(past *map[types.UID]moves) error {
+		*past = map[types.UID]moves{"broken-set": {Failures: []failure{{Node: "to", Pod: "shop/broken", Reason: "ImagePullBackOff"}}}}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if got := c.evicted(t); got != "new" {
+		t.Errorf("the pass evicted %q, want the new pod of the healthy Deployment", got)
 	}
 }

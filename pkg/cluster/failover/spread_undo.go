@@ -102,7 +102,7 @@ func (s Spreader) review(ctx context.Context, p *placement, past map[types.UID]m
 	if failed == nil {
 		return next, nil
 	}
-	return next, s.undo(ctx, failed, spared(next))
+	return next, s.undo(ctx, failed, next[metav1.GetControllerOf(failed).UID].spared())
 }
 
 // withFailure returns the record after a pod has failed. The next one can land on a third node, so the move
@@ -121,13 +121,11 @@ func (m moves) equal(o moves) bool {
 	return m.From == o.From && m.Deadline.Equal(o.Deadline) && slices.Equal(m.Failures, o.Failures)
 }
 
-// spared returns the nodes to which no replica moves.
-func spared(past map[types.UID]moves) []string {
+// spared returns the nodes to which no replica of this ReplicaSet moves.
+func (m moves) spared() []string {
 	var nodes []string
-	for _, m := range past {
-		for _, f := range m.Failures {
-			nodes = append(nodes, f.Node)
-		}
+	for _, f := range m.Failures {
+		nodes = append(nodes, f.Node)
 	}
 	return nodes
 }
@@ -138,7 +136,7 @@ func problemsOf(past map[types.UID]moves) error {
 		for _, f := range m.Failures {
 			problems = append(problems, health.Problem{
 				Code: health.SpreadFailed, Object: f.Node,
-				Cause: fmt.Sprintf("pod %s did not start on node %s (%s), so kelp undid its move, and spreads no replicas to that node", f.Pod, f.Node, f.Reason),
+				Cause: fmt.Sprintf("pod %s did not start on node %s (%s), so kelp undid its move, and spreads no replica of its Deployment to that node", f.Pod, f.Node, f.Reason),
 			})
 		}
 	}
