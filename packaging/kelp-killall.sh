@@ -102,11 +102,26 @@ stop_pods() {
 	wait_until_gone shims 10 || die "a container shim did not stop"
 }
 
+# of_other_runtime returns true if one of the process IDs on its input is a container whose shim is not
+# kelp's. All kubelets of a machine put their pods into cgroups of the same name.
+of_other_runtime() {
+	own=$(shims)
+	while read -r id; do
+		parent=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$id/status" 2>/dev/null) || continue
+		case $(argument "$parent" 1) in
+		*containerd-shim* | *conmon*) echo "$own" | grep -qx "$parent" || return 0 ;;
+		esac
+	done
+	return 1
+}
+
 # kill_frozen_pods ends the pods that kelp has frozen. With cgroup v1, they die only when they are thawed.
 kill_frozen_pods() {
 	find /sys/fs/cgroup/freezer/kubepods* -name freezer.self_freezing -exec grep -lx 1 {} + 2>/dev/null | while read -r file; do
-		# shellcheck disable=SC2046 # a list of numbers
-		kill -KILL $(find "${file%/*}" -name cgroup.procs -exec grep -hvx 0 {} +) 2>/dev/null || true
+		frozen=$(find "${file%/*}" -name cgroup.procs -exec grep -hvx 0 {} + || true)
+		if [ ! -f $run/runtime-socket ] && echo "$frozen" | of_other_runtime; then continue; fi
+		# shellcheck disable=SC2086 # a list of numbers
+		kill -KILL $frozen 2>/dev/null || true
 		echo THAWED >"${file%/*}/freezer.state" || say "cannot thaw ${file%/*}"
 	done
 }
@@ -262,11 +277,16 @@ empty_tables() {
 	done
 }
 
+# cgroups removes those of pods, which are at the top of each hierarchy. Deeper ones belong to clusters
+# in containers.
 cgroups() {
+	if pod_processes | of_other_runtime; then return; fi
 	if command -v systemctl >/dev/null && [ -d /run/systemd/system ]; then
 		systemctl stop kubepods.slice 2>/dev/null || true
 	fi
-	find /sys/fs/cgroup -depth -type d \( -path '*/kubepods/*' -o -name kubepods -o -path '*/kubepods.slice/*' -o -name kubepods.slice \) -exec rmdir {} + 2>/dev/null || true
+	awk '$3 ~ /^cgroup2?$/ && $2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/self/mounts | while read -r top; do
+		find "$top/kubepods" "$top/kubepods.slice" -depth -type d -exec rmdir {} + 2>/dev/null || true
+	done
 }
 
 remove_run_dir() {

@@ -58,7 +58,10 @@ func TestKillAllRemovesOnlyWhatKelpCreated(t *testing.T) {
 	if s.MustShell(t, scenario.ListRuntimeState) == before {
 		t.Fatal("a running server does not change the listing, so this test proves nothing")
 	}
+	const nested = "$(ls -d /sys/fs/cgroup/freezer 2>/dev/null || echo /sys/fs/cgroup)/kind/kubepods/besteffort"
+	s.MustShell(t, "mkdir -p "+nested)
 	s.MustShell(t, "kelp-killall.sh")
+	s.MustShell(t, "dir="+nested+"; rmdir $dir ${dir%/*} ${dir%/*/*}") // fails if they are gone
 	if diff := cmp.Diff(strings.Split(before, "\n"), strings.Split(s.MustShell(t, scenario.ListRuntimeState), "\n")); diff != "" {
 		t.Errorf("before kelp and after kelp-killall.sh (-before +after):\n%s", diff)
 	}
