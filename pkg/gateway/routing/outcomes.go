@@ -1,12 +1,17 @@
 package routing
 
-import "time"
+import (
+	"net/http"
+	"time"
+)
 
 const (
 	// OutcomesPath is where the ManagementPort serves RecentOutcomes as JSON.
 	OutcomesPath = "/outcomes"
 	// OutcomeWindow is how long the end of a request is recent.
 	OutcomeWindow = 5 * time.Minute
+	// StatusUnanswered is the status of a failed request that has had no response for long.
+	StatusUnanswered = 499
 	// minFailed keeps a single accident from deciding about a quiet site.
 	minFailed = 3
 	// neverWorkedPerVote is how many directories that have never worked weigh as much as a URL that has.
@@ -20,7 +25,7 @@ type RecentOutcomes map[string]Outcomes
 // nothing about the site, and does not count.
 type Outcomes struct {
 	Requests int `json:"requests"`
-	Failed   int `json:"failed"` // with 5xx, from a backend or the gateway
+	Failed   int `json:"failed"` // with 5xx, with StatusUnanswered, or with a redirect to itself
 	// Status is that of the newest failure, and SinceFailure its age.
 	Status       int           `json:"status,omitempty"`
 	SinceFailure time.Duration `json:"sinceFailure,omitempty"`
@@ -48,6 +53,15 @@ func (o Outcomes) Add(other Outcomes) Outcomes {
 	o.NeverWorked = max(o.NeverWorked, other.NeverWorked)
 	o.HasWorked = o.HasWorked || other.HasWorked
 	return o
+}
+
+// IsRedirect reports whether browsers follow a response with this status.
+func IsRedirect(status int) bool {
+	switch status {
+	case http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther, http.StatusTemporaryRedirect, http.StatusPermanentRedirect:
+		return true
+	}
+	return false
 }
 
 // MostFailed reports whether most requests have failed.

@@ -43,7 +43,8 @@ type Route struct {
 
 	mu        sync.Mutex
 	histories map[routing.Reason]*history
-	outcomes  outcomes
+	site      site
+	open      map[*Recorder]struct{} // the requests that have not ended
 }
 
 // NewMetrics returns metrics without requests.
@@ -87,6 +88,7 @@ func (m *Metrics) Route(name string) *Route {
 			name: name, requests: m.requests.MustCurryWith(prometheus.Labels{"route": name}),
 			durations: m.durations.WithLabelValues(name), active: m.active.WithLabelValues(name),
 			errors: m.errors.MustCurryWith(prometheus.Labels{"route": name}), created: time.Now(), histories: map[routing.Reason]*history{},
+			open: map[*Recorder]struct{}{},
 		}
 		m.routes[name] = r
 	}

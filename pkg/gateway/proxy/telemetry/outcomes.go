@@ -1,13 +1,8 @@
 package telemetry
 
 import (
-	"encoding/json"
-	"hash/maphash"
 	"math/bits"
-	"net/http"
-	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -37,6 +32,7 @@ type outcomes struct {
 type result struct {
 	at     time.Duration
 	failed bool
+	status int // of a failure
 }
 
 // resource is a URL, or the first directory of URLs.
@@ -58,45 +54,28 @@ func (r *resource) add(end result) {
 
 func (r *resource) fails() bool { return 2*bits.OnesCount8(r.failures) > int(r.requests) }
 
-var hashSeed = maphash.MakeSeed()
-
-func hashURL(r *http.Request) uint64 {
-	return maphash.Comparable(hashSeed, [3]string{r.Method, r.URL.Path, r.URL.RawQuery})
+func (o outcomes) clone() outcomes {
+	o.results = slices.Clone(o.results)
+	o.worked = slices.Clone(o.worked)
+	o.neverWorked = slices.Clone(o.neverWorked)
+	return o
 }
 
-func hashDirectory(r *http.Request) uint64 {
-	first, _, _ := strings.Cut(path.Clean("/" + r.URL.Path)[1:], "/")
-	return maphash.String(hashSeed, strings.ToLower(first))
-}
-
-// tellsAboutSite reports whether the end of a request depends on the site, and not on its visitor.
-func tellsAboutSite(status int, reason routing.Reason) bool {
-	switch {
-	case reason != "":
-		return reason.IsFault()
-	case status == http.StatusNotImplemented, status == http.StatusHTTPVersionNotSupported:
-		return false
-	}
-	return status < http.StatusBadRequest || status >= http.StatusInternalServerError
-}
-
-func (o *outcomes) add(r *http.Request, status int, at time.Duration) {
-	end := result{at: at, failed: status >= http.StatusInternalServerError}
+func (o *outcomes) add(v visit, end result) {
 	if len(o.results) < maxResults {
 		o.results = append(o.results, result{})
 	}
 	o.results[o.next] = end
 	o.next = (o.next + 1) % maxResults
 	if end.failed {
-		o.status = status
+		o.status = end.status
 	}
 
-	url := hashURL(r)
-	if end.failed && find(o.worked, url) == nil {
-		findOrAdd(&o.neverWorked, hashDirectory(r), maxNeverWorked).add(end)
+	if end.failed && find(o.worked, v.url) == nil {
+		findOrAdd(&o.neverWorked, v.directory, maxNeverWorked).add(end)
 		return
 	}
-	findOrAdd(&o.worked, url, maxWorked).add(end)
+	findOrAdd(&o.worked, v.url, maxWorked).add(end)
 }
 
 func find(list []resource, hash uint64) *resource {
@@ -152,30 +131,4 @@ func (o *outcomes) recent(now time.Duration) routing.Outcomes {
 		}
 	}
 	return sum
-}
-
-func (r *Route) addOutcome(request *http.Request, status int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.outcomes.add(request, status, time.Since(r.created))
-}
-
-func (r *Route) recentOutcomes() routing.Outcomes {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.outcomes.recent(time.Since(r.created))
-}
-
-// ServeOutcomes responds with routing.RecentOutcomes. Any pod can ask, so it has only numbers.
-func (m *Metrics) ServeOutcomes(w http.ResponseWriter, _ *http.Request) {
-	all := routing.RecentOutcomes{}
-	m.mu.Lock()
-	for name, r := range m.routes {
-		if recent := r.recentOutcomes(); recent != (routing.Outcomes{}) {
-			all[name] = recent
-		}
-	}
-	m.mu.Unlock()
-	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(all) // the client may have left
 }

@@ -22,17 +22,18 @@ type visits struct {
 func pause(d time.Duration) visits { return visits{count: int(d.Seconds())} }
 
 func play(story []visits) routing.Outcomes {
-	var o outcomes
+	var o site
 	var now time.Duration
 	for _, v := range story {
 		for i := range v.count {
 			now += time.Second
 			if v.url != "" {
-				o.add(httptest.NewRequest(http.MethodGet, strings.ReplaceAll(v.url, "#", fmt.Sprint(i)), nil), v.status, now)
+				r := httptest.NewRequest(http.MethodGet, strings.ReplaceAll(v.url, "#", fmt.Sprint(i)), nil)
+				o.add(visitOf(r), ending{status: v.status}, now)
 			}
 		}
 	}
-	return o.recent(now)
+	return o.recent(nil, now)
 }
 
 func TestSiteFailsIfMostRequestsDo(t *testing.T) {

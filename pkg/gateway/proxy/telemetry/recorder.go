@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -15,6 +16,9 @@ type Recorder struct {
 	log      *AccessLog // or nil
 	began    time.Time
 	entry    *entry // nil without access log
+	visit    visit
+	answered atomic.Bool   // whether the response has begun
+	wait     time.Duration // until then
 	status   int
 	size     int64
 	reason   routing.Reason
@@ -33,7 +37,9 @@ func (m *Metrics) Record(w http.ResponseWriter, r *http.Request, log *AccessLog)
 // SetRoute sets the route that serves the request.
 func (r *Recorder) SetRoute(route *Route) {
 	r.route = route
+	r.visit = visitOf(r.request)
 	route.active.Inc()
+	route.begin(r)
 }
 
 // Unwrap returns the original response, for http.ResponseController.
@@ -43,15 +49,31 @@ func (r *Recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 func (r *Recorder) WriteHeader(status int) {
 	if status >= 200 || status == http.StatusSwitchingProtocols {
 		r.status = status
+		r.noteAnswer()
 	}
 	r.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
 func (r *Recorder) Write(p []byte) (int, error) {
+	r.noteAnswer()
 	n, err := r.ResponseWriter.Write(p)
 	r.size += int64(n)
 	return n, err
+}
+
+func (r *Recorder) noteAnswer() {
+	if !r.answered.Swap(true) {
+		r.wait = time.Since(r.began)
+	}
+}
+
+func (r *Recorder) ending() ending {
+	r.noteAnswer()
+	return ending{
+		status: r.status, reason: r.reason, wait: r.wait,
+		redirect: r.visit.redirectOf(r.request, r.status, r.Header()), file: r.visit.gotFile(r.status, r.Header()),
+	}
 }
 
 // Done records the request. Handlers can panic to close the connection, so defer it.
@@ -62,9 +84,7 @@ func (r *Recorder) Done() {
 	duration := time.Since(r.began)
 	if r.route.name != noRoute {
 		r.route.active.Dec()
-	}
-	if r.route.name != noRoute && tellsAboutSite(r.status, r.reason) {
-		r.route.addOutcome(r.request, r.status)
+		r.route.end(r, r.ending())
 	}
 	r.route.requests.WithLabelValues(code(r.status)).Inc()
 	if r.status != http.StatusSwitchingProtocols {

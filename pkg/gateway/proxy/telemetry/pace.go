@@ -1,0 +1,94 @@
+package telemetry
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// A response that begins within quickWait is quick. One that takes longWait is late, and a visitor who
+	// gives up after that has had no answer.
+	quickWait = 2 * time.Second
+	longWait  = 4 * time.Second
+	// A request that still waits has had no answer after these times. Long polls mostly end within a minute.
+	homeWait  = 30 * time.Second
+	otherWait = 90 * time.Second
+	// quickAfterLate is how many quick responses make up for a late one. A long poll is quick, too, whenever
+	// there is news.
+	quickAfterLate = 20
+	maxPaces       = 64
+)
+
+// paces remembers how soon a site answers each kind of visit, to tell a site that hangs from long polling.
+type paces []pace
+
+type pace struct {
+	kind     uint64
+	home     bool
+	at       time.Duration // age of the route at the last response
+	wasQuick bool
+	owed     int // quick responses that must still follow a late one
+}
+
+func (p paces) index(v visit) int {
+	return slices.IndexFunc(p, func(known pace) bool { return known.kind == v.kind })
+}
+
+// add records a response. In a full list, it replaces the oldest one that is not for the home page.
+func (p *paces) add(v visit, wait, at time.Duration) {
+	i := p.index(v)
+	if i < 0 {
+		if len(*p) == maxPaces {
+			p.dropOldest()
+		}
+		i = len(*p)
+		*p = append(*p, pace{kind: v.kind, home: v.home})
+	}
+	known := &(*p)[i]
+	known.at = at
+	switch {
+	case wait < quickWait:
+		known.wasQuick = true
+		known.owed = max(known.owed-1, 0)
+	case wait >= longWait && !v.home:
+		known.owed = quickAfterLate
+	}
+}
+
+func (p *paces) dropOldest() {
+	oldest := -1
+	for i, known := range *p {
+		if !known.home && (oldest < 0 || known.at < (*p)[oldest].at) {
+			oldest = i
+		}
+	}
+	*p = slices.Delete(*p, oldest, oldest+1)
+}
+
+// expectQuick reports whether a visit should get a quick response. Without experience, only that of the
+// home page should.
+func (p paces) expectQuick(v visit) bool {
+	if !v.timed {
+		return false
+	}
+	i := p.index(v)
+	if i < 0 {
+		return v.home
+	}
+	return p[i].wasQuick && p[i].owed == 0
+}
+
+// overdue reports whether a visitor who does not give up has waited too long.
+func (p paces) overdue(v visit, wait time.Duration) bool {
+	limit := otherWait
+	if v.home {
+		limit = homeWait
+	}
+	return wait >= limit && p.expectQuick(v)
+}
+
+// answeredSince reports whether a visit of the same kind has had a response after a time.
+func (p paces) answeredSince(v visit, at time.Duration) bool {
+	i := p.index(v)
+	return i >= 0 && p[i].at > at
+}

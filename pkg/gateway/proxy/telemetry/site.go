@@ -1,0 +1,125 @@
+package telemetry
+
+import (
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+)
+
+// site remembers what the visitors of a route have got.
+type site struct {
+	all outcomes
+	// pages lacks the static files, which outnumber the pages and keep working when the application does not.
+	pages outcomes
+	paces paces
+}
+
+// ending is what became of a visit.
+type ending struct {
+	status   int
+	reason   routing.Reason // if the gateway has answered
+	wait     time.Duration  // until the response began, or the visitor left
+	redirect redirect
+	file     bool
+}
+
+func (s *site) add(v visit, e ending, at time.Duration) {
+	switch {
+	case e.reason == routing.ClientClosed:
+		if e.wait >= longWait && s.paces.expectQuick(v) {
+			s.addFailure(v, routing.StatusUnanswered, at)
+		}
+	case !tellsAboutSite(e.status, e.reason), e.redirect == onward:
+	case e.status >= http.StatusInternalServerError, e.redirect == circle:
+		s.addFailure(v, e.status, at)
+	default:
+		s.addResponse(v, e, at)
+	}
+}
+
+func (s *site) addResponse(v visit, e ending, at time.Duration) {
+	if v.timed && !v.asset {
+		s.paces.add(v, e.wait, at)
+	}
+	if s.paces.overdue(v, e.wait) {
+		s.addFailure(v, routing.StatusUnanswered, at)
+		return
+	}
+	s.all.add(v, result{at: at})
+	if !e.file || find(s.pages.worked, v.url) != nil {
+		s.pages.add(v, result{at: at})
+	}
+}
+
+func (s *site) addFailure(v visit, status int, at time.Duration) {
+	end := result{at: at, failed: true, status: status}
+	s.all.add(v, end)
+	s.pages.add(v, end)
+}
+
+// recent returns the outcomes, with the overdue visits that still wait as failures.
+func (s *site) recent(overdue []visit, now time.Duration) routing.Outcomes {
+	with := site{all: s.all.clone(), pages: s.pages.clone()}
+	for _, v := range overdue {
+		with.addFailure(v, routing.StatusUnanswered, now)
+	}
+	// Static files still speak for a site on which only invented URLs fail.
+	if pages := with.pages.recent(now); pages.Broken > 0 && pages.SiteFails() {
+		return pages
+	}
+	return with.all.recent(now)
+}
+
+// tellsAboutSite reports whether the end of a request depends on the site, and not on its visitor.
+func tellsAboutSite(status int, reason routing.Reason) bool {
+	switch {
+	case reason != "":
+		return reason.IsFault()
+	case status == http.StatusNotImplemented, status == http.StatusHTTPVersionNotSupported:
+		return false
+	}
+	return status < http.StatusBadRequest || status >= http.StatusInternalServerError
+}
+
+func (r *Route) begin(request *Recorder) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.open[request] = struct{}{}
+}
+
+func (r *Route) end(request *Recorder, e ending) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.open, request)
+	r.site.add(request.visit, e, time.Since(r.created))
+}
+
+func (r *Route) recentOutcomes() routing.Outcomes {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var overdue []visit
+	for request := range r.open {
+		// A request that is stuck for good says nothing once later ones for its URL get answers.
+		waits := !request.answered.Load() && !r.site.paces.answeredSince(request.visit, request.began.Sub(r.created))
+		if waits && r.site.paces.overdue(request.visit, time.Since(request.began)) {
+			overdue = append(overdue, request.visit)
+		}
+	}
+	return r.site.recent(overdue, time.Since(r.created))
+}
+
+// ServeOutcomes responds with routing.RecentOutcomes. Any pod can ask, so it has only numbers.
+func (m *Metrics) ServeOutcomes(w http.ResponseWriter, _ *http.Request) {
+	all := routing.RecentOutcomes{}
+	m.mu.Lock()
+	for name, r := range m.routes {
+		if recent := r.recentOutcomes(); recent != (routing.Outcomes{}) {
+			all[name] = recent
+		}
+	}
+	m.mu.Unlock()
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(all) // the client may have left
+}
