@@ -19,7 +19,7 @@ func components(s *subsystems) []supervisor.Component {
 	afterBalancer := []string{names.LoadBalancer}
 	list := []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
-		{Name: names.Timers, Run: timerslack.Run},
+		{Name: names.Timers, Run: timerslack.Merger{Disabled: s.config.DisableTimerSlack}.Run},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.LoadBalancer, Essential: true, Run: s.balancer.Run, Ready: s.balancer.Ready},
 		{Name: names.ServerList, After: afterBalancer, Run: update.watchServers},

@@ -49,7 +49,7 @@ func components(s *subsystems) []supervisor.Component {
 func processComponents(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
-		{Name: names.Timers, Run: timerslack.Run},
+		{Name: names.Timers, Run: timerslack.Merger{Disabled: s.config.DisableTimerSlack}.Run},
 		{Name: names.Clock, Run: func(ctx context.Context) error { return s.clock.Run(ctx, s.restart) }},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.Certificates, Essential: true, Once: true, Run: s.pki.Ensure},

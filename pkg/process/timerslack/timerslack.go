@@ -3,6 +3,8 @@ package timerslack
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -25,6 +27,8 @@ const (
 	loadPeriod = time.Second
 	// childPeriod replaces it after the start of a child. An idle node starts some each minute.
 	childPeriod = 300 * time.Millisecond
+	// restoreTimeout is how long children wait while the slack cannot be taken back.
+	restoreTimeout = 10 * time.Second
 )
 
 var (
@@ -41,22 +45,37 @@ func CountRequest() {
 	}
 }
 
-// Run merges timers whenever the process is idle, until ctx is done.
-func Run(ctx context.Context) error {
-	if err := follow(ctx); err != nil {
+// Merger merges timers whenever the process is idle.
+type Merger struct {
+	Disabled bool // leaves all timers precise
+}
+
+// Run merges timers until ctx is done. If it fails, threads may have kept their slack, and the next
+// run begins by restoring them.
+func (m Merger) Run(ctx context.Context) error {
+	if !m.Disabled {
+		precise, err := originalSlack()
+		if err == nil {
+			return follow(ctx, precise)
+		}
 		log.G(ctx).WithError(err).Debug("failed to set timer slack, timers are not merged")
-		<-ctx.Done()
 	}
+	<-ctx.Done()
 	return nil
 }
 
-func follow(ctx context.Context) error {
+// originalSlack returns the slack with which the process started, or an error if it could not restore it.
+var originalSlack = sync.OnceValues(func() (time.Duration, error) {
 	precise, err := ownSlack()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	// Without CAP_SYS_NICE, a thread could change its own slack, and no other could restore it.
-	if err := setAll(precise); err != nil {
+	return precise, setAll(precise)
+})
+
+func follow(ctx context.Context, precise time.Duration) error {
+	if err := restore(ctx, precise); err != nil {
 		return err
 	}
 	period := loadPeriod
@@ -73,7 +92,7 @@ func follow(ctx context.Context) error {
 		if readLoad().busySince(before) {
 			continue
 		}
-		if err := withSlack(precise, wait); err != nil {
+		if err := withSlack(ctx, precise, wait); err != nil {
 			return err
 		}
 	}
@@ -81,14 +100,23 @@ func follow(ctx context.Context) error {
 }
 
 // withSlack calls wait while all threads have idleSlack, and no child can start.
-func withSlack(precise time.Duration, wait func()) error {
+func withSlack(ctx context.Context, precise time.Duration, wait func()) error {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	err := setAll(idleSlack)
 	if err == nil {
 		wait()
 	}
-	return errors.Join(err, setAll(precise))
+	return errors.Join(err, restore(ctx, precise))
+}
+
+// restore makes all timers precise. It outlasts a short lack of file descriptors or memory.
+func restore(ctx context.Context, precise time.Duration) error {
+	err := poll.Until(context.WithoutCancel(ctx), restoreTimeout, func(context.Context) error { return setAll(precise) })
+	if err != nil {
+		return fmt.Errorf("restore precise timers, without which those of new containers can be %s late: %w", idleSlack, err)
+	}
+	return nil
 }
 
 // awaitWork returns when the process wants to start a child or is busy, or when ctx is done.

@@ -36,7 +36,7 @@ func TestNoChildInheritsTheSlack(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	ended := make(chan error, 1)
-	go func() { ended <- follow(ctx) }()
+	go func() { ended <- Merger{}.Run(ctx) }()
 	for range 2 {
 		awaitSlack(t, idleSlack)
 		var children sync.WaitGroup
@@ -57,6 +57,21 @@ func TestNoChildInheritsTheSlack(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitSlack(t, precise)
+}
+
+func TestDisabledMergerLeavesTimersPrecise(t *testing.T) {
+	need.Privileges(t)
+	for _, disabled := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go func() { _ = Merger{Disabled: disabled}.Run(ctx) }() // the slack shows its result
+			poll.Pause(ctx, 5*loadPeriod)
+			if slack, err := ownSlack(); err != nil || (slack == idleSlack) == disabled {
+				t.Errorf("disabled is %t, and the slack is %s: %v", disabled, slack, err)
+			}
+		})
+	}
 }
 
 func TestOneCollectionIsNoLoad(t *testing.T) {
