@@ -3,45 +3,9 @@ package copies
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
-
-// Preference is the decision of a user between the copy that a command takes by default and the newest.
-type Preference string
-
-// The preferences. Without one, a terminal asks.
-const (
-	PreferNewest Preference = "newest"
-	PreferBackup Preference = "backup"
-	PreferTrash  Preference = "trash"
-)
-
-// Rule is what a command takes by default.
-type Rule struct {
-	// Wants is Backup, Trash, or "" for the newest copy.
-	Wants  Kind
-	Prefer Preference
-	// Of limits the choice to one volume. Without it, the wanted copy says which volume is meant.
-	Of Identity
-	// Snapshot is the set of the wanted backup. Without it, that is the newest one up to Before, if that
-	// is set.
-	Snapshot string
-	Before   time.Time
-	// Entry is the ID of the wanted entry. Without it, that is the last one that went to the trash.
-	Entry string
-	// OrNewest takes the newest copy if the wanted one does not exist or is damaged.
-	OrNewest bool
-
-	// Into is the PersistentVolume that gets the data, or "" if it can have any name. A directory can
-	// only become the volume whose name it has.
-	Into string
-	// KeepsOn is a node on which such a directory is taken in place of a backup.
-	KeepsOn string
-	// Without is a node whose disks count as lost.
-	Without string
-}
 
 // Choice is the result of Choose.
 type Choice struct {
