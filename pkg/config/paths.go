@@ -13,6 +13,8 @@ import (
 type Paths struct {
 	DataDir string // persistent data
 	RunDir  string // sockets and other data that is lost on reboot
+	Temp    string // temporary files of kelp and of the programs that it runs
+	RunTemp string // small temporary files and sockets, such as those of each exec in a container
 
 	Identity       string // which cluster this machine belongs to, and where its data is; outside the data directory
 	IdentityMarker string // identifies the data directory that Identity names
@@ -88,6 +90,8 @@ func (c Config) Paths() Paths {
 	return Paths{
 		DataDir: c.DataDir,
 		RunDir:  run(),
+		Temp:    data("tmp"),
+		RunTemp: run("tmp"),
 
 		Identity:       "/etc/kelp/identity.json",
 		IdentityMarker: data("identity.json"),

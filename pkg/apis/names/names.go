@@ -69,6 +69,7 @@ const (
 	GatewayCertificates = "gateway-certificates" // HTTPS certificates for host names
 	Helm                = "helm"                 // installs the charts of HelmCharts
 	ImageStore          = "image-store"          // stores and serves the images of kelp image import
+	ImageUse            = "image-use"            // records since when imported images are unused
 	Ingress             = "ingress"              // computes what the gateway serves for Ingresses
 	LocalStorage        = "local-storage"
 	Manifests           = "manifests"
@@ -81,6 +82,7 @@ const (
 	Binaries              = "binaries" // unpacks runc, the shim and the CNI plugins
 	Containerd            = "containerd"
 	DefaultServiceAccount = "default-serviceaccount"
+	FileLimits            = "file-limits"        // shortens the files of the runtime that pods can make grow
 	FloatingAddresses     = "floating-addresses" // announces api.virtualAddress and addresses of Services
 	Images                = "images"
 	Kubelet               = "kubelet"
@@ -98,7 +100,10 @@ const (
 // The process itself.
 const (
 	Clock        = "clock"
+	ClockDrift   = "clock-drift"
 	ConfigReload = "config-reload"
+	Disks        = "disks" // watches the file systems that kelp depends on
+	HostChanges  = "host-changes"
 	Memory       = "memory"
 	Timers       = "timers"
 )
