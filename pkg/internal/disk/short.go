@@ -17,6 +17,8 @@ func Short(dir string, need int64) (bool, error) {
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return false, fmt.Errorf("get free inodes of %s: %w", dir, err)
 	}
-	fewInodes := stat.Ffree < stat.Files/100*(EvictionPercent+marginPercent)
-	return fewInodes || space.Check(dir, need) != nil, nil
+	return FewInodes(stat.Ffree, stat.Files) || space.Check(dir, need) != nil, nil
 }
+
+// FewInodes reports whether the reserve of a file system's inodes is in use.
+func FewInodes(free, total uint64) bool { return free < total/100*(EvictionPercent+marginPercent) }

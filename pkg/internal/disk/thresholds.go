@@ -15,6 +15,17 @@ type Threshold struct {
 	Dir      string  `json:"dir"`                // on the file system that the kubelet watches
 	Fraction float64 `json:"fraction,omitempty"` // of the size of the file system
 	Bytes    int64   `json:"bytes,omitempty"`
+	// Device is that of Dir, or 0 if it is not known. With it, a disk that hangs does not keep others
+	// from being measured. SetThresholds sets it.
+	Device uint64 `json:"device,omitempty"`
+}
+
+func (t Threshold) device() uint64 {
+	if t.Device != 0 {
+		return t.Device
+	}
+	_, device, _ := locate(t.Dir) // 0 matches no disk
+	return device
 }
 
 // thresholds belong to the process, as the kubelet does.
@@ -23,6 +34,9 @@ var thresholds atomic.Pointer[[]Threshold]
 // SetThresholds raises the reserve above the kubelet's actual thresholds, each on its own file system.
 // Thresholds below the default do not lower it. After an error, they apply only to this process.
 func SetThresholds(runDir string, all []Threshold) error {
+	for i := range all {
+		all[i].Device = all[i].device()
+	}
 	thresholds.Store(&all)
 	return atomicfile.WriteJSON(filepath.Join(runDir, thresholdsFile), all)
 }
@@ -45,8 +59,7 @@ func highestThreshold(device uint64, total int64) int64 {
 	}
 	var highest int64
 	for _, t := range *all {
-		_, watched, err := locate(t.Dir)
-		if err == nil && watched == device {
+		if t.device() == device {
 			highest = max(highest, t.Bytes, int64(t.Fraction*float64(total)))
 		}
 	}
