@@ -90,7 +90,7 @@ func (c Config) Paths() Paths {
 	return Paths{
 		DataDir: c.DataDir,
 		RunDir:  run(),
-		Temp:    data("tmp"),
+		Temp:    data("agent", "tmp"),
 		RunTemp: run("tmp"),
 
 		Identity:       "/etc/kelp/identity.json",
