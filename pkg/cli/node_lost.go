@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -113,15 +114,24 @@ func (l lostCall) confirm(ctx context.Context, consequence string) error {
 }
 
 func (l lostCall) offerRestore(ctx context.Context) error {
-	plans, err := l.cluster.PlanRescue(ctx, volumes.RescueRequest{Lost: l.node.Name, Node: l.cli.String("node"), Prefer: l.prefer})
+	r := volumes.RescueRequest{Lost: l.node.Name, Node: l.cli.String("node"), Prefer: l.prefer}
+	r.Waiting = progressTo(l.cli.App.ErrWriter)
+	plans, err := l.cluster.PlanRescue(ctx, r)
 	if err != nil {
 		return err
 	}
 	var restorable []volumes.Plan
+	var undecided error
 	for _, p := range plans {
 		switch {
 		case p.Resumes():
 			l.printf("Volume %s is being restored on node %s.", p.Claim, p.Node)
+		case p.AwaitsNode() && l.mayRestore():
+			undecided = errors.Join(undecided, fmt.Errorf("restore %s: %w", p.Claim, p.Err))
+			continue
+		case p.AwaitsNode():
+			l.printf("Volume %s cannot be restored yet: %v", p.Claim, p.Err)
+			continue
 		case p.Taken.Kind == "":
 			l.printWaiting(p)
 			continue
@@ -133,13 +143,13 @@ func (l lostCall) offerRestore(ctx context.Context) error {
 		restorable = append(restorable, p)
 	}
 	if len(restorable) == 0 {
-		return nil
+		return undecided
 	}
 	if err := l.restore(ctx, restorable); !errors.Is(err, errDeclined) {
-		return err
+		return errors.Join(err, undecided)
 	}
 	l.printf("No volume was restored, so their pods wait for the machine. To restore them: kelp node lost --yes %s", l.node.Name)
-	return nil
+	return undecided
 }
 
 // printWaiting says what to do about a volume without a copy.
@@ -150,9 +160,14 @@ func (l lostCall) printWaiting(p volumes.Plan) {
 	l.printf(`→ kelp kubectl patch pv %s -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' && kelp kubectl -n %s delete pvc %s`, p.Volume, namespace, claim)
 }
 
+// mayRestore reports whether the user has allowed the restore of the volumes, or can be asked.
+func (l lostCall) mayRestore() bool {
+	attended := asks(l.cli) || l.cli.Bool("yes")
+	return attended && !l.cli.Bool("no-restore")
+}
+
 func (l lostCall) restore(ctx context.Context, plans []volumes.Plan) error {
-	unattended := !asks(l.cli) && !l.cli.Bool("yes")
-	if unattended || l.cli.Bool("no-restore") {
+	if !l.mayRestore() {
 		return errDeclined
 	}
 	nodes := sets.New[string]()

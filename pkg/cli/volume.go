@@ -114,11 +114,12 @@ Examples:
 			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
 			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, compares the copy
 with its source, and moves the source to the trash. The move continues if you interrupt the command.
+If the node must delete data of other claims from its trash to make room, a terminal asks first.
 
 Examples:
   # Move a volume and its pods to worker-2
   kelp volume move shop/data worker-2`,
-			Flags: flags(), Action: withVolumes(2, 2, moveVolume),
+			Flags: flags(yesFlag()), Action: withVolumes(2, 2, moveVolume),
 		}, {
 			Name: "undelete", Usage: "Bring the data of a volume back from the trash", ArgsUsage: "CLAIM",
 			Description: `Takes the newest data of the claim out of the trash, on the node that has it. A deleted claim is

@@ -31,9 +31,10 @@ func preference(c *cli.Context, other copies.Preference) (copies.Preference, err
 // volumeQuestions returns the questions of a command that recovers volumes. Without a terminal, it has none.
 func volumeQuestions(c *cli.Context, cfg config.Config) volumes.Questions {
 	if !asks(c) {
-		return volumes.Questions{}
+		return volumes.Questions{Waiting: progressTo(c.App.ErrWriter)}
 	}
 	return volumes.Questions{
+		Waiting: progressTo(c.App.ErrWriter),
 		TakeNewest: func(plans []volumes.Plan) (bool, error) {
 			return choose(c, describeNewer(plans, time.Now()), "Take the newer data?")
 		},
@@ -53,7 +54,7 @@ func describeNewer(plans []volumes.Plan, now time.Time) string {
 	return text.String()
 }
 
-// describeLosses says which data the plans replace or delete.
+// describeLosses says which data the plans replace, move or delete, and which nodes they do without.
 func describeLosses(plans []volumes.Plan, cfg config.Config) string {
 	fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", cfg.Volumes.KeepDeleted)
 	if cfg.Volumes.KeepDeleted == 0 {
@@ -63,6 +64,12 @@ func describeLosses(plans []volumes.Plan, cfg config.Config) string {
 	for _, p := range plans {
 		if p.Replaces != "" {
 			lines = append(lines, fmt.Sprintf("This restarts the pods of %s, and replaces its current data on node %s with %s.", p.Claim, p.Replaces, p.Taken), fate)
+		}
+		for _, node := range p.Unasked {
+			lines = append(lines, fmt.Sprintf("For %s: node %s was not asked, and can have newer data than %s.", p.Claim, node.Node, p.Taken))
+		}
+		for _, move := range p.Moves {
+			lines = append(lines, fmt.Sprintf("For %s: %s.", p.Claim, move))
 		}
 		if len(p.Purges) > 0 {
 			lines = append(lines, fmt.Sprintf("For %s: %s.", p.Claim, volumes.DescribePurges(p.Purges)))

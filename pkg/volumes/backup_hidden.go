@@ -2,39 +2,43 @@ package volumes
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
+	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 )
 
-// HiddenParts returns a sentence for each of some claims, or of all, whose backups lack what an image hides.
-// Nodes that do not respond are left out: their backups have failed.
-func (c *Cluster) HiddenParts(ctx context.Context, claims ...string) ([]string, error) {
+// hiddenTimeout is how long a node may take to look at the mounts of its containers.
+const hiddenTimeout = 10 * time.Second
+
+// HiddenParts returns a sentence for each of some claims, or of all, whose backups lack what an image hides,
+// and one for each of their nodes that has not responded.
+func (c *Cluster) HiddenParts(ctx context.Context, claims ...string) (sentences []string, _ error) {
 	all, err := c.Volumes(ctx)
-	byNode := map[string][]int{}
-	for i, v := range all {
+	if err != nil {
+		return nil, err
+	}
+	byNode := map[string][]Volume{}
+	for _, v := range all {
 		if len(claims) == 0 || slices.Contains(claims, v.Name()) {
-			byNode[v.Node()] = append(byNode[v.Node()], i)
+			byNode[v.Node()] = append(byNode[v.Node()], v)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, askNotReadyTimeout)
-	defer cancel()
-	sentences := make([]string, len(all))
-	var asking errgroup.Group
-	asking.SetLimit(32)
-	for node, indexes := range byNode {
-		asking.Go(func() error {
-			r, _ := c.askOnce(ctx, node, job.Job{Kind: job.FindHidden})
-			for _, i := range indexes {
-				if h, found := r.Hidden[all[i].Directory()]; found {
-					sentences[i] = "the backup of " + all[i].Name() + " is not complete: " + h.Cause() + "; " + h.Remedy()
-				}
+	answers := fanout.Ask(ctx, slices.Sorted(maps.Keys(byNode)), hiddenTimeout, func(ctx context.Context, node string) (job.Report, error) {
+		return c.askOnce(ctx, node, job.Job{Kind: job.FindHidden})
+	})
+	for _, a := range answers {
+		if a.Err != nil {
+			sentences = append(sentences, fmt.Sprintf("could not check whether an image hides data from the backups of node %s: %v; kelp volume list checks again", a.Machine, a.Err))
+		}
+		for _, v := range byNode[a.Machine] {
+			if h, found := a.Value.Hidden[v.Directory()]; found {
+				sentences = append(sentences, "the backup of "+v.Name()+" is not complete: "+h.Cause()+"; "+h.Remedy())
 			}
-			return nil
-		})
+		}
 	}
-	_ = asking.Wait() // none fails
-	return slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), err
+	return sentences, nil
 }

@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -25,7 +26,10 @@ func (v Volume) omitted() string {
 }
 
 // hostOf returns the only node that a PersistentVolume names, or a placeholder.
-func hostOf(pv *corev1.PersistentVolume) string {
+func hostOf(pv *corev1.PersistentVolume) string { return cmp.Or(onlyHostOf(pv), "NODE") }
+
+// onlyHostOf is hostOf with "" in place of the placeholder.
+func onlyHostOf(pv *corev1.PersistentVolume) string {
 	var hosts []string
 	if a := pv.Spec.NodeAffinity; a != nil && a.Required != nil {
 		for _, term := range a.Required.NodeSelectorTerms {
@@ -37,7 +41,7 @@ func hostOf(pv *corev1.PersistentVolume) string {
 		}
 	}
 	if len(hosts) != 1 {
-		return "NODE"
+		return ""
 	}
 	return hosts[0]
 }

@@ -51,7 +51,10 @@ func (c *Cluster) Copies(ctx context.Context, claim string) (list []Copy, unaske
 	for _, one := range found.Of(claim) {
 		list = append(list, listed(one))
 	}
-	return list, found.Unasked(claim), err
+	for _, node := range found.Unasked(claim) {
+		unasked = append(unasked, node)
+	}
+	return list, unasked, err
 }
 
 // backupsOf returns the backups of a claim. It needs only the datastore.

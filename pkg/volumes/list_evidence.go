@@ -39,6 +39,9 @@ func evidenceOf(volume string, backups []repository.Stored, op operation.Operati
 		e.LastFull = &full.Backup
 	}
 	succeeded := op.Transfer != nil && op.Error == "" && now.Sub(op.Finished) < operation.KeepFinished
+	if succeeded && op.Transfer.Follows {
+		e.Recovered = op.Transfer.PassedOver
+	}
 	if !succeeded || !op.Transfer.Recovery {
 		return e
 	}

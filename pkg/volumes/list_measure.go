@@ -3,11 +3,12 @@ package volumes
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -23,32 +24,27 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 		}
 	}
 	delete(byNode, "")
-	var mu sync.Mutex
+	var lags errgroup.Group
+	c.measureLags(ctx, list, &lags)
+	answers := fanout.Ask(ctx, slices.Collect(maps.Keys(byNode)), 0, func(ctx context.Context, node string) (job.Report, error) {
+		j := job.Job{Kind: job.Measure}
+		for _, s := range byNode[node] {
+			if volumedir.IsStaticName(s.directory) {
+				j.Static = append(j.Static, s.directory)
+			}
+		}
+		return c.askOnce(ctx, node, j)
+	})
+	_ = lags.Wait() // none fails
 	problems := map[string]string{}
-	var nodes errgroup.Group
-	nodes.SetLimit(32)
-	c.measureLags(ctx, list, &nodes)
-	for node, volumes := range byNode {
-		nodes.Go(func() error {
-			j := job.Job{Kind: job.Measure}
-			for _, s := range volumes {
-				if volumedir.IsStaticName(s.directory) {
-					j.Static = append(j.Static, s.directory)
-				}
-			}
-			r, err := c.askOnce(ctx, node, j)
-			for _, s := range volumes {
-				s.measured(r, err)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if r.Restic != "" {
-				problems[node] = job.Reason(r.Restic)
-			}
-			return nil
-		})
+	for _, a := range answers {
+		for _, s := range byNode[a.Machine] {
+			s.measured(a.Value, a.Err)
+		}
+		if a.Value.Restic != "" {
+			problems[a.Machine] = job.Reason(a.Value.Restic)
+		}
 	}
-	_ = nodes.Wait() // none fails
 	c.addNewestCopies(ctx, list)
 	return problems
 }
@@ -84,10 +80,10 @@ func (c *Cluster) addNewestCopies(ctx context.Context, list []Status) {
 		if !exists || !needsCopy(s) {
 			continue
 		}
-		choice, err := copies.Choose(found.Of(s.Claim), copies.Rule{Of: v.Identity(), Into: v.PV.Name})
-		if err == nil {
+		choice, _ := found.Choose(s.Claim, copies.Rule{Of: v.Identity(), Into: v.PV.Name}) // The fields say what is missing.
+		if choice.Taken.Kind != "" {
 			list[i].Newest = &choice.Taken
 		}
-		list[i].Searched = len(found.unaskedBesides(v)) == 0
+		list[i].Searched = !slices.ContainsFunc(choice.Unasked, func(u copies.Unasked) bool { return u.Node != v.Node() })
 	}
 }

@@ -2,15 +2,16 @@ package volumes
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Plan is how a claim gets data back.
@@ -24,9 +25,11 @@ type Plan struct {
 	Node string
 	// Replaces is the node on which the current data of the claim goes to the trash, or "".
 	Replaces string
-	// Purges are the entries of other claims that the node deletes to make room.
+	// Purges are the entries of other claims that Node deletes to make room, also for the moves.
 	Purges []Deleted
-	Err    error
+	// Moves follow the transfer. They bring a copy from the node that has it to Node, or other claims of its pods.
+	Moves []PlannedMove
+	Err   error
 
 	transfer operation.Transfer
 	running  operation.Operation // that an interrupted command has left
@@ -36,12 +39,53 @@ type Plan struct {
 type Questions struct {
 	// TakeNewest is called with the plans that pass over a newer copy, and reports whether to take those.
 	TakeNewest func([]Plan) (bool, error)
-	// Confirm is called with the plans that replace or delete data, and can refuse.
+	// Confirm is called with the plans that replace, move or delete data, or that do without the answer of
+	// a node. It can refuse.
 	Confirm func([]Plan) error
+	// Waiting is told for which node the command waits.
+	Waiting progress.Func
+}
+
+// planner makes the plans of a command from a fresh view of the cluster.
+type planner func(copies.Preference) ([]Plan, error)
+
+// patiently returns a planner that tries again while a plan awaits a node. It gives the node as much time as
+// a job would, which covers a restart of kelp there. Afterwards, the plan keeps its error.
+func (c *Cluster) patiently(ctx context.Context, waiting progress.Func, plan planner) planner {
+	return func(prefer copies.Preference) ([]Plan, error) {
+		deadline := time.Now().Add(c.Jobs.Patience)
+		for attempt := 0; ; attempt++ {
+			plans, err := plan(prefer)
+			i := slices.IndexFunc(plans, Plan.AwaitsNode)
+			if err != nil || i < 0 || time.Now().After(deadline) {
+				return plans, err
+			}
+			if attempt == 0 {
+				waiting.Stepf("waiting for a node that has had the volume of %s", plans[i].Claim)
+			}
+			poll.Pause(ctx, c.Jobs.Pause)
+		}
+	}
+}
+
+// AwaitsNode reports whether the plan has failed because a node that can have the newest data is silent.
+func (p Plan) AwaitsNode() bool { return errors.Is(p.Err, copies.ErrAwaitsNode) }
+
+// setChoice records the result of a choice. One that awaits a node takes nothing, but offers what is at hand.
+func (p *Plan) setChoice(choice copies.Choice, err error) {
+	p.Err = err
+	switch {
+	case err == nil:
+		p.Choice = choice
+	case choice.Taken.Kind != "" && choice.ForCopy:
+		p.Err = fmt.Errorf("%w; without that node, the claim has %s --to NEW-CLAIM", err, choice.Taken.Offer())
+	case choice.Taken.Kind != "":
+		p.Err = fmt.Errorf("%w; without that node, the claim has %s", err, choice.Taken.Offer())
+	}
 }
 
 // decide returns the plans for a preference. Without one, the user can choose the newest copies.
-func (q Questions) decide(prefer copies.Preference, plan func(copies.Preference) ([]Plan, error)) ([]Plan, error) {
+func (q Questions) decide(prefer copies.Preference, plan planner) ([]Plan, error) {
 	plans, err := plan(prefer)
 	older := slices.DeleteFunc(slices.Clone(plans), func(p Plan) bool { return p.Newer == nil })
 	if err != nil || prefer != "" || len(older) == 0 || q.TakeNewest == nil {
@@ -56,8 +100,9 @@ func (q Questions) decide(prefer copies.Preference, plan func(copies.Preference)
 
 func (q Questions) confirm(plans []Plan) error {
 	harmless := func(p Plan) bool {
-		keepsAll := p.Replaces == "" && len(p.Purges) == 0
-		return keepsAll || p.Err != nil
+		keepsAll := p.Replaces == "" && len(p.Purges) == 0 && len(p.Moves) == 0
+		knowsAll := len(p.Unasked) == 0 || p.ForCopy || p.Taken.State == copies.InUse
+		return keepsAll && knowsAll || p.Err != nil
 	}
 	plans = slices.DeleteFunc(slices.Clone(plans), harmless)
 	if len(plans) == 0 || q.Confirm == nil {
@@ -69,9 +114,12 @@ func (q Questions) confirm(plans []Plan) error {
 // Resumes reports whether the plan only waits for a transfer that an earlier command has begun.
 func (p Plan) Resumes() bool { return p.running.ID != "" }
 
+// begins reports whether the plan submits a transfer.
+func (p Plan) begins() bool { return p.Err == nil && !p.Resumes() && p.Taken.State != copies.InUse }
+
 // resume returns the plan that waits for an operation.
 func resume(op operation.Operation) Plan {
-	return Plan{Claim: op.Transfer.Claim, Node: op.Transfer.Target, transfer: *op.Transfer, running: op}
+	return Plan{Claim: op.Transfer.Claim, Node: destinationOf(*op.Transfer), transfer: *op.Transfer, running: op}
 }
 
 // take completes the plan with a transfer that has the target for a backup.
@@ -85,75 +133,4 @@ func (p *Plan) take(t operation.Transfer) {
 	if !t.Lost {
 		p.Replaces = t.Source
 	}
-}
-
-// DescribePurges says what nodes delete to make room, or returns "".
-func DescribePurges(entries []Deleted) string {
-	var names []string
-	for _, d := range entries {
-		names = append(names, job.Reason(fmt.Sprintf("%s of %s (%s at %s)", d.ID, d.Claim, d.Reason, d.Deleted.UTC().Format(time.RFC3339))))
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("to make room, node %s deletes for good from its trash: %s", entries[0].Node, strings.Join(names, ", "))
-}
-
-// makeRoom names the entries that must leave the trash for the backups of the plans, or fails the plans
-// that do not fit. It never names one of a claim for which spares is true.
-func (f Found) makeRoom(plans []Plan, spares func(claim string) bool) {
-	rooms := map[string]*copies.Room{}
-	for i := range plans {
-		p := &plans[i]
-		target := p.transfer.Target
-		if p.Err != nil || p.Taken.Kind != copies.Backup || volumedir.IsStaticName(p.transfer.Directory) {
-			continue
-		}
-		if rooms[target] == nil {
-			rooms[target] = copies.RoomOn(target, f.facts.Nodes[target], spares)
-		}
-		p.Err = f.checkSpares(*p)
-		if p.Err != nil {
-			continue
-		}
-		purges, err := rooms[target].Reserve(p.Taken.Backup.Used)
-		p.Purges = purges
-		p.Err = p.explainFull(err)
-	}
-	for i := range plans {
-		if room := rooms[plans[i].transfer.Target]; room != nil && !plans[i].Resumes() {
-			plans[i].transfer.Room = orderOf(room)
-		}
-	}
-}
-
-func orderOf(room *copies.Room) job.Room {
-	order := job.Room{Bytes: room.Need}
-	for _, d := range room.Purges {
-		order.IDs = append(order.IDs, d.ID)
-	}
-	return order
-}
-
-// checkSpares returns an error if a node of format 4 has the newest data in its trash. It would delete that
-// to make room.
-func (f Found) checkSpares(p Plan) error {
-	target := p.transfer.Target
-	isOld := f.facts.Nodes[target].Disk == nil
-	if isOld && p.Newer != nil && p.Newer.Kind == copies.Trash && p.Newer.Node == target {
-		return fmt.Errorf("the version of kelp on node %s can delete newer data to make room: upgrade it, or take %s", target, p.Newer.Offer())
-	}
-	return nil
-}
-
-// explainFull adds the ways out to the error for a backup that does not fit.
-func (p Plan) explainFull(full error) error {
-	if full == nil {
-		return nil
-	}
-	text := "kelp deletes no copy of a claim that it recovers"
-	if p.Newer != nil && p.Newer.Kind != copies.Backup {
-		text += "; --prefer newest needs no space, and takes " + p.Newer.String()
-	}
-	return fmt.Errorf("%w; %s; kelp volume list --deleted shows the trash, from which kelp volume undelete takes an entry, and kelp volume purge --id deletes one", full, text)
 }

@@ -3,36 +3,17 @@ package volumes
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"maps"
-	"net/http"
-	"net/url"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
-	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
-)
-
-// askTimeout is how long a node may take to list its trash and its directories. One that is not ready
-// gets less, because it is usually off.
-const (
-	askTimeout         = 3 * job.MeasureTrashTimeout
-	askNotReadyTimeout = 3 * time.Second
 )
 
 // Search describes a search for copies.
@@ -58,8 +39,18 @@ type Found struct {
 // Of returns the copies of a claim, the newest first.
 func (f Found) Of(claim string) []copies.Copy { return f.byClaim[claim] }
 
-// Unasked returns an error for each node that can have a copy of a claim, and has not responded.
-func (f Found) Unasked(claim string) []error { return f.facts.Unasked(claim, f.Of(claim)) }
+// Unasked returns the nodes that can have a copy of a claim, and have not responded.
+func (f Found) Unasked(claim string) []copies.Unasked { return f.facts.Unasked(claim, f.Of(claim)) }
+
+// Choose applies a rule to the copies of a claim, as [copies.Facts.Choose] does.
+func (f Found) Choose(claim string, rule copies.Rule) (copies.Choice, error) {
+	return f.ChooseAmong(claim, f.Of(claim), rule)
+}
+
+// ChooseAmong is Choose for a caller that has removed or added copies.
+func (f Found) ChooseAmong(claim string, list []copies.Copy, rule copies.Rule) (copies.Choice, error) {
+	return f.facts.Choose(claim, list, rule)
+}
 
 // volumes returns the bound volumes that kelp can back up.
 func (f Found) volumes() []Volume {
@@ -125,123 +116,6 @@ func (c *Cluster) goneServers(ctx context.Context, all map[string]repository.Rec
 		gone[r.Location.Server] = left
 	}
 	return gone, nil
-}
-
-// askNodes adds what the nodes have to the result of findBackups.
-func (c *Cluster) askNodes(ctx context.Context, f Found, s Search) (Found, error) {
-	nodes, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return Found{}, fmt.Errorf("list nodes: %w", err)
-	}
-	members, err := registry.List(ctx, c.Documents)
-	if err != nil {
-		return Found{}, err
-	}
-	f.facts.Servers = map[string]bool{}
-	for _, m := range members {
-		f.facts.Servers[m.Name] = m.Role == registry.Server
-	}
-	answers := make([]copies.Node, len(nodes.Items))
-	var asking errgroup.Group
-	asking.SetLimit(32)
-	for i := range nodes.Items {
-		if !slices.Contains(s.Lost, nodes.Items[i].Name) {
-			asking.Go(func() error {
-				answers[i] = c.ask(ctx, &nodes.Items[i], f.facts, s)
-				return nil
-			})
-		}
-	}
-	_ = asking.Wait() // none fails
-	f.facts.Nodes = map[string]copies.Node{}
-	for i, n := range nodes.Items {
-		f.facts.Nodes[n.Name] = answers[i]
-	}
-	f.operations, err = c.Operations.List(ctx) // after the trash, from which they take entries
-	if err != nil {
-		return Found{}, err
-	}
-	f.facts.Homes = homesIn(f.operations, s.Homes)
-	pairs, err := c.Standbys.List(ctx)
-	if err != nil {
-		return Found{}, err
-	}
-	for _, p := range pairs {
-		f.facts.Homes[p.Claim] = append(slices.Clone(f.facts.Homes[p.Claim]), p.Standby)
-	}
-	f.facts.Now = time.Now()
-	f.byClaim = copies.List(f.facts)
-	return f, ctx.Err()
-}
-
-// homesIn adds the nodes of each claim's last transfer to the known ones. A move of format 4 has left no
-// other record.
-func homesIn(operations map[string]operation.Operation, known map[string][]string) map[string][]string {
-	homes := map[string][]string{}
-	maps.Copy(homes, known)
-	for _, op := range operations {
-		if t := op.Transfer; t != nil && op.Error == "" {
-			homes[t.Claim] = append(slices.Clone(homes[t.Claim]), t.Source, t.Target)
-		}
-	}
-	return homes
-}
-
-// ask returns the trash and the directories of a node.
-func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts, s Search) copies.Node {
-	timeout := cmp.Or(s.Timeout, askTimeout)
-	switch {
-	case nodefacts.Ready(node):
-	case machines.IsLost(node):
-		return copies.Node{Err: errors.New("it is declared lost")}
-	default:
-		timeout = min(timeout, askNotReadyTimeout)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	trash, err := c.askOnce(ctx, node.Name, job.Job{Kind: job.ListTrash, Claim: s.Claim})
-	if err != nil {
-		return copies.Node{Err: err}
-	}
-	inventory, err := c.inventoryOf(ctx, node.Name)
-	if err != nil {
-		return copies.Node{Err: err}
-	}
-	answer := copies.Node{Trash: entriesOf(node.Name, trash.Trash), Standbys: entriesOf(node.Name, trash.StandbyCopies), Volumes: inventory.Volumes, Disk: trash.Disk}
-	var strays []string
-	for _, v := range inventory.Volumes {
-		name := filepath.Base(v.Path)
-		if v.State == volumedir.Present && facts.IsStray(node.Name, name) && len(strays) < maxStrays {
-			strays = append(strays, name)
-		}
-	}
-	if len(strays) > 0 {
-		dated, _ := c.askOnce(ctx, node.Name, job.Job{Kind: job.Date, IDs: strays}) // without a time, they are still named
-		answer.Strays = dated.Trees
-	}
-	return answer
-}
-
-// maxStrays is how many directories one job dates. Their names travel in its URL.
-const maxStrays = 100
-
-// askOnce runs a job without waiting for a node that does not respond.
-func (c *Cluster) askOnce(ctx context.Context, node string, j job.Job) (job.Report, error) {
-	hasty := c.Jobs
-	hasty.Patience = 0
-	return hasty.Run(ctx, node, j, nil)
-}
-
-// inventoryOf returns the volumes that a node has on its disk.
-func (c *Cluster) inventoryOf(ctx context.Context, node string) (found volumedir.Inventory, err error) {
-	text, err := c.Jobs.Send(ctx, http.MethodGet, volumedir.ServerPath+url.PathEscape(node)+"/")
-	if err != nil {
-		return found, fmt.Errorf("list volumes: %w", err)
-	}
-	if err := json.Unmarshal([]byte(text), &found); err != nil {
-		return found, fmt.Errorf("decode volumes: %w", err)
-	}
-	return found, nil
 }
 
 // GoneWithServer reports whether a location is a directory of a server that has left the cluster.

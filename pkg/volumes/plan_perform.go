@@ -63,13 +63,16 @@ func (p Plan) announce(show progress.Func) {
 	if len(others) > 0 && p.Taken.State != copies.InUse {
 		show.Stepf("taking %s, instead of %s", p.Taken, strings.Join(others, ", and of "))
 	}
+	for _, m := range p.Moves {
+		show.Step(m.String())
+	}
 	if len(p.Purges) > 0 {
 		show.Step(DescribePurges(p.Purges))
 	}
 }
 
 func (c *Cluster) start(ctx context.Context, p *Plan) {
-	if p.Err != nil || p.Resumes() || p.Taken.State == copies.InUse {
+	if !p.begins() {
 		return
 	}
 	if p.transfer.Lost {
@@ -101,8 +104,7 @@ func (c *Cluster) checkStillLost(ctx context.Context, planned operation.Transfer
 	return nil
 }
 
-// finish waits for the transfer of a plan. A copy on a node is taken there, so it moves that if the plan
-// has another node.
+// finish waits for the transfer of a plan, and for the moves that follow it.
 func (c *Cluster) finish(ctx context.Context, p Plan, show progress.Func) Result {
 	switch {
 	case p.Err != nil:
@@ -114,18 +116,10 @@ func (c *Cluster) finish(ctx context.Context, p Plan, show progress.Func) Result
 	if result.Err != nil && p.Newer != nil && ctx.Err() == nil {
 		result.Err = fmt.Errorf("%w; the claim also has %s", result.Err, p.Newer.Offer())
 	}
-	if result.Err != nil || result.Node == p.Node {
+	if result.Err != nil {
 		return result
 	}
-	moved := c.Move(ctx, p.Claim, p.Node, show)
-	note := moved.Note
-	if moved.Err != nil {
-		note = fmt.Sprintf("the volume is not on node %s yet: %v; to try again: kelp volume move %s %[1]s", p.Node, moved.Err, p.Claim)
-	} else {
-		result.Node = moved.Node
-	}
-	result.Note = strings.Trim(result.Note+"; "+note, "; ")
-	return result
+	return c.moveAfter(ctx, p.running, result, show)
 }
 
 // begin submits a transfer. If the same one runs already, it returns that. A user's restore or

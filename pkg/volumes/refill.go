@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
@@ -31,6 +32,8 @@ type DeletedVolume struct {
 type RefillRequest struct {
 	Namespace string
 	Volumes   []DeletedVolume
+	// Workloads are the objects of the snapshot that are pods or create them.
+	Workloads []runtime.Object
 	// Snapshot is the name of the set whose backups are taken by default, or "".
 	Snapshot string
 	Prefer   copies.Preference
@@ -57,7 +60,7 @@ func (c *Cluster) PlanRefills(ctx context.Context, r RefillRequest) (Refills, er
 	}
 	var found Found
 	inNamespace := func(claim string) bool { return strings.HasPrefix(claim, r.Namespace+"/") }
-	plans, err := r.decide(r.Prefer, func(prefer copies.Preference) (plans []Plan, err error) {
+	plans, err := r.decide(r.Prefer, c.patiently(ctx, r.Waiting, func(prefer copies.Preference) (plans []Plan, err error) {
 		found, err = c.FindCopies(ctx, search)
 		if err != nil {
 			return nil, err
@@ -65,9 +68,12 @@ func (c *Cluster) PlanRefills(ctx context.Context, r RefillRequest) (Refills, er
 		for _, v := range r.Volumes {
 			plans = append(plans, c.planRefill(ctx, found, v, copies.Rule{Snapshot: r.Snapshot, Prefer: prefer}))
 		}
-		found.makeRoom(plans, inNamespace)
-		return plans, nil
-	})
+		err = c.arrange(ctx, found, plans, layout{spares: inNamespace, saved: r.Workloads})
+		for i := range plans {
+			plans[i].keepUnseenDirectory()
+		}
+		return plans, err
+	}))
 	if err != nil {
 		return Refills{}, err
 	}
@@ -98,25 +104,31 @@ func (c *Cluster) planRefill(ctx context.Context, found Found, v DeletedVolume, 
 	if rule.Snapshot != "" {
 		rule.Wants = copies.Backup
 	}
-	choice, err := copies.Choose(found.Of(v.Claim), rule)
+	choice, err := found.Choose(v.Claim, rule)
+	if err != nil && !errors.Is(err, copies.ErrAwaitsNode) {
+		err = fmt.Errorf("%w: %w", ErrNoData, err)
+	}
+	p.setChoice(choice, err)
 	if err != nil {
-		p.Err = errors.Join(append([]error{fmt.Errorf("%w: %w", ErrNoData, err)}, found.Unasked(v.Claim)...)...)
+		p.Unasked = choice.Unasked
 		return p
 	}
-	p.Choice = choice
 	if v.PV == nil {
 		t.Shape = found.shapeFor(choice.Taken)
 	}
 	if choice.Taken.Kind == copies.Backup {
 		t.Target, p.Err = c.place(ctx, "", t.Shape.Node, found.volumes())
 	}
-	t.AddNote(unaskedNote(found.Unasked(v.Claim)))
 	p.take(t)
-	// A directory that the choice has not seen, as on a disk that is mounted late, must stay.
-	p.transfer.IfMissing = !slices.ContainsFunc(choice.PassedOver, func(other copies.Copy) bool {
-		return other.Kind == copies.Directory && other.Volume == v.Name && other.Node == p.transfer.Target
-	})
 	return p
+}
+
+// keepUnseenDirectory keeps a directory on the target that the choice has not seen, as on a disk that is
+// mounted late.
+func (p *Plan) keepUnseenDirectory() {
+	p.transfer.IfMissing = !slices.ContainsFunc(p.PassedOver, func(other copies.Copy) bool {
+		return other.Kind == copies.Directory && other.Volume == p.transfer.Volume && other.Node == p.transfer.Target
+	})
 }
 
 // unclaimed returns the newest copy on a node of each wanted claim that has no volume.
@@ -135,6 +147,9 @@ func (f Found) unclaimed(wanted func(claim string) bool) (list []copies.Copy) {
 // Notes returns what the user must know before a plan runs.
 func (p Plan) Notes() []string {
 	notes := slices.Clone(p.transfer.PassedOver)
+	for _, m := range p.Moves {
+		notes = append(notes, m.String())
+	}
 	for _, text := range []string{p.transfer.Note, DescribePurges(p.Purges)} {
 		if text != "" {
 			notes = append(notes, text)

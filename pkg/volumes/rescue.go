@@ -46,7 +46,10 @@ func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Se
 		if !down(v.Node()) {
 			rule.Wants = copies.Backup
 		}
-		choice, err := copies.Choose(found.Of(v.Name()), rule)
+		choice, err := found.Choose(v.Name(), rule)
+		if choice.Taken.Kind != "" {
+			err = nil // It gets at least this copy, whatever a silent node has.
+		}
 		byNode[v.Node()] = append(byNode[v.Node()], Rescue{Volume: v, Copy: choice.Taken, Err: err, Pair: pairOf(pairs, v)})
 	}
 	return byNode, nil
@@ -69,10 +72,10 @@ type RescueRequest struct {
 
 // PlanRescue returns a plan for each volume of the lost nodes. One without a copy has an error.
 func (c *Cluster) PlanRescue(ctx context.Context, r RescueRequest) ([]Plan, error) {
-	return r.decide(r.Prefer, func(prefer copies.Preference) ([]Plan, error) {
+	return r.decide(r.Prefer, c.patiently(ctx, r.Waiting, func(prefer copies.Preference) ([]Plan, error) {
 		r.Prefer = prefer
 		return c.planRescue(ctx, r)
-	})
+	}))
 }
 
 func (c *Cluster) planRescue(ctx context.Context, r RescueRequest) ([]Plan, error) {
@@ -94,9 +97,17 @@ func (c *Cluster) planRescue(ctx context.Context, r RescueRequest) ([]Plan, erro
 			plans = append(plans, c.planNode(ctx, found, byNode[node], r)...)
 		}
 	}
-	found.makeRoom(plans, func(claim string) bool {
+	spares := func(claim string) bool {
 		return slices.ContainsFunc(plans, func(p Plan) bool { return p.Claim == claim })
-	})
+	}
+	if err := c.arrange(ctx, found, plans, layout{named: r.Node, spares: spares}); err != nil {
+		return nil, err
+	}
+	for i, p := range plans {
+		if p.begins() {
+			plans[i].transfer.AddNote(c.ephemeralNote(ctx, p.Node))
+		}
+	}
 	return plans, nil
 }
 
@@ -117,7 +128,7 @@ func (c *Cluster) planNode(ctx context.Context, found Found, list []Volume, r Re
 			rule.Wants = copies.Backup
 		}
 		plans[i] = Plan{Claim: v.Name(), Volume: v.PV.Name}
-		plans[i].Choice, plans[i].Err = copies.Choose(found.Of(v.Name()), rule)
+		plans[i].setChoice(found.Choose(v.Name(), rule))
 	}
 	target, noTarget := c.place(ctx, cmp.Or(r.Node, c.likelyTarget(ctx, found, lost, plans)), lost, found.volumes())
 	for i, v := range list {
@@ -128,22 +139,13 @@ func (c *Cluster) planNode(ctx context.Context, found Found, list []Volume, r Re
 		t, err := c.requestedTransferOf(ctx, v)
 		p.Err = cmp.Or(noTarget, err)
 		p.Node = target
-		if p.Taken.Kind == copies.Standby && r.Node == "" { // its pods have no other claim
+		if p.Taken.Kind == copies.Standby && r.Node == "" { // arrange corrects this if its pods have other claims
 			p.Node = p.Taken.Node
 		}
 		t.Target = target
-		t.AddNote(c.ephemeralNote(ctx, target))
-		t.AddNote(unaskedNote(found.unaskedBesides(v)))
 		p.take(t)
 	}
 	return plans
-}
-
-// unaskedBesides is Unasked without the node of the volume itself.
-func (f Found) unaskedBesides(v Volume) []error {
-	f.facts.Nodes = maps.Clone(f.facts.Nodes)
-	delete(f.facts.Nodes, v.Node())
-	return f.Unasked(v.Name())
 }
 
 // likelyTarget returns the node that an interrupted command has chosen, else one that has a chosen copy
@@ -152,7 +154,7 @@ func (c *Cluster) likelyTarget(ctx context.Context, found Found, lost string, pl
 	var candidates []string
 	for _, name := range slices.Sorted(maps.Keys(found.operations)) {
 		if op := found.operations[name]; isRescue(op, lost) && op.Error == "" {
-			candidates = append(candidates, op.Transfer.Target)
+			candidates = append(candidates, destinationOf(*op.Transfer))
 		}
 	}
 	for _, p := range plans {

@@ -54,15 +54,15 @@ type claimRequest struct {
 func (r claimRequest) receiver() string { return cmp.Or(r.to, r.claim) }
 
 func (c *Cluster) recoverClaim(ctx context.Context, r claimRequest, show progress.Func) Result {
-	plans, err := r.decide(r.rule.Prefer, func(prefer copies.Preference) ([]Plan, error) {
+	plans, err := r.decide(r.rule.Prefer, c.patiently(ctx, r.Waiting, func(prefer copies.Preference) ([]Plan, error) {
 		found, err := c.FindCopies(ctx, Search{})
 		if err != nil {
 			return nil, err
 		}
 		plans := []Plan{c.planClaim(ctx, found, r, prefer)}
-		found.makeRoom(plans, func(claim string) bool { return claim == r.claim || claim == r.to })
-		return plans, nil
-	})
+		spares := func(claim string) bool { return claim == r.claim || claim == r.to }
+		return plans, c.arrange(ctx, found, plans, layout{named: r.node, spares: spares})
+	}))
 	if err == nil {
 		err = r.confirm(plans)
 	}
@@ -78,7 +78,7 @@ func (c *Cluster) planClaim(ctx context.Context, found Found, r claimRequest, pr
 		return resume(op)
 	}
 	p := Plan{Claim: r.receiver(), Node: r.node}
-	p.Choice, p.Err = c.chooseFor(ctx, found, r, prefer)
+	p.setChoice(c.chooseFor(ctx, found, r, prefer))
 	if p.Err != nil || p.Taken.State == copies.InUse {
 		return p
 	}
@@ -93,7 +93,6 @@ func (c *Cluster) planClaim(ctx context.Context, found Found, r claimRequest, pr
 	if v, exists := found.volumeOf(r.receiver()); exists && !p.Taken.IsOf(v.Identity()) {
 		t.AddNote("the data is of another volume that a claim with this name has had")
 	}
-	t.AddNote(unaskedNote(found.Unasked(r.claim)))
 	p.take(t)
 	return p
 }
@@ -119,7 +118,7 @@ func (c *Cluster) chooseFor(ctx context.Context, found Found, r claimRequest, pr
 		all = slices.Concat(all, found.Of("")) // a damaged description has no claim
 	}
 	if r.receiver() != r.claim {
-		return chooseForCopy(all, rule)
+		return found.chooseForCopy(r.claim, all, rule)
 	}
 	if v, exists := found.volumeOf(r.claim); exists {
 		lost, err := c.GoneOrLost(ctx, v.Node())
@@ -134,32 +133,22 @@ func (c *Cluster) chooseFor(ctx context.Context, found Found, r claimRequest, pr
 		namesNothing := rule.Snapshot == "" && rule.Wants == copies.Backup
 		if namesNothing && (newestByDefault || rule.Prefer == copies.PreferNewest) {
 			own := copies.Rule{Of: v.Identity(), Into: rule.Into, Without: rule.Without}
-			if choice, err := copies.Choose(all, own); err == nil || !newestByDefault {
+			choice, err := found.ChooseAmong(r.claim, all, own)
+			if err == nil || !newestByDefault || errors.Is(err, copies.ErrAwaitsNode) {
 				return choice, err
 			}
 		}
 	}
 	rule.Prefer = prefer
-	choice, err := copies.Choose(all, rule)
-	if err != nil {
-		return choice, errors.Join(append([]error{err}, found.Unasked(r.claim)...)...)
-	}
-	return choice, nil
+	return found.ChooseAmong(r.claim, all, rule)
 }
 
 // chooseForCopy is chooseFor if another claim gets the data. The original stays, so there is nothing to ask.
-func chooseForCopy(all []copies.Copy, rule copies.Rule) (copies.Choice, error) {
+func (f Found) chooseForCopy(claim string, all []copies.Copy, rule copies.Rule) (copies.Choice, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool { return c.Kind == copies.Directory && c.State != copies.Released })
 	all = slices.DeleteFunc(all, func(c copies.Copy) bool { return c.Kind == copies.Standby && c.Entry.ID != rule.Entry }) // the original would lose it
-	choice, err := copies.Choose(all, rule)
+	choice, err := f.ChooseAmong(claim, all, rule)
 	choice.Newer = nil
 	choice.ForCopy = true
 	return choice, err
-}
-
-func unaskedNote(unasked []error) string {
-	if len(unasked) == 0 {
-		return ""
-	}
-	return "a node that was not asked can have newer data: " + unasked[0].Error()
 }

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -55,30 +55,21 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 	if err != nil {
 		return Trash{}, fmt.Errorf("list nodes: %w", err)
 	}
-	var mu sync.Mutex
+	answers := fanout.Ask(ctx, nodes.Items, askTimeout, func(ctx context.Context, n corev1.Node) (job.Report, error) {
+		return c.askOnce(ctx, n.Name, job.Job{Kind: job.ListTrash})
+	})
 	var trash Trash
-	var asking errgroup.Group
-	asking.SetLimit(32)
-	for _, node := range nodes.Items {
-		asking.Go(func() error {
-			limited, cancel := context.WithTimeout(ctx, askTimeout)
-			defer cancel()
-			r, err := c.askOnce(limited, node.Name, job.Job{Kind: job.ListTrash})
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", node.Name, err))
+	for _, a := range answers {
+		if a.Err != nil {
+			trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", a.Machine.Name, a.Err))
+		}
+		for _, d := range entriesOf(a.Machine.Name, a.Value.Trash) {
+			if d.Expendable() {
+				d.Expires = d.Deleted.Add(keep)
 			}
-			for _, d := range entriesOf(node.Name, r.Trash) {
-				if d.Expendable() {
-					d.Expires = d.Deleted.Add(keep)
-				}
-				trash.Entries = append(trash.Entries, d)
-			}
-			return nil
-		})
+			trash.Entries = append(trash.Entries, d)
+		}
 	}
-	_ = asking.Wait() // none fails
 	slices.SortFunc(trash.Entries, func(a, b Deleted) int { return cmp.Or(a.Deleted.Compare(b.Deleted), cmp.Compare(a.ID, b.ID)) })
 	return trash, ctx.Err()
 }

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -128,6 +129,7 @@ func (r *run) planVolumes(ctx context.Context) error {
 			r.setVolume(it, v)
 		}
 	}
+	request.Workloads = r.savedWorkloads()
 	refills, err := r.Volumes.PlanRefills(ctx, request)
 	if err != nil {
 		return fmt.Errorf("find data of volumes: %w", err)
@@ -137,6 +139,10 @@ func (r *run) planVolumes(ctx context.Context) error {
 		neverBound := field[string](waiting[i].saved(), "spec", "volumeName") == "" && errors.Is(plan.Err, volumes.ErrNoData)
 		if !neverBound {
 			r.setVolume(waiting[i], &volume{action: decideDeleted(former.PV, plan.Err), name: former.Name, PV: former.PV, plan: plan, Err: plan.Err})
+			continue
+		}
+		for _, node := range plan.Unasked {
+			waiting[i].note("it had no volume in the snapshot, and gets a new one, but %v", node)
 		}
 	}
 	r.noteUnclaimed(refills.Unclaimed)
@@ -171,4 +177,20 @@ func (x index) savedVolume(name string) *corev1.PersistentVolume {
 		return &corev1.PersistentVolume{}
 	}
 	return &pv
+}
+
+// savedWorkloads returns the pods and the workloads that the snapshot has in the namespace. Pods with an owner
+// count, because an operator creates them again.
+func (r *run) savedWorkloads() (list []runtime.Object) {
+	for _, it := range r.byRef {
+		if it.Namespace != r.Namespace || !it.is("pods", "deployments", "statefulsets", "cronjobs") {
+			continue
+		}
+		typed, err := scheme.Scheme.ConvertToVersion(it.Unstructured, it.GroupVersionKind().GroupVersion())
+		if err != nil {
+			continue // The API server rejects it, too.
+		}
+		list = append(list, typed)
+	}
+	return list
 }

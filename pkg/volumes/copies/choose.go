@@ -14,6 +14,8 @@ type Choice struct {
 	Newer *Copy
 	// PassedOver are the copies that can have writes which Taken lacks, the newest first.
 	PassedOver []Copy
+	// Unasked are the nodes that can have more copies, and have not responded. [Facts.Choose] sets it.
+	Unasked []Unasked
 	// ForCopy is set if another claim gets the data. The notes then offer no command that changes the original.
 	ForCopy bool
 }
@@ -38,7 +40,8 @@ type noCopy struct{ error }
 // Is matches ErrNoCopy.
 func (noCopy) Is(target error) bool { return target == ErrNoCopy }
 
-// Choose returns which of the copies of a claim a recovery takes. They are the result of List.
+// Choose returns which of the copies of a claim a recovery takes. They are the result of List. It
+// knows nothing of silent nodes, so a caller that acts on the choice must use [Facts.Choose].
 func Choose(all []Copy, r Rule) (Choice, error) {
 	all = r.withoutRedundant(r.visible(all))
 	wanted, err := r.wanted(all)

@@ -28,6 +28,10 @@ type Facts struct {
 	Servers map[string]bool
 	// Homes has further nodes that have had a volume of each claim, from a snapshot or an operation.
 	Homes map[string][]string
+	// Lost are the nodes that are evicted or out of service. Fenced has the nodes from which a standby copy has
+	// taken over each claim. No choice waits for either.
+	Lost   map[string]bool
+	Fenced map[string][]string
 }
 
 // Node is the response of a node.

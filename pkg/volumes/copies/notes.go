@@ -3,14 +3,27 @@ package copies
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // maxNotes keeps a message short. kelp volume list shows all copies.
 const maxNotes = 8
 
-// Notes returns a sentence for each copy that the choice passes over, with the command that gets it.
-func (c Choice) Notes() (notes []string) {
+// Notes returns a sentence for each copy that the choice passes over, with the command that gets it, and
+// for each node that was not asked.
+func (c Choice) Notes() []string {
+	notes := c.notesOfCopies()
+	for _, u := range c.Unasked[:min(len(c.Unasked), maxNotes)] {
+		isNamed := slices.ContainsFunc(c.PassedOver, func(other Copy) bool { return other.Kind == Directory && other.Node == u.Node })
+		if !isNamed {
+			notes = append(notes, "a node that was not asked can have newer data: "+u.Error())
+		}
+	}
+	return notes
+}
+
+func (c Choice) notesOfCopies() (notes []string) {
 	for i, other := range c.PassedOver {
 		if i == maxNotes {
 			return append(notes, fmt.Sprintf("passed over %d more copies: kelp volume list %s", len(c.PassedOver)-i, other.Claim))

@@ -1,11 +1,8 @@
 package copies
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -67,16 +64,4 @@ func (f Facts) markUnconfirmed(claim string, list []Copy) {
 			list[i].State = Unconfirmed
 		}
 	}
-}
-
-// Unasked returns why nodes that have had a volume of a claim have not listed their copies.
-func (f Facts) Unasked(claim string, list []Copy) (errs []error) {
-	homes := f.homesOf(claim, list)
-	for _, name := range slices.Sorted(maps.Keys(f.Nodes)) {
-		mayHaveCopy := homes.any || len(homes.nodes) == 0 || homes.nodes[name]
-		if err := f.Nodes[name].Err; err != nil && mayHaveCopy {
-			errs = append(errs, fmt.Errorf("node %s can have a copy: %s", name, job.Reason(err.Error())))
-		}
-	}
-	return errs
 }

@@ -23,7 +23,10 @@ func (m *mover) chooseCopy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	choice, err := copies.Choose(found.Of(m.Claim), m.rule())
+	choice, err := found.Choose(m.Claim, m.rule())
+	if errors.Is(err, copies.ErrAwaitsNode) {
+		return err
+	}
 	needsBackups := err != nil || choice.Taken.Kind == copies.Backup
 	if needsBackups && unread != nil {
 		return unread
@@ -32,9 +35,9 @@ func (m *mover) chooseCopy(ctx context.Context) error {
 		return nil // the restore reports what is wrong with that backup
 	}
 	if err != nil {
-		return errors.Join(append([]error{err}, found.Unasked(m.Claim)...)...)
+		return err
 	}
-	if err := m.checkMayTake(ctx, choice); err != nil {
+	if err := m.checkMounted(ctx); err != nil {
 		return err
 	}
 	before := m.Transfer
@@ -68,21 +71,10 @@ func (m *mover) rule() copies.Rule {
 	return r
 }
 
-// checkMayTake returns an error while the newest data may only be out of reach. No person would notice
-// that the pods start with less.
-func (m *mover) checkMayTake(ctx context.Context, choice copies.Choice) error {
-	if !m.IfMissing || m.BackupsOnly {
-		return nil
-	}
-	for _, c := range choice.PassedOver {
-		if c.Kind != copies.Directory || c.State != copies.Unreachable || c.Node == m.Source {
-			continue
-		}
-		if lost, err := m.c.GoneOrLost(ctx, c.Node); err != nil || !lost {
-			return errors.Join(fmt.Errorf("the volume was moved to node %s, which %w; if it is lost, run kelp node lost %[1]s", c.Node, job.ErrUnreachable), err)
-		}
-	}
-	if m.Source == "" || m.Lost {
+// checkMounted returns an error while the newest data may be on a disk that is not mounted. No person would
+// notice that the pods start with less.
+func (m *mover) checkMounted(ctx context.Context) error {
+	if !m.IfMissing || m.BackupsOnly || m.Source == "" || m.Lost {
 		return nil
 	}
 	found, err := m.runJob(ctx, m.Source, job.Inspect)

@@ -41,8 +41,8 @@ func (r recovery) submitAll(ctx context.Context, searched bool) error {
 	if err != nil {
 		return err
 	}
-	all, err := r.Repositories.List(ctx)
-	if err != nil || len(all)+len(list) == 0 {
+	unbound, err := r.unboundClaims(ctx)
+	if err != nil || len(unbound)+len(list) == 0 {
 		return err
 	}
 	if gone, err := r.Gone(ctx, r.own.Server); gone || err != nil {
@@ -68,7 +68,7 @@ func (r recovery) submitAll(ctx context.Context, searched bool) error {
 	if len(failed) > 0 || r.RollBack {
 		return errors.Join(failed...)
 	}
-	return r.submitUnbound(ctx, found)
+	return r.submitUnbound(ctx, found, unbound)
 }
 
 // earlier returns the copies without the backups that were made since the restore.
