@@ -5,7 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
+	"maps"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,10 +21,8 @@ import (
 // changed, so bind deletes the object and creates it again. The claim is Lost for that moment.
 func (m *mover) bind(ctx context.Context) error {
 	m.c.show(ctx, m.op, "binding the claim to node %s", m.Target)
-	if m.Lost && m.Source != m.Target {
-		if err := m.c.Standbys.Depose(ctx, m.Source, m.Directory); err != nil {
-			return err
-		}
+	if err := m.endOldPairs(ctx); err != nil {
+		return err
 	}
 	api := m.c.Kube.CoreV1().PersistentVolumes()
 	pv, err := api.Get(ctx, m.Volume, metav1.GetOptions{})
@@ -61,25 +59,31 @@ func (m *mover) bind(ctx context.Context) error {
 
 // setLineage records where the data of a PersistentVolume comes from, so that its other copies are found.
 func (m *mover) setLineage(pv *corev1.PersistentVolume) {
-	if m.Origin != "" && !m.Kept {
-		volumedir.SetOrigin(pv, m.Origin)
-		volumedir.SetLacks(pv, m.Lacks)
-	}
+	m.setOrigin(pv)
 	former := cmp.Or(m.Source, m.Shape.Node)
 	if former != "" && former != m.Target && !volumedir.IsStaticName(m.Directory) {
 		volumedir.AddFormerNode(pv, former)
 	}
 }
 
+// setOrigin records which data a PersistentVolume has got.
+func (m *mover) setOrigin(pv *corev1.PersistentVolume) {
+	if m.Origin != "" && !m.Kept {
+		volumedir.SetOrigin(pv, m.Origin)
+		volumedir.SetLacks(pv, m.Lacks)
+	}
+	if m.replacesData() && m.wantsSubvolume() {
+		volumedir.SetReplaced(pv, m.Stopped)
+	}
+}
+
 // updateOrigin is setLineage for a PersistentVolume that stays.
 func (m *mover) updateOrigin(ctx context.Context, pv *corev1.PersistentVolume) error {
-	shape := volumedir.ShapeOf(pv)
-	isRecorded := shape.FirstName(pv.Name) == m.Origin && slices.Equal(shape.Lacks(), m.Lacks)
-	if m.Origin == "" || m.Kept || isRecorded {
+	before := maps.Clone(pv.Annotations)
+	m.setOrigin(pv)
+	if maps.Equal(before, pv.Annotations) {
 		return nil
 	}
-	volumedir.SetOrigin(pv, m.Origin)
-	volumedir.SetLacks(pv, m.Lacks)
 	if _, err := m.c.Kube.CoreV1().PersistentVolumes().Update(ctx, pv, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("record origin of PersistentVolume: %w", err)
 	}

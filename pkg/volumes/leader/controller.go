@@ -92,40 +92,45 @@ type controller struct {
 	staging      chan struct{} // limits the restores
 	changed      wakeup.Signal // an operation or a check has ended
 	pairsChanged wakeup.Signal // an operation has ended, or the annotation of a claim has changed
+	// cleanupsChanged is sent when an operation has ended, which may have postponed jobs.
+	cleanupsChanged wakeup.Signal
 
-	mu      sync.Mutex
-	cancels map[string]context.CancelCauseFunc // of the operations that run, by ID
+	mu     sync.Mutex
+	orders map[string]*orders // of the operations that run, by ID
 }
 
 func newController(c *volumes.Cluster, own repository.Location, epoch fencing.Epoch) *controller {
 	return &controller{
 		Cluster: c, own: own, epoch: epoch, forMoves: func() (repository.Location, error) { return own, nil },
-		changed: wakeup.New(), pairsChanged: wakeup.New(), staging: make(chan struct{}, parallel), cancels: map[string]context.CancelCauseFunc{},
+		changed: wakeup.New(), pairsChanged: wakeup.New(), staging: make(chan struct{}, parallel), orders: map[string]*orders{},
+		cleanupsChanged: wakeup.New(),
 	}
 }
 
 func (c *controller) run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+	running.Go(func() { _ = c.runCleanups(ctx) }) // ends with ctx
 	seen := func(_ string, op *operation.Operation) {
 		if op == nil || !op.Active() {
 			return
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.cancels[op.ID] == nil {
+		if c.orders[op.ID] == nil {
 			wanted, cancel := context.WithCancelCause(ctx)
-			c.cancels[op.ID] = cancel
+			c.orders[op.ID] = &orders{cancel: cancel}
 			running.Go(func() { c.complete(ctx, wanted, op.Name, op.ID) })
 		}
 		switch {
 		case op.Accepted && op.Epoch != c.epoch.ID, !op.Accepted && op.Submitted.Before(c.epoch.At) && c.epoch.At.Before(time.Now()):
-			c.cancels[op.ID](operation.ErrRestored) // the snapshot was saved while it ran
+			c.orders[op.ID].cancel(operation.ErrRestored) // the snapshot was saved while it ran
 		case op.Cancel:
-			c.cancels[op.ID](operation.ErrCanceled)
+			c.orders[op.ID].cancel(operation.ErrCanceled)
 		case op.Transfer != nil && !op.Accepted && time.Since(op.Submitted) > orderLife:
-			c.cancels[op.ID](operation.ErrExpired)
+			c.orders[op.ID].cancel(operation.ErrExpired)
 		}
+		c.orders[op.ID].update(*op)
 	}
 	return state.Mirror(ctx, c.Documents, operation.Dir, func(all map[string]operation.Operation) {
 		for name, op := range all {
@@ -140,11 +145,12 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	defer func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.cancels[id](nil)
-		delete(c.cancels, id)
+		c.orders[id].cancel(nil)
+		delete(c.orders, id)
 	}()
 	c.mu.Lock() // run cancels an outdated operation before it starts
 	op := operation.Operation{Name: name, ID: id}
+	orders := c.orders[id]
 	c.mu.Unlock()
 	if c.record(ctx, &op, func(o *operation.Operation) {
 		if !o.Accepted {
@@ -158,7 +164,7 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	case operation.Backup:
 		err = c.backUp(ctx, wanted, &op)
 	case operation.Restore, operation.Move, operation.Undelete, operation.Import, operation.Rebind, operation.Convert:
-		err = c.transfer(ctx, wanted, &op)
+		err = c.transfer(ctx, wanted, &op, orders)
 	case operation.Prune:
 		err = c.retry(wanted, func() error { return c.prune(wanted) })
 	case operation.Verify:
@@ -180,6 +186,10 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 	}) == nil {
 		c.changed.Send()
 		c.pairsChanged.Send()
+		c.cleanupsChanged.Send()
+		if op.Kind == operation.Move {
+			c.pruneAfterMove(ctx, op)
+		}
 		c.deleteFinished(ctx)
 	}
 }

@@ -78,12 +78,14 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 			results[v.PV.Name] = outcome{err: err}
 			continue
 		}
-		todo, keys = append(todo, v), append(keys, v.Directory(), lockKey(repository.Record{Volume: v.PV.Name}))
+		todo, keys = append(todo, v), append(keys, directoryKey(v.Node(), v.Directory()), lockKey(repository.Record{Volume: v.PV.Name}))
 	}
 	if len(todo) == 0 {
 		return members, nil
 	}
-	release, err := b.lockGroup(ctx, first.Claim.Namespace, plans, keys)
+	ctx, interrupt := context.WithCancelCause(ctx)
+	defer interrupt(nil)
+	release, err := b.lockGroup(ctx, first.Claim.Namespace, plans, keys, interrupt)
 	if err != nil {
 		return members, err
 	}
@@ -94,6 +96,9 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 	j, repositories := job.Job{Kind: job.Backup, Set: b.request.Name}, []repository.Record{}
 	for _, v := range todo {
 		if err := b.checkAtRest(ctx, v); err != nil {
+			return members, err
+		}
+		if err := b.checkNotSwapped(ctx, v); err != nil {
 			return members, err
 		}
 		r, err := b.repositoryOf(ctx, v)
@@ -130,18 +135,19 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 	return members, err
 }
 
-// lockGroup acquires the locks of a group. If that has hooks, the wait counts as their time, because it
+// lockGroup borrows the locks of a group. If that has hooks, the wait counts as their time, because it
 // is usually for the same hooks in an earlier backup.
-func (b *backupRun) lockGroup(ctx context.Context, namespace string, plans []hook.Plan, keys []string) (release func(), err error) {
+func (b *backupRun) lockGroup(ctx context.Context, namespace string, plans []hook.Plan, keys []string, interrupt context.CancelCauseFunc) (release func(), err error) {
+	borrower := &lockHolder{interrupt: interrupt}
 	if hookTime(plans) == 0 {
-		return b.locks.acquire(ctx, keys...)
+		return b.locks.wait(ctx, borrower, keys)
 	}
 	left := b.hooks.left(namespace)
 	stopClock := b.hooks.start(namespace, left)
 	defer stopClock()
 	ctx, cancel := context.WithTimeoutCause(ctx, left, job.Failf("an earlier backup of the volume is still running"))
 	defer cancel()
-	return b.locks.acquire(ctx, keys...)
+	return b.locks.wait(ctx, borrower, keys)
 }
 
 // checkAtRest returns a failure if the directory of a volume is not the current one, or not for long.
@@ -161,6 +167,15 @@ func (b *backupRun) checkAtRest(ctx context.Context, v volumes.Volume) error {
 		return job.Failf("the volume has moved to node %s meanwhile", node)
 	}
 	return nil
+}
+
+// checkNotSwapped returns an error while the directory can have the data of a transfer that was undone.
+func (b *backupRun) checkNotSwapped(ctx context.Context, v volumes.Volume) error {
+	pending, err := b.Operations.AwaitsUndo(ctx, v.Node(), v.Directory())
+	if pending {
+		return fmt.Errorf("node %s has not undone an interrupted restore yet", v.Node())
+	}
+	return err
 }
 
 // copyAt returns the result for one target of a backup job.

@@ -30,7 +30,11 @@ func (m *mover) restoreBackup(ctx context.Context) error {
 	if r.Name == "" {
 		return repository.ErrDeleted
 	}
-	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
+	lock := m.c.locks.acquire
+	if m.Lost {
+		lock = m.c.locks.reclaim
+	}
+	release, err := lock(ctx, directoryKey(m.Target, m.Directory), lockKey(r))
 	if err != nil {
 		return err
 	}
@@ -82,7 +86,7 @@ func (m *mover) withCopyLocks(ctx context.Context, do func(context.Context, repo
 		return err
 	}
 	r := repository.Record{Volume: m.Volume, Claim: m.Claim, Location: at, Move: m.op.ID}
-	release, err := m.c.locks.acquire(ctx, m.Directory, lockKey(r))
+	release, err := m.c.locks.acquire(ctx, directoryKey(m.Source, m.Directory), directoryKey(m.Target, m.Directory), lockKey(r))
 	if err != nil {
 		return err
 	}
@@ -171,20 +175,32 @@ func (m *mover) repositoryOfMove(ctx context.Context, r repository.Record) (repo
 	return m.c.create(ctx, r)
 }
 
-// dropRepositories deletes the repositories of a move. One on a server that is down is left to a prune.
+// dropRepositories deletes the repositories of a move. It leaves those on other servers to a prune, because a
+// former leader may be dead, and all of them while a failover waits.
 func (m *mover) dropRepositories(ctx context.Context) error {
 	if m.op.Kind != operation.Move {
 		return nil
 	}
 	all, err := m.c.Repositories.List(ctx)
 	for _, r := range all {
-		if r.Move == m.op.ID {
+		if r.Move == m.op.ID && r.Location.Server == m.c.own.Server && len(m.op.Dead) == 0 {
 			if failed := m.c.destroy(ctx, r, false); !errors.Is(failed, job.ErrUnreachable) {
 				err = errors.Join(err, failed)
 			}
 		}
 	}
 	return err
+}
+
+// pruneAfterMove asks for a prune if a finished move has left a repository.
+func (c *controller) pruneAfterMove(ctx context.Context, move operation.Operation) {
+	all, _ := c.Repositories.List(ctx) // after an error, the next prune deletes it
+	for _, r := range all {
+		if r.Move == move.ID {
+			_ = c.Operations.Submit(ctx, operation.New(operation.Prune))
+			return
+		}
+	}
 }
 
 // copiedSoFar describes the progress of a job as the end of a sentence.

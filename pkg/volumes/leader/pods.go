@@ -49,8 +49,11 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 			if apierrors.IsNotFound(err) || replaced || ended {
 				return nil
 			}
-			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone {
+			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone || m.cannotHaveStarted(ctx, &pod) {
 				return m.deletePod(ctx, &pod, new(int64)) // no kubelet confirms it
+			}
+			if !m.Reversible() && m.isSilent(ctx, pod.Spec.NodeName) {
+				return nil // it does not have the new directory
 			}
 			m.c.show(ctx, m.op, "waiting for pod %s to stop", pod.Name)
 			return fmt.Errorf("pod %s has not stopped", pod.Name)
@@ -59,6 +62,15 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 		}
 	}
 	return nil
+}
+
+// cannotHaveStarted reports whether a pod has only waited for the old directory, which is held and was found
+// unused. Its node need not confirm its end, and may be dead.
+func (m *mover) cannotHaveStarted(ctx context.Context, pod *corev1.Pod) bool {
+	if m.Reversible() || m.Stopped.IsZero() || m.op.Epoch != m.c.epoch.ID || pod.Spec.NodeName != m.Source {
+		return false
+	}
+	return pod.Status.Phase == corev1.PodPending || m.isSilent(ctx, m.Source)
 }
 
 func (m *mover) deletePod(ctx context.Context, pod *corev1.Pod, grace *int64) error {

@@ -90,7 +90,7 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 }
 
 func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings []string) error {
-	release, err := c.locks.acquire(ctx, lockKey(r))
+	ctx, release, err := c.locks.borrow(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}

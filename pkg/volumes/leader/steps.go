@@ -41,16 +41,31 @@ func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Rep
 	if gone {
 		return job.Report{}, job.Failf("node %s %w", node, job.ErrGone)
 	}
-	release, err := m.c.locks.acquire(ctx, m.Directory)
-	if err != nil {
-		return job.Report{}, err
-	}
-	defer release()
-	r, err := m.c.Jobs.Run(ctx, node, m.job(node, kind), nil)
+	r, err := m.runInTurn(ctx, node, kind)
 	if errors.Is(err, job.ErrUnreachable) {
 		err = fmt.Errorf("%w; if it is lost, run kelp node lost %s", err, node)
 	}
 	return r, err
+}
+
+// runInTurn runs a job after those that use the directory, and after those that were postponed.
+func (m *mover) runInTurn(ctx context.Context, node string, kind job.Kind) (job.Report, error) {
+	jobs := m.c.Jobs
+	if m.isHasty() {
+		jobs = m.c.hastyJobs()
+		if m.isSilent(ctx, node) {
+			return job.Report{}, fmt.Errorf("node %s %w", node, job.ErrUnreachable)
+		}
+	}
+	release, err := m.c.locks.acquire(ctx, directoryKey(node, m.Directory))
+	if err != nil {
+		return job.Report{}, err
+	}
+	defer release()
+	if err := m.c.catchUp(ctx, jobs, node, m.Directory); err != nil {
+		return job.Report{}, err
+	}
+	return jobs.Run(ctx, node, m.job(node, kind), nil)
 }
 
 // job returns a job for the directory on a node.
@@ -169,85 +184,4 @@ func (m *mover) awaitUnused(ctx context.Context) error {
 		}
 		m.c.show(ctx, m.op, "waiting for node %s: %s", m.Source, job.Reason(r.InUse))
 	}
-}
-
-// startPods lets pods use the new directory. Those that wait on another node are deleted.
-func (m *mover) startPods(ctx context.Context) error {
-	m.c.show(ctx, m.op, "starting the pods on node %s", m.Target)
-	if err := m.runJobUnlessGone(ctx, m.Target, job.Release); err != nil {
-		return err
-	}
-	return m.replaceStrays(ctx)
-}
-
-func (m *mover) replaceStrays(ctx context.Context) error {
-	if err := m.deletePods(ctx, func(node string) bool { return node != m.Target }); err != nil {
-		return err
-	}
-	return m.createPods(ctx, m.Target)
-}
-
-// clean moves the old data to the trash. The volume works without that, so a node that fails only leaves a note.
-func (m *mover) clean(ctx context.Context, action operation.Action) error {
-	if m.hasOldData() {
-		m.c.show(ctx, m.op, "moving the old data to the trash")
-	}
-	err := m.c.retry(ctx, func() error {
-		err := m.checkTarget(ctx)
-		if err == nil {
-			_, err = m.runJob(ctx, m.Target, job.Clean)
-		}
-		// Without the target, the old copy may be the only one.
-		if err == nil && action == operation.CleanTargetAndSource {
-			err = m.runJobUnlessGone(ctx, m.Source, job.Remove)
-		}
-		return errors.Join(err, m.dropRepositories(ctx))
-	})
-	if err != nil {
-		m.AddNote("the old data was not moved to the trash: " + err.Error())
-	}
-	return m.replaceStrays(ctx) // the scheduler may not have seen the new PersistentVolume at once
-}
-
-// checkTarget returns a failure if the new directory is gone, for example with its disk.
-func (m *mover) checkTarget(ctx context.Context) error {
-	r, err := m.runJob(ctx, m.Target, job.Inspect)
-	if problem := r.Volume.Problem(); err == nil && problem != "" {
-		return job.Failf("on node %s, %s", m.Target, job.Reason(problem))
-	}
-	return err
-}
-
-// undo restores the state before the transfer.
-func (m *mover) undo(ctx context.Context, action operation.Action) error {
-	m.c.show(ctx, m.op, "undoing the %s: %s", m.op.Kind, m.Cause)
-	if m.Failed == operation.StepInspect {
-		return nil // nothing has happened
-	}
-	tidy := func() error {
-		if action == operation.UndoWithSwap {
-			if err := m.runJobUnlessGone(ctx, m.Target, job.Undo); err != nil {
-				return err
-			}
-		}
-		return m.runJobUnlessGone(ctx, m.Target, job.Clean)
-	}
-	podsMayBeStopped := m.Failed != operation.StepStage || m.IfEmpty // an import holds an empty volume from its start
-	if podsMayBeStopped {
-		if m.Source == m.Target { // the old directory must be back before the pods
-			if err := tidy(); err != nil {
-				return err
-			}
-		}
-		if err := m.runJobUnlessGone(ctx, m.Source, job.Release); err != nil {
-			return err
-		}
-		if err := m.createPods(ctx, m.Source); err != nil || m.Source == m.Target {
-			return err
-		}
-	}
-	if err := errors.Join(tidy(), m.dropRepositories(ctx)); err != nil && ctx.Err() == nil {
-		m.Cause += "; the partial copy was not deleted: " + err.Error()
-	}
-	return nil
 }

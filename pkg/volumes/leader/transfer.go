@@ -18,20 +18,24 @@ import (
 const maxPause = 15
 
 // transfer takes the steps of a restore, move, undelete or import that are left.
-func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operation) error {
+func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operation, orders *orders) error {
 	for attempt := 1; op.Transfer.Step != operation.StepDone; attempt++ {
 		m := mover{c, op, *op.Transfer}
 		life := ctx
 		if m.Reversible() {
 			life = wanted
 		}
+		life, end := orders.beginAttempt(life, op)
 		d := m.runStep(life, attempt)
+		if d.Action == operation.Retry && life.Err() == nil {
+			c.show(ctx, op, "waiting: %v", d.Refusal)
+			poll.Pause(life, time.Duration(min(attempt, maxPause))*c.Jobs.Pause)
+		}
+		end(nil)
 		if ctx.Err() != nil || errors.Is(d.Refusal, operation.ErrReplaced) {
 			return errors.Join(ctx.Err(), d.Refusal)
 		}
-		if d.Action == operation.Retry {
-			c.show(ctx, op, "waiting: %v", d.Refusal)
-			poll.Pause(life, time.Duration(min(attempt, maxPause))*c.Jobs.Pause)
+		if d.Action == operation.Retry || errors.Is(context.Cause(life), errNewOrders) {
 			continue
 		}
 		if err := m.save(ctx); err != nil {
@@ -44,7 +48,7 @@ func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operati
 
 // runStep makes one attempt at the current step, and returns the decision that ends it.
 func (m *mover) runStep(ctx context.Context, attempt int) operation.Decision {
-	v := operation.View{Kind: m.op.Kind, Restored: m.op.Epoch != m.c.epoch.ID, Attempt: attempt, Err: context.Cause(ctx)}
+	v := operation.View{Kind: m.op.Kind, Restored: m.op.Epoch != m.c.epoch.ID, Attempt: attempt, Dead: m.op.Dead, Err: context.Cause(ctx)}
 	for {
 		v.Transfer, v.Now = m.Transfer, time.Now()
 		d := operation.Decide(v)

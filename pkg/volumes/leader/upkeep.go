@@ -81,7 +81,7 @@ func (u *upkeep) updateCatalog(ctx context.Context, r repository.Record) error {
 	if !u.writes(r) {
 		return nil
 	}
-	release, err := u.locks.acquire(ctx, lockKey(r))
+	ctx, release, err := u.locks.borrow(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}

@@ -46,6 +46,8 @@ type View struct {
 	Restored bool
 	Now      time.Time
 	Attempt  int // at this step, from 1
+	// Dead is that of the operation.
+	Dead []string
 
 	// Last is the previous action of this attempt, or 0. Report and Err are its results.
 	Last   Action
@@ -64,6 +66,9 @@ type Decision struct {
 func Decide(v View) Decision {
 	if v.Err != nil {
 		return v.refuse(v.Err)
+	}
+	if err := v.checkDead(); err != nil {
+		return v.refuse(err)
 	}
 	if err := v.readReport(); err != nil {
 		return v.refuse(err)
@@ -86,6 +91,18 @@ func Decide(v View) Decision {
 		return v.refuse(job.Failf("the version of kelp on the leader has no step %q", v.Step))
 	}
 	return Decision{Action: v.actionOfStep(), Transfer: v.Transfer}
+}
+
+// checkDead returns a failure if the transfer cannot reach its swap without a dead node. The swap itself needs
+// only the target, and a former leader may have made it already.
+func (v *View) checkDead() error {
+	for _, node := range v.Dead {
+		isNeeded := node == v.Target || v.Step != StepSwap
+		if isNeeded && v.Reversible() {
+			return job.Failf("node %s is down", node)
+		}
+	}
+	return nil
 }
 
 // skipsStep reports whether the kind of transfer has nothing to do at its step.
@@ -202,6 +219,8 @@ func (v *View) givesUp(err error) bool {
 	switch {
 	case !v.Reversible():
 		return errors.Is(err, ErrNoClaim)
+	case len(v.Dead) > 0:
+		return true
 	case v.Recovery:
 		final := []error{ErrCanceled, ErrRestored, job.ErrGone, errForeign, errLeftBehind, volumedir.ErrHasData, repository.ErrDeleted, copies.ErrNoCopy}
 		return slices.ContainsFunc(final, func(target error) bool { return errors.Is(err, target) })

@@ -37,6 +37,8 @@ func TestDecide(t *testing.T) {
 		"done":        func(v *View) { v.Last = v.actionOfStep() },
 		"bad-path":    func(v *View) { v.Report.Volume.Path = "/storage/../data" },
 		"not-swapped": func(v *View) { v.Last, v.Report.Kept = Swap, true },
+		"dead-source": func(v *View) { v.Dead = []string{v.Source} },
+		"dead-target": func(v *View) { v.Dead = []string{v.Target} },
 		"present":     reports(InspectTarget, volumedir.Present),
 		"missing":     reports(InspectTarget, volumedir.Missing),
 		"foreign":     reports(InspectTarget, volumedir.Replaced),
@@ -56,6 +58,12 @@ func TestDecide(t *testing.T) {
 		refusal string
 	}{
 		{StepInspect, "", InspectTarget, "", ""},
+		{StepStage, "recovery dead-source", Save, StepUndo, "is down"},
+		{StepCopy, "move dead-source", Save, StepUndo, "is down"},
+		{StepSwap, "move dead-source", Swap, "", ""},
+		{StepSwap, "move dead-source interrupted", Save, StepUndo, "interrupted"},
+		{StepSwap, "move dead-target", Save, StepUndo, "is down"},
+		{StepBind, "move dead-target", Bind, "", ""},
 		{StepInspect, "present", CheckNodes, "", ""},
 		{StepInspect, "done", Save, StepStage, ""},
 		{StepInspect, "present bad-path", Save, StepUndo, "invalid path"},

@@ -53,6 +53,10 @@ type Operation struct {
 	Progress string    `json:"progress,omitempty"`
 	Finished time.Time `json:"finished,omitzero"`
 	Error    string    `json:"error,omitempty"`
+	// Dead are the nodes that a transfer must do without, because a failover or a rescue waits for its end.
+	Dead []string `json:"dead,omitempty"`
+	// Previous is the operation that the document had before, for a command that still waits for its result.
+	Previous *Operation `json:"previous,omitempty"`
 
 	Backup   *BackupRequest `json:"backup,omitempty"`
 	Transfer *Transfer      `json:"transfer,omitempty"` // of a restore or move
@@ -83,6 +87,38 @@ func Document(name string) string { return Dir + "/" + name }
 
 // Active reports whether the operation exists and has not finished.
 func (o Operation) Active() bool { return o.ID != "" && o.Finished.IsZero() }
+
+// Swapped reports whether the operation is an active transfer that has put a new directory in place for good.
+func (o Operation) Swapped() bool {
+	t := o.Transfer
+	return o.Active() && t != nil && !t.Reversible() && t.Failed == "" && !t.Kept
+}
+
+// Needs reports whether the operation is an active transfer that has jobs for a node.
+func (o Operation) Needs(node string) bool {
+	t := o.Transfer
+	if !o.Active() || t == nil || node == "" {
+		return false
+	}
+	return node == t.Target || (node == t.Source && !t.Lost)
+}
+
+// OrPrevious returns the previous operation of the document if that has an ID, and otherwise this one.
+func (o Operation) OrPrevious(id string) Operation {
+	if o.Previous != nil && o.Previous.ID == id {
+		return *o.Previous
+	}
+	return o
+}
+
+// after returns the operation as the successor of another in its document.
+func (o Operation) after(last Operation) Operation {
+	if last.ID != "" {
+		last.Previous = nil
+		o.Previous = &last
+	}
+	return o
+}
 
 // BackupRequest describes a set to create.
 type BackupRequest struct {
@@ -146,7 +182,7 @@ func (s Store) Submit(ctx context.Context, op Operation) error {
 		case now.Active():
 			return BusyError{*now}
 		default:
-			*now = op
+			*now = op.after(*now)
 		}
 		return nil
 	})
@@ -159,7 +195,7 @@ func (s Store) SubmitAfter(ctx context.Context, op, last Operation) error {
 		if now.ID != last.ID || last.Active() {
 			return ErrReplaced
 		}
-		*now = op
+		*now = op.after(*now)
 		return nil
 	})
 }

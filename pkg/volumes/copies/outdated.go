@@ -1,0 +1,22 @@
+package copies
+
+import (
+	"slices"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// markOutdatedStandbys marks the standby copies of data that a person has replaced, if their source cannot
+// show that because its node is dead. A copy that the replacement has passed over keeps its state.
+func (f Facts) markOutdatedStandbys(list []Copy) {
+	for i, c := range list {
+		pv := f.Volumes[c.Volume]
+		if pv == nil || !c.Entry.IsStandby() || c.State != Usable || sourceOf(list, c) >= 0 {
+			continue
+		}
+		now := volumedir.ShapeOf(pv)
+		if c.Entry.Shape.Replaced().Before(now.Replaced()) && !slices.Contains(now.Lacks(), c.Entry.ID) {
+			list[i].State = Replaced
+		}
+	}
+}
