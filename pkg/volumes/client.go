@@ -109,6 +109,7 @@ func (c *Client) wait(ctx context.Context, op operation.Operation, show progress
 		ctx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
 		now, err := c.Operations.Get(ctx, op.Name)
+		now = now.OrPrevious(op.ID)
 		switch {
 		case err != nil:
 			now.Progress = "waiting for the datastore: if kelp is stopped, start it to continue, or press Ctrl-C"

@@ -53,6 +53,9 @@ func (c *Cluster) setAside(ctx context.Context, node string, wanted func(directo
 		if op := operations[operation.TransferName(v.Name())]; op.Active() {
 			return operation.BusyError{Running: op}
 		}
+		if err := c.checkUndone(ctx, v, node); err != nil {
+			return err
+		}
 		switch err := c.moveToTrash(ctx, node, v, path); {
 		case job.IsFailure(err):
 			tell(fmt.Sprintf("the node's data of claim %s stays in %s: %v", v.Name(), job.Reason(path), err))
@@ -63,6 +66,16 @@ func (c *Cluster) setAside(ctx context.Context, node string, wanted func(directo
 		}
 	}
 	return nil
+}
+
+// checkUndone returns an error while the directory of a volume on a node can have the data of a transfer that
+// was undone.
+func (c *Cluster) checkUndone(ctx context.Context, v Volume, node string) error {
+	pending, err := c.Operations.AwaitsUndo(ctx, node, v.Directory())
+	if pending {
+		return fmt.Errorf("node %s has not undone an interrupted operation of claim %s yet", node, v.Name())
+	}
+	return err
 }
 
 // directoriesOn returns the paths of the volumes that a node has on its disk, by their names.

@@ -116,7 +116,6 @@ func (m *mover) resumePods(ctx context.Context, first []job.Kind) error {
 		return err
 	}
 	if postponed {
-		m.AddNote(waitsForNode(m.Source))
 		return m.postponePods(ctx, m.Source)
 	}
 	return m.createPods(ctx, m.Source)
