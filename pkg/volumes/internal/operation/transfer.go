@@ -65,6 +65,9 @@ type Transfer struct {
 	Lacks []string `json:"lacks,omitempty"`
 	// Room is what the target may delete in its trash.
 	Room job.Room `json:"room,omitzero"`
+	// Then are the moves that follow a success, and Follows is set in such a move.
+	Then    []NextMove `json:"then,omitempty"`
+	Follows bool       `json:"follows,omitempty"`
 	// Recovery is set after the restore of a snapshot. No user waits, so it tries until it succeeds.
 	Recovery bool `json:"recovery,omitempty"`
 	// BackupsOnly keeps a recovery from taking a newer copy that is no backup.
