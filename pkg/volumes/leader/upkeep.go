@@ -39,6 +39,10 @@ func (u *upkeep) run(ctx context.Context) error {
 		return poll.Loop{Every: upkeepEvery}.Run(ctx, func(ctx context.Context) error { return u.checkDue(ctx, time.Now()) })
 	})
 	loops.Go(func() error { return poll.Loop{Every: upkeepEvery, Changed: u.changed}.Run(ctx, u.reportProblems) })
+	loops.Go(func() error {
+		follow := func(ctx context.Context) error { return u.FollowRecoveries(ctx, u.epoch.ID, time.Now()) }
+		return poll.Loop{Every: upkeepEvery, Warning: "failed to move volumes after their recovery"}.Run(ctx, follow)
+	})
 	return loops.Wait()
 }
 
