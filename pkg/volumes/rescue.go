@@ -72,6 +72,9 @@ type RescueRequest struct {
 
 // PlanRescue returns a plan for each volume of the lost nodes. One without a copy has an error.
 func (c *Cluster) PlanRescue(ctx context.Context, r RescueRequest) ([]Plan, error) {
+	if err := c.giveWayToRescue(ctx); err != nil {
+		return nil, err
+	}
 	return r.decide(r.Prefer, c.patiently(ctx, r.Waiting, func(prefer copies.Preference) ([]Plan, error) {
 		r.Prefer = prefer
 		return c.planRescue(ctx, r)

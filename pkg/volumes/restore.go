@@ -54,6 +54,9 @@ type claimRequest struct {
 func (r claimRequest) receiver() string { return cmp.Or(r.to, r.claim) }
 
 func (c *Cluster) recoverClaim(ctx context.Context, r claimRequest, show progress.Func) Result {
+	if err := c.giveWayToRescue(ctx); err != nil {
+		return Result{Claim: r.claim, Err: err}
+	}
 	plans, err := r.decide(r.rule.Prefer, c.patiently(ctx, r.Waiting, func(prefer copies.Preference) ([]Plan, error) {
 		found, err := c.FindCopies(ctx, Search{})
 		if err != nil {

@@ -32,6 +32,7 @@ func List(f Facts) map[string][]Copy {
 		f.markUnconfirmed(claim, list)
 		dateDiverged(list)
 		rankStandbys(list)
+		f.markOutdatedStandbys(list)
 		list = append(list, f.unreachableTargets(list)...)
 		slices.SortFunc(list, newestFirst)
 		all[claim] = list

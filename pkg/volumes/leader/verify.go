@@ -44,7 +44,7 @@ func (c *controller) verify(ctx context.Context, op *operation.Operation) error 
 
 // check checks the structure of a repository and a part of its data, or a sample for nil.
 func (c *controller) check(ctx context.Context, r repository.Record, read *repository.Part) error {
-	release, err := c.locks.acquire(ctx, lockKey(r))
+	ctx, release, err := c.locks.borrow(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}
