@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 )
 
@@ -90,18 +91,37 @@ func TestPodThawsWhenCopyTakesTooLong(t *testing.T) {
 	expectContent(t, control, "0")
 }
 
-func TestGuardThawsWhenKelpEndsOrHangs(t *testing.T) {
+func TestBackupLeavesFencedPodFrozen(t *testing.T) {
 	t.Parallel()
-	for _, hangs := range []bool{false, true} {
-		_, control := withCgroup(t)
-		guard := exec.Command("/bin/sh", "-c", thawScript, "kelp-thaw", "3600", "thawed", control)
-		if hangs {
-			guard.Args[4] = "1"
-			_, err := guard.StdinPipe()
-			must(t, err)
-		}
-		must(t, guard.Run())
-		expectContent(t, control, "thawed")
+	m, control := withCgroup(t)
+	pod, err := m.freezer().Find("db-uid")
+	must(t, err)
+	fence := freezer.Holder{Kind: freezer.Fence, ID: "pair"}
+	plans := []hook.Plan{{UID: "db-uid"}}
+	must(t, m.whileFrozen(t.Context(), plans, time.Hour, func(context.Context) error { return m.freezer().Hold(fence, pod) }))
+	expectContent(t, control, "1")
+	expectError(t, m.whileFrozen(t.Context(), plans, time.Second, func(ctx context.Context) error {
+		<-ctx.Done()
+		return nil
+	}), hook.FreezeTimeoutAnnotation)
+	expectContent(t, control, "1")
+
+	// A crash has left a hold, a hook, and the record of an earlier version.
+	_, err = m.record(unfinished{Frozen: []string{control}, Post: &hook.Hook{Pod: "db-uid"}})
+	must(t, err, m.freezer().Hold(freezer.Holder{Kind: freezer.Backup, ID: "crashed"}, pod))
+	ran := false
+	m.Exec = func(context.Context, hook.Hook) error {
+		ran = true
+		expectContent(t, control, "0")
+		return nil
+	}
+	var later sync.WaitGroup
+	m.finishInterrupted(t.Context(), &later)
+	expectContent(t, control, "1")
+	must(t, m.freezer().Release(fence))
+	later.Wait()
+	if !ran {
+		t.Error("the post hook did not run after the thaw")
 	}
 }
 
@@ -118,8 +138,8 @@ func TestStartFinishesInterruptedBackup(t *testing.T) {
 		_, err := m.record(u)
 		must(t, err, os.WriteFile(control, []byte("1"), 0o600))
 	}
-	m.finishInterrupted(t.Context())
-	m.finishInterrupted(t.Context())
+	m.finishInterrupted(t.Context(), new(sync.WaitGroup))
+	m.finishInterrupted(t.Context(), new(sync.WaitGroup))
 	if ran != 1 {
 		t.Errorf("the post hook ran %d times", ran)
 	}

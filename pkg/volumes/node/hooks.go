@@ -3,11 +3,9 @@ package node
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/containerd/log"
@@ -18,9 +16,7 @@ import (
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 	kubelet "k8s.io/kubelet/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 )
 
@@ -133,42 +129,4 @@ func (m Machine) withHooks(ctx context.Context, pods []hook.Plan, do func() erro
 	others, err := m.withHooks(ctx, pods[1:], do)
 	anyRan := others || pod.Pre != nil || pod.Post != nil
 	return ok && anyRan, err
-}
-
-// unfinished is what the next start must do if kelp is killed during a backup.
-type unfinished struct {
-	Frozen []string   `json:"frozen,omitempty"` // the control files of cgroups
-	Post   *hook.Hook `json:"post,omitempty"`
-}
-
-// record writes u to a file, which the caller removes when it is done.
-func (m Machine) record(u unfinished) (string, error) {
-	if err := os.MkdirAll(m.Paths.VolumeHooks, 0o700); err != nil {
-		return "", fmt.Errorf("record backup: %w", err)
-	}
-	file := filepath.Join(m.Paths.VolumeHooks, rand.Text()+".json")
-	return file, atomicfile.WriteJSON(file, u)
-}
-
-// finishInterrupted thaws the pods and runs the post hooks that an earlier process has left.
-func (m Machine) finishInterrupted(ctx context.Context) {
-	entries, _ := os.ReadDir(m.Paths.VolumeHooks) // missing until the first hook
-	left := map[string]unfinished{}
-	for _, e := range entries {
-		var u unfinished
-		file := filepath.Join(m.Paths.VolumeHooks, e.Name())
-		_, _ = atomicfile.ReadJSON(file, &u) // nothing followed a write that did not finish
-		freezer.At(m.Cgroups).Thaw(u.Frozen)
-		left[file] = u
-	}
-	for file, u := range left {
-		if u.Post != nil {
-			if err := m.Exec(ctx, *u.Post); ctx.Err() != nil {
-				return
-			} else if err != nil {
-				log.G(ctx).WithError(err).WithField("name", u.Post.Name).Warn("failed to run hook of interrupted backup")
-			}
-		}
-		_ = os.Remove(file) // at worst the hook runs again
-	}
 }

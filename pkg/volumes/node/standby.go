@@ -39,7 +39,7 @@ func (m Machine) newStandbys() standbys {
 
 // AsPrimary returns what the primary of a pair needs to know about the machine.
 func (m Machine) AsPrimary() primary.Machine {
-	return primary.Machine{Storage: m.Paths.LocalStorage, Cgroups: m.Cgroups, Servers: m.Servers, Connect: m.connect, Now: standby.Uptime}
+	return primary.Machine{Storage: m.Paths.LocalStorage, Cgroups: m.Cgroups, Holds: m.holdsDir(), Servers: m.Servers, Connect: m.connect, Now: standby.Uptime}
 }
 
 // connect returns a client for a server, with the current certificate of the node.

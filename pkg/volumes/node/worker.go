@@ -62,11 +62,12 @@ func NewWorker(m Machine, stores *repository.Stores) *Worker {
 
 // Run runs jobs until ctx is done. First it ends the backups that a crash has interrupted.
 func (w *Worker) Run(ctx context.Context) error {
-	w.machine.finishInterrupted(ctx)
-	storage := volumedir.At(w.machine.Paths.LocalStorage)
-	_ = storage.DropShadows(ctx) // the next backup tries again
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
+	w.Sources.FenceNow(ctx)
+	w.machine.finishInterrupted(ctx, &jobs)
+	storage := volumedir.At(w.machine.Paths.LocalStorage)
+	_ = storage.DropShadows(ctx) // the next backup tries again
 	jobs.Go(func() {
 		_ = poll.Loop{Every: staticInterval}.Run(ctx, func(context.Context) error { storage.NoteStaticData(); return nil }) // ends with ctx
 	})

@@ -3,128 +3,108 @@ package freezer
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
-// Freezer is the interface of the kernel's freezer in one version of cgroups.
+// Freezer freezes the pods of this machine. Several processes can use it at the same time.
 type Freezer struct {
-	root    string
-	control string // the file that takes freeze and thaw
-	freeze  string
-	thaw    string
-	status  string // the file that contains frozen when all processes have stopped
-	frozen  string
+	kernel kernel
+	dir    string
 }
 
-// At returns the Freezer of the cgroup file systems at a mount point.
-func At(mount string) Freezer {
-	if atomicfile.Exists(filepath.Join(mount, "cgroup.controllers")) {
-		return Freezer{mount, "cgroup.freeze", "1", "0", "cgroup.events", "frozen 1"}
+// At returns the Freezer of the cgroup file systems at a mount point. It records its holds in dir.
+func At(mount, dir string) Freezer { return Freezer{kernel: kernelAt(mount), dir: dir} }
+
+// Pod is a pod on this machine, including the containers that start later.
+type Pod struct{ uid, cgroup string }
+
+// Find returns the pod with a UID, or an error if it has ended.
+func (f Freezer) Find(uid string) (Pod, error) {
+	cgroup := f.kernel.cgroupOf(uid)
+	if cgroup == "" {
+		return Pod{}, fmt.Errorf("it has no cgroup in %s", f.kernel.root)
 	}
-	return Freezer{filepath.Join(mount, "freezer"), "freezer.state", "FROZEN", "THAWED", "freezer.state", "FROZEN"}
+	return Pod{uid: uid, cgroup: cgroup}, nil
 }
 
-// CgroupOf returns the cgroup of the pod with a UID. It includes the containers that start later.
-func (f Freezer) CgroupOf(uid string) (found string, err error) {
-	slice := "-pod" + strings.ReplaceAll(uid, "-", "_") + ".slice"
-	_ = filepath.WalkDir(f.root, func(path string, e fs.DirEntry, err error) error { // cgroups come and go
-		switch {
-		case err != nil || !e.IsDir():
-		case e.Name() == "pod"+uid, strings.HasSuffix(e.Name(), slice):
-			found = path
-			return fs.SkipAll
-		case strings.HasPrefix(e.Name(), "pod") && len(e.Name()) == len("pod"+uid), strings.Contains(e.Name(), "-pod") && strings.HasSuffix(e.Name(), ".slice"):
-			return fs.SkipDir // another pod, which may name its own cgroups as it likes
+// PodOf returns the pod of a control file, as format 5 has recorded it for a backup.
+func PodOf(control string) Pod {
+	cgroup := filepath.Dir(control)
+	parts := strings.Split(strings.TrimSuffix(filepath.Base(cgroup), ".slice"), "pod")
+	return Pod{uid: strings.ReplaceAll(parts[len(parts)-1], "_", "-"), cgroup: cgroup}
+}
+
+func cgroupsOf(pods ...Pod) (list []string) {
+	for _, p := range pods {
+		if p.cgroup != "" {
+			list = append(list, p.cgroup)
 		}
+	}
+	return list
+}
+
+// Hold freezes pods until their holder releases them. It returns an error until all their processes have
+// stopped: version 1 of cgroups needs another call if a process was busy.
+func (f Freezer) Hold(h Holder, pods ...Pod) error {
+	if len(pods) == 0 {
 		return nil
+	}
+	err := f.locked(func() error {
+		if err := f.record(h, pods); err != nil {
+			return err
+		}
+		return f.kernel.freezeAll(cgroupsOf(pods...))
 	})
-	if found == "" {
-		return "", fmt.Errorf("it has no cgroup in %s", f.root)
+	if err != nil && h.Kind == Fence {
+		// A second writer is worse than a freeze without a record.
+		_ = f.kernel.freezeAll(cgroupsOf(pods...)) // the caller tries again
 	}
-	return found, nil
+	return err
 }
 
-// Controls returns the files that freeze and thaw cgroups.
-func (f Freezer) Controls(cgroups []string) (files []string) {
-	for _, dir := range cgroups {
-		files = append(files, filepath.Join(dir, f.control))
-	}
-	return files
-}
+// CheckFrozen returns an error unless all processes of pods have stopped.
+func (f Freezer) CheckFrozen(pods ...Pod) error { return f.kernel.checkFrozen(cgroupsOf(pods...)) }
 
-// ThawValue returns what thaws a cgroup when it is written to its control file.
-func (f Freezer) ThawValue() string { return f.thaw }
-
-// Freeze freezes cgroups, and returns an error until all their processes have stopped. Version 1 needs
-// another call if a process was busy.
-func (f Freezer) Freeze(cgroups []string) error {
-	var failed []error
-	for _, file := range f.Controls(cgroups) {
-		failed = append(failed, os.WriteFile(file, []byte(f.freeze), 0))
-	}
-	if err := errors.Join(failed...); err != nil {
+// Release ends all holds of a holder, and thaws the pods that have no other. Unrecorded are pods that the
+// holder may have frozen without a record, as format 5 did.
+func (f Freezer) Release(h Holder, unrecorded ...Pod) error {
+	pods, err := f.withHeld(h, unrecorded)
+	if err != nil || len(pods) == 0 {
 		return err
 	}
-	return f.CheckFrozen(cgroups)
-}
-
-// Thaw writes to control files. It ignores errors, because the cgroups of deleted pods are gone.
-func (f Freezer) Thaw(controls []string) {
-	for _, file := range controls {
-		_ = os.WriteFile(file, []byte(f.thaw), 0)
-	}
-}
-
-// CheckFrozen returns an error unless all processes of cgroups have stopped.
-func (f Freezer) CheckFrozen(cgroups []string) error {
-	for _, dir := range cgroups {
-		text, err := os.ReadFile(filepath.Join(dir, f.status))
+	return f.locked(func() error {
+		all, err := f.holds()
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(string(text), f.frozen) {
-			return errors.New("the pod is not frozen")
+		var failed []error
+		for _, p := range pods {
+			hasOther := slices.ContainsFunc(all, func(one hold) bool { return one.uid == p.uid && one.holder != h })
+			if !hasOther {
+				f.kernel.thawAll(cgroupsOf(p))
+			}
+			failed = append(failed, atomicfile.Remove(f.fileOf(p.uid, h)))
 		}
-	}
-	return nil
+		return errors.Join(failed...)
+	})
 }
 
-// Kill ends the processes of cgroups without letting them run again. It freezes them first, so that none
-// forks. With version 1, they die only when they are thawed.
-func (f Freezer) Kill(cgroups []string) error {
-	if err := f.Freeze(cgroups); err != nil {
+// Kill ends the processes of some pods and of all that a holder has, without letting them run again. It
+// then releases them.
+func (f Freezer) Kill(h Holder, pods ...Pod) error {
+	pods, err := f.withHeld(h, pods)
+	if err != nil {
 		return err
 	}
-	for _, dir := range cgroups {
-		if err := filepath.WalkDir(dir, killListed); err != nil {
-			return fmt.Errorf("kill processes of %s: %w", dir, err)
-		}
-	}
-	f.Thaw(f.Controls(cgroups))
-	return nil
-}
-
-func killListed(path string, e fs.DirEntry, err error) error {
-	if err != nil || e.Name() != "cgroup.procs" {
+	if err := f.Hold(h, pods...); err != nil { // so that no process forks
 		return err
 	}
-	text, err := os.ReadFile(path)
-	if errors.Is(err, unix.EOPNOTSUPP) {
-		return nil // a parent lists the processes of a threaded cgroup
+	if err := f.kernel.killFrozen(cgroupsOf(pods...)); err != nil {
+		return err
 	}
-	for field := range strings.FieldsSeq(string(text)) {
-		pid, _ := strconv.Atoi(field)
-		if pid > 0 { // 0 is a process outside this PID namespace
-			_ = unix.Kill(pid, unix.SIGKILL) // fails if it has ended
-		}
-	}
-	return err
+	return f.Release(h)
 }

@@ -89,14 +89,14 @@ func (f *fence) lift(ctx context.Context) error {
 	return f.kill(ctx)
 }
 
-func (f *fence) freezer() freezer.Freezer { return freezer.At(f.machine.Cgroups) }
+func (f *fence) holder() freezer.Holder { return freezer.Holder{Kind: freezer.Fence, ID: f.ID} }
 
-// cgroups returns those of the pods with the volume. After an error, it has the ones that were found.
-func (f *fence) cgroups() (list []string, _ error) {
-	pods, err := f.machine.storage().PodsWith(f.Directory)
-	for _, uid := range pods {
-		if dir, err := f.freezer().CgroupOf(uid); err == nil { // otherwise the pod has ended
-			list = append(list, dir)
+// pods returns the pods with the volume. After an error, it has the ones that were found.
+func (f *fence) pods() (list []freezer.Pod, _ error) {
+	uids, err := f.machine.storage().PodsWith(f.Directory)
+	for _, uid := range uids {
+		if pod, err := f.machine.freezer().Find(uid); err == nil { // otherwise the pod has ended
+			list = append(list, pod)
 		}
 	}
 	return list, err
@@ -104,8 +104,8 @@ func (f *fence) cgroups() (list []string, _ error) {
 
 func (f *fence) freeze(ctx context.Context) error {
 	f.thawed = false
-	list, unlisted := f.cgroups()
-	if err := f.freezer().Freeze(list); err != nil {
+	list, unlisted := f.pods()
+	if err := f.machine.freezer().Hold(f.holder(), list...); err != nil {
 		return err
 	}
 	if len(list) > 0 && f.setFrozen(true) {
@@ -118,8 +118,10 @@ func (f *fence) thaw(ctx context.Context) error {
 	if f.thawed {
 		return nil
 	}
-	list, err := f.cgroups()
-	f.freezer().Thaw(f.freezer().Controls(list))
+	list, err := f.pods()
+	if err := f.machine.freezer().Release(f.holder(), list...); err != nil {
+		return err
+	}
 	f.thawed = err == nil
 	if f.setFrozen(false) {
 		log.G(ctx).Info("thawed pods of volume")
@@ -129,8 +131,8 @@ func (f *fence) thaw(ctx context.Context) error {
 
 func (f *fence) kill(ctx context.Context) error {
 	f.thawed = false
-	list, unlisted := f.cgroups()
-	if err := f.freezer().Kill(list); err != nil {
+	list, unlisted := f.pods()
+	if err := f.machine.freezer().Kill(f.holder(), list...); err != nil {
 		return err
 	}
 	if f.setFrozen(false) {

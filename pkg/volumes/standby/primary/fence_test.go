@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/tests/need"
 )
@@ -52,7 +53,7 @@ func mountCgroups(t *testing.T, version string) (cgroups, root string) {
 type pod struct {
 	*exec.Cmd
 	input  io.Writer
-	cgroup string
+	cgroup freezer.Pod
 }
 
 func (d *twoDisks) startPod(cgroup string) pod {
@@ -62,15 +63,16 @@ func (d *twoDisks) startPod(cgroup string) pod {
 	cmd := exec.Command("unshare", "--mount", "sh", "-ec", script, "sh", container, d.sender.volume(), d.t.TempDir())
 	input, err := cmd.StdinPipe()
 	must(d.t, err, cmd.Start())
+	found := freezer.PodOf(cgroup + "/control")
 	d.t.Cleanup(func() {
 		_ = cmd.Process.Kill()
-		d.fence.freezer().Thaw(d.fence.freezer().Controls([]string{cgroup}))
+		must(d.t, d.machine.freezer().Release(d.fence.holder(), found))
 		_ = cmd.Wait()
 		for _, dir := range []string{container, cgroup} {
 			must(d.t, poll.Until(context.Background(), time.Minute, func(context.Context) error { return os.Remove(dir) }))
 		}
 	})
-	return pod{cmd, input, cgroup}
+	return pod{cmd, input, found}
 }
 
 func (d *twoDisks) rows() string {
@@ -97,7 +99,7 @@ func (d *twoDisks) loseLease(p pod) {
 	d.clock += standby.LeaseTime
 	_ = d.lease.Renew(d.t.Context(), true)
 	d.await(func() error { return d.fence.enforce(d.t.Context()) })
-	must(d.t, d.fence.freezer().CheckFrozen([]string{p.cgroup}))
+	must(d.t, d.machine.freezer().CheckFrozen(p.cgroup))
 	if d.sources.CheckMount(d.sender.volume()) == nil || d.fence.problem() == nil {
 		d.t.Fatal("without a lease, pods can start, or nothing is reported")
 	}
@@ -154,7 +156,7 @@ func TestStopSendsLastCopyAndFreesRecord(t *testing.T) {
 	impatient, cancel := context.WithCancel(t.Context())
 	cancel()
 	d.stop(impatient)
-	d.await(func() error { return d.fence.freezer().CheckFrozen([]string{p.cgroup}) })
+	d.await(func() error { return d.machine.freezer().CheckFrozen(p.cgroup) })
 
 	d.cutOff = false
 	d.sender.result.Store(&result{current: time.Now()})
@@ -164,5 +166,26 @@ func TestStopSendsLastCopyAndFreesRecord(t *testing.T) {
 	d.expectWriting(p, "without kelp")
 	if d.record.State != standby.Free {
 		t.Errorf("the record is %s", d.record.State)
+	}
+}
+
+func TestStartFencesPodOfInterruptedBackup(t *testing.T) {
+	t.Parallel()
+	cgroups, root := mountCgroups(t, "cgroup2")
+	d := newTwoDisks(t, cgroups)
+	p := d.startPod(filepath.Join(root, "pod"+string(uuid.NewUUID())))
+	d.reconnect()
+	d.expectWriting(p, "armed")
+	f := d.machine.freezer()
+	backup := freezer.Holder{Kind: freezer.Backup, ID: "crashed"}
+	d.await(func() error { return f.Hold(backup, p.cgroup) })
+
+	New(d.machine).FenceNow(t.Context())
+	must(t, f.Release(backup), New(d.machine).liftOrphans(), f.CheckFrozen(p.cgroup))
+
+	// At another start, the disk is from before the pair.
+	must(t, os.RemoveAll(d.file("")), New(d.machine).liftOrphans())
+	if err := p.Wait(); fmt.Sprint(err) != "signal: killed" {
+		t.Errorf("the pod of a forgotten fence has ended with %v", err)
 	}
 }

@@ -70,7 +70,7 @@ func newTwoDisks(t *testing.T, cgroups string) *twoDisks {
 	must(t, store.Create(t.Context(), pair, volumedir.Shape{}))
 	server := d.serve(store)
 	d.sources = New(Machine{
-		Storage: local, Cgroups: cgroups, Now: func() time.Duration { return d.clock },
+		Storage: local, Cgroups: cgroups, Holds: t.TempDir(), Now: func() time.Duration { return d.clock },
 		Servers: func() ([]string, error) { return nil, nil },
 		Connect: func(string) (peer.Client, error) {
 			if d.cutOff {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
@@ -46,6 +47,6 @@ func Resume(ctx context.Context, m Machine, claim string, confirm func(standby.P
 
 // findsFrozen asks the kernel whether a pod of the volume is frozen.
 func (f *fence) findsFrozen() bool {
-	list, _ := f.cgroups() // one is enough
-	return slices.ContainsFunc(list, func(dir string) bool { return f.freezer().CheckFrozen([]string{dir}) == nil })
+	list, _ := f.pods() // one is enough
+	return slices.ContainsFunc(list, func(p freezer.Pod) bool { return f.machine.freezer().CheckFrozen(p) == nil })
 }

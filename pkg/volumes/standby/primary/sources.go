@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -31,6 +32,7 @@ const (
 type Machine struct {
 	Storage string // the storage directory
 	Cgroups string // where the cgroup file systems are mounted
+	Holds   string // where the freezer records who holds a pod
 	// Servers returns the names of all servers, and Connect a client for one of them.
 	Servers func() ([]string, error)
 	Connect func(server string) (peer.Client, error)
@@ -38,6 +40,8 @@ type Machine struct {
 }
 
 func (m Machine) storage() volumedir.Storage { return volumedir.At(m.Storage) }
+
+func (m Machine) freezer() freezer.Freezer { return freezer.At(m.Cgroups, m.Holds) }
 
 // Sources has the pairs whose primary this machine is. It is safe for concurrent use.
 type Sources struct {
@@ -89,7 +93,7 @@ func (s *Sources) Run(ctx context.Context) error {
 			frozen = append(frozen, one.fence.problem())
 		}
 		health.Report(ctx, health.VolumeFrozen, errors.Join(frozen...))
-		return err
+		return errors.Join(err, s.liftOrphans())
 	})
 }
 
