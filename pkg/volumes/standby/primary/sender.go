@@ -155,6 +155,7 @@ func (s *sender) inspect() (btrfs.Subvolume, error) {
 	if err != nil {
 		return btrfs.Subvolume{}, err
 	}
+	v.Held = false // a transfer must not end the failover; its swap shows in the UUID
 	if err := v.Err(); err != nil {
 		return btrfs.Subvolume{}, fmt.Errorf("%w: %w", errUnfit, err)
 	}
