@@ -97,7 +97,7 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 	if err != nil {
 		return err
 	}
-	result.Room = space.Spare() - btrfs.ReceiveMargin
+	result.Room = space.Spare() - btrfs.ReceiveRoom(space)
 	result.Volumes, err = t.listSubvolumes()
 	if err != nil {
 		return err

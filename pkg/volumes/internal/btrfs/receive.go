@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/confined"
 )
 
@@ -29,6 +30,10 @@ func Receive(ctx context.Context, inbox string, stream io.Reader) error {
 	if _, err := Inspect(inbox); err != nil {
 		return err
 	}
+	space, err := disk.Measure(inbox)
+	if err != nil {
+		return err
+	}
 	input, feed, err := os.Pipe()
 	if err != nil {
 		return err
@@ -38,7 +43,7 @@ func Receive(ctx context.Context, inbox string, stream io.Reader) error {
 		defer input.Close()
 		return confined.OnOwnThread(func() error { return receiveConfined(ctx, inbox, input) })
 	})
-	unfed := copyCommands(feed, stream, func() error { return CheckRoom(inbox, ReceiveMargin) })
+	unfed := copyCommands(feed, stream, func() error { return CheckRoom(inbox, ReceiveRoom(space)) })
 	_ = feed.Close() // the child reports what it has missed
 	failure := receiving.Wait()
 	switch {

@@ -37,6 +37,15 @@ func CheckRoom(dir string, need int64) error {
 // Applications write into it while the kernel frees them.
 func Headroom(space disk.Space) int64 { return min(space.Total*15/100, 4<<30) }
 
+// ResumeRoom returns the space beyond the reserve that a sender needs to continue after a shortage.
+func ResumeRoom(space disk.Space) int64 { return Headroom(space) * 5 / 4 }
+
+// ReceiveRoom returns the space beyond the reserve that a received stream leaves. So the copy of another
+// node's volume neither pauses the copies of this node's own volumes, nor keeps them paused.
+func ReceiveRoom(space disk.Space) int64 {
+	return max(ResumeRoom(space), Headroom(space)+receiveMargin)
+}
+
 // AwaitShortage returns a *disk.FullError when the Headroom of a directory is in use, and nil when ctx is done.
 func AwaitShortage(ctx context.Context, dir string) error {
 	return poll.Loop{Every: time.Second}.RunTimed(ctx, func(context.Context) (time.Duration, error) {

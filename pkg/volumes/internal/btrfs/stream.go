@@ -19,9 +19,8 @@ const (
 )
 
 const (
-	// ReceiveMargin is the space beyond the disk's reserve at which a stream is cut, in bytes. A stream
-	// must not reach the reserve, because the node would then empty its trash.
-	ReceiveMargin = 32 << 20
+	// receiveMargin is how far before the Headroom a stream is cut at the latest, in bytes.
+	receiveMargin = 32 << 20
 	// commandsPerCheck can write an eighth of that.
 	commandsPerCheck = 64
 )

@@ -108,7 +108,7 @@ func (s *sender) checkRoom() error {
 	if err != nil {
 		return err
 	}
-	need := btrfs.Headroom(space) * 5 / 4
+	need := btrfs.ResumeRoom(space)
 	if space.Spare() < need {
 		return fmt.Errorf("node %s keeps its disk space for the application: copies need %s free in %s", s.Primary, printable.Size(need+space.Reserve()), s.machine.Storage)
 	}

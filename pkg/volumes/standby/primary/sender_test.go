@@ -70,7 +70,8 @@ func TestCutStreamAndFullStandbyKeepLastCopyAndBase(t *testing.T) {
 	d.expectOnStandby("file", first)
 	d.limit.Store(diskSize)
 
-	free := d.fill(d.remote, btrfs.ReceiveMargin+5<<20)
+	// The stream would fit, but leave less than the 15 % that the server's own volumes need for their copies.
+	free := d.fill(d.remote, diskSize*15/100+15<<20)
 	d.expectFailure("not enough disk space")
 	d.expectOnStandby("file", first)
 	if !d.describe().OfStandby {
