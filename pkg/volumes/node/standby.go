@@ -102,6 +102,14 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 	if err != nil {
 		return err
 	}
+	result.Histories, err = t.Sources.Histories()
+	if err != nil {
+		return err
+	}
+	result.Diverged, err = t.storage().Trash().ListDiverged()
+	if err != nil {
+		return err
+	}
 	result.Sources = t.Sources.Survey()
 	result.Replicas, err = t.Replicas.Survey()
 	result.Now = time.Now()

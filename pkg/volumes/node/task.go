@@ -67,7 +67,7 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.CreateStandby:
 		return t.Replicas.Create(ctx, t.Standby.Pair, t.Origin.Shape)
 	case job.RetireStandby:
-		return t.Replicas.Retire(ctx, t.Standby.ID, t.Origin.Reason)
+		return t.Replicas.Retire(ctx, t.Standby.ID, t.Origin)
 	case job.AssignStandby:
 		return t.Sources.Assign(t.Standby)
 	case job.Purge:

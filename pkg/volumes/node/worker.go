@@ -26,6 +26,8 @@ const (
 	abandonAfter = time.Minute
 	// staticInterval is the time between looks at static volumes that were empty.
 	staticInterval = 10 * time.Second
+	// divergedInterval is the time between looks for diverged copies in the trash.
+	divergedInterval = 10 * time.Second
 )
 
 // ServerPath is where API servers accept jobs for any machine, and Path where a Worker serves them.
@@ -72,7 +74,8 @@ func (w *Worker) Run(ctx context.Context) error {
 		_ = poll.Loop{Every: staticInterval}.Run(ctx, func(context.Context) error { storage.NoteStaticData(); return nil }) // ends with ctx
 	})
 	jobs.Go(func() { w.machine.announce(ctx) })
-	jobs.Go(func() { _ = poll.Loop{Every: mountsInterval}.Run(ctx, w.machine.checkMounts) }) // ends with ctx
+	jobs.Go(func() { _ = poll.Loop{Every: mountsInterval}.Run(ctx, w.machine.checkMounts) })      // ends with ctx
+	jobs.Go(func() { _ = poll.Loop{Every: divergedInterval}.Run(ctx, w.machine.reportDiverged) }) // ends with ctx
 	for {
 		select {
 		case <-ctx.Done():

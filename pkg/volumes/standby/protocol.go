@@ -3,6 +3,8 @@ package standby
 import (
 	"net/http"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Path is where servers answer primaries. The ID of a pair and one of the requests follow.
@@ -14,22 +16,28 @@ const (
 	RecordRequest = "/record"
 	// LeaseRequest succeeds until the standby closes the pair.
 	LeaseRequest = "/lease"
-	// SyncRequest ends a stream that still runs. It takes the Snapshot that equals the volume, or an empty
-	// one, and returns the one that counts.
+	// SyncRequest ends a stream that still runs. It takes the Mark of the copy that equals the volume, or an
+	// empty one, and returns that of the copy that counts.
 	SyncRequest = "/sync"
-	// CopyRequest takes a stream. The name of its snapshot follows, and AgeQuery.
+	// KeepRequest takes the Mark of a copy that has diverged, and moves it to the trash. Format 5 lacks it.
+	KeepRequest = "/keep"
+	// CopyRequest takes a stream. The name of its snapshot follows, and the parameters below.
 	CopyRequest = "/copies/"
-	// AgeQuery is the parameter for the time since a snapshot was begun.
+)
+
+// The parameters of a CopyRequest. Format 5 has only the first.
+const (
+	// AgeQuery is the time since the snapshot was begun.
 	AgeQuery = "age"
+	// RunQuery and NumberQuery complete its Mark.
+	RunQuery    = "run"
+	NumberQuery = "number"
+	// ReplacesQuery is the name of the copy on the standby from which it descends.
+	ReplacesQuery = "replaces"
 )
 
 // StatusRejected is the response to a stream that only a full one can replace.
 const StatusRejected = http.StatusUnprocessableEntity
-
-// Snapshot names a snapshot of a pair.
-type Snapshot struct {
-	Name string `json:"name,omitempty"`
-}
 
 // Assignment is what the leader tells a node about a pair.
 type Assignment struct {
@@ -50,6 +58,10 @@ type Survey struct {
 	// Sources and Replicas are by the ID of their pair.
 	Sources  map[string]Source  `json:"sources,omitempty"`
 	Replicas map[string]Replica `json:"replicas,omitempty"`
+	// Histories has those of the pairs whose primary it is or was, by their ID. It is nil only with format 5.
+	Histories map[string]History `json:"histories,omitzero"`
+	// Diverged has the diverged copies in its trash.
+	Diverged []volumedir.Entry `json:"diverged,omitempty"`
 }
 
 // Source is the side of the primary.
@@ -66,7 +78,9 @@ type Source struct {
 // Replica is the side of the standby.
 type Replica struct {
 	Pair
-	// Current is until when the copy has all writes. It is zero until the first one counts.
+	// Copy is the one that counts. Format 5 does not report it.
+	Copy volumedir.Mark `json:"copy,omitzero"`
+	// Current is until when the copy has all writes. It is zero while none counts.
 	Current time.Time `json:"current,omitzero"`
 	// Idle is set if the last word of the primary was that nothing has changed. Then Current advances
 	// only in memory.

@@ -34,6 +34,11 @@ type Origin struct {
 	MovedTo string `json:"movedTo,omitempty"`
 	// CopyOf is set for a standby copy. It is the UUID of its source, a subvolume on the node in Shape.
 	CopyOf string `json:"copyOf,omitempty"`
+	// Copy says which copy of its pair that is. It is zero if a server with format 5 has put it there.
+	Copy Mark `json:"copy,omitzero"`
+	// Diverged is set for a standby copy that can have writes which its source lacks. Its reason is
+	// NodeLost, which format 5 does not let expire either.
+	Diverged bool `json:"diverged,omitempty"`
 }
 
 // IsStandby reports whether the data is or was a standby copy.

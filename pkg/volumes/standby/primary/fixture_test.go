@@ -48,6 +48,8 @@ type twoDisks struct {
 	t       *testing.T
 	sources *Sources
 	remote  string // the storage directory of the standby
+	store   atomic.Pointer[replica.Store]
+	format5 atomic.Bool // the standby gets only the requests and parameters of format 5
 
 	clock    time.Duration
 	cutOff   bool
@@ -68,7 +70,8 @@ func newTwoDisks(t *testing.T, cgroups string) *twoDisks {
 	pair := standby.Pair{ID: volumedir.NewID(), Claim: "shop/data", Directory: directory, Subvolume: subvolume.UUID, Primary: "agent", Standby: "server"}
 	store := replica.NewStore(d.remote, standby.Uptime)
 	must(t, store.Create(t.Context(), pair, volumedir.Shape{}))
-	server := d.serve(store)
+	d.store.Store(store)
+	server := d.serve()
 	d.sources = New(Machine{
 		Storage: local, Cgroups: cgroups, Holds: t.TempDir(), Now: func() time.Duration { return d.clock },
 		Servers: func() ([]string, error) { return nil, nil },
@@ -84,11 +87,16 @@ func newTwoDisks(t *testing.T, cgroups string) *twoDisks {
 	return d
 }
 
-func (d *twoDisks) serve(store *replica.Store) *httptest.Server {
-	mux := http.NewServeMux()
-	replica.Endpoint{Store: store, Identify: func(*http.Request) string { return "agent" }}.Register(mux.Handle)
+func (d *twoDisks) serve() *httptest.Server {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mux := http.NewServeMux()
+		replica.Endpoint{Store: d.store.Load(), Identify: func(*http.Request) string { return "agent" }}.Register(mux.Handle)
+		if d.format5.Load() {
+			r.URL.RawQuery = "age=0s"
+		}
 		switch {
+		case d.format5.Load() && strings.HasSuffix(r.URL.Path, standby.KeepRequest):
+			http.NotFound(w, r)
 		case strings.HasSuffix(r.URL.Path, standby.RecordRequest):
 			var c standby.Change
 			_ = json.NewDecoder(r.Body).Decode(&c)

@@ -71,6 +71,10 @@ func checkOldPrimary(t *testing.T, dir string, pair standby.Pair) (base string) 
 	if err != nil || len(snapshots) != 1 {
 		t.Fatalf("the primary has the snapshots %v, want one: %v", snapshots, err)
 	}
+	histories, err := sources.Histories()
+	if !histories[pair.ID].Covers(volumedir.Mark{Name: snapshots[0].Name()}) {
+		t.Errorf("the volume does not descend from its last copy: %+v, %v", histories, err)
+	}
 	return snapshots[0].Name()
 }
 
@@ -79,7 +83,7 @@ func checkOldStandby(t *testing.T, dir string, pair standby.Pair, base string) {
 	store := replica.NewStore(dir, standby.Uptime)
 	replicas, err := store.Survey()
 	received := replicas[pair.ID]
-	if err != nil || received.Pair != pair || received.Current.IsZero() || !received.Idle {
+	if err != nil || received.Pair != pair || received.Copy.Name != base || received.Current.IsZero() || !received.Idle {
 		t.Fatalf("the standby has %+v, want an idle copy for %+v: %v", replicas, pair, err)
 	}
 	storage := volumedir.At(dir)

@@ -45,6 +45,12 @@ type sender struct {
 	// base is the snapshot that both sides have, or "". It is valid only while agreed is set.
 	base   string
 	agreed bool
+	// replaces is the copy on the standby, from which the volume descends. Continues is set if this
+	// process has seen it arrive.
+	replaces  volumedir.Mark
+	continues bool
+	// offered is the name of the last snapshot whose stream has begun.
+	offered string
 }
 
 func (s *sender) last() result { return ptr.Deref(s.result.Load(), result{}) }
@@ -90,6 +96,7 @@ func (s *sender) giveWay(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.agreed = false
+	_ = s.record(volumedir.Mark{}) // at worst the standby keeps a copy of format 5 without need
 	dropped, err := s.machine.storage().DropSnapshots(ctx, volumedir.Sending, s.ID, "")
 	if dropped {
 		btrfs.Reclaim(ctx, s.machine.Storage)

@@ -114,6 +114,10 @@ func (s *source) remove(ctx context.Context) error {
 	if err := s.fence.lift(ctx); err != nil {
 		return err
 	}
+	// A full disk must get the space of the snapshots. Without the history, the last copy does not expire.
+	if err := errors.Join(s.record(volumedir.Mark{}), s.machine.storage().PruneHistories()); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to record history of standby copy")
+	}
 	if err := s.machine.storage().DropPair(ctx, volumedir.Sending, s.ID); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/containerd/log"
@@ -34,17 +35,20 @@ func (e standbyError) Unwrap() error { return e.cause }
 func (s *sender) agree(ctx context.Context, unchanged string) error {
 	limited, cancel := context.WithTimeout(ctx, standby.MaxLag)
 	defer cancel()
-	var counts standby.Snapshot
-	if err := s.post(limited, s.Standby, standby.SyncRequest, standby.Snapshot{Name: unchanged}, &counts); err != nil {
+	var counts volumedir.Mark
+	if err := s.post(limited, s.Standby, standby.SyncRequest, volumedir.Mark{Name: unchanged}, &counts); err != nil {
 		return standbyError{s.Standby, err}
 	}
-	if !volumedir.ValidID(counts.Name) {
+	if err := s.follow(limited, counts); err != nil {
+		return err
+	}
+	if !volumedir.ValidID(s.replaces.Name) {
 		return s.setBase(ctx, "")
 	}
-	if _, err := btrfs.Inspect(s.snapshot(counts.Name)); err != nil {
+	if _, err := btrfs.Inspect(s.snapshot(s.replaces.Name)); err != nil {
 		return s.setBase(ctx, "")
 	}
-	return s.setBase(ctx, counts.Name)
+	return s.setBase(ctx, s.replaces.Name)
 }
 
 // setBase deletes all other snapshots.
@@ -61,15 +65,20 @@ func (s *sender) sendSnapshot(ctx context.Context) error {
 	if err := os.MkdirAll(s.snapshot(""), 0o700); err != nil {
 		return err
 	}
-	name := volumedir.NewID()
+	mark := s.nextMark()
 	taken := time.Now()
-	if err := btrfs.Snapshot(ctx, s.volume(), s.snapshot(name)); err != nil {
+	if err := btrfs.Snapshot(ctx, s.volume(), s.snapshot(mark.Name)); err != nil {
 		return err
 	}
 	if _, err := s.inspect(); err != nil { // a restore or a pod may have been faster
 		return err
 	}
-	err := s.stream(ctx, name, taken)
+	// The history follows the snapshot and precedes the stream, so that no power cut makes it wrong.
+	if err := s.record(s.replaces); err != nil {
+		return err
+	}
+	s.offered = mark.Name
+	err := s.stream(ctx, mark, taken)
 	if errors.Is(err, btrfs.ErrRejected) {
 		return errors.Join(err, s.setBase(ctx, ""))
 	}
@@ -79,10 +88,12 @@ func (s *sender) sendSnapshot(ctx context.Context) error {
 	if s.base == "" {
 		log.G(ctx).WithField("node", s.Standby).WithField("duration", time.Since(taken).Round(time.Millisecond)).Info("copied whole volume to standby")
 	}
-	return s.setBase(ctx, name)
+	s.replaces = mark
+	s.continues = true
+	return s.setBase(ctx, mark.Name)
 }
 
-func (s *sender) stream(ctx context.Context, name string, taken time.Time) error {
+func (s *sender) stream(ctx context.Context, mark volumedir.Mark, taken time.Time) error {
 	client, err := s.machine.Connect(s.Standby)
 	if err != nil {
 		return standbyError{s.Standby, err}
@@ -100,15 +111,20 @@ func (s *sender) stream(ctx context.Context, name string, taken time.Time) error
 	var program errgroup.Group
 	program.Go(func() error {
 		defer feed.Close()
-		err := btrfs.Send(sending, s.snapshot(name), parent, feed)
+		err := btrfs.Send(sending, s.snapshot(mark.Name), parent, feed)
 		if sending.Err() != nil {
 			return nil // it was killed
 		}
 		return err
 	})
-	query := url.Values{standby.AgeQuery: {time.Since(taken).String()}}
+	query := url.Values{
+		standby.AgeQuery:      {time.Since(taken).String()},
+		standby.RunQuery:      {mark.Run},
+		standby.NumberQuery:   {strconv.FormatUint(mark.Number, 10)},
+		standby.ReplacesQuery: {s.replaces.Name},
+	}
 	// The pipe stays open until the program is killed, so that it fails only by its own fault.
-	err = client.Call(ctx, http.MethodPut, standby.Path+s.ID+standby.CopyRequest+name+"?"+query.Encode(), pipeBody{body}, nil)
+	err = client.Call(ctx, http.MethodPut, standby.Path+s.ID+standby.CopyRequest+mark.Name+"?"+query.Encode(), pipeBody{body}, nil)
 	stop()
 	unsent := program.Wait()
 	status, responded := errors.AsType[*peer.StatusError](err)

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // maxRequest limits the requests in JSON, in bytes.
@@ -41,6 +43,7 @@ func (e Endpoint) Register(handle func(pattern string, h http.Handler)) {
 	handle("POST "+pair+standby.RecordRequest, e.handler(e.changeRecord))
 	handle("POST "+pair+standby.LeaseRequest, e.ofPrimary(func(_ call, r *replica) error { return r.grant() }))
 	handle("POST "+pair+standby.SyncRequest, e.ofPrimary(serveSync))
+	handle("POST "+pair+standby.KeepRequest, e.ofPrimary(serveKeep))
 	handle("PUT "+pair+standby.CopyRequest+"{name}", e.ofPrimary(serveCopy))
 }
 
@@ -90,7 +93,7 @@ func (e Endpoint) changeRecord(c call) error {
 }
 
 func serveSync(c call, r *replica) error {
-	var unchanged standby.Snapshot
+	var unchanged volumedir.Mark
 	if err := c.decode(&unchanged); err != nil {
 		return err
 	}
@@ -101,17 +104,33 @@ func serveSync(c call, r *replica) error {
 	return json.NewEncoder(c.response).Encode(counts)
 }
 
+func serveKeep(c call, r *replica) error {
+	var diverged volumedir.Mark
+	if err := c.decode(&diverged); err != nil {
+		return err
+	}
+	return r.keep(c.Context(), diverged.Name)
+}
+
 func serveCopy(c call, r *replica) error {
-	age, err := time.ParseDuration(c.URL.Query().Get(standby.AgeQuery))
+	query := c.URL.Query()
+	age, err := time.ParseDuration(query.Get(standby.AgeQuery))
 	if err != nil || age < 0 {
 		return fmt.Errorf("%w: it needs an age", errBadRequest)
+	}
+	mark := volumedir.Mark{Name: c.PathValue("name"), Run: query.Get(standby.RunQuery)}
+	if mark.Run != "" {
+		mark.Number, err = strconv.ParseUint(query.Get(standby.NumberQuery), 10, 64)
+		if err != nil || !volumedir.ValidID(mark.Run) {
+			return fmt.Errorf("%w: its run or number is malformed", errBadRequest)
+		}
 	}
 	abort := func() {
 		if err := http.NewResponseController(c.response).SetReadDeadline(time.Unix(1, 0)); err != nil {
 			_ = c.Body.Close() // the request fails in any case
 		}
 	}
-	return r.receive(c.Context(), stream{Reader: c.Body, name: c.PathValue("name"), taken: time.Now().Add(-age), abort: abort})
+	return r.receive(c.Context(), stream{Reader: c.Body, mark: mark, replaces: query.Get(standby.ReplacesQuery), taken: time.Now().Add(-age), abort: abort})
 }
 
 func statusOf(err error) int {

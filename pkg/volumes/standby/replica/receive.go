@@ -10,21 +10,20 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
-	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // sync returns the snapshot that counts. If the primary says that it equals the volume, it is current.
-func (r *replica) sync(ctx context.Context, unchanged standby.Snapshot) (standby.Snapshot, error) {
+func (r *replica) sync(ctx context.Context, unchanged volumedir.Mark) (volumedir.Mark, error) {
 	asked := time.Now()
 	_, done := r.takeTurn(ctx)
 	defer done()
-	name := r.state().Snapshot
-	if r.checkReceived(name) != nil {
-		return standby.Snapshot{}, nil
+	counts := r.state().Copy
+	if r.checkReceived(counts.Name) != nil {
+		return volumedir.Mark{}, nil
 	}
-	if unchanged.Name != name {
-		return standby.Snapshot{Name: name}, nil
+	if unchanged.Name != counts.Name {
+		return counts, nil
 	}
 	err := r.update(func(s *saved) bool {
 		wasIdle := s.Idle
@@ -32,7 +31,7 @@ func (r *replica) sync(ctx context.Context, unchanged standby.Snapshot) (standby
 		s.Current = asked
 		return !wasIdle
 	})
-	return standby.Snapshot{Name: name}, err
+	return counts, err
 }
 
 // checkReceived returns an error unless a name is that of a complete snapshot. A stream can also leave a
@@ -48,17 +47,18 @@ func (r *replica) checkReceived(name string) error {
 // stream is a snapshot on its way.
 type stream struct {
 	io.Reader
-	name  string
-	taken time.Time
-	abort func() // ends a Read
+	mark     volumedir.Mark
+	replaces string // the name of a copy from which it descends, or ""
+	taken    time.Time
+	abort    func() // ends a Read
 }
 
 // receive makes the snapshot of a stream count. Until then, the previous one does.
 func (r *replica) receive(ctx context.Context, in stream) error {
 	ctx, done := r.takeTurn(ctx)
 	defer done()
-	if !volumedir.ValidID(in.name) || in.name == r.state().Snapshot {
-		return fmt.Errorf("%w: invalid name %q", btrfs.ErrRejected, in.name)
+	if !volumedir.ValidID(in.mark.Name) || in.mark.Name == r.state().Snapshot {
+		return fmt.Errorf("%w: invalid name %q", btrfs.ErrRejected, in.mark.Name)
 	}
 	err := r.update(func(s *saved) bool {
 		wasIdle := s.Idle
@@ -76,9 +76,13 @@ func (r *replica) receive(ctx context.Context, in stream) error {
 		btrfs.Reclaim(ctx, r.inbox())
 		return errors.Join(err, undropped)
 	}
+	if !r.descends(in) {
+		if err := r.putDiverged(ctx); err != nil {
+			return err
+		}
+	}
 	err = r.update(func(s *saved) bool {
-		s.Snapshot = in.name
-		s.Current = in.taken
+		s.count(in.mark, in.taken)
 		return true
 	})
 	if err != nil {
@@ -101,7 +105,7 @@ func (r *replica) write(ctx context.Context, in stream) error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkReceived(in.name); err != nil {
+	if err := r.checkReceived(in.mark.Name); err != nil {
 		return err
 	}
 	return atomicfile.SyncFileSystem(r.inbox())

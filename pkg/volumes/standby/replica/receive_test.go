@@ -109,7 +109,7 @@ func (s *server) request(node, method, path, body string) *httptest.ResponseReco
 }
 
 func (s *server) send(node, name, stream string) *httptest.ResponseRecorder {
-	return s.request(node, http.MethodPut, standby.CopyRequest+name+"?age=0s", stream)
+	return s.request(node, http.MethodPut, standby.CopyRequest+name+"?age=0s&replaces=firstfirst", stream)
 }
 
 // expectFiles checks the content of all files on the disk, except for those of kelp.
@@ -190,6 +190,26 @@ func TestCutStreamKeepsLastCopy(t *testing.T) {
 	}
 	s.send("agent", "secondseco", whole)
 	s.expectFiles("the whole stream", "newer", "secret")
+}
+
+func TestFullStreamOfFormat5KeepsLastCopy(t *testing.T) {
+	s := newServer(t)
+	s.request("agent", http.MethodPut, standby.CopyRequest+"secondseco?age=0s", streamOf(begin("secondseco"), create("file"), write("file", "unrelated")))
+	s.expectFiles("the stream", "unrelated", "good", "secret")
+}
+
+func TestDivergedCopyIsKeptOnceAfterCrashAndRepetition(t *testing.T) {
+	s := newServer(t)
+	r, err := s.open(pairID)
+	must(t, err)
+	must(t, r.putDiverged(t.Context()))
+	for range 2 {
+		s.Store = NewStore(s.dir, s.now)
+		if res := s.request("agent", http.MethodPost, standby.KeepRequest, `{"name": "firstfirst"}`); res.Code != http.StatusOK {
+			t.Fatalf("the request got %d: %s", res.Code, res.Body)
+		}
+		s.expectFiles("the request", "good", "secret")
+	}
 }
 
 func TestPromotionWaitsForEndOfLeaseAlsoAfterRestart(t *testing.T) {

@@ -25,8 +25,16 @@ type saved struct {
 	Leased bool `json:"leased,omitempty"`
 }
 
+// count makes a copy the one that counts.
+func (s *saved) count(m volumedir.Mark, current time.Time) {
+	s.Snapshot = m.Name
+	s.Copy = m
+	s.Current = current
+	s.Idle = false
+}
+
 func (s saved) entry(reason volumedir.Reason) volumedir.Entry {
-	origin := volumedir.Origin{Claim: s.Claim, Reason: reason, Shape: s.Shape, Until: s.Current, CopyOf: s.Subvolume}
+	origin := volumedir.Origin{Claim: s.Claim, Reason: reason, Shape: s.Shape, Until: s.Current, CopyOf: s.Subvolume, Copy: s.Copy}
 	return volumedir.Entry{ID: s.ID, Origin: origin, Directory: s.Directory, Deleted: time.Now()}
 }
 
@@ -145,20 +153,28 @@ func (r *replica) takeTurn(ctx context.Context) (_ context.Context, done func())
 	}
 }
 
-// retire moves the copy of a closed pair to the trash.
-func (r *replica) retire(ctx context.Context, reason volumedir.Reason) error {
+// retire moves the copy of a closed pair to the trash. It takes Reason and Diverged from the origin.
+func (r *replica) retire(ctx context.Context, as volumedir.Origin) error {
 	_, done := r.takeTurn(ctx)
 	defer done()
-	state := r.state()
-	path := filepath.Join(r.inbox(), state.Snapshot)
-	info, err := os.Lstat(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	e := r.state().entry(as.Reason)
+	e.Diverged = as.Diverged
+	if err := r.putInTrash(ctx, e); err != nil {
 		return err
 	}
-	if state.Snapshot != "" && err == nil && info.IsDir() {
-		if err := r.store.storage.Trash().PutStandby(ctx, path, state.entry(reason)); err != nil {
-			return err
-		}
-	}
 	return r.store.storage.DropPair(ctx, volumedir.Receiving, r.id)
+}
+
+// putInTrash gives the trash the copy that counts, if there is one.
+func (r *replica) putInTrash(ctx context.Context, e volumedir.Entry) error {
+	name := r.state().Snapshot
+	path := filepath.Join(r.inbox(), name)
+	info, err := os.Lstat(path)
+	if name == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil || !info.IsDir() {
+		return err
+	}
+	return r.store.storage.Trash().PutStandby(ctx, path, e)
 }

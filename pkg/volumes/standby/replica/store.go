@@ -52,6 +52,7 @@ func (s *Store) open(id string) (*replica, error) {
 	if _, err := atomicfile.ReadJSON(file, &r.saved); err != nil {
 		return nil, err
 	}
+	r.saved.Copy.Name = r.saved.Snapshot // format 5 has only that
 	r.lease = standby.Grantor{Closed: r.saved.Closed, Answered: s.now()}
 	s.all[id] = r
 	return r, nil
@@ -109,7 +110,7 @@ func (s *Store) Entries() (entries []volumedir.Entry, _ error) {
 }
 
 // Retire closes a pair, if this machine has it, and moves its copy to the trash.
-func (s *Store) Retire(ctx context.Context, id string, reason volumedir.Reason) error {
+func (s *Store) Retire(ctx context.Context, id string, as volumedir.Origin) error {
 	r, err := s.open(id)
 	if errors.Is(err, errUnknown) {
 		return nil
@@ -120,7 +121,7 @@ func (s *Store) Retire(ctx context.Context, id string, reason volumedir.Reason) 
 	if err := r.close(); err != nil {
 		return err
 	}
-	return r.retire(ctx, reason)
+	return r.retire(ctx, as)
 }
 
 // Promote is Retire for a copy that an undelete takes next. It waits until the lease of the primary has
@@ -139,5 +140,5 @@ func (s *Store) Promote(ctx context.Context, id string) error {
 	if err := poll.Forever(ctx, r.checkExpired); err != nil {
 		return err
 	}
-	return r.retire(ctx, volumedir.NodeLost)
+	return r.retire(ctx, volumedir.Origin{Reason: volumedir.NodeLost})
 }

@@ -1,0 +1,32 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// reportDiverged warns of the newest diverged copy of each claim, for as long as this machine's trash has
+// one. That can be longer than the claim has a standby.
+func (m Machine) reportDiverged(ctx context.Context) error {
+	entries, err := volumedir.At(m.Paths.LocalStorage).Trash().ListDiverged()
+	if err != nil {
+		return err
+	}
+	var problems []error
+	reported := sets.New[string]()
+	for _, e := range slices.Backward(entries) {
+		if !reported.Has(e.Claim) {
+			problems = append(problems, standby.Diverged(m.Name, e))
+		}
+		reported.Insert(e.Claim)
+	}
+	health.Report(ctx, health.StandbyDiverged, errors.Join(problems...))
+	return nil
+}

@@ -1,0 +1,64 @@
+package replica
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base32"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// keep moves the copy with a name to the trash, if it is the one that counts. Then none counts, so nothing
+// is promoted until the primary has sent the whole volume.
+func (r *replica) keep(ctx context.Context, name string) error {
+	ctx, done := r.takeTurn(ctx)
+	defer done()
+	state := r.state()
+	if state.Closed {
+		return errUnknown
+	}
+	if name != state.Snapshot {
+		return nil // the request is repeated
+	}
+	if err := r.putDiverged(ctx); err != nil {
+		return err
+	}
+	err := r.update(func(s *saved) bool {
+		s.count(volumedir.Mark{}, time.Time{})
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	return r.dropOthers(ctx)
+}
+
+// putDiverged gives the trash the copy that counts, as an entry that never expires. Its ID is a hash, so
+// that a repetition finds the entry, and no primary can choose that of another volume.
+func (r *replica) putDiverged(ctx context.Context) error {
+	state := r.state()
+	e := state.entry(volumedir.NodeLost)
+	e.Diverged = true
+	hash := sha256.Sum256([]byte(r.id + state.Snapshot))
+	e.ID = strings.ToLower(base32.StdEncoding.EncodeToString(hash[:]))[:len(r.id)]
+	return r.putInTrash(ctx, e)
+}
+
+// descends reports whether the received snapshot of a stream descends from the one that counts. A primary
+// of format 5 does not say so, but btrfs does if the stream was incremental.
+func (r *replica) descends(in stream) bool {
+	counts := r.state().Snapshot
+	if counts == "" || in.replaces == counts {
+		return true
+	}
+	before, err := btrfs.Inspect(filepath.Join(r.inbox(), counts))
+	if err != nil {
+		return false
+	}
+	after, err := btrfs.Inspect(filepath.Join(r.inbox(), in.mark.Name))
+	return err == nil && after.Parent == before.UUID
+}
