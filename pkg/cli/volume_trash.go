@@ -129,7 +129,7 @@ func (v volumeCall) spareLostData(trash *volumes.Trash) (spared bool) {
 	for _, d := range trash.Entries {
 		if !d.Expendable() {
 			spared = true
-			v.printf("Keeping %s of %s, which node %s had when it was lost. To delete it for good: kelp volume purge --id %[1]s", d.ID, orDash(d.Claim), d.Node)
+			v.printf("Keeping %s of %s on node %s, which can have writes that no other copy has. To delete it for good: kelp volume purge --id %[1]s", d.ID, orDash(d.Claim), d.Node)
 		}
 	}
 	trash.Entries = trash.Expendable()
