@@ -152,8 +152,8 @@ Examples:
 			Action: withVolumes(2, 2, importVolume),
 		}, {
 			Name: "purge", Usage: "Empty the trash of volumes", ArgsUsage: "[CLAIM]",
-			Description: `Deletes the data that kelp volume list --deleted shows, for good. Data that a lost node has
-kept stays, unless you name its claim or its ID. Exits with status 1 if a node does not respond.
+			Description: `Deletes the data that kelp volume list --deleted shows, for good. Data that never expires
+stays, unless you name its claim or its ID. Exits with status 1 if a node does not respond.
 
 Examples:
   # Empty the trash on all nodes

@@ -35,7 +35,7 @@ var migrations = []migration{
 	{to: 4},
 	// Format 5 only adds: the lineage of volumes, and standby copies.
 	{to: 5},
-	// Format 6 has the records of format 5.
+	// Format 6 only adds records, such as the descent of standby copies.
 	{to: 6},
 }
 

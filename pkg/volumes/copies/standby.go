@@ -22,9 +22,9 @@ func (c Copy) isSourceOf(other Copy) bool {
 	return c.subvolume != "" && c.subvolume == other.Entry.CopyOf && c.Node == other.Entry.Shape.Node
 }
 
-// sourceOf returns the index of the source of a standby copy, or -1.
+// sourceOf returns the index of the source of a standby copy, or -1. One that has diverged has none.
 func sourceOf(list []Copy, standby Copy) int {
-	if !standby.Entry.IsStandby() {
+	if !standby.Entry.IsStandby() || standby.Entry.Diverged {
 		return -1
 	}
 	return slices.IndexFunc(list, func(c Copy) bool { return c.isSourceOf(standby) })
