@@ -11,8 +11,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/alerts"
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
@@ -75,7 +75,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	handler := http.NewServeMux()
 	s.tunnels = &tunnel.Agent{Servers: s.balancer.Usable, Addresses: cfg.Node.IPs, TLS: opts.member.TLS, Allow: isLocal(cfg), Handler: handler}
 	sources := metricsSources(s)
-	sources.Findings = doctor.MachineSurvey(s.currentConfig, s.snapshot, sources.Certificates)
+	sources.Findings = nodes.MachineSurvey(s.currentConfig, s.snapshot, sources.Certificates)
 	s.status = metrics.Endpoints(s.snapshot, sources)
 	handler.Handle(alerts.Path, alerts.Machine{Snapshot: s.snapshot, Findings: sources.Findings})
 	handler.Handle("/", s.status)

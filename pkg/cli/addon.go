@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -39,7 +39,7 @@ func deleteAddons(c *cli.Context, cfg config.Config) error {
 		return errNotRoot
 	}
 	names := c.Args().Slice()
-	orphans, err := doctor.Orphans(c.Context, cfg)
+	orphans, err := addons.Orphans(c.Context, cfg)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -91,7 +91,7 @@ func addonNames(c *cli.Context) []string {
 	if err != nil {
 		return nil
 	}
-	names, _ := doctor.Orphans(c.Context, cfg)
+	names, _ := addons.Orphans(c.Context, cfg)
 	return names
 }
 

@@ -9,9 +9,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/doctor/process"
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/remote"
 	"github.com/kelp-project/kelp/pkg/admin/supportbundle"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -48,17 +51,17 @@ func runDoctor(c *cli.Context) error {
 	}
 	cfg, _, err := LoadConfig(c)
 	invalid := ""
-	var late []doctor.Finding
+	var late []finding.Finding
 	if err != nil {
 		invalid = err.Error()
 		if errors.As(err, new(*config.MissingAddressError)) {
-			invalid, late = "", []doctor.Finding{doctor.MissingAddress(err)}
+			invalid, late = "", []finding.Finding{process.MissingAddress(err)}
 		}
 		if last, _, lastErr := lastConfig(cfg); lastErr == nil { // else the settings that could be read
 			cfg = last
 		}
 	}
-	e := doctor.Collect(c.Context, cfg, invalid, func() []doctor.Finding { return append(late, hostFindings(cfg)...) })
+	e := evidence.Collect(c.Context, cfg, invalid, func() []finding.Finding { return append(late, hostFindings(cfg)...) })
 	report := doctor.Diagnose(e)
 	if file := given(c, "bundle"); file != "" {
 		self, err := os.Executable()
@@ -83,14 +86,14 @@ func runDoctor(c *cli.Context) error {
 
 // problemsOf returns an error if a report has problems.
 func problemsOf(report doctor.Report) error {
-	if report.Count(doctor.Problem) > 0 {
+	if report.Count(finding.Problem) > 0 {
 		return quiet{errors.New(""), notReady} // the last line of the report says why
 	}
 	return nil
 }
 
 // hostFindings returns the preflight checks that did not pass, and the number of those that did.
-func hostFindings(cfg config.Config) []doctor.Finding {
+func hostFindings(cfg config.Config) []finding.Finding {
 	role := preflight.Server
 	if keys, err := bundle.Installed(cfg.Paths()); err == nil && !keys {
 		_, joined, _ := membership.Read(cfg.Paths())
@@ -101,14 +104,14 @@ func hostFindings(cfg config.Config) []doctor.Finding {
 	}
 	report := preflight.Inspect(cfg, role)
 	passed := 0
-	var list []doctor.Finding
+	var list []finding.Finding
 	for _, f := range report.Findings {
-		a := doctor.Finding{Level: doctor.Good, Subject: f.Check, Text: f.Text, Code: f.Code}
+		a := finding.Finding{Level: finding.Good, Subject: f.Check, Text: f.Text, Code: f.Code}
 		switch f.Level {
 		case preflight.Warning:
-			a.Level = doctor.Warning
+			a.Level = finding.Warning
 		case preflight.Error:
-			a.Level = doctor.Problem
+			a.Level = finding.Problem
 		default:
 			passed++
 			if f.Check != preflight.ProxyCheck { // which explains other findings
@@ -120,7 +123,7 @@ func hostFindings(cfg config.Config) []doctor.Finding {
 		}
 		list = append(list, a)
 	}
-	return append(list, doctor.Finding{Level: doctor.Good, Subject: "machine", Text: fmt.Sprintf("%d of %d checks passed", passed, len(report.Findings))})
+	return append(list, finding.Finding{Level: finding.Good, Subject: "machine", Text: fmt.Sprintf("%d of %d checks passed", passed, len(report.Findings))})
 }
 
 // componentArguments returns the output of kelp args for the support bundle.

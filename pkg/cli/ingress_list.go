@@ -9,7 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -28,21 +29,21 @@ Examples:
 }
 
 func listSites(c *cli.Context, cfg config.Config) error {
-	sites, notes, err := doctor.Sites(c.Context, cfg)
+	list, notes, err := judge.Sites(c.Context, cfg)
 	if err != nil {
 		return err
 	}
 	for _, note := range notes {
 		fmt.Fprintln(c.App.ErrWriter, "note: "+printable.Line(note))
 	}
-	return siteListing.print(c.App.Writer, given(c, "output"), sites)
+	return siteListing.print(c.App.Writer, given(c, "output"), list)
 }
 
-var siteListing = listing[doctor.Site]{
+var siteListing = listing[sites.Site]{
 	columns: []string{"SITE", "KIND", "HOSTS", "STATE", "BACKENDS", "CERTIFICATE", "ERRORS"},
 	wide:    []string{"PROBLEMS"},
-	name:    func(s doctor.Site) string { return s.Namespace + "/" + s.Name },
-	row: func(s doctor.Site) []string {
+	name:    func(s sites.Site) string { return s.Namespace + "/" + s.Name },
+	row: func(s sites.Site) []string {
 		var hosts, certificates, recent []string
 		for _, h := range s.Hosts {
 			hosts = append(hosts, h.Name)

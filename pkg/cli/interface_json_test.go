@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
@@ -41,7 +42,7 @@ var jsonOutputs = map[string]any{
 	"kelp etcd members":           []voters.Member{},
 	"kelp image list":             []imagestore.Status{},
 	"kelp ingress check":          ingressOutput{},
-	"kelp ingress list":           []doctor.Site{},
+	"kelp ingress list":           []sites.Site{},
 	"kelp node list":              []status.Node{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},
 	"kelp snapshot list":          []store.Entry{},

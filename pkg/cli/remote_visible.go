@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/status"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 )
 
 // printVisible prints what the user's own permissions show, after a server has refused the command.
@@ -19,7 +20,7 @@ func (r remoteCall) printVisible(ctx context.Context, stdout, stderr io.Writer, 
 	if !slices.Contains([]string{"status", "doctor", "node list"}, command) {
 		return refusal
 	}
-	visible, err := doctor.CollectVisible(ctx, r.client.Config, r.client.Namespace)
+	visible, err := evidence.CollectVisible(ctx, r.client.Config, r.client.Namespace)
 	if err != nil {
 		return err
 	}
@@ -27,8 +28,8 @@ func (r remoteCall) printVisible(ctx context.Context, stdout, stderr io.Writer, 
 	switch {
 	case visible.Lacks("nodes") && visible.Lacks("pods"):
 	case command == "doctor":
-		report := visible.Diagnose()
-		visible.AddLogs(ctx, report)
+		report := doctor.DiagnoseVisible(visible)
+		report.AddVisibleLogs(ctx, visible)
 		err = cmp.Or(printAs(stdout, format, report, report.Print), problemsOf(report))
 	case command == "status":
 		err = printAs(stdout, format, partial, func(w io.Writer) error { return partial.Print(w, time.Now()) })

@@ -3,8 +3,8 @@ package server
 import (
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
@@ -24,7 +24,7 @@ func metricsSources(s *subsystems) metrics.Sources {
 		// The certificates are two dozen files.
 		Certificates: metrics.Cached(time.Minute, func() ([]pki.Status, error) { return pki.List(s.config) }),
 	}
-	sources.Findings = doctor.MachineSurvey(s.writingConfig, s.snapshot, sources.Certificates)
+	sources.Findings = nodes.MachineSurvey(s.writingConfig, s.snapshot, sources.Certificates)
 	sources.ClusterFindings = metrics.ClusterFindings(s.config)
 	if kind != config.DatastoreExternal {
 		sources.Usage = s.maintenance.Usage

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"go/ast"
+	"go/types"
 	"maps"
 	"regexp"
 	"slices"
@@ -31,29 +32,35 @@ func adviceText(n ast.Node) string {
 		return words(n.Elts)
 	case *ast.CallExpr:
 		switch calledName(n) {
-		case "command":
+		case "Command":
 			return words(n.Args)
-		case "kubectl":
+		case "Kubectl":
 			return "kelp kubectl " + words(n.Args[1:])
 		}
 	}
 	return "X"
 }
 
+// calledName returns the name of the function that a node calls in its own package or in package suggest.
 func calledName(n ast.Node) string {
-	if call, ok := n.(*ast.CallExpr); ok {
-		if name, ok := call.Fun.(*ast.Ident); ok {
-			return name.Name
-		}
+	call, ok := n.(*ast.CallExpr)
+	if !ok {
+		return ""
 	}
-	return ""
+	return strings.TrimPrefix(types.ExprString(call.Fun), "suggest.")
+}
+
+// givesAdvice reports whether the doctor prints the commands of a file.
+func givesAdvice(s source) bool {
+	dirs := []string{"pkg/admin/doctor/", "pkg/admin/verdict/", "pkg/admin/internal/suggest/", "pkg/health/"}
+	return !s.test() && slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(s.path, dir) })
 }
 
 func TestEachSuggestedCommandHasScenario(t *testing.T) {
 	t.Parallel()
 	all, suggested := sources(t), map[string]string{}
 	for _, s := range all {
-		if s.test() || !slices.Contains([]string{"pkg/admin/doctor", "pkg/health"}, s.dir) {
+		if !givesAdvice(s) {
 			continue
 		}
 		for n := range ast.Preorder(s.ast) {
@@ -62,7 +69,7 @@ func TestEachSuggestedCommandHasScenario(t *testing.T) {
 				continue
 			}
 			kinds := advice.Kinds(text)
-			if calledName(n) == "command" && len(kinds) == 0 {
+			if calledName(n) == "Command" && len(kinds) == 0 {
 				t.Errorf("%s suggests %q: add its program to tests/internal/advice/commands.go", s.at(n.Pos()), text)
 			}
 			for _, kind := range kinds {

@@ -18,16 +18,16 @@ func TestAdviceSaysWhatItDeletes(t *testing.T) {
 	t.Parallel()
 	explained := 0
 	for _, s := range sources(t) {
-		if s.test() || !slices.Contains([]string{"pkg/admin/doctor", "pkg/health"}, s.dir) {
+		if !givesAdvice(s) {
 			continue
 		}
 		ast.Inspect(s.ast, func(n ast.Node) bool {
-			if calledName(n) == "deleting" {
+			if calledName(n) == "Deleting" {
 				explained++
 				return false
 			}
 			_, isText := n.(*ast.BasicLit)
-			isCommand := isText || calledName(n) == "command" || calledName(n) == "kubectl"
+			isCommand := isText || calledName(n) == "Command" || calledName(n) == "Kubectl"
 			if isCommand && slices.ContainsFunc(advice.Kinds(adviceText(n)), deletes.MatchString) {
 				t.Errorf("%s suggests %q: check the evidence for it, and say with deleting what it deletes", s.at(n.Pos()), adviceText(n))
 			}

@@ -85,3 +85,19 @@ func TestOnePackageReadsWhetherNodesAreReady(t *testing.T) {
 		}
 	}
 }
+
+// What status, alerts and metrics say must not depend on the doctor's search for causes.
+func TestOnlyCommandsImportTheDoctor(t *testing.T) {
+	t.Parallel()
+	const doctor = "pkg/admin/doctor"
+	for _, s := range sources(t) {
+		if s.test() || s.dir == "pkg/cli" || s.dir == "pkg/admin/supportbundle" || strings.HasPrefix(s.dir, doctor) {
+			continue
+		}
+		for _, imported := range s.imports() {
+			if strings.HasPrefix(imported, doctor) {
+				t.Errorf("%s imports %s: take the verdicts from pkg/admin/verdict", s.path, imported)
+			}
+		}
+	}
+}

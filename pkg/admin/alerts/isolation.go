@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -15,13 +15,13 @@ const noQuorum health.Code = "no-quorum"
 
 // isolated reports whether this server has no API, and reaches no majority of the servers. It cannot
 // tell whether the others are down, or work without it.
-func (e evidence) isolated() bool {
+func (e observation) isolated() bool {
 	inMinority := len(e.unreachable) > 0 && 2*len(e.unreachable) >= len(e.members)+1
-	return inMinority && e.survey.Has(doctor.APIUnavailable)
+	return inMinority && e.survey.Has(verdict.APIUnavailable)
 }
 
 // isolation is all that an isolated server says about the others.
-func (e evidence) isolation() health.Problem {
+func (e observation) isolation() health.Problem {
 	cause := fmt.Sprintf("%d of %d servers do not respond to %s (%s): the cluster has lost its quorum, or this server is cut off",
 		len(e.unreachable), len(e.members)+1, e.self, strings.Join(slices.Sorted(maps.Keys(e.unreachable)), ", "))
 	return health.Problem{Code: noQuorum, Object: e.self, Cause: cause, Remedy: "on each server: kelp doctor"}

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-func alone() evidence {
-	return evidence{
+func alone() observation {
+	return observation{
 		self: "c", members: []string{"a", "b"}, unreachable: map[string]string{"a": "timeout", "b": "timeout"},
-		survey: doctor.Survey{Problems: []health.Problem{{Code: doctor.APIUnavailable, Object: "c"}}},
+		survey: verdict.Survey{Problems: []health.Problem{{Code: verdict.APIUnavailable, Object: "c"}}},
 	}
 }
 
@@ -30,10 +30,10 @@ func TestIsolatedServerBlamesNoOther(t *testing.T) {
 func TestServerWithQuorumReportsLostOnes(t *testing.T) {
 	t.Parallel()
 	withLearners := alone()
-	withLearners.survey = doctor.Survey{}
+	withLearners.survey = verdict.Survey{}
 	withMajority := alone()
 	delete(withMajority.unreachable, "b")
-	for name, e := range map[string]evidence{"its API works": withLearners, "it reaches a majority": withMajority} {
+	for name, e := range map[string]observation{"its API works": withLearners, "it reaches a majority": withMajority} {
 		if _, lost := newView(e, nil).problems["node-lost  a"]; !lost {
 			t.Errorf("%s: the lost server is not reported", name)
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -137,7 +137,7 @@ func (t timers) hasWorsened(old, current alert, now time.Time) bool {
 
 // holdOf returns how long a problem lasts before its alert starts. Checks are often late for a while.
 func holdOf(code health.Code) time.Duration {
-	if code == doctor.CheckFailed {
+	if code == verdict.CheckFailed {
 		return 3 * hold
 	}
 	return hold

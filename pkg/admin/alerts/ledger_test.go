@@ -13,7 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
@@ -47,7 +47,7 @@ func newStory(t *testing.T, format config.AlertFormat) *story {
 	return s
 }
 
-func (s *story) minute(e evidence) {
+func (s *story) minute(e observation) {
 	for range 4 {
 		s.now = s.now.Add(interval)
 		s.ledger.merge(nil, s.now)
@@ -56,8 +56,8 @@ func (s *story) minute(e evidence) {
 	}
 }
 
-func agentHas(problems ...health.Problem) evidence {
-	return evidence{self: "one", agents: map[string]Report{"agent": {Problems: problems}}}
+func agentHas(problems ...health.Problem) observation {
+	return observation{self: "one", agents: map[string]Report{"agent": {Problems: problems}}}
 }
 
 // play returns the first word of each message. Each of these letters is a minute: the agent has an error
@@ -74,7 +74,7 @@ func (s *story) play(script string) string {
 		case '.':
 			s.minute(agentHas())
 		case '?':
-			s.minute(evidence{})
+			s.minute(observation{})
 		case 'N':
 			s.to.url += "/new"
 		default:
@@ -129,7 +129,7 @@ func TestManyProblemsAreOneShortMessage(t *testing.T) {
 	}
 	s := newStory(t, config.AlertText)
 	for range 3 {
-		s.minute(evidence{servers: map[string]Report{"one": {Problems: problems}}})
+		s.minute(observation{servers: map[string]Report{"one": {Problems: problems}}})
 	}
 	if len(s.received) != 1 {
 		t.Fatalf("got %d messages", len(s.received))
@@ -182,16 +182,16 @@ func TestSecondProblemOfAnObjectGetsAMessage(t *testing.T) {
 func TestFailedCheckResolvesNothingAndIsReportedIfItLasts(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, config.AlertText)
-	down := doctor.Survey{Problems: []health.Problem{{Code: doctor.SiteDown, Object: "shop"}}, Checked: []health.Code{doctor.SiteDown}}
-	blind := doctor.Survey{Problems: []health.Problem{{Code: doctor.CheckFailed, Severity: health.Warning}}}
-	for _, survey := range []doctor.Survey{down, down, blind, blind} {
-		s.minute(evidence{survey: survey})
+	down := verdict.Survey{Problems: []health.Problem{{Code: verdict.SiteDown, Object: "shop"}}, Checked: []health.Code{verdict.SiteDown}}
+	blind := verdict.Survey{Problems: []health.Problem{{Code: verdict.CheckFailed, Severity: health.Warning}}}
+	for _, survey := range []verdict.Survey{down, down, blind, blind} {
+		s.minute(observation{survey: survey})
 	}
 	if got := s.messages(); len(got) != 1 || !strings.HasPrefix(got[0], "ERROR site-down") {
 		t.Errorf("after a short gap: got %q, want only the site", got)
 	}
 	for range 5 {
-		s.minute(evidence{survey: blind})
+		s.minute(observation{survey: blind})
 	}
 	if got := s.messages(); len(got) != 1 || !strings.HasPrefix(got[0], "WARNING check-failed") {
 		t.Errorf("after a long gap: got %q, want only the failed check", got)

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/rest"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -61,7 +61,7 @@ func respond(w http.ResponseWriter, value any) {
 }
 
 // askServers adds the reports of the other servers. One that is older or still starts gives none.
-func (e *evidence) askServers(ctx context.Context, paths config.Paths) error {
+func (e *observation) askServers(ctx context.Context, paths config.Paths) error {
 	cluster, _, err := membership.Read(paths)
 	if err != nil || len(cluster.Servers) == 0 {
 		return err
@@ -128,10 +128,10 @@ func askAgent(ctx context.Context, tunnels *tunnel.Hub, name string) (r Report, 
 }
 
 // problemsOfOthers returns the problems of the other machines that answer in time.
-func (s *Sender) problemsOfOthers(ctx context.Context) doctor.MachineProblems {
-	ctx, cancel := context.WithTimeout(ctx, doctor.MachinesTimeout)
+func (s *Sender) problemsOfOthers(ctx context.Context) evidence.MachineProblems {
+	ctx, cancel := context.WithTimeout(ctx, evidence.MachinesTimeout)
 	defer cancel()
-	e := evidence{servers: map[string]Report{}, unreachable: map[string]string{}}
+	e := observation{servers: map[string]Report{}, unreachable: map[string]string{}}
 	var asking sync.WaitGroup
 	asking.Go(func() { e.agents = askAgents(ctx, s.Tunnels) })
 	_ = e.askServers(ctx, s.Config.Paths()) // the agents can answer without them
@@ -139,7 +139,7 @@ func (s *Sender) problemsOfOthers(ctx context.Context) doctor.MachineProblems {
 	maps.Copy(e.agents, e.servers)
 	delete(e.agents, s.Config.Node.Name)
 
-	found := doctor.MachineProblems{}
+	found := evidence.MachineProblems{}
 	for name, r := range e.agents {
 		for _, p := range r.Problems[:min(len(r.Problems), maxPerAgent)] {
 			found[name] = append(found[name], health.Problem{

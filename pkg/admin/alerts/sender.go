@@ -8,7 +8,7 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -96,14 +96,14 @@ func (s *Sender) Run(ctx context.Context) error {
 // observe returns the current problems, unless another server sends.
 func (s *Sender) observe(ctx context.Context) (_ view, acts bool) {
 	self := s.Config.Node.Name
-	e := evidence{self: self, servers: map[string]Report{self: s.Machine.report()}, unreachable: map[string]string{}}
+	e := observation{self: self, servers: map[string]Report{self: s.Machine.report()}, unreachable: map[string]string{}}
 	if err := e.askServers(ctx, s.Config.Paths()); err != nil { // two senders are better than none
 		log.G(ctx).WithError(err).Debug("failed to ask servers for their problems")
 	}
 	if !e.acts() {
 		return view{}, false
 	}
-	e.agents, e.survey = askAgents(ctx, s.Tunnels), doctor.SurveyCluster(ctx, s.Config)
+	e.agents, e.survey = askAgents(ctx, s.Tunnels), judge.SurveyCluster(ctx, s.Config)
 	return newView(e, s.LeaderComponents), true
 }
 

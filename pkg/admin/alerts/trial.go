@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
@@ -32,12 +32,12 @@ func Try(ctx context.Context, socket string) ([]string, error) {
 	return t.Lines, err
 }
 
-// WithTrial returns a handler for the local socket that also serves Try and doctor.AskMachines.
+// WithTrial returns a handler for the local socket that also serves Try and evidence.AskMachines.
 func (s *Sender) WithTrial(others http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", others)
 	mux.HandleFunc("POST "+trialPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.try(r.Context())) })
-	mux.HandleFunc("GET "+doctor.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.problemsOfOthers(r.Context())) })
+	mux.HandleFunc("GET "+evidence.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.problemsOfOthers(r.Context())) })
 	return mux
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -28,24 +28,24 @@ const (
 	allCausesBytes = 600
 )
 
-// evidence is what a server has found out in one pass. Machines that gave no report are missing.
-type evidence struct {
+// observation is what a server has found out in one pass. Machines that gave no report are missing.
+type observation struct {
 	self            string
 	servers, agents map[string]Report
 	members         []string          // the names of all other servers
 	unreachable     map[string]string // servers, with the error
-	survey          doctor.Survey
+	survey          verdict.Survey
 }
 
 // acts reports whether this server sends: as the leader, or without one as the first that can.
-func (e evidence) acts() bool {
+func (e observation) acts() bool {
 	if leader := e.leader(); leader != "" {
 		return leader == e.self
 	}
 	return slices.Min(slices.Collect(maps.Keys(e.servers))) == e.self
 }
 
-func (e evidence) leader() string {
+func (e observation) leader() string {
 	for name, r := range e.servers {
 		if r.Leads {
 			return name
@@ -56,12 +56,12 @@ func (e evidence) leader() string {
 
 // view has the current problems by their keys.
 type view struct {
-	evidence
+	observation
 	problems map[string]alert
 }
 
 // newView collects the problems. Those of components that move with the leader belong to no node.
-func newView(e evidence, leaderComponents []string) view {
+func newView(e observation, leaderComponents []string) view {
 	v := view{e, map[string]alert{}}
 	for name, r := range e.agents {
 		v.add(fromMachine, name, r.Problems[:min(len(r.Problems), maxPerAgent)]...)
@@ -90,7 +90,7 @@ func newView(e evidence, leaderComponents []string) view {
 func (v view) addUnreachable() {
 	for name, cause := range v.unreachable {
 		v.add(fromSurvey, "", health.Problem{
-			Code: doctor.NodeLost, Object: name, Cause: "the server does not respond to " + v.self + ": " + cause, Remedy: "kelp doctor",
+			Code: verdict.NodeLost, Object: name, Cause: "the server does not respond to " + v.self + ": " + cause, Remedy: "kelp doctor",
 		})
 	}
 }
@@ -126,15 +126,15 @@ func (v view) covers(a alert) bool {
 	switch a.Source {
 	case fromSurvey:
 		checked := v.survey.Covers(a.Code) || a.Code == noQuorum
-		_, lost := v.problems[alert{Code: doctor.NodeLost, Object: a.Object}.key()]
-		hidden := lost && a.Code == doctor.NodePressure
+		_, lost := v.problems[alert{Code: verdict.NodeLost, Object: a.Object}.key()]
+		hidden := lost && a.Code == verdict.NodePressure
 		return checked && !hidden
 	case fromLeader:
 		return v.leader() != ""
 	}
 	_, serverReported := v.servers[a.Node]
 	_, agentReported := v.agents[a.Node]
-	removed := v.survey.Covers(doctor.NodeLost) && !slices.Contains(v.survey.Nodes, a.Node) && !slices.Contains(v.members, a.Node)
+	removed := v.survey.Covers(verdict.NodeLost) && !slices.Contains(v.survey.Nodes, a.Node) && !slices.Contains(v.members, a.Node)
 	return serverReported || agentReported || removed
 }
 
@@ -148,5 +148,5 @@ func (v view) well(l ledger) bool {
 			return false
 		}
 	}
-	return !v.survey.Has(doctor.APIUnavailable)
+	return !v.survey.Has(verdict.APIUnavailable)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -16,7 +16,7 @@ func TestOneServerSends(t *testing.T) {
 		"b": {"b": {}, "c": {}},
 	} {
 		for self := range servers {
-			if got := (evidence{self: self, servers: servers}).acts(); got != (self == want) {
+			if got := (observation{self: self, servers: servers}).acts(); got != (self == want) {
 				t.Errorf("%s sends: %t, but the sender is %s", self, got, want)
 			}
 		}
@@ -26,7 +26,7 @@ func TestOneServerSends(t *testing.T) {
 func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 	t.Parallel()
 	r := Report{Leads: true, Problems: []health.Problem{{Code: "failed", Object: "x", Component: "schedule"}}}
-	v := newView(evidence{servers: map[string]Report{"one": r}, agents: map[string]Report{"agent": r}}, []string{"schedule"})
+	v := newView(observation{servers: map[string]Report{"one": r}, agents: map[string]Report{"agent": r}}, []string{"schedule"})
 	if got := slices.Sorted(maps.Keys(v.problems)); !slices.Equal(got, []string{"failed  x", "failed agent x"}) {
 		t.Errorf("got %q", got)
 	}
@@ -34,17 +34,17 @@ func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 
 func TestEndNeedsEvidence(t *testing.T) {
 	t.Parallel()
-	v := newView(evidence{members: []string{"no-kubelet"}, survey: doctor.Survey{Nodes: []string{"lost"},
-		Problems: []health.Problem{{Code: doctor.NodeLost, Object: "lost"}}, Checked: []health.Code{doctor.NodeLost, doctor.NodePressure},
+	v := newView(observation{members: []string{"no-kubelet"}, survey: verdict.Survey{Nodes: []string{"lost"},
+		Problems: []health.Problem{{Code: verdict.NodeLost, Object: "lost"}}, Checked: []health.Code{verdict.NodeLost, verdict.NodePressure},
 	}}, nil)
 	for a, want := range map[alert]bool{
-		{Source: fromMachine, Node: "deleted"}:                           true,
-		{Source: fromMachine, Node: "lost"}:                              false,
-		{Source: fromMachine, Node: "no-kubelet"}:                        false,
-		{Source: fromLeader}:                                             false,
-		{Source: fromSurvey, Code: doctor.SiteDown}:                      false,
-		{Source: fromSurvey, Code: doctor.NodePressure, Object: "lost"}:  false,
-		{Source: fromSurvey, Code: doctor.NodePressure, Object: "other"}: true,
+		{Source: fromMachine, Node: "deleted"}:                            true,
+		{Source: fromMachine, Node: "lost"}:                               false,
+		{Source: fromMachine, Node: "no-kubelet"}:                         false,
+		{Source: fromLeader}:                                              false,
+		{Source: fromSurvey, Code: verdict.SiteDown}:                      false,
+		{Source: fromSurvey, Code: verdict.NodePressure, Object: "lost"}:  false,
+		{Source: fromSurvey, Code: verdict.NodePressure, Object: "other"}: true,
 	} {
 		if v.covers(a) != want {
 			t.Errorf("%s %s can end: want %t", a.Source, a.key(), want)
@@ -56,7 +56,7 @@ func TestWellMeansNoLastingError(t *testing.T) {
 	t.Parallel()
 	broken := newView(agentHas(health.Problem{Code: "x"}), nil)
 	warned := newView(agentHas(health.Problem{Code: "x", Severity: health.Warning}), nil)
-	noAPI := newView(evidence{survey: doctor.Survey{Problems: []health.Problem{{Code: doctor.APIUnavailable}}}}, nil)
+	noAPI := newView(observation{survey: verdict.Survey{Problems: []health.Problem{{Code: verdict.APIUnavailable}}}}, nil)
 	for name, right := range map[string]bool{
 		"new error":                 broken.well(nil),
 		"lasting error":             !broken.well(broken.problems),

@@ -8,6 +8,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/kelp-project/kelp/pkg/admin/doctor/storage"
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 )
 
 func templateFrom(t *testing.T, spec string) (template corev1.PodTemplateSpec) {
@@ -19,7 +24,7 @@ func templateFrom(t *testing.T, spec string) (template corev1.PodTemplateSpec) {
 }
 
 // wantOnly checks that there is one finding with a text, or none if the text is empty.
-func wantOnly(t *testing.T, input any, found []Finding, text string) {
+func wantOnly(t *testing.T, input any, found []finding.Finding, text string) {
 	t.Helper()
 	if len(found) != min(1, len(text)) || !strings.Contains(fmt.Sprint(found), text) {
 		t.Errorf("%v: found %v, want %q", input, found, text)
@@ -34,11 +39,11 @@ func TestLonghornNeedsTheKubeletDirectory(t *testing.T) {
 		`{env: [{name: KUBELET_ROOT_DIR, value: /k}]}`: "",
 		`{command: [deploy, --kubelet-root-dir, /k]}`:  "",
 	} {
-		var e Evidence
+		var e evidence.Evidence
 		var d appsv1.Deployment
 		d.Name, d.Spec.Template = "longhorn-driver-deployer", templateFrom(t, "containers: ["+container+"]")
 		e.Cluster.Deployments = []appsv1.Deployment{d, {}}
-		wantOnly(t, container, checkLonghorn(e), want)
+		wantOnly(t, container, storage.CheckLonghorn(e), want)
 	}
 }
 
@@ -54,10 +59,10 @@ func TestLonghornNeedsISCSI(t *testing.T) {
 		{"longhorn-manager", "other", true, "node other may lack"},
 		{"web", "here", true, ""},
 	} {
-		e, p := Evidence{LacksISCSI: c.lacks}, waitingPod("p", "CrashLoopBackOff", "")
+		e, p := evidence.Evidence{LacksISCSI: c.lacks}, waitingPod("p", "CrashLoopBackOff", "")
 		p.Labels, p.Spec.NodeName = map[string]string{"app": c.app}, c.node
 		e.Config.Node.Name, e.Cluster.Pods = "here", []corev1.Pod{p}
-		wantOnly(t, c, checkLonghorn(e), c.want)
+		wantOnly(t, c, storage.CheckLonghorn(e), c.want)
 	}
 }
 
@@ -70,13 +75,16 @@ func TestRoleLabelsOfK3sAreExplained(t *testing.T) {
 		`nodeSelector: {gpu: "true"}`:                                                    "",
 		fmt.Sprintf(affinity, `{key: node-role.kubernetes.io/master, operator: Exists}`): "master=true",
 	} {
-		var e Evidence
+		var e evidence.Evidence
 		var server corev1.Node
-		server.Labels = map[string]string{serverRole: ""}
+		server.Labels = map[string]string{"node-role.kubernetes.io/control-plane": ""}
 		template := templateFrom(t, spec)
 		e.Cluster.Nodes, e.Cluster.DaemonSets = []corev1.Node{{}, server}, []appsv1.DaemonSet{{Spec: appsv1.DaemonSetSpec{Template: template}}}
-		wantOnly(t, spec, checkRoleSelectors(e), want)
-		_, next := schedulingReason(e, &corev1.Pod{Spec: template.Spec}, "2 nodes", "didn't match Pod's node affinity/selector")
+		wantOnly(t, spec, workloads.CheckRoleSelectors(e), want)
+		pod := corev1.Pod{Spec: template.Spec}
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Message: "2 node(s) didn't match Pod's node affinity/selector"}}
+		e.Cluster.Pods = []corev1.Pod{pod}
+		next := workloads.CheckPods(e)[0].Next[0]
 		if !strings.Contains(next, want) {
 			t.Errorf("%s: the advice for a pod is %q, want %q", spec, next, want)
 		}

@@ -10,7 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/admission"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 )
 
 func webhook(name string, endpoints int, resources ...string) objects.Webhook {
@@ -27,17 +30,17 @@ func webhook(name string, endpoints int, resources ...string) objects.Webhook {
 const failedCall = `Internal error occurred: failed calling webhook "all.guard.test": failed to call webhook: Post "https://guard.guard.svc:443/": connection refused`
 
 // silence makes the API server reject the heartbeats of five nodes whose kubelets run.
-func silence(e *Evidence) {
+func silence(e *evidence.Evidence) {
 	for _, name := range []string{"a", "b", "c", "d"} {
 		n := readyNode(name)
 		e.Cluster.Nodes = append(e.Cluster.Nodes, n)
-		e.Connections = append(e.Connections, Connection{Node: name, Address: "10.0.0.9:10250"})
+		e.Connections = append(e.Connections, evidence.Connection{Node: name, Address: "10.0.0.9:10250"})
 	}
 	for i := range e.Cluster.Nodes {
 		e.Cluster.Nodes[i].Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown, LastHeartbeatTime: ago(time.Minute)}}
 	}
 	e.Cluster.Webhooks = []objects.Webhook{webhook("all.guard.test", 0, "*/*")}
-	e.Writes = []Write{{What: newPods, Resource: "pods", Err: failedCall}, {What: heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: failedCall}}
+	e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: failedCall}, {What: evidence.Heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: failedCall}}
 }
 
 func TestWebhookIsBlamedInsteadOfKubelets(t *testing.T) {
@@ -45,7 +48,7 @@ func TestWebhookIsBlamedInsteadOfKubelets(t *testing.T) {
 	e := healthy()
 	silence(&e)
 	r := Diagnose(e)
-	if n := r.Count(Problem); n != 2 {
+	if n := r.Count(finding.Problem); n != 2 {
 		t.Errorf("%d problems: %+v", n, r.Findings)
 	}
 	for _, f := range r.Findings {
@@ -53,9 +56,9 @@ func TestWebhookIsBlamedInsteadOfKubelets(t *testing.T) {
 			t.Errorf("a kubelet is blamed: %+v", f)
 		}
 	}
-	fault{silence, Problem, []string{"admission: webhook all.guard.test blocks writes of all resources", "the Service guard/guard of the ValidatingWebhookConfiguration policies has no ready endpoints",
+	fault{silence, finding.Problem, []string{"admission: webhook all.guard.test blocks writes of all resources", "the Service guard/guard of the ValidatingWebhookConfiguration policies has no ready endpoints",
 		"kelp kubectl -n guard get pods", "kelp kubectl delete validatingwebhookconfiguration policies"}}.check(t, "the webhook")
-	fault{silence, Problem, []string{"nodes: the API server rejects the heartbeats of nodes", "main, a, b, c, d", "failed calling webhook"}}.check(t, "the nodes")
+	fault{silence, finding.Problem, []string{"nodes: the API server rejects the heartbeats of nodes", "main, a, b, c, d", "failed calling webhook"}}.check(t, "the nodes")
 }
 
 func TestAdmissionAndAggregatedAPIs(t *testing.T) {
@@ -71,52 +74,54 @@ func TestAdmissionAndAggregatedAPIs(t *testing.T) {
 		}}
 	}
 	for name, f := range map[string]fault{
-		"webhook without endpoints": {func(e *Evidence) { e.Cluster.Webhooks = []objects.Webhook{webhook("w", 0, "widgets")} }, Problem, []string{"admission: webhook w blocks writes of widgets", "has no ready endpoints"}},
-		"webhook that hangs": {func(e *Evidence) {
+		"webhook without endpoints": {func(e *evidence.Evidence) { e.Cluster.Webhooks = []objects.Webhook{webhook("w", 0, "widgets")} }, finding.Problem, []string{"admission: webhook w blocks writes of widgets", "has no ready endpoints"}},
+		"webhook that hangs": {func(e *evidence.Evidence) {
 			e.Cluster.Webhooks = []objects.Webhook{webhook("w", 1, "pods"), webhook("other", 1, "secrets")}
-			e.Writes = []Write{{What: newPods, Resource: "pods", Err: late}}
-		}, Problem, []string{"admission: webhook w delays or blocks writes of pods"}},
-		"webhook for new objects hangs": {func(e *Evidence) {
+			e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: late}}
+		}, finding.Problem, []string{"admission: webhook w delays or blocks writes of pods"}},
+		"webhook for new objects hangs": {func(e *evidence.Evidence) {
 			creations, updates := webhook("creations", 1, "pods"), webhook("updates", 1, "pods")
 			creations.Rules[0].Operations, updates.Rules[0].Operations = []admissionv1.OperationType{admissionv1.Create}, []admissionv1.OperationType{admissionv1.Update}
 			e.Cluster.Webhooks = []objects.Webhook{creations, updates}
-			e.Writes = []Write{{What: newPods, Resource: "pods", Err: late}}
-		}, Problem, []string{"admission: webhook creations delays or blocks writes of pods"}},
-		"one of two webhooks hangs": {func(e *Evidence) {
+			e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: late}}
+		}, finding.Problem, []string{"admission: webhook creations delays or blocks writes of pods"}},
+		"one of two webhooks hangs": {func(e *evidence.Evidence) {
 			e.Cluster.Webhooks = []objects.Webhook{webhook("v", 1, "pods"), webhook("w", 1, "*")}
-			e.Writes = []Write{{What: newPods, Resource: "pods", Err: late}}
-		}, Problem, []string{"admission: new pods take more than", "one of the webhooks v, w"}},
-		"policy against the leader lease": {func(e *Evidence) {
-			e.Writes = []Write{{What: leaderLease, Err: "ValidatingAdmissionPolicy 'p' denied request", Rejected: true}}
-		}, Problem, []string{"admission: the API server rejects updates of the leader lease", "ValidatingAdmissionPolicy 'p'", "validatingadmissionpolicybindings"}},
-		"aggregated API": {func(e *Evidence) { e.Cluster.APIServices = []unstructured.Unstructured{apiService(time.Hour)} }, Problem,
+			e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: late}}
+		}, finding.Problem, []string{"admission: new pods take more than", "one of the webhooks v, w"}},
+		"policy against the leader lease": {func(e *evidence.Evidence) {
+			e.Writes = []evidence.Write{{What: evidence.LeaderLease, Err: "ValidatingAdmissionPolicy 'p' denied request", Rejected: true}}
+		}, finding.Problem, []string{"admission: the API server rejects updates of the leader lease", "ValidatingAdmissionPolicy 'p'", "validatingadmissionpolicybindings"}},
+		"aggregated API": {func(e *evidence.Evidence) { e.Cluster.APIServices = []unstructured.Unstructured{apiService(time.Hour)} }, finding.Problem,
 			[]string{"apiservices: the aggregated API v1.metrics.test is unavailable for 60m", "endpoints have no addresses", "kelp kubectl -n metrics get pods", "kelp kubectl delete apiservice v1.metrics.test"}},
 	} {
 		f.check(t, name)
 	}
-	for name, change := range map[string]func(*Evidence){
-		"a new webhook":     func(e *Evidence) { e.Cluster.Webhooks[0].Configuration.CreationTimestamp = ago(time.Second) },
-		"an optional one":   func(e *Evidence) { e.Cluster.Webhooks[0].Optional = true },
-		"unknown endpoints": func(e *Evidence) { e.Cluster.Errs = map[string]string{"webhooks": "timeout"} },
-		"a policy for pods": func(e *Evidence) {
-			e.Cluster.Webhooks, e.Writes = nil, []Write{{What: newPods, Err: "violates PodSecurity"}}
+	for name, change := range map[string]func(*evidence.Evidence){
+		"a new webhook":     func(e *evidence.Evidence) { e.Cluster.Webhooks[0].Configuration.CreationTimestamp = ago(time.Second) },
+		"an optional one":   func(e *evidence.Evidence) { e.Cluster.Webhooks[0].Optional = true },
+		"unknown endpoints": func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"webhooks": "timeout"} },
+		"a policy for pods": func(e *evidence.Evidence) {
+			e.Cluster.Webhooks, e.Writes = nil, []evidence.Write{{What: evidence.NewPods, Err: "violates PodSecurity"}}
 		},
-		"a slow datastore": func(e *Evidence) {
-			e.Cluster.Webhooks, e.Writes = nil, []Write{{What: heartbeats, Err: "etcdserver: request timed out"}}
+		"a slow datastore": func(e *evidence.Evidence) {
+			e.Cluster.Webhooks, e.Writes = nil, []evidence.Write{{What: evidence.Heartbeats, Err: "etcdserver: request timed out"}}
 		},
-		"a slow API server": func(e *Evidence) { e.Cluster.Webhooks, e.Writes = nil, []Write{{What: heartbeats, Err: late}} },
-		"a slow API server with a webhook": func(e *Evidence) {
+		"a slow API server": func(e *evidence.Evidence) {
+			e.Cluster.Webhooks, e.Writes = nil, []evidence.Write{{What: evidence.Heartbeats, Err: late}}
+		},
+		"a slow API server with a webhook": func(e *evidence.Evidence) {
 			e.Cluster.Webhooks = []objects.Webhook{webhook("w", 1, "leases")}
-			e.API.Latency, e.Writes = 2*time.Second, []Write{{What: heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: late}}
+			e.API.Latency, e.Writes = 2*time.Second, []evidence.Write{{What: evidence.Heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: late}}
 		},
-		"a starting API pod": func(e *Evidence) {
+		"a starting API pod": func(e *evidence.Evidence) {
 			e.Cluster.Webhooks, e.Cluster.APIServices = nil, []unstructured.Unstructured{apiService(time.Minute)}
 		},
 	} {
 		e := healthy()
 		e.Cluster.Webhooks = []objects.Webhook{webhook("w", 0, "widgets")}
 		change(&e)
-		if list := checkAdmission(e); len(list) > 0 {
+		if list := admission.Check(e); len(list) > 0 {
 			t.Errorf("%s is reported: %+v", name, list)
 		}
 	}

@@ -3,23 +3,27 @@ package doctor
 import (
 	"fmt"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 )
 
 func TestSummaryCountsWhatUsersOwn(t *testing.T) {
 	t.Parallel()
-	for want, change := range map[string]func(*Evidence){
-		"ready, workloads {1 []}, 0 problems":                       func(*Evidence) {},
-		"degraded, workloads {1 []}, 1 problems":                    func(e *Evidence) { e.Cluster.Websites[0].Problems = []string{"x has no effect"} },
-		"failing, workloads {2 [kelp-gateway/gateway]}, 1 problems": func(e *Evidence) { e.Cluster.Pods[1].Status = waitingPod("", "CrashLoopBackOff", "").Status },
-		"failing, workloads {1 [shop/web]}, 1 problems": func(e *Evidence) {
+	for want, change := range map[string]func(*evidence.Evidence){
+		"ready, workloads {1 []}, 0 problems":                       func(*evidence.Evidence) {},
+		"degraded, workloads {1 []}, 1 problems":                    func(e *evidence.Evidence) { e.Cluster.Websites[0].Problems = []string{"x has no effect"} },
+		"failing, workloads {2 [kelp-gateway/gateway]}, 1 problems": func(e *evidence.Evidence) { e.Cluster.Pods[1].Status = waitingPod("", "CrashLoopBackOff", "").Status },
+		"failing, workloads {1 [shop/web]}, 1 problems": func(e *evidence.Evidence) {
 			e.Cluster.Websites[0].Backends[0].Endpoints, e.Cluster.Pods[0].Status = nil, waitingPod("", "CrashLoopBackOff", "").Status
 		},
 	} {
 		e := healthy()
 		addSite(&e)
 		change(&e)
-		a := summarize(e)
-		if got := fmt.Sprintf("%s, workloads {%d %v}, %d problems", judgeSites(e)[0].State, a.Workloads.Total, a.Workloads.NotReady, a.Problems); got != want {
+		a := judge.Summarize(e)
+		if got := fmt.Sprintf("%s, workloads {%d %v}, %d problems", sites.Judge(e)[0].State, a.Workloads.Total, a.Workloads.NotReady, a.Problems); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -23,8 +25,8 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 		"it uses 2Ki":                {Used: 2048, Requested: 1024},
 	} {
 		s.Claim = "shop/data"
-		e := Evidence{Volumes: Volumes{List: []volumes.Status{s}, Restic: map[string]string{"bare": "restic is not installed"}}}
-		if got := fmt.Sprint(checkVolumeBackups(e)); !strings.Contains(got, want) {
+		e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumes.Status{s}, Restic: map[string]string{"bare": "restic is not installed"}}}
+		if got := fmt.Sprint(backups.CheckVolumeBackups(e)); !strings.Contains(got, want) {
 			t.Errorf("%+v: %q is not in %s", s, want, got)
 		}
 	}
@@ -32,12 +34,12 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 
 func TestOmittedClaimIsNamedIfVolumesAreBackedUp(t *testing.T) {
 	t.Parallel()
-	e := Evidence{Volumes: Volumes{List: []volumes.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
-	if got := checkVolumeBackups(e); len(got) > 0 {
+	e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumes.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
+	if got := backups.CheckVolumeBackups(e); len(got) > 0 {
 		t.Errorf("without backups of volumes: %v", got)
 	}
 	e.Config.Snapshots.Volumes = true
-	if got := checkVolumeBackups(e); len(got) != 1 || !strings.Contains(fmt.Sprint(got), "shop/photos is not backed up") {
+	if got := backups.CheckVolumeBackups(e); len(got) != 1 || !strings.Contains(fmt.Sprint(got), "shop/photos is not backed up") {
 		t.Errorf("got %v", got)
 	}
 }

@@ -1,6 +1,10 @@
 package doctor
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+)
 
 func TestCauseNamesImageOnce(t *testing.T) {
 	t.Parallel()
@@ -8,7 +12,9 @@ func TestCauseNamesImageOnce(t *testing.T) {
 		`failed to resolve reference "example.test/a:1": example.test/a:1: not found`)
 	for _, image := range []string{"example.test/a:1", "a:1"} { // containerd completes short names
 		p.Status.ContainerStatuses[0].Image = image
-		if cause, _ := pullCause(healthy(), &p, p.Status.ContainerStatuses[0]); cause != image+" does not exist in the registry: not found" {
+		e := healthy()
+		e.Cluster.Pods = append(e.Cluster.Pods, p)
+		if cause := workloads.CheckPods(e)[0].Cause; cause != image+" does not exist in the registry: not found" {
 			t.Error(cause)
 		}
 	}

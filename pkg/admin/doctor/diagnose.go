@@ -3,54 +3,41 @@ package doctor
 import (
 	"slices"
 	"strings"
-)
 
-// Subjects of findings.
-const (
-	subjectMachine      = "machine"
-	subjectKelp         = "kelp"
-	subjectCertificates = "certificates"
-	subjectDatastore    = "datastore"
-	subjectBoot         = "boot"
-	subjectAPI          = "api"
-	subjectAdmission    = "admission"
-	subjectAPIServices  = "apiservices"
-	subjectCluster      = "cluster"
-	subjectControllers  = "controllers"
-	subjectNodes        = "nodes"
-	subjectNetwork      = "network"
-	subjectDNS          = "dns"
-	subjectPods         = "pods"
-	subjectManifests    = "manifests"
-	subjectCharts       = "charts"
-	subjectSnapshots    = "snapshots"
-	subjectServices     = "services"
-	subjectVolumes      = "volumes"
+	"github.com/kelp-project/kelp/pkg/admin/doctor/control"
+	"github.com/kelp-project/kelp/pkg/admin/doctor/network"
+	"github.com/kelp-project/kelp/pkg/admin/doctor/outage"
+	"github.com/kelp-project/kelp/pkg/admin/doctor/process"
+	"github.com/kelp-project/kelp/pkg/admin/doctor/storage"
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/admission"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 )
 
 // check returns the findings about one subject.
-type check func(Evidence) []Finding
+type check func(evidence.Evidence) []finding.Finding
 
 var (
 	// machineChecks also work without the API.
 	machineChecks = []check{
-		checkKelp, checkBoot, checkDisks, checkCertificates, checkDatastore, checkAPI, checkPeers, checkMachines, checkPaths, checkOpenPorts,
-		checkHiddenListeners, checkFloating,
+		process.Check, process.CheckBoot, nodes.CheckDisks, nodes.CheckCertificates, control.CheckDatastore, control.CheckAPI, process.CheckPeers, nodes.CheckMachines, network.CheckPaths, network.CheckOpenPorts,
+		network.CheckHiddenListeners, network.CheckFloating,
 	}
 	clusterChecks = []check{
-		checkAdmission, checkControllers, checkNodes, checkNetwork, checkDNS, checkSearchDomains, checkStorage, checkImages, checkVolumeBackups,
-	}
-	// applicationChecks are those that kelp status counts.
-	applicationChecks = []check{
-		checkDNSPolicies, checkPods, checkServed, checkSites, checkWebsites, checkTLSSecrets, checkDeletions, checkManifests, checkCharts, checkAnnotations,
+		admission.Check, control.CheckControllers, nodes.Check, network.Check, network.CheckDNS, network.CheckSearchDomains, storage.Check, storage.CheckImages, backups.CheckVolumeBackups,
 	}
 	furtherChecks = []check{
-		checkFailover, checkLonghorn, checkRoleSelectors, checkOtherLoadBalancers, checkClosedServices, checkSnapshots, checkUpgradeRequests,
-		checkUnchecked,
+		outage.Check, storage.CheckLonghorn, workloads.CheckRoleSelectors, network.CheckOtherLoadBalancers, sites.CheckClosedServices, backups.CheckSnapshots, nodes.CheckUpgradeRequests,
+		evidence.CheckUnchecked,
 	}
 )
 
-func run(e Evidence, checks []check) (list []Finding) {
+func run(e evidence.Evidence, checks []check) (list []finding.Finding) {
 	for _, check := range checks {
 		list = append(list, check(e)...)
 	}
@@ -58,30 +45,32 @@ func run(e Evidence, checks []check) (list []Finding) {
 }
 
 // Diagnose returns what is wrong according to the evidence.
-func Diagnose(e Evidence) Report {
-	e = e.withoutLeaving()
+func Diagnose(e evidence.Evidence) Report {
+	e = e.WithoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now}
 	r.Findings = append(r.Findings, e.Host...)
-	if restartsItself(e) { // the ports are its own
-		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return strings.HasPrefix(f.Subject, "port") })
+	if evidence.RestartsItself(e) { // the ports are its own
+		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return strings.HasPrefix(f.Subject, "port") })
 	}
 	r.Findings = append(r.Findings, run(e, machineChecks)...)
 	if !e.API.Available() {
-		r.Findings = append(r.Findings, unknown(subjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
+		r.Findings = append(r.Findings, finding.NewUnknown(finding.SubjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
 		return r.causesFirst(e)
 	}
-	r.Findings = append(r.Findings, run(e, slices.Concat(clusterChecks, applicationChecks, furtherChecks))...)
+	r.Findings = slices.Concat(r.Findings, run(e, clusterChecks), judge.CheckApplications(e), run(e, furtherChecks))
 	r.Findings = withoutContradicted(e, r.Findings)
 	return r.causesFirst(e)
 }
 
 // withoutContradicted removes the good results of DNS and of this machine if other checks of them have
 // found a fault.
-func withoutContradicted(e Evidence, list []Finding) []Finding {
-	ownDiskFails := func(s Storage) bool { return s.Node == e.Config.Node.Name && len(checkVolumeDisk(e, s)) > 0 }
-	faulty := map[string]bool{
-		subjectDNS:     slices.ContainsFunc(list, func(f Finding) bool { return f.Subject == subjectDNS && f.Level == Warning }),
-		subjectMachine: len(e.Disks) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
+func withoutContradicted(e evidence.Evidence, list []finding.Finding) []finding.Finding {
+	ownDiskFails := func(s evidence.Storage) bool {
+		return s.Node == e.Config.Node.Name && len(storage.CheckVolumeDisk(e, s)) > 0
 	}
-	return slices.DeleteFunc(list, func(f Finding) bool { return f.Level == Good && faulty[f.Subject] })
+	faulty := map[string]bool{
+		finding.SubjectDNS:     slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Subject == finding.SubjectDNS && f.Level == finding.Warning }),
+		finding.SubjectMachine: len(e.Disks) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
+	}
+	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Level == finding.Good && faulty[f.Subject] })
 }

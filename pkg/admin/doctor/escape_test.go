@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"bytes"
+	"net"
 	"regexp"
 	"strings"
 	"testing"
@@ -14,6 +15,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
@@ -21,7 +24,7 @@ import (
 const hostile = "x; touch /tmp/owned\x1b[2J\x1b]52;c;ZXZpbA==\a\u009b2J\u202e\nproblem  forged"
 
 // attacked returns evidence with hostile text in all such fields.
-func attacked() Evidence {
+func attacked() evidence.Evidence {
 	e := healthy()
 	crashing := waitingPod("web", "CrashLoopBackOff", "")
 	crashing.Status.ContainerStatuses[0].Name = hostile
@@ -29,7 +32,7 @@ func attacked() Evidence {
 	e.Cluster.Events = []corev1.Event{event("Job", hostile, "FailedCreate", "is forbidden: "+hostile, time.Minute), event(hostile, "x", "FailedCreate", "exceeded quota", time.Minute)}
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("agent"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status, e.Cluster.Nodes[1].Status.Conditions[0].Message = corev1.ConditionFalse, hostile
-	e.Connections = []Connection{{Node: "agent", Address: kubeletAddress(hostile), Err: "timeout"}}
+	e.Connections = []evidence.Connection{{Node: "agent", Address: net.JoinHostPort(hostile, "10250"), Err: "timeout"}}
 	old := metav1.NewMicroTime(noon.Add(-time.Hour))
 	e.Cluster.Leases = []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: coordinationv1.LeaseSpec{HolderIdentity: ptr.To(hostile), RenewTime: &old, LeaseDurationSeconds: ptr.To(int32(15))}}}
 	e.Cluster.Snapshots[0].Status = apis.SnapshotStatus{State: "Failed", Message: hostile}
@@ -77,7 +80,7 @@ func TestSuggestedCommandsRunNothingElse(t *testing.T) {
 	if quoted < 3 {
 		t.Errorf("only %d commands were attacked", quoted)
 	}
-	if got, want := command("kelp", "it's", ""), `kelp 'it'\''s' ''`; got != want {
+	if got, want := suggest.Command("kelp", "it's", ""), `kelp 'it'\''s' ''`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -30,7 +31,7 @@ func replicaOn(node, kind, name string) corev1.Pod {
 }
 
 // diagnoseWorker returns the report for a server and the agent worker, which has one replica.
-func diagnoseWorker(t *testing.T, changes ...func(*Evidence)) (Report, string) {
+func diagnoseWorker(t *testing.T, changes ...func(*evidence.Evidence)) (Report, string) {
 	e := healthy()
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("worker"))
 	e.Cluster.Deployments[0].UID = "coredns"
@@ -39,7 +40,7 @@ func diagnoseWorker(t *testing.T, changes ...func(*Evidence)) (Report, string) {
 	for _, change := range changes {
 		change(&e)
 	}
-	e.Failover.pods = placePods(e.Cluster)
+	e.Failover.Pods = evidence.PlacePods(e.Cluster)
 	r := Diagnose(e)
 	var text strings.Builder
 	if err := r.Print(&text); err != nil {
@@ -50,42 +51,44 @@ func diagnoseWorker(t *testing.T, changes ...func(*Evidence)) (Report, string) {
 
 func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 	t.Parallel()
-	type changes = []func(*Evidence)
-	pod := func(change func(*corev1.Pod)) func(*Evidence) {
-		return func(e *Evidence) { change(&e.Cluster.Pods[0]) }
+	type changes = []func(*evidence.Evidence)
+	pod := func(change func(*corev1.Pod)) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) { change(&e.Cluster.Pods[0]) }
 	}
 	stateful := pod(func(p *corev1.Pod) { p.OwnerReferences[0].Kind = "StatefulSet" })
-	volume := func(err error) func(*Evidence) {
-		return func(e *Evidence) {
+	volume := func(err error) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			r := volumes.Rescue{Err: err}
 			r.Copy.Kind = copies.Backup
 			r.Claim, r.Copy.Time = &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}, noon.Add(-5*time.Hour)
-			e.Failover.volumes = map[string][]volumes.Rescue{"worker": {r}}
+			e.Failover.Volumes = map[string][]volumes.Rescue{"worker": {r}}
 			e.Cluster.Pods[0].Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		}
 	}
-	servers := func(names ...string) func(*Evidence) {
-		return func(e *Evidence) {
+	servers := func(names ...string) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			e.Datastore.Members = []voters.Member{{Name: "main"}}
 			for _, name := range names {
-				e.Servers, e.Datastore.Members = append(e.Servers, Connection{Node: name}), append(e.Datastore.Members, voters.Member{Name: name})
+				e.Servers, e.Datastore.Members = append(e.Servers, evidence.Connection{Node: name}), append(e.Datastore.Members, voters.Member{Name: name})
 			}
 		}
 	}
-	dead := func(e *Evidence) {
-		e.Failover.silent, e.Failover.dead = map[string]bool{"worker": true}, map[string]bool{"worker": true}
+	dead := func(e *evidence.Evidence) {
+		e.Failover.Silent, e.Failover.Dead = map[string]bool{"worker": true}, map[string]bool{"worker": true}
 	}
-	unreachable := func(e *Evidence) {
+	unreachable := func(e *evidence.Evidence) {
 		n := &e.Cluster.Nodes[1]
-		n.Status.Conditions[0].Status, n.Spec.Taints = corev1.ConditionUnknown, []corev1.Taint{unreachableTaint}
+		n.Status.Conditions[0].Status, n.Spec.Taints = corev1.ConditionUnknown, []corev1.Taint{evidence.UnreachableTaint}
 		n.Spec.Taints[0].TimeAdded = new(ago(time.Minute))
 	}
-	declared := func(e *Evidence) { e.Cluster.Nodes[1].Spec.Taints = []corev1.Taint{machines.LostTaint} }
+	declared := func(e *evidence.Evidence) { e.Cluster.Nodes[1].Spec.Taints = []corev1.Taint{machines.LostTaint} }
 	for want, list := range map[string]changes{
 		"if main fails|the only server|if worker fails|about 30s: ReplicaSet shop/web": nil,
 
-		"about 6m: ReplicaSet":                 {func(e *Evidence) { e.Config.Failover.Disable = true }},
-		"machines alone: worker":               {func(e *Evidence) { e.Cluster.Pods = append(e.Cluster.Pods, replicaOn("main", "ReplicaSet", "web")) }},
+		"about 6m: ReplicaSet": {func(e *evidence.Evidence) { e.Config.Failover.Disable = true }},
+		"machines alone: worker": {func(e *evidence.Evidence) {
+			e.Cluster.Pods = append(e.Cluster.Pods, replicaOn("main", "ReplicaSet", "web"))
+		}},
 		"kelp node lost: StatefulSet shop/web": {stateful},
 		"kelp node lost: ReplicaSet":           {pod(func(p *corev1.Pod) { p.Spec.Tolerations[0].TolerationSeconds = nil })},
 		"create the pod again: pod shop/web-0": {pod(func(p *corev1.Pod) { p.OwnerReferences = nil })},
@@ -104,7 +107,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		"already have a replacement":             {dead, pod(func(p *corev1.Pod) { p.DeletionTimestamp = new(ago(0)) })},
 		"wait until|web-0|kelp node lost worker": {dead, stateful},
 		"Pending: its volume is on node worker":  {unreachable, volume(nil), pod(func(p *corev1.Pod) { p.Spec.NodeName = "" })},
-		"its machine is up":                      {unreachable, func(e *Evidence) { e.Connections = []Connection{{Node: "worker", Err: "refused"}} }},
+		"its machine is up":                      {unreachable, func(e *evidence.Evidence) { e.Connections = []evidence.Connection{{Node: "worker", Err: "refused"}} }},
 		"declared lost|kelp node evict worker":   {unreachable, declared},
 		"has returned, but is still out":         {declared},
 	} {
@@ -116,7 +119,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 
 func TestRisksOfLargeClusterAreShortAndNoWarnings(t *testing.T) {
 	t.Parallel()
-	r, text := diagnoseWorker(t, func(e *Evidence) {
+	r, text := diagnoseWorker(t, func(e *evidence.Evidence) {
 		for i := range 1000 {
 			name := fmt.Sprint("n", i)
 			e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode(name))

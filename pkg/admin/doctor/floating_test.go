@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor/network"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
@@ -22,10 +24,10 @@ func TestFloatingAddressesWithoutAHolderAreReported(t *testing.T) {
 		"warning this machine cannot announce floating address 192.0.2.5 ": {Problem: "interface eth0 is down"},
 	} {
 		s.Address = netip.MustParseAddr("192.0.2.5")
-		e := Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}}
+		e := evidence.Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}}
 		e.Cluster.Nodes = make([]corev1.Node, 1)
 		e.Cluster.Nodes[0].Name = "off"
-		got := checkFloating(e)
+		got := network.CheckFloating(e)
 		if len(got) != 1 || !strings.HasPrefix(string(got[0].Level)+" "+got[0].Text, want) || !strings.Contains(got[0].Cause, s.MAC+s.Problem) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
@@ -40,15 +42,15 @@ func TestOtherLoadBalancersBesideServiceLBAreReported(t *testing.T) {
 		"mirror.example:5000/kube-vip-cloud-provider:v0.0.1": "kube-vip",
 		"example.com/speaker:1":                              "",
 	} {
-		var e Evidence
+		var e evidence.Evidence
 		pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: image}}}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
 		e.Cluster.Pods = []corev1.Pod{pod, pod}
-		got := checkOtherLoadBalancers(e)
+		got := network.CheckOtherLoadBalancers(e)
 		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.HasPrefix(got[0].Text, want+" runs beside servicelb")) {
 			t.Errorf("%s: got %+v, want %q", image, got, want)
 		}
 		e.Config.Components.Disable = []string{"servicelb"}
-		if got := checkOtherLoadBalancers(e); len(got) > 0 {
+		if got := network.CheckOtherLoadBalancers(e); len(got) > 0 {
 			t.Errorf("%s without servicelb: %+v", image, got)
 		}
 	}

@@ -3,15 +3,31 @@ package doctor
 import (
 	"slices"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 )
 
 func TestOwnPortsAreNoProblemDuringARestart(t *testing.T) {
 	t.Parallel()
 	for state, want := range map[string]bool{"active": false, "failed": true} {
 		e := healthy()
-		e.Status, e.Unit.Active, e.Host = nil, state, []Finding{problem("ports", "port 10250 is in use", "")}
-		if got := slices.ContainsFunc(withEffects(Diagnose(e)), func(f Finding) bool { return f.Subject == "ports" }); got != want {
+		e.Status, e.Unit.Active, e.Host = nil, state, []finding.Finding{finding.NewProblem("ports", "port 10250 is in use", "")}
+		if got := slices.ContainsFunc(withEffects(Diagnose(e)), func(f finding.Finding) bool { return f.Subject == "ports" }); got != want {
 			t.Errorf("unit is %s: reports the port %v, want %v", state, got, want)
+		}
+	}
+}
+
+func TestRestartServerFromAnAgent(t *testing.T) {
+	t.Parallel()
+	for want, e := range map[string]evidence.Evidence{
+		"systemctl restart kelp":              {Server: true, Unit: evidence.Unit{Name: "kelp"}},
+		"on a server: systemctl restart kelp": {Unit: evidence.Unit{Name: "kelp-agent"}},
+	} {
+		if got := suggest.RestartServer(e); got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 )
 
 // serveLogs returns a client of an API that answers each request for a log with a status and a text.
@@ -82,28 +84,8 @@ func TestAlertsQuoteNoContainer(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addApplication(&e, "web", 1).stop(0, waitingPod("", "RunContainerError", "exec: hunter2").Status)
-	if got := fmt.Sprint(survey(e).Problems); !strings.Contains(got, "no ready pod") || strings.Contains(got, "hunter2") {
+	if got := fmt.Sprint(judge.Survey(e).Problems); !strings.Contains(got, "no ready pod") || strings.Contains(got, "hunter2") {
 		t.Errorf("the alerts are %s", got)
-	}
-}
-
-func TestOnlyInnermostErrorIsShown(t *testing.T) {
-	t.Parallel()
-	const cause = `exec: "--flag": executable file not found in $PATH`
-	message := "failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: " +
-		"unable to start container process: error during container init: " + cause + ": unknown"
-	if got := innermost(message); got != cause {
-		t.Errorf("got %s", got)
-	}
-}
-
-func TestProbeIsShownWithoutItsArguments(t *testing.T) {
-	t.Parallel()
-	probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"mariadb-admin", "-phunter2"}}}, TimeoutSeconds: 1}
-	p := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", ReadinessProbe: probe}}}}
-	got := strings.Join(describeProbes(p, "c", "readiness"), "\n")
-	if !inOrder(got, []string{"readiness probe: the program mariadb-admin,", "timeout of 1s"}) || strings.Contains(got, "hunter2") {
-		t.Errorf("got %s", got)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -21,27 +23,27 @@ func addonObject(name, server string, state apis.AddonState) apis.Addon {
 func TestOrphanedManifests(t *testing.T) {
 	t.Parallel()
 	const applied = "manifests are applied or disabled"
-	with := func(change func(*Evidence), addons ...apis.Addon) func(*Evidence) {
-		return func(e *Evidence) {
+	with := func(change func(*evidence.Evidence), addons ...apis.Addon) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			e.Cluster.Addons = addons
 			change(e)
 		}
 	}
-	same := func(*Evidence) {}
+	same := func(*evidence.Evidence) {}
 	for name, f := range map[string]fault{
-		"new directory": {with(same, addonObject("web.main", "main", "Orphaned"), addonObject("db.main", "main", "Orphaned"), addonObject("app.main", "main", "Applied")), Warning,
+		"new directory": {with(same, addonObject("web.main", "main", "Orphaned"), addonObject("db.main", "main", "Orphaned"), addonObject("app.main", "main", "Applied")), finding.Warning,
 			[]string{`manifests: manifests of server "main" no longer exist, but their objects do`, "the cluster was restored", "copy the files to /var/lib/kelp/server/manifests", "kelp addon delete web.main db.main"}},
-		"a server that left":           {with(same, addonObject("web.two", "two", "Applied")), Warning, []string{`manifests: manifests of server "two"`, "the server left the cluster", "kelp addon delete web.two"}},
-		"name with an escape sequence": {with(same, addonObject("web.two", "two\x1b[2J", "Applied")), Warning, []string{`"two\x1b[2J"`}},
-		"packaged components":          {with(same, addonObject("coredns", "", "Applied")), Good, []string{"manifests: 1 " + applied}},
-		"server without a node":        {with(func(e *Evidence) { e.Datastore.Members = []voters.Member{{Name: "two"}} }, addonObject("web.two", "two", "Applied")), Good, []string{"manifests: 1 " + applied}},
-		"nodes that cannot be listed": {with(func(e *Evidence) {
+		"a server that left":           {with(same, addonObject("web.two", "two", "Applied")), finding.Warning, []string{`manifests: manifests of server "two"`, "the server left the cluster", "kelp addon delete web.two"}},
+		"name with an escape sequence": {with(same, addonObject("web.two", "two\x1b[2J", "Applied")), finding.Warning, []string{`"two\x1b[2J"`}},
+		"packaged components":          {with(same, addonObject("coredns", "", "Applied")), finding.Good, []string{"manifests: 1 " + applied}},
+		"server without a node":        {with(func(e *evidence.Evidence) { e.Datastore.Members = []voters.Member{{Name: "two"}} }, addonObject("web.two", "two", "Applied")), finding.Good, []string{"manifests: 1 " + applied}},
+		"nodes that cannot be listed": {with(func(e *evidence.Evidence) {
 			e.Cluster.Nodes, e.Cluster.Errs = nil, map[string]string{"nodes": "forbidden"}
-		}, addonObject("web.two", "two", "Applied")), Good, []string{"manifests: 1 " + applied}},
-		"members that cannot be listed": {with(func(e *Evidence) { e.Datastore.Err = "timeout" }, addonObject("web.two", "two", "Applied")), Good, []string{"manifests: 1 " + applied}},
-		"servers without agents": {with(func(e *Evidence) {
+		}, addonObject("web.two", "two", "Applied")), finding.Good, []string{"manifests: 1 " + applied}},
+		"members that cannot be listed": {with(func(e *evidence.Evidence) { e.Datastore.Err = "timeout" }, addonObject("web.two", "two", "Applied")), finding.Good, []string{"manifests: 1 " + applied}},
+		"servers without agents": {with(func(e *evidence.Evidence) {
 			e.Datastore.Kind, e.Config.Components.DisableAgent = config.DatastoreExternal, true
-		}, addonObject("web.two", "two", "Applied")), Good, []string{"manifests: 1 " + applied}},
+		}, addonObject("web.two", "two", "Applied")), finding.Good, []string{"manifests: 1 " + applied}},
 	} {
 		f.check(t, name)
 	}

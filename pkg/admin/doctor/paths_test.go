@@ -7,6 +7,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor/network"
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/paths"
 )
@@ -14,11 +17,11 @@ import (
 func TestBlockedPathIsTheCauseOfDNSProblems(t *testing.T) {
 	t.Parallel()
 	e := healthy()
-	e.DNS = DNS{Server: "10.43.0.10", Err: "timeout"}
-	e.Host = []Finding{warning(subjectFirewall, "the firewall drops packets", "")}
+	e.DNS = evidence.DNS{Server: "10.43.0.10", Err: "timeout"}
+	e.Host = []finding.Finding{finding.NewWarning(finding.SubjectFirewall, "the firewall drops packets", "")}
 	e.Paths = &paths.Report{Confirmed: true, Problem: &health.Problem{Code: health.PathBlocked, Severity: health.Error, Remedy: "ufw allow"}}
 	r := Diagnose(e)
-	if f := r.Findings[0]; r.Count(Problem) != 1 || f.Code != health.PathBlocked || len(f.Effects) != 2 || f.Next[0] != "ufw allow" {
+	if f := r.Findings[0]; r.Count(finding.Problem) != 1 || f.Code != health.PathBlocked || len(f.Effects) != 2 || f.Next[0] != "ufw allow" {
 		t.Errorf("got %+v", r.Findings)
 	}
 }
@@ -30,8 +33,8 @@ func TestSourceRangesLeaveTheNodePortOpen(t *testing.T) {
 	want := []string{"5432/tcp: Service shop/db", "30432/tcp: node port of Service shop/db"}
 	for i, ranges := range [][]string{nil, {"10.0.0.0/8"}} {
 		s.Spec.LoadBalancerSourceRanges = ranges
-		f := checkOpenPorts(Evidence{OpenPorts: servicePorts([]corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))})[0]
-		if f.Level != Warning || !slices.Equal(f.Details, want[i:]) {
+		f := network.CheckOpenPorts(evidence.Evidence{OpenPorts: evidence.ServicePorts([]corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))})[0]
+		if f.Level != finding.Warning || !slices.Equal(f.Details, want[i:]) {
 			t.Errorf("ranges %v: got %+v", ranges, f)
 		}
 	}

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"net"
 	"net/netip"
 	"slices"
 	"testing"
@@ -14,8 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -28,7 +31,7 @@ func decoded[T any](t *testing.T, text string) (o T) {
 }
 
 // addService adds a Service without a site.
-func addService(e *Evidence) *corev1.Service {
+func addService(e *evidence.Evidence) *corev1.Service {
 	addSite(e)
 	s := &e.Cluster.Services[0]
 	e.Cluster.Websites, s.Spec.Ports[0].Protocol, s.Spec.Ports[0].Port = nil, corev1.ProtocolTCP, 80
@@ -37,27 +40,27 @@ func addService(e *Evidence) *corev1.Service {
 
 func TestServiceIsClosedOnlyIfNoPortCanWork(t *testing.T) {
 	t.Parallel()
-	closed := func(e *Evidence) {
+	closed := func(e *evidence.Evidence) {
 		addService(e)
 		e.RefusedBehindServices = map[objects.Endpoint]bool{{Pod: "web", Port: 8080, Ready: true}: true, {Pod: "web", Port: 3306, Ready: true}: true}
 	}
-	fault{closed, Warning, []string{"Service shop/web refuses", "8080", "localhost"}}.check(t, "closed")
-	for name, change := range map[string]func(*Evidence, *corev1.ServiceSpec){
-		"open": func(e *Evidence, _ *corev1.ServiceSpec) { e.RefusedBehindServices = nil },
-		"starting": func(e *Evidence, _ *corev1.ServiceSpec) {
+	fault{closed, finding.Warning, []string{"Service shop/web refuses", "8080", "localhost"}}.check(t, "closed")
+	for name, change := range map[string]func(*evidence.Evidence, *corev1.ServiceSpec){
+		"open": func(e *evidence.Evidence, _ *corev1.ServiceSpec) { e.RefusedBehindServices = nil },
+		"starting": func(e *evidence.Evidence, _ *corev1.ServiceSpec) {
 			e.Cluster.Pods[0].Status.Conditions[0].LastTransitionTime.Time = e.Now
 		},
-		"headless": func(_ *Evidence, s *corev1.ServiceSpec) { s.ClusterIP = "None" },
-		"UDP":      func(_ *Evidence, s *corev1.ServiceSpec) { s.Ports[0].Protocol = "UDP" },
-		"MySQL":    func(_ *Evidence, s *corev1.ServiceSpec) { s.Ports[0].TargetPort.IntVal = 3306 },
-		"another port": func(_ *Evidence, s *corev1.ServiceSpec) {
+		"headless": func(_ *evidence.Evidence, s *corev1.ServiceSpec) { s.ClusterIP = "None" },
+		"UDP":      func(_ *evidence.Evidence, s *corev1.ServiceSpec) { s.Ports[0].Protocol = "UDP" },
+		"MySQL":    func(_ *evidence.Evidence, s *corev1.ServiceSpec) { s.Ports[0].TargetPort.IntVal = 3306 },
+		"another port": func(_ *evidence.Evidence, s *corev1.ServiceSpec) {
 			s.Ports = append(s.Ports, corev1.ServicePort{Protocol: "TCP", TargetPort: intstr.FromInt32(90)})
 		},
 	} {
 		e := healthy()
 		closed(&e)
 		change(&e, &e.Cluster.Services[0].Spec)
-		if found := checkClosedServices(e); len(found) > 0 {
+		if found := sites.CheckClosedServices(e); len(found) > 0 {
 			t.Errorf("%s: got %+v", name, found)
 		}
 	}
@@ -65,16 +68,16 @@ func TestServiceIsClosedOnlyIfNoPortCanWork(t *testing.T) {
 
 func TestEgressPoliciesThatForgetDNS(t *testing.T) {
 	t.Parallel()
-	for rule, want := range map[string][]Level{
-		"":                                      {Good, Note},
-		"{}":                                    {Good},
-		allowDNS:                                {Good},
-		"{to: [{namespaceSelector: {}}]}":       {Good},
-		"{to: [{ipBlock: {cidr: 0.0.0.0/0}}]}":  {Good},
-		"{ports: [{protocol: UDP, port: dns}]}": {Good},
-		"{ports: [{port: 53}]}":                 {Warning},
-		"{to: [{podSelector: {}}]}":             {Warning},
-		"{to: [{ipBlock: {cidr: 10.43.0.10/32}}]}": {Warning},
+	for rule, want := range map[string][]finding.Level{
+		"":                                      {finding.Good, finding.Note},
+		"{}":                                    {finding.Good},
+		workloads.AllowDNS:                      {finding.Good},
+		"{to: [{namespaceSelector: {}}]}":       {finding.Good},
+		"{to: [{ipBlock: {cidr: 0.0.0.0/0}}]}":  {finding.Good},
+		"{ports: [{protocol: UDP, port: dns}]}": {finding.Good},
+		"{ports: [{port: 53}]}":                 {finding.Warning},
+		"{to: [{podSelector: {}}]}":             {finding.Warning},
+		"{to: [{ipBlock: {cidr: 10.43.0.10/32}}]}": {finding.Warning},
 	} {
 		e := healthy()
 		addService(&e)
@@ -82,9 +85,9 @@ func TestEgressPoliciesThatForgetDNS(t *testing.T) {
 		c.Pods[1].Namespace, c.Pods[1].Labels = "kube-system", map[string]string{"k8s-app": "kube-dns"}
 		c.Namespaces = decoded[[]corev1.Namespace](t, "[{metadata: {name: kube-system, labels: {kubernetes.io/metadata.name: kube-system}}}]")
 		c.Policies = decoded[[]networkingv1.NetworkPolicy](t, "[{metadata: {namespace: shop, name: p}, spec: {policyTypes: [Egress], egress: ["+rule+"]}}]")
-		var got []Level
+		var got []finding.Level
 		for _, f := range Diagnose(e).Findings {
-			if f.Subject == subjectDNS {
+			if f.Subject == finding.SubjectDNS {
 				got = append(got, f.Level)
 			}
 		}
@@ -115,11 +118,11 @@ func TestStallsAreReportedAfterADelay(t *testing.T) {
 			c.Pods[0].Status.InitContainerStatuses[0].State.Running.StartedAt = since
 		},
 	} {
-		fault{func(e *Evidence) { addService(e); stall(&e.Cluster, metav1.NewTime(e.Now.Add(-time.Hour))) }, Warning, []string{want}}.check(t, want)
+		fault{func(e *evidence.Evidence) { addService(e); stall(&e.Cluster, metav1.NewTime(e.Now.Add(-time.Hour))) }, finding.Warning, []string{want}}.check(t, want)
 		e := healthy()
 		addService(&e)
 		stall(&e.Cluster, metav1.NewTime(e.Now))
-		if r := Diagnose(e); r.Count(Warning)+r.Count(Problem) > 0 {
+		if r := Diagnose(e); r.Count(finding.Warning)+r.Count(finding.Problem) > 0 {
 			t.Errorf("%s is reported at once: %+v", want, r.Findings)
 		}
 	}
@@ -131,7 +134,7 @@ func TestServiceHidesListenersOnItsAddress(t *testing.T) {
 	addService(&e).Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}, {IP: "192.0.2.2"}}
 	e.Cluster.Nodes = decoded[[]corev1.Node](t, "[{metadata: {name: main}, status: {addresses: [{address: 192.0.2.1}]}}, {metadata: {name: other}}]")
 	hidden := func(node, address string) bool {
-		return hiddenBy(e.Cluster, node, preflight.Listener{Address: netip.MustParseAddrPort(address)}) != nil
+		return evidence.HiddenBy(e.Cluster, node, preflight.Listener{Address: netip.MustParseAddrPort(address)}) != nil
 	}
 	for address, want := range map[string]bool{"[::]:80": true, "192.0.2.1:80": true, "127.0.0.1:80": false, "0.0.0.0:81": false} {
 		if hidden("main", address) != want || hidden("other", address) {
@@ -143,29 +146,11 @@ func TestServiceHidesListenersOnItsAddress(t *testing.T) {
 	}
 }
 
-func TestDNSServerThatRespondsWithAnErrorIsNotSilent(t *testing.T) {
-	t.Parallel()
-	conn, err := resolverWith(t, serverFailure).Dial(t.Context(), "", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	failing, dead := conn.RemoteAddr().String(), conn.LocalAddr().String() // a connected socket refuses others
-	if !allSilent(t.Context(), []string{dead}) || allSilent(t.Context(), []string{dead, failing}) || allSilent(t.Context(), nil) {
-		t.Error("want silence only if all servers are dead")
-	}
-	own := []net.Addr{&net.IPNet{IP: net.IP{192, 0, 2, 1}, Mask: net.CIDRMask(24, 32)}}
-	if got := upstreamsOf("search a\nnameserver 192.0.2.1\nnameserver 192.0.2.10\n", own); !slices.Equal(got, []string{"192.0.2.10:53"}) {
-		t.Errorf("got the servers %v", got)
-	}
-	fault{func(e *Evidence) { e.DNS.Silent = []string{dead} }, Warning, []string{"outside the cluster", dead}}.check(t, "silent")
-}
-
 func TestUnwritableDiskOfVolumes(t *testing.T) {
 	t.Parallel()
 	for want, disk := range map[string]volumedir.Inventory{"read-only": {ReadOnly: true}, "no space": {Full: true}} {
 		disk.Volumes = []volumedir.Volume{{State: volumedir.Present}}
-		fault{func(e *Evidence) { e.Storage = []Storage{{Node: "far", Inventory: disk}} }, Problem, []string{"cannot write", want, "on far: "}}.check(t, want)
+		fault{func(e *evidence.Evidence) { e.Storage = []evidence.Storage{{Node: "far", Inventory: disk}} }, finding.Problem, []string{"cannot write", want, "on far: "}}.check(t, want)
 	}
 }
 
@@ -173,8 +158,8 @@ func TestMachineWithAFaultIsNotGood(t *testing.T) {
 	t.Parallel()
 	for _, node := range []string{"main", "far"} {
 		e := healthy()
-		e.Storage = []Storage{{Node: node, Inventory: volumedir.Inventory{ReadOnly: true, Volumes: []volumedir.Volume{{}}}}}
-		if left := withoutContradicted(e, []Finding{good(subjectMachine, "passed")}); (len(left) == 0) != (node == "main") {
+		e.Storage = []evidence.Storage{{Node: node, Inventory: volumedir.Inventory{ReadOnly: true, Volumes: []volumedir.Volume{{}}}}}
+		if left := withoutContradicted(e, []finding.Finding{finding.NewGood(finding.SubjectMachine, "passed")}); (len(left) == 0) != (node == "main") {
 			t.Errorf("with a read-only disk on %s: %+v", node, left)
 		}
 	}

@@ -12,6 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -22,8 +25,8 @@ func inShop(name string) metav1.ObjectMeta {
 
 func TestIngressesAndServicesWithoutController(t *testing.T) {
 	t.Parallel()
-	ingress := func(class *string, classes ...networkingv1.IngressClass) func(*Evidence) {
-		return func(e *Evidence) {
+	ingress := func(class *string, classes ...networkingv1.IngressClass) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			e.Cluster.Ingresses = []networkingv1.Ingress{{ObjectMeta: inShop("web"), Spec: networkingv1.IngressSpec{IngressClassName: class}}}
 			e.Cluster.IngressClasses = classes
 		}
@@ -31,67 +34,67 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 	kelp := networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "kelp"}, Spec: networkingv1.IngressClassSpec{Controller: routing.ControllerName}}
 	gateway := corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: routing.Namespace, Name: names.Gateway, CreationTimestamp: ago(0)}}
 	nginx := networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "nginx"}, Spec: networkingv1.IngressClassSpec{Controller: "k8s.io/ingress-nginx"}}
-	service := func(change func(*Evidence, *corev1.Service)) func(*Evidence) {
-		return func(e *Evidence) {
+	service := func(change func(*evidence.Evidence, *corev1.Service)) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			s := corev1.Service{ObjectMeta: inShop("web"), Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
 			change(e, &s)
 			e.Cluster.LoadBalancers = []corev1.Service{s}
 		}
 	}
 	for name, f := range map[string]fault{
-		"no controller":              {ingress(nil), Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "creates its class again"}},
-		"disabled gateway":           {func(e *Evidence) { ingress(nil)(e); e.Config.Components.Disable = []string{"gateway"} }, Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "remove gateway from components.disable, or install another ingress controller"}},
-		"no controller, but a class": {ingress(ptr.To("traefik")), Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "get ingressclasses"}},
-		"another class":              {ingress(ptr.To("traefik"), nginx), Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
-		"no default class":           {ingress(nil, nginx), Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
-		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
-		"class of the user":          {ingress(ptr.To("internal"), kelp), Problem, []string{"kelp ingress serve internal --like nginx --from CIDR"}},
-		"class of an old controller": {ingress(ptr.To("nginx"), kelp, nginx), Problem, []string{"no running pod", "kelp ingress serve nginx --like nginx --from CIDR --take-over"}},
-		"gateway is not deployed":    {ingress(ptr.To("kelp"), kelp), Problem, []string{"Ingress shop/web is not served", "the gateway of kelp is not deployed"}},
-		"gateway has no address": {func(e *Evidence) {
+		"no controller":              {ingress(nil), finding.Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "creates its class again"}},
+		"disabled gateway":           {func(e *evidence.Evidence) { ingress(nil)(e); e.Config.Components.Disable = []string{"gateway"} }, finding.Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "remove gateway from components.disable, or install another ingress controller"}},
+		"no controller, but a class": {ingress(ptr.To("traefik")), finding.Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "get ingressclasses"}},
+		"another class":              {ingress(ptr.To("traefik"), nginx), finding.Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
+		"no default class":           {ingress(nil, nginx), finding.Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
+		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), finding.Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
+		"class of the user":          {ingress(ptr.To("internal"), kelp), finding.Problem, []string{"kelp ingress serve internal --like nginx --from CIDR"}},
+		"class of an old controller": {ingress(ptr.To("nginx"), kelp, nginx), finding.Problem, []string{"no running pod", "kelp ingress serve nginx --like nginx --from CIDR --take-over"}},
+		"gateway is not deployed":    {ingress(ptr.To("kelp"), kelp), finding.Problem, []string{"Ingress shop/web is not served", "the gateway of kelp is not deployed"}},
+		"gateway has no address": {func(e *evidence.Evidence) {
 			ingress(ptr.To("kelp"), kelp)(e)
 			e.Cluster.LoadBalancers = []corev1.Service{gateway}
-		}, Problem, []string{"Ingress shop/web is not served", "the Service of the gateway has no address"}},
-		"address is not assigned": {func(e *Evidence) {
+		}, finding.Problem, []string{"Ingress shop/web is not served", "the Service of the gateway has no address"}},
+		"address is not assigned": {func(e *evidence.Evidence) {
 			ingress(ptr.To("kelp"), kelp)(e)
 			served := gateway
 			served.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.9"}}
 			e.Cluster.LoadBalancers = []corev1.Service{served}
-		}, Problem, []string{"the component ingress has not assigned it"}},
-		"port conflict": {service(func(_ *Evidence, s *corev1.Service) {
+		}, finding.Problem, []string{"the component ingress has not assigned it"}},
+		"port conflict": {service(func(_ *evidence.Evidence, s *corev1.Service) {
 			s.Status.Conditions = []metav1.Condition{{Type: corev1.LoadBalancerPortsError, Status: metav1.ConditionTrue, Message: "port 80/TCP is used by a process"}}
-		}), Problem, []string{"services: Service shop/web of type LoadBalancer has no address", "port 80/TCP is used by a process", "kelp kubectl -n shop describe service web"}},
-		"other class": {service(func(_ *Evidence, s *corev1.Service) { s.Spec.LoadBalancerClass = ptr.To("metallb.io/x") }), Problem, []string{"its loadBalancerClass metallb.io/x belongs to another controller"}},
-		"disabled":    {service(func(e *Evidence, _ *corev1.Service) { e.Config.Components.Disable = []string{"servicelb"} }), Problem, []string{"the component servicelb is disabled", "components.disable"}},
-		"no node": {service(func(e *Evidence, _ *corev1.Service) {
+		}), finding.Problem, []string{"services: Service shop/web of type LoadBalancer has no address", "port 80/TCP is used by a process", "kelp kubectl -n shop describe service web"}},
+		"other class": {service(func(_ *evidence.Evidence, s *corev1.Service) { s.Spec.LoadBalancerClass = ptr.To("metallb.io/x") }), finding.Problem, []string{"its loadBalancerClass metallb.io/x belongs to another controller"}},
+		"disabled":    {service(func(e *evidence.Evidence, _ *corev1.Service) { e.Config.Components.Disable = []string{"servicelb"} }), finding.Problem, []string{"the component servicelb is disabled", "components.disable"}},
+		"no node": {service(func(e *evidence.Evidence, _ *corev1.Service) {
 			e.Cluster.Nodes[0].Labels = map[string]string{corev1.LabelNodeExcludeBalancers: ""}
-		}), Problem, []string{"no node is ready and without the label"}},
-		"local": {service(func(_ *Evidence, s *corev1.Service) {
+		}), finding.Problem, []string{"no node is ready and without the label"}},
+		"local": {service(func(_ *evidence.Evidence, s *corev1.Service) {
 			s.Spec.ExternalTrafficPolicy = corev1.ServiceExternalTrafficPolicyLocal
-		}), Problem, []string{"its externalTrafficPolicy is Local"}},
+		}), finding.Problem, []string{"its externalTrafficPolicy is Local"}},
 	} {
 		f.check(t, name)
 	}
 	unknown := healthy()
 	ingress(ptr.To("alb"), networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "alb"}, Spec: networkingv1.IngressClassSpec{Controller: "ingress.k8s.aws/alb"}})(&unknown)
-	if list := checkServed(unknown); len(list) > 0 {
+	if list := sites.CheckServed(unknown); len(list) > 0 {
 		t.Errorf("a controller whose pods cannot be recognized: %+v", list)
 	}
 	served := healthy()
 	ingress(nil)(&served)
 	served.Cluster.Ingresses[0].Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "10.0.0.9"}}
-	service(func(_ *Evidence, s *corev1.Service) {
+	service(func(_ *evidence.Evidence, s *corev1.Service) {
 		s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.9"}}
 	})(&served)
-	if list := checkServed(served); len(list) > 0 {
+	if list := sites.CheckServed(served); len(list) > 0 {
 		t.Errorf("with addresses: %+v", list)
 	}
 }
 
 func TestClaimsWithoutVolume(t *testing.T) {
 	t.Parallel()
-	claim := func(class *string, classes ...storagev1.StorageClass) func(*Evidence) {
-		return func(e *Evidence) {
+	claim := func(class *string, classes ...storagev1.StorageClass) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{ObjectMeta: inShop("data"), Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: class}, Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending}}}
 			e.Cluster.Classes = append(e.Cluster.Classes, classes...)
 		}
@@ -101,20 +104,20 @@ func TestClaimsWithoutVolume(t *testing.T) {
 	}
 	fast := ptr.To("fast")
 	for name, f := range map[string]fault{
-		"no class":       {claim(nil), Problem, []string{"volumes: PersistentVolumeClaim shop/data is not bound", "there is no default one (available: local-path)", "kelp kubectl annotate storageclass", "kelp kubectl -n shop describe pvc data"}},
-		"unknown class":  {claim(fast), Problem, []string{"volumes:", `StorageClass "fast" does not exist (available: local-path)`}},
-		"no provisioner": {claim(fast, class(noProvisioner, storagev1.VolumeBindingImmediate)), Problem, []string{"volumes:", "StorageClass fast does not create volumes"}},
-		"no volume yet":  {claim(fast, class("nfs.test", storagev1.VolumeBindingImmediate)), Problem, []string{"volumes:", "the provisioner nfs.test of StorageClass fast has not created a volume and reports no error"}},
-		"error": {func(e *Evidence) {
+		"no class":       {claim(nil), finding.Problem, []string{"volumes: PersistentVolumeClaim shop/data is not bound", "there is no default one (available: local-path)", "kelp kubectl annotate storageclass", "kelp kubectl -n shop describe pvc data"}},
+		"unknown class":  {claim(fast), finding.Problem, []string{"volumes:", `StorageClass "fast" does not exist (available: local-path)`}},
+		"no provisioner": {claim(fast, class("kubernetes.io/no-provisioner", storagev1.VolumeBindingImmediate)), finding.Problem, []string{"volumes:", "StorageClass fast does not create volumes"}},
+		"no volume yet":  {claim(fast, class("nfs.test", storagev1.VolumeBindingImmediate)), finding.Problem, []string{"volumes:", "the provisioner nfs.test of StorageClass fast has not created a volume and reports no error"}},
+		"error": {func(e *evidence.Evidence) {
 			claim(fast, class("nfs.test", storagev1.VolumeBindingImmediate))(e)
 			e.Cluster.Events = []corev1.Event{event("PersistentVolumeClaim", "data", "ProvisioningFailed", "quota exceeded", time.Minute)}
-		}, Problem, []string{"volumes:", "quota exceeded"}},
+		}, finding.Problem, []string{"volumes:", "quota exceeded"}},
 	} {
 		f.check(t, name)
 	}
 	e := healthy()
 	claim(fast, class("nfs.test", storagev1.VolumeBindingWaitForFirstConsumer))(&e)
-	if list := checkServed(e); len(list) > 0 {
+	if list := sites.CheckServed(e); len(list) > 0 {
 		t.Errorf("a claim that waits for its first pod: %+v", list)
 	}
 }
@@ -125,7 +128,7 @@ func TestManyObjectsWithTheSameReasonAreOneFinding(t *testing.T) {
 	for i := range 30 {
 		e.Cluster.Ingresses = append(e.Cluster.Ingresses, networkingv1.Ingress{ObjectMeta: inShop(fmt.Sprintf("web-%d", i))})
 	}
-	if list := checkSites(e); len(list) != 1 || !strings.Contains(list[0].Text, "and 29 more like this") {
+	if list := sites.Check(e); len(list) != 1 || !strings.Contains(list[0].Text, "and 29 more like this") {
 		t.Errorf("got %+v", list)
 	}
 }

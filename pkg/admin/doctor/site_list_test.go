@@ -6,12 +6,16 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 )
 
-func checkOnlySite(t *testing.T, e Evidence, state State, problems ...string) {
+func checkOnlySite(t *testing.T, e evidence.Evidence, state verdict.State, problems ...string) {
 	t.Helper()
-	if got := judgeSites(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
+	if got := sites.Judge(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
 		t.Errorf("got %+v, want one site that is %s with the problems %q", got, state, problems)
 	}
 }
@@ -20,15 +24,15 @@ func TestSiteFailsWithoutReadyGateway(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addSite(&e)
-	checkOnlySite(t, e, Ready)
+	checkOnlySite(t, e, verdict.Ready)
 	e.Cluster.Pods[1].Status.Conditions = nil
-	checkOnlySite(t, e, Failing, "no pod of the gateway is ready")
+	checkOnlySite(t, e, verdict.Failing, "no pod of the gateway is ready")
 	e.Cluster.Pods, e.Cluster.Errs = nil, map[string]string{"pods": "forbidden"}
-	checkOnlySite(t, e, Unchecked)
+	checkOnlySite(t, e, verdict.Unchecked)
 }
 
 // addSiteWithSecret adds a site at www.shop.test, and a Secret with a certificate for a name.
-func addSiteWithSecret(e *Evidence, secret, name string) {
+func addSiteWithSecret(e *evidence.Evidence, secret, name string) {
 	addSite(e)
 	in := networkingv1.Ingress{ObjectMeta: e.Cluster.Services[0].ObjectMeta}
 	in.Spec.TLS = []networkingv1.IngressTLS{{Hosts: []string{"www.shop.test"}, SecretName: "tls"}}
@@ -41,14 +45,14 @@ func TestSecretForWrongHostDegradesSite(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"shop.test", "*.test", "*.www.shop.test"} {
 		cause := "the certificate in the Secret shop/tls is only for " + name
-		fault{func(e *Evidence) {
+		fault{func(e *evidence.Evidence) {
 			addSiteWithSecret(e, "shop/tls", name)
-			checkOnlySite(t, *e, Degraded, cause)
-		}, Warning, []string{"Ingress shop/web cannot use its certificate for www.shop.test", cause, "describe ingress web"}}.check(t, name)
+			checkOnlySite(t, *e, verdict.Degraded, cause)
+		}, finding.Warning, []string{"Ingress shop/web cannot use its certificate for www.shop.test", cause, "describe ingress web"}}.check(t, name)
 	}
 	for name, secret := range map[string]string{"WWW.shop.test": "shop/tls", "*.shop.test": "shop/tls", "blog.test": "blog/tls"} {
 		e := healthy()
 		addSiteWithSecret(&e, secret, name)
-		checkOnlySite(t, e, Ready)
+		checkOnlySite(t, e, verdict.Ready)
 	}
 }

@@ -11,14 +11,18 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // addSite adds a site that works, and returns its backend.
-func addSite(e *Evidence) *objects.Backend {
+func addSite(e *evidence.Evidence) *objects.Backend {
 	web := metav1.ObjectMeta{Namespace: "shop", Name: "web", Labels: map[string]string{"app": "web"}}
 	gateway := metav1.ObjectMeta{Namespace: routing.Namespace, OwnerReferences: []metav1.OwnerReference{{Kind: "DaemonSet", Name: "gateway", Controller: new(true)}}}
 	spec := corev1.PodSpec{NodeName: "main", Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 8080, Protocol: "TCP"}}}}}
@@ -37,23 +41,25 @@ func addSite(e *Evidence) *objects.Backend {
 func TestCausesOfBrokenSites(t *testing.T) {
 	t.Parallel()
 	for name, f := range map[string]fault{
-		"closed port": {func(e *Evidence) { e.Traffic.Refused = map[objects.Endpoint]bool{addSite(e).Endpoints[0]: true} }, Problem, []string{"Ingress shop/web", "502", "targetPort 8080", "localhost"}},
-		"port name":   {func(e *Evidence) { addSite(e).Endpoints[0].Port = 0 }, Problem, []string{"503", "no port with this name", `"value":8080`}},
-		"selector": {func(e *Evidence) {
+		"closed port": {func(e *evidence.Evidence) {
+			e.Traffic.Refused = map[objects.Endpoint]bool{addSite(e).Endpoints[0]: true}
+		}, finding.Problem, []string{"Ingress shop/web", "502", "targetPort 8080", "localhost"}},
+		"port name": {func(e *evidence.Evidence) { addSite(e).Endpoints[0].Port = 0 }, finding.Problem, []string{"503", "no port with this name", `"value":8080`}},
+		"selector": {func(e *evidence.Evidence) {
 			addSite(e).Endpoints = nil
 			e.Cluster.Services[0].Spec.Selector["app"] = "wbe"
-		}, Problem, []string{"selector app=wbe", "set selector service web app=web"}},
-		"selector without a site": {func(e *Evidence) {
+		}, finding.Problem, []string{"selector app=wbe", "set selector service web app=web"}},
+		"selector without a site": {func(e *evidence.Evidence) {
 			addSite(e)
 			e.Cluster.Websites, e.Cluster.Services[0].Spec.Selector["app"] = nil, "wbe"
-		}, Warning, []string{"Service shop/web refuses", "selector app=wbe"}},
-		"errors": {func(e *Evidence) {
+		}, finding.Warning, []string{"Service shop/web refuses", "selector app=wbe"}},
+		"errors": {func(e *evidence.Evidence) {
 			addSite(e)
 			e.Traffic.Errors = routing.RecentErrors{"Ingress/shop/web": {routing.BackendTLSFailed: 3}}
-		}, Warning, []string{"failed 3 of", "backend-tls"}},
-		"ignored":       {func(e *Evidence) { addSite(e); e.Cluster.Websites[0].Problems = []string{"x has no effect"} }, Warning, []string{"as written", "x has no effect"}},
-		"unused values": {func(e *Evidence) { e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}} }, Warning, []string{"HelmChartConfig", "no effect"}},
-		"filling disk":  {func(e *Evidence) { e.Disks = []health.Problem{{Object: "/data", Cause: "running out"}} }, Warning, []string{"/data: running out"}},
+		}, finding.Warning, []string{"failed 3 of", "backend-tls"}},
+		"ignored":       {func(e *evidence.Evidence) { addSite(e); e.Cluster.Websites[0].Problems = []string{"x has no effect"} }, finding.Warning, []string{"as written", "x has no effect"}},
+		"unused values": {func(e *evidence.Evidence) { e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}} }, finding.Warning, []string{"HelmChartConfig", "no effect"}},
+		"filling disk":  {func(e *evidence.Evidence) { e.Disks = []health.Problem{{Object: "/data", Cause: "running out"}} }, finding.Warning, []string{"/data: running out"}},
 	} {
 		f.check(t, name)
 	}
@@ -82,7 +88,7 @@ func TestPoliciesThatDenyTheGateway(t *testing.T) {
 		}
 		addSite(&e)
 		e.Cluster.Policies = append(e.Cluster.Policies, p)
-		if got := checkSites(e); (len(got) > 0) != denies {
+		if got := sites.Check(e); (len(got) > 0) != denies {
 			t.Errorf("%s: got %+v", spec, got)
 		}
 	}
@@ -108,7 +114,7 @@ func TestExpiryOfTLSSecrets(t *testing.T) {
 	}
 	e := healthy()
 	e.Cluster.TLSSecrets = []objects.SiteCertificate{secret("fine", 300, 15), secret("short", 4, 2), secret("soon", 80, 10), secret("over", 91, -1)}
-	checkSurveyed(t, survey(e).Problems, "site-certificate Secret/shop/over error", "site-certificate Secret/shop/soon warning")
+	checkSurveyed(t, judge.Survey(e).Problems, "site-certificate Secret/shop/over error", "site-certificate Secret/shop/soon warning")
 	if got := Diagnose(e).Summary(); got != "1 problem, 1 warning" {
 		t.Errorf("the doctor finds %s", got)
 	}

@@ -1,12 +1,17 @@
 package doctor
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
+)
 
 func TestBucketIsNotGoodBeforeFirstUpload(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	e.Cluster.Snapshots, e.Status.Started, e.Config.S3.AuthFrom = nil, e.Now, "missing"
-	if found := checkSnapshots(e); len(found) != 1 || found[0].Level != Unknown {
+	if found := backups.CheckSnapshots(e); len(found) != 1 || found[0].Level != finding.Unknown {
 		t.Errorf("got %+v", found)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/doctor/storage"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -15,32 +17,32 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 	t.Parallel()
 	const uid = "01234567-89ab-cdef-0123-456789abcdef"
 	const dir = "/data/storage/pvc-" + uid + "_shop_db"
-	lost := func(e *Evidence) { e.Storage[0].Volumes = nil }
+	lost := func(e *evidence.Evidence) { e.Storage[0].Volumes = nil }
 	for name, c := range map[string]struct {
-		change func(*Evidence)
+		change func(*evidence.Evidence)
 		want   string
 	}{
-		"present":  {func(*Evidence) {}, ""},
+		"present":  {func(*evidence.Evidence) {}, ""},
 		"missing":  {lost, "problem volumes the volume of PersistentVolumeClaim shop/db is missing on node main, so its pods do not start directory " + dir + " is missing"},
-		"replaced": {func(e *Evidence) { e.Storage[0].Volumes[0].State = volumedir.Replaced }, "touch /data/storage/pvc-" + uid + ".volume"},
-		"being deleted": {func(e *Evidence) {
+		"replaced": {func(e *evidence.Evidence) { e.Storage[0].Volumes[0].State = volumedir.Replaced }, "touch /data/storage/pvc-" + uid + ".volume"},
+		"being deleted": {func(e *evidence.Evidence) {
 			lost(e)
 			e.Cluster.Volumes[0].Status.Phase = corev1.VolumeReleased
 		}, ""},
-		"of another provisioner": {func(e *Evidence) { e.Storage[0].Dir, e.Storage[0].Volumes = "/other/storage", nil }, ""},
-		"no response":            {func(e *Evidence) { e.Storage[0] = Storage{Node: "main", Err: "timeout"} }, "unknown volumes the volumes on node main were not checked: timeout"},
-		"no object":              {func(e *Evidence) { e.Cluster.Volumes = nil }, "warning volumes directory " + dir + " on node main has no PersistentVolume"},
-		"objects not listed": {func(e *Evidence) {
+		"of another provisioner": {func(e *evidence.Evidence) { e.Storage[0].Dir, e.Storage[0].Volumes = "/other/storage", nil }, ""},
+		"no response":            {func(e *evidence.Evidence) { e.Storage[0] = evidence.Storage{Node: "main", Err: "timeout"} }, "unknown volumes the volumes on node main were not checked: timeout"},
+		"no object":              {func(e *evidence.Evidence) { e.Cluster.Volumes = nil }, "warning volumes directory " + dir + " on node main has no PersistentVolume"},
+		"objects not listed": {func(e *evidence.Evidence) {
 			e.Cluster.Volumes, e.Cluster.Errs = nil, map[string]string{"persistentvolumes": "timeout"}
 		}, ""},
-		"being provisioned": {func(e *Evidence) {
+		"being provisioned": {func(e *evidence.Evidence) {
 			e.Cluster.Volumes = nil
 			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{UID: uid}, Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending}}}
 		}, ""},
-		"a path that is no volume": {func(e *Evidence) {
+		"a path that is no volume": {func(e *evidence.Evidence) {
 			e.Storage[0].Volumes = append(e.Storage[0].Volumes, volumedir.Volume{Path: "/etc", State: volumedir.Present})
 		}, ""},
-		"on an agent": {func(e *Evidence) {
+		"on an agent": {func(e *evidence.Evidence) {
 			e.Server, e.Cluster.Volumes, e.Storage[0].Volumes[0].State = false, nil, volumedir.Missing
 			source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "db"}}
 			e.Cluster.Pods = []corev1.Pod{{
@@ -49,7 +51,7 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 		}, "PersistentVolumeClaim shop/db is missing"},
 	} {
 		e := healthy()
-		e.Storage = []Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
+		e.Storage = []evidence.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
 		e.Cluster.Volumes = []corev1.PersistentVolume{{
 			ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{volumedir.NodeAnnotation: "main"}},
 			Spec: corev1.PersistentVolumeSpec{
@@ -59,7 +61,7 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 			Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound},
 		}}
 		c.change(&e)
-		if found := checkStorage(e); (len(found) == 0) != (c.want == "") || len(found) > 1 || !strings.Contains(fmt.Sprint(found), c.want) {
+		if found := storage.Check(e); (len(found) == 0) != (c.want == "") || len(found) > 1 || !strings.Contains(fmt.Sprint(found), c.want) {
 			t.Errorf("%s: got %v, want %q", name, found, c.want)
 		}
 	}
@@ -69,8 +71,8 @@ func TestDoctorOffersToDeleteOnlyWhatNothingCanMean(t *testing.T) {
 	t.Parallel()
 	const name = "pvc-01234567-89ab-cdef-0123-456789abcdef"
 	const dir = "/new/storage/" + name + "_shop_db"
-	withVolume := func(node string) func(*Evidence) {
-		return func(e *Evidence) {
+	withVolume := func(node string) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
 			pv := corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound}}
 			pv.Spec.Local = &corev1.LocalVolumeSource{}
 			pv.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: "db"}
@@ -79,25 +81,25 @@ func TestDoctorOffersToDeleteOnlyWhatNothingCanMean(t *testing.T) {
 		}
 	}
 	for what, c := range map[string]struct {
-		change func(*Evidence)
+		change func(*evidence.Evidence)
 		want   string
 	}{
-		"nothing":                {func(*Evidence) {}, "can be its only copy: on main: rm -rf"},
+		"nothing":                {func(*evidence.Evidence) {}, "can be its only copy: on main: rm -rf"},
 		"a moved data directory": {withVolume("main"), "leads to /old/storage/" + name + "_shop_db, and not to " + dir},
 		"a volume elsewhere":     {withVolume("other"), "on another node"},
-		"unlisted claims":        {func(e *Evidence) { e.Cluster.Errs = map[string]string{"persistentvolumeclaims": "timeout"} }, "can still need it"},
-		"a claim": {func(e *Evidence) {
+		"unlisted claims":        {func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"persistentvolumeclaims": "timeout"} }, "can still need it"},
+		"a claim": {func(e *evidence.Evidence) {
 			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{Spec: corev1.PersistentVolumeClaimSpec{VolumeName: name}}}
 		}, "can still need it"},
-		"a host path": {func(e *Evidence) {
+		"a host path": {func(e *evidence.Evidence) {
 			source := corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir + "/dumps"}}
 			e.Cluster.Pods = []corev1.Pod{{Spec: corev1.PodSpec{NodeName: "main", Volumes: []corev1.Volume{{VolumeSource: source}}}}}
 		}, "can still need it"},
 	} {
 		e := healthy()
-		e.Storage = []Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/new/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
+		e.Storage = []evidence.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/new/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
 		c.change(&e)
-		got := fmt.Sprint(checkStorage(e))
+		got := fmt.Sprint(storage.Check(e))
 		if !strings.Contains(got, c.want) || strings.Contains(got, "rm -rf") != (what == "nothing") {
 			t.Errorf("with %s: %s", what, got)
 		}

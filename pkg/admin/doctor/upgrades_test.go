@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
@@ -16,11 +19,11 @@ func TestFailedUpgradeIsReportedUntilAnotherReplacesIt(t *testing.T) {
 	reboot.CreationTimestamp, reboot.Spec.Action = ago(time.Minute), "Reboot"
 	want := []string{"the upgrade to v1.37.3+kelp1 failed", "node main rolled back", "kelp kubectl delete upgrade first"}
 	for name, all := range map[string][]apis.Upgrade{"alone": {failed}, "after another": {older, failed}, "before a reboot": {failed, reboot}} {
-		fault{func(e *Evidence) { e.Cluster.Upgrades = all }, Warning, want}.check(t, name)
+		fault{func(e *evidence.Evidence) { e.Cluster.Upgrades = all }, finding.Warning, want}.check(t, name)
 	}
 	e := healthy()
 	e.Cluster.Upgrades = []apis.Upgrade{failed, newer}
-	if found := checkUpgradeRequests(e); len(found) > 0 {
+	if found := nodes.CheckUpgradeRequests(e); len(found) > 0 {
 		t.Errorf("a replaced upgrade is reported: %+v", found)
 	}
 }

@@ -14,24 +14,30 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // application is a Deployment with a site, whose parts the tests change.
 type application struct {
-	e    *Evidence
+	e    *evidence.Evidence
 	name string
 }
 
 // addApplication adds a Deployment with ready pods, its Service and its site.
-func addApplication(e *Evidence, name string, replicas int32) application {
+func addApplication(e *evidence.Evidence, name string, replicas int32) application {
 	c := &e.Cluster
-	if len(readyGateways(*c)) == 0 {
+	if len(evidence.ReadyGateways(*c)) == 0 {
 		c.Pods = append(c.Pods, readyPod(routing.Namespace, "gateway-a", "DaemonSet", "gateway"))
 		c.Namespaces = []corev1.Namespace{{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}}
-		e.Traffic = Traffic{Asked: 1, Outcomes: routing.RecentOutcomes{}, Refused: map[objects.Endpoint]bool{}}
+		e.Traffic = evidence.Traffic{Asked: 1, Outcomes: routing.RecentOutcomes{}, Refused: map[objects.Endpoint]bool{}}
 	}
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: name, CreationTimestamp: ago(time.Hour)}
 	d := appsv1.Deployment{ObjectMeta: meta, Status: appsv1.DeploymentStatus{Replicas: replicas, UpdatedReplicas: replicas, AvailableReplicas: replicas}}
@@ -100,7 +106,7 @@ func (a application) answer(o routing.Outcomes) { a.e.Traffic.Outcomes["Ingress/
 var allFail = routing.Outcomes{Requests: 30, Failed: 30, Status: 500, SinceFailure: time.Minute, NeverWorked: 1}
 
 // addJob adds a Job with a condition, which can be empty.
-func addJob(e *Evidence, name string, age time.Duration, condition batchv1.JobConditionType, cron types.UID) {
+func addJob(e *evidence.Evidence, name string, age time.Duration, condition batchv1.JobConditionType, cron types.UID) {
 	job := batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, CreationTimestamp: ago(age)}}
 	job.Status.Conditions = []batchv1.JobCondition{{Type: condition, Status: "True", LastTransitionTime: ago(age)}}
 	if cron != "" {
@@ -109,7 +115,7 @@ func addJob(e *Evidence, name string, age time.Duration, condition batchv1.JobCo
 	e.Cluster.Jobs = append(e.Cluster.Jobs, job)
 }
 
-func addCronJob(e *Evidence, scheduled, succeeded time.Duration) *batchv1.CronJob {
+func addCronJob(e *evidence.Evidence, scheduled, succeeded time.Duration) *batchv1.CronJob {
 	e.Cluster.CronJobs = []batchv1.CronJob{{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "dump", UID: "cron"},
 		Status:     batchv1.CronJobStatus{LastScheduleTime: new(ago(scheduled)), LastSuccessfulTime: new(ago(succeeded))},
@@ -142,7 +148,7 @@ func TestAlertsAboutApplications(t *testing.T) {
 		"scaled to zero":       {func(a application) { a.crash(0); a.crash(1); a.deployment().Spec.Replicas = new(int32(0)) }, []string{noPods}},
 		"silenced Deployment":  {func(a application) { a.crash(0); a.crash(1); a.deployment().Annotations = silence }, []string{noPods}},
 		"silenced namespace":   {func(a application) { a.crash(0); a.crash(1); a.e.Cluster.Namespaces[0].Annotations = silence }, nil},
-		"its node is silent":   {func(a application) { a.e.Failover.silent = map[string]bool{"main": true} }, []string{"node-lost main error", "workload-down DaemonSet/kelp-gateway/gateway warning", down}},
+		"its node is silent":   {func(a application) { a.e.Failover.Silent = map[string]bool{"main": true} }, []string{"node-lost main error", "workload-down DaemonSet/kelp-gateway/gateway warning", down}},
 		"it answers 500":       {func(a application) { a.answer(allFail) }, []string{siteDown}},
 		"one path answers 500": {func(a application) { a.answer(allFail.Add(routing.Outcomes{Requests: 1, Working: 1, HasWorked: true})) }, nil},
 		"500 before a new pod": {func(a application) {
@@ -180,13 +186,13 @@ func TestAlertsAboutApplications(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := healthy()
 			c.change(addApplication(&e, "web", 2))
-			checkSurveyed(t, survey(e).Problems, c.want...)
+			checkSurveyed(t, judge.Survey(e).Problems, c.want...)
 		})
 	}
 }
 
 // randomState returns a cluster whose applications, nodes and evidence have random faults.
-func randomState(r *rand.Rand) Evidence {
+func randomState(r *rand.Rand) evidence.Evidence {
 	e := healthy()
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("other"))
 	for n := range 1 + r.IntN(3) {
@@ -217,11 +223,11 @@ func randomState(r *rand.Rand) Evidence {
 	case 0:
 		e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
 	case 1:
-		e.Failover.silent = map[string]bool{"other": true}
+		e.Failover.Silent = map[string]bool{"other": true}
 	case 2:
 		e.Traffic.Silent = 1
 	case 3:
-		lists := slices.Concat(sitesNeed, workloadsNeed)
+		lists := slices.Concat(sites.Needs, workloads.Needs)
 		e.Cluster.Errs = map[string]string{lists[r.IntN(len(lists))]: "timeout"}
 	case 4:
 		e.Cluster.Pods[0].Status = waitingPod("", "CrashLoopBackOff", "").Status // of the gateway
@@ -232,15 +238,15 @@ func randomState(r *rand.Rand) Evidence {
 // surfaces are what the commands, the alerts and the metrics show of one state.
 type surfaces struct {
 	doctor Report
-	status Applications
-	list   []Site
-	alerts Survey
+	status verdict.Applications
+	list   []sites.Site
+	alerts verdict.Survey
 }
 
 // mentions reports whether a warning or problem of the doctor names something.
 func (s surfaces) mentions(name string) bool {
-	return slices.ContainsFunc(withEffects(s.doctor), func(f Finding) bool {
-		bad := f.Level == Warning || f.Level == Problem
+	return slices.ContainsFunc(withEffects(s.doctor), func(f finding.Finding) bool {
+		bad := f.Level == finding.Warning || f.Level == finding.Problem
 		return bad && strings.Contains(f.Text+strings.Join(f.Details, " "), name)
 	})
 }
@@ -258,28 +264,28 @@ func (s surfaces) disagreements() (list []string) {
 	counted := s.status.Unknown == ""
 	for _, site := range s.list {
 		name := site.Namespace + "/" + site.Name
-		expect(s.alerted(SiteDown, name) == (site.State == Failing), "the alerts differ about the site %s, which is %s", name, site.State)
-		expect(!counted || slices.Contains(s.status.Sites.NotReady, name) == (site.State != Ready), "status differs about the site %s, which is %s", name, site.State)
-		expect(site.State != Failing || s.mentions("Ingress "+name), "the doctor omits the failing site %s", name)
-		expect(site.State != Ready || !s.mentions("Ingress "+name), "the doctor blames the ready site %s", name)
-		expect(site.State != Unchecked || !s.alerts.Covers(SiteDown), "the alert of the unchecked site %s can end", name)
+		expect(s.alerted(verdict.SiteDown, name) == (site.State == verdict.Failing), "the alerts differ about the site %s, which is %s", name, site.State)
+		expect(!counted || slices.Contains(s.status.Sites.NotReady, name) == (site.State != verdict.Ready), "status differs about the site %s, which is %s", name, site.State)
+		expect(site.State != verdict.Failing || s.mentions("Ingress "+name), "the doctor omits the failing site %s", name)
+		expect(site.State != verdict.Ready || !s.mentions("Ingress "+name), "the doctor blames the ready site %s", name)
+		expect(site.State != verdict.Unchecked || !s.alerts.Covers(verdict.SiteDown), "the alert of the unchecked site %s can end", name)
 	}
 	failing := 0
 	for _, p := range s.alerts.Problems {
 		_, name, _ := strings.Cut(p.Object, "/")
 		switch p.Code {
-		case WorkloadDown, JobFailed, RolloutStuck:
+		case verdict.WorkloadDown, verdict.JobFailed, verdict.RolloutStuck:
 			expect(!counted || slices.Contains(s.status.Workloads.NotReady, name), "status omits %s %s", p.Code, name)
 			expect(s.mentions(name), "the doctor omits %s %s", p.Code, name)
-			expect(s.doctor.Count(Problem) > 0, "the doctor exits with 0 despite %s %s", p.Code, name)
-			if p.Code != RolloutStuck {
+			expect(s.doctor.Count(finding.Problem) > 0, "the doctor exits with 0 despite %s %s", p.Code, name)
+			if p.Code != verdict.RolloutStuck {
 				failing++
 			}
 		}
 	}
 	expect(!counted || failing == s.status.Workloads.Failing, "%d workloads fail in the alerts, and %d in status", failing, s.status.Workloads.Failing)
-	expect(s.alerted(NodeLost, "other") == s.mentions("node other "), "the alerts and the doctor differ about the node")
-	incomplete := s.alerts.Has(CheckFailed)
+	expect(s.alerted(verdict.NodeLost, "other") == s.mentions("node other "), "the alerts and the doctor differ about the node")
+	incomplete := s.alerts.Has(verdict.CheckFailed)
 	expect(incomplete == (!counted || s.status.Sites.Unchecked > 0) || s.status.Sites.Failing > 0, "status and the alerts differ about what was checked")
 	expect(!incomplete || !strings.Contains(s.doctor.Summary(), "no problems"), "the doctor finds no problems in what it has not seen")
 	return list
@@ -290,7 +296,7 @@ func TestNoTwoSurfacesDisagree(t *testing.T) {
 	seen := map[health.Code]bool{}
 	for seed := range uint64(1000) {
 		e := randomState(rand.New(rand.NewPCG(seed, 0)))
-		s := surfaces{doctor: Diagnose(e), status: summarize(e), list: judgeSites(e), alerts: survey(e)}
+		s := surfaces{doctor: Diagnose(e), status: judge.Summarize(e), list: sites.Judge(e), alerts: judge.Survey(e)}
 		if list := s.disagreements(); len(list) > 0 {
 			var report strings.Builder
 			_ = s.doctor.Print(&report) // a builder returns no errors
@@ -315,7 +321,7 @@ func TestReplacedPodOfDeadNodeLeavesWorkloadReady(t *testing.T) {
 	e.Cluster.Pods = append(e.Cluster.Pods, *old)
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("dead"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
-	if got := tallyWorkloads(e); got.Total != 1 || len(got.NotReady) > 0 {
+	if got := judge.Summarize(e).Workloads; got.Total != 1 || len(got.NotReady) > 0 {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -3,16 +3,20 @@ package doctor
 import (
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 )
 
 func TestPartOfClusterIsNeverGood(t *testing.T) {
 	t.Parallel()
-	v := Visible{Evidence: healthy()}
-	if r := v.Diagnose(); r.Count(Good) > 0 || r.Count(Unknown) == 0 || strings.Contains(r.Summary(), "no problems") {
+	v := evidence.Visible{Evidence: healthy()}
+	if r := DiagnoseVisible(v); r.Count(finding.Good) > 0 || r.Count(finding.Unknown) == 0 || strings.Contains(r.Summary(), "no problems") {
 		t.Errorf("%s: %+v", r.Summary(), r)
 	}
 	v.Cluster.Nodes, v.Cluster.Errs = nil, map[string]string{"nodes": "forbidden", "jobs": "forbidden"}
-	if r := v.Diagnose(); r.Count(Problem) > 0 || v.Workloads() != nil {
-		t.Errorf("objects that cannot be listed count as missing: %+v, %+v", r, v.Workloads())
+	if r := DiagnoseVisible(v); r.Count(finding.Problem) > 0 || judge.VisibleWorkloads(v) != nil {
+		t.Errorf("objects that cannot be listed count as missing: %+v, %+v", r, judge.VisibleWorkloads(v))
 	}
 }

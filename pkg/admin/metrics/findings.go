@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -17,14 +18,14 @@ func ClusterFindings(cfg config.Config) func() []health.Problem {
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		survey := doctor.SurveyCluster(ctx, cfg)
+		survey := judge.SurveyCluster(ctx, cfg)
 		last = updated(last, survey)
 		return last, nil
 	})
 }
 
 // updated returns the problems of a survey. Those that it could not check stay as they were.
-func updated(last []health.Problem, survey doctor.Survey) []health.Problem {
+func updated(last []health.Problem, survey verdict.Survey) []health.Problem {
 	kept := slices.DeleteFunc(slices.Clone(last), func(old health.Problem) bool {
 		foundAgain := slices.ContainsFunc(survey.Problems, func(p health.Problem) bool { return p.Code == old.Code && p.Object == old.Object })
 		return survey.Covers(old.Code) || foundAgain

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 const (
@@ -101,7 +102,7 @@ func checkFsyncs(dir string, s Fsyncs) []Finding {
 	}
 	if errors.Is(s.Err, errStalled) {
 		// It may be a short interruption: other checks report a datastore that does not respond.
-		return []Finding{warning(check, fmt.Sprintf("the disk of %s hangs: a write did not finish within %s", dir, fsyncStall), "check dmesg and the storage")}
+		return []Finding{warning(check, fmt.Sprintf("the disk of %s hangs: a write did not finish within %s", dir, fsyncStall), "check dmesg and the storage").withCode(health.DiskFailing)}
 	}
 	if s.Err != nil {
 		return []Finding{warning(check, fmt.Sprintf("cannot measure the speed of the disk of %s: %v", dir, s.Err), "check dmesg")}

@@ -7,8 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -20,7 +21,7 @@ func (c *Cluster) AddApplications(ctx context.Context, cfg config.Config) {
 	}
 	var running sync.WaitGroup
 	defer running.Wait()
-	running.Go(func() { c.Applications = new(doctor.SummarizeApplications(ctx, cfg)) })
+	running.Go(func() { c.Applications = new(judge.SummarizeApplications(ctx, cfg)) })
 	client, err := objects.Connect(cfg, true)
 	if err != nil {
 		return // the summary has this error
@@ -78,7 +79,7 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 	}
 }
 
-func tallyLine(t doctor.Tally, state, command string) string {
+func tallyLine(t verdict.Tally, state, command string) string {
 	if t.Total == 0 {
 		return "none"
 	}

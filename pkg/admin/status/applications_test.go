@@ -4,20 +4,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
 func TestStatusStartsWithApplications(t *testing.T) {
 	t.Parallel()
-	for want, a := range map[string]doctor.Applications{
+	for want, a := range map[string]verdict.Applications{
 		"problems  sites and workloads were not checked: timeout\ncluster ": {Unknown: "timeout"},
 		`sites           1 of 2 ready, but not shop/web: see kelp ingress list
 workloads       none
 volumes         1 of 1 bound
 volume backups  none: see kelp snapshot setup --help
 problems        1 in applications: run kelp doctor
-cluster `: {Sites: doctor.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: doctor.Tally{Total: 1}, Problems: 1},
+cluster `: {Sites: verdict.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: verdict.Tally{Total: 1}, Problems: 1},
 	} {
 		var out strings.Builder
 		if err := (Cluster{Applications: &a, Nodes: []Node{{}}}).Print(&out, noon); err != nil || !strings.HasPrefix(out.String(), want) {
@@ -30,7 +30,7 @@ func TestExternalDatastoreIsNotSentToTheSetupOfSnapshots(t *testing.T) {
 	t.Parallel()
 	c := Cluster{
 		Datastore:    Datastore{Kind: config.DatastoreExternal},
-		Applications: &doctor.Applications{Claims: doctor.Tally{Total: 1}},
+		Applications: &verdict.Applications{Claims: verdict.Tally{Total: 1}},
 		Nodes:        []Node{{}},
 	}
 	var out strings.Builder

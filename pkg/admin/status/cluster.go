@@ -8,8 +8,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -33,7 +34,7 @@ type Cluster struct {
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes
 	// Applications is nil on agents, and without the API.
-	Applications *doctor.Applications `json:"applications,omitempty"`
+	Applications *verdict.Applications `json:"applications,omitempty"`
 	// Floating says which machine has each floating address.
 	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.
@@ -111,7 +112,7 @@ func nextExpiry(list []pki.Status, now time.Time) Certificate {
 	var next Certificate
 	for _, c := range list {
 		if !c.NotAfter.IsZero() && (next.Name == "" || c.NotAfter.Before(next.NotAfter)) {
-			next = Certificate{Name: c.Name, NotAfter: c.NotAfter, DaysLeft: c.DaysLeft, overdue: doctor.RenewalOverdue(c, now)}
+			next = Certificate{Name: c.Name, NotAfter: c.NotAfter, DaysLeft: c.DaysLeft, overdue: nodes.RenewalOverdue(c, now)}
 		}
 	}
 	return next

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -96,7 +96,7 @@ func (c Cluster) unchecked() (list []string) {
 	if c.Problem != "" {
 		return []string{"the cluster"}
 	}
-	var a doctor.Applications
+	var a verdict.Applications
 	if c.Applications != nil {
 		a = *c.Applications
 	}

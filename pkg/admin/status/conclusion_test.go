@@ -7,7 +7,8 @@ import (
 
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -18,7 +19,7 @@ import (
 
 func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 	t.Parallel()
-	failing := doctor.Tally{Total: 5, NotReady: []string{"a", "b"}, Failing: 2}
+	failing := verdict.Tally{Total: 5, NotReady: []string{"a", "b"}, Failing: 2}
 	for want, change := range map[string]func(*Cluster, *localapi.Status){
 		"all is well": func(*Cluster, *localapi.Status) {},
 		"no problems found; 1 workload not ready yet":           func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads.NotReady = []string{"a"} },
@@ -26,7 +27,7 @@ func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 		"needs attention: 1 node not ready; run kelp doctor":    func(c *Cluster, _ *localapi.Status) { c.markSilent(map[string]bool{"b": true}) },
 		"needs attention: this machine has problems; run":       func(_ *Cluster, st *localapi.Status) { st.Problems = []health.Problem{{}} },
 		"needs attention: 1 other node with problems": func(c *Cluster, _ *localapi.Status) {
-			c.addReports(doctor.MachineProblems{"b": {{Code: health.PathBlocked, Severity: health.Error}}})
+			c.addReports(evidence.MachineProblems{"b": {{Code: health.PathBlocked, Severity: health.Error}}})
 		},
 		"could not check the applications; run kelp doctor":       func(c *Cluster, _ *localapi.Status) { c.Applications.Unknown = "timeout" },
 		"could not check the backups of volumes; run kelp doctor": func(c *Cluster, _ *localapi.Status) { c.Volumes.Unknown = "timeout" },
@@ -36,7 +37,7 @@ func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 			c.markDown(map[string]bool{"b": true, "c": true})
 		},
 	} {
-		c := Cluster{Applications: new(doctor.Applications), Nodes: []Node{{Name: "a", Ready: true}, {Name: "b", Ready: true}}}
+		c := Cluster{Applications: new(verdict.Applications), Nodes: []Node{{Name: "a", Ready: true}, {Name: "b", Ready: true}}}
 		st := localapi.Status{Node: "a", Ready: true}
 		change(&c, &st)
 		if got := c.Conclusion(st); !strings.HasPrefix(got, want) {

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -36,7 +36,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		down    map[string]bool
 		silent  map[string]bool
 		peers   []reach.Peer
-		others  doctor.MachineProblems
+		others  evidence.MachineProblems
 		running sync.WaitGroup
 	)
 	running.Go(func() { down = unreachableServers(ctx, cfg) })
@@ -49,7 +49,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 	if server {
 		c.Datastore.Kind = datastore.Kind(cfg)
 		running.Go(func() { peers = reach.Peers(ctx, cfg) })
-		running.Go(func() { others = doctor.AskMachines(ctx, cfg) })
+		running.Go(func() { others = evidence.AskMachines(ctx, cfg) })
 		running.Go(func() {
 			var err error
 			if members, err = etcdMembers(ctx, cfg); err != nil {
@@ -62,7 +62,7 @@ func Get(ctx context.Context, cfg config.Config, components []supervisor.Status)
 		running.Go(func() {
 			found, c.Problem = list(ctx, cfg, server)
 			if server {
-				silent = doctor.SilentNodes(ctx, cfg, found.Nodes)
+				silent = evidence.SilentNodes(ctx, cfg, found.Nodes)
 			}
 		})
 		if server {

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -63,7 +63,7 @@ func (c *Cluster) addProblems(name string, server bool, problems []string) {
 }
 
 // addReports adds the errors that other machines report, unless they already have a problem.
-func (c *Cluster) addReports(reports doctor.MachineProblems) {
+func (c *Cluster) addReports(reports evidence.MachineProblems) {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		if len(n.Problems) > 0 {

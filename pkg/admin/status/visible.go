@@ -4,20 +4,22 @@ import (
 	"io"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Partial is the status for a user who may not run kelp status on a server.
 type Partial struct {
-	Workloads *doctor.Tally `json:"workloads,omitempty"`
-	Unchecked []string      `json:"unchecked"`
-	Cluster   Cluster       `json:"cluster"` // has only nodes
+	Workloads *verdict.Tally `json:"workloads,omitempty"`
+	Unchecked []string       `json:"unchecked"`
+	Cluster   Cluster        `json:"cluster"` // has only nodes
 }
 
 // PartialOf summarizes the objects that a user can read.
-func PartialOf(v doctor.Visible) Partial {
-	p := Partial{Workloads: v.Workloads(), Unchecked: v.Unchecked(), Cluster: Cluster{Problem: "this shows only the objects that your kubeconfig may list"}}
+func PartialOf(v evidence.Visible) Partial {
+	p := Partial{Workloads: judge.VisibleWorkloads(v), Unchecked: v.Unchecked(), Cluster: Cluster{Problem: "this shows only the objects that your kubeconfig may list"}}
 	p.Cluster.add(v.Cluster, nil)
 	return p
 }

@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -26,12 +26,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
-// evidence returns the evidence of a server with one pod.
-func evidence(pod corev1.Pod) doctor.Evidence {
+// testEvidence returns the evidence of a server with one pod.
+func testEvidence(pod corev1.Pod) evidence.Evidence {
 	cfg := config.Default()
 	cfg.Node.Name = "main"
-	return doctor.Evidence{
-		Now: time.Now(), Config: cfg, Server: true, API: doctor.API{URL: "https://127.0.0.1:1"}, Certificates: []pki.Status{{Name: "kubelet"}},
+	return evidence.Evidence{
+		Now: time.Now(), Config: cfg, Server: true, API: evidence.API{URL: "https://127.0.0.1:1"}, Certificates: []pki.Status{{Name: "kubelet"}},
 		Status:  &localapi.Status{Snapshot: supervisor.Snapshot{Components: []supervisor.Status{{Name: names.Kubelet, State: supervisor.Ready}}}},
 		Cluster: objects.Cluster{Pods: []corev1.Pod{pod}},
 	}
@@ -136,9 +136,9 @@ func TestBundleContainsNoSecrets(t *testing.T) {
 	pod.Annotations = map[string]string{"kubectl.kubernetes.io/last-applied-configuration": s.env}
 	pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "A", Value: s.env}, {Name: "B", ValueFrom: &corev1.EnvVarSource{}}}
 	pod.Spec.Containers[0].Args = []string{"--db-password=" + s.argument, s.log()}
-	e := evidence(pod)
+	e := testEvidence(pod)
 	e.Config = s.writeFiles(t)
-	e.API = doctor.API{URL: "https://127.0.0.1:1", Err: s.log()}
+	e.API = evidence.API{URL: "https://127.0.0.1:1", Err: s.log()}
 	e.Cluster.Events = []corev1.Event{event("Pod", "Failed", s.log())}
 	e.Cluster.Errs = map[string]string{"x": s.log()}
 	e.Unit.Exit.Cause = s.log()
@@ -177,7 +177,7 @@ func TestBundleContainsNoSecrets(t *testing.T) {
 
 func TestBundleRejectsUnknownFormats(t *testing.T) {
 	t.Parallel()
-	if err := Write(t.Context(), filepath.Join(t.TempDir(), "b.zip"), evidence(corev1.Pod{}), Extra{}); err == nil || !strings.Contains(err.Error(), ".tar.zst") {
+	if err := Write(t.Context(), filepath.Join(t.TempDir(), "b.zip"), testEvidence(corev1.Pod{}), Extra{}); err == nil || !strings.Contains(err.Error(), ".tar.zst") {
 		t.Errorf("got %v", err)
 	}
 }

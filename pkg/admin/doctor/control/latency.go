@@ -1,0 +1,93 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// stalledWrite is a duration of a write that a busy CPU does not explain.
+const stalledWrite = 250 * time.Millisecond
+
+// stalledRoundTrip is a median round trip between servers that a busy CPU does not explain.
+const stalledRoundTrip = 100 * time.Millisecond
+
+// slowDisk returns the measurements that show a disk that is slow enough to explain a delay. A request
+// needs a few writes.
+func slowDisk(e evidence.Evidence, delay time.Duration) []string {
+	var causes []string
+	for _, m := range []struct {
+		what        string
+		took, limit time.Duration
+	}{{"fsyncs", e.Datastore.Fsync, slowFsync}, {"commits", e.Datastore.Commit, slowCommit}} {
+		if m.took > m.limit && m.took >= min(delay/10, stalledWrite) && (m.took >= stalledWrite || trustsTimes(e)) {
+			causes = append(causes, fmt.Sprintf("the disk is slow: 1%% of etcd's %s take over %s, recommended is %s", m.what, m.took.Round(100*time.Microsecond), m.limit))
+		}
+	}
+	for _, f := range e.Host {
+		explains := diskHangs(f) || e.Load.WaitsForDisk() || delay == 0 && trustsTimes(e)
+		if f.Subject == finding.SubjectDiskSpeed && f.Level == finding.Warning && explains && len(causes) == 0 {
+			causes = append(causes, "the disk is slow: "+f.Text)
+		}
+	}
+	return causes
+}
+
+// trustsTimes reports whether the duration of a write is that of the disk, and not a wait for the CPU.
+func trustsTimes(e evidence.Evidence) bool {
+	return len(e.Load.Shortages()) == 0 || e.Load.WaitsForDisk()
+}
+
+// diskHangs reports whether a write of the preflight check did not finish.
+func diskHangs(f finding.Finding) bool {
+	return f.Subject == finding.SubjectDiskSpeed && f.Code == health.DiskFailing
+}
+
+// checkLatency reports a datastore that responds slowly. One slow moment is not a problem.
+func checkLatency(e evidence.Evidence) []finding.Finding {
+	d := e.Datastore
+	var delay time.Duration
+	if read := evidence.Slowest(d.Reads); read > evidence.SlowRead {
+		delay = read
+	}
+	causes, next := slowDisk(e, delay), []string{"kelp check"}
+	if len(causes) > 0 {
+		next = []string{suggest.DiskActivity, "kelp check"}
+	}
+	if d.RoundTrip >= stalledRoundTrip || d.RoundTrip > slowRoundTrip && len(e.Load.Shortages()) == 0 {
+		causes = append(causes, fmt.Sprintf("the network between servers is slow: a round trip takes %s", d.RoundTrip.Round(time.Millisecond)))
+	}
+	cause := strings.Join(causes, "; ")
+	var list []finding.Finding
+	switch {
+	case delay > 0:
+		all := strings.Join(slices.Concat(causes, e.Load.Shortages()), "; ")
+		list = append(list, finding.NewWarning(finding.SubjectDatastore, fmt.Sprintf("the datastore is slow: a read takes %s", delay.Round(time.Millisecond)), cmp.Or(all, evidence.SlowCause(e)), append(next, suggest.BusyProcesses)...))
+	case cause != "":
+		list = append(list, finding.NewWarning(finding.SubjectDatastore, "the datastore is slower than recommended", cause, next...))
+	}
+	if d.LeaderChanges > manyLeaderChanges {
+		list = append(list, finding.NewWarning(finding.SubjectDatastore, fmt.Sprintf("the etcd leader changed %d times since this server started", d.LeaderChanges),
+			cause, "kelp etcd members", suggest.ComponentLog(e, names.Datastore)))
+	}
+	return list
+}
+
+// WithoutFalseDiskSpeed replaces a warning about the speed of the disk that was measured on a machine
+// without free CPU or memory.
+func WithoutFalseDiskSpeed(e evidence.Evidence, list []finding.Finding) []finding.Finding {
+	for i, f := range list {
+		if f.Subject == finding.SubjectDiskSpeed && f.Level == finding.Warning && !diskHangs(f) && !trustsTimes(e) {
+			list[i] = finding.NewUnknown(finding.SubjectDiskSpeed, "not measured reliably, because "+e.Load.Shortages()[0])
+		}
+	}
+	return list
+}

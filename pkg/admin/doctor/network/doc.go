@@ -1,0 +1,2 @@
+// Package network explains faults of the pod network, DNS, floating addresses and ports.
+package network

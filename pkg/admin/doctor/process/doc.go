@@ -1,0 +1,2 @@
+// Package process explains why kelp or one of its components does not run.
+package process

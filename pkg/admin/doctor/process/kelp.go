@@ -1,0 +1,152 @@
+package process
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// Check reports problems of the kelp process and its components.
+func Check(e evidence.Evidence) []finding.Finding {
+	var list []finding.Finding
+	if e.ConfigErr != "" && e.Reported(health.ConfigInvalid).Code == "" {
+		list = append(list, checkProblem(e, health.Problem{Code: health.ConfigInvalid, Cause: e.ConfigErr, Remedy: health.ConfigInvalid.Remedy()}))
+	}
+	if e.Status == nil {
+		return append(list, checkStopped(e).Shows(finding.KelpDown).Follows(finding.DiskUnusable))
+	}
+	st := *e.Status
+	for _, c := range st.Components {
+		problems := slices.DeleteFunc(slices.Clone(st.Problems), func(p health.Problem) bool { return p.Component != c.Name })
+		if len(problems) == 0 && !c.OK() && c.State != supervisor.Waiting { // it starts or stops
+			problems = append(problems, c.InferProblem())
+		}
+		for _, p := range problems {
+			if !reportedElsewhere(e, p) {
+				list = append(list, checkProblem(e, p))
+			}
+		}
+	}
+	if len(list) == 0 && !st.Ready {
+		list = append(list, finding.NewProblem(finding.SubjectKelp, "kelp is not ready", st.Line(e.Now), "kelp status"))
+	}
+	if restarts, _ := strconv.Atoi(e.Unit.Restarts); restarts > 2 && e.Now.Sub(st.Started) < time.Hour {
+		list = append(list, finding.NewWarning(finding.SubjectKelp, fmt.Sprintf("systemd restarted kelp %d times", restarts), e.Unit.Before.Cause, append(suggest.ForProblem(e, e.Unit.Before), suggest.Journal(e))...).Of(e.Unit.Before))
+	}
+	if !slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Subject == finding.SubjectKelp }) {
+		list = append(list, finding.NewGood(finding.SubjectKelp, "%s is up for %s, all %d components are ready", st.Version, duration.HumanDuration(e.Now.Sub(st.Started)), len(st.Components)))
+	}
+	return list
+}
+
+// reportedElsewhere reports whether checkVolume or CheckPaths has a finding for a problem.
+func reportedElsewhere(e evidence.Evidence, p health.Problem) bool {
+	if p.Code == health.VolumeHidden {
+		return slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Claim == p.Object && s.Hidden != nil })
+	}
+	return p.Code == health.VolumeBackupFailed || p.Code == health.PathBlocked
+}
+
+// checkProblem returns the finding for a problem of a component.
+func checkProblem(e evidence.Evidence, p health.Problem) finding.Finding {
+	switch p.Code {
+	case health.ConfigInvalid: // the doctor has just read the files
+		return finding.NewProblem(finding.SubjectKelp, "the configuration is invalid", cmp.Or(e.ConfigErr, p.Cause), p.Remedy).Of(p)
+	case health.MachineCopied:
+		return finding.NewProblem(finding.SubjectNodes, p.Cause, "the other one probably has a copy of the disk; it is rejected, and the registered one is not affected", p.Remedy).Of(p)
+	case health.ServerOutdated:
+		return finding.NewProblem(finding.SubjectDatastore, p.Cause, "it was probably restored from a backup of the machine; writes to it do not reach this cluster", p.Remedy).Of(p)
+	}
+	c := e.Component(p.Component)
+	if !c.OK() {
+		return ofComponent(checkComponent(e, c, p), c).Of(p)
+	}
+	f := finding.NewProblem(finding.SubjectKelp, fmt.Sprintf("component %s reports %s for %s", c.Name, p.Code, p.Object), p.Cause, suggest.ForProblem(e, p)...)
+	if p.Severity == health.Warning {
+		f.Level = finding.Warning
+	}
+	return f.Of(p)
+}
+
+// checkComponent returns the finding for a problem of a component that is not ready.
+func checkComponent(e evidence.Evidence, c supervisor.Status, p health.Problem) finding.Finding {
+	retrying := c.State == supervisor.Starting && c.HasFailed()
+	if c.State == supervisor.Failing || retrying {
+		retry := "kelp is retrying it"
+		if left := c.NextTry.Sub(e.Now); left > 0 {
+			retry = "kelp retries it in " + duration.HumanDuration(left)
+		}
+		text := fmt.Sprintf("component %s failed; the other components keep running", c.Name)
+		return finding.NewProblem(finding.SubjectKelp, text, p.Cause, append(suggest.ForProblem(e, p), retry+", or as soon as its configuration changes", suggest.ComponentLog(e, c.Name))...)
+	}
+	cause := p.Cause
+	if cause == "" && c.State == supervisor.Starting {
+		cause = "it has been starting for " + duration.HumanDuration(e.Now.Sub(c.Since))
+	}
+	next := append(suggest.ForProblem(e, p), suggest.ComponentLog(e, c.Name))
+	if age := e.Now.Sub(c.Since); c.State == supervisor.Degraded && age < degradedGrace {
+		return finding.NewWarning(finding.SubjectKelp, fmt.Sprintf("component %s has been %s for %s", c.Name, c.State, duration.HumanDuration(age)), cause, next...)
+	}
+	return finding.NewProblem(finding.SubjectKelp, fmt.Sprintf("component %s is %s", c.Name, c.State), cause, next...)
+}
+
+// degradedGrace is how long a readiness probe may fail before it is a problem. A disk can be slow
+// for some seconds.
+const degradedGrace = 10 * time.Second
+
+// checkStopped reports why kelp does not respond.
+func checkStopped(e evidence.Evidence) finding.Finding {
+	u := e.Unit
+	text := "kelp is not running"
+	switch reason, waits := strings.CutPrefix(u.Status, "waiting for an address: "); {
+	case waits && u.Active != "inactive" && u.Active != "failed":
+		return finding.NewProblem(finding.SubjectKelp, "kelp is waiting for an address", reason, "ip address", "kelp starts by itself when the machine has the address").Shows(finding.AddressAwaited)
+	case evidence.Hangs(e):
+		text = "kelp does not respond on its status socket: " + e.StatusErr
+	case u.Name == "":
+		return finding.NewProblem(finding.SubjectKelp, text, "this machine has no systemd unit for kelp", "to run a server in this terminal: kelp server", "or an agent: kelp agent")
+	}
+	last := u.Exit
+	if u.Active == "activating" && u.Running && last.Cause == "" {
+		last = u.Before // it is being restarted
+	}
+	start := "systemctl start " + u.Name
+	next := append(suggest.ForProblem(e, last), suggest.Journal(e))
+	switch {
+	case u.Active == "activating":
+		return finding.NewProblem(finding.SubjectKelp, text, cmp.Or(last.Cause, "it is still starting"), next...).Of(last)
+	case u.Active == "failed":
+		return finding.NewProblem(finding.SubjectKelp, text, cmp.Or(results[u.Result], last.Cause, "it exited: "+u.Result), append(next, start)...).Of(last)
+	case evidence.RestartsItself(e):
+		return finding.NewProblem(finding.SubjectKelp, text, "its systemd unit is active, so it is probably restarting itself, as it does when a second server joins",
+			suggest.Journal(e), "if that lasts for minutes: systemctl restart "+u.Name)
+	case u.Active == "active":
+		return finding.NewProblem(finding.SubjectKelp, text, "the systemd unit is active, but the process does not respond", suggest.Journal(e), "systemctl restart "+u.Name)
+	case last.Cause != "":
+		return finding.NewProblem(finding.SubjectKelp, text, "it was stopped; last error: "+last.Cause, append(suggest.ForProblem(e, last), start, suggest.Journal(e))...).Of(last)
+	}
+	return finding.NewProblem(finding.SubjectKelp, text, "it was stopped or never started", start, "to recover a cluster on this machine, run kelp snapshot restore before the first start")
+}
+
+// results are results of a systemd unit that say why the process ended. kelp cannot record it.
+var results = map[string]string{
+	"oom-kill": "the kernel killed it, because the machine or its cgroup has too little memory",
+	"watchdog": "systemd killed it, because it did not respond",
+}
+
+// MissingAddress returns the finding about an address that the configuration needs and the machine lacks.
+func MissingAddress(err error) finding.Finding {
+	return finding.NewProblem("addresses", "this machine lacks an address for its node", err.Error(), "ip address").Follows(finding.AddressAwaited)
+}

@@ -1,0 +1,147 @@
+package storage
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// Check compares the directories of local volumes with the PersistentVolumes.
+func Check(e evidence.Evidence) []finding.Finding {
+	if e.Cluster.Errs["persistentvolumes"] != "" {
+		return nil
+	}
+	var list []finding.Finding
+	for _, s := range e.Storage {
+		volumes := volumesOn(e, s.Node)
+		list = append(list, CheckVolumeDisk(e, s)...)
+		switch {
+		case s.Err != "" && len(volumes) > 0:
+			list = append(list, finding.NewUnknown(finding.SubjectVolumes, fmt.Sprintf("the volumes on node %s were not checked: %s", s.Node, s.Err)))
+		case s.Err != "":
+		case e.Server:
+			list = slices.Concat(list, missingVolumes(e, s, volumes), unusedDirectories(e, s))
+		default:
+			list = append(list, missingOnAgent(e, s)...)
+		}
+	}
+	return list
+}
+
+// CheckVolumeDisk reports a disk on which pods cannot write to their volumes, although they may be ready.
+func CheckVolumeDisk(e evidence.Evidence, s evidence.Storage) []finding.Finding {
+	f := finding.NewProblem(finding.SubjectVolumes, "pods cannot write to their volumes on node "+s.Node, "")
+	switch {
+	case len(s.Volumes) == 0:
+		return nil
+	case s.ReadOnly:
+		f.Cause = s.Dir + " is on a read-only file system"
+		f.Next = []string{suggest.On(s.Node, suggest.Command("findmnt", "--target", s.Dir)), "check the kernel's log for errors of the disk, then make it writable"}
+	case s.Full:
+		f.Cause = "the disk of " + s.Dir + " has no space or no inodes left"
+		f.Next = []string{suggest.On(s.Node, suggest.Command("df", "--output=pcent,ipcent,target", s.Dir))}
+	default:
+		return nil
+	}
+	if s.Node == e.Config.Node.Name {
+		f = f.Follows(finding.DiskUnusable)
+	}
+	return []finding.Finding{f}
+}
+
+// volumesOn returns the bound PersistentVolumes that the provisioner created on a node.
+func volumesOn(e evidence.Evidence, node string) []*corev1.PersistentVolume {
+	var list []*corev1.PersistentVolume
+	for i := range e.Cluster.Volumes {
+		pv := &e.Cluster.Volumes[i]
+		if volumedir.NodeOf(pv) == node && pv.Status.Phase == corev1.VolumeBound && pv.Spec.ClaimRef != nil && volumedir.ValidName(filepath.Base(volumedir.PathOf(pv))) {
+			list = append(list, pv)
+		}
+	}
+	return list
+}
+
+// missingVolumes reports PersistentVolumes whose directory pods cannot use.
+func missingVolumes(e evidence.Evidence, s evidence.Storage, pvs []*corev1.PersistentVolume) []finding.Finding {
+	var list []finding.Finding
+	for _, pv := range pvs {
+		v := volumedir.Volume{Path: volumedir.PathOf(pv), State: volumedir.Missing}
+		i := slices.IndexFunc(s.Volumes, func(found volumedir.Volume) bool { return filepath.Base(found.Path) == filepath.Base(v.Path) })
+		claim := pv.Spec.ClaimRef
+		if filepath.Dir(v.Path) != s.Dir {
+			if i >= 0 && !isReported(e, health.VolumeLeftBehind, claim.Namespace+"/"+claim.Name) { // otherwise it is of another provisioner
+				list = append(list, leftBehind(s.Node, claim, v.Path, s.Volumes[i].Path))
+			}
+			continue
+		}
+		if i >= 0 {
+			v = s.Volumes[i]
+		}
+		if v.State != volumedir.Present {
+			list = append(list, missingVolume(e, s.Node, claim.Namespace+"/"+claim.Name, v))
+		}
+	}
+	return list
+}
+
+func isReported(e evidence.Evidence, code health.Code, object string) bool {
+	return e.Status != nil && slices.ContainsFunc(e.Status.Problems, func(p health.Problem) bool { return p.Code == code && p.Object == object })
+}
+
+// leftBehind reports a PersistentVolume that leads to a former data directory.
+func leftBehind(node string, claim *corev1.ObjectReference, former, current string) finding.Finding {
+	return finding.NewProblem(finding.SubjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s/%s has not followed the data directory of node %s", claim.Namespace, claim.Name, node),
+		fmt.Sprintf("its PersistentVolume leads to %s, and not to %s", former, current),
+		"keep both directories: the leader changes the PersistentVolume when the new one has all the data, and otherwise says why in kelp status")
+}
+
+// missingOnAgent reports the missing volumes that pods of this agent wait for. An agent cannot list
+// PersistentVolumes.
+func missingOnAgent(e evidence.Evidence, s evidence.Storage) []finding.Finding {
+	var list []finding.Finding
+	for _, v := range s.Volumes {
+		var claim corev1.PersistentVolumeClaim
+		_, rest, _ := strings.Cut(filepath.Base(v.Path), "_")
+		claim.Namespace, claim.Name, _ = strings.Cut(rest, "_")
+		if v.State != volumedir.Present && evidence.UsedByPod(e, &claim, func(p *corev1.Pod) bool { return p.Status.Phase == corev1.PodPending }) {
+			list = append(list, missingVolume(e, s.Node, claim.Namespace+"/"+claim.Name, v))
+		}
+	}
+	return list
+}
+
+// missingVolume offers the newest copy of a volume. It offers to delete the claim only if all nodes that
+// can have a copy were asked.
+func missingVolume(e evidence.Evidence, node, claim string, v volumedir.Volume) finding.Finding {
+	var status volumes.Status
+	if i := slices.IndexFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Claim == claim }); i >= 0 {
+		status = e.Volumes.List[i]
+	}
+	accept := suggest.Command("touch", volumedir.Marker(v.Path))
+	restore := suggest.Command("kelp", "volume", "restore", claim, "--prefer", "newest")
+	next := []string{"if its disk is not mounted, mount it: " + suggest.On(node, suggest.Command("findmnt", "--target", filepath.Dir(v.Path)))}
+	switch {
+	case status.Newest != nil:
+		next = append(next, "or restore "+status.Newest.String()+": "+restore)
+	case !status.Searched:
+		next = append(next, "or restore its newest copy: "+restore)
+	}
+	next = append(next,
+		"or restore the directory yourself, then "+suggest.On(node, accept),
+		"or continue without the data: "+suggest.On(node, suggest.Command("mkdir", "-p", "-m", "0777", v.Path)+" && "+accept))
+	if status.Searched {
+		namespace, name, _ := strings.Cut(claim, "/")
+		next = append(next, suggest.Deleting("or delete the claim, whose backups then expire with their snapshots", suggest.Command("kelp", "kubectl", "-n", namespace, "delete", "pvc", name)))
+	}
+	return finding.NewProblem(finding.SubjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s is missing on node %s, so its pods do not start", claim, node), v.Problem(), next...)
+}

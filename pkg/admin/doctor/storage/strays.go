@@ -1,0 +1,85 @@
+package storage
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// unusedDirectories reports directories of volumes that no PersistentVolume refers to.
+func unusedDirectories(e evidence.Evidence, s evidence.Storage) []finding.Finding {
+	var list []finding.Finding
+	for _, v := range s.Volumes {
+		name := filepath.Base(v.Path)
+		if v.State == volumedir.Missing || !volumedir.ValidName(name) || filepath.Clean(v.Path) != v.Path || hasVolume(e, s.Node, v.Path) || isProvisioning(e, name) {
+			continue
+		}
+		i := slices.IndexFunc(e.Cluster.Volumes, func(pv corev1.PersistentVolume) bool { return pv.Name == volumedir.VolumeOf(name) })
+		if i >= 0 && volumedir.NodeOf(&e.Cluster.Volumes[i]) == s.Node {
+			continue // missingVolumes reports that it has another path
+		}
+		list = append(list, strayDirectory(e, s.Node, v.Path, i >= 0))
+	}
+	return list
+}
+
+// strayDirectory offers to delete a directory only if no object can mean it.
+func strayDirectory(e evidence.Evidence, node, dir string, hasVolumeElsewhere bool) finding.Finding {
+	claim := volumedir.ClaimOf(filepath.Base(dir))
+	f := finding.NewWarning(finding.SubjectVolumes, fmt.Sprintf("directory %s on node %s has no PersistentVolume", dir, node),
+		"its PersistentVolume was deleted without the data, or is newer than a restored snapshot",
+		"to compare it with the other copies of its claim, list them with kelp volume list "+claim)
+	switch {
+	case hasVolumeElsewhere:
+		f.Cause = "its PersistentVolume is on another node, and this directory can have writes that the volume lacks"
+		f.Next = append(f.Next, "copy what you need, then move the directory out of "+filepath.Dir(dir))
+	case e.Cluster.Errs["persistentvolumeclaims"] != "", e.Cluster.Errs["pods"] != "", isAwaited(e, dir), isHostPath(e, node, dir):
+		f.Cause = "a claim or a pod can still need it"
+	default:
+		f.Next = append(f.Next,
+			"to use the data, "+copies.ImportAdvice(claim),
+			suggest.Deleting("to delete this data of "+claim+" for good, which can be its only copy", suggest.On(node, suggest.Command("rm", "-rf", dir, volumedir.Marker(dir)))))
+	}
+	return f
+}
+
+// isAwaited reports whether a claim names the volume of a directory, as during a restore or a move.
+func isAwaited(e evidence.Evidence, dir string) bool {
+	volume := volumedir.VolumeOf(filepath.Base(dir))
+	return slices.ContainsFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool { return c.Spec.VolumeName == volume })
+}
+
+// isHostPath reports whether a pod of a node has a directory or a part of it as a host path.
+func isHostPath(e evidence.Evidence, node, dir string) bool {
+	usesDir := func(v corev1.Volume) bool {
+		return v.HostPath != nil && strings.HasPrefix(filepath.Clean(v.HostPath.Path)+"/", dir+"/")
+	}
+	return slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool {
+		return p.Spec.NodeName == node && slices.ContainsFunc(p.Spec.Volumes, usesDir)
+	})
+}
+
+// hasVolume reports whether a PersistentVolume can refer to a directory of a node, or to a part of it.
+func hasVolume(e evidence.Evidence, node, dir string) bool {
+	return slices.ContainsFunc(e.Cluster.Volumes, func(pv corev1.PersistentVolume) bool {
+		on := volumedir.NodeOf(&pv)
+		return strings.HasPrefix(volumedir.PathOf(&pv)+"/", dir+"/") && (on == "" || on == node)
+	})
+}
+
+// isProvisioning reports whether a directory belongs to a claim whose PersistentVolume is about to be
+// created.
+func isProvisioning(e evidence.Evidence, name string) bool {
+	return slices.ContainsFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool {
+		return c.Status.Phase == corev1.ClaimPending && strings.HasPrefix(name, "pvc-"+string(c.UID)+"_")
+	})
+}

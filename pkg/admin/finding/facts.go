@@ -1,0 +1,93 @@
+package finding
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Fact is something that does not work, and that other findings can depend on.
+type Fact string
+
+// The facts about this machine. Those about other machines are made by MachineDown and NodeDown.
+const (
+	DiskUnusable   Fact = "disk"
+	AddressAwaited Fact = "address"
+	KelpDown       Fact = "kelp"
+	DatastoreDown  Fact = "datastore"
+	APIDown        Fact = "api"
+	RuntimeDown    Fact = "containerd"
+	KubeletDown    Fact = "kubelet"
+	NoReadyNode    Fact = "nodes"
+	PodNetwork     Fact = "pod network"
+)
+
+// PathBlocked is the fact that pods of this node cannot reach what they need.
+const PathBlocked Fact = "path"
+
+// GatewayDown is the fact that no pod of the gateway is ready.
+const GatewayDown Fact = "gateway"
+
+// MachineDown is the fact that a machine does not respond.
+func MachineDown(name string) Fact { return Fact("machine " + name) }
+
+// NodeDown is the fact that a node is not ready.
+func NodeDown(name string) Fact { return Fact("node " + name) }
+
+// PodsOf is the fact that the pods of an owner, given as namespace/name, do not work.
+func PodsOf(owner string) Fact { return Fact("pods of " + owner) }
+
+// Shows returns the finding as the evidence of facts.
+func (f Finding) Shows(facts ...Fact) Finding {
+	f.facts = append(slices.Clone(f.facts), facts...)
+	return f
+}
+
+// Follows returns the finding as a consequence of each of these facts.
+func (f Finding) Follows(facts ...Fact) Finding {
+	f.Needs = append(slices.Clone(f.Needs), facts...)
+	return f
+}
+
+// About returns the finding as a consequence of a machine that is down.
+func (f Finding) About(machine string) Finding { return f.Follows(MachineDown(machine)) }
+
+// Nest moves each finding that follows from another one into the effects of that one. Findings with
+// effects come first.
+func Nest(list []Finding) (roots []Finding) {
+	list = slices.Clone(list)
+	causes := make([]int, len(list))
+	for i := range list {
+		causes[i] = rootCause(list, i)
+	}
+	for i, cause := range causes {
+		if cause != i {
+			list[cause].Effects = append(list[cause].Effects, list[i])
+		}
+	}
+	for i, f := range list {
+		if causes[i] == i {
+			roots = append(roots, f)
+		}
+	}
+	slices.SortStableFunc(roots, func(a, b Finding) int { return cmp.Compare(min(1, len(b.Effects)), min(1, len(a.Effects))) })
+	return roots
+}
+
+// rootCause returns the index of the problem at the start of the chain that leads to a finding, which can
+// be the finding itself. Findings that explain each other all stay.
+func rootCause(list []Finding, of int) int {
+	at := of
+	for range list {
+		next := -1
+		for i, f := range list {
+			if i != at && next < 0 && f.Level == Problem && slices.ContainsFunc(f.facts, func(x Fact) bool { return slices.Contains(list[at].Needs, x) }) {
+				next = i
+			}
+		}
+		if next < 0 {
+			return at
+		}
+		at = next
+	}
+	return of
+}

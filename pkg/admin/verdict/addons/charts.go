@@ -1,0 +1,70 @@
+package addons
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/gateway/traefik"
+)
+
+// CheckCharts reports Helm charts that kelp could not install or upgrade, and values without a chart.
+func CheckCharts(e evidence.Evidence) []finding.Finding {
+	list := checkGatewaySettings(e)
+	for _, o := range e.Cluster.Charts {
+		for _, c := range o.Status.Conditions {
+			if c.Type == apis.ChartFailed && c.Status == metav1.ConditionTrue {
+				list = append(list, withTraefikKinds(finding.NewProblem(finding.SubjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+" failed to install or upgrade", c.Message, suggest.Describe("helmchart", &o))))
+			}
+		}
+	}
+	for _, o := range e.Cluster.ChartConfigs {
+		used := slices.ContainsFunc(e.Cluster.Charts, func(c apis.HelmChart) bool { return c.Namespace == o.Namespace && c.Name == o.Name })
+		applied := slices.ContainsFunc(e.Cluster.SiteSettings, func(r objects.RouteProblem) bool {
+			return r.Kind == apis.HelmChartConfigKind && r.Namespace == o.Namespace && r.Name == o.Name
+		})
+		if !used && !applied && evidence.OverdueObject(e, &o) && e.Cluster.Errs["helmcharts"] == "" {
+			list = append(list, finding.NewWarning(finding.SubjectCharts, "HelmChartConfig "+o.Namespace+"/"+o.Name+" has no effect", "no HelmChart has this name", suggest.Describe("helmchartconfig", &o)))
+		}
+	}
+	return list
+}
+
+// checkGatewaySettings reports what the gateway cannot apply of the settings for all sites.
+func checkGatewaySettings(e evidence.Evidence) (list []finding.Finding) {
+	for _, p := range e.Cluster.SiteSettings {
+		r := routing.Report(p)
+		name, next := r.Kind+" "+r.Namespace+"/"+r.Name, sites.Describe(r)
+		if r.Kind == routing.SettingKind {
+			name, next = r.Name, suggest.Command("kelp", "kubectl", "-n", r.Namespace, "get", "secrets")
+		}
+		f := finding.NewWarning(finding.SubjectServices, name+" does not work as written", strings.Join(r.Problems, "; "), next)
+		if r.Failing {
+			f.Level = finding.Problem
+		}
+		if len(r.Problems) > 0 {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// traefikKind matches the kinds that only the real Traefik defines.
+var traefikKind = regexp.MustCompile(`\b(IngressRoute(TCP|UDP)|(Middleware|ServersTransport)TCP|TraefikService|TLSOption)\b`)
+
+// withTraefikKinds adds what replaces the kinds of Traefik in the cause of a finding.
+func withTraefikKinds(f finding.Finding) finding.Finding {
+	for _, kind := range slices.Compact(slices.Sorted(slices.Values(traefikKind.FindAllString(f.Cause, -1)))) {
+		f.Next = append(f.Next, "the gateway has no "+kind+": "+traefik.Instead(kind))
+	}
+	return f
+}

@@ -1,0 +1,2 @@
+// Package addons judges manifests, Helm charts and the annotations for kelp.
+package addons

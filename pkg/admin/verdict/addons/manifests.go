@@ -1,0 +1,111 @@
+package addons
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore/voters"
+)
+
+// CheckManifests reports manifests that were not applied, and objects whose manifest no longer
+// exists.
+func CheckManifests(e evidence.Evidence) []finding.Finding {
+	list := checkOrphans(e)
+	applied := 0
+	for _, o := range e.Cluster.Addons {
+		if waiting := checkDeleting(e, o); waiting.Text != "" {
+			list = append(list, waiting)
+			continue
+		}
+		if o.Status.State != apis.AddonFailed {
+			applied++
+			continue
+		}
+		list = append(list, withTraefikKinds(finding.NewProblem(finding.SubjectManifests, o.Spec.File+" was not applied", o.Status.Message, suggest.Describe("addon", &o))))
+	}
+	if len(list) == 0 && applied > 0 {
+		list = append(list, finding.NewGood(finding.SubjectManifests, "%d manifests are applied or disabled", applied))
+	}
+	return list
+}
+
+// maxDeletion is how long the deletion of an object normally takes at most.
+const maxDeletion = 2 * time.Minute
+
+// checkDeleting reports a manifest that waits for the deletion of an old object.
+func checkDeleting(e evidence.Evidence, o apis.Addon) finding.Finding {
+	since, message := o.Status.Applied, o.Status.Message
+	if o.Status.State != apis.AddonApplying || message == "" || since.IsZero() || e.Now.Sub(since) < maxDeletion {
+		return finding.Finding{}
+	}
+	return finding.NewProblem(finding.SubjectManifests, o.Spec.File+" is not applied completely yet", message, suggest.Describe("addon", &o))
+}
+
+func checkOrphans(e evidence.Evidence) []finding.Finding {
+	var list []finding.Finding
+	found := orphans(e)
+	for _, server := range slices.Sorted(maps.Keys(found)) {
+		cause := "its manifests directory is new, or the cluster was restored"
+		if removed(e, server) {
+			cause = "the server left the cluster"
+		}
+		list = append(list, finding.NewWarning(finding.SubjectManifests, fmt.Sprintf("manifests of server %q no longer exist, but their objects do", server), cause,
+			"to manage the objects again, copy the files to "+e.Config.Paths().Manifests+" on a server",
+			suggest.Deleting("to delete all their objects, also namespaces and claims with their data", suggest.Command(append([]string{"kelp", "addon", "delete"}, found[server]...)...))))
+	}
+	return list
+}
+
+// orphans returns the names of the Addons whose manifest no longer exists, by server.
+func orphans(e evidence.Evidence) map[string][]string {
+	found := map[string][]string{}
+	for _, o := range e.Cluster.Addons {
+		server := o.Spec.Server
+		if server != "" && (o.Status.State == apis.AddonOrphaned || removed(e, server)) {
+			found[server] = append(found[server], o.GetName())
+		}
+	}
+	return found
+}
+
+// removed reports whether a server left the cluster: it has neither a Node nor an etcd member. It
+// returns false if one of these cannot be listed.
+func removed(e evidence.Evidence, server string) bool {
+	switch {
+	case server == e.Config.Node.Name, e.Cluster.Errs["nodes"] != "", e.Datastore.Err != "":
+		return false
+	case e.Datastore.External() && e.Config.Components.DisableAgent:
+		return false // its servers have neither
+	}
+	return !slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == server }) &&
+		!slices.ContainsFunc(e.Datastore.Members, func(m voters.Member) bool { return m.Name == server })
+}
+
+// Orphans returns the names of the Addons whose manifest no longer exists. It works only on
+// servers.
+func Orphans(ctx context.Context, cfg config.Config) ([]string, error) {
+	client, err := objects.Connect(cfg, true)
+	if err != nil {
+		return nil, err
+	}
+	e := evidence.Evidence{Config: cfg, Datastore: evidence.ObserveDatastore(ctx, cfg)}
+	var nodesErr, addonsErr error
+	e.Cluster.Nodes, nodesErr = client.Nodes(ctx)
+	e.Cluster.Addons, addonsErr = client.Addons(ctx)
+	if err := errors.Join(nodesErr, addonsErr); err != nil {
+		return nil, fmt.Errorf("list addons and nodes: %w", err)
+	}
+	return slices.Concat(slices.Collect(maps.Values(orphans(e)))...), nil
+}

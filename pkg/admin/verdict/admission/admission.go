@@ -1,0 +1,158 @@
+package admission
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+const (
+	// webhookStart is how long the pods of a new webhook may take to start.
+	webhookStart = time.Minute
+	// aggregatedStart is the same for the pods of an aggregated API, after the start of a slow machine.
+	aggregatedStart = 3 * time.Minute
+)
+
+// Check reports webhooks, admission policies and aggregated APIs that block requests.
+func Check(e evidence.Evidence) []finding.Finding {
+	var list []finding.Finding
+	reported := map[string]bool{} // names of webhooks
+	for _, w := range e.Writes {
+		f, webhook := checkWrite(e, w)
+		if f.Text != "" && !reported[webhook] {
+			list = append(list, f)
+		}
+		reported[webhook] = webhook != ""
+	}
+	for _, w := range e.Cluster.Webhooks {
+		if w.Service != nil && w.Endpoints == 0 && !w.Optional && !reported[w.Name] && e.Cluster.Errs["webhooks"] == "" && e.Now.Sub(w.Configuration.CreationTimestamp.Time) > webhookStart {
+			reported[w.Name] = true
+			list = append(list, finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("webhook %s blocks writes of %s", w.Name, w.Scope()), webhookCause(w), webhookNext(w)...))
+		}
+	}
+	for _, o := range e.Cluster.APIServices {
+		list = append(list, checkAggregated(e, o)...)
+	}
+	return list
+}
+
+// webhookName matches the name of a webhook in errors of the API server.
+var webhookName = regexp.MustCompile(`webhook "([^"]+)"`)
+
+// checkWrite reports why a write that the cluster depends on fails. It returns the name of the
+// webhook that blocks it, if it is one.
+func checkWrite(e evidence.Evidence, w evidence.Write) (f finding.Finding, webhook string) {
+	called := strings.Contains(w.Err, "failed calling webhook")
+	late := (strings.Contains(w.Err, "allotted timeout") || strings.Contains(w.Err, "deadline exceeded")) && !slowReads(e)
+	if w.Err == "" || strings.Contains(w.Err, "does not support dry run") || w.What == evidence.NewPods && !called && !late {
+		return finding.Finding{}, "" // a policy may reject this pod
+	}
+	text := fmt.Sprintf("the API server rejects %s", w.What)
+	if m := webhookName.FindStringSubmatch(w.Err); m != nil {
+		i := slices.IndexFunc(e.Cluster.Webhooks, func(w objects.Webhook) bool { return w.Name == m[1] })
+		if i < 0 {
+			return finding.NewProblem(finding.SubjectAdmission, text, w.Err, "kelp kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations"), m[1]
+		}
+		hook := e.Cluster.Webhooks[i]
+		cause := w.Err
+		if called && hook.Service != nil && hook.Endpoints == 0 {
+			cause = webhookCause(hook)
+		}
+		return finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("webhook %s blocks writes of %s: %s", hook.Name, hook.Scope(), text), cause, webhookNext(hook)...), hook.Name
+	}
+	if w.Rejected {
+		return finding.NewProblem(finding.SubjectAdmission, text, w.Err, "kelp kubectl get validatingadmissionpolicybindings,resourcequotas -A"), ""
+	}
+	operation := admissionv1.Update
+	if w.What == evidence.NewPods {
+		operation = admissionv1.Create
+	}
+	var candidates []objects.Webhook
+	for _, hook := range e.Cluster.Webhooks {
+		if late && hook.Matches(operation, w.Group, w.Resource) {
+			candidates = append(candidates, hook)
+		}
+	}
+	switch len(candidates) {
+	case 0: // other findings say whether the API server is slow
+		return finding.Finding{}, ""
+	case 1:
+		hook := candidates[0]
+		return finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("webhook %s delays or blocks writes of %s", hook.Name, hook.Scope()), fmt.Sprintf("the API server sends it %s, which take more than %s", w.What, evidence.WriteTimeout), webhookNext(hook)...), hook.Name
+	}
+	var names, next []string
+	for _, hook := range candidates {
+		names = append(names, hook.Name)
+		next = append(next, webhookNext(hook)[0])
+	}
+	return finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("%s take more than %s", w.What, evidence.WriteTimeout), "the API server waits for one of the webhooks "+strings.Join(names, ", "), next...), ""
+}
+
+// slowReads reports whether requests that no webhook receives are slow, too. Then the webhooks are
+// not the reason for slow writes.
+func slowReads(e evidence.Evidence) bool {
+	return max(e.API.Latency, evidence.Slowest(e.Datastore.Reads)) > evidence.SlowAPI
+}
+
+// webhookCause describes a webhook whose Service has no ready endpoints.
+func webhookCause(w objects.Webhook) string {
+	return fmt.Sprintf("the Service %s/%s of the %s %s has no ready endpoints, and its failurePolicy is Fail", w.Service.Namespace, w.Service.Name, w.Kind, w.Configuration.Name)
+}
+
+// webhookNext returns how to repair or remove a webhook.
+func webhookNext(w objects.Webhook) []string {
+	remove := suggest.Deleting("if it is not needed, or to repair it without interference, delete it and so its checks", suggest.Command("kelp", "kubectl", "delete", strings.ToLower(w.Kind), w.Configuration.Name))
+	if w.Service == nil {
+		return []string{suggest.Command("kelp", "kubectl", "describe", strings.ToLower(w.Kind), w.Configuration.Name), remove}
+	}
+	return []string{suggest.Command("kelp", "kubectl", "-n", w.Service.Namespace, "get", "pods,endpointslices"), remove}
+}
+
+// WriteError returns why the API server rejects a write that the cluster depends on, or "".
+func WriteError(e evidence.Evidence, what string) string {
+	for _, w := range e.Writes {
+		if f, _ := checkWrite(e, w); w.What == what && f.Text != "" {
+			return w.Err
+		}
+	}
+	return ""
+}
+
+// checkAggregated reports an aggregated API that is unavailable.
+func checkAggregated(e evidence.Evidence, o unstructured.Unstructured) []finding.Finding {
+	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
+	for _, item := range conditions {
+		c, _ := item.(map[string]any)
+		if c["type"] != "Available" || c["status"] != "False" {
+			continue
+		}
+		text, _ := c["lastTransitionTime"].(string)
+		since, err := time.Parse(time.RFC3339, text)
+		if err != nil || e.Now.Sub(since) < aggregatedStart {
+			continue
+		}
+		message, _ := c["message"].(string)
+		remove := "if it is not needed, delete its registration"
+		if o.GetName() == "v1beta1.metrics.k8s.io" {
+			message += "; metrics-server needs the CA of kubelets, which is in the ConfigMap kube-system/kubelet-serving-ca"
+			if !e.Config.Disabled("metrics-server") {
+				remove = "to let kelp serve this API again within a minute, delete its registration"
+			}
+		}
+		return []finding.Finding{finding.NewProblem(finding.SubjectAPIServices, fmt.Sprintf("the aggregated API %s is unavailable for %s: requests to it fail, and namespaces cannot be deleted", o.GetName(), duration.HumanDuration(e.Now.Sub(since))), message,
+			suggest.Command("kelp", "kubectl", "-n", objects.Field(o, "spec", "service", "namespace"), "get", "pods,endpointslices"),
+			suggest.Deleting(remove, suggest.Command("kelp", "kubectl", "delete", "apiservice", o.GetName())))}
+	}
+	return nil
+}

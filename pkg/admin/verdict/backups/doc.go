@@ -1,0 +1,2 @@
+// Package backups judges snapshots and the backups of volumes.
+package backups

@@ -1,0 +1,99 @@
+package backups
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/restic"
+)
+
+// CheckVolumeBackups reports volumes that are lost, have no recent backup, or have outgrown their claim.
+func CheckVolumeBackups(e evidence.Evidence) (list []finding.Finding) {
+	if e.Volumes.Err != "" {
+		return []finding.Finding{finding.NewUnknown(finding.SubjectVolumes, "the sizes and backups of volumes were not checked: "+e.Volumes.Err)}
+	}
+	for _, node := range slices.Sorted(maps.Keys(e.Volumes.Restic)) {
+		if slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool {
+			return s.Node == node && !s.Excluded && (e.Config.Snapshots.Volumes || s.Unprotected != "" || s.Operation != "")
+		}) {
+			list = append(list, finding.NewProblem(finding.SubjectVolumes, "node "+node+" cannot back up or restore its volumes", e.Volumes.Restic[node], suggest.On(node, restic.InstallHint)))
+		}
+	}
+	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Last != nil })
+	for _, s := range e.Volumes.List {
+		if backsUp && s.Omitted != "" && !s.Excluded {
+			namespace, claim, _ := strings.Cut(s.Claim, "/")
+			list = append(list, finding.NewWarning(finding.SubjectVolumes, "PersistentVolumeClaim "+s.Claim+" is not backed up", s.Omitted,
+				"if it needs no backup by kelp: "+suggest.Command("kelp", "kubectl", "-n", namespace, "annotate", "pvc", claim, "backup.kelp.io/exclude=true")))
+		}
+		list = append(list, checkVolume(s)...)
+	}
+	for _, c := range e.Volumes.Unused {
+		if c.Kind == copies.Trash { // Check reports directories
+			list = append(list, unusedEntry(c))
+		}
+	}
+	return list
+}
+
+func checkVolume(s volumes.Status) (list []finding.Finding) {
+	name := "the volume of PersistentVolumeClaim " + s.Claim
+	_, static := s.Static() // Check reports the others if they are missing
+	switch {
+	case s.Operation != "":
+		list = append(list, finding.NewWarning(finding.SubjectVolumes, name+" is being restored or moved", s.Operation, "to cancel that: "+suggest.Command("kelp", "volume", "cancel", s.Claim)))
+	case s.Lost:
+		list = append(list, checkLostVolume(name, s))
+	case static && s.Missing != "":
+		list = append(list, finding.NewWarning(finding.SubjectVolumes, name+" cannot be backed up on node "+s.Node, s.Missing,
+			"if it has lost its data, mount its disk, or: "+suggest.Command("kelp", "volume", "restore", s.Claim)))
+	case s.Unprotected != "":
+		list = append(list, finding.NewWarning(finding.SubjectVolumes, name+" has no recent backup", s.Unprotected, "correct the cause, then: "+suggest.Command("kelp", "volume", "backup", s.Claim)))
+	}
+	if h := s.Hidden; h != nil {
+		list = append(list, finding.NewProblem(finding.SubjectVolumes, "data of PersistentVolumeClaim "+s.Claim+" does not reach its volume", h.Cause(), h.Remedy()))
+	}
+	if s.FreezeFailed() {
+		list = append(list, finding.NewWarning(finding.SubjectVolumes, "the last backup of "+name+" is not consistent", s.Last.NotConsistent,
+			"correct the cause, then: "+suggest.Command("kelp", "volume", "backup", s.Claim),
+			`or accept such backups: give its pods the annotation backup.kelp.io/freeze: "false"`))
+	}
+	if s.Oversized() {
+		list = append(list, finding.NewWarning(finding.SubjectVolumes, name+" is larger than requested",
+			fmt.Sprintf("it uses %s on node %s, and the claim requests %s", printable.Quantity(s.Used), s.Node, printable.Quantity(s.Requested)),
+			"the size is not enforced: delete data, or check that the node's disk has room and raise the request"))
+	}
+	return list
+}
+
+// checkLostVolume reports a volume whose node has left the cluster. It offers to delete the claim only if
+// a search has found no copy.
+func checkLostVolume(name string, s volumes.Status) finding.Finding {
+	text := name + " is on node " + s.Node + ", which has left the cluster"
+	switch {
+	case s.Newest != nil:
+		return finding.NewProblem(finding.SubjectVolumes, text, s.Failed, "restore it on another node from "+s.Newest.String()+": kelp volume restore --lost")
+	case s.Last != nil:
+		return finding.NewProblem(finding.SubjectVolumes, text, s.Failed, "restore it on another node: kelp volume restore --lost")
+	}
+	f := finding.NewWarning(finding.SubjectVolumes, text, "it has no backup", "join a machine with that name and the volume's directory")
+	if s.Searched {
+		namespace, claim, _ := strings.Cut(s.Claim, "/")
+		f.Next = append(f.Next, suggest.Deleting("or delete the claim, and continue without its data", suggest.Command("kelp", "kubectl", "-n", namespace, "delete", "pvc", claim)))
+	}
+	return f
+}
+
+// unusedEntry reports data in the trash that a recovery has passed over, or that a lost node has kept.
+func unusedEntry(c copies.Copy) finding.Finding {
+	return finding.NewWarning(finding.SubjectVolumes, "the trash can have writes that PersistentVolumeClaim "+c.Claim+" lacks", c.String(),
+		"to get them in a new claim, which you can compare and delete: "+suggest.Command("kelp", "volume", "undelete", c.Claim, "--id", c.Entry.ID, "--to", "recovered-"+c.Entry.ID))
+}

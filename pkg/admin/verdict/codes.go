@@ -1,0 +1,22 @@
+package verdict
+
+import (
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// The codes of findings that no component reports. docs/reference/alerts.md describes them.
+const (
+	APIUnavailable      health.Code = "api-unavailable"
+	CertificateExpiring health.Code = "certificate-expiring"
+	CheckFailed         health.Code = "check-failed"
+	CronJobFailing      health.Code = "cronjob-failing"
+	DiskLow             health.Code = "disk-low"
+	JobFailed           health.Code = "job-failed"
+	NodeLost            health.Code = "node-lost"
+	NodePressure        health.Code = "node-pressure"
+	RolloutStuck        health.Code = "rollout-stuck"
+	SiteCertificate     health.Code = "site-certificate"
+	SiteDown            health.Code = "site-down"
+	UpgradeFailed       health.Code = "upgrade-failed"
+	WorkloadDown        health.Code = "workload-down"
+)

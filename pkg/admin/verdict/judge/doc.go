@@ -1,0 +1,2 @@
+// Package judge collects evidence, and combines the verdicts of all subjects.
+package judge

@@ -1,0 +1,2 @@
+// Package nodes judges machines: their Nodes, disks, certificates and upgrades.
+package nodes

@@ -1,0 +1,243 @@
+package nodes
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+	versions "k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/admission"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
+)
+
+// Check reports nodes that are not ready or do not accept pods.
+func Check(e evidence.Evidence) []finding.Finding {
+	nodes := e.Cluster.Nodes
+	if len(nodes) == 0 && e.Cluster.Errs["nodes"] == "" {
+		return []finding.Finding{checkNoNodes(e).Shows(finding.NoReadyNode).Follows(finding.KubeletDown, finding.KelpDown)}
+	}
+	var list []finding.Finding
+	healthy, leaving := 0, 0
+	rejected := admission.WriteError(e, evidence.Heartbeats)
+	var silent []string // nodes whose heartbeats the API server rejects
+	for i := range nodes {
+		if rejected != "" && !nodefacts.Ready(&nodes[i]) && sendsHeartbeats(e, &nodes[i]) {
+			silent = append(silent, nodes[i].Name)
+			continue
+		}
+		found := checkNode(e, &nodes[i])
+		if evidence.IsLeaving(&nodes[i], e.Now) {
+			leaving++
+		} else if !slices.ContainsFunc(found, func(f finding.Finding) bool { return f.Level == finding.Problem }) {
+			healthy++
+		}
+		list = append(list, found...)
+	}
+	if len(silent) > 0 {
+		names := strings.Join(silent[:min(len(silent), 5)], ", ")
+		if more := len(silent) - 5; more > 0 {
+			names += fmt.Sprintf(" and %d others", more)
+		}
+		list = append(list, finding.NewProblem(finding.SubjectNodes, "the API server rejects the heartbeats of nodes, so they are not ready: "+names, rejected, "solve the problem of the API server first: the kubelets are running"))
+	}
+	if healthy+leaving == len(nodes) && healthy > 0 {
+		list = append(list, finding.NewGood(finding.SubjectNodes, "%d of %d nodes are ready", healthy, len(nodes)))
+	}
+	return list
+}
+
+// checkNoNodes reports why the cluster has no nodes.
+func checkNoNodes(e evidence.Evidence) finding.Finding {
+	const text = "the cluster has no nodes, so no pods can run"
+	const join = "kelp token create, then kelp agent on another machine"
+	switch {
+	case e.Config.Components.DisableAgent:
+		return finding.NewProblem(finding.SubjectNodes, text, "this server runs no pods (components.disableAgent), and no agent is registered", join)
+	case e.Status == nil:
+		return finding.NewProblem(finding.SubjectNodes, text, evidence.KelpState(e)+" on this machine", "solve the problem of kelp first")
+	}
+	return finding.NewProblem(finding.SubjectNodes, text, "the kubelet of this server has not registered its node: "+kubeletCause(e), suggest.ComponentLog(e, names.Kubelet), join)
+}
+
+// sendsHeartbeats reports whether the kubelet of a node is running, as far as this machine can see.
+func sendsHeartbeats(e evidence.Evidence, n *corev1.Node) bool {
+	if !nodefacts.Unreachable(n) {
+		return false
+	}
+	if n.Name == e.Config.Node.Name {
+		return e.Status != nil
+	}
+	return slices.ContainsFunc(e.Connections, func(c evidence.Connection) bool { return c.Node == n.Name && !c.PodNetwork && c.Responds() })
+}
+
+// pressures are the conditions of a node that lacks a resource, with a command that shows its use.
+var pressures = []struct {
+	condition corev1.NodeConditionType
+	command   string
+}{
+	{corev1.NodeDiskPressure, "df -h"},
+	{corev1.NodeMemoryPressure, "kelp kubectl top pods -A --sort-by=memory"},
+	{corev1.NodePIDPressure, "ps -eLf | wc -l"},
+}
+
+func checkNode(e evidence.Evidence, n *corev1.Node) []finding.Finding {
+	if evidence.IsLeaving(n, e.Now) {
+		return []finding.Finding{{Level: finding.Note, Subject: finding.SubjectNodes, Text: "node " + n.Name + " is about to be removed: an autoscaler has scaled it down"}}
+	}
+	var list []finding.Finding
+	c := nodefacts.Readiness(n)
+	switch {
+	case c == nil:
+		list = append(list, finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("node %s is not ready", n.Name), "its kubelet has not reported a status yet", suggest.On(n.Name, "kelp doctor")))
+	case c.Status == corev1.ConditionUnknown:
+		list = append(list, ofNode(e, n, checkUnreachable(e, n, c)).Shows(finding.MachineDown(n.Name)))
+	case e.Failover.Silent[n.Name]:
+		const cause = "the machine is down, or the network is interrupted; Kubernetes has not noticed it yet"
+		return []finding.Finding{finding.NewProblem(finding.SubjectNodes, "node "+n.Name+" responds to no server", cause, suggest.On(n.Name, "kelp doctor")).Shows(finding.MachineDown(n.Name), finding.NodeDown(n.Name))}
+	case c.Status == corev1.ConditionFalse:
+		list = append(list, ofNode(e, n, checkNotReady(e, n, c)))
+	}
+	for _, p := range pressures {
+		c := nodefacts.Condition(n, p.condition)
+		if c != nil && c.Status == corev1.ConditionTrue {
+			f := finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("node %s has %s: it evicts pods and accepts no new ones", n.Name, p.condition), c.Message, suggest.On(n.Name, p.command))
+			f.Next = append(f.Next, "if enough is free again, the kubelet still waits five minutes; to end that: "+suggest.On(n.Name, "systemctl restart "+evidence.UnitOf(e, n.Name)))
+			if p.condition == corev1.NodeDiskPressure {
+				f.Next = append(f.Next, suggest.Deleting("to delete all images that no container uses, also those that are in no registry", suggest.On(n.Name, "kelp crictl rmi --prune")))
+			}
+			list = append(list, f)
+		}
+	}
+	if n.Spec.Unschedulable && !machines.IsScaledDown(n) {
+		list = append(list, finding.NewWarning(finding.SubjectNodes, fmt.Sprintf("node %s is cordoned: it accepts no new pods", n.Name), "", "kelp kubectl uncordon "+n.Name))
+	}
+	if err := e.Cluster.Tunnels[n.Name]; err != "" && (c == nil || c.Status == corev1.ConditionTrue) {
+		list = append(list, finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("the API server cannot reach the kubelet of node %s: kubectl logs, exec and top fail", n.Name), err,
+			suggest.On(n.Name, suggest.ComponentStatus(names.Tunnel)), suggest.ComponentLog(e, names.EgressSelector)))
+	}
+	return append(list, checkVersion(e, n)...)
+}
+
+// ofNode returns the finding about a node that is not ready with what it shows and follows from.
+func ofNode(e evidence.Evidence, n *corev1.Node, f finding.Finding) finding.Finding {
+	if !slices.ContainsFunc(e.Cluster.Nodes, func(other corev1.Node) bool { return nodefacts.Ready(&other) }) {
+		f = f.Shows(finding.NoReadyNode)
+	}
+	if n.Name == e.Config.Node.Name {
+		f = f.Follows(finding.KelpDown, finding.RuntimeDown, finding.KubeletDown)
+	}
+	return f.Shows(finding.NodeDown(n.Name))
+}
+
+// checkUnreachable reports why a kubelet stopped sending heartbeats.
+func checkUnreachable(e evidence.Evidence, n *corev1.Node, c *corev1.NodeCondition) finding.Finding {
+	// Heartbeats renew the Lease. The one in the condition can be five minutes older.
+	text := fmt.Sprintf("node %s is not ready: no heartbeat from its kubelet for over %s", n.Name, duration.HumanDuration(e.Now.Sub(c.LastTransitionTime.Time)))
+	if n.Name == e.Config.Node.Name {
+		if e.Status == nil {
+			return finding.NewProblem(finding.SubjectNodes, text, evidence.KelpState(e)+" on this machine", "solve the problem of kelp first")
+		}
+		return finding.NewProblem(finding.SubjectNodes, text, kubeletCause(e), suggest.ComponentLog(e, names.Kubelet))
+	}
+	doctor := suggest.On(n.Name, "kelp doctor")
+	lost := suggest.DeclareLost(n.Name)
+	if machines.IsLost(n) {
+		lost = "it is declared lost; if it never returns: " + suggest.Command("kelp", "node", "evict", n.Name)
+	}
+	i := slices.IndexFunc(e.Connections, func(c evidence.Connection) bool { return c.Node == n.Name && !c.PodNetwork })
+	switch {
+	case i < 0:
+		return finding.NewProblem(finding.SubjectNodes, text, "the machine is down, kelp is not running on it, or the network is interrupted", doctor, lost)
+	case e.Connections[i].Silent:
+		return finding.NewProblem(finding.SubjectNodes, text, "the kubelet accepts connections but cannot update its status: its process does not respond", doctor)
+	case e.Connections[i].Err == "":
+		return finding.NewProblem(finding.SubjectNodes, text, "the kubelet accepts connections but cannot update its status: only its log says why", doctor, suggest.On(n.Name, "journalctl -u "+evidence.UnitOf(e, n.Name)+" -n 500 | grep "+names.Kubelet))
+	case evidence.Refused(e.Connections[i].Err) && runsKelp(e, n.Name):
+		return finding.NewProblem(finding.SubjectNodes, text, "kelp is running on it, but its kubelet is not", suggest.On(n.Name, "kelp status"), doctor)
+	case evidence.Refused(e.Connections[i].Err):
+		return finding.NewProblem(finding.SubjectNodes, text, "the machine is up, but kelp is not running on it", suggest.On(n.Name, "systemctl start "+evidence.UnitOf(e, n.Name)+"; kelp doctor"))
+	}
+	return finding.NewProblem(finding.SubjectNodes, text, fmt.Sprintf("the machine is down, or the network to %s is interrupted: %s", e.Connections[i].Address, e.Connections[i].Err),
+		suggest.Command("ping", evidence.HostOf(e.Connections[i].Address), "-c", "3"), doctor, lost)
+}
+
+// runsKelp reports whether the API of a server responds.
+func runsKelp(e evidence.Evidence, node string) bool {
+	return slices.ContainsFunc(e.Servers, func(c evidence.Connection) bool { return c.Node == node && c.Responds() })
+}
+
+// kubeletCause returns why the kubelet of this machine does not update its status.
+func kubeletCause(e evidence.Evidence) string {
+	for _, c := range e.Status.Components {
+		if (c.Name == names.Kubelet || c.Name == names.Containerd) && !c.OK() {
+			return fmt.Sprintf("%s is %s: %s", c.Name, c.State, c.LastError)
+		}
+	}
+	return "the kubelet is running but cannot update its status: its log says why"
+}
+
+// checkNotReady reports why a kubelet says that it is not ready.
+func checkNotReady(e evidence.Evidence, n *corev1.Node, c *corev1.NodeCondition) finding.Finding {
+	log := "journalctl -u " + evidence.UnitOf(e, n.Name) + " -n 50"
+	if n.Name == e.Config.Node.Name {
+		log = suggest.Journal(e)
+	}
+	cause, next := c.Message, []string{suggest.On(n.Name, "kelp status"), suggest.On(n.Name, log)}
+	switch {
+	case n.Spec.PodCIDR == "" && podCIDRsExhausted(e):
+		cause = "there is no pod CIDR for it: all those of network.clusterCIDRs are assigned to other nodes"
+		next = []string{suggest.Deleting("for each machine that no longer exists, delete its Node and pods", "kelp kubectl delete node NAME"), "for more nodes: create a new cluster with a larger --cluster-cidr"}
+	case strings.Contains(c.Message, "cni") || strings.Contains(c.Message, "network"):
+		cause = "the pod network is not ready: " + c.Message
+		if e.Config.Network.Backend == config.BackendNone {
+			next = append(next, "with --network=none: install a CNI plugin")
+		}
+	case strings.Contains(c.Message, "container runtime"), strings.Contains(c.Message, "PLEG"):
+		cause = "containerd does not respond: " + c.Message
+		next = append(next, suggest.On(n.Name, "kelp crictl info"))
+	}
+	return finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("node %s reports that it is not ready", n.Name), cause, next...)
+}
+
+// podCIDRsExhausted reports whether all pod CIDRs are assigned to nodes. Each node has one of the same
+// size.
+func podCIDRsExhausted(e evidence.Evidence) bool {
+	assigned, bits := 0, 0
+	for i := range e.Cluster.Nodes {
+		if r, err := netip.ParsePrefix(e.Cluster.Nodes[i].Spec.PodCIDR); err == nil {
+			assigned, bits = assigned+1, r.Bits()
+		}
+	}
+	all := e.Config.Network.ClusterCIDRs
+	return assigned > 0 && len(all) > 0 && bits >= all[0].Bits() && assigned >= 1<<(bits-all[0].Bits())
+}
+
+// checkVersion reports a kubelet that is newer than the API server, or too old for it.
+func checkVersion(e evidence.Evidence, n *corev1.Node) []finding.Finding {
+	if e.Status == nil || !e.Server {
+		return nil
+	}
+	version := n.Status.NodeInfo.KubeletVersion
+	server, err := versions.ParseGeneric(e.Status.Version)
+	kubelet, kubeletErr := versions.ParseGeneric(version)
+	if err != nil || kubeletErr != nil {
+		return nil // a development build
+	}
+	switch {
+	case kubelet.Minor() > server.Minor():
+		return []finding.Finding{finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("node %s runs %s, which is newer than this server (%s)", n.Name, version, e.Status.Version), "servers must be upgraded before agents", "upgrade this server")}
+	case server.Minor()-kubelet.Minor() > 3:
+		return []finding.Finding{finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("node %s runs %s, which is too old for %s", n.Name, version, e.Status.Version), "a kubelet may be at most three minor versions older than the API server", "upgrade "+n.Name)}
+	}
+	return nil
+}

@@ -1,0 +1,33 @@
+package nodes
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis"
+)
+
+// CheckUpgradeRequests reports the upgrades, restarts and reboots that have failed.
+func CheckUpgradeRequests(e evidence.Evidence) (list []finding.Finding) {
+	for _, u := range e.Cluster.Upgrades {
+		list = append(list, CheckUpgradeRequest(u, e.Cluster.Upgrades)...)
+	}
+	return list
+}
+
+// CheckUpgradeRequest reports an upgrade, restart or reboot that failed, unless a newer one replaces it.
+func CheckUpgradeRequest(u apis.Upgrade, all []apis.Upgrade) []finding.Finding {
+	replaces := func(other apis.Upgrade) bool {
+		return other.Spec.Action == u.Spec.Action && other.CreationTimestamp.After(u.CreationTimestamp.Time)
+	}
+	if u.Status.Phase != apis.Failed || slices.ContainsFunc(all, replaces) {
+		return nil
+	}
+	text := fmt.Sprintf("the %s failed", cmp.Or(strings.ToLower(string(u.Spec.Action)), "upgrade to "+u.Spec.Version))
+	return []finding.Finding{finding.NewWarning(finding.SubjectCluster, text, u.Status.Message, suggest.Deleting("try it again, or delete the request", suggest.Command("kelp", "kubectl", "delete", "upgrade", u.Name)))}
+}

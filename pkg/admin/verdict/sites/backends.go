@@ -1,0 +1,117 @@
+package sites
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/gateway/policy"
+)
+
+// What clients of a site get. The name of the site precedes these texts.
+const (
+	answers502 = "answers with the status 502"
+	answers503 = "answers with the status 503"
+)
+
+// backends is the evidence with its pods, Services and workloads by namespace.
+type backends struct {
+	evidence.Evidence
+	pods      map[string][]*corev1.Pod
+	services  map[string][]*corev1.Service
+	workloads map[string][]workloads.Workload
+	gateways  []*corev1.Pod
+}
+
+func backendsOf(e evidence.Evidence) *backends {
+	x := &backends{e, e.PodsByNamespace(), map[string][]*corev1.Service{}, map[string][]workloads.Workload{}, evidence.ReadyGateways(e.Cluster)}
+	for i := range e.Cluster.Services {
+		s := &e.Cluster.Services[i]
+		x.services[s.Namespace] = append(x.services[s.Namespace], s)
+	}
+	for _, w := range workloads.List(e.Cluster) {
+		x.workloads[w.Namespace] = append(x.workloads[w.Namespace], w)
+	}
+	return x
+}
+
+// named returns the object with a name, or nil.
+func named[T interface{ GetName() string }](list []T, name string) (found T) {
+	if i := slices.IndexFunc(list, func(o T) bool { return o.GetName() == name }); i >= 0 {
+		return list[i]
+	}
+	return found
+}
+
+// check returns why a backend cannot serve, if none of its endpoints can. The gateway avoids single
+// ones. unreachable is whether the gateway has failed to connect.
+func (x *backends) check(b objects.Backend, unreachable bool) (found []finding.Finding) {
+	s := named(x.services[b.Namespace], b.Service)
+	if s == nil { // the report of the route says so
+		return nil
+	}
+	for _, to := range b.Endpoints {
+		if !to.Ready {
+			continue
+		}
+		pod := named(x.pods[b.Namespace], to.Pod)
+		if pod == nil {
+			return nil
+		}
+		found = x.checkPort(s, b.PortName, pod, to)
+		if len(found) > 0 {
+			continue
+		}
+		if x.EnforcesPolicies() || unreachable {
+			found = x.checkPolicies(s, pod, to.Port)
+		}
+		if len(found) == 0 {
+			return nil
+		}
+	}
+	if len(found) == 0 {
+		return []finding.Finding{x.withoutEndpoints(s)}
+	}
+	return found
+}
+
+func (x *backends) checkPort(s *corev1.Service, portName string, pod *corev1.Pod, to objects.Endpoint) []finding.Finding {
+	i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == portName })
+	open := to.Port != 0 && !x.Traffic.Refused[to]
+	if i < 0 || open {
+		return nil
+	}
+	cause := fmt.Sprintf("the Service %s/%s has the targetPort %s, but pod %s ", s.Namespace, s.Name, s.Spec.Ports[i].TargetPort.String(), pod.Name)
+	f := finding.NewProblem(finding.SubjectServices, answers502, cause+"does not listen there, or only on localhost")
+	if to.Port == 0 {
+		f.Text, f.Cause = answers503, cause+"has no port with this name"
+	}
+	advice, port := "set the port of the application: ", "PORT"
+	if declared := policy.TCPPorts(pod); len(declared) == 1 && declared[0].ContainerPort != to.Port {
+		advice, port = "use the port that the pod declares: ", fmt.Sprint(declared[0].ContainerPort)
+	}
+	patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/ports/%d/targetPort","value":%s}]`, i, port)
+	f.Next = []string{suggest.Kubectl(pod, "logs", pod.Name), advice + suggest.Kubectl(s, "patch", "service", s.Name, "--type=json", "-p", patch)}
+	return []finding.Finding{f.WithLogsOf(pod).Follows(workloads.PodsDown(pod))}
+}
+
+func (x *backends) checkPolicies(s *corev1.Service, pod *corev1.Pod, port int32) []finding.Finding {
+	if pod.Spec.HostNetwork || len(x.Cluster.GatewayNamespace) == 0 {
+		return nil
+	}
+	for _, gateway := range x.gateways[:min(len(x.gateways), evidence.MaxNodes)] {
+		flow := policy.Flow{From: gateway, To: pod, FromNamespace: x.Cluster.GatewayNamespace[0].Labels, Port: port}
+		if denying := flow.DeniedBy(x.Cluster.Policies); len(denying) > 0 {
+			cause := fmt.Sprintf("NetworkPolicy %s/%s does not admit the gateway, which runs in the namespace %s", s.Namespace, strings.Join(denying, ", "), gateway.Namespace)
+			return []finding.Finding{finding.NewProblem(finding.SubjectServices, answers502, cause, suggest.Kubectl(s, "describe", "networkpolicy", denying[0]), "to admit it: "+admitGateway(s, pod, port))}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package sites
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+)
+
+// withoutEndpoints says why a Service has no ready pod. That is a warning, because an application can
+// be stopped on purpose, unless the selector looks wrong.
+func (x *backends) withoutEndpoints(s *corev1.Service) finding.Finding {
+	f := finding.NewWarning(finding.SubjectServices, answers503, fmt.Sprintf("the Service %s/%s has no ready pod", s.Namespace, s.Name), suggest.Describe("service", s))
+	for _, p := range x.pods[s.Namespace] {
+		if evidence.Serves(s, p.Labels) && !podutil.IsPodTerminal(p) {
+			return f.Follows(workloads.PodsDown(p))
+		}
+	}
+	for _, w := range x.workloads[s.Namespace] {
+		if !evidence.Serves(s, w.PodLabels) {
+			continue
+		}
+		if w.Wanted == 0 && w.Kind != "DaemonSet" {
+			f.Cause += ": " + w.String() + " is scaled to 0"
+			f.Next = []string{suggest.Kubectl(w, "scale", strings.ToLower(w.Kind), w.Name, "--replicas=1")}
+		}
+		return f
+	}
+	if len(s.Spec.Selector) == 0 || x.Cluster.Errs["pods"] != "" {
+		return f
+	}
+	f.Cause += ": its selector " + labels.Set(s.Spec.Selector).String() + " matches no pod"
+	f.Next = []string{suggest.Kubectl(s, "get", "pods", "--show-labels")}
+	likely := x.likelySelectors(s)
+	if len(likely) > 0 {
+		f.Level = finding.Problem
+	}
+	if len(likely) == 1 && likely[0] != "" {
+		f.Next = append(f.Next, "if it is for the pods that have no Service: "+suggest.Kubectl(s, "set", "selector", "service", s.Name, likely[0]))
+	}
+	return f
+}
+
+// likelySelectors returns the selector of a Service with the values of each running pod that has no Service.
+func (x *backends) likelySelectors(s *corev1.Service) []string {
+	found := sets.New[string]()
+	for _, p := range x.pods[s.Namespace] {
+		taken := func(other *corev1.Service) bool { return evidence.Serves(other, p.Labels) }
+		if p.Status.Phase != corev1.PodRunning || evidence.ControllerOf(p).Kind == "Job" || slices.ContainsFunc(x.services[s.Namespace], taken) {
+			continue
+		}
+		values := labels.Set{}
+		for key := range s.Spec.Selector {
+			if value, has := p.Labels[key]; has {
+				values[key] = value
+			}
+		}
+		found.Insert(values.String())
+	}
+	return sets.List(found)
+}
+
+// checkSelectors reports Services that select nothing, beside pods that have no Service. Charts for
+// monitoring create such Services in kube-system, for components that are no pods in kelp.
+func (x *backends) checkSelectors(found *finding.Groups) {
+	for i := range x.Cluster.Services {
+		s := &x.Cluster.Services[i]
+		if s.Namespace == metav1.NamespaceSystem || s.Spec.Type == corev1.ServiceTypeExternalName || !evidence.OverdueObject(x.Evidence, s) {
+			continue
+		}
+		if f := x.withoutEndpoints(s); f.Level == finding.Problem && !found.Has(f.Cause) {
+			found.Add(f.Cause, finding.NewWarning(finding.SubjectServices, "Service "+s.Namespace+"/"+s.Name+" refuses connections", f.Cause, f.Next...))
+		}
+	}
+}

@@ -1,0 +1,158 @@
+package sites
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/addons/servicelb"
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/gateway/ingress"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
+)
+
+// CheckServed reports Services of type LoadBalancer and PersistentVolumeClaims that no
+// controller serves. Objects with the same reason are one finding.
+func CheckServed(e evidence.Evidence) []finding.Finding {
+	var services, claims finding.Groups
+	for i := range e.Cluster.LoadBalancers {
+		o := &e.Cluster.LoadBalancers[i]
+		if cause, next := unservedService(e, o); cause != "" {
+			services.Add(cause, ofService(finding.NewProblem(finding.SubjectServices, fmt.Sprintf("Service %s/%s of type LoadBalancer has no address", o.Namespace, o.Name), cause, next...), o.Namespace))
+		}
+	}
+	for i := range e.Cluster.Claims {
+		o := &e.Cluster.Claims[i]
+		if !workloads.IsUnbound(e, o) || workloads.UsedByPendingPod(e, o) {
+			continue
+		}
+		cause, next := workloads.UnboundCause(e, o)
+		claims.Add(cause, finding.NewProblem(finding.SubjectVolumes, fmt.Sprintf("PersistentVolumeClaim %s/%s is not bound", o.Namespace, o.Name), cause, append(next, suggest.Describe("pvc", o))...))
+	}
+	return append(services.Findings(), claims.Findings()...)
+}
+
+// unservedIngress returns why no controller serves an Ingress, or "". An address in its status shows
+// that one does.
+func unservedIngress(e evidence.Evidence, o *networkingv1.Ingress) (cause string, next []string) {
+	if len(o.Status.LoadBalancer.Ingress) > 0 || !evidence.OverdueObject(e, o) || e.Cluster.Errs["ingressclasses"] != "" {
+		return "", nil
+	}
+	var classes []string
+	var all []*networkingv1.IngressClass
+	for _, c := range e.Cluster.IngressClasses {
+		classes, all = append(classes, c.Name), append(all, &c)
+	}
+	var serve []string
+	if slices.ContainsFunc(all, func(c *networkingv1.IngressClass) bool { return c.Spec.Controller == routing.ControllerName }) {
+		if ingress.Serves(o, all) {
+			return checkGateway(e) // also for the classes nginx and traefik, which need no IngressClass
+		}
+		if line := ingress.ServeCommand(o, all); line != "" {
+			serve = []string{"to serve the class to some clients, or with --from all: " + line}
+		}
+	}
+	install := "kelp creates its class again within a minute, unless a webhook or a policy rejects it"
+	if e.Config.Disabled(names.Gateway) {
+		install = "remove gateway from components.disable, or install another ingress controller"
+	}
+	choose := suggest.Kubectl(o, "patch", "ingress", o.Name, "--type=merge", "-p", `{"spec":{"ingressClassName":"CLASS"}}`)
+	class := ptr.Deref(o.Spec.IngressClassName, o.Annotations["kubernetes.io/ingress.class"])
+	i := slices.Index(classes, class)
+	if class == "" {
+		i = slices.IndexFunc(all, func(c *networkingv1.IngressClass) bool {
+			return c.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true"
+		})
+	}
+	switch {
+	case len(classes) == 0 && class == "":
+		return "the cluster has no IngressClass, so no ingress controller is installed", []string{install, "kelp kubectl get ingressclasses"}
+	case len(classes) == 0:
+		return fmt.Sprintf("IngressClass %q does not exist, nor does any other", class), []string{install, "kelp kubectl get ingressclasses"}
+	case class == "" && i < 0:
+		return "it has no ingressClassName, and no IngressClass is the default (available: " + strings.Join(classes, ", ") + ")", []string{choose}
+	case i < 0:
+		return fmt.Sprintf("IngressClass %q does not exist (available: %s)", class, strings.Join(classes, ", ")), append(serve, choose)
+	}
+	return checkIngressController(e, o, e.Cluster.IngressClasses[i], serve)
+}
+
+// checkIngressController returns why an Ingress with an existing class has no address. Some
+// controllers never set one, so this needs an Ingress of the same class that has one.
+func checkIngressController(e evidence.Evidence, o *networkingv1.Ingress, class networkingv1.IngressClass, serve []string) (cause string, next []string) {
+	reports := slices.ContainsFunc(e.Cluster.Ingresses, func(other networkingv1.Ingress) bool {
+		return len(other.Status.LoadBalancer.Ingress) > 0 && (other.Spec.IngressClassName == nil || *other.Spec.IngressClassName == class.Name)
+	})
+	message := evidence.NewestEvent(e, "Ingress", o, func(event *corev1.Event) bool { return event.Reason != ingress.EventReason })
+	words := vendors(class)
+	running := len(words) == 0 || slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool { // without words it is unknown
+		return p.Status.Phase == corev1.PodRunning && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
+			return slices.ContainsFunc(words, func(name string) bool { return strings.Contains(p.Name+" "+c.Image, name) })
+		})
+	})
+	describeClass := suggest.Command("kelp", "kubectl", "describe", "ingressclass", class.Name)
+	switch {
+	case message != "":
+		return message, []string{suggest.Describe("ingress", o)}
+	case reports:
+		return fmt.Sprintf("the controller %s of IngressClass %s has not assigned an address to it, but to others", class.Spec.Controller, class.Name), []string{suggest.Describe("ingress", o), describeClass}
+	case !running && e.Cluster.Errs["pods"] == "":
+		return fmt.Sprintf("no running pod looks like the controller %s of IngressClass %s", class.Spec.Controller, class.Name), append(serve, "install or start the controller", describeClass)
+	}
+	return "", nil
+}
+
+// checkGateway returns why the gateway of kelp has not assigned an address to an Ingress.
+func checkGateway(e evidence.Evidence) (cause string, next []string) {
+	i := slices.IndexFunc(e.Cluster.LoadBalancers, func(s corev1.Service) bool { return s.Namespace == routing.Namespace && s.Name == names.Gateway })
+	switch {
+	case i < 0:
+		return "the gateway of kelp is not deployed", []string{"kelp kubectl -n kube-system describe addon gateway", suggest.ComponentStatus(names.PackagedComponents)}
+	case len(e.Cluster.LoadBalancers[i].Status.LoadBalancer.Ingress) == 0:
+		return "the Service of the gateway has no address", []string{suggest.Describe("service", &e.Cluster.LoadBalancers[i])}
+	}
+	return "the gateway has an address, but the component ingress has not assigned it", []string{suggest.ComponentStatus(names.Ingress), suggest.ComponentLog(e, names.Ingress)}
+}
+
+// vendors returns the words that identify a controller in the names of its pods and images: nginx
+// for k8s.io/ingress-nginx.
+func vendors(class networkingv1.IngressClass) []string {
+	words := strings.FieldsFunc(strings.ToLower(class.Spec.Controller), func(r rune) bool { return r < 'a' || r > 'z' })
+	return slices.DeleteFunc(words, func(word string) bool {
+		return len(word) < 4 || slices.Contains([]string{"ingress", "controller", "github"}, word)
+	})
+}
+
+// unservedService returns why a Service of type LoadBalancer has no address, or "".
+func unservedService(e evidence.Evidence, s *corev1.Service) (cause string, next []string) {
+	if len(s.Status.LoadBalancer.Ingress) > 0 || !evidence.OverdueObject(e, s) {
+		return "", nil
+	}
+	look := suggest.Describe("service", s)
+	conflict := meta.FindStatusCondition(s.Status.Conditions, corev1.LoadBalancerPortsError)
+	class := s.Spec.LoadBalancerClass
+	switch {
+	case class != nil && *class != servicelb.Class:
+		return fmt.Sprintf("its loadBalancerClass %s belongs to another controller, which has not assigned an address", *class), []string{"install or check this controller, or re-create the Service without loadBalancerClass", look}
+	case e.Config.Disabled(names.ServiceLB):
+		return "the component servicelb is disabled, and no other controller has assigned an address", []string{"remove servicelb from components.disable, or install another load balancer", look}
+	case conflict != nil && conflict.Status == metav1.ConditionTrue:
+		return conflict.Message, []string{look}
+	case e.Cluster.Errs["nodes"] == "" && !slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return nodefacts.ServesLoadBalancers(&n) }):
+		return "no node is ready and without the label " + corev1.LabelNodeExcludeBalancers, []string{"kelp kubectl get nodes --show-labels"}
+	case s.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal:
+		return "its externalTrafficPolicy is Local, and no node with a free port has a ready pod of the Service", []string{suggest.Kubectl(s, "get", "endpointslices", "-l", "kubernetes.io/service-name="+s.Name), look}
+	}
+	return "unknown: servicelb has assigned no address and reports no conflict", []string{suggest.ComponentStatus(names.ServiceLB), suggest.ComponentLog(e, names.ServiceLB), look}
+}

@@ -1,0 +1,100 @@
+package sites
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+)
+
+const (
+	gatewayLogs = "kelp kubectl -n " + routing.Namespace + " logs -l app.kubernetes.io/name=gateway --tail=50"
+	gatewayPods = "kelp kubectl -n " + routing.Namespace + " describe pods"
+)
+
+// ID returns the name of a site in metrics and alerts.
+func ID(r routing.Report) string { return r.Kind + "/" + r.Namespace + "/" + r.Name }
+
+// Describe returns the command that describes an Ingress or a route.
+func Describe(r routing.Report) string {
+	return suggest.Command("kelp", "kubectl", "-n", r.Namespace, "describe", strings.TrimSuffix(strings.ToLower(r.Kind)+"."+r.Group, "."), r.Name)
+}
+
+// ofSite returns the finding with the name of a site before its text.
+func ofSite(f finding.Finding, r routing.Report) finding.Finding {
+	f.Name = r.Kind + " " + r.Namespace + "/" + r.Name
+	f.Text = f.Name + " " + f.Text
+	return f
+}
+
+// Check reports sites and Services that do not work. Those with the same cause are one finding.
+func Check(e evidence.Evidence) []finding.Finding {
+	var found finding.Groups
+	for _, r := range e.Cluster.Routes {
+		if r.IsGateway() {
+			found.Add(string(finding.GatewayDown), CheckRoute(r).Shows(finding.GatewayDown))
+		}
+	}
+	for _, s := range Judge(e) {
+		for _, f := range slices.Concat(s.outages, s.flaws) {
+			found.Add(f.Cause+f.LogsKey(), f)
+		}
+	}
+	backendsOf(e).checkSelectors(&found)
+	return found.Findings()
+}
+
+// CheckRoute reports an Ingress or a route whose requests the gateway rejects.
+func CheckRoute(p objects.RouteProblem) finding.Finding {
+	r := routing.Report(p)
+	f := finding.NewProblem(finding.SubjectServices, "cannot serve some or all requests", strings.Join(r.Problems, "; "), Describe(r))
+	return ofService(ofSite(f, r), r.Namespace)
+}
+
+// checkSite returns why requests of a site fail now, and what else is wrong with it.
+func (x *backends) checkSite(w objects.Website) (outages, flaws []finding.Finding) {
+	recent := x.Traffic.Errors[ID(w.Report)]
+	for _, b := range w.Backends {
+		outages = append(outages, x.check(b, recent[routing.BackendUnreachable] > 0)...)
+	}
+	if w.Failing {
+		return outages, nil
+	}
+	for _, ignored := range w.Problems {
+		flaws = append(flaws, finding.NewWarning(finding.SubjectServices, "does not work as written", ignored, Describe(w.Report)))
+	}
+	if len(outages) > 0 { // they explain what visitors got
+		return outages, flaws
+	}
+	switch f := x.checkOutcomes(w); f.Level {
+	case finding.Problem:
+		return []finding.Finding{f}, flaws
+	case finding.Warning:
+		return nil, append(flaws, f)
+	}
+	if x.failuresAreOver(w) {
+		return nil, flaws
+	}
+	for _, reason := range slices.Sorted(maps.Keys(recent)) {
+		over := reason == routing.NoEndpoint || reason == routing.InvalidRoute // the objects would still show these
+		if reason.IsFault() && !over {
+			text := fmt.Sprintf("failed %d of its requests in the last %.0f minutes", recent[reason], routing.ErrorWindow.Minutes())
+			flaws = append(flaws, finding.NewWarning(finding.SubjectServices, text, "the gateway reports "+string(reason), gatewayLogs))
+		}
+	}
+	return outages, flaws
+}
+
+// ofService returns a finding about a Service. That of the gateway has no ready pods without the paths.
+func ofService(f finding.Finding, namespace string) finding.Finding {
+	if namespace == routing.Namespace {
+		return f.Follows(finding.PathBlocked)
+	}
+	return f
+}

@@ -1,0 +1,42 @@
+package verdict
+
+import (
+	"slices"
+)
+
+// Applications summarizes what users run in the cluster.
+type Applications struct {
+	Sites     Tally `json:"sites"`
+	Workloads Tally `json:"workloads"`
+	Claims    Tally `json:"claims"`
+	// Problems counts the problems and warnings of the doctor about them, by cause.
+	Problems int `json:"problems"`
+	// Unknown says why nothing was counted.
+	Unknown string `json:"unknown,omitempty"`
+}
+
+// Tally counts objects, and names those that are not ready.
+type Tally struct {
+	Total    int      `json:"total"`
+	NotReady []string `json:"notReady,omitempty"`
+	// Failing and Unchecked count some of those that are not ready.
+	Failing   int `json:"failing,omitempty"`
+	Unchecked int `json:"unchecked,omitempty"`
+}
+
+// Add counts a verdict.
+func (t *Tally) Add(v Verdict) {
+	t.Total++
+	name := v.Namespace + "/" + v.Name
+	switch v.State {
+	case Ready:
+	case Failing: // these are named first
+		t.NotReady = slices.Insert(t.NotReady, t.Failing, name)
+		t.Failing++
+	case Unchecked:
+		t.NotReady = append(t.NotReady, name)
+		t.Unchecked++
+	default:
+		t.NotReady = append(t.NotReady, name)
+	}
+}

@@ -1,0 +1,98 @@
+package workloads
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+const (
+	// defaultStorageClass marks the default StorageClass.
+	defaultStorageClass = "storageclass.kubernetes.io/is-default-class"
+	// noProvisioner is the provisioner of classes whose volumes an administrator creates.
+	noProvisioner = "kubernetes.io/no-provisioner"
+)
+
+// waitsForPod reports whether a claim is bound, or gets its volume when a pod uses it.
+func waitsForPod(e evidence.Evidence, c *corev1.PersistentVolumeClaim) bool {
+	if c.Status.Phase != corev1.ClaimPending {
+		return true
+	}
+	class := storageClass(e, c)
+	return class != nil && class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer && !evidence.UsedByPod(e, c, func(*corev1.Pod) bool { return true })
+}
+
+// UsedByPendingPod reports whether a pod waits for a claim. Then the finding about the pod has the
+// reason.
+func UsedByPendingPod(e evidence.Evidence, c *corev1.PersistentVolumeClaim) bool {
+	return evidence.UsedByPod(e, c, func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
+}
+
+// storageClass returns the StorageClass of a claim, or nil.
+func storageClass(e evidence.Evidence, c *corev1.PersistentVolumeClaim) *storagev1.StorageClass {
+	for i := range e.Cluster.Classes {
+		if c.Spec.StorageClassName != nil && e.Cluster.Classes[i].Name == *c.Spec.StorageClassName {
+			return &e.Cluster.Classes[i]
+		}
+	}
+	return nil
+}
+
+// UnboundCause returns why a claim has no volume, and what to do.
+func UnboundCause(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (cause string, next []string) {
+	var classes []string
+	isDefault := false
+	for _, class := range e.Cluster.Classes {
+		classes = append(classes, class.Name)
+		isDefault = isDefault || class.Annotations[defaultStorageClass] == "true"
+	}
+	available := " (available: " + cmp.Or(strings.Join(classes, ", "), "none") + ")"
+	message := evidence.NewestEvent(e, "PersistentVolumeClaim", c, func(*corev1.Event) bool { return true })
+	class := storageClass(e, c)
+	switch name := c.Spec.StorageClassName; {
+	case e.Cluster.Errs["storageclasses"] != "":
+		return cmp.Or(message, "unknown: the StorageClasses could not be listed"), nil
+	case name == nil && !isDefault:
+		return "it has no StorageClass, and there is no default one" + available,
+			[]string{`make one the default: kelp kubectl annotate storageclass CLASS ` + defaultStorageClass + `=true --overwrite`}
+	case name != nil && *name == "":
+		return "its StorageClass is empty, and no PersistentVolume matches it", []string{"create a PersistentVolume, or re-create the claim without storageClassName"}
+	case name != nil && class == nil:
+		return fmt.Sprintf("StorageClass %q does not exist%s", *name, available), []string{"create the StorageClass, or re-create the claim with another one"}
+	case message != "":
+		return message, nil
+	case class != nil && class.Provisioner == noProvisioner:
+		return fmt.Sprintf("StorageClass %s does not create volumes, and no PersistentVolume matches the claim", class.Name), []string{"create a PersistentVolume"}
+	case class != nil:
+		return fmt.Sprintf("the provisioner %s of StorageClass %s has not created a volume and reports no error: it may not be installed", class.Provisioner, class.Name),
+			[]string{"check that its pods are running: kelp kubectl get pods -A"}
+	}
+	return "the volume is being provisioned", nil
+}
+
+// JudgeClaims returns a verdict for each PersistentVolumeClaim.
+func JudgeClaims(e evidence.Evidence) (list []verdict.Verdict) {
+	for i := range e.Cluster.Claims {
+		c := &e.Cluster.Claims[i]
+		v := verdict.Verdict{Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name, State: verdict.Starting}
+		switch {
+		case c.Status.Phase == corev1.ClaimBound:
+			v.State = verdict.Ready
+		case IsUnbound(e, c):
+			v.State = verdict.Failing
+		}
+		list = append(list, v)
+	}
+	return list
+}
+
+// IsUnbound reports whether a claim should have a volume by now, and has none.
+func IsUnbound(e evidence.Evidence, c *corev1.PersistentVolumeClaim) bool {
+	return !waitsForPod(e, c) && evidence.OverdueObject(e, c)
+}

@@ -1,0 +1,88 @@
+package workloads
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+var (
+	// hostVariable matches the names of variables that point to another program.
+	hostVariable = regexp.MustCompile(`(?i)(^PG|_)HOST(NAME)?$`)
+	// serviceAddress matches the names of Services, with an optional namespace and port.
+	serviceAddress = regexp.MustCompile(`^([a-z][a-z0-9-]*)(?:\.([a-z0-9-]+)(\.svc[a-z.]*)?)?(?::(\d+))?$`)
+)
+
+// DescribeDependencies says which of the Services in the variables of a failing pod cannot answer it.
+// Many applications log nothing about that.
+func DescribeDependencies(e evidence.Evidence, p *corev1.Pod) (lines []string) {
+	if len(e.Cluster.Namespaces) == 0 || e.Lacks("backends", "pods") {
+		return nil
+	}
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		for _, variable := range c.Env {
+			parts := serviceAddress.FindStringSubmatch(variable.Value)
+			ofAccount := strings.Contains(variable.Name, "ROOT_HOST") // from where a database admits its user
+			if parts == nil || !hostVariable.MatchString(variable.Name) || ofAccount {
+				continue
+			}
+			if fault := checkDependency(e, p, parts[1], parts[2], parts[4]); fault != "" {
+				lines = append(lines, fmt.Sprintf("%s is %s, but %s", variable.Name, variable.Value, fault))
+			}
+		}
+	}
+	return lines
+}
+
+// checkDependency returns why a Service cannot answer a pod, or "". Namespace and port can be empty.
+func checkDependency(e evidence.Evidence, from *corev1.Pod, name, namespace, port string) string {
+	if name == "localhost" {
+		return "that is only this pod"
+	}
+	isOutside := namespace != "" && !slices.ContainsFunc(e.Cluster.Namespaces, func(n corev1.Namespace) bool { return n.Name == namespace })
+	if isOutside {
+		return ""
+	}
+	namespace = cmp.Or(namespace, from.Namespace)
+	var elsewhere []string
+	for i := range e.Cluster.Services {
+		s := &e.Cluster.Services[i]
+		switch {
+		case s.Name != name:
+		case s.Namespace == namespace:
+			return checkService(e, s, port)
+		default:
+			elsewhere = append(elsewhere, s.Name+"."+s.Namespace)
+		}
+	}
+	fault := fmt.Sprintf("the namespace %s has no Service %s", namespace, name)
+	if len(elsewhere) > 0 {
+		fault += "; there is " + finding.FirstNames(elsewhere)
+	}
+	return fault
+}
+
+func checkService(e evidence.Evidence, s *corev1.Service, port string) string {
+	if len(s.Spec.Selector) == 0 {
+		return ""
+	}
+	hasPort := slices.ContainsFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return fmt.Sprint(p.Port) == port })
+	if port != "" && !hasPort && s.Spec.ClusterIP != corev1.ClusterIPNone {
+		return "that Service has no port " + port
+	}
+	hasPod := slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool {
+		return p.Namespace == s.Namespace && evidence.Serves(s, p.Labels) && podutil.IsPodReady(&p)
+	})
+	if !hasPod {
+		return "that Service has no ready pod"
+	}
+	return ""
+}

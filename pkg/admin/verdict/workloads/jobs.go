@@ -1,0 +1,140 @@
+package workloads
+
+import (
+	"cmp"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// oldJob is the time after which a failed Job is only a warning.
+const oldJob = 24 * time.Hour
+
+// runFailure is why a Job has not done its work. Its finding is empty if one about its pod says it.
+type runFailure struct {
+	job     *batchv1.Job
+	cause   string
+	finding finding.Finding
+}
+
+// judgeJobs returns a verdict for each Job that fails, or for its CronJob if it has one.
+func judgeJobs(e evidence.Evidence) (list []Judged) {
+	crons := map[types.UID]*batchv1.CronJob{}
+	for i := range e.Cluster.CronJobs {
+		crons[e.Cluster.CronJobs[i].UID] = &e.Cluster.CronJobs[i]
+	}
+	newest := map[types.UID]runFailure{}
+	pods := newestPodsOfJobs(e)
+	for i := range e.Cluster.Jobs {
+		job := &e.Cluster.Jobs[i]
+		run, failed := checkJob(e, job, pods[job.Namespace+"/"+job.Name])
+		cron := crons[evidence.ControllerOf(job).UID]
+		switch {
+		case !failed:
+		case cron == nil:
+			list = append(list, failedRun("Job", job, verdict.JobFailed, run))
+		case job.CreationTimestamp.Before(cron.Status.LastSuccessfulTime):
+		case newest[cron.UID].job == nil, newest[cron.UID].job.CreationTimestamp.Before(&job.CreationTimestamp):
+			newest[cron.UID] = run
+		}
+	}
+	for i := range e.Cluster.CronJobs {
+		cron := &e.Cluster.CronJobs[i]
+		run, failed := newest[cron.UID]
+		if !failed {
+			run, failed = checkLastRun(cron)
+		}
+		if failed {
+			list = append(list, failedRun("CronJob", cron, verdict.CronJobFailing, run))
+		}
+	}
+	return list
+}
+
+func failedRun(kind string, o metav1.Object, code health.Code, run runFailure) Judged {
+	v := newWorkloadVerdict(kind, o)
+	v.State = verdict.Failing
+	v.finding = run.finding
+	if job := run.job; job != nil {
+		v.Silenced = v.Silenced || objects.Silenced(job) || objects.Silenced(&job.Spec.Template)
+	}
+	v.Raise(code, health.Warning, run.cause, "kelp doctor")
+	return v
+}
+
+func newestPodsOfJobs(e evidence.Evidence) map[string]*corev1.Pod {
+	newest := map[string]*corev1.Pod{}
+	for i := range e.Cluster.Pods {
+		p := &e.Cluster.Pods[i]
+		if evidence.ControllerOf(p).Kind != "Job" {
+			continue
+		}
+		job := p.Namespace + "/" + evidence.ControllerOf(p).Name
+		if newest[job] == nil || newest[job].CreationTimestamp.Before(&p.CreationTimestamp) {
+			newest[job] = p
+		}
+	}
+	return newest
+}
+
+// checkJob reports a Job that has failed for good, or whose pod cannot start: that one would wait for
+// ever. The pod can be nil.
+func checkJob(e evidence.Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFailure, failed bool) {
+	run.job = job
+	name := "Job " + job.Namespace + "/" + job.Name
+	for _, c := range job.Status.Conditions {
+		if c.Type != batchv1.JobFailed || c.Status != corev1.ConditionTrue {
+			continue
+		}
+		run.cause = name + " has failed: " + c.Reason
+		run.finding = finding.NewProblem(finding.SubjectPods, name+" has failed", cmp.Or(c.Message, c.Reason),
+			logsOfJob(job, pod), suggest.Deleting("to delete the Job with the logs of its pods", suggest.Kubectl(job, "delete", "job", job.Name)))
+		if pod != nil {
+			run.finding = run.finding.WithLogsOf(pod)
+			run.finding.Details = DescribeDependencies(e, pod)
+		}
+		if e.Now.Sub(c.LastTransitionTime.Time) > oldJob {
+			run.finding.Level = finding.Warning
+		}
+		return run, true
+	}
+	if pod == nil || pod.Status.Phase != corev1.PodPending {
+		return run, false
+	}
+	f, _ := checkPod(e, pod)
+	run.cause = name + " cannot run: " + f.Text
+	return run, f.Level == finding.Problem
+}
+
+func logsOfJob(job *batchv1.Job, pod *corev1.Pod) string {
+	if pod == nil && job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyOnFailure {
+		return "Kubernetes has deleted its pod with the log; restartPolicy: Never keeps it"
+	}
+	return suggest.Kubectl(job, "logs", "-l", batchv1.JobNameLabel+"="+job.Name)
+}
+
+// checkLastRun reports a CronJob whose last run has not succeeded, and whose Job is gone.
+func checkLastRun(cron *batchv1.CronJob) (run runFailure, failed bool) {
+	status := cron.Status
+	keepsNone := ptr.Deref(cron.Spec.FailedJobsHistoryLimit, 1) == 0 || cron.Spec.JobTemplate.Spec.TTLSecondsAfterFinished != nil
+	if !keepsNone || ptr.Deref(cron.Spec.Suspend, false) || status.LastScheduleTime == nil || len(status.Active) > 0 {
+		return run, false // a user who deletes a failed Job has seen it
+	}
+	if status.LastSuccessfulTime != nil && !status.LastSuccessfulTime.Before(status.LastScheduleTime) {
+		return run, false
+	}
+	run.cause = "the last run of CronJob " + cron.Namespace + "/" + cron.Name + " has not succeeded"
+	run.finding = finding.NewWarning(finding.SubjectPods, run.cause, "its Job and its log are deleted: failedJobsHistoryLimit and ttlSecondsAfterFinished say when", suggest.Describe("cronjob", cron))
+	return run, true
+}

@@ -1,0 +1,152 @@
+package workloads
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
+)
+
+// podGracePeriod is the age from which a pod without progress is a problem.
+const podGracePeriod = 10 * time.Second
+
+// CheckPods reports pods that do not start, crash or do not stop, and pods that cannot be created.
+func CheckPods(e evidence.Evidence) []finding.Finding {
+	var g finding.Groups
+	for i := range e.Cluster.Pods {
+		p := &e.Cluster.Pods[i]
+		if f, kind := checkPod(e, p); kind != "" {
+			key := owner(p) + " " + kind
+			f.Cause = cmp.Or(milliMemory(p), f.Cause)
+			if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
+				key, f.Name = p.Namespace+" "+kind, owner(p)
+			}
+			g.Add(key, f.Shows(PodsDown(p)).Follows(needsPaths(e, p)...))
+		}
+	}
+	cannotCreate := checkCreation(e, &g)
+	checkWorkloads(e, &g, cannotCreate)
+	checkAutoscalers(e, &g)
+	if list := g.Findings(); len(list) > 0 || e.Cluster.Errs["pods"] != "" {
+		return list
+	}
+	return []finding.Finding{countPods(e)}
+}
+
+// owner returns the controller of a pod, or the pod itself if it has none.
+func owner(p *corev1.Pod) string {
+	if len(p.OwnerReferences) > 0 {
+		return p.Namespace + "/" + p.OwnerReferences[0].Name
+	}
+	return p.Namespace + "/" + p.Name
+}
+
+// checkPod returns the problem of a pod and its kind, which is empty if there is none. Pods of one
+// owner with the same kind of problem are reported together.
+func checkPod(e evidence.Evidence, p *corev1.Pod) (f finding.Finding, kind string) {
+	switch {
+	case p.DeletionTimestamp != nil: // first, because finished pods can be stuck, too
+		return checkTerminating(e, p)
+	case p.Status.Phase == corev1.PodSucceeded:
+		return finding.Finding{}, ""
+	case p.Status.Phase == corev1.PodFailed:
+		return checkFailed(p)
+	case p.Spec.NodeName == "":
+		f, kind = checkUnscheduled(e, p)
+		return f.Follows(finding.NoReadyNode), kind
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		switch w, t := s.State.Waiting, s.State.Terminated; {
+		case w != nil:
+			if f, kind := checkWaiting(e, p, s); kind != "" {
+				return f, kind
+			}
+		case t != nil && t.ExitCode != 0 && s.RestartCount > 0: // the kubelet reports the back-off a moment later
+			return checkCrash(e, p, s, t)
+		case t != nil && !s.Ready && p.Spec.RestartPolicy == corev1.RestartPolicyAlways && s.RestartCount > 0: // a completed init container is ready
+			return checkCrash(e, p, s, t)
+		}
+	}
+	if p.Status.Phase == corev1.PodPending && e.Now.Sub(p.CreationTimestamp.Time) > podGracePeriod {
+		return checkStarting(e, p)
+	}
+	if p.Status.Phase == corev1.PodRunning {
+		f, kind = checkRunning(e, p)
+		return f.Follows(finding.NodeDown(p.Spec.NodeName)), kind
+	}
+	return finding.Finding{}, ""
+}
+
+// nodeNotReady reports whether the node of a pod exists and is not ready.
+func nodeNotReady(e evidence.Evidence, p *corev1.Pod) bool {
+	return slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == p.Spec.NodeName && !nodefacts.Ready(&n) })
+}
+
+// checkTerminating reports a pod that is still there a minute after its grace period.
+func checkTerminating(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
+	if e.Now.Sub(p.DeletionTimestamp.Time) < time.Minute { // the timestamp includes the grace period
+		return finding.Finding{}, ""
+	}
+	text := evidence.PodName(p) + " is stuck in Terminating"
+	switch {
+	case len(p.Finalizers) > 0:
+		return finding.NewProblem(finding.SubjectPods, text, "its finalizers were not removed: "+strings.Join(p.Finalizers, ", "), suggest.Describe("pod", p)), "terminating"
+	case nodeNotReady(e, p):
+		node := p.Spec.NodeName
+		return finding.NewProblem(finding.SubjectPods, text, fmt.Sprintf("node %s is not ready", node), "solve the problem of the node first",
+			suggest.DeclareLost(node)).Follows(finding.NodeDown(node)), "terminating"
+	}
+	running := slices.ContainsFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.State.Running != nil })
+	cause := evidence.NewestEvent(e, "Pod", p, func(v *corev1.Event) bool { return v.Reason == "FailedKillPod" })
+	if cause == "" && running {
+		cause = "its containers do not stop"
+	}
+	return finding.NewProblem(finding.SubjectPods, text, cause, suggest.Describe("pod", p), suggest.On(p.Spec.NodeName, "kelp status")), "terminating"
+}
+
+// checkInit reports an init container that runs for long. It may do real work, such as a migration.
+func checkInit(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus) (finding.Finding, string) {
+	if restartsOften(p, s) {
+		return checkCrash(e, p, s, s.LastTerminationState.Terminated)
+	}
+	age := e.Now.Sub(s.State.Running.StartedAt.Time)
+	if age <= evidence.ReadyDelay+probeDelays(p, s) {
+		return finding.Finding{}, ""
+	}
+	cause := "it has been running for " + duration.HumanDuration(age)
+	f := finding.NewWarning(finding.SubjectPods, evidence.PodName(p)+" waits for its init container "+s.Name, cause, suggest.Kubectl(p, "logs", p.Name, "-c", s.Name, "--tail=20"), suggest.Describe("pod", p))
+	return f.WithLog(p, s, false), "init"
+}
+
+// checkStarting reports a pod that has a node, but no containers yet.
+func checkStarting(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
+	text := fmt.Sprintf("%s is Pending on node %s", evidence.PodName(p), p.Spec.NodeName)
+	if nodeNotReady(e, p) {
+		return finding.NewProblem(finding.SubjectPods, text, "the node is not ready", "solve the problem of the node first").Follows(finding.NodeDown(p.Spec.NodeName)), "node"
+	}
+	for _, s := range slices.Backward(p.Status.InitContainerStatuses) { // sidecars before it keep running
+		if s.State.Running != nil && !s.Ready {
+			return checkInit(e, p, s)
+		}
+	}
+	message := evidence.NewestEvent(e, "Pod", p, func(v *corev1.Event) bool {
+		return v.Reason == "FailedMount" || v.Reason == "FailedAttachVolume" || v.Reason == "FailedCreatePodSandBox"
+	})
+	age := e.Now.Sub(p.CreationTimestamp.Time)
+	switch {
+	case message != "":
+		return finding.NewProblem(finding.SubjectPods, text, innermost(message), suggest.Describe("pod", p)), "starting"
+	case age > time.Minute:
+		return finding.NewWarning(finding.SubjectPods, text+" for "+duration.HumanDuration(age), "no event says why: the node may still be pulling images", suggest.Describe("pod", p)), "slow"
+	}
+	return finding.Finding{}, ""
+}

@@ -1,0 +1,116 @@
+package workloads
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+const (
+	// statusLag is how long after a restart the kubelet may report that the pod is no longer ready.
+	statusLag = 10 * time.Second
+	// stableAfter is the run time after which the kubelet, too, forgets the crashes of a container.
+	stableAfter = 10 * time.Minute
+)
+
+// checkRunning reports a pod that runs, but restarts often or is not ready.
+func checkRunning(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if s.State.Running == nil {
+			continue
+		}
+		age := e.Now.Sub(s.State.Running.StartedAt.Time)
+		switch {
+		case restartsOften(p, s) && age < evidence.ReadyDelay:
+			return checkCrash(e, p, s, s.LastTerminationState.Terminated)
+		case !s.Ready && age > evidence.ReadyDelay+probeDelays(p, s):
+			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
+			text := fmt.Sprintf("%s: container %s runs, but is not ready", evidence.PodName(p), s.Name)
+			f := finding.NewProblem(finding.SubjectPods, text, cause, suggest.Kubectl(p, "logs", p.Name, "-c", s.Name), suggest.Describe("pod", p))
+			f.Details = append(describeProbes(p, s.Name, "readiness"), DescribeDependencies(e, p)...)
+			return f.WithLog(p, s, false), "unready"
+		case restartsOften(p, s) && age < stableAfter:
+			f, _ := checkCrash(e, p, s, s.LastTerminationState.Terminated)
+			f.Level, f.Text = finding.Warning, fmt.Sprintf("%s: container %s runs again after %d restarts", evidence.PodName(p), s.Name, s.RestartCount)
+			return f, "restarts"
+		}
+	}
+	c := podutil.GetPodReadyCondition(p.Status) // for all other causes, such as a readiness gate
+	unready := c != nil && c.Status == corev1.ConditionFalse && e.Now.Sub(c.LastTransitionTime.Time) > stableAfter
+	if unready && p.Spec.RestartPolicy == corev1.RestartPolicyAlways {
+		return finding.NewWarning(finding.SubjectPods, evidence.PodName(p)+" is not ready", c.Message, suggest.Describe("pod", p)), "condition"
+	}
+	return finding.Finding{}, ""
+}
+
+// restartsOften reports whether the last of several runs was short, and has ended by itself. A power
+// failure has the reason Unknown. After a reboot or the end of a shim, the sandbox is newer than the run.
+func restartsOften(p *corev1.Pod, s corev1.ContainerStatus) bool {
+	last := s.LastTerminationState.Terminated
+	if s.RestartCount < 3 || last == nil || last.Reason == "Unknown" {
+		return false
+	}
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodReadyToStartContainers && !c.LastTransitionTime.Before(&last.FinishedAt) {
+			return false
+		}
+	}
+	return last.FinishedAt.Sub(last.StartedAt.Time) < stableAfter
+}
+
+// wasReady reports whether a running container that is not ready has been ready in this run.
+func wasReady(p *corev1.Pod, s corev1.ContainerStatus) bool {
+	c := podutil.GetContainersReadyCondition(p.Status)
+	started := s.Started != nil && *s.Started
+	return started && c != nil && c.LastTransitionTime.Sub(s.State.Running.StartedAt.Time) > statusLag
+}
+
+// probeDelays returns the time that the probes of a running container allow for its start, or 0 if
+// the start is over.
+func probeDelays(p *corev1.Pod, s corev1.ContainerStatus) time.Duration {
+	if wasReady(p, s) {
+		return 0
+	}
+	var seconds int32
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		if probe := c.ReadinessProbe; c.Name == s.Name && probe != nil {
+			seconds += probe.InitialDelaySeconds + probe.PeriodSeconds
+		}
+		if probe := c.StartupProbe; c.Name == s.Name && probe != nil {
+			seconds += probe.InitialDelaySeconds + probe.PeriodSeconds*probe.FailureThreshold
+		}
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+// failedProbe returns the last recent failure of a probe of one of these kinds, or "".
+func failedProbe(e evidence.Evidence, p *corev1.Pod, kinds ...string) string {
+	return evidence.NewestEvent(e, "Pod", p, func(v *corev1.Event) bool {
+		kind, _, _ := strings.Cut(v.Message, " ")
+		return v.Reason == "Unhealthy" && slices.Contains(kinds, kind) && e.Now.Sub(evidence.EventTime(v)) < maxEventAge
+	})
+}
+
+// checkFailed reports a pod that has failed for good. A controller would handle that.
+func checkFailed(p *corev1.Pod) (finding.Finding, string) {
+	if len(p.OwnerReferences) > 0 {
+		return finding.Finding{}, ""
+	}
+	cause := p.Status.Message
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if t := s.State.Terminated; t != nil && t.ExitCode != 0 {
+			cause = cmp.Or(cause, fmt.Sprintf("container %s exited with status %d (%s)", s.Name, t.ExitCode, t.Reason))
+		}
+	}
+	f := finding.NewWarning(finding.SubjectPods, evidence.PodName(p)+" has failed", cause, suggest.Describe("pod", p), suggest.Deleting("to delete the pod with its logs", suggest.Kubectl(p, "delete", "pod", p.Name)))
+	return f.WithLogsOf(p), "failed"
+}

@@ -1,0 +1,75 @@
+package workloads
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+// stallDelay is how long a deletion may take, or an autoscaler may wait for its first metrics.
+const stallDelay = 2 * time.Minute
+
+// checkAutoscalers reports HorizontalPodAutoscalers that lack their target or their metrics.
+func checkAutoscalers(e evidence.Evidence, g *finding.Groups) {
+	for i := range e.Cluster.Autoscalers {
+		o := &e.Cluster.Autoscalers[i]
+		for _, c := range o.Status.Conditions {
+			needed := c.Type == autoscalingv2.AbleToScale || c.Type == autoscalingv2.ScalingActive
+			failing := c.Status == corev1.ConditionFalse && c.Reason != "ScalingDisabled" // scaled to 0 on purpose
+			if needed && failing && e.Now.Sub(c.LastTransitionTime.Time) > stallDelay {
+				g.Add(c.Message, finding.NewWarning(finding.SubjectPods, "HorizontalPodAutoscaler "+o.Namespace+"/"+o.Name+" does not scale", c.Message, suggest.Describe("hpa", o)))
+				break
+			}
+		}
+	}
+}
+
+// CheckDeletions reports namespaces and claims that stay in Terminating.
+func CheckDeletions(e evidence.Evidence) []finding.Finding {
+	stalled := func(o metav1.Object) bool {
+		return o.GetDeletionTimestamp() != nil && e.Now.Sub(o.GetDeletionTimestamp().Time) > stallDelay
+	}
+	var found finding.Groups
+	for i := range e.Cluster.Namespaces {
+		n := &e.Cluster.Namespaces[i]
+		stopping := func(p corev1.Pod) bool { return p.Namespace == n.Name && p.DeletionTimestamp != nil } // CheckPods knows their deadline
+		if stalled(n) && !slices.ContainsFunc(e.Cluster.Pods, stopping) {
+			f := stuckNamespace(n)
+			found.Add(f.Cause, f)
+		}
+	}
+	for i := range e.Cluster.Claims {
+		c := &e.Cluster.Claims[i]
+		if !stalled(c) {
+			continue
+		}
+		if user := slices.IndexFunc(e.Cluster.Pods, func(p corev1.Pod) bool { return evidence.UsedBy(&p, c) && p.DeletionTimestamp == nil }); user >= 0 {
+			cause := evidence.PodName(&e.Cluster.Pods[user]) + " uses it; the claim is deleted as soon as its pods are"
+			found.Add(cause, finding.NewWarning(finding.SubjectVolumes, "PersistentVolumeClaim "+c.Namespace+"/"+c.Name+" is stuck in Terminating", cause, suggest.Describe("pvc", c)))
+		}
+	}
+	return found.Findings()
+}
+
+func stuckNamespace(n *corev1.Namespace) finding.Finding {
+	var causes []string
+	next := []string{suggest.Command("kelp", "kubectl", "describe", "namespace", n.Name)}
+	for _, c := range n.Status.Conditions {
+		if c.Status != corev1.ConditionTrue {
+			continue
+		}
+		causes = append(causes, c.Message)
+		if c.Type == corev1.NamespaceFinalizersRemaining {
+			next = append(next, "start the controller of these finalizers; if it is gone for good, remove them from the objects, which skips its cleanup")
+		}
+	}
+	return finding.NewWarning(finding.SubjectCluster, "namespace "+n.Name+" is stuck in Terminating", strings.Join(causes, "; "), next...)
+}

@@ -1,0 +1,165 @@
+package workloads
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// startPatience is how long a pod may pull its image or run an init container before its workload is down.
+const startPatience = 5 * time.Minute
+
+// Needs are the lists without which workloads cannot be judged.
+var Needs = []string{"pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs"}
+
+// Judged is the verdict about a workload, a Job or a CronJob.
+type Judged struct {
+	verdict.Verdict
+	Silenced bool // by its own annotation, or by that of its pods or Jobs
+	// finding has what no finding about its pods says. Its level can be empty.
+	finding finding.Finding
+}
+
+func newWorkloadVerdict(kind string, o metav1.Object) Judged {
+	return Judged{Verdict: verdict.Verdict{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), State: verdict.Ready}, Silenced: objects.Silenced(o)}
+}
+
+// Judge returns a verdict for each workload that should run, and for each Job and CronJob that fails.
+func Judge(e evidence.Evidence) (list []Judged) {
+	down := map[string]bool{}
+	for i := range e.Cluster.Nodes {
+		down[e.Cluster.Nodes[i].Name] = evidence.IsDown(e, &e.Cluster.Nodes[i])
+	}
+	for _, w := range workloadsWithPods(e.Cluster) {
+		if w.Wanted > 0 && w.DeletionTimestamp == nil {
+			list = append(list, judgeWorkload(e, w, tallyPods(e, w, down)))
+		}
+	}
+	list = append(list, judgeJobs(e)...)
+	if e.Lacks(Needs...) {
+		for i := range list {
+			list[i].State = verdict.Unchecked
+			list[i].Alert = health.Problem{}
+			list[i].finding = finding.Finding{}
+		}
+	}
+	return list
+}
+
+// podTally is what the pods of a workload do.
+type podTally struct {
+	serving  int
+	stopping bool
+	// obstacle is why a pod will not serve by itself, or has an empty level. reported is whether the
+	// doctor has it as a problem of that pod.
+	obstacle finding.Finding
+	reported bool
+}
+
+func tallyPods(e evidence.Evidence, w Workload, down map[string]bool) (t podTally) {
+	for _, p := range w.pods {
+		f, _ := checkPod(e, p)
+		tooSlow := f.Level == finding.Warning && e.Now.Sub(p.CreationTimestamp.Time) > startPatience
+		switch {
+		case f.Level == finding.Problem:
+			t.obstacle = f
+			t.reported = true
+		case down[p.Spec.NodeName]:
+			t.hinder(finding.Finding{Level: finding.Problem, Text: evidence.PodName(p) + " is on the unreachable node " + p.Spec.NodeName}.Follows(finding.NodeDown(p.Spec.NodeName)))
+		case p.DeletionTimestamp != nil:
+			t.stopping = true
+		case podutil.IsPodReady(p):
+			t.serving++
+		case tooSlow:
+			t.hinder(f)
+		}
+	}
+	if len(w.pods) == 0 { // the controller knows them if the evidence does not
+		t.serving = int(w.ready)
+	}
+	return t
+}
+
+func (t *podTally) hinder(f finding.Finding) {
+	if t.obstacle.Level == "" {
+		t.obstacle = f
+	}
+}
+
+func judgeWorkload(e evidence.Evidence, w Workload, pods podTally) Judged {
+	v := newWorkloadVerdict(w.Kind, w)
+	v.Silenced = v.Silenced || slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return objects.Silenced(p) })
+	look := suggest.Describe(strings.ToLower(w.Kind), w)
+	lacksPods := w.ready < w.Wanted && w.ready == w.created && len(w.pods) < int(w.Wanted) && !pods.stopping && evidence.OverdueObject(e, w)
+	cause := pods.obstacle.Text
+	switch {
+	case w.failure != "" && evidence.OverdueObject(e, w):
+		cause = "it cannot create pods"
+		v.finding = finding.NewProblem(finding.SubjectPods, w.String()+" cannot create pods", w.failure, look)
+	case cause == "" && lacksPods:
+		cause = "its controller has not created its pods"
+		v.finding = finding.NewWarning(finding.SubjectPods, fmt.Sprintf("%s has %d of %d pods", w, w.created, w.Wanted), "its controller has not created the others", look)
+	case cause == "" && w.overdue != "":
+		cause = w.overdue
+	}
+
+	hasEnded := w.Kind == "Pod" && w.pods[0].Status.Phase == corev1.PodFailed
+	isHindered := pods.obstacle.Level != "" || w.failure != ""
+	isStuck := w.rollingOut && isHindered
+	isReplaced := pods.serving >= int(w.Wanted) && !w.rollingOut && v.finding.Level == "" && w.overdue == ""
+	switch {
+	case isReplaced: // its other pods are on their way out, for example on a dead node
+	case cause == "" && w.ready >= max(w.Wanted, w.created):
+	case hasEnded: // nothing says that it should run
+		v.State = verdict.Degraded
+	case cause == "":
+		v.State = verdict.Starting
+	case pods.serving == 0:
+		v.State = verdict.Failing
+		v.report(verdict.WorkloadDown, w.String()+" has no ready pod", cause, pods, look)
+	case isStuck || w.overdue != "":
+		v.State = verdict.Degraded
+		v.report(verdict.RolloutStuck, "the rollout of "+w.String()+" is stuck", cause, pods, look)
+	default:
+		v.State = verdict.Degraded
+	}
+	return v
+}
+
+// report raises an alert, and gives the doctor a finding for it unless there is one.
+func (v *Judged) report(code health.Code, text, cause string, pods podTally, next string) {
+	v.Raise(code, health.Warning, text+": "+cause, "kelp doctor")
+	if pods.reported || v.finding.Level == finding.Problem {
+		return
+	}
+	if v.finding.Level == finding.Warning {
+		v.finding.Level = finding.Problem
+		return
+	}
+	v.finding = finding.NewProblem(finding.SubjectPods, text, cause, next).Follows(pods.obstacle.Needs...)
+}
+
+// checkWorkloads reports what no pod shows, such as pods that do not exist and Jobs that have failed.
+// The controllers in cannotCreate already have a finding.
+func checkWorkloads(e evidence.Evidence, g *finding.Groups, cannotCreate []corev1.ObjectReference) {
+	for _, v := range Judge(e) {
+		hasEvent := slices.ContainsFunc(cannotCreate, func(o corev1.ObjectReference) bool {
+			return o.Namespace == v.Namespace && (o.Name == v.Name || strings.HasPrefix(o.Name, v.Name+"-"))
+		})
+		if v.finding.Level != "" && !hasEvent {
+			g.Add(v.ID(), v.finding)
+		}
+	}
+}
