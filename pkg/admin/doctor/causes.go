@@ -30,6 +30,6 @@ func (r Report) causesFirst(e evidence.Evidence) Report {
 			list[i] = f.Shows(finding.DiskUnusable)
 		}
 	}
-	r.Findings = finding.Nest(list)
+	r.Findings = finding.Explain(finding.Nest(list))
 	return r
 }

@@ -2,11 +2,9 @@ package finding
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Level is the severity of a finding.
@@ -42,6 +40,10 @@ type Finding struct {
 	facts []Fact
 	// Needs are the facts of which it would be an effect.
 	Needs []Fact `json:"-"`
+	// Suspects are set if Cause says only how something fails. Explain then looks for a better one.
+	Suspects []Suspect `json:"-"`
+	// Component is the one that has reported the problem with Code.
+	Component string `json:"-"`
 	// Name is that of the object, for the list of a group.
 	Name string `json:"-"`
 	// LogSources are the containers from which the doctor reads Logs.
@@ -74,26 +76,8 @@ func (f Finding) Of(p health.Problem) Finding {
 	return f
 }
 
-// AsProblems returns the warnings and problems among the findings about an object as one problem, if
-// there are any.
-func AsProblems(code health.Code, object string, findings ...Finding) []health.Problem {
-	bad := slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Level != Warning && f.Level != Problem })
-	if len(bad) == 0 {
-		return nil
-	}
-	return []health.Problem{AsProblem(code, object, bad)}
-}
+// NeedsAttention reports whether the finding is a warning or a problem.
+func (f Finding) NeedsAttention() bool { return f.Level == Warning || f.Level == Problem }
 
-// AsProblem returns findings as one problem, whose cause has a line for each.
-func AsProblem(code health.Code, object string, findings []Finding) health.Problem {
-	p := health.Problem{Code: code, Object: object, Severity: health.Warning, Remedy: strings.Join(findings[0].Next, "; ")}
-	var lines []string
-	for _, f := range findings {
-		lines = append(lines, printable.Line(strings.TrimSuffix(f.Text+": "+f.Cause, ": ")))
-		if f.Level == Problem {
-			p.Severity = health.Error
-		}
-	}
-	p.Cause = strings.Join(lines, "\n")
-	return p
-}
+// Line returns the text and the cause as one sentence.
+func (f Finding) Line() string { return strings.TrimSuffix(f.Text+": "+f.Cause, ": ") }

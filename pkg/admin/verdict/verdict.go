@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -16,13 +17,28 @@ const (
 	Unchecked State = "unknown"  // it could not be checked
 )
 
+// Category says in which part of the status a verdict counts.
+type Category string
+
+// The categories.
+const (
+	Site     Category = "site"
+	Workload Category = "workload"
+	Claim    Category = "claim"
+	Machine  Category = "machine"
+)
+
 // Verdict is the judgement of one object. Status, the doctor, the lists, alerts and metrics only filter
 // and print verdicts, so they cannot disagree.
 type Verdict struct {
+	Category              Category
 	Kind, Namespace, Name string
 	State                 State
-	// Alert has an empty code if the state needs none. Its texts quote nothing that a container wrote.
-	Alert health.Problem
+	// Findings say why the object needs attention. Those with a code become alerts, so they quote nothing
+	// that a container wrote.
+	Findings []finding.Finding
+	// Silenced is set if the owner of the object wants no alerts about it.
+	Silenced bool
 }
 
 // ID returns the name of the object in metrics and alerts.
@@ -33,7 +49,16 @@ func (v Verdict) ID() string {
 	return v.Kind + "/" + v.Namespace + "/" + v.Name
 }
 
-// Raise sets the alert of the verdict.
+// Raise adds a finding that becomes an alert.
 func (v *Verdict) Raise(code health.Code, severity health.Severity, cause, remedy string) {
-	v.Alert = health.Problem{Code: code, Object: v.ID(), Severity: severity, Cause: cause, Remedy: remedy}
+	p := health.Problem{Code: code, Object: v.ID(), Severity: severity, Cause: cause, Remedy: remedy}
+	v.Findings = append(v.Findings, finding.FromProblem(p))
+}
+
+// Alerts returns the problems that the webhook and the metrics get.
+func (v Verdict) Alerts() []health.Problem {
+	if v.Silenced {
+		return nil
+	}
+	return finding.Problems(v.Findings)
 }

@@ -58,7 +58,7 @@ func Summarize(e evidence.Evidence) verdict.Applications {
 	for _, v := range workloads.JudgeClaims(e) {
 		a.Claims.Add(v)
 	}
-	for _, f := range finding.Nest(CheckApplications(e)) {
+	for _, f := range finding.Explain(finding.Nest(CheckApplications(e))) {
 		if f.Level == finding.Problem || f.Level == finding.Warning {
 			a.Problems++
 		}
@@ -70,7 +70,7 @@ func Summarize(e evidence.Evidence) verdict.Applications {
 func tallyWorkloads(e evidence.Evidence) (t verdict.Tally) {
 	for _, v := range workloads.Judge(e) {
 		ofUser := v.Namespace != metav1.NamespaceSystem && v.Namespace != routing.Namespace
-		if ofUser || v.Alert.Code != "" {
+		if ofUser || len(v.Findings) > 0 {
 			t.Add(v.Verdict)
 		}
 	}

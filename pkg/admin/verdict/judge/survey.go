@@ -48,8 +48,8 @@ func Survey(e evidence.Evidence) verdict.Survey {
 	c := e.Cluster
 	quiet := silencedIn(c)
 	add := func(v verdict.Verdict) {
-		if v.Alert.Code != "" && !quiet.has(v) {
-			s.Problems = append(s.Problems, v.Alert)
+		if !quiet.has(v) {
+			s.Problems = append(s.Problems, v.Alerts()...)
 		}
 	}
 	for _, v := range nodes.Judge(e) {

@@ -20,7 +20,7 @@ func Judge(e evidence.Evidence) (list []verdict.Verdict) {
 	e.Config.Node.Name = "" // the verdict is the same on each machine
 	for i := range e.Cluster.Nodes {
 		n := &e.Cluster.Nodes[i]
-		v := verdict.Verdict{Kind: "Node", Name: n.Name, State: verdict.Ready}
+		v := verdict.Verdict{Category: verdict.Machine, Kind: "Node", Name: n.Name, State: verdict.Ready}
 		code := verdict.NodePressure
 		if !nodefacts.Ready(n) || evidence.IsDown(e, n) {
 			v.State = verdict.Failing
@@ -28,7 +28,7 @@ func Judge(e evidence.Evidence) (list []verdict.Verdict) {
 		}
 		problems := slices.DeleteFunc(checkNode(e, n), func(f finding.Finding) bool { return f.Level != finding.Problem })
 		if len(problems) > 0 {
-			v.Alert = finding.AsProblem(code, n.Name, problems)
+			v.Findings = finding.Merge(code, n.Name, problems...)
 		}
 		if len(problems) > 0 && v.State == verdict.Ready {
 			v.State = verdict.Degraded

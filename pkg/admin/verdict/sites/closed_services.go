@@ -28,7 +28,7 @@ func CheckClosedServices(e evidence.Evidence) []finding.Finding {
 		}
 		for _, f := range x.checkPort(s, s.Spec.Ports[0].Name, named(x.pods[s.Namespace], tried[0].Pod), tried[0]) {
 			f.Level, f.Text = finding.Warning, "Service "+name+" refuses connections"
-			found.Add(name, f)
+			found.Add(name, f.Shows(finding.ServiceDown(s.Namespace, s.Name)))
 		}
 	}
 	return found.Findings()

@@ -34,7 +34,7 @@ func (x *backends) checkOutcomes(w objects.Website) finding.Finding {
 		f.Next = []string{gatewayLogs}
 	}
 	if pods := x.readyPods(w); len(pods) > 0 {
-		f.Details = workloads.DescribeDependencies(x.Evidence, pods[0])
+		f.Suspects = workloads.Suspects(x.Evidence, pods[0])
 		f.Next = append(f.Next, suggest.Kubectl(pods[0], "logs", pods[0].Name, "--all-containers"))
 		f = f.WithLogsOf(pods[0])
 	}

@@ -79,7 +79,7 @@ func (x *backends) checkSelectors(found *finding.Groups) {
 			continue
 		}
 		if f := x.withoutEndpoints(s); f.Level == finding.Problem && !found.Has(f.Cause) {
-			found.Add(f.Cause, finding.NewWarning(finding.SubjectServices, "Service "+s.Namespace+"/"+s.Name+" refuses connections", f.Cause, f.Next...))
+			found.Add(f.Cause, finding.NewWarning(finding.SubjectServices, "Service "+s.Namespace+"/"+s.Name+" refuses connections", f.Cause, f.Next...).Shows(finding.ServiceDown(s.Namespace, s.Name)))
 		}
 	}
 }

@@ -106,9 +106,9 @@ func (s *Site) conclude(unchecked bool) {
 
 // Verdict returns the site as an entry of the list of verdicts.
 func (s Site) Verdict() verdict.Verdict {
-	v := verdict.Verdict{Kind: s.Kind, Namespace: s.Namespace, Name: s.Name, State: s.State}
+	v := verdict.Verdict{Category: verdict.Site, Kind: s.Kind, Namespace: s.Namespace, Name: s.Name, State: s.State}
 	if s.State == verdict.Failing {
-		v.Alert = finding.AsProblem(verdict.SiteDown, v.ID(), s.outages)
+		v.Findings = finding.Merge(verdict.SiteDown, v.ID(), s.outages...)
 	}
 	return v
 }

@@ -80,7 +80,7 @@ func UnboundCause(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (cause s
 func JudgeClaims(e evidence.Evidence) (list []verdict.Verdict) {
 	for i := range e.Cluster.Claims {
 		c := &e.Cluster.Claims[i]
-		v := verdict.Verdict{Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name, State: verdict.Starting}
+		v := verdict.Verdict{Category: verdict.Claim, Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name, State: verdict.Starting}
 		switch {
 		case c.Status.Phase == corev1.ClaimBound:
 			v.State = verdict.Ready

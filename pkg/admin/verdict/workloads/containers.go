@@ -62,7 +62,12 @@ func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t 
 	logs := suggest.Kubectl(p, "logs", p.Name, "-c", s.Name, "--previous")
 	f := finding.NewProblem(finding.SubjectPods, fmt.Sprintf("%s: container %s is in a crash loop (%d restarts)", evidence.PodName(p), s.Name, s.RestartCount), cause, logs)
 	f = f.WithLog(p, s, true)
-	f.Details = append(probes, DescribeDependencies(e, p)...)
+	f.Details = probes
+	causeIsKnown := t != nil && (t.Reason == "StartError" || t.Reason == "OOMKilled")
+	endsNormally := t != nil && t.ExitCode == 0 && len(probes) == 0
+	if !causeIsKnown && !endsNormally {
+		f.Suspects = Suspects(e, p)
+	}
 	if s.RestartCount < 2 {
 		f.Level = finding.Warning
 		f.Text = fmt.Sprintf("%s: container %s crashed and is being restarted", evidence.PodName(p), s.Name)

@@ -21,11 +21,13 @@ var (
 	serviceAddress = regexp.MustCompile(`^([a-z][a-z0-9-]*)(?:\.([a-z0-9-]+)(\.svc[a-z.]*)?)?(?::(\d+))?$`)
 )
 
-// DescribeDependencies says which of the Services in the variables of a failing pod cannot answer it.
-// Many applications log nothing about that.
-func DescribeDependencies(e evidence.Evidence, p *corev1.Pod) (lines []string) {
+// Suspects returns what a failing pod depends on: the cluster DNS, and the Services in its variables.
+// Many applications log nothing about these. Set them only on a finding that has no cause of its own,
+// such as an exit status or a failed probe.
+func Suspects(e evidence.Evidence, p *corev1.Pod) []finding.Suspect {
+	list := []finding.Suspect{{Fact: finding.DNSBlocked(owner(p))}}
 	if len(e.Cluster.Namespaces) == 0 || e.Lacks("backends", "pods") {
-		return nil
+		return list
 	}
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		for _, variable := range c.Env {
@@ -34,16 +36,25 @@ func DescribeDependencies(e evidence.Evidence, p *corev1.Pod) (lines []string) {
 			if parts == nil || !hostVariable.MatchString(variable.Name) || ofAccount {
 				continue
 			}
+			s := finding.Suspect{Fact: finding.ServiceDown(cmp.Or(parts[2], p.Namespace), parts[1])}
 			if fault := checkDependency(e, p, parts[1], parts[2], parts[4]); fault != "" {
-				lines = append(lines, fmt.Sprintf("%s is %s, but %s", variable.Name, variable.Value, fault))
+				s.Text = fmt.Sprintf("%s is %s, but %s", variable.Name, variable.Value, fault)
+			}
+			if !slices.Contains(list, s) {
+				list = append(list, s)
 			}
 		}
 	}
-	return lines
+	return list
 }
 
 // checkDependency returns why a Service cannot answer a pod, or "". Namespace and port can be empty.
 func checkDependency(e evidence.Evidence, from *corev1.Pod, name, namespace, port string) string {
+	hasSidecar := slices.ContainsFunc(from.Spec.InitContainers, func(c corev1.Container) bool { return c.RestartPolicy != nil })
+	sharesNetwork := from.Spec.HostNetwork || len(from.Spec.Containers) > 1 || hasSidecar
+	if name == "localhost" && sharesNetwork {
+		return ""
+	}
 	if name == "localhost" {
 		return "that is only this pod"
 	}
@@ -58,7 +69,7 @@ func checkDependency(e evidence.Evidence, from *corev1.Pod, name, namespace, por
 		switch {
 		case s.Name != name:
 		case s.Namespace == namespace:
-			return checkService(e, s, port)
+			return checkService(e, from, s, port)
 		default:
 			elsewhere = append(elsewhere, s.Name+"."+s.Namespace)
 		}
@@ -70,7 +81,7 @@ func checkDependency(e evidence.Evidence, from *corev1.Pod, name, namespace, por
 	return fault
 }
 
-func checkService(e evidence.Evidence, s *corev1.Service, port string) string {
+func checkService(e evidence.Evidence, from *corev1.Pod, s *corev1.Service, port string) string {
 	if len(s.Spec.Selector) == 0 {
 		return ""
 	}
@@ -81,7 +92,8 @@ func checkService(e evidence.Evidence, s *corev1.Service, port string) string {
 	hasPod := slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool {
 		return p.Namespace == s.Namespace && evidence.Serves(s, p.Labels) && podutil.IsPodReady(&p)
 	})
-	if !hasPod {
+	isOwn := from.Namespace == s.Namespace && evidence.Serves(s, from.Labels) // then that is an effect of its failure
+	if !hasPod && !isOwn {
 		return "that Service has no ready pod"
 	}
 	return ""

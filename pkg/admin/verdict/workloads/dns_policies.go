@@ -53,7 +53,7 @@ func CheckDNSPolicies(e evidence.Evidence) []finding.Finding {
 		if !slices.ContainsFunc(policies, allowsOthers) {
 			f.Level = finding.Note
 		}
-		found.Add(cause, f)
+		found.Add(cause, f.Shows(finding.DNSBlocked(owner(p))))
 	}
 	return found.Findings()
 }

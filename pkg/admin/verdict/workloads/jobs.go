@@ -102,7 +102,7 @@ func checkJob(e evidence.Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFa
 			logsOfJob(job, pod), suggest.Deleting("to delete the Job with the logs of its pods", suggest.Kubectl(job, "delete", "job", job.Name)))
 		if pod != nil {
 			run.finding = run.finding.WithLogsOf(pod)
-			run.finding.Details = DescribeDependencies(e, pod)
+			run.finding.Suspects = Suspects(e, pod)
 		}
 		if e.Now.Sub(c.LastTransitionTime.Time) > oldJob {
 			run.finding.Level = finding.Warning

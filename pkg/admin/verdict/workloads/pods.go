@@ -124,6 +124,7 @@ func checkInit(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus) (fi
 	}
 	cause := "it has been running for " + duration.HumanDuration(age)
 	f := finding.NewWarning(finding.SubjectPods, evidence.PodName(p)+" waits for its init container "+s.Name, cause, suggest.Kubectl(p, "logs", p.Name, "-c", s.Name, "--tail=20"), suggest.Describe("pod", p))
+	f.Suspects = Suspects(e, p)
 	return f.WithLog(p, s, false), "init"
 }
 

@@ -36,7 +36,8 @@ func checkRunning(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) 
 			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
 			text := fmt.Sprintf("%s: container %s runs, but is not ready", evidence.PodName(p), s.Name)
 			f := finding.NewProblem(finding.SubjectPods, text, cause, suggest.Kubectl(p, "logs", p.Name, "-c", s.Name), suggest.Describe("pod", p))
-			f.Details = append(describeProbes(p, s.Name, "readiness"), DescribeDependencies(e, p)...)
+			f.Details = describeProbes(p, s.Name, "readiness")
+			f.Suspects = Suspects(e, p)
 			return f.WithLog(p, s, false), "unready"
 		case restartsOften(p, s) && age < stableAfter:
 			f, _ := checkCrash(e, p, s, s.LastTerminationState.Terminated)

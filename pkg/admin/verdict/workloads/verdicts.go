@@ -27,13 +27,14 @@ var Needs = []string{"pods", "deployments", "statefulsets", "daemonsets", "jobs"
 // Judged is the verdict about a workload, a Job or a CronJob.
 type Judged struct {
 	verdict.Verdict
-	Silenced bool // by its own annotation, or by that of its pods or Jobs
 	// finding has what no finding about its pods says. Its level can be empty.
 	finding finding.Finding
 }
 
 func newWorkloadVerdict(kind string, o metav1.Object) Judged {
-	return Judged{Verdict: verdict.Verdict{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), State: verdict.Ready}, Silenced: objects.Silenced(o)}
+	return Judged{Verdict: verdict.Verdict{
+		Category: verdict.Workload, Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), State: verdict.Ready, Silenced: objects.Silenced(o),
+	}}
 }
 
 // Judge returns a verdict for each workload that should run, and for each Job and CronJob that fails.
@@ -51,7 +52,7 @@ func Judge(e evidence.Evidence) (list []Judged) {
 	if e.Lacks(Needs...) {
 		for i := range list {
 			list[i].State = verdict.Unchecked
-			list[i].Alert = health.Problem{}
+			list[i].Findings = nil
 			list[i].finding = finding.Finding{}
 		}
 	}

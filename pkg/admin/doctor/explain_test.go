@@ -1,0 +1,60 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+)
+
+func TestCauseStandsWithTheFailureThatItExplains(t *testing.T) {
+	t.Parallel()
+	crash := func(a application, reason string) {
+		a.crash(0)
+		a.pod(0).Status.Phase = corev1.PodRunning
+		a.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, Reason: reason}
+	}
+	for name, c := range map[string]struct {
+		host          string
+		change        func(application)
+		cause, detail string
+	}{
+		"localhost": {"localhost", func(a application) { a.answer(allFail) }, "DB_HOST is localhost", "status 500"},
+		"localhost with a second container": {"localhost", func(a application) {
+			crash(a, "Error")
+			a.pod(0).Spec.Containers = append(a.pod(0).Spec.Containers, corev1.Container{Name: "db"})
+		}, "status 1", ""},
+		"its own Service":    {"web", func(a application) { crash(a, "Error") }, "status 1", ""},
+		"a cause of its own": {"localhost", func(a application) { crash(a, "OOMKilled") }, "OOMKilled", ""},
+		"wrong selector": {"db", func(a application) {
+			crash(a, "Error")
+			addApplication(a.e, "db", 1)
+			a.e.Cluster.Websites = a.e.Cluster.Websites[:1]
+			a.e.Cluster.Services[1].Spec.Selector = map[string]string{"app": "database"}
+		}, "app=database matches no pod", "status 1"},
+		"blocked DNS": {"", func(a application) {
+			crash(a, "Error")
+			dns := readyPod("kube-system", "coredns-a", "ReplicaSet", "coredns")
+			dns.Labels = map[string]string{"k8s-app": "kube-dns"}
+			a.e.Cluster.Pods = append(a.e.Cluster.Pods, dns)
+			a.e.Cluster.Namespaces = decoded[[]corev1.Namespace](t, "[{metadata: {name: shop}}, {metadata: {name: kube-system}}]")
+			a.e.Cluster.Policies = decoded[[]networkingv1.NetworkPolicy](t, "[{metadata: {namespace: shop, name: out}, spec: {policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}}]")
+		}, "NetworkPolicy shop/out", "status 1"},
+	} {
+		e := healthy()
+		a := addApplication(&e, "web", 1)
+		a.pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_HOST", Value: c.host}}
+		c.change(a)
+		r := Diagnose(e)
+		explained := slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+			return f.Level == finding.Problem && strings.Contains(f.Cause, c.cause) && strings.Contains(strings.Join(f.Details, " "), c.detail)
+		})
+		if !explained || r.Count(finding.Warning) > 0 {
+			t.Errorf("%s: want one problem with the cause %q, and no warning beside it:\n%s", name, c.cause, printed(t, r))
+		}
+	}
+}

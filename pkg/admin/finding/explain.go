@@ -1,0 +1,62 @@
+package finding
+
+import (
+	"slices"
+	"strings"
+)
+
+// Suspect is something that a failing application depends on.
+type Suspect struct {
+	// Text is a fault that was observed, such as a variable that names no Service. It can be empty.
+	Text string
+	// Fact is what another finding shows if it knows what is wrong with the suspect.
+	Fact Fact
+}
+
+// ServiceDown is the fact that a Service refuses connections.
+func ServiceDown(namespace, name string) Fact { return Fact("service " + namespace + "/" + name) }
+
+// DNSBlocked is the fact that the pods of an owner, given as namespace/name, cannot reach the cluster DNS.
+func DNSBlocked(owner string) Fact { return Fact("dns of " + owner) }
+
+// Explain gives each failure the faults of its suspects as its cause. What was its cause becomes a
+// detail. A warning that explains a failure moves into it with its advice, and leaves the list.
+func Explain(findings []Finding) (list []Finding) {
+	explained := slices.Clone(findings)
+	moved := map[int]bool{}
+	for i, f := range findings {
+		var causes, next []string
+		var taken []int
+		for _, s := range f.Suspects {
+			if s.Text != "" {
+				causes = append(causes, s.Text)
+			}
+			at := slices.IndexFunc(findings, func(w Finding) bool { return w.Level == Warning && slices.Contains(w.facts, s.Fact) })
+			if at < 0 || slices.Contains(taken, at) {
+				continue
+			}
+			taken = append(taken, at)
+			moved[at] = true
+			causes = append(causes, findings[at].Line())
+			next = append(next, findings[at].Next...)
+		}
+		if len(causes) > 0 {
+			explained[i] = f.because(strings.Join(causes, "; "), next)
+		}
+	}
+	for i, f := range explained {
+		if !moved[i] {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+func (f Finding) because(cause string, next []string) Finding {
+	if f.Cause != "" {
+		f.Details = slices.Concat([]string{f.Cause}, f.Details)
+	}
+	f.Cause = cause
+	f.Next = slices.Concat(next, f.Next)
+	return f
+}
