@@ -19,7 +19,7 @@ var volumes = []Claim{
 			"pkg/volumes", "pkg/volumes/copies", "pkg/volumes/leader", "pkg/volumes/node", "pkg/volumes/repository",
 			"pkg/volumes/restic", "pkg/volumes/volumedir", "pkg/volumes/internal/confined",
 			"pkg/volumes/internal/freezer", "pkg/volumes/internal/hook", "pkg/volumes/internal/job",
-			"pkg/volumes/internal/operation", "pkg/volumes/internal/shadow",
+			"pkg/volumes/internal/operation", "pkg/volumes/internal/shadow", "pkg/volumes/internal/together",
 		},
 		Files: []string{"scripts/restic"},
 	},
