@@ -159,6 +159,9 @@ func (h history) unprotected(v Volume) string {
 			return fmt.Sprintf("snapshot %s lacks it: %s", set.Name, set.Lacking[i].Reason)
 		}
 	}
+	if last.Repository.Missing() {
+		return "its repository is missing from " + last.Repository.Location.Path
+	}
 	if last.Repository.Problem != "" {
 		return "its repository is damaged: " + last.Repository.Problem
 	}

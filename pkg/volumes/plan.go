@@ -42,7 +42,7 @@ type Questions struct {
 	// Confirm is called with the plans that replace, move or delete data, or that do without the answer of
 	// a node. It can refuse.
 	Confirm func([]Plan) error
-	// Waiting is told for which node the command waits.
+	// Waiting is told for which node or check the command waits.
 	Waiting progress.Func
 }
 
@@ -50,8 +50,10 @@ type Questions struct {
 type planner func(copies.Preference) ([]Plan, error)
 
 // patiently returns a planner that tries again while a plan awaits a node. It gives the node as much time as
-// a job would, which covers a restart of kelp there. Afterwards, the plan keeps its error.
+// a job would, which covers a restart of kelp there. Afterwards, the plan keeps its error. It also waits for
+// the checks of doubted backups.
 func (c *Cluster) patiently(ctx context.Context, waiting progress.Func, plan planner) planner {
+	plan = c.afterChecks(ctx, waiting, plan)
 	return func(prefer copies.Preference) ([]Plan, error) {
 		deadline := time.Now().Add(c.Jobs.Patience)
 		for attempt := 0; ; attempt++ {

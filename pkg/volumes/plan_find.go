@@ -24,6 +24,8 @@ type Search struct {
 	Homes map[string][]string
 	// Lost are nodes that count as removed.
 	Lost []string
+	// Afresh looks again for the repositories that were missing. Each search for a recovery sets it.
+	Afresh bool
 	// Timeout replaces the time that a node may take.
 	Timeout time.Duration
 }
@@ -67,6 +69,11 @@ func (f Found) volumeOf(claim string) (Volume, bool) {
 
 // FindCopies lists the copies of the claims: directories and the trash on all nodes, and backups.
 func (c *Cluster) FindCopies(ctx context.Context, s Search) (Found, error) {
+	if s.Afresh {
+		if _, err := c.FindMissing(ctx, func(repository.Record) bool { return true }); err != nil {
+			return Found{}, err
+		}
+	}
 	f, err := c.findBackups(ctx)
 	if err != nil {
 		return Found{}, err

@@ -52,7 +52,7 @@ type Refills struct {
 
 // PlanRefills finds the data for deleted volumes.
 func (c *Cluster) PlanRefills(ctx context.Context, r RefillRequest) (Refills, error) {
-	search := Search{Homes: map[string][]string{}}
+	search := Search{Afresh: true, Homes: map[string][]string{}}
 	for _, v := range r.Volumes {
 		if v.PV != nil {
 			search.Homes[v.Claim] = volumedir.ShapeOf(v.PV).Nodes()

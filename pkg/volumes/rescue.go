@@ -82,7 +82,7 @@ func (c *Cluster) PlanRescue(ctx context.Context, r RescueRequest) ([]Plan, erro
 }
 
 func (c *Cluster) planRescue(ctx context.Context, r RescueRequest) ([]Plan, error) {
-	found, err := c.FindCopies(ctx, Search{})
+	found, err := c.FindCopies(ctx, Search{Afresh: true})
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,7 @@ func (c *Cluster) recoverClaim(ctx context.Context, r claimRequest, show progres
 		return Result{Claim: r.claim, Err: err}
 	}
 	plans, err := r.decide(r.rule.Prefer, c.patiently(ctx, r.Waiting, func(prefer copies.Preference) ([]Plan, error) {
-		found, err := c.FindCopies(ctx, Search{})
+		found, err := c.FindCopies(ctx, Search{Afresh: true})
 		if err != nil {
 			return nil, err
 		}

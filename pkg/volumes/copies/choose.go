@@ -16,6 +16,8 @@ type Choice struct {
 	PassedOver []Copy
 	// Unasked are the nodes that can have more copies, and have not responded. [Facts.Choose] sets it.
 	Unasked []Unasked
+	// Doubted are the backups that the rule passes over only because an earlier check has found damage.
+	Doubted []Copy
 	// ForCopy is set if another claim gets the data. The notes then offer no command that changes the original.
 	ForCopy bool
 }
@@ -43,6 +45,14 @@ func (noCopy) Is(target error) bool { return target == ErrNoCopy }
 // Choose returns which of the copies of a claim a recovery takes. They are the result of List. It
 // knows nothing of silent nodes, so a caller that acts on the choice must use [Facts.Choose].
 func Choose(all []Copy, r Rule) (Choice, error) {
+	choice, err := r.choose(all)
+	if err == nil {
+		choice.Doubted = r.doubted(all, choice.Taken)
+	}
+	return choice, err
+}
+
+func (r Rule) choose(all []Copy) (Choice, error) {
 	all = r.withoutRedundant(r.visible(all))
 	wanted, err := r.wanted(all)
 	volume := r.Of

@@ -118,7 +118,10 @@ func (c Copy) String() string {
 func (c Copy) Caveat() string {
 	switch c.State {
 	case Damaged:
-		return "its repository is damaged or missing"
+		if c.Backup.Repository.Missing() {
+			return "its repository is missing"
+		}
+		return "its repository is damaged"
 	case Replaced:
 		return "a restore, undelete or import has replaced it"
 	case Unconfirmed:

@@ -19,7 +19,7 @@ func (m *mover) chooseCopy(ctx context.Context) error {
 	if m.IfMissing {
 		unread = m.findNewBackups(ctx)
 	}
-	found, err := m.c.FindCopies(ctx, volumes.Search{Claim: m.Claim, Homes: map[string][]string{m.Claim: m.Shape.Nodes()}})
+	found, err := m.c.FindCopies(ctx, volumes.Search{Afresh: true, Claim: m.Claim, Homes: map[string][]string{m.Claim: m.Shape.Nodes()}})
 	if err != nil {
 		return err
 	}
@@ -39,6 +39,13 @@ func (m *mover) chooseCopy(ctx context.Context) error {
 	}
 	if err := m.checkMounted(ctx); err != nil {
 		return err
+	}
+	intact, err := m.c.CheckDoubted(ctx, choice, m.op.Submitted, nil)
+	if err != nil {
+		return err
+	}
+	if intact != nil {
+		return m.chooseCopy(ctx)
 	}
 	before := m.Transfer
 	m.Take(choice)

@@ -78,8 +78,13 @@ func problemsOf(list []volumes.Status, backups map[string][]repository.Stored, e
 func repositoryProblems(r repository.Record, needed bool) []health.Problem {
 	subject := "the backups of " + r.Claim + " in " + r.Path()
 	p := health.Problem{Code: health.VolumeBackupDamaged, Object: r.Claim, Cause: subject + " are damaged: " + r.Problem}
+	if r.Missing() {
+		p.Cause = subject + " are missing"
+	}
 	serverLeft := strings.Contains(r.Checks.Error, job.ErrGone.Error())
 	switch {
+	case r.Missing() && needed && !r.Location.InBucket():
+		p.Remedy = "mount the disk on " + r.Location.Server + ", and kelp finds them within a minute; if they are gone, run: kelp volume backup " + r.Claim
 	case r.Problem != "" && needed:
 		p.Remedy = "check the disk, or the lifecycle rules of the bucket, then run: kelp volume backup " + r.Claim
 	case r.Problem != "":

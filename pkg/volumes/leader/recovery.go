@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -48,7 +49,7 @@ func (r recovery) submitAll(ctx context.Context, searched bool) error {
 	if gone, err := r.Gone(ctx, r.own.Server); gone || err != nil {
 		return errors.Join(errors.New("this server is not registered yet"), err)
 	}
-	found, err := r.FindCopies(ctx, volumes.Search{Lost: r.Lost})
+	found, err := r.FindCopies(ctx, volumes.Search{Afresh: true, Lost: r.Lost})
 	if err != nil {
 		return err
 	}
@@ -144,6 +145,15 @@ func (r recovery) submitOne(ctx context.Context, v volumes.Volume, all []copies.
 		return err
 	}
 	choice, replace := r.pick(all, v.Identity())
+	if replace { // A rollback keeps this choice. Other restores choose again.
+		intact, err := r.CheckDoubted(ctx, choice, time.Now(), nil)
+		if err != nil {
+			return err
+		}
+		if intact != nil {
+			choice = copies.Choice{Taken: *intact}
+		}
+	}
 	if choice.Taken.Kind == copies.Backup {
 		t.Take(choice)
 	}

@@ -54,6 +54,9 @@ func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
 	if err != nil || scanned.Epochs[key] == r.Epoch {
 		return err
 	}
+	if away, err := r.isAway(ctx, at); away || err != nil {
+		return err
+	}
 	found, err := r.Catalogs.Scan(ctx, r.Cluster, at)
 	if err != nil {
 		return err
@@ -73,6 +76,22 @@ func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
 		now.Epochs[key] = r.Epoch
 		return nil
 	})
+}
+
+// isAway reports whether a directory lacks all the repositories that the records have there. Its disk may not be
+// mounted yet, so it does not count as scanned.
+func (r recovery) isAway(ctx context.Context, at repository.Location) (bool, error) {
+	all, err := r.Repositories.List(ctx)
+	if err != nil || at.InBucket() {
+		return false, err
+	}
+	for _, repo := range all {
+		if repo.Created && repo.Location.Same(at) {
+			found, err := r.Stores.HasFolder(ctx, at)
+			return !found, err
+		}
+	}
+	return false, nil
 }
 
 type scans struct {

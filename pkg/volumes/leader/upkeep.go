@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/containerd/log"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -43,6 +44,7 @@ func (u *upkeep) run(ctx context.Context) error {
 		follow := func(ctx context.Context) error { return u.FollowRecoveries(ctx, u.epoch.ID, time.Now()) }
 		return poll.Loop{Every: upkeepEvery, Warning: "failed to move volumes after their recovery"}.Run(ctx, follow)
 	})
+	loops.Go(func() error { return poll.Loop{Every: upkeepEvery}.Run(ctx, u.findMissing) })
 	return loops.Wait()
 }
 
@@ -107,4 +109,14 @@ func (u *upkeep) checkDue(ctx context.Context, now time.Time) error {
 		}
 		return u.updateCatalog(ctx, r) // it can vanish like any other file
 	})
+}
+
+// findMissing notices a disk that has returned. Requests to a bucket cost money, so that waits for its next check.
+func (u *upkeep) findMissing(ctx context.Context) error {
+	back, err := u.FindMissing(ctx, func(r repository.Record) bool { return !r.Location.InBucket() })
+	for _, r := range back {
+		log.G(ctx).WithField("name", r.Claim).WithField("path", r.Path()).Info("found missing volume backups again")
+		u.changed.Send()
+	}
+	return err
 }

@@ -67,6 +67,12 @@ func (c *controller) checkLocked(ctx context.Context, r *repository.Record, read
 		result, failed = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Check, Targets: []job.Target{at}, IDs: idsOf(r.Backups), Read: read}, nil)
 		failed = c.revoke(ctx, *r, failed, nil)
 	}
+	if result.Damaged { // A disk that goes away during a check looks like lost files.
+		found, err := c.survey(ctx, r, job.Survey{})
+		if err == nil && found.Missing {
+			failed = job.Failf("%w", repository.ErrMissing)
+		}
+	}
 	if err := c.Repositories.Change(ctx, *r, func(now *repository.Record) {
 		recordCheck(now, result, failed, time.Now())
 		r.Problem = now.Problem

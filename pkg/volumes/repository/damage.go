@@ -36,11 +36,13 @@ func (r Record) NeedsReadAfter(restore error) bool {
 // ErrMissing reports a repository that is no longer in its storage.
 var ErrMissing = errors.New("the repository is missing")
 
-// ToVerify returns the repositories with a backup of one of the sets, or of any, sorted by claim.
+// ToVerify returns the repositories with a backup of one of the sets, or of any, sorted by claim. The name
+// of a repository in place of a set selects only that repository.
 func ToVerify(all map[string]Record, sets []string) (list []Record) {
 	wanted := func(b Backup) bool { return len(sets) == 0 || slices.Contains(sets, b.Set) }
 	for _, r := range all {
-		if r.HasBackups() && slices.ContainsFunc(r.Backups, wanted) {
+		selected := slices.ContainsFunc(r.Backups, wanted) || slices.Contains(sets, r.Name)
+		if r.HasBackups() && selected {
 			list = append(list, r)
 		}
 	}
