@@ -75,6 +75,10 @@ func loadForSetup(c *cli.Context) (config.Config, error) {
 }
 
 func setUpBackups(c *cli.Context, cfg config.Config) error {
+	sheet, err := setup.OpenSheet(cfg.Paths(), c.App.Writer, c.App.ErrWriter)
+	if err != nil {
+		return err
+	}
 	// The temporary datastore of the proof logs how it starts and stops.
 	ctx, stop := process.Setup(config.Log{Level: config.LogError, Format: cfg.Log.Format}, c.Bool("debug"))
 	defer stop()
@@ -104,7 +108,8 @@ func setUpBackups(c *cli.Context, cfg config.Config) error {
 	if err != nil {
 		return unfinishedSetup(ctx, "the settings apply, but the backup failed", err)
 	}
-	return printSetup(c, cluster, e)
+	printSetup(c, cluster, e)
+	return sheet.Print(cluster.Sheet(ctx))
 }
 
 // unfinishedSetup returns the error of a setup that has changed something, and prints no sheet.
@@ -124,7 +129,16 @@ func planBackups(c *cli.Context, cluster *setup.Cluster) (setup.Plan, error) {
 	if asks(c) {
 		request.Ask = func(q setup.Question) (string, error) { return prompt(c, q) }
 	}
-	if !c.IsSet("snapshot-volumes") || c.Bool("snapshot-volumes") {
+	var err error
+	request.Repeated, err = cluster.WasSetUp(c.Context, configFile(c))
+	if err != nil {
+		return setup.Plan{}, err
+	}
+	needsRestic := request.WantsVolumes()
+	if c.IsSet("snapshot-volumes") {
+		needsRestic = c.Bool("snapshot-volumes")
+	}
+	if needsRestic {
 		if err := cluster.CheckRestic(c.Context); err != nil { // before the user types keys
 			return setup.Plan{}, err
 		}
@@ -143,16 +157,19 @@ func planBackups(c *cli.Context, cluster *setup.Cluster) (setup.Plan, error) {
 }
 
 // printSetup prints the result. The standard output gets only the sheet.
-func printSetup(c *cli.Context, cluster *setup.Cluster, e store.Entry) error {
+func printSetup(c *cli.Context, cluster *setup.Cluster, e store.Entry) {
 	cfg := cluster.Config
 	warnOfSnapshot(c, cfg, e)
 	if !cfg.S3.Enabled() {
 		warnOfImages(c, cfg)
 	}
 	fmt.Fprintf(c.App.ErrWriter, "Saved and read back %s, volumes: %s\n", e.Name, volumesOf(e))
-	if !cfg.Snapshots.Disable {
-		fmt.Fprintf(c.App.ErrWriter, "Further backups follow the schedule %q.\n\n", cfg.Snapshots.Schedule)
+	if !cfg.Snapshots.Volumes && !c.IsSet("snapshot-volumes") {
+		cluster.Warn("backups of volumes stay off: --snapshot-volumes turns them on")
 	}
-	_, err := fmt.Fprint(c.App.Writer, cluster.Sheet(c.Context))
-	return err
+	if cfg.Snapshots.Disable {
+		cluster.Warn("scheduled backups are off: --snapshot-disable=false turns them on")
+		return
+	}
+	fmt.Fprintf(c.App.ErrWriter, "Further backups follow the schedule %q.\n\n", cfg.Snapshots.Schedule)
 }

@@ -36,6 +36,7 @@ func TestBackupSetup(t *testing.T) {
 
 	ofDirectory := old.MustShell(t, "mkdir '/mnt/my backups'; kelp snapshot setup '/mnt/my backups' 2>&1")
 	expectIn(t, ofDirectory, "volumes: 1 (")
+	expectIn(t, old.MustShell(t, "kelp kubectl get snapshots -o name"), "/setup-")
 	archive := old.MustShell(t, "tar -C /mnt -cz 'my backups' | base64")
 
 	old.WriteSite(t, "bucket")

@@ -97,7 +97,7 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		}
 		s.checkDir(ctx, from, list)
 		text, _ := json.Marshal(list) // the entries were decoded from JSON
-		now := string(text)
+		now := string(text) + lastChange(ctx, from.Dir)
 		if now != synced {
 			err = c.sync(ctx, list)
 		}

@@ -46,6 +46,8 @@ type Cluster struct {
 	machines  []registry.Machine
 	// hasFirst is set by Try if the files of one server have the settings of the cluster.
 	hasFirst bool
+	// onDataDisk are the servers on which Try has found the directory on a disk of the data.
+	onDataDisk []string
 }
 
 // Connect reads the machines of the cluster. The caller sets Progress and Warn.
@@ -134,7 +136,8 @@ func (c *Cluster) Try(ctx context.Context, p Plan) error {
 			c.hasFirst = true
 		}
 		if a.SameDisk {
-			c.Warn(fmt.Sprintf("on %s, %s is on the same disk as the data, and would be lost with it", server.Name, Place(next)))
+			c.onDataDisk = append(c.onDataDisk, server.Name)
+			c.Warn(fmt.Sprintf("on %s, %s is %s", server.Name, Place(next), store.SameDisk.Describe()))
 		}
 	}
 	return nil
@@ -147,6 +150,11 @@ func (c *Cluster) Apply(ctx context.Context, p Plan) error {
 		return err
 	}
 	c.Progress.Step("Applying the settings")
+	if next.Snapshots.Volumes && !c.Config.Snapshots.Volumes {
+		if err := c.recordRun(ctx, false); err != nil { // If this run is interrupted, the next one finishes it.
+			return err
+		}
+	}
 	if err := c.write(ctx, p); err != nil {
 		return err
 	}
@@ -160,7 +168,7 @@ func (c *Cluster) Apply(ctx context.Context, p Plan) error {
 		}
 	}
 	c.Config = next
-	return nil
+	return c.recordRun(ctx, true)
 }
 
 func (c *Cluster) write(ctx context.Context, p Plan) error {

@@ -21,6 +21,7 @@ func (c *Cluster) Prove(ctx context.Context, configFile string) (store.Entry, er
 	if err != nil {
 		return e, err
 	}
+	save.Publish(ctx, from, e) // The server may not have adopted a new directory yet.
 	for _, missing := range e.Missing {
 		c.Warn("the snapshot lacks " + missing)
 	}
@@ -50,6 +51,7 @@ func (c *Cluster) proveCopy(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	save.Publish(ctx, save.SourceOf(c.Config), e)
 	c.Progress.Step("Reading the snapshot back")
 	valid, err := owner.VerifyCopies(ctx, b, []store.Entry{e})
 	if err == nil && len(valid) == 0 {

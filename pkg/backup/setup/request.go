@@ -6,9 +6,8 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
+	"strconv"
 	"strings"
-
-	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -30,32 +29,35 @@ type Request struct {
 	// Place is the URL of a folder, the path of a directory, or "".
 	Place string
 	Flags map[string][]string
+	// Repeated is set if a setup has run before. What is turned off then stays off.
+	Repeated bool
 	// Ask is nil without a terminal.
 	Ask func(Question) (string, error)
 }
+
+// WantsVolumes reports whether the backups contain the volumes, unless a flag says otherwise.
+func (r Request) WantsVolumes() bool { return !r.Repeated || r.Current.Snapshots.Volumes }
 
 // Plan completes the request with the current settings and with answers. It changes nothing.
 func (r Request) Plan() (Plan, error) {
 	p := Plan{Settings: map[string][]string{}}
 	maps.Copy(p.Settings, r.Flags)
-	p.setDefault("snapshot-volumes", "true")
-	if r.Current.Snapshots.Disable {
+	p.setDefault("snapshot-volumes", strconv.FormatBool(r.WantsVolumes()))
+	if r.Current.Snapshots.Disable && !r.Repeated {
 		p.setDefault("snapshot-disable", "false")
 	}
 	place, err := r.place(p)
 	if err != nil {
 		return p, err
 	}
-	u, remote, err := store.ParseURL(place)
+	u, remote, err := parsePlace(place)
 	switch {
 	case err != nil:
 		return p, err
-	case remote && u.Name == "":
+	case remote:
 		err = r.planBucket(&p, u)
-	case filepath.IsAbs(place):
+	default:
 		err = r.planDirectory(p, place)
-	default: // not quoted, because a URL can contain keys
-		err = hint.New("the place of the backups is neither s3://BUCKET/FOLDER nor an absolute path", "pass the address of a store with --s3-endpoint")
 	}
 	if err != nil {
 		return p, err
@@ -73,7 +75,7 @@ func (r Request) place(p Plan) (string, error) {
 	case bucket != "":
 		return store.S3Scheme + path.Join(bucket, r.Current.S3.Folder), nil
 	case r.Ask != nil:
-		return r.Ask(Question{Text: "Bucket (s3://BUCKET/FOLDER) or directory", Default: dir})
+		return r.askPlace(dir)
 	case dir != "":
 		return dir, nil
 	}
@@ -94,9 +96,6 @@ func (r Request) planDirectory(p Plan, dir string) error {
 }
 
 func (r Request) planBucket(p *Plan, u store.URL) error {
-	if err := s3utils.CheckValidBucketName(u.Bucket); err != nil {
-		return hint.Wrap(err, "use s3://BUCKET/FOLDER, without keys or the address of the store")
-	}
 	p.set("s3-bucket", u.Bucket)
 	p.setDefault("s3-folder", u.Folder)
 	endpoint := r.Current.S3.Endpoint

@@ -5,15 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
-
-// parallelNodes is how many nodes are asked for restic at the same time.
-const parallelNodes = 32
 
 // resticOfNode is what is known about restic on a node.
 type resticOfNode struct {
@@ -38,17 +34,14 @@ func (c *Cluster) CheckRestic(ctx context.Context) error {
 			hasVolume[v.Node()] = true
 		}
 	}
-	found := make([]resticOfNode, len(c.machines))
-	var nodes errgroup.Group
-	nodes.SetLimit(parallelNodes)
-	for i, m := range c.machines {
-		nodes.Go(func() error {
-			problem, err := c.volumes.ResticProblem(ctx, m.Name)
-			found[i] = resticOfNode{node: m.Name, needed: m.Role == registry.Server || hasVolume[m.Name], problem: problem, unasked: err}
-			return nil
-		})
+	answers := fanout.Ask(ctx, c.machines, 0, func(ctx context.Context, m registry.Machine) (string, error) {
+		return c.volumes.ResticProblem(ctx, m.Name)
+	})
+	var found []resticOfNode
+	for _, a := range answers {
+		m := a.Machine
+		found = append(found, resticOfNode{node: m.Name, needed: m.Role == registry.Server || hasVolume[m.Name], problem: a.Value, unasked: a.Err})
 	}
-	_ = nodes.Wait() // none fails
 	return judgeRestic(found, c.Warn)
 }
 

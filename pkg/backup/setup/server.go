@@ -38,7 +38,7 @@ type answer struct {
 	Hint    string `json:"hint,omitempty"`
 	// Joined is false on the server whose files have the settings of the cluster.
 	Joined bool `json:"joined,omitempty"`
-	// SameDisk is set if the backups would be on the file system of the data.
+	// SameDisk is set if the backups would be on a disk of the data.
 	SameDisk bool `json:"sameDisk,omitempty"`
 }
 
@@ -116,12 +116,19 @@ func (s Server) try(ctx context.Context, p Plan) (answer, error) {
 	a := answer{Joined: c.to.joined}
 	dir := c.next.SnapshotDir()
 	if p.get("snapshot-dir") != "" {
+		if err := disk.Responds(ctx, dir); err != nil {
+			return a, err
+		}
 		if err := store.Dir(dir).Probe(); err != nil {
 			return a, err
 		}
 	}
 	if !c.next.S3.Enabled() {
-		a.SameDisk = disk.Same(dir, c.next.DataDir) || disk.Same(dir, c.next.Paths().LocalStorage)
+		risk := store.Dir(dir).Risk(c.next)
+		if risk == store.InMemory {
+			return a, hint.New(dir+" is "+risk.Describe(), "use a directory on another disk, or a bucket")
+		}
+		a.SameDisk = risk == store.SameDisk
 		return a, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -22,19 +23,25 @@ type Sheet struct {
 	config          config.Config
 	privateCA       bool
 	servers, agents int
+	onDataDisk      []string // the servers that have the directory on a disk of their data
 }
 
 // Sheet returns the recovery sheet for the settings in effect.
 func (c *Cluster) Sheet(ctx context.Context) Sheet {
 	cfg, ca := c.Current(ctx)
 	servers := len(c.servers())
-	return Sheet{config: cfg, privateCA: len(ca) > 0 || cfg.S3.CAFile != "", servers: servers, agents: len(c.machines) - servers}
+	return Sheet{
+		config: cfg, privateCA: len(ca) > 0 || cfg.S3.CAFile != "",
+		servers: servers, agents: len(c.machines) - servers, onDataDisk: c.onDataDisk,
+	}
 }
 
 // String returns the text. Only its commands are indented by four spaces.
 func (s Sheet) String() string {
 	lines := slices.Concat(
-		[]string{"RECOVERY SHEET for " + Place(s.config), "", "Keep these outside the cluster, with this sheet:"},
+		[]string{"RECOVERY SHEET for " + Place(s.config), ""},
+		s.warnings(),
+		[]string{"Keep these outside the cluster, with this sheet:"},
 		s.toKeep(),
 		[]string{
 			"",
@@ -48,6 +55,17 @@ func (s Sheet) String() string {
 		},
 		s.notes())
 	return strings.Join(lines, "\n") + "\n"
+}
+
+func (s Sheet) warnings() []string {
+	if len(s.onDataDisk) == 0 {
+		return nil
+	}
+	return []string{
+		"WARNING: On " + strings.Join(s.onDataDisk, ", ") + ", this directory is " + store.SameDisk.Describe() + ".",
+		"Copy it elsewhere after each backup, or set up another disk or a bucket.",
+		"",
+	}
 }
 
 func (s Sheet) usesRole() bool {
