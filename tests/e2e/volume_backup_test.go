@@ -149,6 +149,10 @@ func (c *volumeCluster) restore(t *testing.T) {
 	pv := c.server.MustKubectl(t, "-n", "shop", "get", "pvc", "data-old", "-o", "jsonpath={.spec.volumeName}")
 	c.server.MustKubectl(t, "-n", "shop", "delete", "pvc", "data-old")
 	scenario.AwaitVolumeRemoved(t, c.server, c.agent, pv, scenario.DataDir+"/storage/"+pv+"_shop_data-old")
+
+	c.agent.MustShell(t, "cd "+shopData+" && echo damaged >large")
+	expectIn(t, c.server.RunBlock(t, "recover.md", "restore-all", nil), "Restored shop/data on")
+	c.expectOn(t, c.agent)
 }
 
 // refuseAgent checks that an agent's certificate opens no repository without a job, and starts no job.

@@ -5,6 +5,8 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,9 +70,7 @@ func TestWordPressStaysOnline(t *testing.T) {
 		t.Fatalf("the restarts and the readiness changed from %s to %s", before, after)
 	}
 
-	t.Run("an update begins with a backup", func(t *testing.T) {
-		expectIn(t, s.RunBlock(t, "wordpress.md", "update", nil), "Backed up 2 of 2 volumes")
-	})
+	t.Run("one command takes an update back", func(t *testing.T) { takeUpdateBack(t, s, site) })
 	t.Run("the pod is ready only with its database", func(t *testing.T) {
 		s.MustKubectl(t, "-n", "wordpress", "scale", "statefulset/mariadb", "--replicas=0")
 		const ready = "kelp kubectl -n wordpress get pods -l app=wordpress -o jsonpath='{.items[0].status.containerStatuses[0].ready}'"
@@ -79,6 +79,26 @@ func TestWordPressStaysOnline(t *testing.T) {
 		s.MustKubectl(t, "-n", "wordpress", "scale", "statefulset/mariadb", "--replicas=1")
 		site.AwaitPosts(t, "Hello world!")
 	})
+}
+
+// takeUpdateBack changes the files and the database after a backup, and restores both.
+func takeUpdateBack(t *testing.T, s *scenario.Server, site scenario.WordPress) {
+	saved := regexp.MustCompile(`Backed up 2 of 2 volumes .* as (\S+)\.`).FindStringSubmatch(s.RunBlock(t, "wordpress.md", "update", nil))
+	if saved == nil {
+		t.Fatal("the backup does not have both volumes")
+	}
+	s.MustShell(t, inWordPress+"touch updated")
+	if err := site.WritePost(t.Context(), "Updated"); err != nil {
+		t.Fatal(err)
+	}
+	s.MustShell(t, "kelp volume backup wordpress/files")
+	s.CheckError(t, "it lacks wordpress/data-mariadb-0", "volume", "restore", "--all", "-n", "wordpress")
+	s.RunBlock(t, "wordpress.md", "back", scenario.Placeholders{"NAME", saved[1]})
+	site.AwaitPosts(t, "Hello world!")
+	s.MustShell(t, inWordPress+"test ! -e updated")
+	if posts, err := site.Posts(t.Context()); err != nil || slices.Contains(posts, "Updated") {
+		t.Errorf("the posts are %q: %v", posts, err)
+	}
 }
 
 // serveCrowd sends 200 requests at once. They occupy all workers until both probes have passed.

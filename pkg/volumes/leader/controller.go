@@ -227,6 +227,7 @@ func (c *controller) retry(ctx context.Context, try func() error) error {
 
 // deleteFinished deletes old results. It ignores errors, because it runs after each operation.
 func (c *controller) deleteFinished(ctx context.Context) {
+	_ = c.Operations.DeleteOldTallies(ctx)
 	all, _ := c.Operations.List(ctx)
 	for name, op := range all {
 		if !op.Active() && time.Since(op.Finished) > operation.KeepFinished {

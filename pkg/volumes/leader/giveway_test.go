@@ -3,12 +3,11 @@ package leader
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,8 +42,14 @@ func (w *world) awaitCleanups() {
 // trap lets the agent die right after a job, whose answer is lost.
 type trap struct {
 	*world
-	after  sync.Map // has the kind of that job
+	after  atomic.Pointer[trapJob]
 	sprung chan struct{}
+}
+
+// trapJob is a kind of job on a node, or on any if that is empty.
+type trapJob struct {
+	kind job.Kind
+	node string
 }
 
 // newTrapWorld has the claim shop/data on the agent, with the backup "saved", the content "current" and a pod
@@ -56,9 +61,9 @@ func newTrapWorld(t *testing.T, withStandby bool) *trap {
 	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		body, err := send(ctx, method, path)
 		text, _ := url.QueryUnescape(path)
-		_, kind, _ := strings.Cut(text, `{"kind":"`)
-		kind, _, _ = strings.Cut(kind, `"`)
-		if _, armed := w.after.LoadAndDelete(job.Kind(kind)); armed && method == http.MethodPut {
+		at := w.after.Load()
+		matches := at != nil && strings.HasPrefix(text, job.ServerPath+at.node) && strings.Contains(text, `{"kind":"`+string(at.kind)+`"`)
+		if matches && w.after.CompareAndSwap(at, nil) {
 			w.setDown("agent", true)
 			close(w.sprung)
 			return send(ctx, method, path)
@@ -82,7 +87,7 @@ func newTrapWorld(t *testing.T, withStandby bool) *trap {
 
 // dieDuring submits an operation, and returns when the agent has died after a job.
 func (w *trap) dieDuring(op operation.Operation, after job.Kind) {
-	w.after.Store(after, true)
+	w.after.Store(&trapJob{kind: after})
 	must(w.t, w.Operations.Submit(w.t.Context(), op))
 	<-w.sprung
 }

@@ -52,8 +52,10 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone || m.cannotHaveStarted(ctx, &pod) {
 				return m.deletePod(ctx, &pod, new(int64)) // no kubelet confirms it
 			}
-			if !m.Reversible() && m.isSilent(ctx, pod.Spec.NodeName) {
-				return nil // it does not have the new directory
+			// After the swap, the pod does not have the new directory. Before it, the next job fails the batch,
+			// whose other pods are stopped.
+			if (!m.Reversible() || m.Batch != nil) && m.isSilent(ctx, pod.Spec.NodeName) {
+				return nil
 			}
 			m.c.show(ctx, m.op, "waiting for pod %s to stop", pod.Name)
 			return fmt.Errorf("pod %s has not stopped", pod.Name)

@@ -86,7 +86,7 @@ func (m *mover) checkTarget(ctx context.Context) error {
 // undo restores the state before the transfer. It waits for no node.
 func (m *mover) undo(ctx context.Context, action operation.Action) error {
 	m.c.show(ctx, m.op, "undoing the %s: %s", m.op.Kind, m.Cause)
-	if m.Failed == operation.StepInspect {
+	if m.Failed == operation.StepJoin || m.Failed == operation.StepInspect {
 		return nil // nothing has happened
 	}
 	tidy := []job.Kind{job.Clean}

@@ -38,6 +38,11 @@ func (c *controller) transfer(ctx, wanted context.Context, op *operation.Operati
 		if d.Action == operation.Retry || errors.Is(context.Cause(life), errNewOrders) {
 			continue
 		}
+		if m.Batch != nil && m.Step == operation.StepUndo && op.Transfer.Reversible() {
+			if err := m.abortBatch(ctx); err != nil {
+				return err
+			}
+		}
 		if err := m.save(ctx); err != nil {
 			return err
 		}
@@ -56,7 +61,7 @@ func (m *mover) runStep(ctx context.Context, attempt int) operation.Decision {
 		if d.Action == operation.Save || d.Action == operation.Retry {
 			return d
 		}
-		v.Report, v.Err = m.act(ctx, d.Action)
+		v.Report, v.Err = m.actInBatch(ctx, d.Action)
 		if v.Err != nil && ctx.Err() != nil {
 			v.Err = context.Cause(ctx)
 		}

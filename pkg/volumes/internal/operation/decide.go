@@ -75,6 +75,8 @@ func Decide(v View) Decision {
 	}
 	stepIsDone := v.Last != 0 && v.Last != InspectTarget && v.Last != ChooseCopy
 	switch {
+	case v.Step == StepJoin:
+		return v.advance(StepInspect)
 	case v.Kept && v.Reversible():
 		return v.advance(StepBind)
 	case v.Last == ChooseCopy && v.Step == StepInspect: // the choice has another source

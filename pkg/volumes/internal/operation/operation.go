@@ -75,6 +75,9 @@ func New(kind Kind) Operation {
 func NewTransfer(kind Kind, t Transfer) Operation {
 	op := New(kind)
 	t.Step = StepInspect
+	if t.Batch != nil {
+		t.Step = StepJoin
+	}
 	op.Name, op.Transfer = TransferName(t.Claim), &t
 	return op
 }

@@ -19,6 +19,7 @@ import (
 type Step string
 
 const (
+	StepJoin    Step = "join"    // begins a transfer of a Batch, so that a leader without batches refuses it
 	StepInspect Step = "inspect" // the nodes respond
 	StepStage   Step = "stage"   // the data is copied while the pods run
 	StepStop    Step = "stop"    // the old directory is held, and its containers have ended
@@ -68,6 +69,8 @@ type Transfer struct {
 	// Then are the moves that follow a success, and Follows is set in such a move.
 	Then    []NextMove `json:"then,omitempty"`
 	Follows bool       `json:"follows,omitempty"`
+	// Batch is set if the restore succeeds or is undone together with others.
+	Batch *Batch `json:"batch,omitempty"`
 	// Recovery is set after the restore of a snapshot. No user waits, so it tries until it succeeds.
 	Recovery bool `json:"recovery,omitempty"`
 	// BackupsOnly keeps a recovery from taking a newer copy that is no backup.

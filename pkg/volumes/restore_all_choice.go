@@ -1,0 +1,150 @@
+package volumes
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// application is the claims of a namespace, and their backups.
+type application struct {
+	RestoreAllRequest
+	found   Found
+	sets    []Set
+	backups []copies.Copy // The newest is first.
+}
+
+func (f Found) applicationOf(r RestoreAllRequest, sets []Set) application {
+	app := application{RestoreAllRequest: r, found: f, sets: sets}
+	for claim, list := range f.byClaim {
+		for _, c := range list {
+			pv := f.facts.Volumes[c.Volume]
+			hasOtherClaim := pv != nil && copies.ClaimOf(pv) != claim
+			if r.covers(claim) && c.Kind == copies.Backup && !hasOtherClaim {
+				app.backups = append(app.backups, c)
+			}
+		}
+	}
+	slices.SortFunc(app.backups, func(a, b copies.Copy) int { return b.Time.Compare(a.Time) })
+	return app
+}
+
+// resume returns the plans that wait for the batch of an interrupted command with the same request, or nil.
+func (a application) resume() (plans []Plan) {
+	for _, op := range a.found.operations {
+		t := op.Transfer
+		if !op.Active() || t == nil || t.Batch == nil || !a.covers(t.Claim) {
+			continue
+		}
+		snapshot, _ := a.snapshot() // choose reports a wrong name
+		sameSnapshot := a.Snapshot == "" || snapshot == t.Backup.Set
+		sameNode := a.Node == "" || a.Node == t.Target
+		for _, claim := range t.Batch.Claims {
+			if member := a.found.operations[operation.TransferName(claim)]; sameSnapshot && sameNode && t.Batch.Has(member) {
+				plans = append(plans, resume(member))
+			}
+		}
+		break
+	}
+	return plans
+}
+
+// snapshot returns the full name of the requested snapshot.
+func (a application) snapshot() (string, error) {
+	if len(a.backups) == 0 {
+		return "", hint.New("no volume of the namespace has a backup", "kelp volume list shows the claims, and --namespace selects theirs")
+	}
+	if a.Snapshot == "" {
+		return a.backups[0].Backup.Set, nil
+	}
+	named, err := copies.InSnapshot(a.backups, a.Snapshot)
+	if err != nil {
+		return "", err
+	}
+	return named[0].Backup.Set, nil
+}
+
+// choose returns the requested snapshot and its claims. For an incomplete one, it takes no other by itself.
+func (a application) choose() (snapshot string, claims []string, err error) {
+	snapshot, err = a.snapshot()
+	if err != nil {
+		return "", nil, err
+	}
+	const exclude = "to leave a claim as it is, annotate it with " + excludeAnnotation + "=true"
+	if err := a.checkComplete(snapshot); err != nil {
+		advice := exclude
+		if i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return a.checkComplete(c.Backup.Set) == nil }); i >= 0 {
+			advice = "--snapshot " + a.backups[i].Backup.Set + " is the newest complete one; " + exclude
+		}
+		return "", nil, hint.New(fmt.Sprintf("snapshot %s is incomplete: %v", snapshot, err), advice)
+	}
+	claims = a.claimsIn(snapshot)
+	for _, claim := range claims {
+		if v, exists := a.found.volumeOf(claim); exists && volumedir.IsStatic(v.PV) {
+			return "", nil, hint.New("claim "+claim+" has a static volume, whose restore cannot be undone", exclude)
+		}
+	}
+	if len(claims) == 0 {
+		return "", nil, fmt.Errorf("all its claims in snapshot %s have the annotation %s", snapshot, excludeAnnotation)
+	}
+	return snapshot, claims, nil
+}
+
+// claimsIn returns the claims that a restore of a snapshot fills, sorted. They include deleted ones.
+func (a application) claimsIn(snapshot string) (claims []string) {
+	for _, c := range a.backups {
+		if c.Backup.Set == snapshot && !a.leavesOut(c.Claim) {
+			claims = append(claims, c.Claim)
+		}
+	}
+	slices.Sort(claims)
+	return slices.Compact(claims)
+}
+
+func (a application) leavesOut(claim string) bool {
+	v, exists := a.found.volumeOf(claim)
+	return !a.covers(claim) || (exists && !v.Wanted())
+}
+
+// checkComplete returns an error if a snapshot lacks a claim that the namespace has, or had at its time.
+func (a application) checkComplete(snapshot string) error {
+	var needed []string
+	for _, v := range a.found.volumes() {
+		needed = append(needed, v.Name())
+	}
+	if i := slices.IndexFunc(a.sets, func(s Set) bool { return s.Name == snapshot }); i >= 0 {
+		if a.sets[i].Finished.IsZero() {
+			return errors.New("its volumes are still being backed up")
+		}
+		for _, lack := range a.sets[i].Lacking {
+			needed = append(needed, lack.Claim)
+		}
+	}
+	present := a.claimsIn(snapshot)
+	lacking := slices.DeleteFunc(needed, func(claim string) bool { return a.leavesOut(claim) || slices.Contains(present, claim) })
+	if len(lacking) == 0 {
+		return nil
+	}
+	slices.Sort(lacking)
+	return fmt.Errorf("it lacks %s", strings.Join(slices.Compact(lacking), ", "))
+}
+
+// noteOthers names the claims of the namespace that a restore leaves as they are, or returns "".
+func (a application) noteOthers(restored []string) string {
+	var others []string
+	for _, v := range a.found.bound {
+		if a.covers(v.Name()) && !v.Ephemeral() && !slices.Contains(restored, v.Name()) {
+			others = append(others, v.Name())
+		}
+	}
+	if len(others) == 0 {
+		return ""
+	}
+	return "these claims are left out of backups, and keep their data: " + strings.Join(others, ", ")
+}
