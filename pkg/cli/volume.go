@@ -93,9 +93,15 @@ deleted. The restore continues if you interrupt the command.
 If the volume has a newer copy, as in the trash, a terminal proposes that. A script gets the backup
 and a note. The volume of a lost node gets its newest copy, unless you name a snapshot.
 
+With --all, the volumes of a namespace come from one snapshot, which must have all of them. Their
+pods stay stopped until the last one is in place. If one fails, all keep their data.
+
 Examples:
   # Go back to the newest backup
   kelp volume restore shop/data
+
+  # Take a whole application back
+  kelp volume restore --all --namespace shop
 
   # Restore an older backup into a new claim
   kelp volume restore shop/data --snapshot kelp-server-1-20270102t030405z.snapshot.zst --to data-old
@@ -108,6 +114,7 @@ Examples:
 			Flags: flags(snapshot(), yesFlag(), preferFlag(copies.PreferBackup, "backup, or newest if the node is lost"),
 				&cli.StringFlag{Name: "node", Usage: "Put the volume on this `NODE`", DefaultText: "its node, or any if that is gone"},
 				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
+				&cli.BoolFlag{Name: "all", Usage: "Restore all volumes of the namespace together, from one snapshot", DisableDefaultText: true},
 				&cli.BoolFlag{Name: "lost", Usage: "Restore all volumes of nodes that have left the cluster", DisableDefaultText: true}),
 			Action: withVolumes(0, 1, restoreVolume),
 		}, {

@@ -20,8 +20,10 @@ func restoreVolume(ctx context.Context, v volumeCall) error {
 		Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Prefer: prefer, Questions: volumeQuestions(v.cli, v.config),
 	}
 	switch lost := v.cli.Bool("lost"); {
+	case v.cli.Bool("all"):
+		return v.restoreAll(ctx, r)
 	case lost == (v.cli.NArg() > 0), lost && (r.To != "" || v.cli.IsSet("namespace")):
-		return hint.New("kelp volume restore takes either a claim, or --lost without --to and --namespace", "kelp volume list shows the claims")
+		return hint.New("kelp volume restore takes either a claim, or --all, or --lost without --to and --namespace", "kelp volume list shows the claims")
 	case lost:
 		return v.restoreLost(ctx, volumes.RescueRequest{Snapshot: r.Snapshot, Node: r.Node, Prefer: prefer, Questions: r.Questions})
 	}
@@ -30,6 +32,23 @@ func restoreVolume(ctx context.Context, v volumeCall) error {
 		return err
 	}
 	return v.printRestored([]volumes.Result{v.cluster.Restore(ctx, r, progressTo(v.cli.App.ErrWriter))})
+}
+
+// restoreAll restores the volumes of the namespace, with the flags in a request that has no claim.
+func (v volumeCall) restoreAll(ctx context.Context, r volumes.RestoreRequest) error {
+	if v.cli.NArg() > 0 || v.cli.Bool("lost") || r.To != "" || r.Prefer == copies.PreferNewest {
+		return hint.New("--all takes no claim, and neither --lost, --to nor --prefer newest", "--namespace and --snapshot select the volumes and their backups")
+	}
+	namespace := "default"
+	if v.cli.IsSet("namespace") { // an empty variable in a script must not select other volumes
+		namespace = v.cli.String("namespace")
+	}
+	all := volumes.RestoreAllRequest{Namespace: namespace, Snapshot: r.Snapshot, Node: r.Node, Questions: r.Questions}
+	results, err := v.cluster.RestoreAll(ctx, all, progressTo(v.cli.App.ErrWriter))
+	if err != nil {
+		return fmt.Errorf("restore the volumes of namespace %q: %w", namespace, err)
+	}
+	return v.printRestored(results)
 }
 
 func (v volumeCall) restoreLost(ctx context.Context, r volumes.RescueRequest) error {
