@@ -56,7 +56,7 @@ func (c *Cluster) planAll(ctx context.Context, r RestoreAllRequest) ([]Plan, err
 	if err != nil {
 		return nil, err
 	}
-	found, err := c.FindCopies(ctx, Search{})
+	found, err := c.FindCopies(ctx, Search{Afresh: true})
 	if err != nil {
 		return nil, err
 	}

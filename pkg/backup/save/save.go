@@ -79,6 +79,9 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 	if err == nil && !r.Pinned { // a rejected upgrade deletes its snapshot, and leaves no files
 		_ = from.MarkDir() // the server repeats it
 	}
+	if err == nil && r.Reason == store.OnDemand && !local && from.HasAdoptedDir() {
+		Publish(ctx, from, e)
+	}
 	return e, err
 }
 
