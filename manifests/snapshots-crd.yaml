@@ -49,5 +49,6 @@ spec:
                 revision: {type: integer, format: int64, description: "revision of the datastore"}
                 keys: {type: integer, format: int64}
                 sha256: {type: string, description: "SHA-256 of the content"}
+                incomplete: {type: boolean, description: "it lacks volumes, or its copy lacks images"}
                 uploaded: {type: string, description: "URL of the copy in the object store"}
                 verified: {type: string, format: date-time, description: "time of the last complete verification"}

@@ -42,4 +42,6 @@ type SnapshotStatus struct {
 	SHA256   string    `json:"sha256"`
 	Uploaded string    `json:"uploaded"`
 	Verified time.Time `json:"verified"`
+	// Incomplete is set if the snapshot lacks volumes, or its copy lacks images. Message names them.
+	Incomplete bool `json:"incomplete,omitempty"`
 }

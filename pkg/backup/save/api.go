@@ -93,8 +93,10 @@ func messageOf(e store.Entry) string {
 	return ""
 }
 
+func isIncomplete(e store.Entry) bool { return e.LacksVolumes() || len(e.LacksImages) > 0 }
+
 func upToDate(o apis.Snapshot, e store.Entry) bool {
-	return o.Status.State == stateOf(e) && o.Status.Message == messageOf(e) &&
+	return o.Status.State == stateOf(e) && o.Status.Message == messageOf(e) && o.Status.Incomplete == isIncomplete(e) &&
 		o.Status.Verified.Equal(apiTime(e.Verified)) && o.Status.Uploaded == e.Uploaded && o.Spec.Location == e.Location
 }
 
@@ -113,7 +115,7 @@ func (c *apiClient) apply(ctx context.Context, e store.Entry) error {
 	}})
 	status, statusErr := apis.Encode(apis.SnapshotKind, apis.Snapshot{ObjectMeta: meta, Status: apis.SnapshotStatus{
 		State: stateOf(e), Message: messageOf(e), Size: e.Size, Revision: e.Revision, Keys: int64(e.Summary.Keys),
-		SHA256: e.SHA256, Verified: apiTime(e.Verified), Uploaded: e.Uploaded,
+		SHA256: e.SHA256, Verified: apiTime(e.Verified), Uploaded: e.Uploaded, Incomplete: isIncomplete(e),
 	}})
 	if err := cmp.Or(specErr, statusErr); err != nil {
 		return err
