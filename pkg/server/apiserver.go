@@ -27,6 +27,7 @@ func newListener(s *subsystems, api *latest.Value[listener.API], endpoints []end
 	s.images.Register(l.Handle)
 	s.volumes.endpoint.Register(l.Handle)
 	standbyEndpoint(s).Register(l.Handle)
+	l.Handle(expiryEndpoint(s))
 	l.Handle("GET "+tunnel.Path, s.tunnels)
 	l.Handle(cluster.ProgramHandler(s.config, s.join.NodeFromCertificate))
 	for _, e := range endpoints {

@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // volumeBackups are the parts of a server that back up, restore and move volumes.
@@ -50,6 +51,12 @@ func (v volumeBackups) jobs(p *nodeProxy) endpoint {
 // standbyEndpoint returns the endpoint at which nodes reach the standbys of their volumes.
 func standbyEndpoint(s *subsystems) replica.Endpoint {
 	return replica.Endpoint{Store: s.volumes.worker.Replicas, Records: standby.Store{Documents: s.documents}, Identify: s.join.NodeFromCertificate}
+}
+
+// expiryEndpoint returns the pattern and the handler with which nodes ask before they empty their trash.
+func expiryEndpoint(s *subsystems) (string, http.Handler) {
+	connect := func() (*volumes.Cluster, error) { return volumes.Connect(s.documents, s.kubeconfig) }
+	return "POST " + volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: connect, Identify: s.join.NodeFromCertificate}
 }
 
 func volumeJobs(s *subsystems) []supervisor.Component {

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"sync/atomic"
 	"time"
@@ -28,21 +29,29 @@ const (
 type Sweeper struct {
 	reclaimer
 	keep atomic.Int64 // a time.Duration
+	// CheckExpiry is called just before the deletion of an entry that may be the last copy, unless it is
+	// nil. An error keeps the entry.
+	CheckExpiry func(context.Context, volumedir.Entry) error
 
 	// The other fields are only used by Run.
 	entries          []volumedir.Entry
 	deleted          map[string]time.Time // by ID, with a monotonic reading
 	listed, modified time.Time
+	refused          map[string]time.Time // when CheckExpiry has last kept an entry, by ID
+	timedOut         bool                 // CheckExpiry has timed out in this pass
 }
 
 // NewSweeper returns a Sweeper that is not running yet.
 func NewSweeper(cfg config.Config) *Sweeper {
-	return MachineOf(cfg).Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
+	m := MachineOf(cfg)
+	s := m.Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
+	s.CheckExpiry = m.AskExpiry
+	return s
 }
 
 // Sweeper returns a Sweeper of the machine that keeps entries for a time.
 func (m Machine) Sweeper(keep time.Duration) *Sweeper {
-	s := &Sweeper{reclaimer: m.reclaimer()}
+	s := &Sweeper{reclaimer: m.reclaimer(), refused: map[string]time.Time{}}
 	s.keep.Store(int64(keep))
 	return s
 }
@@ -64,9 +73,10 @@ func (s *Sweeper) Sweep(ctx context.Context) error { return s.sweep(ctx, time.No
 
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	failed := []error{s.list(ctx, now)}
+	s.timedOut = false
 	var kept []volumedir.Entry
 	for _, e := range s.entries {
-		if !s.expired(e, now) {
+		if !s.expired(e, now) || !s.mayDelete(ctx, e, now) {
 			kept = append(kept, e)
 			continue
 		}
@@ -77,11 +87,11 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 		log.G(ctx).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Info("deleted expired volume from the trash")
 	}
 	s.entries = kept
-	return errors.Join(append(failed, s.makeRoom(ctx))...)
+	return errors.Join(append(failed, s.makeRoom(ctx, now))...)
 }
 
 // makeRoom deletes the oldest entries while space is short, unless a restore or move uses that space.
-func (s *Sweeper) makeRoom(ctx context.Context) error {
+func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 	if len(s.entries) == 0 {
 		return nil
 	}
@@ -93,7 +103,17 @@ func (s *Sweeper) makeRoom(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	return s.reclaim(ctx, s.entries, 0)
+	var failed []error
+	for _, e := range s.entries {
+		short, err := s.short(s.trash.Dir(), 0)
+		if err != nil || !short {
+			return errors.Join(append(failed, err)...)
+		}
+		if s.mayDelete(ctx, e, now) {
+			failed = append(failed, s.reclaim(ctx, []volumedir.Entry{e}, 0))
+		}
+	}
+	return errors.Join(failed...)
 }
 
 // list reads the trash again if it may have changed.
@@ -121,6 +141,7 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 		deleted[e.ID] = known
 	}
 	s.deleted = deleted
+	maps.DeleteFunc(s.refused, func(id string, _ time.Time) bool { return deleted[id].IsZero() })
 	return s.trash.Tidy(ctx, now.Add(-time.Hour))
 }
 

@@ -1,0 +1,58 @@
+package leader
+
+import (
+	"net/http"
+	"os"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
+	deleteClaim := func(w *world, _ string) {
+		w.setDown("agent", true)
+		must(w.t, w.api.CoreV1().PersistentVolumeClaims("shop").Delete(w.t.Context(), "data", metav1.DeleteOptions{}))
+	}
+	deleteVolume := func(w *world, _ string) {
+		all, err := w.api.CoreV1().PersistentVolumes().List(w.t.Context(), metav1.ListOptions{})
+		must(w.t, err, w.api.CoreV1().PersistentVolumes().Delete(w.t.Context(), all.Items[0].Name, metav1.DeleteOptions{}))
+	}
+	for name, c := range map[string]struct {
+		left int
+		then func(w *world, dir string)
+	}{
+		"all works":         {0, func(*world, string) {}},
+		"node is down":      {1, func(w *world, _ string) { w.setDown("agent", true) }},
+		"volume is missing": {1, func(w *world, dir string) { must(w.t, os.RemoveAll(dir)) }},
+		"disk has gone back": {1, func(w *world, _ string) {
+			must(w.t, os.RemoveAll(w.machines["agent"].Paths.LocalStorage+"/.standby/history"))
+		}},
+		"claim is being bound": {1, deleteVolume},
+		"volume is retained":   {1, deleteClaim},
+		"both are deleted":     {0, func(w *world, dir string) { deleteClaim(w, dir); deleteVolume(w, dir) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newPairWorld(t, "data")
+			w.annotate("shop/data", "")
+			w.maintainPairs(fencing.Epoch{})
+			w.expectInTrashOfServer(volumedir.StandbyEnded, "data")
+			c.then(w, dir)
+
+			endpoint := volumes.ExpiryEndpoint{
+				Connect:  func() (*volumes.Cluster, error) { return w.Cluster, nil },
+				Identify: func(r *http.Request) string { return r.TLS.PeerCertificates[0].Subject.CommonName },
+			}
+			w.setIntercept(func(_ http.Handler, res http.ResponseWriter, req *http.Request) { endpoint.ServeHTTP(res, req) })
+			server := w.machines["server"]
+			server.Servers = func() ([]string, error) { return []string{"server"}, nil }
+			sweeper := server.Sweeper(0)
+			sweeper.CheckExpiry = server.AskExpiry
+			must(t, sweeper.Sweep(t.Context()))
+			expectFiles(t, server.Paths.LocalStorage+"/.trash/*/data/file", c.left)
+		})
+	}
+}

@@ -1,0 +1,71 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/containerd/log"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+const (
+	// expiryTimeout limits the question to one server.
+	expiryTimeout = 5 * time.Second
+	// refusalPause is the time before the sweeper asks about an entry again.
+	refusalPause = time.Minute
+)
+
+// mayDelete reports whether an entry can go at this moment. It remembers refusals, but no permission.
+func (s *Sweeper) mayDelete(ctx context.Context, e volumedir.Entry, now time.Time) bool {
+	if !e.MayBeLastCopy() || s.CheckExpiry == nil {
+		return true
+	}
+	last, wasRefused := s.refused[e.ID]
+	if now.Sub(last) < refusalPause || s.timedOut {
+		return false
+	}
+	err := s.CheckExpiry(ctx, e)
+	if err == nil {
+		return true
+	}
+	s.refused[e.ID] = now
+	// A dead machine costs a timeout for each entry, while the disk may be filling up.
+	s.timedOut = errors.Is(err, context.DeadlineExceeded)
+	if !wasRefused {
+		log.G(ctx).WithError(err).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Warn("keeping volume in the trash, because it may be the last copy")
+	}
+	return false
+}
+
+// AskExpiry returns nil if the first server that responds allows the deletion of an entry of the trash.
+func (m Machine) AskExpiry(ctx context.Context, e volumedir.Entry) error {
+	servers, err := m.Servers()
+	failed := []error{errors.New("no server has confirmed a better copy"), err}
+	e.Shape = volumedir.Shape{Node: e.Shape.Node} // its annotations can be large
+	for _, server := range servers {
+		response, err := m.askExpiryOf(ctx, server, e)
+		if err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		if response.Allowed {
+			return nil
+		}
+		break
+	}
+	return errors.Join(failed...)
+}
+
+func (m Machine) askExpiryOf(ctx context.Context, server string, e volumedir.Entry) (response volumedir.Expiry, _ error) {
+	client, err := m.connect(server)
+	if err != nil {
+		return response, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, expiryTimeout)
+	defer cancel()
+	err = client.Call(ctx, http.MethodPost, volumedir.ExpiryPath, e, &response)
+	return response, err
+}

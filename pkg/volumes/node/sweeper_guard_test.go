@@ -1,0 +1,36 @@
+package node
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/uuid"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+func TestSourceOfMoveOutlastsAgeAndFullDiskUntilServerAgrees(t *testing.T) {
+	t.Parallel()
+	s, left := sweeperWith(t, "deleted") // its machine knows no server
+	storage := filepath.Dir(s.trash.Dir())
+	dir := volumedir.Name("pvc-"+string(uuid.NewUUID()), "shop", "moved")
+	must(t, os.Mkdir(filepath.Join(storage, dir), 0o777))
+	must(t, volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{Reason: volumedir.VolumeMoved}))
+	s.short = func(string, int64) (bool, error) { return true, nil }
+	s.warn = func(context.Context, string) {}
+	for _, age := range []time.Duration{0, 25 * time.Hour} {
+		must(t, s.sweep(t.Context(), time.Now().Add(age)))
+		if !slices.Equal(left(), []string{"moved"}) {
+			t.Fatalf("after %s, the trash has %v", age, left())
+		}
+	}
+	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+	must(t, s.sweep(t.Context(), time.Now().Add(26*time.Hour)))
+	if len(left()) > 0 {
+		t.Errorf("the trash has %v", left())
+	}
+}

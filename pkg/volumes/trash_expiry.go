@@ -1,0 +1,89 @@
+package volumes
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"strings"
+
+	"github.com/containerd/log"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// CheckExpiry returns an error if an entry of a trash may be the last copy within reach. It returns nil if
+// the node of the claim shows its volume now, or if the owner has deleted both.
+func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
+	pv, err := c.successorOf(ctx, e)
+	if err != nil || pv == nil || !isLocal(pv) {
+		return err
+	}
+	node := volumedir.NodeOf(pv)
+	survey, err := c.SurveyStandbys(ctx, node)
+	if err != nil {
+		return err
+	}
+	if _, present := survey.Volumes[filepath.Base(volumedir.PathOf(pv))]; !present {
+		return fmt.Errorf("the volume of %s is missing on node %s", e.Claim, node)
+	}
+	if e.IsStandby() && e.Shape.Node == node && !survey.Covers(e.ID, e.Copy) {
+		return fmt.Errorf("the disk of node %s lacks writes that this copy of %s has", node, e.Claim)
+	}
+	return nil
+}
+
+// successorOf returns the PersistentVolume that an entry was a copy of, else the one that its claim has
+// now, else nil.
+func (c *Cluster) successorOf(ctx context.Context, e volumedir.Entry) (*corev1.PersistentVolume, error) {
+	api := c.Kube.CoreV1().PersistentVolumes()
+	pv, err := api.Get(ctx, volumedir.VolumeOf(e.Directory), metav1.GetOptions{})
+	if !apierrors.IsNotFound(err) {
+		return pv, err
+	}
+	namespace, name, _ := strings.Cut(e.Claim, "/")
+	claim, err := c.Kube.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case claim.Spec.VolumeName == "":
+		return nil, fmt.Errorf("claim %s has no volume", e.Claim)
+	}
+	return api.Get(ctx, claim.Spec.VolumeName, metav1.GetOptions{})
+}
+
+// ExpiryEndpoint serves volumedir.ExpiryPath. It changes nothing, and tells a node only yes or no.
+type ExpiryEndpoint struct {
+	Connect func() (*Cluster, error)
+	// Identify returns the machine in the client certificate of a request, "" if there is none.
+	Identify func(*http.Request) string
+}
+
+// ServeHTTP implements http.Handler.
+func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if x.Identify(r) == "" {
+		http.Error(w, "only machines of the cluster can ask, with their certificate", http.StatusUnauthorized)
+		return
+	}
+	var e volumedir.Entry
+	err := json.NewDecoder(io.LimitReader(r.Body, 16<<10)).Decode(&e)
+	if err != nil || !volumedir.ValidName(e.Directory) {
+		http.Error(w, "invalid entry", http.StatusBadRequest)
+		return
+	}
+	cluster, err := x.Connect()
+	if err == nil {
+		err = cluster.CheckExpiry(r.Context(), e)
+	}
+	if err != nil {
+		log.G(r.Context()).WithError(err).WithField("name", e.Directory).Debug("refused expiry of volume in the trash")
+	}
+	_ = json.NewEncoder(w).Encode(volumedir.Expiry{Allowed: err == nil}) // without a response, the entry stays
+}
