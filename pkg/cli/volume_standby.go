@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -71,15 +72,26 @@ func standbyCells(s *volumes.StandbyStatus, now time.Time) []string {
 
 // standbyNote returns why the standby copy of a claim is not known to be ok, or "".
 func standbyNote(s *volumes.StandbyStatus) string {
-	switch {
-	case s == nil:
+	if s == nil {
 		return ""
+	}
+	note := standbyFault(s)
+	if s.Next != "" {
+		note += "; " + s.Next + " becomes its standby when its copy is complete"
+	}
+	return strings.TrimPrefix(note, "; ")
+}
+
+func standbyFault(s *volumes.StandbyStatus) string {
+	switch {
 	case s.Problem != "":
 		return s.Problem
 	case s.Node == "", s.Empty:
 		return "no standby copy yet"
 	case s.Current.IsZero():
 		return "its standby did not respond"
+	case s.Reason != "":
+		return "no failover: " + s.Reason
 	}
 	return ""
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/peers"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -46,7 +48,12 @@ func podFailover(s *subsystems) supervisor.Component {
 }
 
 func volumeFailover(s *subsystems) leader.Failover {
-	return leader.Failover{Enabled: s.failover.On, Reached: newWitness(s).Reaches}
+	c := failover.Controller{Kubeconfig: s.kubeconfig, Witness: newWitness(s)}
+	f := leader.Failover{Enabled: s.failover.On, Reached: c.Witness.Reaches, CheckProbes: c.CheckProbes}
+	if datastore.Kind(s.config) == config.DatastoreEtcd {
+		f.Etcd = s.datastore.Client
+	}
+	return f
 }
 
 func replicaSpread(s *subsystems) supervisor.Component {

@@ -16,8 +16,12 @@ import (
 type StandbyStatus struct {
 	Mode standby.Mode `json:"mode"`
 	Node string       `json:"node,omitempty"` // that has the copy
-	// Armed is set if the copy takes over by itself.
+	// Armed is set if the claim would fail over now.
 	Armed bool `json:"armed"`
+	// Reason is why it does not, if the claim asks for that.
+	Reason string `json:"reason,omitempty"`
+	// Next is the server that takes the place of Node once its copy is complete.
+	Next string `json:"next,omitempty"`
 	// Current is until when the copy has all writes, and Empty is set until the first one is complete.
 	// Measure sets them if the node responds.
 	Current time.Time `json:"current,omitzero"`
@@ -28,14 +32,34 @@ type StandbyStatus struct {
 	id string
 }
 
-// pairOf returns the record of the pair whose primary has a volume, or zero.
-func pairOf(all []standby.Record, v Volume) standby.Record {
-	for _, r := range all {
-		if r.State != standby.Ended && r.Primary == v.Node() && r.Directory == v.Directory() {
-			return r
-		}
+// pairings are the records of all pairs, and the leader's verdicts by claim.
+type pairings struct {
+	records  []standby.Record
+	verdicts map[string]standby.Verdict
+}
+
+func (c *Cluster) readPairings(ctx context.Context) (p pairings, err error) {
+	p.records, err = c.Standbys.List(ctx)
+	if err != nil {
+		return p, err
 	}
-	return standby.Record{}
+	p.verdicts, err = c.Standbys.Verdicts(ctx)
+	return p, err
+}
+
+// pairOf returns the record of the pair that protects a volume, or zero.
+func pairOf(all []standby.Record, v Volume) standby.Record {
+	serving, _ := standby.PairsOf(all, v.Node(), v.Directory())
+	return serving
+}
+
+func (p pairings) statusOf(v Volume) *StandbyStatus {
+	serving, next := standby.PairsOf(p.records, v.Node(), v.Directory())
+	s := &StandbyStatus{Mode: standby.ModeOf(v.Claim.Annotations), Node: serving.Standby, Next: next.Standby, id: serving.ID}
+	if s.Mode == standby.Auto {
+		s.Armed, s.Reason = p.verdicts[v.Name()].For(serving, time.Now())
+	}
+	return s
 }
 
 // addStandbys completes the status of each of the volumes.
@@ -44,7 +68,7 @@ func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volu
 	if !slices.ContainsFunc(volumes, asks) {
 		return nil
 	}
-	pairs, err := c.Standbys.List(ctx)
+	pairs, err := c.readPairings(ctx)
 	if err != nil {
 		return err
 	}
@@ -56,10 +80,8 @@ func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volu
 		if !asks(v) {
 			continue
 		}
-		r := pairOf(pairs, v)
-		list[i].Standby = &StandbyStatus{
-			Mode: standby.ModeOf(v.Claim.Annotations), Node: r.Standby, Armed: r.State == standby.Armed || r.State == standby.Promoted, Problem: problems[v.Name()], id: r.ID,
-		}
+		list[i].Standby = pairs.statusOf(v)
+		list[i].Standby.Problem = problems[v.Name()]
 	}
 	return nil
 }
@@ -91,6 +113,7 @@ func (c *Cluster) measureLags(ctx context.Context, list []Status, asking *errgro
 			for _, s := range standbys {
 				s.Current = survey.Replicas[s.id].Current
 				s.Empty = err == nil && s.Current.IsZero()
+				s.Armed = s.Armed && !s.Current.IsZero() // this answer is later than the verdict
 			}
 			return nil
 		})

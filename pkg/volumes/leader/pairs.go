@@ -6,18 +6,22 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -37,12 +41,18 @@ type Failover struct {
 	Enabled func() bool
 	// Reached reports whether this server hears the kernel of a machine.
 	Reached func(node string) bool
+	// CheckProbes returns an error if the servers would not see a node die. It may be nil.
+	CheckProbes func(context.Context) error
+	// Etcd returns a new client of the embedded etcd. It is nil with another datastore.
+	Etcd func(urls ...string) (*clientv3.Client, error)
 }
 
 // pairs gives claims their standby copies.
 type pairs struct {
 	*controller
 	failover Failover
+	// objects is set by run. Without it, each observation lists them.
+	objects *scheduling.Cache
 
 	claims map[string]*claimMemory
 	unwell map[string]time.Time // since when each pair's standby has been
@@ -79,6 +89,14 @@ func (p *pairs) run(ctx context.Context, client kubernetes.Interface) error {
 	if !watches.Start(ctx, factory) {
 		return nil // ctx has ended
 	}
+	p.objects = &scheduling.Cache{Client: client}
+	defer p.objects.Stop()
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	// A primary that arms or frees its record changes the verdict.
+	following.Go(func() { _ = p.Standbys.Watch(ctx, p.pairsChanged.Send) }) // ends with ctx
 	loop := poll.Loop{Changed: p.pairsChanged, Settle: actedPause / 4, Warning: "failed to maintain standby copies, retrying"}
 	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		all, err := claims.Lister().List(labels.Everything())
@@ -91,7 +109,11 @@ func (p *pairs) run(ctx context.Context, client kubernetes.Interface) error {
 				annotated = append(annotated, claim.Namespace+"/"+claim.Name)
 			}
 		}
-		return p.pass(ctx, annotated)
+		pause, err := p.pass(ctx, annotated)
+		if p.resting {
+			p.objects.Stop()
+		}
+		return pause, err
 	})
 }
 
@@ -114,16 +136,18 @@ func (p *pairs) pass(ctx context.Context, annotated []string) (time.Duration, er
 		names.Insert(r.Claim)
 	}
 	if len(names) == 0 && p.epoch.ID == "" { // only a restore leaves copies without a record
-		err := p.report(ctx, nil)
+		err := errors.Join(p.Standbys.SetVerdicts(ctx, nil), p.report(ctx, nil))
 		p.resting = err == nil
 		return 0, err
 	}
-	seen, err := p.observe(ctx, sets.List(names), records)
+	seen, err := p.observe(ctx, sets.List(names), records, failover.DeadNode{})
 	if err != nil {
 		return 0, err
 	}
 	pause := pairsInterval
-	failed := []error{seen.unread, p.retireStrays(ctx, seen, records)}
+	// The verdicts come first, because an action can wait long for a machine.
+	failed := []error{seen.unread, p.storeVerdicts(ctx, seen, names)}
+	failed = append(failed, p.retireStrays(ctx, seen, records))
 	for _, c := range seen.claims {
 		acted, err := p.maintain(ctx, c)
 		if err != nil {
@@ -158,7 +182,7 @@ func (p *pairs) retireStrays(ctx context.Context, seen observation, records []st
 				reason = volumedir.StandbyEnded
 			}
 			found.Standby = m.Name
-			failed = append(failed, p.retire(ctx, found.Pair, reason))
+			failed = append(failed, p.retire(ctx, seen.machines, found.Pair, reason))
 		}
 	}
 	return errors.Join(failed...)

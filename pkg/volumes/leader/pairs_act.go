@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -30,11 +28,11 @@ func (p *pairs) maintain(ctx context.Context, c *pairedClaim) (acted bool, _ err
 		p.claims[c.Claim] = &claimMemory{since: time.Now()}
 	}
 	var failed []error
-	var problem error
+	problem := c.Judge(c.verdict.Since)
 	paired := false
-	for _, r := range c.records {
+	for _, r := range c.Records {
 		action := c.Decide(r, p.unwellFor(ctx, c, r))
-		if action == standby.Promote && !c.mayRetry() {
+		if action == standby.Promote && c.triedFailover() && !c.mayRetry() {
 			action = standby.Wait
 		}
 		if err := p.act(ctx, c, r, action); !errors.Is(err, standby.ErrChanged) {
@@ -44,15 +42,23 @@ func (p *pairs) maintain(ctx context.Context, c *pairedClaim) (acted bool, _ err
 		awaitsPromotion := r.State == standby.Promoted && r.Primary == c.Node
 		if r.State.Live() || awaitsPromotion {
 			paired = true
-			problem = c.Judge(r)
 		}
 	}
 	if c.Mode != "" && !paired && !c.Busy && !c.pending {
-		problem = p.provide(ctx, c)
-		acted = acted || problem == nil
+		if missing := p.provide(ctx, c); missing != nil {
+			problem = missing
+		} else {
+			acted = true
+		}
 	}
 	p.note(ctx, c, problem)
+	p.noteDiverged(ctx, c)
 	return acted, errors.Join(failed...)
+}
+
+// triedFailover reports whether the last transfer of a claim was a failover.
+func (c *pairedClaim) triedFailover() bool {
+	return c.transfer.Transfer != nil && c.transfer.Transfer.Failover
 }
 
 // mayRetry reports whether the last transfer of a claim allows another one that no user asks for.
@@ -87,19 +93,21 @@ func (p *pairs) act(ctx context.Context, c *pairedClaim, r standby.Record, actio
 			p.claims[c.Claim].avoids = r.Standby
 		}
 		return p.Standbys.Set(ctx, r, standby.Ended, p.epoch.ID)
+	case standby.Replace:
+		return p.begin(ctx, c, c.Replacement(r.Pair))
 	case standby.Retire:
 		reason := volumedir.StandbyEnded
 		if c.MayBeLastCopy(r.Pair) {
 			reason = volumedir.NodeLost // it does not expire
 		}
-		if err := p.retire(ctx, r.Pair, reason); err != nil {
+		if err := p.retire(ctx, c.Machines, r.Pair, reason); err != nil {
 			return err
 		}
 		return p.Standbys.Delete(ctx, r.ID)
 	case standby.Forget:
 		return p.Standbys.Delete(ctx, r.ID)
 	case standby.KeepCopy:
-		return p.retire(ctx, r.Pair, volumedir.NodeLost)
+		return p.retire(ctx, c.Machines, r.Pair, volumedir.NodeLost)
 	case standby.Promote:
 		return p.submitPromotion(ctx, c, r)
 	case standby.SetAside:
@@ -108,9 +116,13 @@ func (p *pairs) act(ctx context.Context, c *pairedClaim, r standby.Record, actio
 	return nil
 }
 
-func (p *pairs) retire(ctx context.Context, pair standby.Pair, reason volumedir.Reason) error {
-	j := job.Job{Kind: job.RetireStandby, Standby: standby.Assignment{Pair: pair}, Origin: volumedir.Origin{Reason: reason}}
-	_, err := p.Jobs.Run(ctx, pair.Standby, j, nil)
+func (p *pairs) retire(ctx context.Context, machines map[string]standby.Machine, pair standby.Pair, reason volumedir.Reason) error {
+	origin, err := p.retiredAs(ctx, machines, pair, reason)
+	if err != nil {
+		return err
+	}
+	j := job.Job{Kind: job.RetireStandby, Standby: standby.Assignment{Pair: pair}, Origin: origin}
+	_, err = p.Jobs.Run(ctx, pair.Standby, j, nil)
 	return err
 }
 
@@ -124,79 +136,4 @@ func (p *pairs) setAside(ctx context.Context, r standby.Record) error {
 		return err
 	}
 	return p.Standbys.Set(ctx, r, standby.Ended, p.epoch.ID)
-}
-
-// provide converts the volume of a claim or begins its pair, or returns the problem that prevents this.
-func (p *pairs) provide(ctx context.Context, c *pairedClaim) error {
-	c.Unconverted = p.failedConversion(c)
-	if _, err := c.Place(""); err == nil {
-		p.measure(ctx, c)
-	}
-	server, err := c.Place(p.claims[c.Claim].avoids)
-	if err != nil {
-		server, err = c.Place("")
-	}
-	if err == nil {
-		err = p.begin(ctx, c, server)
-	}
-	if err != nil {
-		return c.Missing(err)
-	}
-	return nil
-}
-
-// failedConversion returns the value of View.Unconverted. One that has stopped the pods waits for a new
-// annotation or a new leader.
-func (p *pairs) failedConversion(c *pairedClaim) string {
-	op := c.transfer
-	if op.Kind != operation.Convert || op.Finished.Before(p.claims[c.Claim].since) {
-		return ""
-	}
-	if op.Transfer.Failed == operation.StepInspect && c.mayRetry() {
-		return ""
-	}
-	return op.Error
-}
-
-// measure sets the size of the volume, as far as its node finds it out in a few seconds.
-func (p *pairs) measure(ctx context.Context, c *pairedClaim) {
-	known := p.claims[c.Claim]
-	if time.Since(known.measured) > sizeAge && c.Machines[c.Node].Responds() {
-		r, _ := p.Jobs.Run(ctx, c.Node, job.Job{Kind: job.Date, IDs: []string{c.Directory}}, nil) // the standby also checks its room
-		known.bytes = r.Trees[c.Directory].Bytes
-		known.measured = time.Now()
-	}
-	c.Bytes = known.bytes
-}
-
-// begin prepares the standby before the record exists. So a standby that lacks a pair has lost it, and no
-// pair is ever opened again.
-func (p *pairs) begin(ctx context.Context, c *pairedClaim, server string) error {
-	subvolume := c.Machines[c.Node].Volumes[c.Directory]
-	if subvolume == "" {
-		return p.submitConversion(ctx, c)
-	}
-	pair := standby.Pair{ID: volumedir.NewID(), Claim: c.Claim, Directory: c.Directory, Subvolume: job.Reason(subvolume), Primary: c.Node, Standby: server}
-	j := job.Job{Kind: job.CreateStandby, Standby: standby.Assignment{Pair: pair}, Origin: volumedir.Origin{Shape: c.volume.Shape()}}
-	if _, err := p.Jobs.Run(ctx, server, j, nil); err != nil {
-		return fmt.Errorf("prepare server %s: %w", server, err)
-	}
-	if err := p.Standbys.Create(ctx, pair, p.epoch.ID); err != nil {
-		return err
-	}
-	chosen := c.Machines[server]
-	chosen.Room -= c.Bytes // for the other claims of this pass
-	c.Machines[server] = chosen
-	log.G(ctx).WithField("name", c.Claim).WithField("node", server).Info("chose standby of volume")
-	p.event(ctx, c.Claim, false, "StandbyChosen", "server "+server+" gets a standby copy of the volume on node "+c.Node)
-	return nil
-}
-
-func (p *pairs) submitConversion(ctx context.Context, c *pairedClaim) error {
-	t, err := p.TransferOf(ctx, c.volume)
-	if err != nil {
-		return err
-	}
-	t.Target = t.Source
-	return p.Operations.SubmitAfter(ctx, operation.NewTransfer(operation.Convert, t), c.transfer)
 }

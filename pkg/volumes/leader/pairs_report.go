@@ -9,8 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
 // failoverNotice is for how long a failover is a problem, so that its alert is sent.
@@ -34,6 +37,25 @@ func (p *pairs) note(ctx context.Context, c *pairedClaim, err error) {
 		reason = "StandbyLagging"
 	}
 	p.event(ctx, c.Claim, true, reason, strings.TrimSuffix(problem.Cause+"; "+problem.Remedy, "; "))
+}
+
+// storeVerdicts judges the claims with these names, for kelp volume list and the doctor.
+func (p *pairs) storeVerdicts(ctx context.Context, seen observation, names sets.Set[string]) error {
+	verdicts := map[string]standby.Verdict{}
+	for name, last := range seen.verdicts {
+		if names.Has(name) {
+			last.Reason = "could not check: the leader has failed to read the claim"
+			verdicts[name] = last
+		}
+	}
+	for _, c := range seen.claims {
+		c.conclude()
+		verdicts[c.Claim] = c.verdict
+		if c.Mode == "" {
+			delete(verdicts, c.Claim)
+		}
+	}
+	return p.Standbys.SetVerdicts(ctx, verdicts)
 }
 
 // report passes the problems to the status, and through the cluster state to kelp volume list.

@@ -51,21 +51,18 @@ func (p *pairs) promoteAll(ctx context.Context, dead failover.DeadNode, records 
 	names := sets.New[string]()
 	for _, r := range records {
 		begun = begun || r.State == standby.Promoted
-		if r.State.Live() {
-			names.Insert(r.Claim)
-		}
+		names.Insert(r.Claim) // the pods of promoted ones need their room, too
 	}
-	if len(names) == 0 {
+	if !slices.ContainsFunc(records, func(r standby.Record) bool { return r.State.Live() }) {
 		return begun, nil
 	}
-	seen, err := p.observe(ctx, sets.List(names), records, dead.Name)
+	seen, err := p.observe(ctx, sets.List(names), records, dead)
 	if err != nil {
 		return begun, err
 	}
 	failed := []error{seen.unread}
 	for _, c := range seen.claims {
-		i := slices.IndexFunc(c.records, func(r standby.Record) bool { return r.State.Live() })
-		promoted, err := p.promote(ctx, c, c.records[i], dead)
+		promoted, err := p.promote(ctx, c, c.Serving(), dead)
 		begun = begun || promoted
 		if err != nil {
 			failed = append(failed, fmt.Errorf("promote standby copy of %s: %w", c.Claim, err))
@@ -75,10 +72,10 @@ func (p *pairs) promoteAll(ctx context.Context, dead failover.DeadNode, records 
 }
 
 func (p *pairs) promote(ctx context.Context, c *pairedClaim, r standby.Record, dead failover.DeadNode) (bool, error) {
-	if c.Mode != standby.Auto || c.Node != dead.Name {
+	if c.Mode != standby.Auto || c.Node != dead.Name || !r.State.Live() {
 		return false, nil
 	}
-	switch err := c.CheckPromotion(r, dead.Heartbeat); {
+	switch err := c.CheckFailover(); {
 	case errors.Is(err, standby.ErrNotNow):
 		return false, err
 	case err != nil:
@@ -88,11 +85,29 @@ func (p *pairs) promote(ctx context.Context, c *pairedClaim, r standby.Record, d
 	if err := dead.Confirm(ctx); err != nil {
 		return false, err
 	}
+	if free, err := p.endTransfer(ctx, c, r); !free {
+		return false, err
+	}
 	if err := p.Standbys.Set(ctx, r, standby.Promoted, p.epoch.ID); err != nil {
 		return false, err
 	}
 	log.G(ctx).WithField("name", c.Claim).WithField("node", r.Standby).Warn("promoting standby copy of dead node")
 	return true, p.submitPromotion(ctx, c, r)
+}
+
+// endTransfer ends the transfer of a claim without the primary of a pair, and reports whether none is left.
+// One that stays is already giving the volume to another node.
+func (p *pairs) endTransfer(ctx context.Context, c *pairedClaim, r standby.Record) (free bool, _ error) {
+	op, err := p.GiveWay(ctx, c.Claim, r.Primary)
+	if err != nil {
+		return false, err
+	}
+	wasSeenEnded := op.ID == c.transfer.ID && !c.transfer.Active()
+	if op.Transfer != nil && !op.Active() && op.Error == "" && !wasSeenEnded {
+		return false, standby.ErrChanged // it has succeeded, so the view of the claim is outdated
+	}
+	c.transfer = op
+	return !op.Active(), nil
 }
 
 func (p *pairs) explainRefusal(ctx context.Context, c *pairedClaim, reason error) {
@@ -107,6 +122,9 @@ func (p *pairs) explainRefusal(ctx context.Context, c *pairedClaim, reason error
 // submitPromotion submits the undelete of a promoted copy. The standby waits for the end of the lease in its
 // first step, and only then are the old pods deleted.
 func (p *pairs) submitPromotion(ctx context.Context, c *pairedClaim, r standby.Record) error {
+	if free, err := p.endTransfer(ctx, c, r); !free {
+		return err
+	}
 	t, err := p.TransferOf(ctx, c.volume)
 	if err != nil {
 		return err

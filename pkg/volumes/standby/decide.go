@@ -1,13 +1,6 @@
 package standby
 
-import (
-	"errors"
-	"fmt"
-	"time"
-)
-
-// ReplaceAfter is how long a standby may be unwell before another server takes its place.
-const ReplaceAfter = 10 * time.Minute
+import "time"
 
 // Action is what the leader does next for a pair.
 type Action int
@@ -23,6 +16,7 @@ const (
 	Promote         // submit the undelete of the copy
 	KeepCopy        // move the copy to the trash, until a person deletes it
 	SetAside        // move the data of the former primary to its trash, and end the record
+	Replace         // begin a second pair, with the server that Replacement returns
 )
 
 // Decide returns the next action for a pair of the claim. Unwell is for how long IsUnwell has been true.
@@ -31,7 +25,7 @@ func (v View) Decide(r Record, unwell time.Duration) Action {
 	case r.State.Live() && v.mustFree(r):
 		return SetFree
 	case v.Busy:
-		return Wait
+		return v.decideBusy(r)
 	case r.State.Live():
 		return v.decideLive(r, unwell)
 	case r.State == Promoted:
@@ -60,6 +54,20 @@ func (v View) mustFree(r Record) bool {
 	return node.Alive && v.Now.Sub(v.current(r.Pair)) > MaxLag // its pods run without kelp
 }
 
+// decideBusy keeps the failover working during a transfer. All else waits for the end of that.
+func (v View) decideBusy(r Record) Action {
+	if !v.holds(r.Pair) || v.Swapped || v.Rescuing {
+		return Wait
+	}
+	switch {
+	case r.State.Live() && v.Machines[r.Primary].Volumes[r.Directory] == r.Subvolume:
+		return v.decideAssignment(r)
+	case r.State == Promoted && v.decidePromoted(r) == Promote:
+		return Promote
+	}
+	return Wait
+}
+
 func (v View) decideLive(r Record, unwell time.Duration) Action {
 	if v.Mode == "" || !v.holds(r.Pair) {
 		return End
@@ -75,11 +83,13 @@ func (v View) decideLive(r Record, unwell time.Duration) Action {
 	if subvolume != r.Subvolume || server.Left || !server.Server || refuses {
 		return End
 	}
-	if server.Lost || unwell >= ReplaceAfter {
-		if _, err := v.Place(r.Standby); err == nil {
-			return End
-		}
+	if action := v.decideAssignment(r); action != Wait {
+		return action
 	}
+	return v.decideReplacement(r, unwell)
+}
+
+func (v View) decideAssignment(r Record) Action {
 	sent, assigned := v.sourceOf(r.Pair)
 	wasFreed := sent.Armed && r.State == Free
 	if !assigned || wasFreed || sent.Auto != v.Assignment(r.Pair).Auto {
@@ -94,7 +104,7 @@ func (v View) decidePromoted(r Record) Action {
 	switch {
 	case v.holds(r.Pair) && former.Responds():
 		return End // the promotion has failed, and the primary has all writes
-	case v.holds(r.Pair) && v.Machines[r.Standby].Responds():
+	case r.ID == v.Serving().ID && v.Machines[r.Standby].Responds():
 		return Promote
 	case v.holds(r.Pair):
 		return Wait
@@ -106,38 +116,4 @@ func (v View) decidePromoted(r Record) Action {
 		return Forget
 	}
 	return Wait
-}
-
-// IsUnwell reports whether another standby would serve a pair better.
-func (v View) IsUnwell(p Pair) bool {
-	sent, _ := v.sourceOf(p)
-	return !v.Machines[p.Standby].Responds() || v.Unfit[p.Standby] || sent.OfStandby
-}
-
-// ErrNotNow is wrapped by the errors of CheckPromotion that may end within seconds.
-var ErrNotNow = errors.New("kelp tries again")
-
-// CheckPromotion returns why the copy of a dead node needs a person. Heartbeat is the last one of that node.
-func (v View) CheckPromotion(r Record, heartbeat time.Time) error {
-	received, exists := v.ReplicaOf(r.Pair)
-	// The standby has restarted since. Had the primary gone on without it, the record would be free.
-	wasIdleToTheEnd := received.Idle && received.Heard.IsZero()
-	lag := later(heartbeat, received.Heard).Sub(received.Current)
-	switch {
-	case v.Mode != Auto || !v.holds(r.Pair):
-		return errors.New("the claim does not ask for it")
-	case r.State != Armed || r.Epoch != v.Epoch:
-		return errors.New("the node was shut down, or its pods would not stop by themselves")
-	case v.Busy:
-		return fmt.Errorf("the volume is being restored or moved; %w", ErrNotNow)
-	case !v.Machines[r.Standby].Responds():
-		return fmt.Errorf("server %s does not respond; %w", r.Standby, ErrNotNow)
-	case !exists || received.Current.IsZero():
-		return fmt.Errorf("server %s has no copy", r.Standby)
-	case v.Replaced.After(r.Created) && v.Replaced.After(received.Current):
-		return errors.New("the copy is older than the last restore of the volume")
-	case lag > MaxLag && !wasIdleToTheEnd:
-		return fmt.Errorf("the copy was more than %s behind", MaxLag)
-	}
-	return v.checkAuto(r.Pair)
 }

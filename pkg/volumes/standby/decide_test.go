@@ -13,15 +13,18 @@ import (
 // scene is an armed pair from a to b, in a cluster with the third server c.
 type scene struct {
 	View
-	record Record
-	unwell time.Duration
+	record  Record
+	unwell  time.Duration
+	misfits map[string]Misfit
 }
 
 func newScene() *scene {
 	now := time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)
 	pair := Pair{ID: "pair", Claim: "shop/data", Directory: "dir", Subvolume: "uuid", Primary: "a", Standby: "b"}
 	s := &scene{record: Record{Pair: pair, Stamp: Stamp{State: Armed}, Created: now.Add(-time.Hour)}}
-	s.View = View{Now: now, Claim: pair.Claim, Mode: Auto, Node: "a", Directory: "dir", Unfit: map[string]bool{}, Machines: map[string]Machine{}}
+	s.View = View{Now: now, Claim: pair.Claim, Mode: Auto, Node: "a", Directory: "dir", Records: []Record{s.record}, Machines: map[string]Machine{}}
+	s.misfits = map[string]Misfit{}
+	s.Misfit = func(server string) Misfit { return s.misfits[server] }
 	for _, name := range []string{"a", "b", "c"} {
 		survey := Survey{Now: now, Room: 100, Volumes: map[string]string{}, Sources: map[string]Source{}, Replicas: map[string]Replica{}}
 		s.Machines[name] = Machine{Name: name, Server: true, Alive: true, Survey: survey}
@@ -39,6 +42,7 @@ func sceneWith(changes []change) *scene {
 	for _, apply := range changes {
 		apply(s)
 	}
+	s.Records[0] = s.record
 	return s
 }
 
@@ -70,7 +74,14 @@ func forLong(s *scene)     { s.unwell = ReplaceAfter }
 func withoutCopy(s *scene) { delete(s.Machines["b"].Replicas, "pair") }
 func onStandby(s *scene)   { s.Node = "b" }
 func restored(s *scene)    { s.Epoch = "next" }
-func cordoned(s *scene)    { s.Unfit["b"] = true }
+func cordoned(s *scene)    { s.misfits["b"] = Misfit{Cause: "unschedulable", Forbidden: true} }
+func disarmed(s *scene)    { s.Machines["a"].Sources["pair"] = Source{} }
+func busy(s *scene)        { s.Busy = true }
+func swapped(s *scene)     { s.Swapped = true }
+
+func crowded(name string) change {
+	return func(s *scene) { s.misfits[name] = Misfit{Cause: "Insufficient memory"} }
+}
 
 func TestPairEndsOnlyIfItsCopyIsNotNeeded(t *testing.T) {
 	t.Parallel()
@@ -88,9 +99,13 @@ func TestPairEndsOnlyIfItsCopyIsNotNeeded(t *testing.T) {
 		"the standby is an agent now":          {End, []change{demoted}},
 		"the same, and the primary is down":    {Wait, []change{demoted, down("a")}},
 		"the standby has lost its disk":        {End, []change{withoutCopy}},
-		"the standby reboots":                  {Wait, []change{down("b")}},
-		"the standby is dead":                  {End, []change{down("b"), forLong}},
-		"the same without another server":      {Wait, []change{down("b"), down("c"), forLong}},
+		"the standby reboots":                  {Wait, []change{down("b"), disarmed}},
+		"the standby is dead":                  {Replace, []change{down("b"), disarmed, forLong}},
+		"the same without another server":      {Wait, []change{down("b"), down("c"), disarmed, forLong}},
+		"the pods fit on no server":            {Wait, []change{crowded("b"), crowded("c"), disarmed, forLong}},
+		"a server dies during a move":          {Assign, []change{busy, down("c")}},
+		"a move meets a promotion":             {Promote, []change{busy, inState(Promoted), down("a")}},
+		"that move is past its swap":           {Wait, []change{busy, swapped, inState(Promoted), down("a")}},
 		"the standby is cordoned":              {Assign, []change{cordoned}},
 		"the cluster was restored":             {SetFree, []change{restored}},
 		"the leader has freed it":              {Assign, []change{inState(Free)}},
@@ -125,11 +140,12 @@ func TestOnlyCurrentCopyOfArmedPairIsPromoted(t *testing.T) {
 		{"has no copy", []change{withoutCopy}},
 		{"cannot run on b", []change{cordoned}},
 		{"fewer than three", []change{func(s *scene) { delete(s.Machines, "c") }}},
-		{"several claims", []change{func(s *scene) { s.SharedPod = "db" }}},
+		{"several claims", []change{func(s *scene) { s.Shared.User = "pod db" }}},
 		{"last restore", []change{func(s *scene) { s.Replaced = s.Now.Add(time.Second) }}},
 	} {
 		s := sceneWith(append(c.changes, down("a")))
-		if err := s.CheckPromotion(s.record, s.Now); !strings.Contains(fmt.Sprint(err), c.want) {
+		s.Died = s.Now
+		if err := s.CheckFailover(); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("case %d: got %v, want %q", i, err, c.want)
 		}
 	}
@@ -138,12 +154,12 @@ func TestOnlyCurrentCopyOfArmedPairIsPromoted(t *testing.T) {
 func TestLagOfMinutesIsProblemWithItsCause(t *testing.T) {
 	t.Parallel()
 	s := newScene()
-	if err := s.Judge(s.record); err != nil {
+	if err := s.Judge(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	hourOld(false, true)(s)
 	s.Machines["a"].Sources["pair"] = Source{Problem: "disk\nfull"}
-	p, _ := errors.AsType[health.Problem](s.Judge(s.record))
+	p, _ := errors.AsType[health.Problem](s.Judge(time.Time{}))
 	if p.Code != health.StandbyLagging || !strings.HasSuffix(p.Cause, ": disk full") {
 		t.Errorf("the problem is %#v", p)
 	}
@@ -153,9 +169,9 @@ func TestCopyThatIsBeingPromotedDoesNotLag(t *testing.T) {
 	t.Parallel()
 	s := newScene()
 	hourOld(false, true)(s)
-	s.record.State = Promoted
+	s.Records[0].State = Promoted
 	s.Busy = true
-	if err := s.Judge(s.record); err != nil {
+	if err := s.Judge(time.Time{}); err != nil {
 		t.Error(err)
 	}
 }
@@ -164,8 +180,8 @@ func TestMoveToStandbyIsNoProblem(t *testing.T) {
 	t.Parallel()
 	s := newScene()
 	s.Node = s.record.Standby
-	s.Unfit = map[string]bool{s.Node: true}
-	if err := s.Judge(s.record); err != nil {
+	cordoned(s)
+	if err := s.Judge(time.Time{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 const setUpAdvice = `install btrfs-progs, and put the storage directory on btrfs: see "Standby copies" in the manual`
 
 // Place returns the server for a new copy of the claim, or why there is none. It takes the one to avoid
-// in no case.
+// in no case, and one on which the pods would not fit only if they fit on none.
 func (v View) Place(avoid string) (string, error) {
 	if err := v.checkVolume(); err != nil {
 		return "", err
@@ -35,6 +35,10 @@ func (v View) Place(avoid string) (string, error) {
 	}
 	if len(suited) == 0 {
 		return "", hint.New(cmp.Or(strings.Join(reasons, "; "), "there is no server besides its node "+v.Node), remedy)
+	}
+	fitting := slices.DeleteFunc(slices.Clone(suited), func(m Machine) bool { return !v.misfit(m.Name).Fits() })
+	if len(fitting) > 0 {
+		suited = fitting
 	}
 	return slices.MaxFunc(suited, func(a, b Machine) int { return cmp.Compare(a.Room, b.Room) }).Name, nil
 }
@@ -65,8 +69,8 @@ func (v View) checkClaim() error {
 	switch {
 	case v.Mode == Invalid:
 		return hint.New("the annotation "+Annotation+" is neither manual nor auto", "correct it, or remove it")
-	case v.SharedPod != "":
-		return hint.New("pod "+v.SharedPod+" has several claims, whose copies would be from different moments", "give the pod one claim, with a subPath for each directory")
+	case v.Shared.User != "":
+		return hint.New(v.Shared.User+" has several claims, whose copies would be from different moments", "give the pod one claim, with a subPath for each directory")
 	}
 	return nil
 }
@@ -90,26 +94,20 @@ func (v View) checkServer(m Machine) error {
 	if m.Room <= v.Bytes {
 		return hint.New(m.Name+" has no room for it", "free some space there: kelp volume list --deleted shows the trash")
 	}
-	return v.checkFit(m.Name)
-}
-
-func (v View) checkFit(server string) error {
-	if v.Unfit[server] {
-		return hint.New("its pods cannot run on "+server, "check that the server is ready and not cordoned, and the pods' node selectors and tolerations")
+	if v.misfit(m.Name).Forbidden {
+		return v.checkFit(m.Name)
 	}
 	return nil
 }
 
-// checkAuto returns why a pair works only as with Manual.
-func (v View) checkAuto(p Pair) error {
-	switch {
-	case len(v.servers()) < 3:
-		return hint.New("the cluster has fewer than three servers", "join more servers, or set "+Annotation+" to manual")
-	case v.FailoverDisabled:
-		return hint.New("failover.disable is set", "remove that setting, or set "+Annotation+" to manual")
+func (v View) checkFit(server string) error {
+	found := v.misfit(server)
+	if found.Fits() {
+		return nil
 	}
-	if err := v.checkClaim(); err != nil {
-		return err
+	remedy := "make room on that server, change what the pods require, or set " + Annotation + " to manual"
+	if found.Forbidden {
+		remedy = "check that the server is ready and not cordoned, and the pods' node selectors and tolerations"
 	}
-	return v.checkFit(p.Standby)
+	return hint.New("its pods cannot run on "+server+": "+found.Cause, remedy)
 }

@@ -9,34 +9,39 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// lagLimit is the lag that is a problem.
-const lagLimit = 2 * time.Minute
+const (
+	// lagLimit is the lag that is a problem.
+	lagLimit = 2 * time.Minute
+	// WarnAfter is how long a claim may be without the failover that it asks for, as during a reboot.
+	WarnAfter = 2 * time.Minute
+)
 
 // Missing returns the problem of a claim for which Place has failed.
 func (v View) Missing(reason error) error {
 	return v.problem(health.StandbyMissing, "claim "+v.Claim+" has no standby copy", reason)
 }
 
-// Judge returns the problem of a live pair, or nil.
-func (v View) Judge(r Record) error {
-	if r.State == Promoted && v.Busy {
-		return nil // the copy is becoming the volume
-	}
-	if !v.holds(r.Pair) {
-		return nil // the volume has moved, and the pair is about to end
-	}
-	current := v.current(r.Pair)
-	if v.Now.Sub(later(current, r.Created)) > lagLimit {
+// Judge returns the problem of the claim, or nil. Since is that of its Verdict.
+func (v View) Judge(since time.Time) error {
+	r := v.Serving()
+	isBecomingVolume := r.State == Promoted && v.Busy
+	hasCopy := r.ID != "" && !isBecomingVolume
+	if hasCopy && v.Now.Sub(later(v.current(r.Pair), r.Created)) > lagLimit {
 		return v.problem(health.StandbyLagging, fmt.Sprintf("the standby copy of %s on %s is minutes behind", v.Claim, r.Standby), v.whyLagging(r))
 	}
-	reason := v.checkClaim()
-	if v.Mode == Auto && v.Machines[r.Standby].Responds() { // one that is down gets the time of a reboot
-		reason = v.checkAuto(r.Pair)
+	var reason error
+	switch {
+	case !since.IsZero() && v.Now.Sub(since) >= WarnAfter:
+		reason = v.CheckFailover()
+	case hasCopy && v.Mode == Auto:
+		reason = v.checkSetup()
+	case hasCopy:
+		reason = v.checkClaim()
 	}
-	if reason != nil && !v.Busy { // a transfer replaces the pods
-		return v.problem(health.StandbyMissing, "claim "+v.Claim+" does not fail over by itself", reason)
+	if reason == nil {
+		return nil
 	}
-	return nil
+	return v.problem(health.StandbyMissing, "claim "+v.Claim+" does not fail over by itself", reason)
 }
 
 func (v View) whyLagging(r Record) error {
@@ -58,6 +63,8 @@ func (v View) whyLagging(r Record) error {
 }
 
 func (v View) problem(code health.Code, text string, reason error) error {
-	cause := printable.Line(printable.Shorten(reason.Error(), 1000))
-	return health.Problem{Code: code, Object: v.Claim, Cause: text + ": " + cause, Remedy: hint.Of(reason)}
+	return health.Problem{Code: code, Object: v.Claim, Cause: text + ": " + describe(reason), Remedy: hint.Of(reason)}
 }
+
+// describe returns a reason as one line. It can contain the words of a node.
+func describe(reason error) string { return printable.Line(printable.Shorten(reason.Error(), 1000)) }

@@ -31,6 +31,11 @@ func (s Store) List(ctx context.Context) ([]Record, error) {
 	return slices.SortedFunc(maps.Values(all), func(a, b Record) int { return a.Created.Compare(b.Created) }), err
 }
 
+// Watch calls changed after each change of a record, until ctx is done.
+func (s Store) Watch(ctx context.Context, changed func()) error {
+	return state.Mirror(ctx, s.Documents, recordsDir, func(map[string]Record) { changed() }, func(string, *Record) { changed() })
+}
+
 // Create stores the record of a new pair, which is free.
 func (s Store) Create(ctx context.Context, p Pair, epoch string) error {
 	r := Record{Pair: p, Stamp: Stamp{State: Free, Version: volumedir.NewID()}, Epoch: epoch, Created: time.Now()}

@@ -15,6 +15,8 @@ type Machine struct {
 	Lost bool
 	// Alive is set if its kernel answers. Its pods can run without kelp.
 	Alive bool
+	// Answered is set if its kelp runs, but could not send a survey.
+	Answered bool
 	// Survey is empty unless Err is nil.
 	Survey
 	Err error
@@ -22,6 +24,23 @@ type Machine struct {
 
 // Responds reports whether the machine has sent its survey.
 func (m Machine) Responds() bool { return m.Err == nil && !m.Now.IsZero() }
+
+// Misfit is why the pods of a claim cannot run on a server. It is zero if they can.
+type Misfit struct {
+	Cause string `json:"cause,omitempty"`
+	// Forbidden is set if the state, labels or taints of the server keep the pods away. Then it gets no
+	// copy. Otherwise a copy there is still better than none.
+	Forbidden bool `json:"forbidden,omitempty"`
+}
+
+// Fits reports whether the pods can run there.
+func (m Misfit) Fits() bool { return m.Cause == "" }
+
+// Shared names a pod or workload of a claim, such as "pod db-0", and its other claim on the same node.
+type Shared struct {
+	User  string `json:"user"`
+	Claim string `json:"claim"`
+}
 
 // View is a claim, and all that decides about its standby.
 type View struct {
@@ -36,19 +55,38 @@ type View struct {
 	Bytes int64
 	// Busy is set during a restore, move or other transfer of the claim.
 	Busy bool
-	// Replaced is when the last transfer has stopped the pods.
+	// Swapped is set if that transfer is past its swap, and Rescuing if it replaces a lost node's volume.
+	Swapped  bool
+	Rescuing bool
+	// Replaced is when the last finished transfer has stopped the pods.
 	Replaced time.Time
 	// Unconverted is why a conversion has failed that must not be repeated yet, or "".
 	Unconverted string
 
-	// SharedPod is a pod that has another claim on the same node, or "".
-	SharedPod string
-	// Unfit has the servers on which a pod of the claim cannot run, or any pod.
-	Unfit map[string]bool
+	// Records are those of the claim's pairs, the oldest first.
+	Records []Record
+	// Shared is zero unless a pod needs another claim on the same node.
+	Shared Shared
+	// Misfit asks the scheduler's filters about a server. If it is nil, the pods fit everywhere.
+	Misfit func(server string) Misfit
+
 	// Machines has all servers, the node of the volume and the machines of its pairs.
 	Machines map[string]Machine
 	// FailoverDisabled is the setting failover.disable.
 	FailoverDisabled bool
+	// Voters are those of the embedded etcd, if the cluster has it.
+	Voters []Voter
+	// Undetected is why the servers would not act on the death of the node although they run, or nil.
+	Undetected error
+	// Died is the last heartbeat of the node if the servers have found it dead, and otherwise zero.
+	Died time.Time
+}
+
+func (v View) misfit(server string) Misfit {
+	if v.Misfit == nil {
+		return Misfit{}
+	}
+	return v.Misfit(server)
 }
 
 // holds reports whether the claim's volume is that of a pair.
@@ -78,7 +116,7 @@ func (v View) servers() (list []Machine) {
 
 // Assignment returns what the primary of a pair must be told.
 func (v View) Assignment(p Pair) Assignment {
-	return Assignment{Pair: p, Auto: v.Mode == Auto && v.checkAuto(p) == nil}
+	return Assignment{Pair: p, Auto: p.ID == v.Serving().ID && v.checkMayArm(p) == nil}
 }
 
 // current returns when the copy of a pair last had all writes, or zero.

@@ -1,0 +1,126 @@
+package leader
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+)
+
+// restartTime is for how long a pod without a template is expected back with the same needs.
+const restartTime = 10 * time.Minute
+
+// findUsers sets what the pods of a claim share. Without any, the last ones count while their other claim
+// exists.
+func (c *pairedClaim) findUsers(objects *scheduling.Cluster) {
+	own := c.volume.Claim
+	if own == nil {
+		return
+	}
+	users := objects.UsersOf(c.Claim)
+	c.used = len(users) > 0
+	last := c.verdict.Pods.Shared
+	if !c.used && objects.Claims[own.Namespace+"/"+last.Claim] != nil {
+		c.Shared = last
+	}
+	for _, u := range users {
+		for _, name := range scheduling.ClaimsOf(&u.Pod.Spec) {
+			if name != own.Name && tiesToNode(objects.Claims[own.Namespace+"/"+name], own) {
+				c.Shared = standby.Shared{User: u.Name, Claim: name}
+			}
+		}
+	}
+}
+
+// tiesToNode reports whether another claim of a pod, which is nil until it exists, keeps it on one node.
+func tiesToNode(other, own *corev1.PersistentVolumeClaim) bool {
+	if other == nil {
+		return true
+	}
+	forManyNodes := slices.Contains(other.Spec.AccessModes, corev1.ReadWriteMany) || slices.Contains(other.Spec.AccessModes, corev1.ReadOnlyMany)
+	return !forManyNodes || ptr.Equal(other.Spec.StorageClassName, own.Spec.StorageClassName)
+}
+
+// fitPods sets the Misfit of each claim, and must be the last change of their views. The claims of a node
+// fail over together, so their pods compete for the standbys.
+func (seen observation) fitPods(ctx context.Context, objects *scheduling.Cluster) {
+	losses := map[string]*scheduling.Simulation{} // by node
+	for _, c := range seen.claims {
+		if c.Node != "" && losses[c.Node] == nil {
+			losses[c.Node] = objects.Simulate(ctx, c.Node, seen.movesFrom(c.Node, (*pairedClaim).failsOverWith))
+		}
+	}
+	for _, c := range seen.claims {
+		known := map[string]standby.Misfit{} // by server
+		serving := c.Serving()
+		switch {
+		case serving.ID == "":
+		case !c.used && c.verdict.Pair == serving.ID && c.Now.Sub(c.verdict.Pods.Seen) < restartTime:
+			known[serving.Standby] = c.verdict.Pods.Misfit
+		default:
+			known[serving.Standby] = losses[c.Node].Check(ctx, scheduling.Move{Claim: c.Claim, To: serving.Standby})
+		}
+		// A new standby must leave room for all other pairs, also for those that begin later in this pass.
+		isOther := func(other *pairedClaim, r standby.Record) bool { return other != c && r.ID == other.Latest().ID }
+		c.Misfit = func(server string) standby.Misfit {
+			if _, found := known[server]; !found {
+				loss := objects.Simulate(ctx, c.Node, seen.movesFrom(c.Node, isOther))
+				known[server] = loss.Check(ctx, scheduling.Move{Claim: c.Claim, To: server})
+			}
+			return known[server]
+		}
+	}
+}
+
+// failsOverWith reports whether a pair takes over if its pods fit, or has done so.
+func (c *pairedClaim) failsOverWith(r standby.Record) bool {
+	if r.ID == c.Serving().ID {
+		return c.CheckFailover() == nil
+	}
+	isBeingBound := c.Node == "" && c.Rescuing && c.transfer.Transfer.Entry == r.ID
+	return r.State == standby.Promoted && (c.Node == r.Standby || isBeingBound)
+}
+
+// movesFrom returns the moves of some pairs of a node: first the promoted ones, then the oldest.
+func (seen observation) movesFrom(node string, counts func(*pairedClaim, standby.Record) bool) (moves []scheduling.Move) {
+	var records []standby.Record
+	for _, c := range seen.claims {
+		for _, r := range c.Records {
+			if r.Primary == node && counts(c, r) {
+				records = append(records, r)
+			}
+		}
+	}
+	rank := func(r standby.Record) int64 {
+		if r.State == standby.Promoted {
+			return 0
+		}
+		return r.Created.UnixNano()
+	}
+	slices.SortStableFunc(records, func(a, b standby.Record) int { return cmp.Compare(rank(a), rank(b)) })
+	for _, r := range records {
+		moves = append(moves, scheduling.Move{Claim: r.Claim, To: r.Standby})
+	}
+	return moves
+}
+
+// conclude replaces the stored verdict of a claim by the current one.
+func (c *pairedClaim) conclude() {
+	c.verdict = c.Conclude(c.verdict)
+	if c.pending {
+		c.verdict.Since = time.Time{} // it has no data to protect
+	}
+	if !c.used {
+		return
+	}
+	c.verdict.Pods = standby.LastPods{Seen: c.verdict.Checked, Shared: c.Shared}
+	if serving := c.Serving(); serving.ID != "" {
+		c.verdict.Pods.Misfit = c.Misfit(serving.Standby)
+	}
+}
