@@ -29,7 +29,8 @@ func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 		"node is down":      {1, func(w *world, _ string) { w.setDown("agent", true) }},
 		"volume is missing": {1, func(w *world, dir string) { must(w.t, os.RemoveAll(dir)) }},
 		"disk has gone back": {1, func(w *world, _ string) {
-			must(w.t, os.RemoveAll(w.machines["agent"].Paths.LocalStorage+"/.standby/history"))
+			storage := w.machines["agent"].Paths.LocalStorage
+			must(w.t, os.Rename(storage+"/.standby", storage+"/.gone"))
 		}},
 		"claim is being bound": {1, deleteVolume},
 		"volume is retained":   {1, deleteClaim},
