@@ -24,6 +24,8 @@ type Rescue struct {
 	Err  error // why there is none
 	// Pair has the volume's standby copy, unless it is zero.
 	Pair standby.Record
+	// TakesOver is set if the claim would fail over to that copy now.
+	TakesOver bool
 }
 
 // Rescues returns the volumes by node, without those that are deleted with their pod. For a node that
@@ -36,7 +38,7 @@ func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Se
 	if err != nil {
 		return nil, err
 	}
-	pairs, err := c.Standbys.List(ctx)
+	pairs, err := c.readPairings(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +52,8 @@ func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Se
 		if choice.Taken.Kind != "" {
 			err = nil // It gets at least this copy, whatever a silent node has.
 		}
-		byNode[v.Node()] = append(byNode[v.Node()], Rescue{Volume: v, Copy: choice.Taken, Err: err, Pair: pairOf(pairs, v)})
+		r := Rescue{Volume: v, Copy: choice.Taken, Err: err, Pair: pairOf(pairs.records, v), TakesOver: pairs.statusOf(v).Armed}
+		byNode[v.Node()] = append(byNode[v.Node()], r)
 	}
 	return byNode, nil
 }

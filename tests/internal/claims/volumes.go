@@ -35,7 +35,7 @@ var volumes = []Claim{
 		Name: "TestStandbyFailover",
 		Packages: []string{
 			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
-			"pkg/volumes/leader",
+			"pkg/volumes/leader", "pkg/volumes/internal/scheduling",
 		},
 		Files: []string{"tests/internal/scenario/standby.go", "tests/internal/pgtest"},
 	},
