@@ -19,6 +19,7 @@ var goroutines = map[string]string{
 	"pkg/admin/preflight/fsync.go":          "the function waits for it, but on a disk that hangs: nothing ends a write to that",
 	"pkg/admin/verdict/evidence/collect.go": "the function waits for it, but on a disk that hangs: nothing ends a read from that",
 	"pkg/controlplane/listener/server.go":   "Run waits for it",
+	"pkg/internal/disk/hang.go":             "the function waits for it, but on a disk that hangs: nothing ends a call to that",
 }
 
 func TestNoStrayGoroutines(t *testing.T) {
