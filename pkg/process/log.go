@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/containerd/log"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/process/lastexit"
+	"github.com/kelp-project/kelp/pkg/process/logstream"
 )
 
 // setupLog returns kelp's logger. It configures logrus's standard logger, which klog and libraries
@@ -22,15 +24,30 @@ import (
 func setupLog(cfg config.Log, debug bool, out io.Writer) *logrus.Logger {
 	own, libraries := logrus.New(), logrus.StandardLogger()
 	setLevels(own, cfg.Level, debug)
-	var form logrus.Formatter = textFormat{}
-	if cfg.Format == config.LogJSON {
-		form = &logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano}
-	}
+	form := formatOf(cfg)
 	own.SetFormatter(form)
 	libraries.SetFormatter(withComponent{form})
 	own.SetOutput(out)
 	libraries.SetOutput(out)
 	return own
+}
+
+func formatOf(cfg config.Log) logrus.Formatter {
+	if cfg.Format == config.LogJSON {
+		return &logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano}
+	}
+	return textFormat{}
+}
+
+// standardError returns the output of the log. Its reader can neither end nor block the process.
+func standardError(cfg config.Log) io.Writer {
+	return logstream.New(syscall.Stderr, func(dropped int) []byte {
+		line, _ := formatOf(cfg).Format(&logrus.Entry{ // Both formats can print a number.
+			Time: time.Now(), Level: logrus.WarnLevel, Message: "dropped messages while the log was unavailable",
+			Data: logrus.Fields{"count": dropped},
+		})
+		return line
+	})
 }
 
 // SetLevel changes the level of kelp's logger, which ctx carries, and of the libraries' logger.

@@ -39,7 +39,7 @@ var ErrExit = errors.New("component requested process exit")
 // ErrExit. A second signal exits the process at once.
 func Setup(cfg config.Log, debug bool) (context.Context, context.CancelFunc) {
 	syscall.Umask(umask) // before anything creates a file
-	logger := setupLog(cfg, debug, os.Stderr)
+	logger := setupLog(cfg, debug, standardError(cfg))
 	setupKlog()
 	zaplog.Redirect(writeZap)
 	signalled := &atomic.Bool{}
