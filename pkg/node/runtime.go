@@ -5,9 +5,13 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/hostruntime"
+	"github.com/kelp-project/kelp/pkg/node/limits"
 	"github.com/kelp-project/kelp/pkg/node/links"
+	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -17,7 +21,9 @@ func (n *Node) runtimeComponent(cfg config.Config, usual *links.Links, source co
 		Name: names.Containerd, After: []string{names.Binaries},
 		Ready: n.Containerd.Ready, Revision: n.Containerd.Revision, AbandonStartAfter: supervisor.StartGrace,
 	}
-	run := func(ctx context.Context) error { return n.Containerd.Run(ctx, source) }
+	run := func(ctx context.Context) error {
+		return n.limitsKeeper(cfg).During(ctx, func(ctx context.Context) error { return n.Containerd.Run(ctx, source) })
+	}
 	if cfg.Containerd.External() {
 		run, c.Ready, c.Message = n.HostRuntime.Run, n.HostRuntime.Ready, n.HostRuntime.Message
 	}
@@ -31,4 +37,23 @@ func (n *Node) runtimeComponent(cfg config.Config, usual *links.Links, source co
 		return run(ctx)
 	}
 	return c
+}
+
+// limitsKeeper returns a Keeper that tells the owners of pods through events, once the node is ready.
+func (n *Node) limitsKeeper(cfg config.Config) *limits.Keeper {
+	p := cfg.Paths()
+	announce := func(ctx context.Context, notice limits.Notice) {
+		if err := poll.Forever(ctx, n.Kubelet.Ready); err != nil {
+			return
+		}
+		client, err := kubeclient.New(pki.KubeconfigOf(p, pki.Kubelet))
+		if err != nil {
+			return // The log has the notice, too.
+		}
+		kubeclient.Record(ctx, client, kubeclient.Event{
+			Object: notice.Pod, Warning: true, Reason: notice.Reason, Message: notice.Message,
+			Component: names.Containerd, Node: cfg.Node.Name, Once: true,
+		})
+	}
+	return &limits.Keeper{Bundles: containerd.Bundles(p.ContainerdState), Socket: p.ContainerdSocket, Announce: announce}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// leaveCgroup moves the test application out of the cgroup in which runc looks for its processes. With
-// cgroup v1, systemctl daemon-reexec can do that.
+// leaveCgroup moves the test application out of the cgroup in which runc looks for its processes. kelp does
+// not move it back, because a privileged container can have gone there on purpose.
 const leaveCgroup = `cd /sys/fs/cgroup
-if [ -e cgroup.controllers ]; then cd init.scope; else cd devices; fi
+if [ -e cgroup.controllers ]; then cd init.scope; else mkdir devices/other; cd devices/other; fi
 ` + webProcesses + ` >cgroup.procs`
 
 // A restart of kelp starts no second copy of a container whose cgroup is empty.
@@ -19,8 +19,8 @@ func TestContainerOutsideItsCgroupRunsOnce(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := scenario.OwnServer(t, scenario.SpecNamed("moved"), "")
 	s.MustStartKelp(t)
-	s.MustKubectl(t, "create", "deployment", "web", "--image="+scenario.WebImage)
-	s.AwaitDeployments(t, "default", 1, scenario.Ready)
+	s.MustKubectl(t, "run", "web", "--privileged", "--image="+scenario.WebImage)
+	s.AwaitPodNamed(t, "default", "web", scenario.Ready)
 	const running = "kelp crictl ps --quiet --name '^web$'"
 	container := s.MustShell(t, running)
 	process := s.MustShell(t, webProcesses)
@@ -32,6 +32,6 @@ func TestContainerOutsideItsCgroupRunsOnce(t *testing.T) {
 	}
 	s.AwaitOutput(t, webProcesses, process)
 
-	s.MustKubectl(t, "delete", "deployment", "web")
+	s.MustKubectl(t, "delete", "pod", "web")
 	s.AwaitOutputWithin(t, scenario.Ready, webProcesses+" | wc -l", "0")
 }

@@ -23,6 +23,9 @@ const (
 	shimLoadTimeout = "io.containerd.timeout.shim.load"
 )
 
+// Bundles returns the directory with the bundles of the containers of pods, below that of containerd's state.
+func Bundles(state string) string { return filepath.Join(state, pluginTask, "k8s.io") }
+
 // reportShims reports the shims that do not respond, until ctx ends. Their pods stay Ready. kelp does
 // not kill them, because their containers may still serve.
 func reportShims(ctx context.Context, state string) {
@@ -55,7 +58,7 @@ func killHangingShims(ctx context.Context, conf *srvconfig.Config) {
 func hangingShims(ctx context.Context, state string, limit time.Duration) (hanging []runningShim) {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	for _, s := range runningShims(filepath.Join(state, pluginTask, "k8s.io")) {
+	for _, s := range runningShims(Bundles(state)) {
 		asking.Go(func() {
 			for range 2 { // the whole machine may be paused during one request
 				if !shimclient.Hangs(ctx, s.socket, limit/2) {
