@@ -75,6 +75,7 @@ type Reloader struct {
 	reloaded wakeup.Signal
 	requests chan func(context.Context) // run by Run, one at a time
 	state    atomic.Pointer[State]
+	host     atomic.Pointer[[]string] // the facts of the host that have changed
 
 	// The other fields are only used by Run and by requests.
 	running     config.Config

@@ -40,6 +40,7 @@ func Configure(ctx context.Context, c *kubeletconfig.KubeletConfiguration, useDe
 		defer bus.Close()
 		limit, err = bus.CurrentInhibitDelay()
 	}
+	missedLogind.Store(err != nil)
 	if err != nil {
 		log.G(ctx).WithField("reason", err.Error()).Info("systemd-logind is not available, a shutdown does not wait for pods")
 		return
