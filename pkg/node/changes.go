@@ -62,6 +62,7 @@ func nodeFacts(ctx context.Context, cfg config.Config) []changes.Fact {
 	if !cfg.Containerd.External() {
 		facts = append(facts,
 			changes.Minor(changes.Text("list of runtimes", installedRuntimes)),
+			changes.Minor(changes.Text("program that unpacks images", firstProgram("igzip", "unpigz"))),
 			changes.Minor(changes.Text("parser of AppArmor", firstProgram("/sbin/apparmor_parser"))))
 	}
 	if !cfg.Kubelet.ProtectKernelDefaults {
