@@ -28,7 +28,9 @@ func (o Options) open(ctx context.Context, running *sync.WaitGroup) (server.Back
 	if err := checkpointRarely(ctx, running, dialect, cfg); err != nil {
 		return nil, err
 	}
-	return logstructured.New(exactLog{Log: sqllog.New(newGroupCommit(dialect), running, cfg), database: dialect}), nil
+	writes := newGroupCommit(dialect)
+	shrinker{db: dialect.DB, file: o.File, turn: writes.turn}.start(ctx, running)
+	return logstructured.New(exactLog{Log: sqllog.New(writes, running, cfg), database: dialect}), nil
 }
 
 // exactLog does not use kine's cached revision, which lags behind acknowledged writes if they were

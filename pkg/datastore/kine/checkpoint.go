@@ -19,6 +19,9 @@ import (
 // kine also makes one after each compaction, which keeps the log of a quiet cluster short.
 const checkpointPages = 16384
 
+// keptLogBytes is the size to which the file of the log returns after a long query has made it grow.
+const keptLogBytes = 80 << 20
+
 // checkpointRarely gives a dialect connections with checkpointPages, until ctx ends. The data source
 // name has no parameter for this, and a pragma applies to only one connection.
 func checkpointRarely(ctx context.Context, running *sync.WaitGroup, dialect *generic.Generic, cfg *drivers.Config) error {
@@ -52,7 +55,7 @@ func (c connector) Connect(ctx context.Context) (sqldriver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	pragma := fmt.Sprint("PRAGMA wal_autocheckpoint = ", checkpointPages)
+	pragma := fmt.Sprintf("PRAGMA wal_autocheckpoint = %d; PRAGMA journal_size_limit = %d", checkpointPages, keptLogBytes)
 	if _, err := conn.(sqldriver.ExecerContext).ExecContext(ctx, pragma, nil); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}

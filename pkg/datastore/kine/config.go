@@ -43,7 +43,7 @@ func (o Options) dsn() string {
 		"_busy_timeout":    {"30000"}, // ms to wait for a lock; kine's default
 		"_txlock":          {"immediate"},
 		"_stmt_cache_size": {"20"}, // kine's default
-		// Free space is reused anyway, and VACUUM rewrites the whole file.
+		// VACUUM rewrites the whole file, so shrinker runs it only if that is worth it.
 		"_kine_disable_startup_vacuum": {"1"},
 	}
 	return o.File + "?" + params.Encode()
