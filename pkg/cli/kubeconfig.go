@@ -28,9 +28,9 @@ func kubeconfigCommand() *cli.Command {
 output is a file, only its owner can read it. The names contain an ID of the cluster, so you can
 merge the kubeconfig with those of other clusters.
 
-Without --user, it has the credentials of the administrator. With --user, it has a new client
-certificate, which you cannot revoke before it expires. Give the user or a group permissions with
-RBAC.
+Each kubeconfig has a new client certificate, which you cannot revoke before it expires. Without
+--user, it is for the administrator, and valid for a year. With --user, give the user or a group
+permissions with RBAC.
 
 Examples:
   # Print the administrator's kubeconfig, with api.virtualAddress or the first name in api.tlsSANs

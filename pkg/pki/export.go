@@ -21,7 +21,7 @@ type Export struct {
 	// Address is where the other machine reaches the API server, host:port.
 	Address string
 	// User and Groups are the identity in a new client certificate, which is valid for Validity.
-	// Without a user, the kubeconfig has the administrator's certificate.
+	// Without a user, the new certificate has the identity and the lifetime of the administrator's.
 	User     string
 	Groups   []string
 	Validity time.Duration
@@ -97,21 +97,21 @@ func checkHost(cfg config.Config, server Found, host string) error {
 	return hint.Wrap(err, "add it to api.tlsSANs (--tls-san) and restart kelp")
 }
 
-// credentials returns a client certificate and its key, PEM.
+// credentials returns a new client certificate and its key, PEM. That of the administrator on the disk can
+// have only a third of its lifetime left.
 func (e *Engine) credentials(x Export, found map[string]Found) (cert, key []byte, err error) {
-	chain, signer := found[Admin].Chain, found[Admin].Key
-	if x.User != "" {
-		i := &issuer{found: found, now: e.now()}
-		if signer, _, err = NewKey(); err != nil {
-			return nil, nil, fmt.Errorf("issue certificate of %s: %w", x.User, err)
-		}
-		entry := Entry{CN: x.User, Groups: x.Groups, Usage: Client, Signer: ClientCA, Validity: x.Validity}
-		if chain, err = i.signPublic(entry, signer.Public()); err != nil {
-			return nil, nil, fmt.Errorf("issue certificate of %s: %w", x.User, err)
-		}
+	entry := Entry{CN: x.User, Groups: x.Groups, Usage: Client, Signer: ClientCA, Validity: x.Validity}
+	if x.User == "" {
+		entry = e.table[slices.IndexFunc(e.table, func(e Entry) bool { return e.Name == Admin })]
 	}
-	if chain == nil || signer == nil {
-		return nil, nil, fmt.Errorf("certificate %s is missing: run kelp certificate rotate %s", Admin, Admin)
+	signer, _, err := NewKey()
+	if err != nil {
+		return nil, nil, fmt.Errorf("issue certificate of %s: %w", entry.CN, err)
+	}
+	i := &issuer{found: found, now: e.now()}
+	chain, err := i.signPublic(entry, signer.Public())
+	if err != nil {
+		return nil, nil, fmt.Errorf("issue certificate of %s: %w", entry.CN, err)
 	}
 	key, err = keyPEM(signer)
 	return pemChain(chain), key, err

@@ -68,6 +68,8 @@ func TestExportedKubeconfigOfAdministrator(t *testing.T) {
 	ensure(t, other)
 	var names []string
 	for _, e := range []*Engine{e, other} {
+		later := time.Now().Add(leafValidity / 2)
+		e.now = func() time.Time { return later }
 		text, err := e.Export(Export{Address: "192.0.2.10:6443"})
 		if err != nil {
 			t.Fatal(err)
@@ -76,9 +78,12 @@ func TestExportedKubeconfigOfAdministrator(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		admin, err := os.ReadFile(FilesOf(e.cfg.Paths(), Admin).Cert)
-		if err != nil || string(c.AuthInfos[c.CurrentContext].ClientCertificateData) != string(admin) {
-			t.Errorf("it has not the administrator's certificate: %v", err)
+		chain, err := ParseChain(c.AuthInfos[c.CurrentContext].ClientCertificateData)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if left := chain[0].NotAfter.Sub(later); chain[0].Subject.String() != "CN=system:admin,O=system:masters" || left < 364*24*time.Hour {
+			t.Errorf("the certificate is for %s, for %s", chain[0].Subject, left)
 		}
 		names = append(names, c.CurrentContext)
 	}
