@@ -56,8 +56,9 @@ func Args(cfg config.Config, p config.Paths) *arguments.Set {
 	if UsesNodeIPAM(cfg) {
 		s.Append("controllers", "-node-ipam-controller")
 	}
+	s.Default("terminated-pod-gc-threshold", "1000") // upstream keeps 12500 pods, each with its logs and files
 	if cfg.Profile == config.ProfileHardened {
-		s.Profile("terminated-pod-gc-threshold", "100") // upstream keeps 12500 pods
+		s.Profile("terminated-pod-gc-threshold", "100")
 	}
 	for name, r := range removed {
 		s.Removed(name, r.Release, r.Replacement)

@@ -56,7 +56,7 @@ func apiServer() []Control {
 func controllerManager() []Control {
 	const name = controllerManagerName
 	return []Control{
-		{"1.3.1", "Finished pods are deleted", Hardened, "`terminated-pod-gc-threshold=100`; the default of Kubernetes is 12500", given(name, "terminated-pod-gc-threshold")},
+		{"1.3.1", "Finished pods are deleted", Passes, "`terminated-pod-gc-threshold=1000`, or 100 if hardened; the default of Kubernetes is 12500", given(name, "terminated-pod-gc-threshold")},
 		{"1.3.2", "Profiling is disabled", Passes, "", argument(name, "profiling", "false")},
 		{"1.3.3", "Each controller uses its own service account", Passes, "", argument(name, "use-service-account-credentials", "true")},
 		{"1.3.4", "Service-account tokens are signed with their own key", Passes, "", given(name, "service-account-private-key-file")},
