@@ -7,6 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
+	"github.com/kelp-project/kelp/pkg/node/filelimits"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
@@ -19,7 +20,7 @@ import (
 
 // ComponentNames returns the names of the components that a machine without a kubelet lacks.
 func ComponentNames() []string {
-	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, names.StandardPaths}
+	return []string{names.Binaries, names.Containerd, names.Images, names.Network, names.Kubelet, names.KubeProxy, names.NodeLabels, names.NetworkPolicy, names.StandardPaths, names.FileLimits}
 }
 
 // Options are the settings that differ between servers and agents.
@@ -82,6 +83,7 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 			Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision, AbandonStartAfter: supervisor.StartGrace,
 		},
 		kubeProxy,
+		{Name: names.FileLimits, Run: func(ctx context.Context) error { return filelimits.Run(ctx, cfg.Paths(), n.Kubelet.Logs) }},
 		{Name: names.NodeLabels, After: []string{names.Kubelet}, Run: n.Labels.Run},
 		{Name: names.PeerProbes, After: []string{names.KubeProxy, names.Kubelet}, Run: n.Peers.Run, Message: n.Peers.Message},
 	}
