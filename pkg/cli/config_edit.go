@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -33,7 +34,7 @@ func editConfig(c *cli.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read configuration: %w", err)
 	}
-	tmp, err := os.CreateTemp("", "kelp-config-*.yaml") // 0600
+	tmp, err := os.CreateTemp(disk.TempDir(config.Default().Paths().RunTemp, os.TempDir()), "kelp-config-*.yaml") // 0600
 	if err != nil {
 		return fmt.Errorf("create temporary file: %w", err)
 	}

@@ -45,6 +45,11 @@ type Process struct {
 // process if a component requests that. The guard is nil unless this version is on trial.
 func Run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Guard) error {
 	restart, err := run(ctx, cfg, role, guard)
+	stopped := restart || ctx.Err() != nil // after other errors, the caller may run another configuration
+	if stopped && process.LeaveStuckThreads(ctx) {
+		log.G(ctx).Warn("exiting without waiting for a disk that does not respond")
+		return err
+	}
 	if err == nil && restart {
 		return process.Reexec()
 	}
@@ -84,6 +89,8 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
 		return false, err
 	}
+	restore := prepareChildren(ctx, cfg.Paths(), role.Name)
+	defer restore()
 	if err := role.Prepare(ctx); ctx.Err() != nil { // stopped while waiting for a server or a datastore
 		return false, process.Cause(ctx)
 	} else if err != nil {

@@ -39,12 +39,12 @@ func TestMain(m *testing.M) {
 	default:
 		ctx, cancel := Setup(config.Log{Level: config.LogInfo, Format: config.LogText}, false)
 		defer cancel()
-		child(ctx, os.Getenv(asChild))
+		runAsChild(ctx, os.Getenv(asChild))
 	}
 }
 
-// child waits until its context is done and prints the cause.
-func child(ctx context.Context, as string) {
+// runAsChild waits until its context is done and prints the cause.
+func runAsChild(ctx context.Context, as string) {
 	switch as {
 	case "fatal":
 		go klog.Fatal("lost the lease")

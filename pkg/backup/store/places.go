@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -25,9 +26,6 @@ type Places struct {
 	Keys backup.Keyring
 	API  func() (kubernetes.Interface, error) // for the credentials of the bucket
 }
-
-// downloads is the pattern of the temporary files. /tmp can be in memory.
-const downloads = "/var/tmp/kelp-snapshot-*"
 
 // WithFile calls use with the file for a name, a path or a URL. A name that the directory lacks is
 // looked up in the bucket. A download is not verified, and is deleted afterwards.
@@ -60,6 +58,8 @@ func (p Places) WithFile(ctx context.Context, source string, use func(file strin
 	if name == "" {
 		return cmp.Or(err, missing)
 	}
+	// The spare directory is not /tmp, which can be in memory.
+	downloads := filepath.Join(disk.TempDir(p.Keys.Paths.Temp, "/var/tmp"), "kelp-snapshot-*")
 	_ = RemoveAbandoned(downloads, time.Now()) // they only take space
 	f, err := os.CreateTemp(filepath.Split(downloads))
 	if err != nil {

@@ -47,7 +47,7 @@ func AcceptsWrites(ctx context.Context, dir string) error {
 	if err := Responds(ctx, dir); err != nil {
 		return err
 	}
-	const script = `set -- "$1.$$"; (` + writeScript + `); rm -f "$1"`
+	const script = `set -- "$1.brief"; (` + writeScript + `); rm -f "$1"`
 	err := probe(ctx, beforeWrite(dir), script)
 	if _, hanging := errors.AsType[*HangError](err); hanging {
 		return err

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/confined"
 )
 
@@ -68,7 +69,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 	cmd.Dir, cmd.WaitDelay = c.dir, 5*time.Second
 	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: complaint}
 	// Without kelp's environment, which has its proxy and may have settings for the user's restic.
-	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + os.TempDir()}
+	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + disk.TempDir(os.TempDir(), "/tmp")}
 	// HTTP/1.1 saves the server a quarter of its CPU time. restic 0.18 sets up HTTP/2 itself, and ignores this.
 	cmd.Env = append(cmd.Env, "GODEBUG=http2client=0")
 	cmd.Env = append(cmd.Env, "RESTIC_FEATURES="+r.Program.features())
