@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -259,6 +261,9 @@ func verifySnapshots(c *cli.Context, cfg config.Config) error {
 	var problems []error
 	var valid []store.Entry
 	for _, name := range names {
+		if err := disk.Responds(ctx, filepath.Dir(snapshotDir(cfg).Path(name))); err != nil {
+			return err
+		}
 		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), snapshotDir(cfg).Find(name))
 		if err != nil {
 			problems = append(problems, err)

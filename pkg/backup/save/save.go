@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/internal/records"
 	"github.com/kelp-project/kelp/pkg/version"
@@ -55,6 +56,9 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 	if r.Reason != store.Scheduled && r.Name == from.Snapshots.Name {
 		// Earlier versions apply the retention in the object store by names only.
 		return store.Entry{}, fmt.Errorf("name %q is reserved for scheduled snapshots: choose another name", r.Name)
+	}
+	if err := disk.AcceptsWrites(ctx, string(from.Dir)); err != nil {
+		return store.Entry{}, err
 	}
 	// A snapshot before a risky step is better in the wrong place than not at all.
 	if err := from.CheckDir(); err != nil && !r.Pinned {

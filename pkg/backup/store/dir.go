@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -92,8 +93,11 @@ func (d Dir) Path(name string) string {
 	return filepath.Join(string(d), name)
 }
 
-// create creates the directory, accessible for root only.
+// create creates the directory, accessible for root only. It fails if writes to it would hang.
 func (d Dir) create() error {
+	if err := disk.AcceptsWrites(context.Background(), string(d)); err != nil {
+		return err
+	}
 	if err := atomicfile.MkdirAll(string(d), 0o700); err != nil {
 		return fmt.Errorf("create snapshot directory: %w", err)
 	}
@@ -103,6 +107,10 @@ func (d Dir) create() error {
 // List returns the snapshots, the oldest first. An entry has a Problem if its description is
 // missing or does not match the file.
 func (d Dir) List() ([]Entry, error) {
+	return disk.Ask(context.Background(), disk.Request{Dir: string(d), Operation: "list snapshots in", Limit: disk.Patience}, d.list)
+}
+
+func (d Dir) list() ([]Entry, error) {
 	files, err := os.ReadDir(string(d))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -193,6 +201,9 @@ func (d Dir) Delete(name string) error {
 	if !isSnapshot(name) || strings.ContainsRune(name, filepath.Separator) {
 		return hint.Wrap(fmt.Errorf("snapshot %q does not exist", name), "kelp snapshot list shows the names")
 	}
+	if err := disk.AcceptsWrites(context.Background(), string(d)); err != nil {
+		return err
+	}
 	// The snapshot first: one without a description would be listed with a problem.
 	if err := os.Remove(d.Path(name)); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("snapshot %q does not exist in %s", name, d)
@@ -246,7 +257,10 @@ func MayHaveFile(dir, name string) bool {
 
 // Add creates a snapshot. It gets its final name after it was written to the disk and verified.
 func (d Dir) Add(ctx context.Context, name, passphrase string, fill func(*os.File) error) (Entry, error) {
-	if err := errors.Join(d.create(), RemoveAbandoned(d.Path("*"+partialSuffix), time.Now())); err != nil {
+	if err := d.create(); err != nil {
+		return Entry{}, err
+	}
+	if err := RemoveAbandoned(d.Path("*"+partialSuffix), time.Now()); err != nil {
 		return Entry{}, err
 	}
 	path := d.Path(name)

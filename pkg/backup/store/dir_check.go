@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
@@ -54,8 +56,11 @@ func (owner Owner) MarkDir() error {
 	return atomicfile.WriteJSON(file, dirRecord{owner.Dir, true})
 }
 
-// CheckDir returns an error if the directory that had the snapshots is gone.
+// CheckDir returns an error if the directory that had the snapshots is gone, or hangs.
 func (owner Owner) CheckDir() error {
+	if err := disk.Responds(context.Background(), string(owner.Dir)); err != nil {
+		return err
+	}
 	r, _ := owner.dirRecord()
 	marker := owner.Dir.Path(dirMarker)
 	if r.Dir != owner.Dir || !r.Marked || atomicfile.Exists(marker) {

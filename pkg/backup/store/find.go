@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -26,6 +28,9 @@ func (d Dir) Find(name string) string {
 
 // Resolve is Find, and also accepts the name that the user has given a snapshot when it was saved.
 func (d Dir) Resolve(name string) (string, error) {
+	if err := disk.Responds(context.Background(), filepath.Dir(d.Path(name))); err != nil {
+		return "", err
+	}
 	if path := d.Find(name); atomicfile.Exists(path) || strings.ContainsRune(name, filepath.Separator) {
 		return path, nil
 	}
@@ -56,6 +61,9 @@ func onlyWithPrefix(names []string, prefix string) (string, error) {
 // newestIfDirectory returns the cluster's newest snapshot if source is the path of a directory, and else
 // source. A word without a slash is the name of a snapshot.
 func newestIfDirectory(source string, ring backup.Keyring) (string, error) {
+	if err := disk.Responds(context.Background(), source); err != nil {
+		return "", err
+	}
 	info, err := os.Stat(source)
 	if err != nil || !info.IsDir() || !strings.ContainsRune(source, filepath.Separator) {
 		return source, nil

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
@@ -35,6 +36,9 @@ type uploadOptions struct {
 func (owner Owner) upload(ctx context.Context, b *Bucket, name string, o uploadOptions) (Entry, error) {
 	if !isSnapshot(name) {
 		return Entry{}, hint.Wrap(fmt.Errorf("snapshot %q does not exist", name), "kelp snapshot list shows the names")
+	}
+	if err := disk.Responds(ctx, string(owner.Dir)); err != nil {
+		return Entry{}, err
 	}
 	file, err := openLocked(ctx, owner.Dir.Path(name), o.show)
 	if err != nil {

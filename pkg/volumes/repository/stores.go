@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
 // bucketAge is how long a client is used. Then its credentials are read again.
@@ -44,6 +46,9 @@ func (s *Stores) Reconnect() {
 func (s *Stores) unrestricted(ctx context.Context, at Location, name string, a Access) (Store, error) {
 	bucket, folder, ok := at.bucket()
 	if !ok {
+		if err := disk.Responds(ctx, at.Path); err != nil {
+			return nil, err
+		}
 		return directory{path: filepath.Join(at.Path, Folder, name), mayFill: a == AccessDelete}, nil
 	}
 	s.mu.Lock()
