@@ -26,6 +26,7 @@
   - {keys: allocate-node-cidrs, why: each node needs a range for its pods}
   - {keys: cluster-cidr service-cluster-ip-range, why: *network}
   - {keys: configure-cloud-routes, why: the pod network sets its own routes}
+  - {keys: terminated-pod-gc-threshold, why: each finished pod keeps its logs and files on its node}
   - {keys: controllers, why: "expired bootstrap tokens are deleted; kelp runs the node IPAM controller itself"}
   - {keys: use-service-account-credentials, why: each controller has only its own role}
   - {keys: kube-api-qps kube-api-burst, why: &qps "faster starts; priority and fairness protects the API server"}
