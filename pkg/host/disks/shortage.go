@@ -61,7 +61,7 @@ func (d Disk) shortage() health.Problem {
 	}
 	remedy += ": df --output=pcent,ipcent,target " + d.quoted()
 	if slices.ContainsFunc(shares, func(s Share) bool { return s.Kind == Trash }) {
-		remedy += "; kelp volume list --deleted shows the trash, and kelp volume purge deletes its data for good"
+		remedy = "kelp volume list --deleted shows the trash, and kelp volume purge deletes its data for good"
 	}
 	return d.problem(health.DiskLow, health.Warning, cause, remedy)
 }
