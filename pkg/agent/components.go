@@ -5,6 +5,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -19,7 +20,9 @@ func components(s *subsystems) []supervisor.Component {
 	afterBalancer := []string{names.LoadBalancer}
 	list := []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
+		disks.Watch(s.currentConfig),
 		{Name: names.Timers, Run: timerslack.Merger{Disabled: s.config.DisableTimerSlack}.Run},
+		node.HostChanges(s.config, s.reloader.SetHostChanges),
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.LoadBalancer, Essential: true, Run: s.balancer.Run, Ready: s.balancer.Ready},
 		{Name: names.ServerList, After: afterBalancer, Run: update.watchServers},

@@ -7,6 +7,7 @@ type Code string
 
 // The codes. docs/reference/problems.md describes them.
 const (
+	ClockDrift          Code = "clock-drift"
 	ComponentFailed     Code = "component-failed"
 	ComponentNotReady   Code = "component-not-ready"
 	ConfigInvalid       Code = "config-invalid"
@@ -16,11 +17,17 @@ const (
 	DatastoreDiskLow    Code = "datastore-disk-low"
 	DatastoreNearQuota  Code = "datastore-near-quota"
 	DatastoreReadOnly   Code = "datastore-read-only"
+	DiskErrors          Code = "disk-errors"
 	DiskFailing         Code = "disk-failing"
 	DiskFull            Code = "disk-full"
+	DiskLow             Code = "disk-low"
+	DiskMetadataLow     Code = "disk-metadata-low"
 	DiskReadOnly        Code = "disk-read-only"
+	DiskUnresponsive    Code = "disk-unresponsive"
+	HostChanged         Code = "host-changed"
 	InputIgnored        Code = "input-ignored"
 	InputRejected       Code = "input-rejected"
+	LimitsLost          Code = "limits-lost"
 	MachineCopied       Code = "machine-copied"
 	PathBlocked         Code = "path-blocked"
 	ProbesUnanswered    Code = "probes-unanswered"
@@ -34,6 +41,7 @@ const (
 	SnapshotUnchecked   Code = "snapshot-unchecked"
 	SnapshotUpload      Code = "snapshot-upload"
 	SpreadFailed        Code = "spread-failed"
+	StandbyDiverged     Code = "standby-diverged"
 	StandbyLagging      Code = "standby-lagging"
 	StandbyMissing      Code = "standby-missing"
 	StartFailed         Code = "start-failed"
@@ -50,14 +58,20 @@ const (
 
 // defaults has what a problem does not say itself. The severity is Error unless it is set here.
 var defaults = map[Code]Problem{
+	ClockDrift:         {Remedy: "synchronize the clocks of all machines, with chrony or systemd-timesyncd", Severity: Warning},
 	ConfigInvalid:      {Remedy: "correct it; kelp config show prints the settings in effect"},
 	DatastoreDiskLow:   {Remedy: "free some space", Severity: Warning},
 	DatastoreNearQuota: {Remedy: "delete objects that you do not need", Severity: Warning},
+	DiskErrors:         {Severity: Warning},
 	DiskFailing:        {Remedy: "replace the disk, then restore a snapshot or join the other servers again"},
 	DiskFull:           {Remedy: "free some space: no data was lost, and kelp continues by itself"},
+	DiskLow:            {Severity: Warning},
+	DiskMetadataLow:    {Severity: Warning},
 	DiskReadOnly:       {Remedy: "find out why with dmesg, mount it writable, and restart kelp"},
+	HostChanged:        {Remedy: "restart the service of kelp on that machine; pods keep running", Severity: Warning},
 	InputIgnored:       {Remedy: "correct or remove it", Severity: Warning},
 	InputRejected:      {Remedy: "correct it; kelp tries again by itself"},
+	LimitsLost:         {Remedy: "find the program that changes cgroups on that machine, and then replace the pod", Severity: Warning},
 	MachineCopied:      {Remedy: "on the other one: kelp doctor"},
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
 	RuntimeUnusable:    {Remedy: "install a newer version of it, or remove the setting default-runtime and restart kelp"},
@@ -70,6 +84,7 @@ var defaults = map[Code]Problem{
 	SnapshotUnchecked:  {Remedy: "check that the keys may list and read the bucket", Severity: Warning},
 	SpreadFailed:       {Remedy: "give that node what the pod lacks, such as its image, and then run: kelp kubectl rollout restart deployment NAME", Severity: Warning},
 	SnapshotUpload:     {Remedy: "check the settings below s3, and the credentials; kelp tries again by itself"},
+	StandbyDiverged:    {Severity: Warning},
 	StandbyLagging:     {Severity: Warning},
 	StandbyMissing:     {Severity: Warning},
 	VolumeBackupFailed: {Severity: Warning},

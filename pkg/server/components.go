@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
+	"github.com/kelp-project/kelp/pkg/cluster/clocks"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
@@ -24,6 +25,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/serviceaccount"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/host/changes"
+	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/internal/nodecache"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/labels"
@@ -49,7 +52,9 @@ func components(s *subsystems) []supervisor.Component {
 func processComponents(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{
 		{Name: names.Memory, Run: process.AdaptGC},
+		disks.Watch(s.writingConfig),
 		{Name: names.Timers, Run: timerslack.Merger{Disabled: s.config.DisableTimerSlack}.Run},
+		node.HostChanges(s.config, s.reloader.SetHostChanges, changes.LocalTimeZone()),
 		{Name: names.Clock, Run: func(ctx context.Context) error { return s.clock.Run(ctx, s.restart) }},
 		{Name: names.ConfigReload, Run: s.reloader.Run, Message: s.reloader.StatusMessage},
 		{Name: names.Certificates, Essential: true, Once: true, Run: s.pki.Ensure},
@@ -164,7 +169,10 @@ func snapshotSchedule(s *subsystems) supervisor.Component {
 func leaderComponents(s *subsystems) []supervisor.Component {
 	kind := datastore.Kind(s.config)
 	list := slices.Concat(controllers(s), addons(s), gatewayComponents(s), volumeOperations(s))
-	list = append(list, ephemeralNodes(s), lostNodes(s), podFailover(s), replicaSpread(s))
+	list = append(list, ephemeralNodes(s), lostNodes(s), podFailover(s), replicaSpread(s), imageUse(s))
+	list = append(list, supervisor.Component{
+		Name: names.ClockDrift, After: []string{names.APIServer}, Run: clocks.Monitor{Node: s.config.Node.Name, Connect: s.connect}.Run,
+	})
 	if !s.config.Snapshots.EveryServer {
 		list = append(list, snapshotSchedule(s))
 	}

@@ -7,9 +7,17 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/supervisor"
 )
+
+func imageUse(s *subsystems) supervisor.Component {
+	return supervisor.Component{Name: names.ImageUse, After: []string{names.APIServer}, Run: func(ctx context.Context) error {
+		return imagestore.RecordUse(ctx, s.documents, s.connect)
+	}}
+}
 
 // imageBackup returns where a server gets the imported images that no server has. A drill reads the
 // bucket of the original.

@@ -17,6 +17,13 @@ var nodes = []Claim{
 		},
 	},
 	{Name: "TestContainerOutsideItsCgroupRunsOnce", Packages: []string{"pkg/node/shim"}},
+	{Name: "TestContainersGetTheirLimitsBack", Packages: []string{"pkg/node/limits"}},
+	{
+		Name:     "TestServicesOfTheHostAndWatchdog",
+		Packages: []string{"pkg/process/logstream", "pkg/host/changes", "pkg/cluster/clocks"},
+		Files:    []string{"packaging/kelp.service"},
+	},
+	{Name: "TestDisksFillAndHang", Packages: []string{"pkg/host/disks", "pkg/node/filelimits"}},
 	{Name: "TestCgroupDriverOfTheMachine", Packages: []string{"pkg/node/shim", "pkg/volumes/internal/freezer"}},
 	{Name: "TestSiteIsServedWithContainerdOfDebian", Packages: []string{"pkg/node/hostruntime"}},
 	{Name: "TestNodeSwitchesToTheRuntimeOfTheHostAndBack", Packages: []string{"pkg/node/hostruntime", "pkg/node/links"}},
@@ -45,6 +52,12 @@ var nodes = []Claim{
 		Name:     "TestVirtualMachineWithCgroupV2",
 		Packages: []string{"pkg/process/clock", "pkg/node/network", "pkg/node/kubelet", "pkg/pki"},
 		Files:    []string{"tests/internal/vm", "scripts/vmdisk", "scripts/unpack-debian"},
+		Command:  "make test-vm",
+	},
+	{
+		Name:     "TestVirtualMachineIsUpdated",
+		Packages: []string{"pkg/node/limits", "pkg/node/floating", "pkg/node/network"},
+		Files:    []string{"tests/internal/vm", "scripts/vmdisk"},
 		Command:  "make test-vm",
 	},
 	{
