@@ -3,6 +3,7 @@ package volumes
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -32,10 +33,30 @@ func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
 	if _, present := survey.Volumes[filepath.Base(volumedir.PathOf(pv))]; !present {
 		return fmt.Errorf("the volume of %s is missing on node %s", e.Claim, node)
 	}
-	if e.IsStandby() && e.Shape.Node == node && !survey.Covers(e.ID, e.Copy) {
-		return fmt.Errorf("the disk of node %s lacks writes that this copy of %s has", node, e.Claim)
+	return c.checkDescent(ctx, e, node)
+}
+
+// checkDescent returns nil if the former primary of a standby copy has had all its writes. The volume is
+// on a node now, which has got it from there unless it is the same.
+func (c *Cluster) checkDescent(ctx context.Context, e volumedir.Entry, node string) error {
+	if !e.IsStandby() {
+		return nil
 	}
-	return nil
+	primary := e.Shape.Node
+	if primary != node {
+		gone, err := c.GoneOrLost(ctx, primary)
+		if gone || err != nil {
+			return err // the comparison at the end of the pair was the last one possible
+		}
+	}
+	survey, err := c.SurveyStandbys(ctx, primary)
+	switch {
+	case err != nil || survey.Covers(e.ID, e.Copy):
+		return err
+	case survey.Histories == nil || survey.Unsuited != "":
+		return fmt.Errorf("node %s does not show the history of its volumes", primary)
+	}
+	return volumedir.ErrDiverged
 }
 
 // successorOf returns the PersistentVolume that an entry was a copy of, else the one that its claim has
@@ -85,5 +106,5 @@ func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		log.G(r.Context()).WithError(err).WithField("name", e.Directory).Debug("refused expiry of volume in the trash")
 	}
-	_ = json.NewEncoder(w).Encode(volumedir.Expiry{Allowed: err == nil}) // without a response, the entry stays
+	_ = json.NewEncoder(w).Encode(volumedir.Expiry{Allowed: err == nil, Diverged: errors.Is(err, volumedir.ErrDiverged)}) // without a response, the entry stays
 }

@@ -54,6 +54,10 @@ func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 			sweeper.CheckExpiry = server.AskExpiry
 			must(t, sweeper.Sweep(t.Context()))
 			expectFiles(t, server.Paths.LocalStorage+"/.trash/*/data/file", c.left)
+			diverged, err := volumedir.At(server.Paths.LocalStorage).Trash().ListDiverged()
+			if err != nil || (len(diverged) > 0) != (name == "disk has gone back") {
+				t.Errorf("the diverged copies are %+v: %v", diverged, err)
+			}
 		})
 	}
 }

@@ -25,6 +25,8 @@ func (t *task) makeRoom(ctx context.Context, need int64) error {
 		return err
 	}
 	entries = slices.DeleteFunc(entries, func(e volumedir.Entry) bool { return !slices.Contains(t.Room.IDs, e.ID) })
+	// The machine with the better copy can have died since the command has made its plan.
+	entries = slices.DeleteFunc(entries, func(e volumedir.Entry) bool { return e.MayBeLastCopy() && t.AskExpiry(ctx, e) != nil })
 	space, err := disk.Measure(t.Paths.LocalStorage)
 	if err != nil {
 		return err

@@ -31,6 +31,10 @@ func (s *Sweeper) mayDelete(ctx context.Context, e volumedir.Entry, now time.Tim
 	if err == nil {
 		return true
 	}
+	if errors.Is(err, volumedir.ErrDiverged) {
+		err = errors.Join(err, s.trash.KeepDiverged(e))
+		s.listed = time.Time{} // the next pass reads the changed entry
+	}
 	s.refused[e.ID] = now
 	// A dead machine costs a timeout for each entry, while the disk may be filling up.
 	s.timedOut = errors.Is(err, context.DeadlineExceeded)
@@ -53,6 +57,9 @@ func (m Machine) AskExpiry(ctx context.Context, e volumedir.Entry) error {
 		}
 		if response.Allowed {
 			return nil
+		}
+		if response.Diverged {
+			return volumedir.ErrDiverged
 		}
 		break
 	}

@@ -1,5 +1,7 @@
 package volumedir
 
+import "errors"
+
 // ExpiryPath is where a node asks a server whether an entry of its trash may be deleted. It posts the
 // Entry, and gets an Expiry.
 const ExpiryPath = "/v1-kelp/volume-expiry"
@@ -7,6 +9,21 @@ const ExpiryPath = "/v1-kelp/volume-expiry"
 // Expiry is the response at ExpiryPath.
 type Expiry struct {
 	Allowed bool `json:"allowed"`
+	// Diverged is set if the reason for a refusal is ErrDiverged.
+	Diverged bool `json:"diverged,omitempty"`
+}
+
+// ErrDiverged reports a former standby copy whose primary has gone back to an older disk since.
+var ErrDiverged = errors.New("the copy can have writes that the volume lacks")
+
+// KeepDiverged changes an entry, so that it stays with a warning until a person chooses or purges it.
+func (t Trash) KeepDiverged(e Entry) error {
+	if !exists(t.Path(e.ID)) {
+		return nil
+	}
+	e.Reason = NodeLost
+	e.Diverged = true
+	return t.describe(e)
 }
 
 // MayBeLastCopy reports whether the entry is in the trash only because another machine had its data. That
