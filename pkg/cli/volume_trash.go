@@ -27,6 +27,9 @@ var deletedListing = listing[volumes.Deleted]{
 		if d.Expendable() {
 			left = "in " + human.HumanDuration(max(time.Until(d.Expires), 0))
 		}
+		if d.MayBeLastCopy() && time.Now().After(d.Expires) {
+			left = "pending" // it waits until the claim's volume is within reach
+		}
 		return []string{orDash(d.Claim), d.ID, d.Node, size, orDash(string(d.Reason)), age, left, orDash(d.Directory)}
 	},
 	name: func(d volumes.Deleted) string { return d.ID },
