@@ -49,7 +49,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
-	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/tests/need"
 )
@@ -66,11 +65,13 @@ type world struct {
 	machines map[string]node.Machine
 	workers  map[string]*node.Worker
 	keys     config.Paths
-	// moreAgents are the names of further machines.
-	moreAgents []string
+	// moreAgents and moreServers are the names of further machines.
+	moreAgents  []string
+	moreServers []string
 
-	mu   sync.Mutex
-	down map[string]bool
+	mu         sync.Mutex
+	down       map[string]bool
+	stopWorker map[string]func()
 	// hook is called for each hook, and answered after each response of a machine.
 	hook     func(hook.Hook) error
 	answered func(method, body string)
@@ -147,13 +148,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	w.catalogs = catalog.New(keys, documents, w.stores)
 	w.stores.SyncCatalog = w.catalogs.Sync
 	mux, serving := http.NewServeMux(), certificate(t, "kube-apiserver")
-	identify := func(r *http.Request) string {
-		if len(r.TLS.PeerCertificates) == 0 {
-			return ""
-		}
-		return r.TLS.PeerCertificates[0].Subject.CommonName
-	}
-	(&repository.Endpoint{Documents: documents, Stores: w.stores, Identify: identify}).Register(mux.Handle)
+	(&repository.Endpoint{Documents: documents, Stores: w.stores, Identify: nameOfClient}).Register(mux.Handle)
 	pair, err := tls.LoadX509KeyPair(serving.Cert, serving.Key)
 	must(t, err)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(res http.ResponseWriter, req *http.Request) {
@@ -176,12 +171,11 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	t.Cleanup(server.Close)
 	w.url = server.URL
 
-	workers := map[string]*node.Worker{}
-	for _, name := range append([]string{"server", "agent"}, w.moreAgents...) {
-		var stores *repository.Stores
+	w.workers = map[string]*node.Worker{}
+	w.stopWorker = map[string]func(){}
+	for _, name := range slices.Concat(w.serverNames(), []string{"agent"}, w.moreAgents) {
 		role := registry.Agent
-		if name == "server" {
-			stores = w.stores
+		if slices.Contains(w.serverNames(), name) {
 			role = registry.Server
 		}
 		data := filepath.Join(root, name)
@@ -189,21 +183,21 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		w.machines[name] = node.Machine{
 			Name: name, CAFile: serving.Cert, Identity: certificate(t, name), Cgroups: data + "/cgroup",
 			Paths:     config.Paths{LocalStorage: data + "/storage", VolumeCache: data + "/agent/cache", VolumeHooks: data + "/hooks", Bin: data + "/bin"},
-			ServerURL: func(string) (string, error) { return server.URL, nil },
+			ServerURL: w.urlOf,
+			Servers:   func() ([]string, error) { return w.serverNames(), nil },
 			Exec:      func(_ context.Context, h hook.Hook) error { return w.hook(h) },
 			API:       func() (kubernetes.Interface, error) { return w.api, nil },
 		}
-		workers[name] = node.NewWorker(w.machines[name], stores)
-		background(t, workers[name].Run)
+		w.startWorker(w.machines[name])
 		must(t, state.Update(t.Context(), documents, "machines/"+name, func(m *registry.Machine) error {
 			*m = registry.Machine{Name: name, Role: role, State: registry.Joined}
 			return nil
-		}), w.api.Tracker().Add(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{
-			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
-		}}))
+		}), w.api.Tracker().Add(readyNode(name)))
 	}
-	w.workers = workers
-	replica.Endpoint{Store: workers["server"].Replicas, Records: standby.Store{Documents: documents}, Identify: identify}.Register(mux.Handle)
+	mux.Handle(standby.Path, w.standbyEndpoint("server"))
+	for _, name := range w.moreServers {
+		mux.Handle(serversPath+name+"/", http.StripPrefix(serversPath+name, w.standbyEndpoint(name)))
+	}
 	w.Cluster = &volumes.Cluster{Client: volumes.NewClient(documents), Kube: w.api, Jobs: job.Caller{Pause: 10 * time.Millisecond}}
 	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		return w.Jobs.SendData(ctx, method, path, nil)
@@ -222,7 +216,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 			w.storageOf(node).ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, provision.NodePath, nil))
 			return response.Body.String(), nil
 		}
-		workers[node].ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, job.NodePath+rest, bytes.NewReader(body)))
+		w.workerOf(node).ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, job.NodePath+rest, bytes.NewReader(body)))
 		if answered != nil {
 			answered(method, response.Body.String())
 		}
