@@ -7,10 +7,7 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/kelp-project/kelp/pkg/backup/namespace"
-	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -110,11 +107,11 @@ var declareLost = action{
 		if s.lost == "" {
 			s.lost = s.nodeOf(next)
 		}
-		if s.lost == "server" || s.evicted[s.lost] {
+		if !s.maySwitchOff(s.lost) || s.evicted[s.lost] {
 			return effect{}
 		}
-		s.cutOff(s.lost)
-		s.changeNode(s.lost, func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{machines.LostTaint} })
+		s.switchOff(s.lost)
+		s.markAsLost(s.lost)
 		e := effect{isCommand: true, recovers: s.claimsOn(s.lost), takesNewest: next.variant != 2}
 		r := volumes.RescueRequest{Lost: s.lost}
 		switch {
@@ -135,12 +132,14 @@ var evict = action{forms: []string{"evict the node of CLAIM, and kelp volume res
 		s.lost = s.nodeOf(next)
 	}
 	node := s.lost
-	if node == "server" {
+	if !s.maySwitchOff(node) {
 		return effect{}
 	}
 	e := effect{isCommand: true, recovers: s.claimsOn(node), takesNewest: true, mayDelete: func(c foundCopy) bool { return c.node == node }}
 	if !s.evicted[node] {
+		s.switchOff(node)
 		s.evicted[node] = true
+		s.givenUp[node] = true
 		s.evict(node)
 	}
 	results, err := s.RestoreLost(ctx, volumes.RescueRequest{}, s.show)
@@ -151,7 +150,7 @@ var evict = action{forms: []string{"evict the node of CLAIM, and kelp volume res
 
 // The records of the repositories stay, because the first start finds them in their catalogs.
 var restoreCluster = action{
-	forms: []string{"restore the cluster from SNAPSHOT", "restore the cluster from SNAPSHOT with --roll-back-volumes"},
+	forms: []string{"restore the cluster from SNAPSHOT", "restore the cluster from SNAPSHOT with --roll-back-volumes", "restore the cluster from SNAPSHOT, and then switch all nodes on"},
 	run: func(ctx context.Context, s *site, next step) effect {
 		saved := s.snapshotOf(next)
 		if saved.set == "" {
@@ -171,23 +170,29 @@ var restoreCluster = action{
 		r := volumes.Recovery{Epoch: s.epoch.ID, Snapshot: saved.set, RollBack: next.variant == 1}
 		must(s.t, s.recovery(r).run(ctx))
 		s.startLeader()
-		s.cancelWhatWaits()
-		return effect{isCommand: true, recovers: func(string) bool { return true }, takesNewest: next.variant == 0}
+		s.awaitRecoveries(ctx)
+		if next.variant == 2 {
+			bringBack.run(ctx, s, next)
+			s.awaitRecoveries(ctx)
+		}
+		s.cancelTransfers()
+		return effect{isCommand: true, recovers: func(string) bool { return true }, takesNewest: next.variant != 1}
 	},
 }
 
-// cancelWhatWaits lets the recoveries run, and cancels those that wait for a node, a backup or space.
-func (s *site) cancelWhatWaits() {
+// awaitRecoveries returns when each recovery has ended, or waits for a node, a backup or space.
+func (s *site) awaitRecoveries(ctx context.Context) {
+	for _, op := range s.activeOperations() { // only a new attempt counts
+		must(s.t, s.Operations.Update(s.t.Context(), &op, func(o *operation.Operation) { o.Progress = "" }))
+	}
 	waited := map[string]bool{}
-	must(s.t, poll.Until(s.t.Context(), 10*time.Minute, func(ctx context.Context) error {
-		all, err := s.Operations.List(ctx)
-		for _, op := range all {
+	_ = poll.Forever(ctx, func(context.Context) error { // ends with the step
+		for _, op := range s.activeOperations() {
 			waited[op.ID] = waited[op.ID] || strings.HasPrefix(op.Progress, "waiting:")
-			if op.Active() && !waited[op.ID] {
+			if !waited[op.ID] {
 				return errors.New(op.Name + ": " + op.Progress)
 			}
 		}
-		return err
-	}))
-	s.cancelTransfers()
+		return nil
+	})
 }

@@ -2,70 +2,14 @@ package leader
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
-
-// A volume has a file for each acknowledged record, and the ballast, whose name tells installations apart.
-const (
-	recordPrefix  = "record-"
-	ballastPrefix = "ballast-"
-)
-
-// ledger is what the test knows without asking kelp. Its clock counts steps.
-type ledger struct {
-	now      int
-	owners   map[string]string // the claim of each record
-	lastNode map[string]string // of each claim
-	damaged  map[string]bool   // by repository
-	// lastUsed is when pods could last write to a directory.
-	lastUsed map[inode]int
-	backups  map[string]foundCopy // by their restic ID
-	copied   map[string]int       // when each pair's standby copy was last current
-}
-
-type inode struct {
-	node      string
-	number    uint64
-	subvolume string // all subvolumes have the same number
-}
-
-func newLedger() ledger {
-	return ledger{owners: map[string]string{}, lastNode: map[string]string{}, damaged: map[string]bool{}, lastUsed: map[inode]int{}, backups: map[string]foundCopy{}, copied: map[string]int{}}
-}
-
-// foundCopy is a directory on a disk, or an intact backup.
-type foundCopy struct {
-	// name is how a message names it: the ID of an entry, the name of a set, or a path.
-	name  string
-	claim string
-	files sets.Set[string]
-	time  int
-
-	inode
-	reason     volumedir.Reason // of an entry of the trash
-	inUse      bool
-	repository string
-	copyOf     string // the subvolume of which it is a standby copy
-}
-
-func (c foundCopy) isExpendable() bool {
-	return c.reason != "" && c.reason != volumedir.NodeLost && c.reason != liveStandby
-}
-
-func (c foundCopy) String() string {
-	return fmt.Sprintf("%s (%s %s%s, step %d) with %v", c.name, c.reason, c.node, c.repository, c.time/2, sets.List(c.files))
-}
 
 // effect is what a step is allowed to do, and has to do.
 type effect struct {
@@ -75,92 +19,12 @@ type effect struct {
 	// recovers reports whether the step gives a claim its data back. It may be nil.
 	recovers    func(claim string) bool
 	takesNewest bool
+	// expires is set if only time passes, and nobody has asked for a deletion.
+	expires bool
 }
 
 // violation is a broken rule. It is zero if all hold.
 type violation struct{ rule, details string }
-
-// mounted returns the directory of each claim whose pods run.
-func (s *site) mounted() map[string]string {
-	all, err := s.Volumes(s.t.Context())
-	must(s.t, err)
-	dirs := map[string]string{}
-	for _, v := range all {
-		found, err := volumedir.At(s.machines[v.Node()].Paths.LocalStorage).Inspect(v.Directory())
-		must(s.t, err)
-		if s.isUp(v.Node()) && found.Err() == nil {
-			dirs[v.Name()] = v.Path()
-		}
-	}
-	return dirs
-}
-
-func (s *site) readCopy(node, dir string) foundCopy {
-	c := foundCopy{name: dir, files: sets.New[string]()}
-	files, err := os.ReadDir(dir)
-	must(s.t, err)
-	for _, f := range files {
-		c.files.Insert(f.Name())
-	}
-	info, err := os.Stat(dir)
-	must(s.t, err)
-	subvolume, _ := btrfs.Inspect(dir) // most are none
-	c.inode = inode{node, info.Sys().(*syscall.Stat_t).Ino, subvolume.UUID}
-	c.time = s.lastUsed[c.inode]
-	return c
-}
-
-// findCopies reads the disks of all machines that still exist, and adds the intact backups.
-func (s *site) findCopies() (all []foundCopy) {
-	mounted := s.mounted()
-	for _, node := range sequenceNodes {
-		if s.evicted[node] {
-			continue
-		}
-		storage := s.machines[node].Paths.LocalStorage
-		dirs, _ := filepath.Glob(storage + "/pvc-*_*_*")
-		for _, dir := range dirs {
-			c := s.readCopy(node, dir)
-			c.claim = strings.Join(strings.Split(filepath.Base(dir), "_")[1:], "/")
-			for claim, used := range mounted {
-				if used == dir {
-					c.claim = claim
-					c.inUse = true
-				}
-			}
-			all = append(all, c)
-		}
-		entries, _ := filepath.Glob(storage + "/.trash/*/data")
-		for _, dir := range entries {
-			var e volumedir.Entry
-			_, err := atomicfile.ReadJSON(filepath.Dir(dir)+"/entry.json", &e)
-			must(s.t, err)
-			c := s.readCopy(node, dir)
-			c.name = e.ID
-			c.claim = e.Claim
-			c.reason = e.Reason
-			c.time = max(c.time, s.copied[e.ID])
-			c.copyOf = e.CopyOf
-			all = append(all, c)
-		}
-		all = append(all, s.findStandbys(node)...)
-	}
-	return append(all, s.findBackups(all)...)
-}
-
-// findBackups returns the intact backups. A new one has the files that its claim has now.
-func (s *site) findBackups(onDisks []foundCopy) (all []foundCopy) {
-	records, err := s.Repositories.List(s.t.Context())
-	must(s.t, err)
-	for _, b := range repository.BackupsOf(records, func(r repository.Record) bool { return !s.damaged[r.Name] }) {
-		if _, known := s.backups[b.ID]; !known {
-			i := slices.IndexFunc(onDisks, func(c foundCopy) bool { return c.inUse && c.claim == b.Repository.Claim })
-			s.backups[b.ID] = foundCopy{name: b.Set, claim: b.Repository.Claim, files: onDisks[i].files, time: s.now, repository: b.Repository.Name}
-		}
-		all = append(all, s.backups[b.ID])
-	}
-	return all
-}
 
 // check returns the first rule that a step has broken, and advances the clock.
 func (s *site) check(before []foundCopy, e effect) violation {
@@ -171,6 +35,9 @@ func (s *site) check(before []foundCopy, e effect) violation {
 	purges := strings.Join(s.purges, "\n")
 	s.state.Unlock()
 	found := s.checkKept(before, after, e, said, purges)
+	if found.rule == "" && e.expires {
+		found = s.checkExpiry(before, after)
+	}
 	for i, c := range before { // a step that first deletes a claim finds its data in the trash
 		if j := slices.IndexFunc(after, func(a foundCopy) bool { return a.inode == c.inode && a.reason == volumedir.ClaimDeleted }); c.inUse && j >= 0 {
 			before[i] = after[j]
@@ -183,13 +50,24 @@ func (s *site) check(before []foundCopy, e effect) violation {
 		if found.rule == "" {
 			found = s.checkOwner(c)
 		}
-		if found.rule == "" && e.isCommand {
+		isNew := c.inode != s.lastSeen[c.claim].inode
+		promotion := s.failoverOf(c.claim)
+		switch {
+		case found.rule != "":
+		case isNew && promotion != nil:
+			s.givenUp[promotion.Source] = true
+			found = s.checkPromoted(before, c, *promotion)
+		case e.isCommand:
 			found = s.checkAge(before, c, e, said)
 		}
+		if isNew && e.recovers != nil {
+			delete(s.undone, c.claim) // the owner has chosen
+		}
+		s.lastSeen[c.claim] = c
+		s.lastHad[contentOf(c.subvolume, c.files)] = s.now
 		s.lastUsed[c.inode] = s.now + 1
 		s.lastNode[c.claim] = c.node
 	}
-	found.details += "\nthe step said:\n" + said
 	return found
 }
 
@@ -236,8 +114,7 @@ func (s *site) checkAge(before []foundCopy, taken foundCopy, e effect, said stri
 	}
 	var newer []foundCopy
 	for _, c := range before {
-		reachable := c.node == "" || s.isUp(c.node)
-		if c.claim == taken.claim && c.time > source && reachable {
+		if c.claim == taken.claim && c.time > source && s.mustConsider(c, before) {
 			newer = append(newer, c)
 		}
 	}
@@ -246,7 +123,7 @@ func (s *site) checkAge(before []foundCopy, taken foundCopy, e effect, said stri
 			continue
 		}
 		details := fmt.Sprintf("%s has %v, instead of %s", taken.claim, sets.List(taken.files), c)
-		named := slices.ContainsFunc(newer, func(other foundCopy) bool { return other.time >= c.time && isNamed(other, said) })
+		named := slices.ContainsFunc(newer, func(other foundCopy) bool { return other.time >= c.time && s.isNamed(other, said) })
 		if !named {
 			return violation{"a command has taken older data, and has not said so", details}
 		}
@@ -257,7 +134,29 @@ func (s *site) checkAge(before []foundCopy, taken foundCopy, e effect, said stri
 	return violation{}
 }
 
-func isNamed(c foundCopy, said string) bool {
+// wasSilent reports whether the node of a copy was down at some time in the current step.
+func (s *site) wasSilent(c foundCopy) bool {
+	return c.wasDown || !s.isUp(c.node) || slices.ContainsFunc(s.currentDeaths(), func(d nodeDeath) bool { return d.node == c.node })
+}
+
+// mustConsider reports whether a choice has to reckon with a copy. One on a silent node counts unless
+// that node was given up, or nothing within reach says that it has had the volume.
+func (s *site) mustConsider(c foundCopy, all []foundCopy) bool {
+	if !s.wasSilent(c) {
+		return true
+	}
+	if s.givenUp[c.node] {
+		return false
+	}
+	return c.reason == liveStandby || slices.ContainsFunc(all, func(other foundCopy) bool {
+		return other.claim == c.claim && other.names == c.node && !s.wasSilent(other)
+	})
+}
+
+func (s *site) isNamed(c foundCopy, said string) bool {
+	if s.wasSilent(c) && strings.Contains(said, "node "+c.node) {
+		return true
+	}
 	replaced := c.inUse && strings.Contains(said, "current data")
 	return replaced || strings.Contains(said, c.name)
 }

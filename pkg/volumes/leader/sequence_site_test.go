@@ -2,25 +2,23 @@ package leader
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
+	"maps"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
-	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
@@ -30,21 +28,35 @@ const (
 	siteDiskSize = 8 * ballastSize
 )
 
-// fault interrupts a command.
-type fault string
+// layout is the kind of cluster that a sequence needs. Each has all that the one before it has.
+type layout int
 
 const (
-	leaderCrashes fault = "the leader crashes"
-	userCancels   fault = "the user runs kelp volume cancel"
-	userRepeats   fault = "the user presses Ctrl-C and repeats it"
+	plainDisks layout = iota
+	btrfsDisks
+	// With threeServers, claims have pods, nodes send copies and hold leases by themselves, and the leader
+	// looks after the pairs and the dead nodes after each step.
+	threeServers
 )
 
-var faults = []fault{leaderCrashes, userCancels, userRepeats}
+func layoutFor(steps []step) (needed layout) {
+	for _, next := range steps {
+		needed = max(needed, next.action.needs)
+		if next.node != "" && !slices.Contains(sequenceNodes, next.node) {
+			return threeServers
+		}
+	}
+	return needed
+}
 
-// site is a world with three machines, and with what the test knows of the data.
+// site is a world with three or four machines, and with what the test knows of the data.
 type site struct {
 	*world
 	ledger
+	layout     layout
+	nodes      []string
+	hardware   map[string]*hardware
+	pairs      *pairs
 	clients    kubeclient.Set
 	snapshots  []savedObjects
 	evicted    map[string]bool
@@ -52,35 +64,56 @@ type site struct {
 	epoch      fencing.Epoch
 	stopLeader func()
 
+	// requests counts the requests for jobs that wait for their response.
+	requests atomic.Int64
+	// copying is locked while the test reads the disks, so that no standby copy changes meanwhile.
+	copying sync.RWMutex
+	// While firstCopiesBreak is set, no standby gets its first copy.
+	firstCopiesBreak atomic.Bool
+
 	state       sync.Mutex
 	crashLeader context.CancelFunc
-	said        []string // by the commands and the events of the current step
-	purges      []string // the events of the current step that name a purge
+	said        []string    // by the commands and the events of the current step
+	purges      []string    // the events of the current step that name a purge
+	deaths      []nodeDeath // of the current step
 	// listensToEvents is set for a step that has no terminal.
 	listensToEvents bool
 }
 
 var resticVersion = sync.OnceValues(exec.Command("restic", "version").Output)
 
+// newSite returns a site with one server.
 func newSite(t *testing.T, withBtrfs bool) *site {
-	s := &site{ledger: newLedger(), evicted: map[string]bool{}}
-	s.world = newSerialWorld(t, func(w *world) { w.moreAgents = sequenceNodes[2:] })
-	for _, m := range s.machines {
-		version, err := resticVersion()
-		must(t, err, os.WriteFile(m.Paths.Bin+"/restic-version", version, 0o600))
-		if withBtrfs {
-			continue
-		}
-		dir := m.Paths.LocalStorage
-		must(t, os.MkdirAll(dir, 0o700))
-		must(t, unix.Mount("none", dir, "tmpfs", 0, fmt.Sprint("size=", siteDiskSize)))
-		t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })
-	}
 	if withBtrfs {
-		s.mountBtrfs()
+		return newSiteWith(t, btrfsDisks)
 	}
+	return newSiteWith(t, plainDisks)
+}
+
+func newSiteWith(t *testing.T, l layout) *site {
+	s := &site{ledger: newLedger(), layout: l, nodes: sequenceNodes, evicted: map[string]bool{}, hardware: map[string]*hardware{}}
+	s.world = newSerialWorld(t, func(w *world) {
+		if l == threeServers {
+			s.nodes = failoverNodes
+			w.moreServers = s.nodes[2:]
+		} else {
+			w.moreAgents = s.nodes[2:]
+		}
+	})
 	s.clients = withControllers(s.api)
 	s.api.PrependReactor("create", "events", s.recordEvent)
+	s.api.PrependReactor("delete", "pods", s.keepPodOfDeadNode)
+	s.setIntercept(s.carry)
+	s.countRequests()
+	for _, name := range s.nodes {
+		version, err := resticVersion()
+		must(t, err, os.WriteFile(s.machines[name].Paths.Bin+"/restic-version", version, 0o600))
+		s.hardware[name] = &hardware{stopSources: func() {}}
+		s.addDisk(name)
+	}
+	for _, name := range s.nodes {
+		s.startKelp(name)
+	}
 	s.startLeader()
 	return s
 }
@@ -121,7 +154,9 @@ func (s *site) startLeader() {
 func (s *site) say(parts ...any) {
 	s.state.Lock()
 	defer s.state.Unlock()
-	s.said = append(s.said, strings.TrimSpace(fmt.Sprintln(parts...)))
+	if line := strings.TrimSpace(fmt.Sprintln(parts...)); !slices.Contains(s.said, line) {
+		s.said = append(s.said, line)
+	}
 }
 
 func (s *site) show(u progress.Update) { s.say(u.Step) }
@@ -131,52 +166,36 @@ func (s *site) take(next step) violation {
 	s.state.Lock()
 	s.said = nil
 	s.purges = nil
+	s.deaths = nil
 	s.listensToEvents = false
 	s.state.Unlock()
 	s.lost = ""
+	maps.DeleteFunc(s.givenUp, func(name string, _ bool) bool { return s.isUp(name) })
 	before := s.findCopies()
 	ctx, interrupt := context.WithCancel(s.t.Context())
 	defer interrupt()
-	s.afterJobs(next.afterJobs, func() { s.cause(next.fault, interrupt) })
-	effect := next.action.run(ctx, s, next)
-	s.afterJobs(0, nil)
-	if ctx.Err() != nil {
-		next.action.run(s.t.Context(), s, next)
-	}
-	s.settle()
-	return s.check(before, effect)
-}
-
-// afterJobs calls a function once, when the nodes have finished a number of jobs. With 0, it never does.
-func (s *site) afterJobs(count int, do func()) {
-	var counting sync.Mutex
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.answered = func(method, body string) {
-		var r job.Report
-		if json.Unmarshal([]byte(body), &r) != nil || !r.Done || method == http.MethodDelete {
-			return
+	s.scheduleFault(next, interrupt)
+	var e effect
+	var ended atomic.Bool
+	stop := background(s.t, func(life context.Context) error {
+		defer ended.Store(true)
+		e = next.action.run(ctx, s, next)
+		if ctx.Err() != nil && next.fault == userRepeats {
+			next.action.run(life, s, next)
 		}
-		counting.Lock()
-		defer counting.Unlock()
-		count--
-		if count == 0 {
-			do()
-		}
+		return nil
+	})
+	found := s.finish(next, ended.Load)
+	s.scheduleFault(step{}, nil)
+	interrupt()
+	stop()
+	if found.rule == "" {
+		found = s.check(before, e)
 	}
-}
-
-func (s *site) cause(f fault, interrupt func()) {
-	switch f {
-	case leaderCrashes:
-		s.state.Lock()
-		defer s.state.Unlock()
-		s.crashLeader()
-	case userCancels:
-		s.cancelTransfers()
-	case userRepeats:
-		interrupt()
-	}
+	s.state.Lock()
+	defer s.state.Unlock()
+	found.details += "\nthe step said:\n" + strings.Join(s.said, "\n")
+	return found
 }
 
 func (s *site) cancelTransfers() {
@@ -186,21 +205,4 @@ func (s *site) cancelTransfers() {
 			_ = s.Operations.Update(s.t.Context(), &op, func(o *operation.Operation) { o.Cancel = true })
 		}
 	}
-}
-
-// isUp reports whether a machine responds.
-func (s *site) isUp(node string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return !s.down[node]
-}
-
-// changeNode changes the Node of a machine.
-func (s *site) changeNode(name string, change func(*corev1.Node)) {
-	api := s.api.CoreV1().Nodes()
-	node, err := api.Get(s.t.Context(), name, metav1.GetOptions{})
-	must(s.t, err)
-	change(node)
-	_, err = api.Update(s.t.Context(), node, metav1.UpdateOptions{})
-	must(s.t, err)
 }

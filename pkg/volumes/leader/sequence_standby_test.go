@@ -2,11 +2,15 @@ package leader
 
 import (
 	"context"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -14,22 +18,69 @@ import (
 // liveStandby stands in the place of a reason for a standby copy that is not in the trash.
 const liveStandby volumedir.Reason = "live standby"
 
-var copyToStandby = action{forms: []string{"annotate CLAIM, and send all standby copies"}, needsBtrfs: true, run: func(ctx context.Context, s *site, next step) effect {
+var copyToStandby = action{forms: []string{"annotate CLAIM, and send all standby copies"}, needs: btrfsDisks, run: func(ctx context.Context, s *site, next step) effect {
 	s.annotate(next.claim, standby.Manual)
 	s.maintainPairs(s.epoch, sequenceClaims...)
-	for node, worker := range s.workers {
-		if !s.isUp(node) {
-			continue
-		}
-		_ = worker.Sources.CopyNow(ctx) // fails for the pairs that have ended
-		for id, source := range worker.Sources.Survey() {
-			if source.Problem == "" {
-				s.copied[id] = s.now + 2
-			}
+	return sendCopies.run(ctx, s, next)
+}}
+
+var sendCopies = action{forms: []string{"send all standby copies"}, run: func(ctx context.Context, s *site, _ step) effect {
+	for _, name := range s.nodes {
+		if s.isUp(name) {
+			_ = s.workerOf(name).Sources.CopyNow(ctx) // fails for the pairs that have ended
 		}
 	}
 	return effect{}
 }}
+
+var askForAuto = action{forms: []string{"annotate CLAIM with auto"}, needs: threeServers, run: func(_ context.Context, s *site, next step) effect {
+	s.annotate(next.claim, standby.Auto)
+	return effect{}
+}}
+
+var replaceStandby = action{
+	forms: []string{
+		"cordon the standby of CLAIM for ten minutes",
+		"switch off the standby of CLAIM for ten minutes",
+		"cordon the standby of CLAIM for ten minutes, and let first copies break",
+		"switch off the standby of CLAIM for ten minutes, and let first copies break",
+	},
+	needs: threeServers,
+	run: func(_ context.Context, s *site, next step) effect {
+		old := s.listedStandbys()[next.claim].Node
+		if old == "" || !s.isUp(old) {
+			return effect{}
+		}
+		s.firstCopiesBreak.Store(next.variant >= 2)
+		if next.variant%2 == 0 {
+			s.changeNode(old, func(n *corev1.Node) { n.Spec.Unschedulable = true })
+		} else {
+			s.kill(old)
+		}
+		_ = s.maintain() // the leader notices it, and more passes follow
+		for id, since := range s.pairs.unwell {
+			s.pairs.unwell[id] = since.Add(-standby.ReplaceAfter)
+		}
+		return effect{}
+	},
+}
+
+// listedStandbys returns what kelp volume list says about the standby of each claim.
+func (s *site) listedStandbys() map[string]volumes.StandbyStatus {
+	if s.layout != threeServers {
+		return nil
+	}
+	list, err := s.List(s.t.Context(), config.Snapshots{})
+	must(s.t, err)
+	s.Measure(s.t.Context(), list)
+	found := map[string]volumes.StandbyStatus{}
+	for _, v := range list {
+		if v.Standby != nil {
+			found[v.Claim] = *v.Standby
+		}
+	}
+	return found
+}
 
 var maintainPairs = action{forms: []string{"maintain the standbys", "maintain the standbys", "remove the annotation of CLAIM"}, run: func(_ context.Context, s *site, next step) effect {
 	if next.variant == 2 {
@@ -39,28 +90,13 @@ var maintainPairs = action{forms: []string{"maintain the standbys", "maintain th
 	return effect{}
 }}
 
-// withStandbys adds steps for standby copies to a sequence. Full disks of btrfs have tests of their own.
-func withStandbys(seed uint64, plain []step) (steps []step) {
-	r := rand.New(rand.NewPCG(seed, 1))
-	for _, next := range plain {
-		if next.action.forms[0] == fillDisk.forms[0] {
-			continue
-		}
-		steps = append(steps, next)
-		switch {
-		case next.action.forms[0] == write.forms[0] && r.IntN(3) > 0:
-			steps = append(steps, step{action: copyToStandby, claim: next.claim})
-		case r.IntN(4) == 0:
-			steps = append(steps, step{action: maintainPairs, claim: next.claim, variant: r.IntN(3)})
-		}
-	}
-	return steps
-}
-
 // findStandbys reads the standby copies on a machine.
 func (s *site) findStandbys(node string) (all []foundCopy) {
 	dirs, _ := filepath.Glob(s.machines[node].Paths.LocalStorage + "/.standby/receive/*/snapshots/*")
 	for _, dir := range dirs {
+		if found, _ := btrfs.Inspect(dir); !found.Received {
+			continue // its stream was cut
+		}
 		var pair standby.Pair
 		_, err := atomicfile.ReadJSON(filepath.Join(dir, "../../pair.json"), &pair)
 		must(s.t, err)
@@ -68,8 +104,8 @@ func (s *site) findStandbys(node string) (all []foundCopy) {
 		c.name = pair.ID
 		c.claim = pair.Claim
 		c.reason = liveStandby
-		c.time = s.copied[pair.ID]
 		c.copyOf = pair.Subvolume
+		c.time = s.lastHad[contentOf(c.copyOf, c.files)]
 		all = append(all, c)
 	}
 	return all

@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -24,10 +23,10 @@ import (
 
 // action is a kind of step.
 type action struct {
-	forms      []string // a description of each variant
-	needsBtrfs bool
-	isCommand  bool // it can be interrupted
-	run        func(context.Context, *site, step) effect
+	forms     []string // a description of each variant
+	needs     layout
+	isCommand bool // it can be interrupted
+	run       func(context.Context, *site, step) effect
 }
 
 // volumeOf returns the volume of a claim, if it has one.
@@ -89,12 +88,16 @@ var copyClaim = action{forms: []string{"create team/db with the volumeName of CL
 
 var write = action{forms: []string{"write to CLAIM"}, run: func(_ context.Context, s *site, next step) effect {
 	if dir, found := s.mounted()[next.claim]; found {
-		name := fmt.Sprint(recordPrefix, len(s.owners))
-		must(s.t, os.WriteFile(filepath.Join(dir, name), nil, 0o644))
-		s.owners[name] = next.claim
+		s.addRecord(next.claim, dir)
 	}
 	return effect{}
 }}
+
+func (s *site) addRecord(claim, dir string) {
+	name := fmt.Sprint(recordPrefix, len(s.owners))
+	must(s.t, os.WriteFile(filepath.Join(dir, name), nil, 0o644))
+	s.owners[name] = claim
+}
 
 var backUp = action{forms: []string{"back up"}, isCommand: true, run: func(ctx context.Context, s *site, _ step) effect {
 	saved := savedObjects{set: fmt.Sprintf("set-%d-", len(s.snapshots)), objects: s.currentObjects()}
@@ -139,35 +142,6 @@ var deleteNamespace = action{forms: []string{"delete namespace NAMESPACE"}, run:
 	}
 	if empty {
 		_ = s.api.CoreV1().Namespaces().Delete(ctx, next.namespace(), metav1.DeleteOptions{}) // it may not exist
-	}
-	return effect{}
-}}
-
-func (s *site) cutOff(node string) {
-	if node != "server" && s.isUp(node) {
-		s.setDown(node, true)
-		s.changeNode(node, func(n *corev1.Node) { n.Status.Conditions[0].Status = corev1.ConditionUnknown })
-	}
-}
-
-var cutOff = action{forms: []string{"switch off the node of CLAIM"}, run: func(_ context.Context, s *site, next step) effect {
-	s.cutOff(s.nodeOf(next))
-	return effect{}
-}}
-
-var bringBack = action{forms: []string{"switch all nodes on"}, run: func(ctx context.Context, s *site, _ step) effect {
-	for _, node := range sequenceNodes {
-		if s.isUp(node) || s.evicted[node] {
-			continue
-		}
-		s.setDown(node, false)
-		s.changeNode(node, func(n *corev1.Node) {
-			if machines.IsLost(n) {
-				must(s.t, s.SetAside(ctx, node, func(message string) { s.say(message) }))
-			}
-			n.Spec.Taints = nil
-			n.Status.Conditions[0].Status = corev1.ConditionTrue
-		})
 	}
 	return effect{}
 }}
@@ -219,8 +193,7 @@ var emptyTrash = action{
 	forms: []string{"let the trash of NODE expire", "kelp volume purge", "kelp volume purge CLAIM"},
 	run: func(ctx context.Context, s *site, next step) effect {
 		if next.variant == 0 {
-			must(s.t, s.machines[next.node].Sweeper(0).Sweep(ctx))
-			return effect{mayDelete: func(c foundCopy) bool { return c.node == next.node && c.isExpendable() }}
+			return s.expire(ctx, next.node)
 		}
 		trash, err := s.ListTrash(ctx, 0)
 		must(s.t, err)
@@ -231,4 +204,17 @@ var emptyTrash = action{
 		must(s.t, s.Purge(ctx, trash.Of(next.claim)))
 		return effect{mayDelete: func(c foundCopy) bool { return c.reason != "" && c.claim == next.claim }}
 	},
+}
+
+var expireAll = action{forms: []string{"let the trash of all nodes expire"}, run: func(ctx context.Context, s *site, _ step) effect {
+	return s.expire(ctx, s.nodes...)
+}}
+
+func (s *site) expire(ctx context.Context, nodes ...string) effect {
+	for _, name := range nodes {
+		if s.isUp(name) {
+			must(s.t, s.machines[name].Sweeper(0).Sweep(ctx))
+		}
+	}
+	return effect{expires: true, mayDelete: func(c foundCopy) bool { return slices.Contains(nodes, c.node) && c.isExpendable() }}
 }

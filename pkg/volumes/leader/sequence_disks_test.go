@@ -1,0 +1,116 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/tests/need"
+)
+
+// savedDisk is the image of a disk, as in the snapshot of a virtual machine.
+type savedDisk struct {
+	image    string
+	lastUsed map[inode]int // of the ledger at that time
+}
+
+func (s *site) shell(script string, args ...string) error {
+	_, err := child.Output(s.t.Context(), "sh", append([]string{"-ec", script, "sh"}, args...)...)
+	return err
+}
+
+// addDisk mounts the storage directory of a machine. With btrfs, the sizes differ, so that a seed repeats
+// its choice of standbys, and the server that never dies is the last choice.
+func (s *site) addDisk(name string) {
+	dir := s.machines[name].Paths.LocalStorage
+	must(s.t, os.MkdirAll(dir, 0o700))
+	if s.layout == plainDisks {
+		must(s.t, unix.Mount("none", dir, "tmpfs", 0, fmt.Sprint("size=", siteDiskSize)))
+	} else {
+		s.hardware[name].image = dir + ".image"
+		need.Programs(s.t, "btrfs", "mkfs.btrfs")
+		const script = `truncate -s "$3" "$2"; mkfs.btrfs -q --sectorsize 4096 --metadata single "$2"; mount -t btrfs -o loop,noatime "$2" "$1"`
+		size := fmt.Sprint(200+30*slices.Index(s.nodes, name), "M")
+		if err := s.shell(script, dir, s.hardware[name].image, size); err != nil {
+			need.Missing(s.t, "needs loop devices and btrfs: %v", err)
+		}
+	}
+	s.t.Cleanup(func() { must(s.t, unix.Unmount(dir, unix.MNT_DETACH)) })
+}
+
+var saveDisks = action{forms: []string{"save the disks of the node and the standby of CLAIM"}, needs: threeServers, run: func(_ context.Context, s *site, next step) effect {
+	for _, name := range []string{s.nodeOf(next), s.listedStandbys()[next.claim].Node} {
+		h := s.hardware[name]
+		if h == nil {
+			continue
+		}
+		h.saved = &savedDisk{image: h.image + ".saved", lastUsed: maps.Clone(s.lastUsed)}
+		const script = `fsfreeze -f "$1"; trap 'fsfreeze -u "$1"' EXIT; cp "$2" "$3"`
+		must(s.t, s.shell(script, s.machines[name].Paths.LocalStorage, h.image, h.saved.image))
+	}
+	return effect{}
+}}
+
+var revertDisk = action{
+	forms: []string{
+		"restart the node of CLAIM with its saved disk",
+		"restart the node of CLAIM with its saved disk, and write before kelp starts",
+		"restart the standby of CLAIM with its saved disk",
+	},
+	needs: threeServers,
+	run: func(_ context.Context, s *site, next step) effect {
+		name := s.nodeOf(next)
+		if next.variant == 2 {
+			name = s.listedStandbys()[next.claim].Node
+		}
+		if name == "" || s.hardware[name].saved == nil || !s.isUp(name) {
+			return effect{}
+		}
+		s.switchOff(name)
+		s.stopKelp(name)
+		s.mountSaved(name)
+		s.noteUndone(name)
+		if v, found := s.volumeOf(next.claim); found && next.variant == 1 && atomicfile.Exists(v.Path()) {
+			s.addRecord(next.claim, v.Path())
+		}
+		s.switchOn(name)
+		return effect{mayDelete: func(c foundCopy) bool { return c.node == name }}
+	},
+}
+
+// mountSaved replaces the disk of a machine with its saved one.
+func (s *site) mountSaved(name string) {
+	h := s.hardware[name]
+	dir := s.machines[name].Paths.LocalStorage
+	must(s.t, unix.Unmount(dir, unix.MNT_DETACH))
+	must(s.t, os.Rename(h.saved.image, h.image))
+	// The mount namespace of another test's child can keep the old file system, which has the same UUID.
+	must(s.t, poll.Until(s.t.Context(), 10*time.Minute, func(context.Context) error {
+		return s.shell(`mount -t btrfs -o loop,noatime "$2" "$1"`, dir, h.image)
+	}))
+	for i := range s.lastUsed {
+		if i.node == name {
+			s.lastUsed[i] = h.saved.lastUsed[i]
+		}
+	}
+	h.saved = nil
+}
+
+// noteUndone records what standbys have, and the volumes on a machine no longer have.
+func (s *site) noteUndone(name string) {
+	all := s.findCopies()
+	for _, c := range all {
+		if c.reason != liveStandby || s.lastNode[c.claim] != name || c.copyOf != s.lastSeen[c.claim].subvolume {
+			continue
+		}
+		s.undone[c.claim] = c.files.Difference(boundCopy(all, c.claim).files).Union(s.undone[c.claim])
+	}
+}

@@ -1,0 +1,47 @@
+package leader
+
+import (
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/tests/need"
+)
+
+// withAuto returns steps that follow the installation of a claim that fails over by itself.
+func withAuto(on string, steps ...step) []step {
+	return append([]step{{action: install, node: on}, {action: askForAuto}}, steps...)
+}
+
+// foundSequences are short forms of random sequences that have broken a rule. All are about one claim.
+var foundSequences = map[string][]step{
+	"node dies in a move": withAuto("agent",
+		step{action: move, node: "server", fault: sourceDies, from: operation.StepStop, afterJobs: 1}),
+	"node returns with an older disk": withAuto("agent",
+		step{action: saveDisks}, step{action: write}, step{action: sendCopies}, step{action: revertDisk}, step{action: expireAll}),
+	"node dies while its standby is replaced": withAuto("agent",
+		step{action: replaceStandby, variant: 2}, step{action: cutOff}, step{action: expireAll}),
+	"node dies after the swap of an import": withAuto("agent",
+		step{action: importFiles, fault: sourceDies, from: operation.StepClean, afterJobs: 1}),
+	"quorum has no spare server": withAuto("other",
+		step{action: cutOff}, step{action: cutOff}),
+	"cluster is restored without the target of a move": {
+		{action: install, node: "server"}, {action: backUp}, {action: move, node: "agent"}, {action: backUp}, {action: write},
+		{action: expireAll}, {action: cutOff}, {action: restoreCluster, snapshot: 1},
+	},
+}
+
+func TestFoundSequencesBreakNoRule(t *testing.T) {
+	t.Parallel()
+	need.Privileges(t)
+	for name, steps := range foundSequences {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for i := range steps {
+				steps[i].claim = sequenceClaims[0]
+			}
+			if found, taken := runSequence(t, steps); found.rule != "" {
+				t.Errorf("%s:\n%s%s", found.rule, numbered(taken), found.details)
+			}
+		})
+	}
+}
