@@ -6,43 +6,29 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/child"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/tests/need"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs/btrfstest"
 )
 
 // savedDisk is the image of a disk, as in the snapshot of a virtual machine.
 type savedDisk struct {
-	image    string
+	goBack   func()
 	lastUsed map[inode]int // of the ledger at that time
-}
-
-func (s *site) shell(script string, args ...string) error {
-	_, err := child.Output(s.t.Context(), "sh", append([]string{"-ec", script, "sh"}, args...)...)
-	return err
 }
 
 // addDisk mounts the storage directory of a machine. With btrfs, the sizes differ, so that a seed repeats
 // its choice of standbys, and the server that never dies is the last choice.
 func (s *site) addDisk(name string) {
 	dir := s.machines[name].Paths.LocalStorage
-	must(s.t, os.MkdirAll(dir, 0o700))
-	if s.layout == plainDisks {
-		must(s.t, unix.Mount("none", dir, "tmpfs", 0, fmt.Sprint("size=", siteDiskSize)))
-	} else {
-		s.hardware[name].image = dir + ".image"
-		need.Programs(s.t, "btrfs", "mkfs.btrfs")
-		const script = `truncate -s "$3" "$2"; mkfs.btrfs -q --sectorsize 4096 --metadata single "$2"; mount -t btrfs -o loop,noatime "$2" "$1"`
-		size := fmt.Sprint(200+30*slices.Index(s.nodes, name), "M")
-		if err := s.shell(script, dir, s.hardware[name].image, size); err != nil {
-			need.Missing(s.t, "needs loop devices and btrfs: %v", err)
-		}
+	if s.layout != plainDisks {
+		btrfstest.Mount(s.t, dir, int64(200+30*slices.Index(s.nodes, name))<<20)
+		return
 	}
+	must(s.t, os.MkdirAll(dir, 0o700))
+	must(s.t, unix.Mount("none", dir, "tmpfs", 0, fmt.Sprint("size=", siteDiskSize)))
 	s.t.Cleanup(func() { must(s.t, unix.Unmount(dir, unix.MNT_DETACH)) })
 }
 
@@ -52,9 +38,7 @@ var saveDisks = action{forms: []string{"save the disks of the node and the stand
 		if h == nil {
 			continue
 		}
-		h.saved = &savedDisk{image: h.image + ".saved", lastUsed: maps.Clone(s.lastUsed)}
-		const script = `fsfreeze -f "$1"; trap 'fsfreeze -u "$1"' EXIT; cp "$2" "$3"`
-		must(s.t, s.shell(script, s.machines[name].Paths.LocalStorage, h.image, h.saved.image))
+		h.saved = &savedDisk{goBack: btrfstest.Save(s.t, s.machines[name].Paths.LocalStorage), lastUsed: maps.Clone(s.lastUsed)}
 	}
 	return effect{}
 }}
@@ -89,13 +73,7 @@ var revertDisk = action{
 // mountSaved replaces the disk of a machine with its saved one.
 func (s *site) mountSaved(name string) {
 	h := s.hardware[name]
-	dir := s.machines[name].Paths.LocalStorage
-	must(s.t, unix.Unmount(dir, unix.MNT_DETACH))
-	must(s.t, os.Rename(h.saved.image, h.image))
-	// The mount namespace of another test's child can keep the old file system, which has the same UUID.
-	must(s.t, poll.Until(s.t.Context(), 10*time.Minute, func(context.Context) error {
-		return s.shell(`mount -t btrfs -o loop,noatime "$2" "$1"`, dir, h.image)
-	}))
+	h.saved.goBack()
 	for i := range s.lastUsed {
 		if i.node == name {
 			s.lastUsed[i] = h.saved.lastUsed[i]

@@ -19,10 +19,8 @@ import (
 // hardware is a machine of a site.
 type hardware struct {
 	stopSources func()
-	switchedOff time.Time // guarded by site.state
-	// image is the file with its btrfs, and saved an earlier state of that, or nil.
-	image string
-	saved *savedDisk
+	switchedOff time.Time  // guarded by site.state
+	saved       *savedDisk // an earlier state of its disk, or nil
 }
 
 // isUp reports whether a machine responds.

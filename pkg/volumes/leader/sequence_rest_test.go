@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -129,6 +130,9 @@ func (s *site) work(commandHasEnded bool) error {
 		s.runPods()
 		s.promoteCopiesOfDead()
 	}
+	if commandHasEnded {
+		_ = s.FollowRecoveries(s.t.Context(), s.epoch.ID, time.Now().Add(time.Minute)) // a move can lack room or its node
+	}
 	var left []error
 	for _, op := range s.activeOperations() {
 		left = append(left, fmt.Errorf("the %s %s is at %q: %s", op.Kind, op.Name, ptr.Deref(op.Transfer, operation.Transfer{}).Step, op.Progress))
@@ -139,6 +143,7 @@ func (s *site) work(commandHasEnded bool) error {
 	if len(left) > 0 {
 		return errors.Join(left...)
 	}
+	left = append(left, s.checkCleanedUp())
 	left = append(left, s.readmit())
 	if s.layout == threeServers {
 		s.runPods()
@@ -157,6 +162,20 @@ func (s *site) checkReleased() error {
 		must(s.t, err)
 		if s.isUp(v.Node()) && found.Held {
 			return found.Err()
+		}
+	}
+	return nil
+}
+
+// checkCleanedUp returns an error while a live node has postponed jobs. Only the removal of a source
+// waits for another node.
+func (s *site) checkCleanedUp() error {
+	all, err := s.Operations.Cleanups(s.t.Context())
+	must(s.t, err)
+	for _, c := range all {
+		awaitsTarget := slices.Contains(c.Jobs, job.Remove) && !s.isUp(c.Transfer.Target)
+		if s.isUp(c.Node) && !awaitsTarget {
+			return fmt.Errorf("node %s has the jobs %v left for %s", c.Node, c.Jobs, c.Transfer.Claim)
 		}
 	}
 	return nil

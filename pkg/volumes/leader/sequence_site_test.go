@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -100,6 +101,7 @@ func newSiteWith(t *testing.T, l layout) *site {
 			w.moreAgents = s.nodes[2:]
 		}
 	})
+	s.Jobs.Pause = 100 * time.Millisecond // the leader asks this often for nodes that are down
 	s.clients = withControllers(s.api)
 	s.api.PrependReactor("create", "events", s.recordEvent)
 	s.api.PrependReactor("delete", "pods", s.keepPodOfDeadNode)

@@ -162,7 +162,7 @@ var fillDisk = action{
 			return effect{}
 		}
 		writeRandom(storage+"/filler", space.Free-space.Reserve()/2)
-		must(s.t, s.machines[node].Sweeper(time.Hour).Sweep(ctx))
+		must(s.t, s.sweep(ctx, node, time.Hour))
 		return effect{}
 	},
 }
@@ -213,8 +213,15 @@ var expireAll = action{forms: []string{"let the trash of all nodes expire"}, run
 func (s *site) expire(ctx context.Context, nodes ...string) effect {
 	for _, name := range nodes {
 		if s.isUp(name) {
-			must(s.t, s.machines[name].Sweeper(0).Sweep(ctx))
+			must(s.t, s.sweep(ctx, name, 0))
 		}
 	}
 	return effect{expires: true, mayDelete: func(c foundCopy) bool { return slices.Contains(nodes, c.node) && c.isExpendable() }}
+}
+
+// sweep makes one pass over the trash of a node, which keeps its entries for some time.
+func (s *site) sweep(ctx context.Context, name string, keep time.Duration) error {
+	sweeper := s.machines[name].Sweeper(keep)
+	sweeper.CheckExpiry = s.CheckExpiry
+	return sweeper.Sweep(ctx)
 }
