@@ -9,9 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // serversPath is the start of the URLs of all servers but the first. The name of a server follows.
@@ -67,11 +69,12 @@ func (w *world) workerOf(name string) *node.Worker {
 	return w.workers[name]
 }
 
-// standbyEndpoint returns the handler with which the current worker of a server answers primaries.
+// standbyEndpoint returns the handler with which the current worker of a server answers primaries and sweepers.
 func (w *world) standbyEndpoint(server string) http.Handler {
 	return http.HandlerFunc(func(res http.ResponseWriter, req *http.Request) {
 		mux := http.NewServeMux()
 		replica.Endpoint{Store: w.workerOf(server).Replicas, Records: w.Standbys, Identify: nameOfClient}.Register(mux.Handle)
+		mux.Handle(volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: func() (*volumes.Cluster, error) { return w.Cluster, nil }, Identify: nameOfClient})
 		mux.ServeHTTP(res, req)
 	})
 }

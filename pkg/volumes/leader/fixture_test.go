@@ -195,6 +195,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		}), w.api.Tracker().Add(readyNode(name)))
 	}
 	mux.Handle(standby.Path, w.standbyEndpoint("server"))
+	mux.Handle(volumedir.ExpiryPath, w.standbyEndpoint("server"))
 	for _, name := range w.moreServers {
 		mux.Handle(serversPath+name+"/", http.StripPrefix(serversPath+name, w.standbyEndpoint(name)))
 	}

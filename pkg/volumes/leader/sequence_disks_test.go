@@ -32,7 +32,7 @@ func (s *site) addDisk(name string) {
 	s.t.Cleanup(func() { must(s.t, unix.Unmount(dir, unix.MNT_DETACH)) })
 }
 
-var saveDisks = action{forms: []string{"save the disks of the node and the standby of CLAIM"}, needs: threeServers, run: func(_ context.Context, s *site, next step) effect {
+var saveDisks = action{forms: []string{"save the disks of the node and the standby of CLAIM"}, onlyData: true, needs: threeServers, run: func(_ context.Context, s *site, next step) effect {
 	for _, name := range []string{s.nodeOf(next), s.listedStandbys()[next.claim].Node} {
 		h := s.hardware[name]
 		if h == nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -122,6 +123,29 @@ func (s *site) checkPromoted(before []foundCopy, taken foundCopy, t operation.Tr
 		case !taken.files.IsSuperset(c.files):
 			return violation{"a failover has lost records of the standby copy", fmt.Sprintf("%s, instead of %s", taken, c)}
 		}
+	}
+	return violation{}
+}
+
+// awaitAuto requires that the list says auto in a cluster in which all works. Without this rule, a list
+// that never says it would pass.
+func (s *site) awaitAuto() violation {
+	if s.firstCopiesBreak.Load() || slices.ContainsFunc(s.nodes, func(name string) bool { return !s.takesPods(name) }) {
+		return violation{}
+	}
+	err := s.repeat(func() error {
+		for claim, listed := range s.listedStandbys() {
+			awaitsOwner := strings.Contains(listed.Problem, "its conversion to a subvolume has failed")
+			if listed.Armed || awaitsOwner || s.mounted()[claim] == "" {
+				continue
+			}
+			sendCopies.run(s.t.Context(), s, step{}) // after failures, a sender pauses for up to a minute
+			return errors.Join(fmt.Errorf("%s: %s; %s", claim, listed.Reason, listed.Problem), s.awaitRest(func() bool { return true }))
+		}
+		return nil
+	})
+	if err != nil {
+		return violation{"all works, but the list does not say auto", err.Error()}
 	}
 	return violation{}
 }

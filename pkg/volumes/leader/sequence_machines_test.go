@@ -134,7 +134,7 @@ var cutOff = action{forms: []string{"switch off the node of CLAIM", "switch off 
 	return effect{}
 }}
 
-var bringBack = action{forms: []string{"switch all nodes on, and repair them"}, run: func(_ context.Context, s *site, _ step) effect {
+var bringBack = action{forms: []string{"switch all nodes on, and repair them"}, protects: true, run: func(_ context.Context, s *site, _ step) effect {
 	s.firstCopiesBreak.Store(false)
 	for _, name := range s.nodes {
 		if !s.evicted[name] {

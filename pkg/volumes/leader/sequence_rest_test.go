@@ -23,15 +23,18 @@ import (
 // The cluster is stuck after stuckRounds rounds in which no job ran, and no operation took a step. The
 // pauses between them grow by roundPause, so that they outlast the renewal of a lease.
 const (
-	stuckRounds = 20
-	roundPause  = 40 * time.Millisecond
+	stuckRounds = 12
+	roundPause  = 120 * time.Millisecond
 )
 
 // finish lets a step come to its end. If an operation waits for a node that has died in it, the user first
 // cancels that, and then repairs the node. Ended reports whether the command of the step has returned.
 func (s *site) finish(next step, ended func() bool) violation {
 	for !ended() && (next.fault == "" || len(s.currentDeaths()) == 0) {
-		poll.Pause(s.t.Context(), roundPause/4)
+		poll.Pause(s.t.Context(), roundPause/2)
+	}
+	if next.action.onlyData {
+		return violation{}
 	}
 	stuck := s.awaitRest(ended)
 	if found := s.checkAuto(stuck); found.rule != "" {
@@ -56,6 +59,9 @@ func (s *site) finish(next step, ended func() bool) violation {
 	}
 	if stuck != nil {
 		return violation{"the cluster does not come to rest", stuck.Error()}
+	}
+	if next.action.protects && s.layout == threeServers {
+		return s.awaitAuto()
 	}
 	return violation{}
 }
@@ -107,11 +113,16 @@ func (s *site) activeOperations() (active []operation.Operation) {
 }
 
 // awaitRest runs the controllers until nothing is left to do, or returns what is stuck.
-func (s *site) awaitRest(ended func() bool) (left error) {
+func (s *site) awaitRest(ended func() bool) error {
+	return s.repeat(func() error { return s.work(ended()) })
+}
+
+// repeat calls a function until it returns nil, or until its errors no longer change.
+func (s *site) repeat(round func() error) (left error) {
 	seen := sets.New[string]()
 	for idle := 0; idle < stuckRounds; idle++ {
 		poll.Pause(s.t.Context(), time.Duration(idle)*roundPause)
-		left = s.work(ended())
+		left = round()
 		if left == nil {
 			return nil
 		}

@@ -33,7 +33,7 @@ var sendCopies = action{forms: []string{"send all standby copies"}, run: func(ct
 	return effect{}
 }}
 
-var askForAuto = action{forms: []string{"annotate CLAIM with auto"}, needs: threeServers, run: func(_ context.Context, s *site, next step) effect {
+var askForAuto = action{forms: []string{"annotate CLAIM with auto"}, protects: true, needs: threeServers, run: func(_ context.Context, s *site, next step) effect {
 	s.annotate(next.claim, standby.Auto)
 	return effect{}
 }}

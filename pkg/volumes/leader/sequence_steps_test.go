@@ -26,7 +26,11 @@ type action struct {
 	forms     []string // a description of each variant
 	needs     layout
 	isCommand bool // it can be interrupted
-	run       func(context.Context, *site, step) effect
+	// onlyData is set if it gives the controllers nothing to do.
+	onlyData bool
+	// protects is set if each claim that asks for auto has it afterwards, unless something is broken.
+	protects bool
+	run      func(context.Context, *site, step) effect
 }
 
 // volumeOf returns the volume of a claim, if it has one.
@@ -86,7 +90,7 @@ var copyClaim = action{forms: []string{"create team/db with the volumeName of CL
 	return backUp.run(ctx, s, next)
 }}
 
-var write = action{forms: []string{"write to CLAIM"}, run: func(_ context.Context, s *site, next step) effect {
+var write = action{forms: []string{"write to CLAIM"}, onlyData: true, run: func(_ context.Context, s *site, next step) effect {
 	if dir, found := s.mounted()[next.claim]; found {
 		s.addRecord(next.claim, dir)
 	}
@@ -206,7 +210,7 @@ var emptyTrash = action{
 	},
 }
 
-var expireAll = action{forms: []string{"let the trash of all nodes expire"}, run: func(ctx context.Context, s *site, _ step) effect {
+var expireAll = action{forms: []string{"let the trash of all nodes expire"}, onlyData: true, run: func(ctx context.Context, s *site, _ step) effect {
 	return s.expire(ctx, s.nodes...)
 }}
 
