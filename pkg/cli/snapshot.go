@@ -225,6 +225,9 @@ func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 	if !c.Args().Present() {
 		return errNoSnapshot
 	}
+	if err := disk.AcceptsWrites(c.Context, cfg.SnapshotDir()); err != nil {
+		return err
+	}
 	for _, name := range c.Args().Slice() {
 		if err := snapshotDir(cfg).Delete(name); err != nil {
 			return err
@@ -235,6 +238,9 @@ func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 }
 
 func pruneSnapshots(c *cli.Context, cfg config.Config) error {
+	if err := disk.AcceptsWrites(c.Context, cfg.SnapshotDir()); err != nil {
+		return err
+	}
 	deleted, err := snapshotDir(cfg).Prune(store.OwnerOf(cfg), time.Now())
 	for _, e := range deleted {
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", e.Name)

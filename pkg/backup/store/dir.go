@@ -201,9 +201,6 @@ func (d Dir) Delete(name string) error {
 	if !isSnapshot(name) || strings.ContainsRune(name, filepath.Separator) {
 		return hint.Wrap(fmt.Errorf("snapshot %q does not exist", name), "kelp snapshot list shows the names")
 	}
-	if err := disk.AcceptsWrites(context.Background(), string(d)); err != nil {
-		return err
-	}
 	// The snapshot first: one without a description would be listed with a problem.
 	if err := os.Remove(d.Path(name)); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("snapshot %q does not exist in %s", name, d)
