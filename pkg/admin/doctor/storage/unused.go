@@ -1,0 +1,65 @@
+package storage
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+)
+
+// maxUnusedImages keeps a command short enough to read.
+const maxUnusedImages = 20
+
+// CheckUnused names the data that kelp may not delete, and that nothing has used for a month.
+func CheckUnused(e evidence.Evidence) []finding.Finding {
+	return slices.Concat(unusedImages(e.Kept.UnusedImages), unusedSnapshots(e), unusedTrash(e))
+}
+
+func unusedImages(names []string) []finding.Finding {
+	if len(names) == 0 {
+		return nil
+	}
+	first := names[:min(len(names), maxUnusedImages)]
+	return []finding.Finding{finding.NewWarning(finding.SubjectImages, "imported images that nothing has used for a month: "+finding.FirstNames(names), "",
+		suggest.Deleting("to delete them from all servers", suggest.Command(append([]string{"kelp", "image", "delete"}, first...)...)))}
+}
+
+// unusedSnapshots spares a snapshot unless a newer one is valid and complete.
+func unusedSnapshots(e evidence.Evidence) (list []finding.Finding) {
+	for _, o := range e.Cluster.Snapshots {
+		age := e.Now.Sub(o.Spec.Created)
+		superseded := slices.ContainsFunc(e.Cluster.Snapshots, func(other apis.Snapshot) bool {
+			return other.Status.State == apis.SnapshotGood && other.Status.Message == "" && other.Spec.Created.After(o.Spec.Created)
+		})
+		if o.Spec.Reason != store.BeforeUpgrade || age < evidence.UnusedAfter || !superseded {
+			continue
+		}
+		text := fmt.Sprintf("snapshot %s from before an upgrade is %d days old, and takes %s", o.Name, days(age), printable.Size(o.Status.Size))
+		list = append(list, finding.NewWarning(finding.SubjectSnapshots, text, "",
+			suggest.Deleting("to delete the file, which a return to the former version may need",
+				suggest.On(o.Spec.Node, suggest.Command("kelp", "snapshot", "delete", filepath.Base(o.Spec.Location))))))
+	}
+	return list
+}
+
+func unusedTrash(e evidence.Evidence) (list []finding.Finding) {
+	for _, d := range e.Kept.Trash {
+		age := e.Now.Sub(d.Deleted)
+		if d.Expendable() || age < evidence.UnusedAfter {
+			continue
+		}
+		text := fmt.Sprintf("former data of PersistentVolumeClaim %s has been in the trash of node %s for %d days", d.Claim, d.Node, days(age))
+		list = append(list, finding.NewWarning(finding.SubjectVolumes, text, "kelp keeps it, because it can have writes that no other copy has",
+			suggest.Deleting("to delete it for good, with those writes", suggest.Command("kelp", "volume", "purge", "--id", d.ID))))
+	}
+	return list
+}
+
+func days(d time.Duration) int { return int(d.Hours() / 24) }

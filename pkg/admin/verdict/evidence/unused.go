@@ -1,0 +1,40 @@
+package evidence
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// UnusedAfter is how long nothing must have used data before the doctor names it.
+const UnusedAfter = 30 * 24 * time.Hour
+
+// Kept is data that only a person may delete. It lacks what could not be listed in time: the checks of
+// the API and of nodes report why.
+type Kept struct {
+	UnusedImages []string          // the imported ones that nothing has used for UnusedAfter
+	Trash        []volumes.Deleted // all entries
+}
+
+func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept) {
+	ctx, cancel := context.WithTimeout(ctx, imagesTimeout)
+	defer cancel()
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return k
+	}
+	defer cluster.Close()
+	documents := state.Open(cfg)
+	defer documents.Close()
+	var listing sync.WaitGroup
+	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, now.Add(-UnusedAfter)) })
+	trash, _ := cluster.ListTrash(ctx, time.Duration(cfg.Volumes.KeepDeleted))
+	listing.Wait()
+	k.Trash = trash.Entries
+	return k
+}
