@@ -66,6 +66,9 @@ func (c *Cluster) planMove(ctx context.Context, claim, node string) (t operation
 // roomForMove returns what the target must delete in its trash, which is never a copy of the moved claim. If a
 // node does not respond, it allows no purge, and the move itself reports the node.
 func (c *Cluster) roomForMove(ctx context.Context, t operation.Transfer) (*copies.Room, error) {
+	if _, works, err := c.PairForMove(ctx, t); err != nil || works {
+		return &copies.Room{}, nil // A standby copy has its room already.
+	}
 	trash, err := c.askOnce(ctx, t.Target, job.Job{Kind: job.ListTrash})
 	if err != nil || len(trash.Trash) == 0 {
 		return &copies.Room{}, nil

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
 // digests are those of the source of a move and of its copy.
@@ -43,6 +44,7 @@ func (m *mover) readBoth(ctx context.Context, prefix []byte) (digests, error) {
 }
 
 func (m *mover) readDigest(ctx context.Context, node string, request job.DigestRequest, into *job.Sums) error {
+	request.Shallow = m.Pair != "" // the streams of btrfs have checksums, and the outage must not grow with the data
 	r, err := m.c.Jobs.Run(ctx, node, m.comparisonJob(job.Digest, &request), nil)
 	if err != nil {
 		return fmt.Errorf("compare the copy with its source on node %s: %w", node, err)
@@ -58,7 +60,10 @@ func (m *mover) readDigest(ctx context.Context, node string, request job.DigestR
 // parts of both directories.
 func (m *mover) describeDifference(ctx context.Context, d digests) error {
 	difference := fmt.Sprintf("the copy on node %s differs from its source on node %s", m.Target, m.Source)
-	const advice = "check that no other process writes to the volume, and upgrade restic on both nodes"
+	advice := "check that no other process writes to the volume, and upgrade restic on both nodes"
+	if m.Pair != "" {
+		advice = "check that no other process writes to the volume; for a new standby copy, remove the claim's annotation " + standby.Annotation + " for a minute"
+	}
 	var prefix []byte
 	for !d.equal() && len(prefix) < sha256.Size-1 {
 		i := d.firstDifference()

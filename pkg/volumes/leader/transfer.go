@@ -85,11 +85,11 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 		m.c.show(ctx, m.op, "importing files on node %s", m.Target)
 		return m.runJob(ctx, m.Target, job.Import)
 	case operation.CopyWhilePodsRun:
-		err = m.withCopyLocks(ctx, m.copyWhilePodsRun)
+		err = m.firstPass(ctx)
 	case operation.StopPods:
 		err = m.stopPods(ctx)
 	case operation.CopyAndCompare:
-		err = m.withCopyLocks(ctx, m.copyAndCompare)
+		err = m.lastPass(ctx)
 	case operation.CloneToSubvolume:
 		m.c.show(ctx, m.op, "cloning the files into a subvolume on node %s", m.Target)
 		return m.runJob(ctx, m.Target, job.Convert)

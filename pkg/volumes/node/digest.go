@@ -38,17 +38,23 @@ func (t *task) digest(ctx context.Context, at job.Target) (*job.Sums, error) {
 	if err != nil {
 		return nil, err
 	}
-	return digestOf(ctx, path, t.Digest.Prefix, maxLinked)
+	d := digester{root: path, prefix: t.Digest.Prefix, reader: newFileReader()}
+	d.reader.shallow = t.Digest.Shallow
+	return d.read(ctx, maxLinked)
 }
 
 // digestOf returns the digest of the files in a directory whose key has a prefix. It reads the files with
 // several links in batches of about a size, and each of them once.
 func digestOf(ctx context.Context, path string, prefix []byte, batchSize uint64) (*job.Sums, error) {
-	if len(prefix) >= sha256.Size {
-		return nil, fmt.Errorf("invalid prefix %x", prefix)
-	}
 	d := digester{root: path, prefix: prefix, reader: newFileReader()}
-	err := restic.View(path, func() error {
+	return d.read(ctx, batchSize)
+}
+
+func (d *digester) read(ctx context.Context, batchSize uint64) (*job.Sums, error) {
+	if len(d.prefix) >= sha256.Size {
+		return nil, fmt.Errorf("invalid prefix %x", d.prefix)
+	}
+	err := restic.View(d.root, func() error {
 		linked, err := d.addUnlinked(ctx)
 		if err != nil {
 			return err

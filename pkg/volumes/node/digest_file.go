@@ -89,7 +89,11 @@ func (f file) open(flags int) (*os.File, error) {
 const blockSize = 64 << 10
 
 // fileReader has the buffers for the checksums of files.
-type fileReader struct{ block, zeros []byte }
+type fileReader struct {
+	block, zeros []byte
+	// shallow takes the time of modification in place of the content. Only a copy by btrfs keeps that exactly.
+	shallow bool
+}
 
 func newFileReader() *fileReader {
 	return &fileReader{block: make([]byte, blockSize), zeros: make([]byte, blockSize)}
@@ -107,7 +111,11 @@ func (r *fileReader) checksum(ctx context.Context, f file) (checksum, error) {
 	switch f.status.Mode & unix.S_IFMT {
 	case unix.S_IFREG:
 		fmt.Fprintln(hash, "size", f.status.Size)
-		err = r.eachBlock(ctx, f, blocksTo(hash))
+		if r.shallow {
+			fmt.Fprintln(hash, "modified", f.status.Mtim.Nano())
+		} else {
+			err = r.eachBlock(ctx, f, blocksTo(hash))
+		}
 	case unix.S_IFLNK:
 		var n int
 		n, err = unix.Readlinkat(f.dir, f.name, r.block)

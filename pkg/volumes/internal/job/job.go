@@ -56,6 +56,12 @@ const (
 	Convert        Kind = "convert"        // stages a subvolume with the files of the volume
 )
 
+// Jobs for a move to the standby.
+const (
+	SendToStandby Kind = "send-to-standby" // on the primary: returns the copy that has all writes
+	StageStandby  Kind = "stage-standby"   // on the standby: stages a snapshot of that copy
+)
+
 // Jobs that compare the copy of a move with its source.
 const (
 	Digest   Kind = "digest"   // describes the volume or its copy
@@ -120,6 +126,8 @@ type Job struct {
 	Claim string `json:"claim,omitempty"`
 	// Standby is the pair of a job for standby copies.
 	Standby standby.Assignment `json:"standby,omitzero"`
+	// Copy is the standby copy to stage.
+	Copy volumedir.Mark `json:"copy,omitzero"`
 	// Subvolume makes a staged directory a subvolume, if the node can do that.
 	Subvolume bool `json:"subvolume,omitempty"`
 }
@@ -172,6 +180,8 @@ type Report struct {
 	// StandbyCopies are listed with the trash, because an undelete can take them, too.
 	StandbyCopies []Deleted      `json:"standbyCopies,omitempty"`
 	Standbys      standby.Survey `json:"standbys,omitzero"`
+	// Copy is the standby copy that the job has sent.
+	Copy volumedir.Mark `json:"copy,omitzero"`
 	// Disk is that of the trash. A node of format 4 reports none.
 	Disk *Disk `json:"disk,omitempty"`
 	// Trees is the result of a date job, by directory.
@@ -211,6 +221,8 @@ type Part struct {
 type DigestRequest struct {
 	// Staged reads the staged directory instead of the volume.
 	Staged bool `json:"staged,omitempty"`
+	// Shallow takes the time of modification of each file in place of its content.
+	Shallow bool `json:"shallow,omitempty"`
 	// Prefix is the start of the keys. Their next byte selects the part.
 	Prefix []byte `json:"prefix,omitempty"`
 }

@@ -86,6 +86,8 @@ type Transfer struct {
 	Path  string    `json:"path,omitempty"` // of the directory on the target
 	Kept  bool      `json:"kept,omitempty"` // because of IfMissing
 	Since time.Time `json:"since,omitzero"` // the start of the first pass, by the clock of the source
+	// Pair is the ID of the pair whose standby copy a move uses in place of restic, or "".
+	Pair string `json:"pair,omitempty"`
 	// Stopped is when the pods had stopped, by the clock of the leader.
 	Stopped time.Time `json:"stopped,omitzero"`
 	// Pods are the deleted pods that no controller creates again.
