@@ -38,6 +38,7 @@ func TestStandbyFailover(t *testing.T) {
 		run  func(*testing.T, standbyRoles)
 	}{
 		{"upgrade", c.upgrade},
+		{"move", c.move},
 		{"cut off", c.cutOff},
 		{"reboot", c.reboot},
 		{"no quorum", c.loseQuorum},
@@ -58,6 +59,19 @@ func (c standbyCluster) roles(t *testing.T) (r standbyRoles) {
 	r.standby = serverNamed(c.servers, v.Standby.Node)
 	r.third = except(except(c.servers, r.primary), r.standby)[0]
 	return r
+}
+
+// move moves the database to its standby, on machines without restic.
+func (c standbyCluster) move(t *testing.T, r standbyRoles) {
+	for _, s := range c.servers {
+		s.MustShell(t, "mv /usr/bin/restic /root/restic")
+		defer s.MustShell(t, "mv /root/restic /usr/bin/restic")
+	}
+	r.third.MustShell(t, "kelp volume move "+c.orders.Claim+" "+r.standby.Name)
+	c.orders.AwaitRowOn(t, r.standby.Name)
+	if lost := c.orders.Check(t, r.third); lost > 0 {
+		t.Errorf("the move has lost %d rows", lost)
+	}
 }
 
 func (c standbyCluster) expectNoFailover(t *testing.T, r standbyRoles) {

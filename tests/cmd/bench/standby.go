@@ -25,7 +25,7 @@ type standbyCluster struct {
 	figures *StandbyFigures
 }
 
-// measureStandby measures the cost of copies, and then two failovers. With an error, it returns the figures so far.
+// measureStandby measures the cost of copies, two failovers and a move. With an error, it returns the figures so far.
 func (b *bench) measureStandby(ctx context.Context) (f *StandbyFigures, err error) {
 	defer func() { err = b.stopHosts(ctx, err) }()
 	c := &standbyCluster{window: b.idle, figures: &StandbyFigures{}}
@@ -34,7 +34,7 @@ func (b *bench) measureStandby(ctx context.Context) (f *StandbyFigures, err erro
 	if err != nil {
 		return c.figures, err
 	}
-	for _, next := range []func(context.Context) error{c.deploy, c.measureWithout, c.measureOneVolume, c.measureTakeovers, c.measureLarger} {
+	for _, next := range []func(context.Context) error{c.deploy, c.measureWithout, c.measureOneVolume, c.measureTakeovers, c.measureLarger, c.fillDatabase, c.measureMove} {
 		if err := next(ctx); err != nil {
 			return c.figures, err
 		}

@@ -11,6 +11,8 @@ import (
 type StandbyFigures struct {
 	Follower Takeover `json:"follower"`
 	Leader   Takeover `json:"leader"`
+	// Move is the outage of a move to the standby.
+	Move float64 `json:"moveSeconds"`
 
 	Without    CopyCost `json:"without"`
 	OneVolume  CopyCost `json:"oneVolume"`
@@ -46,6 +48,7 @@ func (f *StandbyFigures) table() string {
 	}
 	row("its machine dies: until a client with a connection pool is served", "%.0f s; %.0f s if it was the leader", f.Follower.Outage, f.Leader.Outage)
 	row("acknowledged writes that are lost", "%.1f s; %.1f s", f.Follower.Lost, f.Leader.Lost)
+	row("a move to its standby, with 2 GB: time without writes", "%.0f s", f.Move)
 	cost("CPU for the copies, all servers together, % of a core", f.OneVolume)
 	cost("the same with ten times the size", f.TenTimes)
 	cost("the same with ten volumes that change", f.TenVolumes)
