@@ -97,6 +97,10 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		err = t.complete(ctx, t.storage().Staging(at.Directory, t.Operation))
 	case job.Convert:
 		err = t.sparingTrash(ctx, at, func(ctx context.Context) error { return t.convert(ctx, at) })
+	case job.SendToStandby:
+		result.Copy, err = t.sendToStandby(ctx, at)
+	case job.StageStandby:
+		err = t.stageStandby(ctx, at)
 	case job.Hold:
 		err = t.storage().Hold(at.Directory)
 	case job.Swap:
