@@ -32,7 +32,7 @@ var (
 		admission.Check, control.CheckControllers, nodes.Check, network.Check, network.CheckDNS, network.CheckSearchDomains, storage.Check, storage.CheckImages, backups.CheckVolumeBackups,
 	}
 	furtherChecks = []check{
-		outage.Check, storage.CheckLonghorn, workloads.CheckRoleSelectors, network.CheckOtherLoadBalancers, sites.CheckClosedServices, backups.CheckSnapshots, nodes.CheckUpgradeRequests,
+		outage.Check, storage.CheckLonghorn, storage.CheckUnused, workloads.CheckRoleSelectors, network.CheckOtherLoadBalancers, sites.CheckClosedServices, backups.CheckSnapshots, nodes.CheckUpgradeRequests,
 		evidence.CheckUnchecked,
 	}
 )

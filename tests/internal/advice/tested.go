@@ -26,6 +26,7 @@ var Tested = map[string][]string{
 	"TestDoctorReportsNodePressure": {
 		"df", "ps", "kelp crictl rmi", "kelp kubectl top", "kelp snapshot save", "kelp status", "kelp kubectl delete validatingwebhookconfiguration",
 	},
+	"TestDisksFillAndHang":                          {"kelp volume purge"},
 	"TestNodeLost":                                  {"kelp volume undelete"},
 	"TestDoctorReportsWhyDNSFails":                  {"kelp kubectl scale"},
 	"TestDoctorReportsMissingControllerManagerRole": {"systemctl restart"},

@@ -129,6 +129,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	if e.Server {
 		running.Go(func() { e.Cluster.Tunnels = observeTunnels(ctx, client, found.Nodes) })
 		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
+		running.Go(func() { e.Kept = observeKept(ctx, e.Config, e.Now) })
 		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
 		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
 		running.Go(func() { e.Traffic = observeTraffic(ctx, e.Config, client, found) })

@@ -47,6 +47,7 @@ type Evidence struct {
 	Connections []Connection
 	Paths       *paths.Report
 	OpenPorts   []OpenPort
+	Kept        Kept
 	Images      Images
 	Floating    []floating.Status
 	Writes      []Write
