@@ -68,7 +68,10 @@ func installFiles(t *testing.T, binary string) string {
 // runs until someone turns it off.
 func bootMachine(t *testing.T, spec vm.Spec) *machine {
 	t.Helper()
-	spec.System, spec.Temp = outside(t, "scripts/vmdisk", spec.Arch), t.TempDir()
+	if spec.System == "" {
+		spec.System = outside(t, "scripts/vmdisk", spec.Arch)
+	}
+	spec.Temp = t.TempDir()
 	spec.Ports, spec.Console = []int{80, 443, 6443, 8080}, t.Output()
 	running, err := vm.Start(t.Context(), spec)
 	if err != nil {
