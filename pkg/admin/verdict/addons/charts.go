@@ -17,13 +17,17 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 )
 
-// CheckCharts reports Helm charts that kelp could not install or upgrade, and values without a chart.
+// CheckCharts reports Helm charts that kelp could not install, upgrade or delete, and values without a chart.
 func CheckCharts(e evidence.Evidence) []finding.Finding {
 	list := checkGatewaySettings(e)
 	for _, o := range e.Cluster.Charts {
+		failure := " failed to install or upgrade"
+		if o.DeletionTimestamp != nil {
+			failure = " cannot be deleted"
+		}
 		for _, c := range o.Status.Conditions {
 			if c.Type == apis.ChartFailed && c.Status == metav1.ConditionTrue {
-				list = append(list, withTraefikKinds(finding.NewProblem(finding.SubjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+" failed to install or upgrade", c.Message, suggest.Describe("helmchart", &o))))
+				list = append(list, withTraefikKinds(finding.NewProblem(finding.SubjectCharts, "HelmChart "+o.GetNamespace()+"/"+o.GetName()+failure, c.Message, suggest.Describe("helmchart", &o))))
 			}
 		}
 	}
