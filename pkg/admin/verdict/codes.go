@@ -19,4 +19,5 @@ const (
 	SiteDown            health.Code = "site-down"
 	UpgradeFailed       health.Code = "upgrade-failed"
 	WorkloadDown        health.Code = "workload-down"
+	WorkloadUnstable    health.Code = "workload-unstable"
 )

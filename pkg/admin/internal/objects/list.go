@@ -29,7 +29,7 @@ import (
 type Cluster struct {
 	Nodes        []corev1.Node
 	Pods         []corev1.Pod
-	Events       []corev1.Event // warnings
+	Events       []corev1.Event // warnings and preemptions
 	Claims       []corev1.PersistentVolumeClaim
 	Volumes      []corev1.PersistentVolume
 	Classes      []storagev1.StorageClass
@@ -198,7 +198,14 @@ func (c Client) listWorkloads(ctx context.Context, r *requests, all *Cluster) {
 	opts := metav1.ListOptions{}
 	r.add("pods", func() (err error) { all.Pods, err = c.pods(ctx, opts); return err })
 	warnings := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("type", corev1.EventTypeWarning).String(), Limit: 2000}
-	r.add("events", listInto(ctx, &all.Events, c.Kube.CoreV1().Events(c.namespace), warnings))
+	preemptions := metav1.ListOptions{FieldSelector: "type=Normal,reason=Preempted", Limit: PageSize}
+	r.addUntimed("events", func() error {
+		events := c.Kube.CoreV1().Events(c.namespace)
+		if err := listInto(ctx, &all.Events, events, warnings)(); err != nil {
+			return err
+		}
+		return listInto(ctx, &all.Events, events, preemptions)()
+	})
 	r.add("persistentvolumeclaims", listInto(ctx, &all.Claims, c.Kube.CoreV1().PersistentVolumeClaims(c.namespace), opts))
 	r.add("persistentvolumes", listInto(ctx, &all.Volumes, c.Kube.CoreV1().PersistentVolumes(), opts))
 	r.add("storageclasses", listInto(ctx, &all.Classes, c.Kube.StorageV1().StorageClasses(), opts))

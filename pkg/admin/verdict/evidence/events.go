@@ -12,8 +12,7 @@ func NewestEvent(e Evidence, kind string, o metav1.Object, matches func(*corev1.
 	var newest *corev1.Event
 	for i := range e.Cluster.Events {
 		v := &e.Cluster.Events[i]
-		about := v.InvolvedObject
-		if about.Kind == kind && about.Namespace == o.GetNamespace() && about.Name == o.GetName() && matches(v) && (newest == nil || EventTime(v).After(EventTime(newest))) {
+		if v.InvolvedObject.Kind == kind && IsAbout(v, o) && matches(v) && (newest == nil || EventTime(v).After(EventTime(newest))) {
 			newest = v
 		}
 	}
@@ -21,6 +20,18 @@ func NewestEvent(e Evidence, kind string, o metav1.Object, matches func(*corev1.
 		return ""
 	}
 	return newest.Message
+}
+
+// IsAbout reports whether an event names an object, and not an earlier one with the same name. It does
+// not compare their kinds.
+func IsAbout(v *corev1.Event, o metav1.Object) bool {
+	about := v.InvolvedObject
+	if about.Namespace != o.GetNamespace() || about.Name != o.GetName() {
+		return false
+	}
+	// The kubelet has IDs of its own for its node and its static pods.
+	_, static := o.GetAnnotations()[corev1.MirrorPodAnnotationKey]
+	return about.UID == o.GetUID() || about.UID == "" || about.Kind == "Node" || static
 }
 
 // EventTime returns when an event occurred last.

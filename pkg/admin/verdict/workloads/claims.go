@@ -22,7 +22,7 @@ const (
 // waitsForPod reports whether a claim is bound, or gets its volume when a pod uses it.
 func waitsForPod(e evidence.Evidence, c *corev1.PersistentVolumeClaim) bool {
 	if c.Status.Phase != corev1.ClaimPending {
-		return true
+		return c.Status.Phase != corev1.ClaimLost
 	}
 	class := storageClass(e, c)
 	return class != nil && class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer && !evidence.UsedByPod(e, c, func(*corev1.Pod) bool { return true })
@@ -56,6 +56,8 @@ func UnboundCause(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (cause s
 	message := evidence.NewestEvent(e, "PersistentVolumeClaim", c, func(*corev1.Event) bool { return true })
 	class := storageClass(e, c)
 	switch name := c.Spec.StorageClassName; {
+	case c.Status.Phase == corev1.ClaimLost:
+		return "its PersistentVolume " + c.Spec.VolumeName + " is gone, or belongs to another claim", nil
 	case e.Cluster.Errs["storageclasses"] != "":
 		return cmp.Or(message, "unknown: the StorageClasses could not be listed"), nil
 	case name == nil && !isDefault:

@@ -27,7 +27,7 @@ func checkWaiting(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus) 
 		return finding.NewProblem(finding.SubjectPods, text, fmt.Sprintf("image %s is not on the node, and imagePullPolicy is Never", s.Image), importImage(e, p)), w.Reason
 	case "InvalidImageName":
 		return finding.NewProblem(finding.SubjectPods, text, fmt.Sprintf("%q is not a valid image name", s.Image), suggest.Describe("pod", p)), w.Reason
-	case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
+	case "CreateContainerConfigError", "CreateContainerError", "RunContainerError", "PostStartHookError", "ImageInspectError":
 		return finding.NewProblem(finding.SubjectPods, text, cmp.Or(innermost(w.Message), w.Reason), suggest.Describe("pod", p)), w.Reason
 	case "CrashLoopBackOff":
 		return checkCrash(e, p, s, s.LastTerminationState.Terminated)
@@ -39,6 +39,7 @@ func checkWaiting(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus) 
 // something that the container needs starts later. t may be nil.
 func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t *corev1.ContainerStateTerminated) (finding.Finding, string) {
 	cause := failedProbe(e, p, "Liveness", "Startup")
+	var advice string
 	var probes []string
 	if cause != "" {
 		probes = describeProbes(p, s.Name, "liveness")
@@ -47,11 +48,10 @@ func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t 
 	case t == nil:
 	case t.Reason == "StartError":
 		cause = "it could not be started: " + innermost(t.Message)
-	case t.Reason == "OOMKilled":
-		cause = "OOMKilled: it used more memory than its limit"
-		if s.Resources != nil && !s.Resources.Limits.Memory().IsZero() {
-			cause += " of " + s.Resources.Limits.Memory().String()
-		}
+	case t.Reason == oomKilled:
+		cause, advice = memoryCause(e, p, s, t.FinishedAt.Time)
+	case hookFailed(e, p, s.Name, t):
+		cause = "its postStart hook has failed, so the kubelet has stopped it"
 	case cause != "":
 		cause = fmt.Sprintf("it exited with status %d after: %s", t.ExitCode, cause)
 	case t.ExitCode == 0:
@@ -63,7 +63,10 @@ func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t 
 	f := finding.NewProblem(finding.SubjectPods, fmt.Sprintf("%s: container %s is in a crash loop (%d restarts)", evidence.PodName(p), s.Name, s.RestartCount), cause, logs)
 	f = f.WithLog(p, s, true)
 	f.Details = probes
-	causeIsKnown := t != nil && (t.Reason == "StartError" || t.Reason == "OOMKilled")
+	if advice != "" {
+		f.Next = []string{advice, logs}
+	}
+	causeIsKnown := t != nil && (t.Reason == "StartError" || t.Reason == oomKilled || hookFailed(e, p, s.Name, t))
 	endsNormally := t != nil && t.ExitCode == 0 && len(probes) == 0
 	if !causeIsKnown && !endsNormally {
 		f.Suspects = Suspects(e, p)
@@ -74,6 +77,14 @@ func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t 
 		return f, "crash"
 	}
 	return f, "crash loop"
+}
+
+// hookFailed reports whether the postStart hook of a container has failed in a run or after it.
+func hookFailed(e evidence.Evidence, p *corev1.Pod, container string, run *corev1.ContainerStateTerminated) bool {
+	return evidence.NewestEvent(e, "Pod", p, func(v *corev1.Event) bool {
+		ofContainer := strings.HasSuffix(v.InvolvedObject.FieldPath, "{"+container+"}")
+		return v.Reason == "FailedPostStartHook" && ofContainer && !evidence.EventTime(v).Before(run.StartedAt.Time)
+	}) != ""
 }
 
 // runtimeWrappers matches what the kubelet, containerd and the runtime put around the cause of an error.

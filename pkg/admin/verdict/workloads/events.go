@@ -55,7 +55,7 @@ func replicasComplete(e evidence.Evidence, o corev1.ObjectReference) bool {
 		return false
 	}
 	for _, d := range e.Cluster.Deployments {
-		if d.Namespace == o.Namespace && o.Name[:max(0, strings.LastIndexByte(o.Name, '-'))] == d.Name {
+		if d.Namespace == o.Namespace && stem(o.Name) == d.Name {
 			return d.Spec.Replicas == nil || d.Status.Replicas >= *d.Spec.Replicas
 		}
 	}
@@ -66,6 +66,9 @@ func replicasComplete(e evidence.Evidence, o corev1.ObjectReference) bool {
 func createdSince(e evidence.Evidence, o corev1.ObjectReference, failure time.Time) bool {
 	return slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool {
 		return p.Namespace == o.Namespace && p.CreationTimestamp.After(failure) &&
-			slices.ContainsFunc(p.OwnerReferences, func(r metav1.OwnerReference) bool { return r.Kind == o.Kind && r.Name == o.Name })
+			slices.ContainsFunc(p.OwnerReferences, func(r metav1.OwnerReference) bool {
+				ofCronJob := o.Kind == "CronJob" && r.Kind == "Job" && stem(r.Name) == o.Name
+				return ofCronJob || r.Kind == o.Kind && r.Name == o.Name
+			})
 	})
 }

@@ -55,6 +55,9 @@ func judgeJobs(e evidence.Evidence) (list []Judged) {
 		if !failed {
 			run, failed = checkLastRun(cron)
 		}
+		if !failed {
+			run, failed = checkSchedule(e, cron, pods)
+		}
 		if failed {
 			list = append(list, failedRun("CronJob", cron, verdict.CronJobFailing, run))
 		}
@@ -68,6 +71,9 @@ func failedRun(kind string, o metav1.Object, code health.Code, run runFailure) J
 	v.finding = run.finding
 	if job := run.job; job != nil {
 		v.Silenced = v.Silenced || objects.Silenced(job) || objects.Silenced(&job.Spec.Template)
+	}
+	if cron, ok := o.(*batchv1.CronJob); ok {
+		v.Silenced = v.Silenced || objects.Silenced(&cron.Spec.JobTemplate.Spec.Template)
 	}
 	v.Raise(code, health.Warning, run.cause, "kelp doctor")
 	return v
@@ -102,7 +108,11 @@ func checkJob(e evidence.Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFa
 			logsOfJob(job, pod), suggest.Deleting("to delete the Job with the logs of its pods", suggest.Kubectl(job, "delete", "job", job.Name)))
 		if pod != nil {
 			run.finding = run.finding.WithLogsOf(pod)
-			run.finding.Suspects = Suspects(e, pod)
+			if cause := whyKilled(e, pod); cause != "" {
+				run.finding.Cause += "; " + cause
+			} else {
+				run.finding.Suspects = Suspects(e, pod)
+			}
 		}
 		if e.Now.Sub(c.LastTransitionTime.Time) > oldJob {
 			run.finding.Level = finding.Warning

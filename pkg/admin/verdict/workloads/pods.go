@@ -27,7 +27,10 @@ func CheckPods(e evidence.Evidence) []finding.Finding {
 		if f, kind := checkPod(e, p); kind != "" {
 			key := owner(p) + " " + kind
 			f.Cause = cmp.Or(milliMemory(p), f.Cause)
-			if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
+			if kind != "stranded" && isOutdated(e, p) {
+				key = owner(p) + " outdated"
+				f = asOutdated(f, p)
+			} else if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
 				key, f.Name = p.Namespace+" "+kind, owner(p)
 			}
 			g.Add(key, f.Shows(PodsDown(p)).Follows(needsPaths(e, p)...))
@@ -36,6 +39,7 @@ func CheckPods(e evidence.Evidence) []finding.Finding {
 	cannotCreate := checkCreation(e, &g)
 	checkWorkloads(e, &g, cannotCreate)
 	checkAutoscalers(e, &g)
+	checkRecurring(e, &g)
 	if list := g.Findings(); len(list) > 0 || e.Cluster.Errs["pods"] != "" {
 		return list
 	}
@@ -59,7 +63,7 @@ func checkPod(e evidence.Evidence, p *corev1.Pod) (f finding.Finding, kind strin
 	case p.Status.Phase == corev1.PodSucceeded:
 		return finding.Finding{}, ""
 	case p.Status.Phase == corev1.PodFailed:
-		return checkFailed(p)
+		return checkFailed(e, p)
 	case p.Spec.NodeName == "":
 		f, kind = checkUnscheduled(e, p)
 		return f.Follows(finding.NoReadyNode), kind
@@ -140,7 +144,8 @@ func checkStarting(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string)
 		}
 	}
 	message := evidence.NewestEvent(e, "Pod", p, func(v *corev1.Event) bool {
-		return v.Reason == "FailedMount" || v.Reason == "FailedAttachVolume" || v.Reason == "FailedCreatePodSandBox"
+		isOver := v.Reason == "NetworkNotReady" && e.Now.Sub(evidence.EventTime(v)) > statusLag // each boot has it
+		return ruleOf[v.Reason].treatment == blocksStart && !isOver
 	})
 	age := e.Now.Sub(p.CreationTimestamp.Time)
 	switch {

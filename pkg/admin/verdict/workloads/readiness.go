@@ -50,7 +50,7 @@ func checkRunning(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) 
 	if unready && p.Spec.RestartPolicy == corev1.RestartPolicyAlways {
 		return finding.NewWarning(finding.SubjectPods, evidence.PodName(p)+" is not ready", c.Message, suggest.Describe("pod", p)), "condition"
 	}
-	return finding.Finding{}, ""
+	return checkRestarts(e, p)
 }
 
 // restartsOften reports whether the last of several runs was short, and has ended by itself. A power
@@ -102,11 +102,11 @@ func failedProbe(e evidence.Evidence, p *corev1.Pod, kinds ...string) string {
 }
 
 // checkFailed reports a pod that has failed for good. A controller would handle that.
-func checkFailed(p *corev1.Pod) (finding.Finding, string) {
+func checkFailed(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
 	if len(p.OwnerReferences) > 0 {
 		return finding.Finding{}, ""
 	}
-	cause := p.Status.Message
+	cause := cmp.Or(p.Status.Message, whyKilled(e, p))
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if t := s.State.Terminated; t != nil && t.ExitCode != 0 {
 			cause = cmp.Or(cause, fmt.Sprintf("container %s exited with status %d (%s)", s.Name, t.ExitCode, t.Reason))

@@ -43,9 +43,12 @@ func Judge(e evidence.Evidence) (list []Judged) {
 	for i := range e.Cluster.Nodes {
 		down[e.Cluster.Nodes[i].Name] = evidence.IsDown(e, &e.Cluster.Nodes[i])
 	}
+	lost := lostPods(e)
 	for _, w := range workloadsWithPods(e.Cluster) {
 		if w.Wanted > 0 && w.DeletionTimestamp == nil {
-			list = append(list, judgeWorkload(e, w, tallyPods(e, w, down)))
+			v := judgeWorkload(e, w, tallyPods(e, w, down))
+			v.judgeHistory(e, w, lost[w.Namespace])
+			list = append(list, v)
 		}
 	}
 	list = append(list, judgeJobs(e)...)

@@ -1,0 +1,78 @@
+package workloads
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+// oomKilled is the reason of a container that the kernel has killed for lack of memory.
+const oomKilled = "OOMKilled"
+
+// memoryCause returns whose memory was used up when a container was killed, and what to do. The kubelet
+// reports the same reason for the limit of a container, that of its pod, and the memory of the node.
+func memoryCause(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, killed time.Time) (cause, next string) {
+	const findUser = "see what uses the memory, then set limits or add memory: kelp kubectl top pods -A --sort-by=memory"
+	limit, ofPod := memoryLimit(p, s)
+	ofNode := "OOMKilled: node " + p.Spec.NodeName + " ran out of memory for pods"
+	beyondNode := slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool {
+		has := n.Status.Allocatable.Memory()
+		return n.Name == p.Spec.NodeName && !has.IsZero() && has.Cmp(*limit) < 0
+	})
+	switch {
+	case limit.IsZero():
+		return ofNode + "; the container has no limit", findUser
+	case beyondNode:
+		return ofNode + "; the limit of " + limit.String() + " is more than the node has for them", findUser
+	case nodeLackedMemory(e, p.Spec.NodeName, killed):
+		return ofNode + " at that time, so the container may have been below the limit of " + limit.String(), findUser
+	case ofPod:
+		return "OOMKilled: the containers used more memory than the pod's limit of " + limit.String(), "raise resources.limits.memory of the pod"
+	}
+	return "OOMKilled: it used more memory than its limit of " + limit.String(), "raise resources.limits.memory, or let the application use less"
+}
+
+// memoryLimit returns the limit of a container, or else that of its pod. It is zero without either.
+func memoryLimit(p *corev1.Pod, s corev1.ContainerStatus) (limit *resource.Quantity, ofPod bool) {
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		if c.Name != s.Name || c.Resources.Limits.Memory().IsZero() {
+			continue
+		}
+		if s.Resources != nil && !s.Resources.Limits.Memory().IsZero() { // it differs during a resize
+			return s.Resources.Limits.Memory(), false
+		}
+		return c.Resources.Limits.Memory(), false
+	}
+	if p.Spec.Resources != nil {
+		return p.Spec.Resources.Limits.Memory(), true
+	}
+	return &resource.Quantity{}, false
+}
+
+// nodeLackedMemory reports whether the kubelet has said so within a minute of a time.
+func nodeLackedMemory(e evidence.Evidence, node string, at time.Time) bool {
+	return evidence.NewestEvent(e, "Node", &metav1.ObjectMeta{Name: node}, func(v *corev1.Event) bool {
+		ofMemory := v.Reason == "SystemOOM" || v.Reason == "EvictionThresholdMet" && strings.Contains(v.Message, "memory")
+		return ofMemory && inOwnNamespace(v) && evidence.EventTime(v).Sub(at).Abs() < time.Minute
+	}) != ""
+}
+
+// whyKilled returns why the node has ended a pod that is not restarted, or "". Its log does not say that.
+func whyKilled(e evidence.Evidence, p *corev1.Pod) string {
+	if ruleOf[p.Status.Reason].treatment == endsPod {
+		return p.Status.Reason + ": " + p.Status.Message
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if t := s.State.Terminated; t != nil && t.Reason == oomKilled {
+			cause, _ := memoryCause(e, p, s, t.FinishedAt.Time)
+			return "container " + s.Name + " was " + cause
+		}
+	}
+	return ""
+}
