@@ -35,7 +35,11 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 	all.Routes = append(problemsOfGateway(endpoints.Items), problemsOfDocuments(documents.Items)...)
 	certificates := certificatesOf(documents.Items, time.Now())
 	all.Websites, all.TLSSecrets = websitesOf(documents.Items, endpoints.Items, certificates), certificates.secrets()
-	unserved, err := c.unservedGateways(ctx)
+	gateways, err := c.custom(ctx, schema.GroupVersion(gatewayv1.GroupVersion).WithResource("gateways"))
+	if err != nil {
+		return err
+	}
+	unserved, err := c.unservedGateways(ctx, gateways)
 	if err != nil {
 		return err
 	}
@@ -50,10 +54,15 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 				all.SilencedRoutes = append(all.SilencedRoutes, routing.Report{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()})
 			}
 			var route struct {
-				Status gatewayv1.RouteStatus `json:"status"`
+				Spec   gatewayv1.CommonRouteSpec `json:"spec"`
+				Status gatewayv1.RouteStatus     `json:"status"`
 			}
 			if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &route) == nil {
-				if problems := failedConditions(route.Status); len(problems) > 0 {
+				problems := failedConditions(route.Status)
+				if len(problems) == 0 && time.Since(o.GetCreationTimestamp().Time) > gatewayDelay {
+					problems = missingParents(o.GetNamespace(), route.Spec.ParentRefs, gateways, unserved)
+				}
+				if len(problems) > 0 {
 					all.Routes = append(all.Routes, RouteProblem{kind, o.GetNamespace(), o.GetName(), "", true, problems})
 				}
 			}

@@ -19,11 +19,10 @@ import (
 const gatewayDelay = 15 * time.Second
 
 // unservedGateways returns the Gateways that serve nothing. The status of their routes does not show it.
-func (c Client) unservedGateways(ctx context.Context) (found []RouteProblem, err error) {
+func (c Client) unservedGateways(ctx context.Context, gateways []unstructured.Unstructured) (found []RouteProblem, err error) {
 	version := schema.GroupVersion(gatewayv1.GroupVersion)
-	gateways, err := c.custom(ctx, version.WithResource("gateways"))
 	if len(gateways) == 0 {
-		return nil, err
+		return nil, nil
 	}
 	classes, err := c.custom(ctx, version.WithResource("gatewayclasses"))
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
@@ -18,6 +19,10 @@ type Website struct {
 	routing.Report
 	Hosts    []Host
 	Backends []Backend
+	// Shadows are its paths whose requests other sites get.
+	Shadows []table.Shadow
+	// NoListener is set if the gateway has none of the listeners that it asks for.
+	NoListener bool
 }
 
 // AnyHost is the name of a Host that gets the requests for all names.
@@ -69,6 +74,7 @@ func websitesOf(documents []corev1.Secret, endpoints []discoveryv1.EndpointSlice
 	for _, key := range slices.Sorted(maps.Keys(sites)) {
 		list = append(list, sites[key])
 	}
+	addReachability(list, documents)
 	return list
 }
 

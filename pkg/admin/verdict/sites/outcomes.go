@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // checkOutcomes judges a site by what its visitors got. The level of the finding is empty if that is well.
@@ -23,13 +24,16 @@ func (x *backends) checkOutcomes(w objects.Website) finding.Finding {
 		return finding.Finding{}
 	}
 
-	cause := fmt.Sprintf("%d of its last %d requests failed with the status %d", seen.Failed, seen.Requests, seen.Status)
-	f := finding.NewProblem(finding.SubjectServices, "fails most of its requests", cause)
+	f := describeFailures(seen)
 	if !seen.SiteFails() {
-		f = finding.NewWarning(finding.SubjectServices, "fails many requests, but has paths that work", cause)
+		f.Level = finding.Warning
+		f.Text = "fails many requests, but has paths that work"
+	}
+	if routing.IsRedirect(seen.Status) { // neither a log nor a database explains that
+		return f
 	}
 	reasons := x.gatewayFaults(w)
-	if len(reasons) > 0 && seen.Status != http.StatusInternalServerError { // that status is the application's
+	if len(reasons) > 0 && seen.Status > http.StatusInternalServerError { // the others come from the application
 		f.Cause += "; the gateway reports " + strings.Join(reasons, ", ")
 		f.Next = []string{gatewayLogs}
 	}
@@ -39,6 +43,21 @@ func (x *backends) checkOutcomes(w objects.Website) finding.Finding {
 		f = f.WithLogsOf(pods[0])
 	}
 	return f
+}
+
+// describeFailures returns the finding for the way in which the newest request has failed.
+func describeFailures(seen routing.Outcomes) finding.Finding {
+	count := fmt.Sprintf("%d of its last %d requests", seen.Failed, seen.Requests)
+	switch {
+	case seen.Status == routing.StatusUnanswered:
+		return finding.NewProblem(finding.SubjectServices, "does not answer its visitors", count+" failed: the application has sent no response in time",
+			"find out what it waits for, such as a lock in its database, another service, or a free worker")
+	case routing.IsRedirect(seen.Status):
+		return finding.NewProblem(finding.SubjectServices, "redirects its visitors in a loop", fmt.Sprintf("%s failed: a page redirects to its own URL with the status %d", count, seen.Status),
+			"if the application insists on HTTPS, let it trust the header X-Forwarded-Proto, because the gateway ends TLS",
+			"otherwise check its base URL, and the redirects and rewrites of the site")
+	}
+	return finding.NewProblem(finding.SubjectServices, "fails most of its requests", fmt.Sprintf("%s failed with the status %d", count, seen.Status))
 }
 
 // failuresAreOver reports whether the last requests of a site have all worked, or have failed only before

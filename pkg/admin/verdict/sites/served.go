@@ -120,6 +120,9 @@ func checkGateway(e evidence.Evidence) (cause string, next []string) {
 	case i < 0:
 		return "the gateway of kelp is not deployed", []string{"kelp kubectl -n kube-system describe addon gateway", suggest.ComponentStatus(names.PackagedComponents)}
 	case len(e.Cluster.LoadBalancers[i].Status.LoadBalancer.Ingress) == 0:
+		if cause, next := withoutAddress(e, &e.Cluster.LoadBalancers[i]); cause != "" {
+			return cause, next
+		}
 		return "the Service of the gateway has no address", []string{suggest.Describe("service", &e.Cluster.LoadBalancers[i])}
 	}
 	return "the gateway has an address, but the component ingress has not assigned it", []string{suggest.ComponentStatus(names.Ingress), suggest.ComponentLog(e, names.Ingress)}

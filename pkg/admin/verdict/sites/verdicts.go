@@ -24,7 +24,7 @@ type Site struct {
 	Backends      int                    `json:"backends"`
 	ReadyBackends int                    `json:"readyBackends"`
 	Errors        map[routing.Reason]int `json:"recentErrors,omitempty"`
-	// Requests counts the recent ones, and Failed those of them that ended with 5xx.
+	// Requests counts the recent ones, and Failed those of them that ended with 5xx, hung or redirected to themselves.
 	Requests int      `json:"recentRequests,omitempty"`
 	Failed   int      `json:"recentFailures,omitempty"`
 	Problems []string `json:"problems,omitempty"`
@@ -127,6 +127,9 @@ func (x *backends) describe(s *Site, w objects.Website) {
 		}
 	}
 	outages, flaws := x.checkSite(w)
+	unreached, partly := x.checkReachability(w)
+	outages = append(unreached, outages...)
+	flaws = append(flaws, partly...)
 	if len(x.gateways) == 0 && !x.Lacks("pods") {
 		f := finding.NewProblem(finding.SubjectServices, "cannot be reached", objects.NoGateway, gatewayPods)
 		outages = append(outages, ofService(f.Follows(finding.GatewayDown, finding.PodsOf(routing.Namespace+"/"+names.Gateway)), routing.Namespace))
