@@ -30,6 +30,10 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 	expectIn(t, db.Query(t, s, "select text from hidden"), "kept")
 	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
 
+	s.Apply(t, strings.Replace(db.Manifest(), "mountPath: "+data, "mountPath: /elsewhere", 1))
+	s.AwaitDiagnosis(t, scenario.VolumesBack, "warning", "default/postgres writes data to the VOLUME", data)
+	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
+
 	s.Apply(t, db.Manifest())
 	db.Query(t, s, "create table marks as select 'before' as text")
 	s.MountDisk(t, "/mnt/ssd", "8G")

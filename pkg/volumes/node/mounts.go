@@ -22,9 +22,10 @@ import (
 // mountsInterval is the time between looks at the mounts of this node's volumes.
 const mountsInterval = time.Minute
 
-// checkMounts reports the volumes of which an image hides a part, and removes the mounts that the kubelet
-// has left.
+// checkMounts reports the data in VOLUMEs of images that reaches no claim, and removes the mounts that the
+// kubelet has left.
 func (m Machine) checkMounts(ctx context.Context) error {
+	m.reportEphemeral(ctx)
 	mounts, err := volumedir.At(m.Paths.LocalStorage).ReadMounts()
 	if err != nil {
 		return err
