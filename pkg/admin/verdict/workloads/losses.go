@@ -93,7 +93,7 @@ func (v *Judged) judgeHistory(e evidence.Evidence, w Workload, lost []lostPod) {
 	switch {
 	case s.goesOn(e.Now) && !isOneIncident:
 		text := w.String() + " keeps losing its pods"
-		look := suggest.Kubectl(w, "events", "--types=Warning")
+		look := suggest.Kubectl(w, "get", "events", "--sort-by=.lastTimestamp")
 		v.finding = finding.NewProblem(finding.SubjectPods, text+" ("+s.describe(e.Now)+")", s.reason+": "+strings.TrimSpace(s.message), ruleOf[s.reason].before(look)...)
 		v.markUnstable(text + ": " + s.reason)
 	case slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return keepsRestarting(e, p) }):

@@ -48,7 +48,7 @@ func checkRecurring(e evidence.Evidence, g *finding.Groups) {
 			continue
 		}
 		text := fmt.Sprintf("%s keeps getting the event %s (%s)", t.object, t.reason, s.describe(e.Now))
-		look := suggest.Kubectl(example[t], "events", "--types=Warning")
+		look := suggest.Kubectl(example[t], "get", "events", "--sort-by=.lastTimestamp")
 		f := finding.NewWarning(finding.SubjectPods, text, s.message, ruleOf[t.reason].before(look)...)
 		f.Name = t.object
 		g.Add("event "+t.reason+" "+s.message, f)
