@@ -58,11 +58,12 @@ func errIncomplete(e store.Entry) error {
 	return fmt.Errorf("snapshot %s lacks %s", e.Name, cmp.Or(e.Lacks(), "volumes"))
 }
 
-// checkOverdue returns an error if two scheduled times have passed since the last success, and the
+// CheckOverdue returns an error if two scheduled times have passed since the last success, and the
 // second snapshot has had its time.
-func checkOverdue(schedule cron.Schedule, last, now time.Time, jitter time.Duration) error {
+func CheckOverdue(schedule cron.Schedule, last, now time.Time, jitter time.Duration) error {
 	second := schedule.Next(schedule.Next(last.In(now.Location())))
-	if second.IsZero() || now.Before(second.Add(jitter+retryInterval)) {
+	patience := min(retryInterval, schedule.Next(second).Sub(second))
+	if second.IsZero() || now.Before(second.Add(jitter+patience)) {
 		return nil
 	}
 	return fmt.Errorf("no snapshot has succeeded since %s", last.UTC().Format(time.RFC3339))
@@ -95,7 +96,11 @@ func (s *Scheduler) reportSchedule(ctx context.Context, schedule cron.Schedule, 
 	}
 	s.scheduling = true
 	health.Report(ctx, health.SnapshotIncomplete, s.outcome.incomplete)
-	health.Report(ctx, health.SnapshotOverdue, checkOverdue(schedule, since, s.now(), time.Duration(s.Settings().Jitter)))
+	err := CheckOverdue(schedule, since, s.now(), time.Duration(s.Settings().Jitter))
+	if err != nil {
+		err = fmt.Errorf("%w; they are saved in %s", err, s.source().Dir)
+	}
+	health.Report(ctx, health.SnapshotOverdue, err)
 }
 
 // endSchedule leaves those problems to the next leader.

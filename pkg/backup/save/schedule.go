@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/containerd/log"
@@ -24,11 +25,16 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		return err
 	}
 	var spec string
-	var due, since time.Time
+	var due time.Time
 	var retry retries
 	var keys rotations
 	keys.happened(s.source().Owner)
 	defer s.endSchedule(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watching.Go(func() { s.watchSchedule(ctx) })
 	return poll.Loop{Every: checkInterval, Changed: s.wakeRun}.Run(ctx, func(ctx context.Context) error {
 		settings := s.Settings()
 		schedule, err := cron.ParseStandard(settings.Schedule)
@@ -36,12 +42,13 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		case err != nil:
 			return poll.Permanent(fmt.Errorf("parse snapshots.schedule: %w", err))
 		case spec == "": // a snapshot must not slow down the start
-			spec, due, since = settings.Schedule, s.firstDue(schedule), s.now()
+			spec = settings.Schedule
+			due = s.firstDue(schedule)
 			return nil
 		case spec != settings.Schedule:
-			spec, due, since = settings.Schedule, s.withJitter(schedule.Next(s.now())), s.now()
+			spec = settings.Schedule
+			due = s.withJitter(schedule.Next(s.now()))
 		}
-		s.reportSchedule(ctx, schedule, since)
 		if keys.happened(s.source().Owner) {
 			due = s.now()
 		}
