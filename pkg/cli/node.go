@@ -79,7 +79,7 @@ func clusterNodes(c *cli.Context) (status.Cluster, error) {
 	if err != nil {
 		return status.Cluster{}, err
 	}
-	cluster := status.Get(c.Context, cfg, nil)
+	cluster := status.GetNodes(c.Context, cfg)
 	if len(cluster.Nodes) == 0 {
 		return cluster, hint.Wrap(fmt.Errorf("list nodes: %s", cmp.Or(cluster.Problem, "there are none")), "kelp status shows whether kelp runs")
 	}

@@ -107,11 +107,9 @@ func clusterStatus(c *cli.Context, st localapi.Status) status.Cluster {
 	if err != nil {
 		return status.Cluster{Problem: "invalid configuration: " + err.Error()}
 	}
-	cluster := status.Get(c.Context, cfg, st.Components)
-	cluster.AddApplications(c.Context, cfg)
+	cluster := status.Get(c.Context, cfg, st)
 	cluster.AddSettings(cfg, st.Components, time.Now())
 	cluster.Hostname = newHostname(c)
-	cluster.AddBlockedPaths(st)
 	return cluster
 }
 
@@ -138,7 +136,7 @@ func printStatus(w io.Writer, format string, st localapi.Status, cluster status.
 		if err := status.PrintMachine(w, st, format == "wide", time.Now()); err != nil {
 			return err
 		}
-		_, err := fmt.Fprintln(w, cluster.Conclusion(st))
+		_, err := fmt.Fprintln(w, cluster.Conclusion())
 		return err
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/status"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -19,6 +20,7 @@ func TestPrintStatus(t *testing.T) {
 		Started: time.Now(), Components: []supervisor.Status{{Name: names.APIServer, State: supervisor.Ready, Since: time.Now()}},
 	}}
 	cluster := status.Cluster{Leader: "b", Nodes: []status.Node{{Name: "main", Server: true, Ready: true, State: "ready", Version: "v1"}}}
+	cluster.Verdicts = verdict.List{{Category: verdict.Machine, Name: "main", State: verdict.Ready}}
 
 	var out bytes.Buffer
 	if err := printStatus(&out, "json", st, cluster); err != nil {
@@ -37,7 +39,7 @@ func TestPrintStatus(t *testing.T) {
 		if err := printStatus(&out, format, st, cluster); err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range []string{"cluster  1 server, 0 agents, all ready, v1\n", "\nmain  server  ready", "\nnode main is ready: ", "\nall is well\n"} {
+		for _, want := range []string{"cluster  1 server, 0 agents, all ready\n", "\nmain  server  ready", "\nnode main is ready: ", "\nall is well\n"} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("%s: %q is missing in\n%s", format, want, out.String())
 			}

@@ -25,7 +25,7 @@ func metricsSources(s *subsystems) metrics.Sources {
 		Certificates: metrics.Cached(time.Minute, func() ([]pki.Status, error) { return pki.List(s.config) }),
 	}
 	sources.Findings = nodes.MachineSurvey(s.writingConfig, s.snapshot, sources.Certificates)
-	sources.ClusterFindings = metrics.ClusterFindings(s.config)
+	sources.ClusterFindings = metrics.ClusterFindings(s.writingConfig)
 	if kind != config.DatastoreExternal {
 		sources.Usage = s.maintenance.Usage
 	}

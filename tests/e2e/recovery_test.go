@@ -25,7 +25,7 @@ func TestRecoveryFromBucket(t *testing.T) {
 	old.MustShell(t, `kelp kubectl create deployment tied --image=shop:1 --replicas=0
 kelp kubectl patch deployment tied -p '{"spec":{"template":{"spec":{"nodeSelector":{"kubernetes.io/hostname":"lost"}}}}}'`)
 	name := store.SaveWithVolumes(t, old, 1)
-	old.AwaitOutput(t, "kelp status | grep -o 'all data read'", "all data read")
+	old.AwaitOutput(t, "kelp status | grep -o 'all checked for damage'", "all checked for damage")
 	// The CAs and the token are newer than the only snapshot.
 	const keys = "/var/tmp/store/backups/clusters/one/cluster-keys/*"
 	old.MustWriteFile(t, scenario.ConfigFile+".d/schedule.yaml", "snapshots: {disable: true}\n")

@@ -4,17 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/health"
 )
 
-func alone() observation {
-	return observation{
-		self: "c", members: []string{"a", "b"}, unreachable: map[string]string{"a": "timeout", "b": "timeout"},
-		survey: verdict.Survey{Problems: []health.Problem{{Code: verdict.APIUnavailable, Object: "c"}}},
-	}
+var withoutAPI = evidence.Evidence{API: evidence.API{Err: "timeout"}}
+
+func downServer(name string) evidence.Machine {
+	return evidence.Machine{Name: name, Server: true, Err: "timeout", Unreachable: true}
 }
+
+func alone() observation { return observed(withoutAPI, downServer("a"), downServer("b")) }
 
 func TestIsolatedServerBlamesNoOther(t *testing.T) {
 	t.Parallel()
@@ -22,17 +22,15 @@ func TestIsolatedServerBlamesNoOther(t *testing.T) {
 	s.minute(alone())
 	s.minute(alone())
 	got := strings.Join(s.messages(), "")
-	if !strings.Contains(got, "ERROR no-quorum c: 2 of 3 servers do not respond") || strings.Contains(got, "node-lost") {
+	if !strings.Contains(got, "ERROR no-quorum one: 2 of 3 servers do not respond") || strings.Contains(got, "node-lost") {
 		t.Errorf("the receiver got %q", got)
 	}
 }
 
 func TestServerWithQuorumReportsLostOnes(t *testing.T) {
 	t.Parallel()
-	withLearners := alone()
-	withLearners.survey = verdict.Survey{}
-	withMajority := alone()
-	delete(withMajority.unreachable, "b")
+	withLearners := observed(evidence.Evidence{}, downServer("a"), downServer("b"))
+	withMajority := observed(withoutAPI, downServer("a"), evidence.Machine{Name: "b", Server: true})
 	for name, e := range map[string]observation{"its API works": withLearners, "it reaches a majority": withMajority} {
 		if _, lost := newView(e, nil).problems["node-lost  a"]; !lost {
 			t.Errorf("%s: the lost server is not reported", name)

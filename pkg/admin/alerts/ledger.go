@@ -34,6 +34,10 @@ type alert struct {
 	Remedy   string          `json:"remedy,omitempty"`
 	Source   source          `json:"source"`
 	Server   string          `json:"server"` // that noticed it; it tells clusters apart
+	// Component has found the problem. It is empty for most that were judged from outside.
+	Component string `json:"component,omitempty"`
+	// LastSnapshot is the newest successful one when an alert about the schedule started.
+	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`
 
 	Started time.Time `json:"started"`
 	Ended   time.Time `json:"ended,omitzero"`

@@ -14,6 +14,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
@@ -56,8 +58,20 @@ func (s *story) minute(e observation) {
 	}
 }
 
+// observed returns what the server "one" makes of some evidence and machines.
+func observed(e evidence.Evidence, machines ...evidence.Machine) observation {
+	e.Server = true
+	e.Config.Node.Name = "one"
+	e.Machines.List = machines
+	return observation{self: "one", machines: e.Machines, survey: judge.Survey(e)}
+}
+
 func agentHas(problems ...health.Problem) observation {
-	return observation{self: "one", agents: map[string]Report{"agent": {Problems: problems}}}
+	return observed(evidence.Evidence{}, evidence.Machine{Name: "agent", Report: evidence.Report{Problems: problems}})
+}
+
+func leaderWith(problems ...health.Problem) evidence.Machine {
+	return evidence.Machine{Name: "one", Server: true, Report: evidence.Report{Leads: true, Problems: problems}}
 }
 
 // play returns the first word of each message. Each of these letters is a minute: the agent has an error
@@ -129,7 +143,7 @@ func TestManyProblemsAreOneShortMessage(t *testing.T) {
 	}
 	s := newStory(t, config.AlertText)
 	for range 3 {
-		s.minute(observation{servers: map[string]Report{"one": {Problems: problems}}})
+		s.minute(observed(evidence.Evidence{}, leaderWith(problems...)))
 	}
 	if len(s.received) != 1 {
 		t.Fatalf("got %d messages", len(s.received))

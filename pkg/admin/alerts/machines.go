@@ -3,43 +3,26 @@ package alerts
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
-	"maps"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-	"k8s.io/client-go/rest"
-
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/host/membership"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
-	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
-// Path is where servers ask a machine for its Report: on the API's port, or through the tunnel.
-const Path = "/v1-kelp/problems"
+// Path is where servers ask a machine for its report.
+const Path = evidence.ReportPath
 
-const (
-	askTimeout = 5 * time.Second
-	maxAsking  = 100       // agents at a time
-	maxReport  = 256 << 10 // bytes from an agent
-)
+// problemsPath is where the commands of earlier releases ask the local socket for the problems of other
+// machines.
+const problemsPath = "/machines/problems"
 
-// Report is what a machine says about itself.
-type Report struct {
-	Problems []health.Problem `json:"problems"`
-	Leads    bool             `json:"leads,omitempty"`
-}
+// askTimeout is longer than that of commands, because a late leader causes a second sender.
+const askTimeout = 5 * time.Second
 
 // Machine reports the problems of this machine.
 type Machine struct {
@@ -48,11 +31,14 @@ type Machine struct {
 	Leads    func() bool // nil on an agent
 }
 
-func (m Machine) report() Report {
-	return Report{Problems: slices.Concat(m.Findings(), m.Snapshot().Problems), Leads: m.Leads != nil && m.Leads()}
+func (m Machine) report() evidence.Report {
+	r := evidence.ReportOf(m.Snapshot(), time.Now())
+	r.Problems = slices.Concat(m.Findings(), r.Problems)
+	r.Leads = m.Leads != nil && m.Leads()
+	return r
 }
 
-// ServeHTTP responds with the Report.
+// ServeHTTP responds with the report.
 func (m Machine) ServeHTTP(w http.ResponseWriter, _ *http.Request) { respond(w, m.report()) }
 
 func respond(w http.ResponseWriter, value any) {
@@ -60,93 +46,33 @@ func respond(w http.ResponseWriter, value any) {
 	_ = json.NewEncoder(w).Encode(value) // fails if the client has stopped waiting
 }
 
-// askServers adds the reports of the other servers. One that is older or still starts gives none.
-func (e *observation) askServers(ctx context.Context, paths config.Paths) error {
-	cluster, _, err := membership.Read(paths)
-	if err != nil || len(cluster.Servers) == 0 {
-		return err
-	}
-	conf, err := kubeclient.Config(pki.KubeconfigOf(paths, pki.Kelp))
-	if err != nil {
-		return err
-	}
-	conf.ServerName = "kubernetes" // all servers have this name
-	identity, err := rest.TLSConfigFor(conf)
-	if err != nil {
-		return err
-	}
-	var mu sync.Mutex
+// askServers returns all servers, with this one.
+func (s *Sender) askServers(ctx context.Context, timeout time.Duration) evidence.Machines {
+	own := evidence.Machine{Name: s.Config.Node.Name, Server: true, Report: s.Machine.report()}
+	return evidence.Machines{List: []evidence.Machine{own}}.With(evidence.AskServers(ctx, s.Config.Paths(), timeout))
+}
+
+// askAll returns all machines, for a command.
+func (s *Sender) askAll(ctx context.Context) evidence.Machines {
+	var agents evidence.Machines
 	var asking sync.WaitGroup
-	for _, s := range cluster.Servers {
-		e.members = append(e.members, s.Name)
-		asking.Go(func() {
-			var r Report
-			err := peer.New("https://"+s.API, identity, askTimeout).Call(ctx, http.MethodGet, Path, nil, &r)
-			mu.Lock()
-			defer mu.Unlock()
-			if err == nil {
-				e.servers[s.Name] = r
-			} else if errors.Is(err, peer.ErrUnreachable) {
-				e.unreachable[s.Name] = err.Error()
-			}
-		})
-	}
+	asking.Go(func() { agents = evidence.AskAgents(ctx, s.Documents, s.Tunnels, evidence.MachinesTimeout) })
+	servers := s.askServers(ctx, evidence.MachinesTimeout)
 	asking.Wait()
-	return nil
+	return servers.With(agents)
 }
 
-// askAgents returns the reports of the agents that have a tunnel to this server.
-func askAgents(ctx context.Context, tunnels *tunnel.Hub) map[string]Report {
-	reports := map[string]Report{}
-	var mu sync.Mutex
-	var asking errgroup.Group
-	asking.SetLimit(maxAsking)
-	for _, name := range tunnels.Nodes() {
-		asking.Go(func() error {
-			if r, ok := askAgent(ctx, tunnels, name); ok {
-				mu.Lock()
-				defer mu.Unlock()
-				reports[name] = r
-			}
-			return nil
-		})
-	}
-	_ = asking.Wait() // the survey reports lost nodes
-	return reports
-}
-
-func askAgent(ctx context.Context, tunnels *tunnel.Hub, name string) (r Report, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	response, err := tunnels.Do(ctx, http.MethodGet, name, Path, "")
-	if err != nil {
-		return r, false
-	}
-	defer response.Body.Close()
-	err = json.NewDecoder(io.LimitReader(response.Body, maxReport)).Decode(&r)
-	return r, err == nil && response.StatusCode == http.StatusOK
-}
-
-// problemsOfOthers returns the problems of the other machines that answer in time.
-func (s *Sender) problemsOfOthers(ctx context.Context) evidence.MachineProblems {
+// problemsOfOthers returns the answer for problemsPath.
+func (s *Sender) problemsOfOthers(ctx context.Context) map[string][]health.Problem {
 	ctx, cancel := context.WithTimeout(ctx, evidence.MachinesTimeout)
 	defer cancel()
-	e := observation{servers: map[string]Report{}, unreachable: map[string]string{}}
-	var asking sync.WaitGroup
-	asking.Go(func() { e.agents = askAgents(ctx, s.Tunnels) })
-	_ = e.askServers(ctx, s.Config.Paths()) // the agents can answer without them
-	asking.Wait()
-	maps.Copy(e.agents, e.servers)
-	delete(e.agents, s.Config.Node.Name)
-
-	found := evidence.MachineProblems{}
-	for name, r := range e.agents {
-		for _, p := range r.Problems[:min(len(r.Problems), maxPerAgent)] {
-			found[name] = append(found[name], health.Problem{
-				Code: health.Code(printable.Shorten(string(p.Code), 60)), Object: printable.Shorten(p.Object, 340), Severity: p.Severity,
-				Cause: printable.Shorten(printable.Redact(p.Cause), causeBytes),
-			})
+	found := map[string][]health.Problem{}
+	for _, m := range s.askAll(ctx).List {
+		for _, p := range m.Report.Problems {
+			p.Cause = printable.Redact(p.Cause)
+			found[m.Name] = append(found[m.Name], p)
 		}
 	}
+	delete(found, s.Config.Node.Name)
 	return found
 }

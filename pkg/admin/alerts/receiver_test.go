@@ -86,7 +86,7 @@ func TestWhenRequestsAreSent(t *testing.T) {
 		"drill":              {both, true, time.Hour, 0},
 		"no settings":        {config.Alerts{}, false, time.Hour, 0},
 	} {
-		s := &Sender{Drill: c.drill, Enabled: toggle.New(false)}
+		s := &Sender{Drill: c.drill, Enabled: toggle.New(false), Machine: machineWith()}
 		s.Configure(c.settings)
 		s.wellUntil.Set(time.Now().Add(c.wellFor))
 		result := s.try(t.Context())

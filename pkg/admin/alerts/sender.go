@@ -8,6 +8,7 @@ import (
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
@@ -37,6 +38,7 @@ const (
 // Sender sends the alerts and heartbeats of a cluster.
 type Sender struct {
 	Config           config.Config
+	Current          func() config.Config // has the settings of backups that are in effect
 	Documents        *state.Store
 	Tunnels          *tunnel.Hub
 	Machine          Machine
@@ -65,9 +67,14 @@ func (s *Sender) Run(ctx context.Context) error {
 	running.Go(func() { _ = poll.Loop{Every: interval, Warning: "failed to send heartbeat"}.RunTimed(ctx, s.beat) }) // ends with ctx
 	alerts, clock, out := ledger{}, newTimers(), outbox{}
 	own := opinions{}
+	termBegan := time.Now()
 	return poll.Loop{Every: interval, Warning: "failed to send alerts"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		s.share(ctx, alerts, own)
 		v, acts := s.observe(ctx)
+		if v.leader() == "" {
+			termBegan = time.Now()
+		}
+		v.newTerm = time.Since(termBegan) < evidence.SettleTime
 		if !acts || ctx.Err() != nil {
 			clock, out = newTimers(), outbox{}
 			s.wellUntil.Set(time.Time{})
@@ -95,16 +102,17 @@ func (s *Sender) Run(ctx context.Context) error {
 
 // observe returns the current problems, unless another server sends.
 func (s *Sender) observe(ctx context.Context) (_ view, acts bool) {
-	self := s.Config.Node.Name
-	e := observation{self: self, servers: map[string]Report{self: s.Machine.report()}, unreachable: map[string]string{}}
-	if err := e.askServers(ctx, s.Config.Paths()); err != nil { // two senders are better than none
-		log.G(ctx).WithError(err).Debug("failed to ask servers for their problems")
-	}
-	if !e.acts() {
+	o := observation{self: s.Config.Node.Name, machines: s.askServers(ctx, askTimeout)}
+	if !o.acts() { // it also acts if it cannot ask the others: two senders are better than none
 		return view{}, false
 	}
-	e.agents, e.survey = askAgents(ctx, s.Tunnels), judge.SurveyCluster(ctx, s.Config)
-	return newView(e, s.LeaderComponents), true
+	withAgents := func(ctx context.Context, _ config.Config) evidence.Machines {
+		return o.machines.With(evidence.AskAgents(ctx, s.Documents, s.Tunnels, askTimeout))
+	}
+	e := evidence.CollectSummary(ctx, s.Current(), evidence.Scope{Timeout: evidence.APITimeout, Machines: withAgents})
+	o.machines = e.Machines
+	o.survey = judge.Survey(e)
+	return newView(o, s.LeaderComponents), true
 }
 
 // share merges the ledger with its copy in the cluster state. It writes only if they differ.

@@ -37,14 +37,20 @@ func (s *Sender) WithTrial(others http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", others)
 	mux.HandleFunc("POST "+trialPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.try(r.Context())) })
-	mux.HandleFunc("GET "+evidence.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.problemsOfOthers(r.Context())) })
+	mux.HandleFunc("GET "+evidence.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.askAll(r.Context())) })
+	mux.HandleFunc("GET "+problemsPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.problemsOfOthers(r.Context())) })
 	return mux
 }
 
 func (s *Sender) try(ctx context.Context) (t trial) {
+	invalid := s.invalidConfiguration()
 	switch {
 	case s.Drill:
 		return trial{Errors: []string{"a drill sends no alerts"}}
+	case invalid != "" && !s.Enabled.On():
+		return trial{Errors: []string{"no URL is in effect, and kelp has rejected the configuration: " + invalid}}
+	case invalid != "":
+		t.Lines = append(t.Lines, "note: this tests the last valid settings, because kelp has rejected the configuration: "+invalid)
 	case !s.Enabled.On():
 		return trial{Errors: []string{"neither alerts.webhook nor alerts.heartbeat is set: add one to the configuration file"}}
 	}
@@ -66,4 +72,14 @@ func (s *Sender) try(ctx context.Context) (t trial) {
 	send("alerts.webhook", to.url, "a message in the format "+string(to.format), to.message([]alert{test}, now))
 	send("alerts.heartbeat", settings.Heartbeat, "a heartbeat", message{})
 	return t
+}
+
+// invalidConfiguration returns why the configuration files are not in effect, or "".
+func (s *Sender) invalidConfiguration() string {
+	for _, p := range s.Machine.Snapshot().Problems {
+		if p.Code == health.ConfigInvalid {
+			return p.Cause
+		}
+	}
+	return ""
 }

@@ -1,11 +1,11 @@
 package alerts
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -20,21 +20,20 @@ const (
 )
 
 const (
-	// maxPerAgent limits the problems that an agent can add.
-	maxPerAgent = 50
 	// The cause of an alert has some lines of a problem.
 	shownCauses    = 3
 	causeBytes     = 400
 	allCausesBytes = 600
 )
 
-// observation is what a server has found out in one pass. Machines that gave no report are missing.
+// observation is what a server has found out in one pass.
 type observation struct {
-	self            string
-	servers, agents map[string]Report
-	members         []string          // the names of all other servers
-	unreachable     map[string]string // servers, with the error
-	survey          verdict.Survey
+	self     string
+	machines evidence.Machines
+	survey   verdict.Survey
+	// newTerm is set if this server has just become the leader. The components of a new leader have not found
+	// their problems yet.
+	newTerm bool
 }
 
 // acts reports whether this server sends: as the leader, or without one as the first that can.
@@ -42,13 +41,13 @@ func (e observation) acts() bool {
 	if leader := e.leader(); leader != "" {
 		return leader == e.self
 	}
-	return slices.Min(slices.Collect(maps.Keys(e.servers))) == e.self
+	return !slices.ContainsFunc(e.machines.Servers(), func(m evidence.Machine) bool { return m.Err == "" && m.Name < e.self })
 }
 
 func (e observation) leader() string {
-	for name, r := range e.servers {
-		if r.Leads {
-			return name
+	for _, m := range e.machines.Servers() {
+		if m.Report.Leads {
+			return m.Name
 		}
 	}
 	return ""
@@ -63,36 +62,19 @@ type view struct {
 // newView collects the problems. Those of components that move with the leader belong to no node.
 func newView(e observation, leaderComponents []string) view {
 	v := view{e, map[string]alert{}}
-	for name, r := range e.agents {
-		v.add(fromMachine, name, r.Problems[:min(len(r.Problems), maxPerAgent)]...)
-	}
-	for name, r := range e.servers {
-		for _, p := range r.Problems {
+	v.add(fromSurvey, "", e.survey.Problems...)
+	for _, m := range e.machines.List {
+		for _, p := range e.survey.Reported[m.Name] {
 			switch {
-			case p.Code == webhookFailed: // over by the time that it arrives
-			case slices.Contains(leaderComponents, p.Component):
+			case m.Server && p.Code == webhookFailed: // over by the time that it arrives
+			case m.Server && slices.Contains(leaderComponents, p.Component):
 				v.add(fromLeader, "", p)
 			default:
-				v.add(fromMachine, name, p)
+				v.add(fromMachine, m.Name, p)
 			}
 		}
 	}
-	if e.isolated() {
-		v.add(fromSurvey, "", e.isolation())
-	} else {
-		v.addUnreachable()
-	}
-	v.add(fromSurvey, "", e.survey.Problems...)
 	return v
-}
-
-// addUnreachable adds the servers that do not respond. That also works for those without a Node.
-func (v view) addUnreachable() {
-	for name, cause := range v.unreachable {
-		v.add(fromSurvey, "", health.Problem{
-			Code: verdict.NodeLost, Object: name, Cause: "the server does not respond to " + v.self + ": " + cause, Remedy: "kelp doctor",
-		})
-	}
 }
 
 func (v view) add(from source, node string, problems ...health.Problem) {
@@ -102,7 +84,10 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 	for _, p := range problems {
 		a := alert{
 			Code: health.Code(clean(string(p.Code), 60)), Object: clean(p.Object, 340), Node: node, Severity: health.Error,
-			Remedy: clean(p.Remedy, 240), Source: from, Server: v.self,
+			Remedy: clean(p.Remedy, 240), Source: from, Component: clean(p.Component, 60), Server: v.self,
+		}
+		if isOfSchedule(a.Code) {
+			a.LastSnapshot = v.survey.LastSnapshot.UTC()
 		}
 		// The newest cause is usually the last, and must not be cut off.
 		causes := strings.Split(strings.TrimSpace(p.Cause), "\n")
@@ -121,29 +106,13 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 	}
 }
 
-// covers reports whether the view would have the problem of an alert, if that still existed.
-func (v view) covers(a alert) bool {
-	switch a.Source {
-	case fromSurvey:
-		checked := v.survey.Covers(a.Code) || a.Code == noQuorum
-		_, lost := v.problems[alert{Code: verdict.NodeLost, Object: a.Object}.key()]
-		hidden := lost && a.Code == verdict.NodePressure
-		return checked && !hidden
-	case fromLeader:
-		return v.leader() != ""
-	}
-	_, serverReported := v.servers[a.Node]
-	_, agentReported := v.agents[a.Node]
-	removed := v.survey.Covers(verdict.NodeLost) && !slices.Contains(v.survey.Nodes, a.Node) && !slices.Contains(v.members, a.Node)
-	return serverReported || agentReported || removed
-}
-
 // well reports whether the API works, and no alert with the severity error is still true.
 func (v view) well(l ledger) bool {
 	for key, a := range l {
 		current, found := v.problems[key]
 		unknown := !found && !v.covers(a) && a.Severity == health.Error
-		broken := unknown || current.Severity == health.Error
+		stillMissing := isOfSchedule(a.Code) && a.Severity == health.Error && v.awaitsSuccess(a) // only a warning after a restart
+		broken := unknown || stillMissing || current.Severity == health.Error
 		if a.firing() && broken {
 			return false
 		}

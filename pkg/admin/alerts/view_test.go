@@ -6,18 +6,20 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 func TestOneServerSends(t *testing.T) {
 	t.Parallel()
-	for want, servers := range map[string]map[string]Report{
-		"c": {"a": {}, "b": {}, "c": {Leads: true}},
-		"b": {"b": {}, "c": {}},
+	for want, servers := range map[string][]evidence.Machine{
+		"one": {{Name: "a", Server: true}, {Name: "b", Server: true}, leaderWith()},
+		"b":   {downServer("a"), {Name: "b", Server: true}, {Name: "c", Server: true}},
 	} {
-		for self := range servers {
-			if got := (observation{self: self, servers: servers}).acts(); got != (self == want) {
-				t.Errorf("%s sends: %t, but the sender is %s", self, got, want)
+		for _, self := range servers {
+			got := observation{self: self.Name, machines: evidence.Machines{List: servers}}.acts()
+			if self.Err == "" && got != (self.Name == want) {
+				t.Errorf("%s sends: %t, but the sender is %s", self.Name, got, want)
 			}
 		}
 	}
@@ -25,8 +27,8 @@ func TestOneServerSends(t *testing.T) {
 
 func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 	t.Parallel()
-	r := Report{Leads: true, Problems: []health.Problem{{Code: "failed", Object: "x", Component: "schedule"}}}
-	v := newView(observation{servers: map[string]Report{"one": r}, agents: map[string]Report{"agent": r}}, []string{"schedule"})
+	leader := leaderWith(health.Problem{Code: "failed", Object: "x", Component: "schedule"})
+	v := newView(observed(evidence.Evidence{}, leader, evidence.Machine{Name: "agent", Report: leader.Report}), []string{"schedule"})
 	if got := slices.Sorted(maps.Keys(v.problems)); !slices.Equal(got, []string{"failed  x", "failed agent x"}) {
 		t.Errorf("got %q", got)
 	}
@@ -34,7 +36,7 @@ func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 
 func TestEndNeedsEvidence(t *testing.T) {
 	t.Parallel()
-	v := newView(observation{members: []string{"no-kubelet"}, survey: verdict.Survey{Nodes: []string{"lost"},
+	v := newView(observation{survey: verdict.Survey{Nodes: []string{"lost", "no-kubelet"},
 		Problems: []health.Problem{{Code: verdict.NodeLost, Object: "lost"}}, Checked: []health.Code{verdict.NodeLost, verdict.NodePressure},
 	}}, nil)
 	for a, want := range map[alert]bool{

@@ -22,7 +22,7 @@ func TestSummaryCountsWhatUsersOwn(t *testing.T) {
 		e := healthy()
 		addSite(&e)
 		change(&e)
-		a := judge.Summarize(e)
+		a := judge.All(e).Applications()
 		if got := fmt.Sprintf("%s, workloads {%d %v}, %d problems", sites.Judge(e)[0].State, a.Workloads.Total, a.Workloads.NotReady, a.Problems); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor/control"
 	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -107,8 +106,8 @@ func TestWhatOtherProcessesReport(t *testing.T) {
 	t.Parallel()
 	for name, f := range map[string]fault{
 		"another server": {func(e *evidence.Evidence) {
-			e.Peers = []reach.Peer{{Name: "b", Problems: []string{"datastore degraded: the disk is full"}}}
-		}, finding.Warning, []string{"servers: server b", "the disk is full", "on b: kelp doctor"}},
+			e.Machines.List = []evidence.Machine{{Name: "b", Server: true, Report: evidence.Report{Pending: []string{"datastore degraded: the disk is full"}}}}
+		}, finding.Warning, []string{"nodes: b has components that are not ready", "the disk is full", "on b: kelp doctor"}},
 		"a late address": {func(e *evidence.Evidence) {
 			e.Status, e.Unit.Active, e.Unit.Status = nil, "activating", "waiting for an address: this machine has no IPv6 address"
 		}, finding.Problem, []string{"kelp is waiting for an address", "no IPv6 address", "starts by itself"}},

@@ -25,15 +25,19 @@ type check func(evidence.Evidence) []finding.Finding
 var (
 	// machineChecks also work without the API.
 	machineChecks = []check{
-		process.Check, process.CheckBoot, nodes.CheckDisks, nodes.CheckCertificates, control.CheckDatastore, control.CheckAPI, process.CheckPeers, nodes.CheckMachines, network.CheckPaths, network.CheckOpenPorts,
-		network.CheckHiddenListeners, network.CheckFloating,
+		process.Check, process.CheckBoot, nodes.CheckDisks, nodes.CheckCertificates,
+		control.CheckDatastore, control.CheckAPI, nodes.CheckMachines,
+		network.CheckPaths, network.CheckOpenPorts, network.CheckHiddenListeners, network.CheckFloating,
 	}
 	clusterChecks = []check{
-		admission.Check, control.CheckControllers, nodes.Check, network.Check, network.CheckDNS, network.CheckSearchDomains, storage.Check, storage.CheckImages, backups.CheckVolumeBackups,
+		admission.Check, control.CheckControllers, nodes.Check,
+		network.Check, network.CheckDNS, network.CheckSearchDomains,
+		storage.Check, storage.CheckImages, backups.CheckVolumeBackups, backups.CheckStandbys,
 	}
 	furtherChecks = []check{
-		outage.Check, storage.CheckLonghorn, storage.CheckUnused, workloads.CheckRoleSelectors, network.CheckOtherLoadBalancers, sites.CheckClosedServices, backups.CheckSnapshots, nodes.CheckUpgradeRequests,
-		evidence.CheckUnchecked,
+		outage.Check, storage.CheckLonghorn, storage.CheckUnused, workloads.CheckRoleSelectors,
+		network.CheckOtherLoadBalancers, sites.CheckClosedServices,
+		backups.CheckSnapshots, backups.CheckPlace, nodes.CheckUpgradeRequests, evidence.CheckUnchecked,
 	}
 )
 
@@ -47,7 +51,7 @@ func run(e evidence.Evidence, checks []check) (list []finding.Finding) {
 // Diagnose returns what is wrong according to the evidence.
 func Diagnose(e evidence.Evidence) Report {
 	e = e.WithoutLeaving()
-	r := Report{Node: e.Config.Node.Name, Time: e.Now}
+	r := Report{Node: e.Config.Node.Name, Time: e.Now, Concerns: judge.All(e).Concerns()}
 	r.Findings = append(r.Findings, e.Host...)
 	if evidence.RestartsItself(e) { // the ports are its own
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return strings.HasPrefix(f.Subject, "port") })
@@ -70,7 +74,7 @@ func withoutContradicted(e evidence.Evidence, list []finding.Finding) []finding.
 	}
 	faulty := map[string]bool{
 		finding.SubjectDNS:     slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Subject == finding.SubjectDNS && f.Level == finding.Warning }),
-		finding.SubjectMachine: len(e.Disks) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
+		finding.SubjectMachine: len(nodes.CheckDisks(e)) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
 	}
 	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Level == finding.Good && faulty[f.Subject] })
 }

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -43,6 +44,11 @@ func diagnoseWorker(t *testing.T, changes ...func(*evidence.Evidence)) (Report, 
 	e.Failover.Pods = evidence.PlacePods(e.Cluster)
 	r := Diagnose(e)
 	var text strings.Builder
+	for _, f := range r.Findings {
+		if f.Level == finding.Good { // only JSON has their texts
+			fmt.Fprintln(&text, f.Text)
+		}
+	}
 	if err := r.Print(&text); err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +107,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		"alone: main, third|about 30s":         {servers("worker", "third")}, // the third has no kubelet
 		"if main fails|loses quorum":           {servers("worker", "third"), dead},
 
-		"move within about 30s: shop/web-0|worker responds to no server|shop/web has no ready pod": {dead},
+		"worker responds to no server|shop/web has no ready pod|move within about 30s: shop/web-0": {dead},
 
 		"move in about 4m: shop/web-0":           {unreachable},
 		"already have a replacement":             {dead, pod(func(p *corev1.Pod) { p.DeletionTimestamp = new(ago(0)) })},

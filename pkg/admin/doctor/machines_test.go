@@ -12,7 +12,7 @@ import (
 func TestServerShowsWhatOtherMachinesReport(t *testing.T) {
 	t.Parallel()
 	e := healthy()
-	e.Machines = evidence.MachineProblems{"worker": {{Code: health.InputRejected, Object: "coredns-custom", Cause: "unknown directive", Remedy: "rm -r /"}}}
+	e.Machines.List = []evidence.Machine{{Name: "worker", Report: evidence.Report{Problems: []health.Problem{{Code: health.InputRejected, Object: "coredns-custom", Cause: "unknown directive", Remedy: "rm -r /"}}}}}
 	text := printed(t, Diagnose(e))
 	if !inOrder(text, []string{"worker reports input-rejected for coredns-custom", "unknown directive", "on worker: kelp doctor"}) || strings.Contains(text, "rm -r") {
 		t.Errorf("got\n%s", text)

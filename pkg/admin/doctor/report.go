@@ -3,10 +3,12 @@ package doctor
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -15,6 +17,8 @@ type Report struct {
 	Node     string            `json:"node"`
 	Time     time.Time         `json:"time"`
 	Findings []finding.Finding `json:"answers"`
+	// Concerns is what the verdicts say in the last line of the status, or "" if all is well.
+	Concerns string `json:"concerns,omitempty"`
 	// Partial is set if the user may see only a part of the cluster. Node is then the URL of the API.
 	Partial bool `json:"partial,omitempty"`
 }
@@ -51,35 +55,78 @@ func (r Report) Summary() string {
 	return strings.Join(parts, ", ")
 }
 
-// Print writes the report as a table, with the problems at the end.
+// Print writes the report as a table: the problems first, and what is good in one line.
 func (r Report) Print(w io.Writer) error {
 	t := printable.NewTable(w)
-	for _, level := range []finding.Level{finding.Good, finding.Note, finding.Unknown, finding.Warning, finding.Problem} {
+	for _, level := range []finding.Level{finding.Problem, finding.Warning, finding.Unknown, finding.Note} {
 		for _, f := range r.Findings {
-			if f.Level != level {
-				continue
-			}
-			t.Row(string(f.Level), f.Subject, f.Text)
-			for _, line := range f.Details {
-				t.Row("", "", "- "+line)
-			}
-			if f.Cause != "" {
-				t.Row("", "", "cause: "+f.Cause)
-			}
-			for _, log := range f.Logs {
-				printLog(t, log)
-			}
-			if len(f.Effects) > 0 {
-				t.Row("", "", "effects: "+effects(f))
-			}
-			for _, next := range f.Next {
-				t.Row("", "", "→ "+next)
+			if shownLevel(f) == level {
+				printFinding(t, level, f)
 			}
 		}
 	}
+	if subjects := r.goodSubjects(); len(subjects) > 0 {
+		t.Row(string(finding.Good), strings.Join(subjects, ", "))
+	}
 	t.Row()
-	t.Row(fmt.Sprintf("%s on %s: %s", r.Time.Format(time.RFC3339), r.Node, r.Summary()))
+	t.Row(fmt.Sprintf("%s on %s: %s", r.Time.Format(time.RFC3339), r.Node, r.lastLine()))
 	return t.Flush()
+}
+
+// lastLine counts the findings of this machine, and adds what all servers say about the cluster.
+func (r Report) lastLine() string {
+	if r.Concerns == "" {
+		return r.Summary()
+	}
+	if r.Count(finding.Problem)+r.Count(finding.Warning) == 0 {
+		return r.Concerns
+	}
+	return r.Summary() + "; " + r.Concerns
+}
+
+// shownLevel makes a note of the settings of a proxy, which can explain problems.
+func shownLevel(f finding.Finding) finding.Level {
+	if f.Level == finding.Good && f.Subject == preflight.ProxyCheck {
+		return finding.Note
+	}
+	return f.Level
+}
+
+// goodSubjects returns the subjects that have a good finding, and none that puts it in doubt.
+func (r Report) goodSubjects() (subjects []string) {
+	doubted := map[string]bool{}
+	for _, f := range r.Findings {
+		for _, each := range append([]finding.Finding{f}, f.Effects...) {
+			if each.NeedsAttention() || each.Level == finding.Unknown {
+				doubted[each.Subject] = true
+			}
+		}
+	}
+	for _, f := range r.Findings {
+		if shownLevel(f) == finding.Good && !doubted[f.Subject] && !slices.Contains(subjects, f.Subject) {
+			subjects = append(subjects, f.Subject)
+		}
+	}
+	return subjects
+}
+
+func printFinding(t printable.Table, level finding.Level, f finding.Finding) {
+	t.Row(string(level), f.Subject, f.Text)
+	for _, line := range f.Details {
+		t.Row("", "", "- "+line)
+	}
+	if f.Cause != "" {
+		t.Row("", "", "cause: "+f.Cause)
+	}
+	for _, log := range f.Logs {
+		printLog(t, log)
+	}
+	if len(f.Effects) > 0 {
+		t.Row("", "", "effects: "+effects(f))
+	}
+	for _, next := range f.Next {
+		t.Row("", "", "→ "+next)
+	}
 }
 
 // effects returns the first effects of a finding on one line.

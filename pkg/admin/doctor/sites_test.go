@@ -59,7 +59,9 @@ func TestCausesOfBrokenSites(t *testing.T) {
 		}, finding.Warning, []string{"failed 3 of", "backend-tls"}},
 		"ignored":       {func(e *evidence.Evidence) { addSite(e); e.Cluster.Websites[0].Problems = []string{"x has no effect"} }, finding.Warning, []string{"as written", "x has no effect"}},
 		"unused values": {func(e *evidence.Evidence) { e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}} }, finding.Warning, []string{"HelmChartConfig", "no effect"}},
-		"filling disk":  {func(e *evidence.Evidence) { e.Disks = []health.Problem{{Object: "/data", Cause: "running out"}} }, finding.Warning, []string{"/data: running out"}},
+		"filling disk": {func(e *evidence.Evidence) {
+			e.Disks = []health.Problem{{Object: "/data", Cause: "running out", Severity: health.Warning}}
+		}, finding.Warning, []string{"/data: running out"}},
 	} {
 		f.check(t, name)
 	}

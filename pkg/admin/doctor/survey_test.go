@@ -52,7 +52,7 @@ func TestSurveyNamesEachObject(t *testing.T) {
 		},
 		Upgrades: []apis.Upgrade{failed("replaced", 1), failed("newest", 2)},
 	}
-	checkSurveyed(t, judge.Survey(evidence.Evidence{Now: time.Now(), Cluster: c}).Problems,
+	checkSurveyed(t, judge.Survey(evidence.Evidence{Server: true, Now: time.Now(), Cluster: c}).Problems,
 		"node-lost lost error", "node-pressure full error", "site-certificate old.test warning", "site-down Ingress/shop/web error", "upgrade-failed newest warning")
 
 	partial := judge.Survey(evidence.Evidence{Cluster: objects.Cluster{Errs: map[string]string{"routes": "timeout"}}})

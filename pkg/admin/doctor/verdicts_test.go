@@ -296,7 +296,7 @@ func TestNoTwoSurfacesDisagree(t *testing.T) {
 	seen := map[health.Code]bool{}
 	for seed := range uint64(1000) {
 		e := randomState(rand.New(rand.NewPCG(seed, 0)))
-		s := surfaces{doctor: Diagnose(e), status: judge.Summarize(e), list: sites.Judge(e), alerts: judge.Survey(e)}
+		s := surfaces{doctor: Diagnose(e), status: *judge.All(e).Applications(), list: sites.Judge(e), alerts: judge.Survey(e)}
 		if list := s.disagreements(); len(list) > 0 {
 			var report strings.Builder
 			_ = s.doctor.Print(&report) // a builder returns no errors
@@ -321,7 +321,7 @@ func TestReplacedPodOfDeadNodeLeavesWorkloadReady(t *testing.T) {
 	e.Cluster.Pods = append(e.Cluster.Pods, *old)
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("dead"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
-	if got := judge.Summarize(e).Workloads; got.Total != 1 || len(got.NotReady) > 0 {
+	if got := judge.All(e).Applications().Workloads; got.Total != 1 || len(got.NotReady) > 0 {
 		t.Errorf("got %+v", got)
 	}
 }

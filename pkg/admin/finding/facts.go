@@ -11,6 +11,7 @@ type Fact string
 // The facts about this machine. Those about other machines are made by MachineDown and NodeDown.
 const (
 	DiskUnusable   Fact = "disk"
+	DiskHangs      Fact = "hanging disk"
 	AddressAwaited Fact = "address"
 	KelpDown       Fact = "kelp"
 	DatastoreDown  Fact = "datastore"
@@ -29,6 +30,9 @@ const GatewayDown Fact = "gateway"
 
 // MachineDown is the fact that a machine does not respond.
 func MachineDown(name string) Fact { return Fact("machine " + name) }
+
+// DirectoryHangs is the fact that the disk of a directory of this machine does not respond.
+func DirectoryHangs(dir string) Fact { return Fact("directory " + dir) }
 
 // NodeDown is the fact that a node is not ready.
 func NodeDown(name string) Fact { return Fact("node " + name) }

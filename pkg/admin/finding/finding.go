@@ -42,7 +42,9 @@ type Finding struct {
 	Needs []Fact `json:"-"`
 	// Suspects are set if Cause says only how something fails. Explain then looks for a better one.
 	Suspects []Suspect `json:"-"`
-	// Component is the one that has reported the problem with Code.
+	// Reporter and Component say who has reported the problem. Reporter is the name of a machine, and is
+	// empty for what was judged from outside.
+	Reporter  string `json:"-"`
 	Component string `json:"-"`
 	// Name is that of the object, for the list of a group.
 	Name string `json:"-"`

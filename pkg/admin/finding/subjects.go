@@ -23,7 +23,6 @@ const (
 	SubjectVolumes      = "volumes"
 	SubjectImages       = "images"
 	SubjectFailover     = "failover"
-	SubjectServers      = "servers"  // what other servers report
 	SubjectFirewall     = "firewall" // a check of the machine
 )
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -13,12 +14,12 @@ import (
 )
 
 // ClusterFindings returns the source of the findings about the cluster, for a server.
-func ClusterFindings(cfg config.Config) func() []health.Problem {
+func ClusterFindings(current func() config.Config) func() []health.Problem {
 	var last []health.Problem
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		survey := judge.SurveyCluster(ctx, cfg)
+		survey := judge.Survey(evidence.CollectSummary(ctx, current(), evidence.Scope{Timeout: evidence.APITimeout}))
 		last = updated(last, survey)
 		return last, nil
 	})
@@ -34,9 +35,14 @@ func updated(last []health.Problem, survey verdict.Survey) []health.Problem {
 }
 
 func (c collector) findings(s sink) {
-	if c.Findings != nil {
-		s.putFindings(finding, c.Findings())
+	var own []health.Problem
+	if c.Snapshot != nil { // a component reports disk-low, and users' rules expect it among the findings
+		own = slices.DeleteFunc(slices.Clone(c.Snapshot().Problems), func(p health.Problem) bool { return p.Code != health.DiskLow })
 	}
+	if c.Findings != nil {
+		own = append(own, c.Findings()...)
+	}
+	s.putFindings(finding, own)
 	if c.ClusterFindings != nil && c.Leads() {
 		s.putFindings(clusterFinding, c.ClusterFindings())
 	}

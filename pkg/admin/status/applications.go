@@ -1,35 +1,15 @@
 package status
 
 import (
-	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
-
-// AddApplications adds what users run and what the nodes use, if this machine is a server whose API has responded.
-func (c *Cluster) AddApplications(ctx context.Context, cfg config.Config) {
-	if c.Problem != "" {
-		return
-	}
-	var running sync.WaitGroup
-	defer running.Wait()
-	running.Go(func() { c.Applications = new(judge.SummarizeApplications(ctx, cfg)) })
-	client, err := objects.Connect(cfg, true)
-	if err != nil {
-		return // the summary has this error
-	}
-	limited, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	c.addUsage(limited, client.Kube)
-}
 
 // printOwned adds the rows about sites, workloads, volumes and backups.
 func (c Cluster) printOwned(t printable.Table, now time.Time) {
@@ -73,6 +53,11 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 	}
 	if c.Snapshots.Incomplete != "" {
 		t.Row("", c.Snapshots.Incomplete)
+	}
+	for _, v := range c.Verdicts.Of(verdict.Backup) {
+		if v.Kind == backups.KindSnapshots && v.State == verdict.Failing {
+			t.Row("", v.Findings[len(v.Findings)-1].Cause)
+		}
 	}
 	if c.Drill == nil {
 		c.Stored.print(t, c.Snapshots.Uploaded, now)

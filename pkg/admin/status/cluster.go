@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -39,12 +40,13 @@ type Cluster struct {
 	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.
 	Hostname string `json:"hostname,omitempty"`
+	// Verdicts are what the summary shows.
+	Verdicts verdict.List `json:"-"`
 	// Alerts is whether a webhook or a heartbeat is set. It is nil if this machine does not know.
 	Alerts *bool `json:"alerts,omitempty"`
 
-	agent bool // this machine is one
-	// servers counts those that this one knows, with itself, and serversDown those that do not respond.
-	servers, serversDown int
+	agent   bool   // this machine is one
+	version string // of kelp on this machine
 }
 
 // Node is a machine of the cluster. Servers with --disable-agent have no Node object.
@@ -56,8 +58,11 @@ type Node struct {
 	Version string `json:"version,omitempty"`
 	Address string `json:"address,omitempty"`
 	Etcd    string `json:"etcd,omitempty"` // leader, voter or learner, and a problem
-	// Problems are components that are not ready, on servers and on this machine, and missing resources.
+	// Problems are its components that are not ready, the errors that it reports, and missing resources.
 	Problems []string `json:"problems,omitempty"`
+	// Warnings are its other reports. Unchecked says why it can have problems that are not listed.
+	Warnings  []string `json:"warnings,omitempty"`
+	Unchecked []string `json:"unchecked,omitempty"`
 	// NeedsRestart are the changed settings that take effect after a restart of kelp.
 	NeedsRestart []string `json:"needsRestart,omitempty"`
 	// NeedsReboot is whether the operating system asks for a reboot.
@@ -65,7 +70,8 @@ type Node struct {
 	// Usage is known only for the nodes in the table of kelp status.
 	Usage Usage `json:"usage,omitzero"`
 
-	milliCPU uint64
+	milliCPU              uint64
+	cordoned, unreachable bool
 }
 
 // Datastore summarizes the datastore.
@@ -170,13 +176,12 @@ func (c *Cluster) findOrAdd(name string, missing Node) *Node {
 	return &c.Nodes[len(c.Nodes)-1]
 }
 
-// markDown marks the servers that do not respond, and adds those without a node.
-func (c *Cluster) markDown(down map[string]bool) {
-	c.servers = len(down) + 1
-	for name, isDown := range down {
-		if isDown {
-			c.serversDown++
-			c.findOrAdd(name, Node{Name: name, Server: true}).setDown("unreachable")
+// markDown marks the servers that do not respond, and adds those without a node. A Node becomes
+// unreachable only 40 seconds after its server.
+func (c *Cluster) markDown(machines evidence.Machines) {
+	for _, m := range machines.List {
+		if m.Unreachable {
+			c.findOrAdd(m.Name, Node{Name: m.Name, Server: true}).setDown("unreachable")
 		}
 	}
 	c.sortNodes()
@@ -194,11 +199,13 @@ func (c *Cluster) markSilent(silent map[string]bool) {
 // setDown marks a machine as not ready, for a reason that its Node does not show yet.
 func (n *Node) setDown(state string) {
 	n.Ready = false
-	for _, known := range []string{"ready", "not ready", "no node"} {
-		if rest, found := strings.CutPrefix(n.State, known); found {
-			n.State = state + rest
-			return
-		}
+	if n.unreachable {
+		return
+	}
+	n.unreachable = state == "unreachable"
+	n.State = state
+	if n.cordoned {
+		n.State += ", cordoned"
 	}
 }
 
@@ -214,9 +221,11 @@ func (c *Cluster) sortNodes() {
 func newNode(n *corev1.Node) Node {
 	node := Node{
 		Name: n.Name, Server: objects.IsServer(n), Ready: nodefacts.Ready(n), State: "not ready",
-		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n), Problems: conditionProblems(n),
+		Version: n.Status.NodeInfo.KubeletVersion, Address: objects.InternalIP(n),
 	}
 	node.milliCPU = uint64(max(n.Status.Capacity.Cpu().MilliValue(), 0))
+	node.cordoned = n.Spec.Unschedulable
+	node.unreachable = nodefacts.Unreachable(n)
 	report, _ := restartreport.Of(n)
 	node.NeedsRestart, node.NeedsReboot = report.NeedsRestart, report.NeedsReboot
 	if node.Ready {

@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -17,32 +18,67 @@ import (
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
+// twoServers returns the evidence of the server a, in a cluster without problems.
+func twoServers() evidence.Evidence {
+	e := evidence.Evidence{Now: noon, Server: true, Status: &localapi.Status{Version: "v1.37.2+kelp1"}}
+	e.Config.Node.Name = "a"
+	e.Cluster.Nodes = []corev1.Node{node("a", true, corev1.ConditionTrue), node("b", true, corev1.ConditionTrue)}
+	e.Machines.List = []evidence.Machine{{Name: "a", Server: true}, {Name: "b", Server: true}}
+	return e
+}
+
+func printed(t *testing.T, e evidence.Evidence) string {
+	t.Helper()
+	var out strings.Builder
+	if err := Of(e).Print(&out, noon); err != nil {
+		t.Fatal(err)
+	}
+	return printable.Line(out.String())
+}
+
 func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 	t.Parallel()
-	failing := verdict.Tally{Total: 5, NotReady: []string{"a", "b"}, Failing: 2}
-	for want, change := range map[string]func(*Cluster, *localapi.Status){
-		"all is well": func(*Cluster, *localapi.Status) {},
-		"no problems found; 1 workload not ready yet":           func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads.NotReady = []string{"a"} },
-		"needs attention: 2 workloads failing; run kelp doctor": func(c *Cluster, _ *localapi.Status) { c.Applications.Workloads = failing },
-		"needs attention: 1 node not ready; run kelp doctor":    func(c *Cluster, _ *localapi.Status) { c.markSilent(map[string]bool{"b": true}) },
-		"needs attention: this machine has problems; run":       func(_ *Cluster, st *localapi.Status) { st.Problems = []health.Problem{{}} },
-		"needs attention: 1 other node with problems": func(c *Cluster, _ *localapi.Status) {
-			c.addReports(evidence.MachineProblems{"b": {{Code: health.PathBlocked, Severity: health.Error}}})
+	reports := func(code health.Code, object string) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
+			e.Machines.List[1].Report.Problems = []health.Problem{{Code: code, Object: object, Severity: health.Warning}}
+		}
+	}
+	for want, change := range map[string]func(*evidence.Evidence){
+		"all is well": func(*evidence.Evidence) {},
+		"no problems found; 1 workload not ready yet": func(e *evidence.Evidence) {
+			e.Cluster.Deployments = []appsv1.Deployment{{Status: appsv1.DeploymentStatus{Replicas: 1}}}
 		},
-		"could not check the applications; run kelp doctor":       func(c *Cluster, _ *localapi.Status) { c.Applications.Unknown = "timeout" },
-		"could not check the backups of volumes; run kelp doctor": func(c *Cluster, _ *localapi.Status) { c.Volumes.Unknown = "timeout" },
-		"this agent works; for the cluster":                       func(c *Cluster, _ *localapi.Status) { c.agent = true },
-		"needs attention: 2 of 3 servers do not respond": func(c *Cluster, _ *localapi.Status) {
-			c.Problem = "cannot list nodes"
-			c.markDown(map[string]bool{"b": true, "c": true})
+		"needs attention: 1 node not ready; run kelp doctor":      func(e *evidence.Evidence) { e.Failover.Silent = map[string]bool{"b": true} },
+		"needs attention: 1 node with problems; run":              reports(health.DatastoreDiskLow, "datastore"),
+		"needs attention: snapshots are overdue; run":             reports(health.SnapshotOverdue, "snapshot-schedule"),
+		"needs attention: 1 volume with standby problems; run":    reports(health.StandbyMissing, "shop/data"),
+		"could not check 1 node; run kelp doctor":                 func(e *evidence.Evidence) { e.Machines.List[1].Err = "timeout" },
+		"could not check 1 node, the list of machines; run":       func(e *evidence.Evidence) { e.Machines = evidence.Machines{Err: "timeout"} },
+		"could not check the applications; run kelp doctor":       func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"jobs": "timeout"} },
+		"could not check the backups of volumes; run kelp doctor": func(e *evidence.Evidence) { e.Volumes.Err = "timeout" },
+		"this agent works; for the cluster":                       func(e *evidence.Evidence) { e.Server = false },
+		"needs attention: 1 of 2 servers do not respond": func(e *evidence.Evidence) {
+			e.API.Err = "timeout"
+			e.Machines.List[1].Unreachable = true
 		},
 	} {
-		c := Cluster{Applications: new(verdict.Applications), Nodes: []Node{{Name: "a", Ready: true}, {Name: "b", Ready: true}}}
-		st := localapi.Status{Node: "a", Ready: true}
-		change(&c, &st)
-		if got := c.Conclusion(st); !strings.HasPrefix(got, want) {
+		e := twoServers()
+		change(&e)
+		if got := Of(e).Conclusion(); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestNodesShowVersionsOnlyIfOneDiffers(t *testing.T) {
+	t.Parallel()
+	e := twoServers()
+	if text := printed(t, e); strings.Contains(text, "v1.37") {
+		t.Errorf("the version of this machine is repeated: %s", text)
+	}
+	e.Cluster.Nodes[1].Status.NodeInfo.KubeletVersion = "v1.36.0"
+	if text := printed(t, e); !strings.Contains(text, "b server ready v1.36.0") {
+		t.Errorf("another version is missing: %s", text)
 	}
 }
 
@@ -61,7 +97,7 @@ func TestLargeClusterFitsOnAScreen(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := printable.Line(out.String())
-	for _, want := range []string{"node-0 agent - - 25% of 2 25% of 4.0 GiB ?", "node-77", "and 94 more"} {
+	for _, want := range []string{"node-0 agent - 25% of 2 25% of 4.0 GiB ?", "node-77", "and 94 more"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, &out)
 		}

@@ -34,7 +34,9 @@ func (c *Cluster) shownNodes() (shown []*Node) {
 	return shown
 }
 
-func (n Node) needsAttention() bool { return !n.Ready || len(n.Problems) > 0 }
+func (n Node) needsAttention() bool {
+	return !n.Ready || len(n.Problems)+len(n.Warnings)+len(n.Unchecked) > 0
+}
 
 // printNodes adds the table of nodes, without the columns that say nothing.
 func (c Cluster) printNodes(t printable.Table) {
@@ -43,7 +45,12 @@ func (c Cluster) printNodes(t printable.Table) {
 	}
 	hasUsage := slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Usage != Usage{} })
 	hasEtcd := slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Etcd != "" })
-	row := func(cells, usage []string, etcd string) {
+	hasOtherVersion := slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Version != "" && n.Version != c.version })
+	row := func(cells []string, version, address string, usage []string, etcd string) {
+		if hasOtherVersion {
+			cells = append(cells, version)
+		}
+		cells = append(cells, address)
 		if hasUsage {
 			cells = append(cells, usage...)
 		}
@@ -53,14 +60,14 @@ func (c Cluster) printNodes(t printable.Table) {
 		t.Row(cells...)
 	}
 	t.Row()
-	row([]string{"NODE", "ROLE", "STATE", "VERSION", "ADDRESS"}, []string{"CPU", "MEMORY", "DISK"}, "ETCD")
+	row([]string{"NODE", "ROLE", "STATE"}, "VERSION", "ADDRESS", []string{"CPU", "MEMORY", "DISK"}, "ETCD")
 	shown := c.shownNodes()
 	for _, n := range shown {
 		role := "agent"
 		if n.Server {
 			role = "server"
 		}
-		row([]string{n.Name, role, n.State, cmp.Or(n.Version, "-"), cmp.Or(n.Address, "-")}, n.Usage.cells(), cmp.Or(n.Etcd, "-"))
+		row([]string{n.Name, role, n.State}, cmp.Or(n.Version, "-"), cmp.Or(n.Address, "-"), n.Usage.cells(), cmp.Or(n.Etcd, "-"))
 	}
 	if more := len(c.Nodes) - len(shown); more > 0 {
 		t.Row(fmt.Sprintf("and %d more: see kelp node list", more))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -67,14 +66,6 @@ func withPaths(ctx context.Context, socket string, st localapi.Status) localapi.
 }
 
 func isPath(p health.Problem) bool { return p.Code == health.PathBlocked }
-
-// AddBlockedPaths counts this machine among those with problems if a path of its pods is blocked.
-func (c *Cluster) AddBlockedPaths(st localapi.Status) {
-	if i := slices.IndexFunc(st.Problems, isPath); i >= 0 {
-		summary, _, _ := strings.Cut(st.Problems[i].Cause, ":")
-		c.addProblems(st.Node, c.Datastore.Kind != "", []string{summary})
-	}
-}
 
 // WhyNotReady returns the error for a status that is not ready.
 func WhyNotReady(st localapi.Status) error {

@@ -1,80 +1,61 @@
 package status
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
 // maxProblems limits the lines about problems of machines.
 const maxProblems = 10
 
-// conditionProblems returns the resources that a node lacks.
-func conditionProblems(n *corev1.Node) []string {
-	var problems []string
-	for _, kind := range []corev1.NodeConditionType{corev1.NodeDiskPressure, corev1.NodeMemoryPressure, corev1.NodePIDPressure} {
-		c := nodefacts.Condition(n, kind)
-		if c != nil && c.Status == corev1.ConditionTrue {
-			problems = append(problems, fmt.Sprintf("%s: %s", kind, c.Message))
-		}
-	}
-	return problems
-}
-
-// componentProblems returns the components that are not ready, without those that wait for others.
-func componentProblems(components []supervisor.Status) []string {
-	var problems, waiting []string
-	for _, c := range components {
-		text := fmt.Sprintf("%s %s: %s", c.Name, c.State, cmp.Or(message(c), "not ready yet"))
-		if c.State == supervisor.Waiting {
-			waiting = append(waiting, text)
-		} else if !c.OK() {
-			problems = append(problems, text)
-		}
-	}
-	if len(problems) == 0 {
-		return waiting[:min(1, len(waiting))]
-	}
-	return problems
-}
-
-// addProblems adds problems to a machine. A server without a Node gets a row for them.
-func (c *Cluster) addProblems(name string, server bool, problems []string) {
-	if len(problems) == 0 {
-		return
-	}
+// addFindings gives each machine the findings of its verdict, and all that it has reported. One without
+// a Node gets a row for them.
+func (c *Cluster) addFindings(machines evidence.Machines) {
 	if len(c.Nodes) == 0 {
-		return // nothing claims that it is ready
+		return // nothing claims that they are ready
 	}
-	n := c.findOrAdd(name, Node{Name: name, Server: server})
-	n.Problems = slices.Concat(problems, n.Problems)
+	for _, v := range c.Verdicts {
+		for _, f := range v.Findings {
+			name := f.Reporter
+			isInTable := f.Code == verdict.NodeLost || f.Subject == finding.SubjectDatastore
+			if v.Category == verdict.Machine && !isInTable {
+				name = v.Name
+			}
+			if name != "" {
+				m, _ := machines.Named(name)
+				c.findOrAdd(name, Node{Name: name, Server: m.Server, Ready: m.Err == "" && len(m.Report.Pending) == 0}).addFinding(f, m.Report)
+			}
+		}
+	}
 	c.sortNodes()
 }
 
-// addReports adds the errors that other machines report, unless they already have a problem.
-func (c *Cluster) addReports(reports evidence.MachineProblems) {
-	for i := range c.Nodes {
-		n := &c.Nodes[i]
-		if len(n.Problems) > 0 {
-			continue
+func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
+	text, _, _ := strings.Cut(f.Cause, "\n")
+	if f.Reporter != "" && f.Code != "" {
+		if f.Object != f.Component && !strings.Contains(text, f.Object) {
+			text = f.Object + ": " + text
 		}
-		for _, p := range reports[n.Name] {
-			cause, _, _ := strings.Cut(p.Cause, "\n")
-			if p.Severity == health.Error {
-				n.Problems = append(n.Problems, string(p.Code)+": "+cause)
-			}
-		}
+		text = string(f.Code) + ": " + text
+	}
+	repeatsPending := len(r.Pending) > 0 && (f.Code == health.ComponentFailed || f.Code == health.ComponentNotReady)
+	switch {
+	case repeatsPending:
+	case f.Level == finding.Unknown:
+		n.Unchecked = append(n.Unchecked, text)
+	case f.Level == finding.Warning && f.Code != "":
+		n.Warnings = append(n.Warnings, text)
+	default:
+		n.Problems = append(n.Problems, text)
 	}
 }
 
@@ -93,21 +74,29 @@ func printOwnProblems(t printable.Table, problems []health.Problem, now time.Tim
 	}
 }
 
-// printProblems adds a row with the first problem of each machine.
+// printProblems adds rows with the first problem, the first warning and the first gap of each machine.
 func (c Cluster) printProblems(t printable.Table) {
-	shown := 0
-	for _, n := range c.Nodes {
-		if len(n.Problems) == 0 {
-			continue
+	var rows [][]string
+	add := func(level finding.Level, of func(Node) []string) {
+		for _, n := range c.Nodes {
+			texts := of(n)
+			if len(texts) == 0 {
+				continue
+			}
+			text := n.Name + ": " + texts[0]
+			if more := len(texts) - 1; more > 0 {
+				text += fmt.Sprintf(" (and %d more)", more)
+			}
+			rows = append(rows, []string{string(level), text})
 		}
-		if shown++; shown > maxProblems {
-			t.Row("problem", "more machines have problems: run kelp doctor")
-			return
-		}
-		text := n.Name + ": " + n.Problems[0]
-		if more := len(n.Problems) - 1; more > 0 {
-			text += fmt.Sprintf(" (and %d more)", more)
-		}
-		t.Row("problem", text)
+	}
+	add(finding.Problem, func(n Node) []string { return n.Problems })
+	add(finding.Warning, func(n Node) []string { return n.Warnings })
+	add(finding.Unknown, func(n Node) []string { return n.Unchecked })
+	for _, row := range rows[:min(len(rows), maxProblems)] {
+		t.Row(row...)
+	}
+	if len(rows) > maxProblems {
+		t.Row("", "and more: run kelp doctor")
 	}
 }

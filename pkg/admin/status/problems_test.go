@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -26,21 +27,30 @@ func TestMachineWithProblemsIsNotAllReady(t *testing.T) {
 	t.Parallel()
 	retried := supervisor.Status{Name: "kubelet", State: supervisor.Starting, LastError: "not started yet", Failure: "port 10250 is in use\nmore"}
 	waiting := supervisor.Status{Name: "node-labels", State: supervisor.Waiting, WaitingFor: []string{"kubelet"}}
-	for name, c := range map[string]struct {
-		machine  string
-		problems []string
-		want     string
-	}{
-		"retried component":     {"a", componentProblems([]supervisor.Status{waiting, retried}), "a: kubelet starting: retrying after: port 10250 is in use\n"},
-		"only waiting":          {"a", componentProblems([]supervisor.Status{waiting}), "a: node-labels waiting: waiting for kubelet\n"},
-		"another server":        {"b", []string{"datastore degraded: the disk is full", "x"}, "b: datastore degraded: the disk is full (and 1 more)\n"},
-		"server without a Node": {"c", []string{"helm failing"}, "c: helm failing\n"},
+	components := func(list ...supervisor.Status) evidence.Report {
+		return evidence.ReportOf(supervisor.Snapshot{Components: list}, noon)
+	}
+	full := health.Problem{Code: health.DiskFull, Object: "/data", Cause: "no space"}
+	for want, m := range map[string]evidence.Machine{
+		"problem b: kubelet starting: retrying after: port 10250 is in use NODE": {Name: "b", Report: components(waiting, retried)},
+		"problem b: node-labels waiting: waiting for kubelet":                    {Name: "b", Report: components(waiting)},
+		"problem b: disk-full: /data: no space (and 1 more)":                     {Name: "b", Report: evidence.Report{Problems: []health.Problem{full, full}}},
+		"problem no-node: kubelet starting":                                      {Name: "no-node", Server: true, Report: components(retried)},
+		"unknown b: it gave no report: timeout":                                  {Name: "b", Err: "timeout"},
 	} {
-		cluster := Cluster{Nodes: []Node{{Name: "a", Server: true, Ready: true, State: "ready"}, {Name: "b", Server: true, Ready: true, State: "ready"}}}
-		cluster.addProblems(c.machine, true, c.problems)
-		var out strings.Builder
-		if err := cluster.Print(&out, time.Time{}); err != nil || strings.Contains(out.String(), "all ready") || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%s: %v\n%s", name, err, out.String())
+		e := twoServers()
+		e.Machines.List[1] = m
+		if text := printed(t, e); strings.Contains(text, "all ready") || !strings.Contains(text, want) {
+			t.Errorf("got %q, want %q", text, want)
 		}
+	}
+}
+
+func TestWarningOfAnotherMachineIsShown(t *testing.T) {
+	t.Parallel()
+	e := twoServers()
+	e.Machines.List[1].Report.Problems = []health.Problem{{Code: health.VolumeShrank, Object: "shop/data", Cause: "shop/data shrank", Severity: health.Warning}}
+	if text := printed(t, e); !strings.Contains(text, "all ready warning b: volume-shrank: shop/data shrank") {
+		t.Errorf("got %q", text)
 	}
 }

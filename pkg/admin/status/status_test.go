@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -71,7 +72,7 @@ func TestPrintCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `snapshots        2 valid, newest from 120m ago on server-1, 1 unusable
-cluster          4 servers, 1 agent, 3 of 5 ready, v1.37.2+kelp1
+cluster          4 servers, 1 agent, 3 of 5 ready
 datastore        etcd: 3 voters, 1 learner, leader server-1, 4.0 MiB
 leader           server-2 runs the controllers
 cluster upgrade  new to v1.37.3: failed: server-1: no space
@@ -165,7 +166,7 @@ func TestGetOnAMachineWithoutKelp(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.DataDir, cfg.Node.Name = t.TempDir(), "main"
-	c := Get(t.Context(), cfg, nil)
+	c := Get(t.Context(), cfg, localapi.Status{})
 	if !strings.Contains(c.Problem, "kelp has never run on this machine") || len(c.Nodes) != 0 || c.Certificate.Name != "" {
 		t.Errorf("got %+v", c)
 	}
@@ -180,17 +181,17 @@ func TestServerThatIsDownIsNotReady(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		member voters.Member
-		down   map[string]bool
+		down   []evidence.Machine
 		want   string
 	}{
-		"healthy":         {voters.Member{Name: "server-2"}, map[string]bool{"server-2": false}, "2 servers, 0 agents, all ready"},
+		"healthy":         {voters.Member{Name: "server-2"}, []evidence.Machine{{Name: "server-2", Unreachable: false}}, "2 servers, 0 agents, all ready"},
 		"etcd is down":    {voters.Member{Name: "server-2", Problem: "unreachable"}, nil, "2 servers, 0 agents, 1 of 2 ready"},
-		"the API is down": {voters.Member{Name: "server-2"}, map[string]bool{"server-2": true}, "2 servers, 0 agents, 1 of 2 ready"},
-		"without a node":  {voters.Member{Name: "server-2"}, map[string]bool{"server-3": true}, "3 servers, 0 agents, 2 of 3 ready"},
+		"the API is down": {voters.Member{Name: "server-2"}, []evidence.Machine{{Name: "server-2", Unreachable: true}}, "2 servers, 0 agents, 1 of 2 ready"},
+		"without a node":  {voters.Member{Name: "server-2"}, []evidence.Machine{{Name: "server-3", Unreachable: true}}, "3 servers, 0 agents, 2 of 3 ready"},
 	} {
 		var cluster Cluster
 		cluster.add(objects.Cluster{Nodes: []corev1.Node{node("server-1", true, corev1.ConditionTrue), node("server-2", true, corev1.ConditionTrue)}}, []voters.Member{c.member})
-		cluster.markDown(c.down)
+		cluster.markDown(evidence.Machines{List: c.down})
 		if got := cluster.counts(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

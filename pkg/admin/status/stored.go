@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"path"
 	"strings"
 	"time"
 
@@ -13,11 +14,18 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// Stored says what backups have outside the servers.
+// Stored says where backups go, and what they have outside the servers.
 type Stored struct {
+	// Dir is where this server saves snapshots, and backups of volumes unless there is a bucket.
+	Dir string `json:"directory,omitempty"`
+	// Risk says why that directory does not protect the data.
+	Risk store.Risk `json:"risk,omitempty"`
+	// Target describes the bucket, or is empty without one.
+	Target string       `json:"target,omitempty"`
 	Bucket *store.Proof `json:"bucket,omitempty"` // nil without one
 	// ImagesLeftOut are the imported images of a cluster without a bucket.
 	ImagesLeftOut []string `json:"imagesLeftOut,omitempty"`
@@ -25,6 +33,11 @@ type Stored struct {
 
 // getStored ignores errors, because another line reports the datastore.
 func getStored(ctx context.Context, cfg config.Config) (s Stored) {
+	if datastore.Kind(cfg) != config.DatastoreExternal { // that one has no snapshots
+		s.Dir = cfg.SnapshotDir()
+		s.Risk = store.RiskOf(ctx, cfg)
+	}
+	s.Target = describeBucket(cfg.S3)
 	documents := state.Open(cfg)
 	defer documents.Close()
 	if !cfg.S3.Enabled() {
@@ -35,10 +48,36 @@ func getStored(ctx context.Context, cfg config.Config) (s Stored) {
 	return s
 }
 
+func describeBucket(s3 config.S3) string {
+	switch {
+	case s3.Bucket != "":
+		return "the bucket " + path.Join(s3.Bucket, s3.Folder)
+	case s3.Enabled():
+		return "the bucket that the Secret " + s3.AuthFrom + " names"
+	}
+	return ""
+}
+
+// placeLine says where backups go, or returns "" if that is unknown.
+func (s Stored) placeLine() string {
+	switch {
+	case s.Target != "":
+		return s.Target
+	case s.Risk != "":
+		return s.Dir + "; they are " + s.Risk.Describe() + ": see kelp snapshot setup --help"
+	case s.Dir != "":
+		return s.Dir + " on the server that saves them"
+	}
+	return ""
+}
+
 // maxImages limits the names of images in a line.
 const maxImages = 5
 
 func (s Stored) print(t printable.Table, uploaded, now time.Time) {
+	if place := s.placeLine(); place != "" {
+		t.Row("backups go to", place)
+	}
 	if names := s.ImagesLeftOut; len(names) > 0 {
 		text := strings.Join(names[:min(len(names), maxImages)], ", ")
 		if len(names) > maxImages {
@@ -63,11 +102,11 @@ func bucketLine(p store.Proof, uploaded, now time.Time) string {
 	if p.Checked.IsZero() {
 		return text + ", nothing checked"
 	}
-	text += ", structure checked " + since(p.Checked, now) + " ago"
+	text += ", checked for missing files " + since(p.Checked, now) + " ago"
 	if p.Unread > 0 {
-		return fmt.Sprintf("%s, data of %d of %d objects not checked", text, p.Unread, p.Objects)
+		return fmt.Sprintf("%s, %d of %d files not yet checked for damage", text, p.Unread, p.Objects)
 	}
-	return text + ", all data read in the last " + since(p.Read, now)
+	return text + ", all checked for damage in the last " + since(p.Read, now)
 }
 
 func since(t, now time.Time) string { return duration.HumanDuration(max(0, now.Sub(t))) }

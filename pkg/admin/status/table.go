@@ -10,6 +10,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -23,8 +26,8 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	c.Drill.printSummary(t, now)
 	c.printOwned(t, now)
 	c.printAlerts(t)
-	if text := c.lostMajority(); text != "" {
-		t.Row("cluster", text)
+	if i := slices.IndexFunc(c.Verdicts, func(v verdict.Verdict) bool { return v.Kind == judge.KindQuorum }); i >= 0 {
+		t.Row("cluster", c.Verdicts[i].Summary)
 	} else if len(c.Nodes) > 0 {
 		t.Row("cluster", c.counts())
 	}
@@ -54,10 +57,10 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	return t.Flush()
 }
 
-// counts returns the number of machines by role, how many are ready, and their versions.
+// counts returns the number of machines by role, and how many are ready.
 func (c Cluster) counts() string {
 	servers, ready, troubled := 0, 0, 0
-	var versions []string
+	unchecked := 0
 	for _, n := range c.Nodes {
 		if n.Server {
 			servers++
@@ -68,35 +71,27 @@ func (c Cluster) counts() string {
 		if len(n.Problems) > 0 {
 			troubled++
 		}
-		if n.Version != "" && !slices.Contains(versions, n.Version) {
-			versions = append(versions, n.Version)
+		if len(n.Unchecked) > 0 {
+			unchecked++
 		}
 	}
-	slices.Sort(versions)
 	state := "all ready"
 	switch {
 	case ready < len(c.Nodes):
 		state = fmt.Sprintf("%d of %d ready", ready, len(c.Nodes))
-	case c.Problem != "" || c.Datastore.Problem != "" || troubled > 0: // there may be others, or they do not work
+	case c.Problem != "" || c.Datastore.Problem != "" || troubled+unchecked > 0: // there may be others, or they do not work
 		state = fmt.Sprintf("%d ready", ready)
 	}
 	if troubled > 0 {
 		state += fmt.Sprintf(", %d with problems", troubled)
 	}
-	if len(versions) > 0 {
-		state += ", " + strings.Join(versions, " and ")
+	if unchecked > 0 {
+		state += fmt.Sprintf(", %d not checked", unchecked)
 	}
 	if servers == 0 { // an agent does not see them
-		return count(len(c.Nodes), "agent") + ", " + state
+		return verdict.Count(len(c.Nodes), "agent") + ", " + state
 	}
-	return strings.Join([]string{count(servers, "server"), count(len(c.Nodes)-servers, "agent"), state}, ", ")
-}
-
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return strings.Join([]string{verdict.Count(servers, "server"), verdict.Count(len(c.Nodes)-servers, "agent"), state}, ", ")
 }
 
 func (d Datastore) line() string {
@@ -108,9 +103,9 @@ func (d Datastore) line() string {
 		return text + ": " + d.Problem
 	}
 	if d.Kind == config.DatastoreEtcd {
-		text += ": " + count(d.Voters, "voter")
+		text += ": " + verdict.Count(d.Voters, "voter")
 		if d.Learners > 0 {
-			text += ", " + count(d.Learners, "learner")
+			text += ", " + verdict.Count(d.Learners, "learner")
 		}
 		text += fmt.Sprintf(", leader %s, %s", cmp.Or(d.Leader, "unknown"), printable.Size(d.Size))
 	}
@@ -123,7 +118,7 @@ func (s Snapshots) line(now time.Time) string {
 		text = fmt.Sprintf("%d valid, newest from %s ago on %s", s.Valid, duration.HumanDuration(max(0, now.Sub(s.Newest))), s.Node)
 	}
 	if !s.Read.IsZero() {
-		text += ", files read in the last " + since(s.Read, now)
+		text += ", checked for damage in the last " + since(s.Read, now)
 	}
 	if s.Failed > 0 {
 		text += fmt.Sprintf(", %d unusable", s.Failed)
@@ -187,23 +182,8 @@ func PrintMachine(w io.Writer, st localapi.Status, all bool, now time.Time) erro
 		if c.Once && c.State == supervisor.Ready {
 			state = "done"
 		}
-		t.Row(c.Name, state, duration.HumanDuration(now.Sub(c.Since)), readyAfter, message(c))
+		t.Row(c.Name, state, duration.HumanDuration(now.Sub(c.Since)), readyAfter, evidence.ComponentMessage(c))
 	}
 	printOwnProblems(t, st.Problems, now)
 	return t.Flush()
-}
-
-// message returns why a component is in its state.
-func message(c supervisor.Status) string {
-	switch {
-	case c.State == supervisor.Starting && c.Failure != "": // its probe only says that it is not ready
-		first, _, _ := strings.Cut(c.Failure, "\n")
-		return "retrying after: " + first
-	case c.LastError != "":
-		first, _, _ := strings.Cut(c.LastError, "\n")
-		return first
-	case len(c.WaitingFor) > 0:
-		return "waiting for " + strings.Join(c.WaitingFor, ", ")
-	}
-	return c.Reason + c.Note
 }

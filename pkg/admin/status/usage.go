@@ -4,14 +4,21 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"sync"
+	"slices"
+	"time"
 
 	"k8s.io/client-go/kubernetes"
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 	"k8s.io/utils/ptr"
 
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
+
+// usageTimeout limits the request to a kubelet.
+const usageTimeout = 2 * time.Second
 
 // Usage says how much of its resources a node uses, according to its kubelet.
 type Usage struct {
@@ -38,30 +45,36 @@ func (u Usage) cells() []string {
 	return []string{u.CPU.of(fmt.Sprint(float64(u.CPU.Total) / 1000)), u.Memory.of(printable.Size(u.Memory.Total)), u.Disk.of(printable.Size(u.Disk.Total))}
 }
 
-// addUsage asks the kubelets of the nodes that the table shows.
-func (c *Cluster) addUsage(ctx context.Context, client kubernetes.Interface) {
-	var asking sync.WaitGroup
-	for _, n := range c.shownNodes() {
-		if n.Ready && n.milliCPU > 0 {
-			asking.Go(func() { n.Usage = askUsage(ctx, client, n) })
+// addUsage asks the kubelets of the nodes that the table shows, if this is a server whose API works.
+func (c *Cluster) addUsage(ctx context.Context, cfg config.Config) {
+	if c.Problem != "" {
+		return
+	}
+	client, err := objects.Connect(cfg, true)
+	if err != nil {
+		return // the summary has this error
+	}
+	ready := slices.DeleteFunc(c.shownNodes(), func(n *Node) bool { return !n.Ready || n.milliCPU == 0 })
+	ask := func(ctx context.Context, n *Node) (Usage, error) { return askUsage(ctx, client.Kube, n) }
+	for _, a := range fanout.Ask(ctx, ready, usageTimeout, ask) {
+		if a.Err == nil { // the table has question marks for the others
+			a.Machine.Usage = a.Value
 		}
 	}
-	asking.Wait()
 }
 
-// askUsage returns the zero value if the kubelet gives no answer.
-func askUsage(ctx context.Context, client kubernetes.Interface, n *Node) Usage {
+func askUsage(ctx context.Context, client kubernetes.Interface, n *Node) (Usage, error) {
 	body, err := client.CoreV1().RESTClient().Get().Resource("nodes").Name(n.Name).SubResource("proxy").Suffix("stats/summary").MaxRetries(0).DoRaw(ctx)
 	if err != nil {
-		return Usage{}
+		return Usage{}, err
 	}
 	var summary struct {
 		Node stats.NodeStats `json:"node"`
 	}
 	if err := json.Unmarshal(body, &summary); err != nil {
-		return Usage{}
+		return Usage{}, err
 	}
-	return usageOf(summary.Node, n.milliCPU)
+	return usageOf(summary.Node, n.milliCPU), nil
 }
 
 func usageOf(node stats.NodeStats, milliCPU uint64) (u Usage) {

@@ -7,6 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -21,6 +22,8 @@ type Partial struct {
 func PartialOf(v evidence.Visible) Partial {
 	p := Partial{Workloads: judge.VisibleWorkloads(v), Unchecked: v.Unchecked(), Cluster: Cluster{Problem: "this shows only the objects that your kubeconfig may list"}}
 	p.Cluster.add(v.Cluster, nil)
+	p.Cluster.Verdicts = nodes.Judge(v.Evidence)
+	p.Cluster.addFindings(evidence.Machines{})
 	return p
 }
 

@@ -2,17 +2,15 @@ package status
 
 import (
 	"time"
-
-	human "k8s.io/apimachinery/pkg/util/duration"
 )
 
-// checksLine says since when the stored backups of all volumes were proved.
+// checksLine says when the stored backups of all volumes were last checked.
 func (v Volumes) checksLine(now time.Time) string {
-	ago := func(t time.Time) string {
+	checked := func(fault string, t time.Time) string {
 		if t.IsZero() {
-			return "not checked yet"
+			return "not yet checked for " + fault
 		}
-		return "checked " + human.HumanDuration(now.Sub(t)) + " ago"
+		return "checked for " + fault + " " + since(t, now) + " ago"
 	}
-	return "structure " + ago(v.Checked) + ", all data " + ago(v.DataChecked)
+	return checked("missing files", v.Checked) + ", " + checked("damage", v.DataChecked)
 }

@@ -1,17 +1,12 @@
 package status
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
-
-// volumesTimeout limits the requests for volumes, which are a small part of the status.
-const volumesTimeout = 3 * time.Second
 
 // Volumes counts the volumes of a cluster that backs them up.
 type Volumes struct {
@@ -33,26 +28,6 @@ type Volumes struct {
 	Running string `json:"running,omitempty"`
 	// Unknown says why nothing was counted.
 	Unknown string `json:"unknown,omitempty"`
-}
-
-// getVolumes returns the zero value if volumes are not backed up.
-func getVolumes(ctx context.Context, cfg config.Config) Volumes {
-	ctx, cancel := context.WithTimeout(ctx, volumesTimeout)
-	defer cancel()
-	cluster, err := volumes.Open(cfg)
-	if err != nil {
-		return Volumes{Unknown: err.Error()}
-	}
-	defer cluster.Close()
-	list, err := cluster.ListIfUsed(ctx, cfg.Snapshots)
-	if err != nil {
-		return Volumes{Unknown: err.Error()}
-	}
-	v := countVolumes(list)
-	if len(list) > 0 {
-		v.Running, _ = cluster.RunningBackup(ctx) // the counts hold without it
-	}
-	return v
 }
 
 func countVolumes(list []volumes.Status) Volumes {

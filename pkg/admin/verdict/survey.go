@@ -2,16 +2,29 @@ package verdict
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-// Survey has the verdicts about the cluster that need an alert.
+// NoQuorum is the problem of a server that has no API, and reaches no majority of the servers.
+const NoQuorum health.Code = "no-quorum"
+
+// Survey has the verdicts that need an alert, and the evidence on which an alert may end.
 type Survey struct {
+	// Problems were judged from outside. Reported has what machines say about themselves, by name.
 	Problems []health.Problem
+	Reported map[string][]health.Problem
 	// Checked are the codes that could be checked in full. A problem with another code may still exist.
 	Checked []health.Code
-	Nodes   []string // their names, if NodeLost was checked
+	// Nodes are the names of all machines, if NodeLost was checked.
+	Nodes []string
+	// SnapshotsOff is set if none are scheduled. LastSnapshot is when the newest successful one was created.
+	SnapshotsOff bool
+	LastSnapshot time.Time
+	// Unvisited has the sites without a recent request that has worked, by ID, with the time at which
+	// their newest pod became ready.
+	Unvisited map[string]time.Time
 }
 
 // Covers reports whether the survey has all problems with a code.

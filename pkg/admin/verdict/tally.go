@@ -24,8 +24,7 @@ type Tally struct {
 	Unchecked int `json:"unchecked,omitempty"`
 }
 
-// Add counts a verdict.
-func (t *Tally) Add(v Verdict) {
+func (t *Tally) add(v Verdict) {
 	t.Total++
 	name := v.Namespace + "/" + v.Name
 	switch v.State {
@@ -39,4 +38,29 @@ func (t *Tally) Add(v Verdict) {
 	default:
 		t.NotReady = append(t.NotReady, name)
 	}
+}
+
+// KindApplications is the kind of the verdict that has the findings about all that users run.
+const KindApplications = "Applications"
+
+// Tally counts the verdicts of a category. Workloads of kelp's namespaces count only if they fail.
+func (l List) Tally(category Category) (t Tally) {
+	for _, v := range l.Of(category) {
+		if !v.System || len(v.Findings) > 0 {
+			t.add(v)
+		}
+	}
+	return t
+}
+
+// Applications counts the verdicts about what users run. It returns nil if the list has none.
+func (l List) Applications() *Applications {
+	i := slices.IndexFunc(l, func(v Verdict) bool { return v.Kind == KindApplications })
+	if i < 0 {
+		return nil
+	}
+	if l[i].State == Unchecked {
+		return &Applications{Unknown: l[i].Findings[0].Text}
+	}
+	return &Applications{Sites: l.Tally(Site), Workloads: l.Tally(Workload), Claims: l.Tally(Claim), Problems: len(l[i].Findings)}
 }

@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"slices"
+
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-// State says whether a site, a workload, a claim or a node works.
+// State says whether an object works.
 type State string
 
 // The states.
@@ -26,6 +28,9 @@ const (
 	Workload Category = "workload"
 	Claim    Category = "claim"
 	Machine  Category = "machine"
+	Backup   Category = "backup"  // the snapshots, or the backups of one claim
+	Address  Category = "address" // a floating one
+	Cluster  Category = "cluster" // the API, an upgrade, a certificate or all applications
 )
 
 // Verdict is the judgement of one object. Status, the doctor, the lists, alerts and metrics only filter
@@ -34,6 +39,11 @@ type Verdict struct {
 	Category              Category
 	Kind, Namespace, Name string
 	State                 State
+	// Summary is what the last line of the status says of an object that needs attention, such as "not
+	// ready", or is empty if the line omits it. Of an unchecked object, it is the name in that line.
+	Summary string
+	// System is set for the workloads in kelp's own namespaces.
+	System bool
 	// Findings say why the object needs attention. Those with a code become alerts, so they quote nothing
 	// that a container wrote.
 	Findings []finding.Finding
@@ -55,10 +65,13 @@ func (v *Verdict) Raise(code health.Code, severity health.Severity, cause, remed
 	v.Findings = append(v.Findings, finding.FromProblem(p))
 }
 
-// Alerts returns the problems that the webhook and the metrics get.
-func (v Verdict) Alerts() []health.Problem {
-	if v.Silenced {
-		return nil
+// StateOf returns the state of an object that still works, and has these findings.
+func StateOf(findings []finding.Finding) State {
+	switch {
+	case slices.ContainsFunc(findings, finding.Finding.NeedsAttention):
+		return Degraded
+	case slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Level == finding.Unknown }):
+		return Unchecked
 	}
-	return finding.Problems(v.Findings)
+	return Ready
 }

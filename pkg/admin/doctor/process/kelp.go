@@ -12,10 +12,11 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // Check reports problems of the kelp process and its components.
@@ -51,12 +52,10 @@ func Check(e evidence.Evidence) []finding.Finding {
 	return list
 }
 
-// reportedElsewhere reports whether checkVolume or CheckPaths has a finding for a problem.
+// reportedElsewhere reports whether the checks of disks, volumes, snapshots or paths have a problem, too.
 func reportedElsewhere(e evidence.Evidence, p health.Problem) bool {
-	if p.Code == health.VolumeHidden {
-		return slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Claim == p.Object && s.Hidden != nil })
-	}
-	return p.Code == health.VolumeBackupFailed || p.Code == health.PathBlocked
+	ofSnapshots := backups.Describes(e, p) && e.Component(p.Component).OK()
+	return ofSnapshots || nodes.IsOfDisk(p) || nodes.OfListedVolume(e, p.Code, p.Object) || p.Code == health.PathBlocked
 }
 
 // checkProblem returns the finding for a problem of a component.

@@ -2,9 +2,12 @@ package objects
 
 import (
 	"context"
+	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	certutil "k8s.io/client-go/util/cert"
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/certificates"
@@ -15,8 +18,7 @@ import (
 func (c Client) ListApplications(ctx context.Context) Cluster {
 	var all Cluster
 	r := &requests{errs: map[string]string{}}
-	r.add("nodes", func() (err error) { all.Nodes, err = c.Nodes(ctx); return err })
-	r.addUntimed("upgrades", func() (err error) { all.Upgrades, err = own[apis.Upgrade](ctx, c, apis.Upgrades); return err })
+	c.listForStatus(ctx, r, &all)
 	c.listWorkloads(ctx, r, &all)
 	c.listServed(ctx, r, &all)
 	r.running.Wait()
@@ -57,6 +59,8 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 type Certificate struct {
 	certificates.Status
 	Secret string
+	// NotBefore and NotAfter are zero if the Secret has no valid certificate.
+	NotBefore, NotAfter time.Time
 }
 
 func (c Client) certificates(ctx context.Context) ([]Certificate, error) {
@@ -66,9 +70,16 @@ func (c Client) certificates(ctx context.Context) ([]Certificate, error) {
 	}
 	var found []Certificate
 	for i := range list.Items {
-		if status, ok := certificates.StatusOf(&list.Items[i]); ok {
-			found = append(found, Certificate{status, list.Items[i].Name})
+		status, ok := certificates.StatusOf(&list.Items[i])
+		if !ok {
+			continue
 		}
+		one := Certificate{Status: status, Secret: list.Items[i].Name}
+		if chain, err := certutil.ParseCertsPEM(list.Items[i].Data[corev1.TLSCertKey]); err == nil {
+			one.NotBefore = chain[0].NotBefore
+			one.NotAfter = chain[0].NotAfter
+		}
+		found = append(found, one)
 	}
 	return found, nil
 }

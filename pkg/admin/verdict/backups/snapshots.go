@@ -4,36 +4,45 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/robfig/cron/v3"
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-// minOverdueAge is four times the default interval between snapshots.
-const minOverdueAge = 24 * time.Hour
-
-// overdue reports whether the last snapshot is old and two more were due since.
-func overdue(schedule string, last, now time.Time) bool {
-	s, err := cron.ParseStandard(schedule)
-	return now.Sub(last) > minOverdueAge && (err != nil || !s.Next(s.Next(last.In(now.Location()))).After(now))
-}
+const saveSnapshot = "kelp snapshot save"
 
 // CheckSnapshots reports missing, old and unusable snapshots.
 func CheckSnapshots(e evidence.Evidence) []finding.Finding {
-	if !e.Server || e.Cluster.Errs["snapshots"] != "" {
+	if !e.Server || e.Lacks("snapshots") {
 		return nil
 	}
-	var list []finding.Finding
+	list := slices.Concat(ownProblems(e), checkObjects(e))
+	dirFails := func(p health.Problem) bool { return p.Object == e.Config.SnapshotDir() && p.Severity == health.Error }
+	if len(list) > 0 || anyServerReports(e, func(p health.Problem) bool { return isOfSnapshots(p.Code) || dirFails(p) }) {
+		return list
+	}
+	newest, found := newestSnapshot(e)
+	switch {
+	case found:
+		return []finding.Finding{judgeNewest(newest, e.Now.Sub(newest.Spec.Created), e.Config.S3.Enabled())}
+	case Off(e):
+		return []finding.Finding{{Level: finding.Note, Subject: finding.SubjectSnapshots, Text: "there is no snapshot, and none is scheduled", Next: []string{saveSnapshot}}}
+	case e.Config.S3.Enabled():
+		return []finding.Finding{finding.NewUnknown(finding.SubjectSnapshots, "the first snapshot is not due yet, so none was uploaded to the bucket")}
+	}
+	return []finding.Finding{finding.NewGood(finding.SubjectSnapshots, "the first snapshot is not due yet")}
+}
+
+// checkObjects returns what needs attention according to the Snapshot objects of all servers.
+func checkObjects(e evidence.Evidence) (list []finding.Finding) {
 	for _, o := range e.Cluster.Snapshots {
 		if o.Status.State == apis.SnapshotFailed {
 			// The label and the location are known even if the snapshot cannot be read.
@@ -42,32 +51,24 @@ func CheckSnapshots(e evidence.Evidence) []finding.Finding {
 					suggest.On(o.Labels[apis.SnapshotNodeLabel], suggest.Command("kelp", "snapshot", "delete", filepath.Base(o.Spec.Location))))))
 		}
 	}
-	list = append(list, storeProblems(e)...)
-	const save = "kelp snapshot save"
-	schedule := e.Config.Snapshots.Schedule
-	newest, node := objects.NewestSnapshot(e.Cluster.Snapshots)
-	age := e.Now.Sub(newest)
-	failure := e.Reported(health.SnapshotFailed)
-	switch {
-	case failure.Code != "":
-		next := append(suggest.RepairSteps(e, health.DiskFault(failure.Cause)), suggest.Command("df", "-h", e.Config.SnapshotDir()), save)
-		return append(list, finding.NewProblem(finding.SubjectSnapshots, "the last scheduled snapshot failed", failure.Cause, next...).Of(failure))
-	case newest.IsZero() && e.Status != nil && !overdue(schedule, e.Status.Started, e.Now):
-		if len(list) == 0 && e.Config.S3.Enabled() {
-			return []finding.Finding{finding.NewUnknown(finding.SubjectSnapshots, "the first snapshot is not due yet, so none was uploaded to the bucket")}
-		}
-		if len(list) == 0 {
-			return []finding.Finding{finding.NewGood(finding.SubjectSnapshots, "the first snapshot is not due yet")}
-		}
-	case newest.IsZero():
-		return append(list, finding.NewWarning(finding.SubjectSnapshots, "there is no valid snapshot", "", save, suggest.ComponentStatus(names.SnapshotSchedule)))
-	case overdue(schedule, newest, e.Now) && !e.Config.Snapshots.Disable:
-		return append(list, finding.NewWarning(finding.SubjectSnapshots, fmt.Sprintf("the newest valid snapshot is %s old", duration.HumanDuration(age)), "", save, suggest.ComponentStatus(names.SnapshotSchedule)))
-	case len(list) == 0:
-		i := slices.IndexFunc(e.Cluster.Snapshots, func(o apis.Snapshot) bool { return o.Spec.Node == node && o.Spec.Created.Equal(newest) })
-		return []finding.Finding{judgeNewest(e.Cluster.Snapshots[i], age, e.Config.S3.Enabled())}
+	list = append(list, checkOverdue(e)...)
+	newest, found := newestSnapshot(e)
+	if !found || anyServerReports(e, func(p health.Problem) bool { return isOfSnapshots(p.Code) }) {
+		return list
+	}
+	if f := judgeNewest(newest, e.Now.Sub(newest.Spec.Created), e.Config.S3.Enabled() && !Off(e)); f.NeedsAttention() {
+		list = append(list, f)
 	}
 	return list
+}
+
+func newestSnapshot(e evidence.Evidence) (newest apis.Snapshot, found bool) {
+	for _, o := range e.Cluster.Snapshots {
+		if o.Status.State == apis.SnapshotGood && o.Spec.Created.After(newest.Spec.Created) {
+			newest = o
+		}
+	}
+	return newest, !newest.Spec.Created.IsZero()
 }
 
 // uploadTime is how long a new snapshot may be without a copy.
@@ -77,7 +78,7 @@ const uploadTime = 15 * time.Minute
 func judgeNewest(o apis.Snapshot, age time.Duration, hasBucket bool) finding.Finding {
 	text := fmt.Sprintf("the newest snapshot was created %s ago on %s", duration.HumanDuration(max(0, age)), o.Spec.Node)
 	switch {
-	case strings.Contains(o.Status.Message, " lacks "):
+	case o.Status.Incomplete:
 		return finding.NewWarning(finding.SubjectSnapshots, "the newest snapshot is incomplete", o.Status.Message, suggest.On(o.Spec.Node, "kelp snapshot list -o wide"))
 	case !hasBucket:
 		return finding.NewGood(finding.SubjectSnapshots, "%s, where its file was verified; there is no bucket", text)
@@ -89,25 +90,56 @@ func judgeNewest(o apis.Snapshot, age time.Duration, hasBucket bool) finding.Fin
 	return finding.NewWarning(finding.SubjectSnapshots, text+", and is not uploaded", "", suggest.On(o.Spec.Node, suggest.ComponentStatus(names.SnapshotUpload)))
 }
 
-// storeProblems returns what this server reports about its directory and the bucket.
-func storeProblems(e evidence.Evidence) (list []finding.Finding) {
-	for _, known := range []struct {
-		code health.Code
-		text string
-	}{
-		{health.SnapshotUpload, "snapshots cannot be uploaded"},
-		{health.SnapshotLost, "stored backups are missing or damaged"},
-		{health.SnapshotIncomplete, "the last snapshot is incomplete"},
-		{health.SnapshotOverdue, "a successful snapshot is overdue"},
-		{health.SnapshotUnchecked, "the copies in the bucket cannot be checked"},
-	} {
-		p, newFinding := e.Reported(known.code), finding.NewProblem
-		if p.Severity == health.Warning {
-			newFinding = finding.NewWarning
+// snapshotProblems has a text for each problem that servers report about snapshots.
+var snapshotProblems = map[health.Code]string{
+	health.SnapshotFailed:     "the last scheduled snapshot failed",
+	health.SnapshotUpload:     "snapshots cannot be uploaded",
+	health.SnapshotLost:       "stored backups are missing or damaged",
+	health.SnapshotIncomplete: "the last snapshot is incomplete",
+	health.SnapshotOverdue:    "a successful snapshot is overdue",
+	health.SnapshotUnchecked:  "the copies in the bucket cannot be checked",
+}
+
+func isOfSnapshots(code health.Code) bool { return snapshotProblems[code] != "" }
+
+// Describes reports whether the doctor gets a finding for a problem of this machine from CheckSnapshots.
+func Describes(e evidence.Evidence, p health.Problem) bool {
+	return isOfSnapshots(p.Code) && e.Server && e.API.Available() && !e.Lacks("snapshots")
+}
+
+// ownProblems returns what this server reports about its schedule, its directory and the bucket.
+func ownProblems(e evidence.Evidence) (list []finding.Finding) {
+	if e.Status == nil {
+		return nil
+	}
+	for _, p := range e.Status.Problems {
+		if !isOfSnapshots(p.Code) {
+			continue
 		}
-		if p.Code != "" {
-			list = append(list, newFinding(finding.SubjectSnapshots, known.text, p.Cause, p.Remedy).Of(p))
+		f := finding.FromProblem(p).Follows(finding.DirectoryHangs(e.Config.SnapshotDir()))
+		f.Subject = finding.SubjectSnapshots
+		f.Text = snapshotProblems[p.Code]
+		switch p.Code {
+		case health.SnapshotFailed:
+			f.Next = append(suggest.RepairSteps(e, health.DiskFault(p.Cause)), suggest.Command("df", "-h", e.Config.SnapshotDir()), saveSnapshot)
+		case health.SnapshotOverdue: // its remedy leads to the doctor
+			f.Next = []string{suggest.ComponentLog(e, names.SnapshotSchedule), saveSnapshot}
 		}
+		list = append(list, f)
 	}
 	return list
+}
+
+// CheckPlace reports backups that would be lost with the data. Only memory is a warning, because each new
+// cluster has its snapshots on the disk of its data.
+func CheckPlace(e evidence.Evidence) []finding.Finding {
+	if e.BackupRisk == "" || e.Datastore.External() {
+		return nil
+	}
+	text := "the backups in " + e.Config.SnapshotDir() + " are " + e.BackupRisk.Describe()
+	f := finding.NewWarning(finding.SubjectSnapshots, text, "", "give them a directory on another disk, or a bucket")
+	if e.BackupRisk != store.InMemory {
+		f.Level = finding.Note
+	}
+	return []finding.Finding{f}
 }

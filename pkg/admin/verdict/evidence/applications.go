@@ -12,7 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
-// CollectApplications gathers the part of the doctor's evidence that the verdicts need.
+// CollectApplications gathers the part of the doctor's evidence that is about sites and workloads.
 func CollectApplications(ctx context.Context, cfg config.Config, limit time.Duration) (Evidence, error) {
 	server, err := bundle.Installed(cfg.Paths())
 	if err == nil && !server {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -40,7 +40,7 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	running.Go(func() {
 		e.Host = before(ctx, host, []finding.Finding{unfinishedChecks(e.Load)})
 	})
-	running.Go(func() { e.Disks = before(ctx, func() []health.Problem { return SurveyDisks(DataDirs(cfg)...) }, nil) })
+	running.Go(func() { e.Disks = disks.Survey(ctx, cfg) })
 	running.Go(func() { e.LacksISCSI = before(ctx, lacksISCSI, false) })
 	running.Go(func() { e.Unit = observeUnit(ctx, e.Server, cfg.Paths().Exits) })
 	running.Go(func() {
@@ -64,8 +64,10 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		e.Certificates = list
 	})
 	if e.Server {
-		running.Go(func() { e.Machines = AskMachines(ctx, cfg) })
-		running.Go(func() { e.Peers = before(ctx, func() []reach.Peer { return reach.Peers(ctx, cfg) }, nil) })
+		running.Go(func() { e.BackupRisk = store.RiskOf(ctx, cfg) })
+		running.Go(func() {
+			e.Machines = before(ctx, func() Machines { return AskMachines(ctx, cfg) }, Machines{Err: "no answer came in time"})
+		})
 		running.Go(func() {
 			e.Datastore = before(ctx, func() Datastore { return ObserveDatastore(ctx, cfg) }, Datastore{Err: whyLate(e.Load).Error()})
 		})
@@ -112,7 +114,7 @@ func try[T any](ctx context.Context, read func() (T, error)) (T, error) {
 func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	limited, cancel := context.WithTimeout(ctx, APITimeout)
 	defer cancel()
-	if e.API = CheckReadyz(limited, client); !e.API.Available() {
+	if e.API = checkReadyz(limited, client); !e.API.Available() {
 		return
 	}
 	e.Cluster, e.API.ListLatency = client.List(limited, e.Config.Node.Name, e.Server)
@@ -141,8 +143,8 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 	running.Wait()
 }
 
-// CheckReadyz asks the API server for the results of its own checks.
-func CheckReadyz(ctx context.Context, client objects.Client) API {
+// checkReadyz asks the API server for the results of its own checks.
+func checkReadyz(ctx context.Context, client objects.Client) API {
 	a := API{URL: client.URL}
 	start := time.Now()
 	body, err := client.Kube.Discovery().RESTClient().Get().AbsPath("/readyz").Param("verbose", "true").MaxRetries(0).DoRaw(ctx)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -71,25 +72,29 @@ func TestDiskThatDoesNotRespondIsReported(t *testing.T) {
 func TestLateCheckBlamesDiskOnlyWithEvidence(t *testing.T) {
 	t.Parallel()
 	starved := Load{Pressure: &Pressure{CPU: 99}}
-	for name, c := range map[string]struct {
-		load Load
-		age  time.Duration
-		want health.Code
-	}{
-		"late":             {Load{}, diskTimeout, verdict.CheckFailed},
-		"starved for long": {starved, time.Hour, verdict.CheckFailed},
-		"hanging":          {Load{}, time.Hour, health.DiskFailing},
-	} {
-		s := slowSurvey{load: func() Load { return c.load }}
-		s.began.Set(time.Now().Add(-c.age))
-		if got := s.lateness(); got.Code != c.want {
-			t.Errorf("%s: got %s, want %s", name, got.Code, c.want)
-		}
-	}
 	if f := unfinishedChecks(starved); f.Level != finding.Unknown {
 		t.Errorf("the doctor of a starved machine says %+v", f)
 	}
 	if f := unfinishedChecks(Load{}); f.Cause != errDisk.Error() {
 		t.Errorf("the doctor of an idle machine says %+v", f)
 	}
+}
+
+func TestLateSurveyKeepsItsProblemsAndSaysSo(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		turns := make(chan struct{}, 1)
+		defer close(turns)
+		survey := WithTimeLimit(func() []health.Problem {
+			<-turns
+			return []health.Problem{{Code: verdict.CertificateExpiring}}
+		})
+		turns <- struct{}{}
+		if got := survey(); len(got) != 1 {
+			t.Errorf("in time: got %v", got)
+		}
+		if got := survey(); len(got) != 2 || got[1].Code != verdict.CheckFailed {
+			t.Errorf("late: got %v", got)
+		}
+	})
 }

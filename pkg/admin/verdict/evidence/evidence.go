@@ -1,11 +1,12 @@
 package evidence
 
 import (
+	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -31,11 +32,10 @@ type Evidence struct {
 
 	// Servers are the attempts to connect to the API of the other servers of the cluster.
 	Servers []Connection
-	Peers   []reach.Peer // what the other servers report about themselves
 	// Machines is empty on an agent.
-	Machines MachineProblems
+	Machines Machines
 	Load     Load
-	Disks    []health.Problem // that are filling
+	Disks    []health.Problem // what the doctor has measured itself
 
 	Certificates    []pki.Status
 	CertificatesErr string
@@ -56,6 +56,9 @@ type Evidence struct {
 	Failover    Failover
 	Traffic     Traffic
 	LacksISCSI  bool // this machine has no iscsiadm
+
+	// BackupRisk says why the directory of this server's backups does not protect the data.
+	BackupRisk store.Risk
 
 	HiddenListeners []HiddenListener
 	// RefusedBehindServices has the endpoints of Services on whose port nothing listens.
@@ -112,6 +115,14 @@ type API struct {
 
 // Available reports whether the API server responds to requests.
 func (a API) Available() bool { return a.URL != "" && a.Err == "" }
+
+// Fault returns why the API server is not ready, or "".
+func (a API) Fault() string {
+	if len(a.Failed) > 0 {
+		return "failed checks: " + strings.Join(a.Failed, ", ")
+	}
+	return a.Err
+}
 
 // Datastore describes how the datastore responds.
 type Datastore struct {

@@ -70,5 +70,5 @@ func unfinishedChecks(l Load) finding.Finding {
 	if found := l.Shortages(); len(found) > 0 {
 		return finding.Finding{Level: finding.Unknown, Subject: finding.SubjectMachine, Text: text, Cause: strings.Join(found, "; "), Next: []string{"top -b -n 1 | head -n 20"}}
 	}
-	return finding.NewProblem(finding.SubjectMachine, text, errDisk.Error(), "dmesg --level=err,warn | tail")
+	return finding.NewProblem(finding.SubjectMachine, text, errDisk.Error(), "dmesg --level=err,warn | tail").Follows(finding.DiskHangs)
 }

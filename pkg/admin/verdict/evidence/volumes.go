@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -19,6 +20,36 @@ type Volumes struct {
 	Restic map[string]string // why a node cannot run restic
 	Unused []copies.Copy     // that can have writes which the volumes lack
 	Err    string
+	// StandbysJudged has the time at which the leader last judged the standby copy of each claim.
+	StandbysJudged map[string]time.Time
+	// InUse is whether the cluster backs up volumes, or has ever moved one. Running is the progress of a
+	// backup. Only CollectSummary sets them.
+	InUse   bool
+	Running string
+}
+
+// listVolumes returns what the cluster state says about volumes. It asks no node.
+func listVolumes(ctx context.Context, cfg config.Config) (v Volumes) {
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return Volumes{Err: err.Error()}
+	}
+	defer cluster.Close()
+	v.List, err = cluster.ListIfUsed(ctx, cfg.Snapshots)
+	v.InUse = len(v.List) > 0
+	if err == nil && !v.InUse {
+		v.List, err = cluster.List(ctx, cfg.Snapshots)
+	}
+	if err == nil {
+		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
+	}
+	if err != nil {
+		return Volumes{Err: err.Error()}
+	}
+	if v.InUse {
+		v.Running, _ = cluster.RunningBackup(ctx) // the verdicts hold without it
+	}
+	return v
 }
 
 func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.PersistentVolume) (v Volumes) {
@@ -31,6 +62,9 @@ func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.Persist
 	if err == nil {
 		defer cluster.Close()
 		v.List, err = cluster.List(ctx, cfg.Snapshots)
+	}
+	if err == nil {
+		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
 	}
 	if err != nil {
 		return Volumes{Err: err.Error()}
@@ -47,4 +81,16 @@ func lacksISCSI() bool {
 		_, err := exec.LookPath(name)
 		return err == nil
 	})
+}
+
+func standbysJudged(ctx context.Context, cluster *volumes.Cluster, list []volumes.Status) (map[string]time.Time, error) {
+	if !slices.ContainsFunc(list, func(s volumes.Status) bool { return s.Standby != nil }) {
+		return nil, nil
+	}
+	verdicts, err := cluster.Standbys.Verdicts(ctx)
+	times := map[string]time.Time{}
+	for claim, v := range verdicts {
+		times[claim] = v.Checked
+	}
+	return times, err
 }

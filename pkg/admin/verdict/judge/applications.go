@@ -4,32 +4,24 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
-// summaryTimeout limits the requests for objects, so that kelp status stays quick.
-const summaryTimeout = 4 * time.Second
-
-// SummarizeApplications checks the objects of users from a server.
-func SummarizeApplications(ctx context.Context, cfg config.Config) verdict.Applications {
-	e, err := evidence.CollectApplications(ctx, cfg, summaryTimeout)
-	if err != nil {
-		return verdict.Applications{Unknown: err.Error()}
-	}
-	return Summarize(e)
-}
+// allApplications names them in the last line of the status.
+const allApplications = "the applications"
 
 // Sites lists the sites from a server. The notes say what the list lacks.
 func Sites(ctx context.Context, cfg config.Config) (list []sites.Site, notes []string, err error) {
@@ -46,35 +38,82 @@ func Sites(ctx context.Context, cfg config.Config) (list []sites.Site, notes []s
 	return sites.Judge(e), notes, nil
 }
 
-// Summarize counts the verdicts about sites, workloads and claims.
-func Summarize(e evidence.Evidence) verdict.Applications {
-	if failed := evidence.CheckRequests(e); len(failed) > 0 {
-		return verdict.Applications{Unknown: failed[0].Text}
-	}
-	a := verdict.Applications{Workloads: tallyWorkloads(e)}
-	for _, s := range sites.Judge(e) {
-		a.Sites.Add(s.Verdict())
-	}
-	for _, v := range workloads.JudgeClaims(e) {
-		a.Claims.Add(v)
-	}
-	for _, f := range finding.Explain(finding.Nest(CheckApplications(e))) {
-		if f.Level == finding.Problem || f.Level == finding.Warning {
-			a.Problems++
+// judgeApplications returns the verdicts about sites, workloads, claims and certificates.
+func judgeApplications(e evidence.Evidence) (list verdict.List) {
+	list = slices.Concat(judgeSites(e), judgeWorkloads(e), verdict.List(workloads.JudgeClaims(e)))
+	quiet := silencedIn(e.Cluster)
+	anyFails := false
+	for i := range list {
+		v := &list[i]
+		v.Silenced = v.Silenced || quiet.has(*v)
+		if v.State != verdict.Failing {
+			continue
+		}
+		anyFails = true
+		v.Summary = "failing"
+		if v.Category == verdict.Claim {
+			v.Summary = "not bound"
 		}
 	}
-	return a
+	return slices.Concat(list, judgeGateway(e), verdict.List{judgeTogether(e, anyFails)})
 }
 
-// tallyWorkloads counts the workloads of users, and those of kelp's namespaces that fail.
-func tallyWorkloads(e evidence.Evidence) (t verdict.Tally) {
-	for _, v := range workloads.Judge(e) {
-		ofUser := v.Namespace != metav1.NamespaceSystem && v.Namespace != routing.Namespace
-		if ofUser || len(v.Findings) > 0 {
-			t.Add(v.Verdict)
+// judgeTogether returns the verdict that has all findings about applications. These quote containers, so
+// they become no alerts. The last line of the status counts them unless it names something that fails.
+func judgeTogether(e evidence.Evidence, anyFails bool) verdict.Verdict {
+	v := unchecked(verdict.KindApplications, allApplications)
+	v.Silenced = true
+	v.Findings = evidence.CheckRequests(e)
+	if len(v.Findings) > 0 {
+		return v
+	}
+	v.Findings = slices.DeleteFunc(finding.Explain(finding.Nest(CheckApplications(e))), func(f finding.Finding) bool { return !f.NeedsAttention() })
+	v.State = verdict.StateOf(v.Findings)
+	v.Summary = ""
+	if !anyFails {
+		v.Summary = verdict.Count(len(v.Findings), "problem") + " in applications"
+	}
+	return v
+}
+
+// judgeSites marks the findings that rest on requests of visitors as those of the gateway.
+func judgeSites(e evidence.Evidence) (list verdict.List) {
+	for _, s := range sites.Judge(e) {
+		v := s.Verdict()
+		if s.ReadyBackends > 0 && e.Traffic.Outcomes[v.ID()].SiteFails() {
+			for i := range v.Findings {
+				v.Findings[i].Component = names.Gateway
+			}
+		}
+		list = append(list, v)
+	}
+	return list
+}
+
+// judgeGateway returns the verdicts about what sites share: the gateway and certificates.
+func judgeGateway(e evidence.Evidence) (list verdict.List) {
+	c := e.Cluster
+	for _, r := range c.Routes {
+		if r.IsGateway() {
+			list = append(list, ofObject("Gateway", sites.ID(routing.Report(r)), verdict.SiteDown, []finding.Finding{sites.CheckRoute(r)}))
 		}
 	}
-	return t
+	for _, secret := range c.TLSSecrets {
+		list = append(list, ofObject("Certificate", secret.Source, verdict.SiteCertificate, sites.CheckExpiry(secret, e.Now)))
+	}
+	for i, cert := range c.Certificates {
+		one := evidence.Evidence{Now: e.Now, Config: e.Config, Cluster: objects.Cluster{Certificates: c.Certificates[i : i+1]}}
+		list = append(list, ofObject("Certificate", cert.Host, verdict.SiteCertificate, sites.CheckWebsites(one)))
+	}
+	return list
+}
+
+func judgeWorkloads(e evidence.Evidence) (list verdict.List) {
+	for _, v := range workloads.Judge(e) {
+		v.System = v.Namespace == metav1.NamespaceSystem || v.Namespace == routing.Namespace
+		list = append(list, v.Verdict)
+	}
+	return list
 }
 
 // CheckApplications returns the findings about all that users run.
@@ -90,5 +129,5 @@ func VisibleWorkloads(v evidence.Visible) *verdict.Tally {
 	if v.Lacks(workloads.Needs...) {
 		return nil
 	}
-	return new(tallyWorkloads(v.Evidence))
+	return new(judgeWorkloads(v.Evidence).Tally(verdict.Workload))
 }

@@ -1,96 +1,73 @@
 package judge
 
 import (
-	"cmp"
-	"context"
-	"strings"
+	"slices"
+	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-// SurveyCluster checks the API, nodes, sites, workloads and upgrades from a server. It only reads.
-func SurveyCluster(ctx context.Context, cfg config.Config) verdict.Survey {
-	client, err := objects.Connect(cfg, true)
-	if err != nil {
-		return withoutAPI(cfg.Node.Name, err.Error())
-	}
-	limited, cancel := context.WithTimeout(ctx, evidence.APITimeout)
-	defer cancel()
-	api := evidence.CheckReadyz(limited, client)
-	if api.Err != "" || len(api.Failed) > 0 {
-		return withoutAPI(cfg.Node.Name, cmp.Or(api.Err, "failed checks: "+strings.Join(api.Failed, ", ")))
-	}
-	e, err := evidence.CollectApplications(ctx, cfg, evidence.APITimeout)
-	if err != nil {
-		return withoutAPI(cfg.Node.Name, err.Error())
-	}
-	return Survey(e)
-}
-
-func withoutAPI(server, cause string) verdict.Survey {
-	f := finding.NewProblem(finding.SubjectAPI, "the API server is not ready", cause, suggest.On(server, "kelp doctor"))
-	return verdict.Survey{Problems: finding.AsProblems(verdict.APIUnavailable, server, f), Checked: []health.Code{verdict.APIUnavailable}}
-}
-
-// Survey returns the problems of the cluster that need an alert.
+// Survey returns the problems that need an alert, from the evidence of a server.
 func Survey(e evidence.Evidence) verdict.Survey {
-	s := verdict.Survey{Checked: checkedCodes(e)}
-	c := e.Cluster
-	quiet := silencedIn(c)
-	add := func(v verdict.Verdict) {
-		if !quiet.has(v) {
-			s.Problems = append(s.Problems, v.Alerts()...)
-		}
-	}
-	for _, v := range nodes.Judge(e) {
+	list := All(e)
+	s := verdict.Survey{Checked: checkedCodes(e), SnapshotsOff: backups.Off(e), LastSnapshot: backups.LastSuccess(e), Unvisited: unvisited(e)}
+	s.Problems, s.Reported = list.Alerts()
+	for _, v := range list.Of(verdict.Machine) {
 		s.Nodes = append(s.Nodes, v.Name)
-		add(v)
-	}
-	for _, site := range sites.Judge(e) {
-		add(site.Verdict())
-	}
-	for _, v := range workloads.Judge(e) {
-		if !v.Silenced {
-			add(v.Verdict)
-		}
-	}
-	for _, r := range c.Routes {
-		if r.IsGateway() {
-			s.Problems = append(s.Problems, finding.AsProblems(verdict.SiteDown, sites.ID(routing.Report(r)), sites.CheckRoute(r))...)
-		}
-	}
-	for _, secret := range c.TLSSecrets {
-		s.Problems = append(s.Problems, finding.AsProblems(verdict.SiteCertificate, secret.Source, sites.CheckExpiry(secret, e.Now)...)...)
-	}
-	for i, cert := range c.Certificates {
-		one := evidence.Evidence{Cluster: objects.Cluster{Certificates: c.Certificates[i : i+1]}}
-		s.Problems = append(s.Problems, finding.AsProblems(verdict.SiteCertificate, cert.Host, sites.CheckWebsites(one)...)...)
-	}
-	for _, u := range c.Upgrades {
-		s.Problems = append(s.Problems, finding.AsProblems(verdict.UpgradeFailed, u.Name, nodes.CheckUpgradeRequest(u, c.Upgrades)...)...)
-	}
-	if unchecked := evidence.CheckUnchecked(e); len(unchecked) > 0 {
-		s.Problems = append(s.Problems, health.Problem{
-			Code: verdict.CheckFailed, Object: finding.SubjectCluster, Severity: health.Warning, Cause: unchecked[0].Text, Remedy: suggest.On(e.Config.Node.Name, "kelp doctor"),
-		})
 	}
 	return s
 }
 
+// unvisited returns the value of Survey.Unvisited.
+func unvisited(e evidence.Evidence) map[string]time.Time {
+	readySince := map[string]time.Time{}
+	for i := range e.Cluster.Pods {
+		p := &e.Cluster.Pods[i]
+		if podutil.IsPodReady(p) {
+			readySince[p.Namespace+"/"+p.Name] = podutil.GetPodReadyCondition(p.Status).LastTransitionTime.Time
+		}
+	}
+	found := map[string]time.Time{}
+	quiet := silencedIn(e.Cluster)
+	for _, w := range e.Cluster.Websites {
+		id := sites.ID(w.Report)
+		if e.Traffic.Outcomes[id].Requests > e.Traffic.Outcomes[id].Failed || quiet[id] || quiet[w.Namespace] {
+			continue
+		}
+		times := []time.Time{{}}
+		for _, b := range w.Backends {
+			for _, to := range b.Endpoints {
+				times = append(times, readySince[b.Namespace+"/"+to.Pod])
+			}
+		}
+		found[id] = slices.MaxFunc(times, time.Time.Compare)
+	}
+	return found
+}
+
 // checkedCodes returns the codes for which the evidence is complete.
 func checkedCodes(e evidence.Evidence) []health.Code {
-	codes := []health.Code{verdict.APIUnavailable, verdict.CheckFailed}
-	if !e.Lacks("nodes") {
+	codes := []health.Code{verdict.APIUnavailable, verdict.NoQuorum}
+	if e.API.Fault() != "" {
+		return codes
+	}
+	codes = append(codes, verdict.CheckFailed)
+	if !e.Lacks("snapshots") {
+		codes = append(codes, health.SnapshotOverdue)
+	}
+	if e.Volumes.Err == "" {
+		codes = append(codes, health.VolumeBackupFailed)
+	}
+	if !e.Lacks("nodes") && e.Machines.Err == "" {
 		codes = append(codes, verdict.NodeLost, verdict.NodePressure)
 	}
 	if !e.Lacks(sites.Needs...) && e.Traffic.Silent == 0 {
@@ -126,8 +103,4 @@ func silencedIn(c objects.Cluster) silenced {
 	return quiet
 }
 
-func (s silenced) has(v verdict.Verdict) bool {
-	isNode := v.Namespace == ""
-	annotated := s[v.Namespace] || s[v.ID()]
-	return annotated && !isNode
-}
+func (s silenced) has(v verdict.Verdict) bool { return s[v.Namespace] || s[v.ID()] }

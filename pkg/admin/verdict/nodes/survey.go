@@ -14,14 +14,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
-// MachineSurvey returns a function that checks the disks, certificates and last upgrade of this
+// MachineSurvey returns a function that checks the certificates and the last upgrade of this
 // machine, in the running process.
 func MachineSurvey(current func() config.Config, snapshot func() supervisor.Snapshot, certificates func() []pki.Status) func() []health.Problem {
 	p := current().Paths()
 	return evidence.WithTimeLimit(func() []health.Problem {
 		status := &localapi.Status{Snapshot: snapshot(), Upgrade: bootguard.Store{Dir: p.Upgrade}.State()}
-		found := SurveyProcess(evidence.Evidence{Now: time.Now(), Status: status, Certificates: certificates()})
-		return append(found, evidence.SurveyDisks(evidence.DataDirs(current())...)...)
+		return SurveyProcess(evidence.Evidence{Now: time.Now(), Status: status, Certificates: certificates()})
 	})
 }
 

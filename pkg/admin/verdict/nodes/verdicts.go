@@ -1,13 +1,13 @@
 package nodes
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
@@ -15,53 +15,102 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
-// Judge returns a verdict for each Node.
-func Judge(e evidence.Evidence) (list []verdict.Verdict) {
-	e.Config.Node.Name = "" // the verdict is the same on each machine
+// Judge returns a verdict for each member of the registry, each Node and each member of etcd, sorted by
+// name. It omits the nodes that an autoscaler is removing.
+func Judge(e evidence.Evidence) (list verdict.List) {
+	all := machinesOf(e)
+	// The doctor knows more about its own machine and its connections, but a verdict is the same everywhere.
+	shared := evidence.Evidence{Now: e.Now, Config: e.Config, Cluster: objects.Cluster{Nodes: e.Cluster.Nodes}, Failover: e.Failover}
+	shared.Config.Node.Name = ""
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		list = append(list, all[name].judge(shared, e.Config.Node.Name))
+	}
+	return list
+}
+
+// machine is all that is known about one machine.
+type machine struct {
+	evidence.Machine
+	node        *corev1.Node // can be nil
+	etcdProblem string
+}
+
+func machinesOf(e evidence.Evidence) map[string]*machine {
+	all := map[string]*machine{}
+	reports := e.AllMachines()
+	for _, m := range reports.List {
+		all[m.Name] = &machine{Machine: m}
+	}
+	named := func(name string) *machine {
+		if all[name] == nil { // without an error it runs no kelp, and has only its Node to show
+			all[name] = &machine{Machine: evidence.Machine{Name: name, Err: reports.Err}}
+		}
+		return all[name]
+	}
+	for _, member := range e.Datastore.Members {
+		if member.Name != "" {
+			named(member.Name).etcdProblem = member.Problem
+		}
+	}
 	for i := range e.Cluster.Nodes {
 		n := &e.Cluster.Nodes[i]
-		v := verdict.Verdict{Category: verdict.Machine, Kind: "Node", Name: n.Name, State: verdict.Ready}
-		code := verdict.NodePressure
-		if !nodefacts.Ready(n) || evidence.IsDown(e, n) {
-			v.State = verdict.Failing
-			code = verdict.NodeLost
+		named(n.Name).node = n
+		if evidence.IsLeaving(n, e.Now) {
+			delete(all, n.Name)
 		}
-		problems := slices.DeleteFunc(checkNode(e, n), func(f finding.Finding) bool { return f.Level != finding.Problem })
-		if len(problems) > 0 {
-			v.Findings = finding.Merge(code, n.Name, problems...)
-		}
-		if len(problems) > 0 && v.State == verdict.Ready {
-			v.State = verdict.Degraded
-		}
-		list = append(list, v)
 	}
-	return list
+	return all
 }
 
-// CheckMachines reports the problems of other machines. It shows none of their advice, which root would
-// paste on a server.
-func CheckMachines(e evidence.Evidence) []finding.Finding {
-	var found finding.Groups
-	for _, name := range slices.Sorted(maps.Keys(e.Machines)) {
-		hasFinding := slices.ContainsFunc(e.Peers, func(p reach.Peer) bool { return p.Name == name })
-		for _, p := range e.Machines[name] {
-			ofComponent := p.Code == health.ComponentFailed || p.Code == health.ComponentNotReady
-			if hasFinding && ofComponent {
-				continue
-			}
-			cause, _, _ := strings.Cut(p.Cause, "\n")
-			f := finding.NewWarning(finding.SubjectNodes, fmt.Sprintf("%s reports %s for %s", name, p.Code, p.Object), cause, suggest.On(name, "kelp doctor"))
-			f.Name = name
-			found.Add(string(p.Code)+" "+p.Object, f.About(name).Follows(finding.NodeDown(name), finding.DatastoreDown))
-		}
-	}
-	return found.Findings()
+// nodeFails reports whether the Node shows that the machine is down or not ready.
+func (m *machine) nodeFails(e evidence.Evidence) bool {
+	return m.node != nil && (!nodefacts.Ready(m.node) || evidence.IsDown(e, m.node))
 }
 
-// CheckDisks reports the disks of this machine that are filling.
-func CheckDisks(e evidence.Evidence) (list []finding.Finding) {
-	for _, p := range e.Disks {
-		list = append(list, finding.NewWarning(finding.SubjectKelp, p.Object+": "+p.Cause, "", p.Remedy).Of(p).Follows(finding.DiskUnusable))
+// judge returns the verdict about the machine. The asker is the server that has collected the evidence.
+func (m *machine) judge(e evidence.Evidence, asker string) verdict.Verdict {
+	v := verdict.Verdict{Category: verdict.Machine, Kind: "Node", Name: m.Name, Summary: "with problems"}
+	var ofNode []finding.Finding
+	if m.node != nil {
+		ofNode = slices.DeleteFunc(checkNode(e, m.node), func(f finding.Finding) bool { return f.Level != finding.Problem })
 	}
-	return list
+	switch {
+	case m.nodeFails(e):
+		v.Findings = finding.Merge(verdict.NodeLost, m.Name, ofNode...)
+	case m.Unreachable:
+		v.Raise(verdict.NodeLost, health.Error, "the server does not respond to "+asker+": "+m.Err, "kelp doctor")
+	default:
+		v.Findings = append(finding.Merge(verdict.NodePressure, m.Name, ofNode...), m.silence()...)
+	}
+	if m.etcdProblem != "" {
+		v.Findings = append(v.Findings, finding.NewProblem(finding.SubjectDatastore, "its member of etcd does not work", m.etcdProblem))
+	}
+	v.Findings = append(v.Findings, reported(m.Machine)...)
+
+	v.State = verdict.StateOf(v.Findings)
+	if m.nodeFails(e) || m.Unreachable || m.etcdProblem != "" {
+		v.State = verdict.Failing
+		v.Summary = "not ready"
+	}
+	if m.Joining && v.State == verdict.Ready {
+		v.State = verdict.Starting
+	}
+	return v
+}
+
+// silence returns the finding about a machine that gave no report, although nothing says that it is down.
+func (m *machine) silence() []finding.Finding {
+	if m.Err == "" || m.Joining {
+		return nil
+	}
+	f := finding.NewUnknown(finding.SubjectNodes, "the problems of "+m.Name+" were not checked")
+	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
+	if m.Old { // that can last for a whole upgrade, and needs no alert
+		f.Cause = "its release does not report them"
+		return []finding.Finding{f}
+	}
+	f.Cause = "it gave no report: " + m.Err
+	f.Code = verdict.CheckFailed
+	f.Object = m.Name
+	return []finding.Finding{f}
 }

@@ -5,16 +5,25 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/duration"
+
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// CheckWebsites reports host names for which the ACME server has issued no certificate.
+// CheckWebsites reports host names for which the ACME server has issued no certificate, and
+// certificates that were not renewed in time.
 func CheckWebsites(e evidence.Evidence) []finding.Finding {
 	var found finding.Groups
 	for _, c := range e.Cluster.Certificates {
+		if isOverdue(e, c) {
+			f := overdueRenewal(e, c)
+			found.Add("overdue "+string(f.Level), f)
+		}
 		if c.Failure == nil || !c.UnusedSince.IsZero() {
 			continue
 		}
@@ -36,4 +45,21 @@ func CheckWebsites(e evidence.Evidence) []finding.Finding {
 		}
 	}
 	return found.Findings()
+}
+
+// isOverdue reports whether a certificate is old, although no order has failed. kelp renews it when a third
+// of its lifetime is left, or when the ACME server suggests it.
+func isOverdue(e evidence.Evidence, c objects.Certificate) bool {
+	isNeeded := c.UnusedSince.IsZero() && !e.Config.Disabled(names.Gateway)
+	return isNeeded && c.Failure == nil && !c.NotAfter.IsZero() && c.NotAfter.Sub(e.Now) < c.NotAfter.Sub(c.NotBefore)/5
+}
+
+func overdueRenewal(e evidence.Evidence, c objects.Certificate) finding.Finding {
+	cause := fmt.Sprintf("its last renewal was %s ago, and no attempt has ended since", duration.HumanDuration(e.Now.Sub(c.NotBefore)))
+	next := "on the leader: " + suggest.ComponentStatus(names.GatewayCertificates)
+	left := c.NotAfter.Sub(e.Now)
+	if left < 0 {
+		return finding.NewProblem(finding.SubjectServices, "the certificate for "+c.Host+" has expired", cause, next)
+	}
+	return finding.NewWarning(finding.SubjectServices, "the certificate for "+c.Host+" expires in "+duration.HumanDuration(left), cause, next)
 }

@@ -1,0 +1,68 @@
+package alerts
+
+import (
+	"slices"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// covers reports whether the absence of an alert's problem from the view proves that it is gone.
+func (v view) covers(a alert) bool {
+	if a.Source == fromMachine && v.wasRemoved(a.Node) {
+		return true
+	}
+	if v.awaitsSuccess(a) {
+		return false
+	}
+	switch a.Source {
+	case fromSurvey:
+		_, lost := v.problems[alert{Code: verdict.NodeLost, Object: a.Object}.key()]
+		hidden := lost && (a.Code == verdict.NodePressure || a.Code == verdict.CheckFailed)
+		return v.survey.Covers(a.Code) && !hidden
+	case fromLeader:
+		_, unwatched := v.problems[alert{Code: verdict.CheckFailed, Object: a.Object}.key()]
+		return !v.newTerm && !unwatched && !v.survey.Has(verdict.APIUnavailable) && v.hasChecked(v.leader(), a)
+	}
+	return v.hasChecked(a.Node, a)
+}
+
+func (v view) wasRemoved(machine string) bool {
+	return v.survey.Covers(verdict.NodeLost) && !slices.Contains(v.survey.Nodes, machine)
+}
+
+// awaitsSuccess reports whether an alert is about attempts that have failed, and none has succeeded since.
+// A server forgets a failed snapshot when it restarts, and the gateway forgets requests after minutes.
+func (v view) awaitsSuccess(a alert) bool {
+	switch {
+	case isOfSchedule(a.Code):
+		return !v.survey.SnapshotsOff && !v.survey.LastSnapshot.After(a.LastSnapshot)
+	case a.Code == verdict.SiteDown && a.Component == names.Gateway:
+		newestPod, unvisited := v.survey.Unvisited[a.Object]
+		return unvisited && newestPod.Before(a.Started)
+	}
+	return false
+}
+
+// hasChecked reports whether a machine has answered, and has completed the check that finds the problem
+// of an alert.
+func (v view) hasChecked(machine string, a alert) bool {
+	m, found := v.machines.Named(machine)
+	if !found || m.Err != "" || slices.Contains(m.Report.Unsettled, a.Component) {
+		return false
+	}
+	if a.Component == "" && m.Report.Uptime > 0 && m.Report.Uptime < evidence.SettleTime { // an earlier release has recorded none
+		return false
+	}
+	return !slices.ContainsFunc(m.Report.Problems, func(p health.Problem) bool {
+		isBlind := p.Code == verdict.CheckFailed || p.Code == health.DiskUnresponsive
+		sameCheck := p.Object == a.Object || p.Component == "" && a.Component == ""
+		return isBlind && sameCheck
+	})
+}
+
+func isOfSchedule(code health.Code) bool {
+	return code == health.SnapshotFailed || code == health.SnapshotOverdue || code == health.SnapshotIncomplete
+}

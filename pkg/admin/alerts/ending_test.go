@@ -1,0 +1,68 @@
+package alerts
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/supervisor"
+)
+
+func TestAlertEndsOnlyOnEvidence(t *testing.T) {
+	t.Parallel()
+	var none evidence.Evidence
+	now := time.Now()
+	hangs := agentHas(health.Problem{Code: health.DiskFailing, Object: "/mnt", Component: "disks"})
+	restarted := evidence.ReportOf(supervisor.Snapshot{Components: []supervisor.Status{{Name: "disks", State: supervisor.Ready, Started: now}}}, now)
+	late := func(object, component string) observation {
+		return agentHas(health.Problem{Code: verdict.CheckFailed, Object: object, Component: component, Severity: health.Warning})
+	}
+	var saved evidence.Evidence
+	saved.Cluster.Snapshots = []apis.Snapshot{{Spec: apis.SnapshotSpec{Created: now}, Status: apis.SnapshotStatus{State: apis.SnapshotGood}}}
+	site := func(unvisited map[string]time.Time, problems ...health.Problem) observation {
+		return observation{survey: verdict.Survey{Checked: []health.Code{verdict.SiteDown}, Problems: problems, Unvisited: unvisited}}
+	}
+	siteFails := site(nil, health.Problem{Code: verdict.SiteDown, Object: "shop", Component: names.Gateway})
+
+	for name, c := range map[string]struct{ broken, blind, mended observation }{
+		"the machine is silent":     {hangs, observed(none, evidence.Machine{Name: "agent", Err: "timeout"}), agentHas()},
+		"kelp keeps restarting":     {hangs, observed(none, evidence.Machine{Name: "agent", Report: restarted}), agentHas()},
+		"the disk is not checked":   {hangs, late("/mnt", "disks"), late("/other", "disks")},
+		"the survey is late":        {agentHas(health.Problem{Code: verdict.CertificateExpiring}), late("machine", ""), agentHas()},
+		"a failure is forgotten":    {observed(none, leaderWith(health.Problem{Code: health.SnapshotFailed})), observed(none, leaderWith()), observed(saved, leaderWith())},
+		"the visitors have left":    {siteFails, site(map[string]time.Time{"shop": {}}), site(nil)},
+		"only a new pod gives hope": {siteFails, site(map[string]time.Time{"shop": {}}), site(map[string]time.Time{"shop": now.Add(time.Hour)})},
+	} {
+		s := newStory(t, config.AlertText)
+		s.minute(c.broken)
+		s.minute(c.broken)
+		for range 10 {
+			s.minute(c.blind)
+		}
+		if got := strings.Join(s.messages(), ""); strings.Contains(got, "RESOLVED") || newView(c.blind, nil).well(s.ledger) {
+			t.Errorf("%s: the alert has ended, or the heartbeat goes on: %q", name, got)
+		}
+		s.minute(c.mended)
+		s.minute(c.mended)
+		if open := s.ledger.filter(alert.firing); len(open) > 0 {
+			t.Errorf("%s: after the repair, these are open: %v", name, open)
+		}
+	}
+}
+
+func TestNewLeaderEndsNoAlertAtOnce(t *testing.T) {
+	t.Parallel()
+	v := newView(observed(evidence.Evidence{}, leaderWith()), nil)
+	for _, isNew := range []bool{true, false} {
+		v.newTerm = isNew
+		if v.covers(alert{Source: fromLeader}) == isNew {
+			t.Errorf("the leader is new: %t, and the alert can end: %[1]t", isNew)
+		}
+	}
+}

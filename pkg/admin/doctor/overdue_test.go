@@ -1,0 +1,88 @@
+package doctor
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// No component reports a problem in these states, as if its loop hung.
+func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
+	t.Parallel()
+	const snapshots = "snapshot-overdue snapshot-schedule warning"
+	old := snapshotObject("old", "Good", noon.AddDate(0, 0, -1))
+	old.Status.Uploaded = "s3://b/old"
+	certificate := func(daysLeft int) func(*evidence.Evidence) {
+		return func(e *evidence.Evidence) {
+			c := objects.Certificate{NotBefore: noon.AddDate(0, 0, daysLeft-90), NotAfter: noon.AddDate(0, 0, daysLeft)}
+			c.Host = "shop.test"
+			e.Cluster.Certificates = []objects.Certificate{c}
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*evidence.Evidence)
+		want   []string
+	}{
+		"recent snapshot":     {func(*evidence.Evidence) {}, nil},
+		"old snapshot":        {func(e *evidence.Evidence) { e.Cluster.Snapshots[0] = old }, []string{snapshots}},
+		"incomplete snapshot": {func(e *evidence.Evidence) { e.Cluster.Snapshots[0].Status.Incomplete = true }, []string{snapshots}},
+		"no upload":           {func(e *evidence.Evidence) { e.Config.S3.Bucket = "b" }, []string{snapshots}},
+		"no schedule": {func(e *evidence.Evidence) {
+			e.Cluster.Snapshots[0] = old
+			e.Config.Snapshots.Disable = true
+		}, nil},
+		"just switched on": {func(e *evidence.Evidence) {
+			e.Cluster.Snapshots[0] = old
+			e.Status.Started = noon.Add(-time.Minute)
+		}, nil},
+		"old backup": {func(e *evidence.Evidence) {
+			e.Volumes.List = []volumes.Status{{Claim: "shop/data", Unprotected: "its last backup is old"}}
+		}, []string{"volume-backup-failed shop/data warning"}},
+		"standby that nobody judges": {func(e *evidence.Evidence) {
+			e.Volumes.List = []volumes.Status{{Claim: "shop/data", Standby: &volumes.StandbyStatus{}}}
+			e.Volumes.StandbysJudged = map[string]time.Time{"shop/data": noon.Add(-time.Hour)}
+		}, []string{"check-failed shop/data warning"}},
+		"renewal is just due": {certificate(29), nil},
+		"renewal is late":     {certificate(10), []string{"site-certificate shop.test warning"}},
+		"renewal never came":  {certificate(-1), []string{"site-certificate shop.test error"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := healthy()
+			e.Cluster.Snapshots = append(e.Cluster.Snapshots, old)
+			c.change(&e)
+			checkSurveyed(t, judge.Survey(e).Problems, c.want...)
+		})
+	}
+}
+
+func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
+	t.Parallel()
+	for risk, level := range map[store.Risk]finding.Level{store.SameDisk: finding.Note, store.InMemory: finding.Warning} {
+		fault{func(e *evidence.Evidence) { e.BackupRisk = risk }, level, []string{"snapshots: the backups in /var/lib/kelp"}}.check(t, string(risk))
+	}
+}
+
+func TestHangingBackupDiskIsOneProblemWithItsMissedSnapshots(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	e.Config.Snapshots.Dir = "/mnt/nas"
+	e.Disks = []health.Problem{{Code: verdict.CheckFailed, Object: "/mnt/nas"}}
+	e.Status.Problems = []health.Problem{
+		health.Problem{Code: health.DiskUnresponsive, Object: "/mnt/nas", Cause: "the disk does not respond"}.Complete(names.Disks, noon),
+		health.Problem{Code: health.SnapshotOverdue}.Complete(names.SnapshotSchedule, noon),
+	}
+	text := printed(t, Diagnose(e))
+	want := []string{"/mnt/nas: the disk does not respond", "effects: a successful snapshot is overdue", ": 1 problem; needs attention: 1 node with problems, snapshots are overdue"}
+	if !inOrder(text, want) {
+		t.Errorf("got\n%s", text)
+	}
+}

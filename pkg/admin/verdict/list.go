@@ -1,0 +1,124 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/health"
+)
+
+// List has the verdicts about everything in a cluster, the most general first. It is the same on each
+// server that gets the same answers.
+type List []Verdict
+
+// Of returns the verdicts of a category.
+func (l List) Of(category Category) List {
+	return slices.DeleteFunc(slices.Clone(l), func(v Verdict) bool { return v.Category != category })
+}
+
+// Conclusion returns the last line of the status. It says that all is well only if all was checked.
+func (l List) Conclusion() string {
+	if len(l) == 0 {
+		return "could not check the cluster; run kelp doctor"
+	}
+	if concerns := l.Concerns(); concerns != "" {
+		return concerns + "; run kelp doctor"
+	}
+	starting := slices.DeleteFunc(slices.Clone(l), func(v Verdict) bool {
+		isAwaited := v.Category == Machine || v.Category == Workload && !v.System
+		return !isAwaited || v.State == Ready
+	})
+	if len(starting) > 0 {
+		return "no problems found; " + starting.phrases(func(Verdict) string { return "" }) + " not ready yet"
+	}
+	return "all is well"
+}
+
+// Concerns names what needs attention and what could not be checked, or returns "".
+func (l List) Concerns() string {
+	var faulty, unchecked List
+	for _, v := range l {
+		switch {
+		case v.State == Unchecked:
+			unchecked = append(unchecked, v)
+		case v.State != Ready && v.State != Starting && v.Summary != "":
+			faulty = append(faulty, v)
+		}
+	}
+	var parts []string
+	if len(faulty) > 0 {
+		parts = append(parts, "needs attention: "+faulty.phrases(func(v Verdict) string { return " " + v.Summary }))
+	}
+	if len(unchecked) > 0 {
+		parts = append(parts, "could not check "+unchecked.phrases(func(Verdict) string { return "" }))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// phrases counts the verdicts with the same noun and suffix. One without a noun gives its summary.
+func (l List) phrases(suffix func(Verdict) string) string {
+	type phrase struct{ noun, rest string }
+	var order []phrase
+	counts := map[phrase]int{}
+	for _, v := range l {
+		p := phrase{noun: v.noun(), rest: suffix(v)}
+		if p.noun == "" {
+			p.rest = v.Summary
+		}
+		if counts[p] == 0 {
+			order = append(order, p)
+		}
+		counts[p]++
+	}
+	var texts []string
+	for _, p := range order {
+		if p.noun == "" {
+			texts = append(texts, p.rest)
+		} else {
+			texts = append(texts, Count(counts[p], p.noun)+p.rest)
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
+// noun returns the word with which such objects are counted, or "" for those that exist only once.
+func (v Verdict) noun() string {
+	switch {
+	case v.Category == Site, v.Category == Workload:
+		return string(v.Category)
+	case v.Category == Claim, v.Category == Backup && v.Namespace != "":
+		return "volume"
+	case v.Category == Machine:
+		return "node"
+	case v.Category == Address:
+		return "floating IP"
+	}
+	return ""
+}
+
+// Count returns a number with a noun in the singular or the plural.
+func Count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Alerts returns the problems that the webhook and the heartbeat depend on: those that were judged from
+// outside, and by machine those that machines report about themselves.
+func (l List) Alerts() (judged []health.Problem, reported map[string][]health.Problem) {
+	reported = map[string][]health.Problem{}
+	for _, v := range l {
+		if v.Silenced {
+			continue
+		}
+		for _, f := range v.Findings {
+			reported[f.Reporter] = append(reported[f.Reporter], finding.Problems([]finding.Finding{f})...)
+		}
+	}
+	judged = reported[""]
+	delete(reported, "")
+	return judged, reported
+}

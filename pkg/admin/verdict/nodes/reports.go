@@ -1,0 +1,91 @@
+package nodes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// reported returns what a machine says about itself.
+func reported(m evidence.Machine) (list []finding.Finding) {
+	for _, component := range m.Report.Pending {
+		f := finding.NewWarning(finding.SubjectNodes, m.Name+" has components that are not ready", printable.Redact(component))
+		f.Reporter = m.Name
+		list = append(list, f)
+	}
+	for _, p := range m.Report.Problems {
+		f := finding.FromProblem(p)
+		f.Subject = finding.SubjectNodes
+		f.Text = fmt.Sprintf("%s reports %s for %s", m.Name, p.Code, p.Object)
+		f.Cause = printable.Redact(f.Cause)
+		f.Reporter = m.Name
+		if p.Code == verdict.CheckFailed {
+			f.Level = finding.Unknown
+		}
+		list = append(list, f)
+	}
+	return list
+}
+
+// CheckMachines returns the findings behind the verdicts about machines that no other check of the doctor
+// has. It shows none of the advice of other machines, which root would paste on a server.
+func CheckMachines(e evidence.Evidence) []finding.Finding {
+	var found finding.Groups
+	if e.Machines.Err != "" {
+		found.Add("", finding.NewUnknown(finding.SubjectNodes, "not all machines were asked for their problems: "+e.Machines.Err))
+	}
+	all := machinesOf(e)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		for _, f := range all[name].findings(e) {
+			key := fmt.Sprint(f.Level, f.Code, f.Object)
+			if f.Reporter == "" { // the object is the machine
+				key = string(f.Level) + " without report"
+			}
+			f.Name = name
+			found.Add(key, f.About(name).Follows(finding.DatastoreDown))
+		}
+	}
+	return found.Findings()
+}
+
+func (m *machine) findings(e evidence.Evidence) (list []finding.Finding) {
+	doctor := suggest.On(m.Name, "kelp doctor")
+	switch {
+	case m.Name == e.Config.Node.Name: // the doctor checks its components and certificates itself
+		return slices.DeleteFunc(reported(m.Machine), func(f finding.Finding) bool {
+			return f.Code == "" || f.Component != "" || f.Code == verdict.CertificateExpiring
+		})
+	case m.Err != "" && (m.nodeFails(e) || m.etcdProblem != ""):
+		return nil
+	case m.Unreachable:
+		return []finding.Finding{finding.NewProblem(finding.SubjectNodes, "server "+m.Name+" does not respond", m.Err, doctor)}
+	}
+	for _, f := range reported(m.Machine) {
+		isExplained := f.Code == "" && slices.ContainsFunc(m.Report.Problems, func(p health.Problem) bool { return p.Severity == health.Error })
+		if isExplained || OfListedVolume(e, f.Code, f.Object) {
+			continue
+		}
+		f.Cause, _, _ = strings.Cut(f.Cause, "\n")
+		f.Next = []string{doctor}
+		list = append(list, f.Follows(finding.NodeDown(m.Name)))
+	}
+	return append(list, m.silence()...)
+}
+
+// OfListedVolume reports whether the doctor finds a problem of a claim in the list of volumes, too.
+func OfListedVolume(e evidence.Evidence, code health.Code, claim string) bool {
+	return slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool {
+		isHidden := code == health.VolumeHidden && s.Hidden != nil
+		lacksBackup := code == health.VolumeBackupFailed && (s.Unprotected != "" || s.FreezeFailed())
+		return s.Claim == claim && (isHidden || lacksBackup)
+	})
+}
