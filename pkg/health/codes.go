@@ -48,6 +48,7 @@ const (
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
 	VolumeCheckFailed   Code = "volume-check-failed"
+	VolumeEphemeral     Code = "volume-ephemeral"
 	VolumeFailedOver    Code = "volume-failed-over"
 	VolumeFrozen        Code = "volume-frozen"
 	VolumeHidden        Code = "volume-hidden"
@@ -88,6 +89,7 @@ var defaults = map[Code]Problem{
 	StandbyLagging:     {Severity: Warning},
 	StandbyMissing:     {Severity: Warning},
 	VolumeBackupFailed: {Severity: Warning},
+	VolumeEphemeral:    {Severity: Warning},
 	VolumeFailedOver:   {Severity: Warning},
 	VolumeCheckFailed:  {Severity: Warning},
 	VolumeShrank:       {Severity: Warning},

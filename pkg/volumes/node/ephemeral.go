@@ -14,8 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-const volumeEphemeral health.Code = "volume-ephemeral"
-
 // alertsAnnotation is false on a pod whose owner wants no alerts about it.
 const alertsAnnotation = "kelp.io/alerts"
 
@@ -26,7 +24,7 @@ func (m Machine) reportEphemeral(ctx context.Context) {
 	defer cancel()
 	problems, err := m.findEphemeral(limited)
 	if err == nil {
-		health.Report(ctx, volumeEphemeral, errors.Join(problems...))
+		health.Report(ctx, health.VolumeEphemeral, errors.Join(problems...))
 	}
 }
 
@@ -67,7 +65,7 @@ func problemsOfEphemeral(pods []corev1.Pod, containers []imageVolumes) (problems
 			}
 			reported[workload] = true
 			problems = append(problems, health.Problem{
-				Code: volumeEphemeral, Object: workload, Severity: health.Warning,
+				Code: health.VolumeEphemeral, Object: workload,
 				Cause:  fmt.Sprintf("%s writes data to the VOLUME %q of its image, which is in no backup: %s", workload, path, why),
 				Remedy: fmt.Sprintf(`save that data first, for example with a dump; then mount a claim at %q. If it may be lost, give the template of the pods the annotation %s: "false"`, path, alertsAnnotation),
 			})

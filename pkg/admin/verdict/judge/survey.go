@@ -77,7 +77,7 @@ func checkedCodes(e evidence.Evidence) []health.Code {
 		codes = append(codes, verdict.SiteCertificate)
 	}
 	if !e.Lacks(workloads.Needs...) && !e.Lacks("nodes", "events", "namespaces") {
-		codes = append(codes, verdict.WorkloadDown, verdict.RolloutStuck, verdict.JobFailed, verdict.CronJobFailing)
+		codes = append(codes, verdict.WorkloadDown, verdict.WorkloadUnstable, verdict.RolloutStuck, verdict.JobFailed, verdict.CronJobFailing)
 	}
 	if !e.Lacks("upgrades") {
 		codes = append(codes, verdict.UpgradeFailed)
