@@ -1,8 +1,10 @@
 /* The lease of one pair, as lease.go and holder.go implement it. Messages are delayed or lost at will,
-   both sides restart at will, and the leader suspects the primary at any time.
+   both sides restart at will, and the leader suspects the primary at any time. The disk of the primary
+   can die and return. While it is dead, the marker on it cannot change.
 
    TestModelOfLease checks it with Spin, and that each of the variants below fails. The model assumes that
-   kelp runs on the primary, and that the clocks run equally fast. */
+   kelp runs on the primary, and that the clocks run equally fast. It also assumes that pods cannot write
+   to a disk from which the marker cannot be read. */
 
 #define LEASE 3 /* from the request */
 #define QUIET 4 /* from the last answer */
@@ -13,7 +15,7 @@ mtype record = free;
 byte version;
 
 /* the primary */
-bool bound;
+bool bound, marker, diskDead;
 byte lease, seen, turn;
 
 /* the standby, and the transfer that promotes its copy */
@@ -30,6 +32,12 @@ byte askAge, answerAge, armVersion, freeVersion, freeTurn, freedTurn;
 #define primaryRuns true
 #else
 #define primaryRuns (!bound || lease > 0)
+#endif
+
+#ifdef ARM_WITHOUT_MARKER
+#define mayArm true
+#else
+#define mayArm (marker || !diskDead)
 #endif
 
 active proctype world() {
@@ -53,7 +61,7 @@ active proctype world() {
 
 	/* Holder.arm, Holder.Release and Stamp.Apply */
 	:: d_step { seen = version }
-	:: d_step { !arming && turn < 3 -> bound = true; turn++; arming = true; armVersion = seen }
+	:: d_step { !arming && turn < 3 && mayArm -> marker = marker || !diskDead; bound = true; turn++; arming = true; armVersion = seen }
 	:: d_step { arming -> arming = false; armVersion = 0 }
 #ifdef NO_VERSION
 	:: d_step { arming && live -> record = armed; version++ }
@@ -64,12 +72,14 @@ active proctype world() {
 	:: d_step { freeing -> freeing = false; freeVersion = 0; freeTurn = 0 }
 	:: d_step { freeing && live && version == freeVersion -> record = free; version++; freed = true; freedTurn = freeTurn }
 	:: d_step { freed -> freed = false; freedTurn = 0 }
-	:: d_step { freed && freedTurn == turn -> freed = false; freedTurn = 0; bound = false }
-	:: d_step { record == ended -> bound = false }
+	:: d_step { freed && freedTurn == turn -> freed = false; freedTurn = 0; bound = false; marker = marker && diskDead }
+	:: d_step { record == ended -> bound = false; marker = marker && diskDead }
+
+	:: d_step { diskDead = !diskDead }
 
 	/* the leader */
 	:: d_step { live -> record = free; version++ }
-	:: d_step { record == armed -> record = promoted }
+	:: d_step { record == armed -> record = promoted } /* also for a primary that still renews */
 	:: d_step { !confirmed -> record = ended } /* also gives the volume back to the primary */
 	:: d_step { record == promoted -> confirmed = true }
 	:: d_step { !standbyRuns -> confirmed = false } /* the transfer is undone */
@@ -80,8 +90,8 @@ active proctype world() {
 	:: d_step { confirmed && closed && quiet >= QUIET -> standbyRuns = true }
 #endif
 
-	/* restarts; bound and closed are on the disks */
-	:: d_step { lease = 0; answering = false; answerAge = 0; freed = false; freedTurn = 0 }
+	/* restarts; marker and closed are on the disks */
+	:: d_step { bound = marker; lease = 0; answering = false; answerAge = 0; freed = false; freedTurn = 0 }
 #ifdef STANDBY_FORGETS
 	:: d_step { quiet = 0; closed = false }
 #else

@@ -13,12 +13,13 @@ func TestModelOfLease(t *testing.T) {
 	need.Time(t)
 	need.Programs(t, "spin", "gcc")
 	for variant, want := range map[string]string{
-		"AS_BUILT":          "errors: 0",
-		"NO_SELF_STOP":      "assertion violated",
-		"LEASE_FROM_ANSWER": "assertion violated",
-		"NO_VERSION":        "assertion violated",
-		"NO_WAIT":           "assertion violated",
-		"STANDBY_FORGETS":   "assertion violated",
+		"AS_BUILT":           "errors: 0",
+		"NO_SELF_STOP":       "assertion violated",
+		"LEASE_FROM_ANSWER":  "assertion violated",
+		"NO_VERSION":         "assertion violated",
+		"ARM_WITHOUT_MARKER": "assertion violated",
+		"NO_WAIT":            "assertion violated",
+		"STANDBY_FORGETS":    "assertion violated",
 	} {
 		const script = `cp lease.pml "$1"; cd "$1"; spin -a -D"$2" lease.pml; gcc -O1 -DBFS -DSAFETY -o pan pan.c; ./pan`
 		out, err := child.Output(t.Context(), "sh", "-ec", script, "sh", t.TempDir(), variant)
