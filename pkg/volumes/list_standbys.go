@@ -2,6 +2,7 @@ package volumes
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -87,6 +88,7 @@ func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volu
 }
 
 // SurveyStandbys asks a machine for its sides of all pairs. The times are those of this machine's clock.
+// With standby.ErrDiskDead, it also returns what the machine knows without its disk.
 func (c *Cluster) SurveyStandbys(ctx context.Context, node string) (standby.Survey, error) {
 	r, err := c.askOnce(ctx, node, job.Job{Kind: job.SurveyStandbys})
 	if r.Error == "invalid job" { // format 4 expects a target in each job that it does not know
@@ -96,6 +98,9 @@ func (c *Cluster) SurveyStandbys(ctx context.Context, node string) (standby.Surv
 		return standby.Survey{}, err
 	}
 	r.Standbys.AdjustTo(time.Now())
+	if !r.Standbys.DiskDied.IsZero() {
+		return r.Standbys, fmt.Errorf("node %s: %w", node, standby.ErrDiskDead)
+	}
 	return r.Standbys, nil
 }
 

@@ -33,6 +33,9 @@ func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
 	if _, present := survey.Volumes[filepath.Base(volumedir.PathOf(pv))]; !present {
 		return fmt.Errorf("the volume of %s is missing on node %s", e.Claim, node)
 	}
+	if survey.ReadOnly { // it can show the volume of a dead disk from its cache
+		return fmt.Errorf("the volume disk of node %s is read-only", node)
+	}
 	return c.checkDescent(ctx, e, node)
 }
 

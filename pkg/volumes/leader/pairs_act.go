@@ -108,6 +108,12 @@ func (p *pairs) act(ctx context.Context, c *pairedClaim, r standby.Record, actio
 		return p.Standbys.Delete(ctx, r.ID)
 	case standby.KeepCopy:
 		return p.retire(ctx, c.Machines, r.Pair, volumedir.NodeLost)
+	case standby.TakeOver:
+		promoted, err := p.takeOver(ctx, c, r)
+		if promoted {
+			p.event(ctx, c.Claim, true, "VolumeDiskDead", "the volume disk of node "+r.Primary+" keeps failing with I/O errors, so the standby copy on "+r.Standby+" takes over")
+		}
+		return err
 	case standby.Promote:
 		return p.submitPromotion(ctx, c, r)
 	case standby.SetAside:

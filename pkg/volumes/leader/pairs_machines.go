@@ -63,6 +63,6 @@ func (p *pairs) askMachine(ctx context.Context, name string, dead bool) (m stand
 	limited, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	m.Survey, m.Err = p.SurveyStandbys(limited, name)
-	m.Answered = job.IsFailure(m.Err) || errors.Is(m.Err, peer.ErrUnsupported)
+	m.Answered = job.IsFailure(m.Err) || errors.Is(m.Err, peer.ErrUnsupported) || errors.Is(m.Err, standby.ErrDiskDead)
 	return m, nil
 }

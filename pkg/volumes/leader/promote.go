@@ -85,13 +85,18 @@ func (p *pairs) promote(ctx context.Context, c *pairedClaim, r standby.Record, d
 	if err := dead.Confirm(ctx); err != nil {
 		return false, err
 	}
+	return p.takeOver(ctx, c, r)
+}
+
+// takeOver begins a failover that CheckFailover has just allowed, and reports whether the record is promoted.
+func (p *pairs) takeOver(ctx context.Context, c *pairedClaim, r standby.Record) (bool, error) {
 	if free, err := p.endTransfer(ctx, c, r); !free {
 		return false, err
 	}
 	if err := p.Standbys.Set(ctx, r, standby.Promoted, p.epoch.ID); err != nil {
 		return false, err
 	}
-	log.G(ctx).WithField("name", c.Claim).WithField("node", r.Standby).Warn("promoting standby copy of dead node")
+	log.G(ctx).WithField("name", c.Claim).WithField("node", r.Standby).Warn("promoting standby copy of dead node or disk")
 	return true, p.submitPromotion(ctx, c, r)
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -89,7 +90,12 @@ func (t *task) isForPair() bool {
 }
 
 func (t *task) surveyStandbys(result *standby.Survey) error {
+	if died := t.Sources.DiskDied(); !died.IsZero() {
+		*result = standby.Survey{DiskDied: died, Sources: t.Sources.Survey(), Now: time.Now()}
+		return nil
+	}
 	dir := t.Paths.LocalStorage
+	result.ReadOnly = errors.Is(unix.Access(dir, unix.W_OK), unix.EROFS)
 	if err := btrfs.Check(dir); err != nil {
 		result.Unsuited = err.Error()
 	}

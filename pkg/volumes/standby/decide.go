@@ -17,6 +17,7 @@ const (
 	KeepCopy        // move the copy to the trash, until a person deletes it
 	SetAside        // move the data of the former primary to its trash, and end the record
 	Replace         // begin a second pair, with the server that Replacement returns
+	TakeOver        // promote the record, because the disk of the primary is dead
 )
 
 // Decide returns the next action for a pair of the claim. Unwell is for how long IsUnwell has been true.
@@ -24,13 +25,15 @@ func (v View) Decide(r Record, unwell time.Duration) Action {
 	switch {
 	case r.State.Live() && v.mustFree(r):
 		return SetFree
+	case r.State.Live() && v.Mode != "" && v.holds(r.Pair) && v.Machines[r.Primary].hasDeadDisk():
+		return v.decideDeadDisk(r)
 	case v.Busy:
 		return v.decideBusy(r)
 	case r.State.Live():
 		return v.decideLive(r, unwell)
 	case r.State == Promoted:
 		return v.decidePromoted(r)
-	case v.Machines[r.Standby].Responds():
+	case v.Machines[r.Standby].writes():
 		return Retire
 	case v.Machines[r.Standby].Left:
 		return Forget
@@ -47,7 +50,7 @@ func (v View) mustFree(r Record) bool {
 		return false
 	}
 	node := v.Machines[r.Primary]
-	if node.Responds() {
+	if node.Responds() || node.hasDeadDisk() {
 		_, knowsPair := v.sourceOf(r.Pair)
 		return !knowsPair
 	}
@@ -100,9 +103,10 @@ func (v View) decideAssignment(r Record) Action {
 
 func (v View) decidePromoted(r Record) Action {
 	former := v.Machines[r.Primary]
+	_, present := former.Volumes[r.Directory]
 	_, copyIsLeft := v.ReplicaOf(r.Pair)
 	switch {
-	case v.holds(r.Pair) && former.Responds():
+	case v.holds(r.Pair) && former.writes() && present:
 		return End // the promotion has failed, and the primary has all writes
 	case r.ID == v.Serving().ID && v.Machines[r.Standby].Responds():
 		return Promote
@@ -110,7 +114,7 @@ func (v View) decidePromoted(r Record) Action {
 		return Wait
 	case copyIsLeft:
 		return KeepCopy // a person has chosen other data
-	case former.Responds():
+	case former.writes():
 		return SetAside
 	case former.Left:
 		return Forget

@@ -1,7 +1,6 @@
 package standby
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -20,7 +19,7 @@ func (v View) CheckFailover() error {
 	case r.ID == "":
 		return errors.New("it has no standby copy")
 	case r.State == Promoted:
-		return v.checkResponds(r.Standby) // the failover has begun
+		return v.checkWrites(r.Standby) // the failover has begun
 	}
 	if err := v.checkMayArm(r.Pair); err != nil {
 		return err
@@ -33,7 +32,7 @@ func (v View) checkMayArm(p Pair) error {
 	if err := v.checkSetup(); err != nil {
 		return err
 	}
-	if err := v.checkResponds(p.Standby); err != nil {
+	if err := v.checkWrites(p.Standby); err != nil {
 		return err
 	}
 	if err := v.checkQuorum(); err != nil {
@@ -58,23 +57,23 @@ func (v View) checkSetup() error {
 	return nil
 }
 
-func (v View) checkResponds(server string) error {
-	if !v.Machines[server].Responds() {
-		return hint.Wrap(fmt.Errorf("server %s does not respond; %w", server, ErrNotNow), "kelp doctor")
+func (v View) checkWrites(server string) error {
+	if m := v.Machines[server]; !m.writes() {
+		return hint.Wrap(fmt.Errorf("server %s %s; %w", server, m.fault(), ErrNotNow), "kelp doctor")
 	}
 	return nil
 }
 
 // checkCopy returns why the copy of a pair must not take over without a person.
 func (v View) checkCopy(r Record) error {
-	sent, _ := v.sourceOf(r.Pair)
+	sent, knowsPair := v.sourceOf(r.Pair)
 	received, _ := v.ReplicaOf(r.Pair)
 	subvolume, present := v.Machines[r.Primary].Volumes[r.Directory]
 	wasReplaced := v.Replaced.After(r.Created) && v.Replaced.After(received.Current)
 	isArmed := r.State == Armed && !v.mustFree(r)
 	// The standby has restarted since. Had the primary gone on without it, the record would be free.
 	wasIdleToTheEnd := received.Idle && received.Heard.IsZero()
-	lag := later(cmp.Or(v.Died, v.Now), received.Heard).Sub(received.Current)
+	lag := v.lastWrite(r.Pair).Sub(received.Current)
 	switch {
 	case v.Swapped:
 		return fmt.Errorf("its data was just replaced or moved; %w", ErrNotNow)
@@ -84,7 +83,7 @@ func (v View) checkCopy(r Record) error {
 		return hint.New(sent.Problem, "correct the cause; kelp tries again by itself")
 	case received.Current.IsZero():
 		return fmt.Errorf("server %s has no copy yet", r.Standby)
-	case !isArmed && !v.Machines[r.Primary].Responds():
+	case !isArmed && !knowsPair && !v.Machines[r.Primary].Responds():
 		return errors.New("the node was shut down, or its pods would not stop by themselves")
 	case lag > MaxLag && !wasIdleToTheEnd:
 		return fmt.Errorf("the copy is more than %s behind", MaxLag)

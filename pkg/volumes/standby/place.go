@@ -79,8 +79,8 @@ func (m Machine) check() error {
 	switch {
 	case errors.Is(m.Err, peer.ErrUnsupported):
 		return hint.New("the version of kelp on "+m.Name+" has no standby copies", "upgrade it")
-	case !m.Responds():
-		return hint.New(m.Name+" does not respond", "kelp doctor")
+	case !m.writes():
+		return hint.New(m.Name+" "+m.fault(), "kelp doctor")
 	case m.Unsuited != "":
 		return hint.New("on "+m.Name+", "+m.Unsuited, setUpAdvice)
 	}

@@ -26,6 +26,9 @@ func (v View) Judge(since time.Time) error {
 	r := v.Serving()
 	isBecomingVolume := r.State == Promoted && v.Busy
 	hasCopy := r.ID != "" && !isBecomingVolume
+	if r.State.Live() && v.Machines[r.Primary].hasDeadDisk() {
+		return v.judgeDeadDisk(r)
+	}
 	if hasCopy && v.Now.Sub(later(v.current(r.Pair), r.Created)) > lagLimit {
 		return v.problem(health.StandbyLagging, fmt.Sprintf("the standby copy of %s on %s is minutes behind", v.Claim, r.Standby), v.whyLagging(r))
 	}
@@ -44,16 +47,26 @@ func (v View) Judge(since time.Time) error {
 	return v.problem(health.StandbyMissing, "claim "+v.Claim+" does not fail over by itself", reason)
 }
 
+// judgeDeadDisk returns the problem of a claim that stays on a dead disk, or nil. The node reports the disk.
+func (v View) judgeDeadDisk(r Record) error {
+	reason := v.CheckFailover()
+	if reason == nil {
+		return nil
+	}
+	remedy := "repair the disk; or, to recover all volumes of that machine elsewhere, switch it off and run: kelp node lost " + r.Primary
+	return v.problem(health.StandbyMissing, "claim "+v.Claim+" does not fail over from the dead disk of "+r.Primary, hint.Wrap(reason, remedy))
+}
+
 func (v View) whyLagging(r Record) error {
 	sent, assigned := v.sourceOf(r.Pair)
 	_, present := v.Machines[r.Primary].Volumes[r.Directory]
 	switch {
 	case !v.Machines[r.Primary].Responds():
-		return hint.New("its node "+r.Primary+" does not respond", "if the machine is off and does not return soon: kelp node lost "+r.Primary)
+		return hint.New("its node "+r.Primary+" "+v.Machines[r.Primary].fault(), "if the machine is off and does not return soon: kelp node lost "+r.Primary)
 	case !present:
 		return hint.New("its volume is missing on node "+r.Primary, "mount its disk, or take the copy: kelp volume restore "+v.Claim+" --prefer newest")
-	case !v.Machines[r.Standby].Responds():
-		return hint.New(r.Standby+" does not respond", "start it; after ten minutes, kelp takes another server that is suited")
+	case !v.Machines[r.Standby].writes():
+		return hint.New(r.Standby+" "+v.Machines[r.Standby].fault(), "start or repair it; after ten minutes, kelp takes another server that is suited")
 	case !assigned:
 		return hint.New("node "+r.Primary+" has not started to copy it", "run kelp doctor on "+r.Primary)
 	case sent.Problem != "":

@@ -51,6 +51,10 @@ type Survey struct {
 	Now time.Time `json:"now"`
 	// Unsuited is why its storage directory cannot have subvolumes, or "".
 	Unsuited string `json:"unsuited,omitempty"`
+	// ReadOnly is set if the storage directory is, as btrfs becomes after an error.
+	ReadOnly bool `json:"readOnly,omitempty"`
+	// DiskDied is when its disk began to fail, if that is dead. Then the survey has only the Sources.
+	DiskDied time.Time `json:"diskDied,omitzero"`
 	// Room is the space for more copies, in bytes.
 	Room int64 `json:"room"`
 	// Volumes has the UUID of each volume that is present, by its directory. It is "" for a plain directory.
@@ -108,5 +112,6 @@ func (s *Survey) AdjustTo(now time.Time) {
 		one.Heard = adjust(one.Heard)
 		s.Replicas[id] = one
 	}
+	s.DiskDied = adjust(s.DiskDied)
 	s.Now = now
 }

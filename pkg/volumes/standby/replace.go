@@ -41,7 +41,7 @@ func (v View) IsUnwell(p Pair) bool { return !v.receives(p) || !v.misfit(p.Stand
 // receives reports whether the standby of a pair accepts copies.
 func (v View) receives(p Pair) bool {
 	sent, _ := v.sourceOf(p)
-	return v.Machines[p.Standby].Responds() && !sent.OfStandby
+	return v.Machines[p.Standby].writes() && !sent.OfStandby
 }
 
 // Replacement returns a better server than the standby of a pair, or "".

@@ -17,7 +17,7 @@ type Machine struct {
 	Alive bool
 	// Answered is set if its kelp runs, but could not send a survey.
 	Answered bool
-	// Survey is empty unless Err is nil.
+	// Survey is empty unless Err is nil or ErrDiskDead.
 	Survey
 	Err error
 }

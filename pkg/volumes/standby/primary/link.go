@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/diskdeath"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -27,6 +30,9 @@ const (
 type link struct {
 	standby.Pair
 	machine Machine
+	disk    *diskdeath.Watch
+	// marked is set while the boundMarker is known to be on the disk. Only Mark uses it.
+	marked bool
 }
 
 func (l *link) file(name string) string {
@@ -36,12 +42,26 @@ func (l *link) file(name string) string {
 // has reports whether a marker exists.
 func (l *link) has(marker string) bool { return atomicfile.Exists(l.file(marker)) }
 
-// Mark implements standby.Link.
+// Mark implements standby.Link. A failing disk keeps the marker that it has, which is always safe. So the pair
+// can be freed and armed again there.
 func (l *link) Mark(bound bool) error {
-	if !bound {
-		return atomicfile.Remove(l.file(boundMarker))
+	if l.marked && l.diskFails() {
+		return nil
 	}
-	return atomicfile.Write(l.file(boundMarker), nil, 0o600)
+	if bound {
+		err := atomicfile.Write(l.file(boundMarker), nil, 0o600)
+		l.marked = l.marked || err == nil
+		return err
+	}
+	err := os.Remove(l.file(boundMarker))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	l.marked = false
+	if err != nil {
+		return nil // there was none
+	}
+	return atomicfile.SyncDir(l.file("."))
 }
 
 // post sends a request about the pair to a server.

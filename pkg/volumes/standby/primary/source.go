@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/diskdeath"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -30,8 +31,8 @@ type source struct {
 	auto    atomic.Bool
 }
 
-func newSource(m Machine, a standby.Assignment, changed func()) *source {
-	l := &link{Pair: a.Pair, machine: m}
+func newSource(m Machine, a standby.Assignment, disk *diskdeath.Watch, changed func()) *source {
+	l := &link{Pair: a.Pair, machine: m, disk: disk}
 	lease := standby.NewHolder(l, m.Now, l.has(boundMarker))
 	s := &source{link: l, lease: lease, sender: &sender{link: l}, renew: wakeup.New()}
 	s.fence = &fence{link: l, lease: lease, changed: changed, wake: wakeup.New()}
@@ -70,6 +71,7 @@ func (s *source) run(ctx context.Context) {
 
 // copied lets the lease follow the result of a copy at once.
 func (s *source) copied(err error) {
+	s.doubtDisk(err)
 	if err != nil || !s.lease.Armed() {
 		s.renew.Send()
 	}
@@ -82,7 +84,7 @@ func (s *source) hold(ctx context.Context) {
 	loop := poll.Loop{Every: standby.RenewInterval, Changed: s.renew, Backoff: poll.Backoff{Min: time.Second}}
 	_ = loop.Run(ctx, func(ctx context.Context) error {
 		last := s.sender.last()
-		err := s.lease.Renew(ctx, s.auto.Load() && last.fit())
+		err := s.lease.Renew(ctx, s.mayArm())
 		s.fence.wake.Send()
 		if err == nil && last.err != nil && !s.lease.Bound() {
 			err = s.lease.Refresh(ctx)

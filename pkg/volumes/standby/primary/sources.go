@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/diskdeath"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/freezer"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -47,6 +48,8 @@ func (m Machine) freezer() freezer.Freezer { return freezer.At(m.Cgroups, m.Hold
 type Sources struct {
 	machine Machine
 	changed wakeup.Signal // a source was added, or has frozen or thawed its pods
+	started wakeup.Signal // a source has begun to run
+	disk    *diskdeath.Watch
 
 	mu  sync.Mutex
 	all map[string]*source
@@ -54,7 +57,7 @@ type Sources struct {
 
 // New returns Sources that are not running yet.
 func New(m Machine) *Sources {
-	return &Sources{machine: m, changed: wakeup.New(), all: map[string]*source{}}
+	return &Sources{machine: m, changed: wakeup.New(), started: wakeup.New(), disk: &diskdeath.Watch{Dir: m.Storage}, all: map[string]*source{}}
 }
 
 // list returns the sources. It looks for new ones each time, because their disk can be mounted late.
@@ -71,7 +74,7 @@ func (s *Sources) list() ([]*source, error) {
 		found, err := atomicfile.ReadJSON(filepath.Join(s.machine.storage().PairDir(volumedir.Sending, id), assignmentFile), &a)
 		failed = append(failed, err)
 		if found && err == nil {
-			s.all[id] = newSource(s.machine, a, s.changed.Send)
+			s.all[id] = newSource(s.machine, a, s.disk, s.changed.Send)
 			s.changed.Send()
 		}
 	}
@@ -82,6 +85,7 @@ func (s *Sources) list() ([]*source, error) {
 func (s *Sources) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+	running.Go(func() { s.watchDisk(ctx) })
 	loop := poll.Loop{Changed: s.changed, Warning: "failed to read standby copies, retrying"}
 	return loop.Run(ctx, func(ctx context.Context) error {
 		list, err := s.list()
@@ -89,6 +93,7 @@ func (s *Sources) Run(ctx context.Context) error {
 		for _, one := range list {
 			if one.started.CompareAndSwap(false, true) {
 				running.Go(func() { s.runOne(ctx, one) })
+				s.started.Send()
 			}
 			frozen = append(frozen, one.fence.problem())
 		}
@@ -110,11 +115,8 @@ func (s *Sources) runOne(ctx context.Context, one *source) {
 
 // Assign begins a pair, or changes its mode.
 func (s *Sources) Assign(a standby.Assignment) error {
-	storage := s.machine.storage()
-	if err := storage.MakePairDir(volumedir.Sending, a.ID); err != nil {
-		return err
-	}
-	if err := atomicfile.WriteJSON(filepath.Join(storage.PairDir(volumedir.Sending, a.ID), assignmentFile), a); err != nil {
+	// With a dead disk, the mode changes only in memory.
+	if err := s.save(a); err != nil && !s.disk.State().Dead() {
 		return err
 	}
 	list, _ := s.list() // Run reports the others
@@ -126,6 +128,14 @@ func (s *Sources) Assign(a standby.Assignment) error {
 		}
 	}
 	return nil
+}
+
+func (s *Sources) save(a standby.Assignment) error {
+	storage := s.machine.storage()
+	if err := storage.MakePairDir(volumedir.Sending, a.ID); err != nil {
+		return err
+	}
+	return atomicfile.WriteJSON(filepath.Join(storage.PairDir(volumedir.Sending, a.ID), assignmentFile), a)
 }
 
 // Survey describes the sources, by the ID of their pair. The leader assigns those again that are missing.
