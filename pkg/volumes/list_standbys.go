@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
@@ -35,11 +36,16 @@ type StandbyStatus struct {
 
 // pairings are the records of all pairs, and the leader's verdicts by claim.
 type pairings struct {
-	records  []standby.Record
-	verdicts map[string]standby.Verdict
+	records    []standby.Record
+	verdicts   map[string]standby.Verdict
+	operations map[string]operation.Operation
 }
 
 func (c *Cluster) readPairings(ctx context.Context) (p pairings, err error) {
+	p.operations, err = c.Operations.List(ctx) // first, because they end records
+	if err != nil {
+		return p, err
+	}
 	p.records, err = c.Standbys.List(ctx)
 	if err != nil {
 		return p, err
@@ -60,7 +66,17 @@ func (p pairings) statusOf(v Volume) *StandbyStatus {
 	if s.Mode == standby.Auto {
 		s.Armed, s.Reason = p.verdicts[v.Name()].For(serving, time.Now())
 	}
+	if s.Armed && swapsOn(p.operations[operation.TransferName(v.Name())], serving.Primary) {
+		s.Armed = false
+		s.Reason = "its data is being replaced"
+	}
 	return s
+}
+
+// swapsOn reports whether an operation may have replaced a directory on a node since the last verdict.
+func swapsOn(op operation.Operation, node string) bool {
+	t := op.Transfer
+	return op.Active() && t != nil && t.Target == node && (t.Step == operation.StepSwap || op.Swapped())
 }
 
 // addStandbys completes the status of each of the volumes.
