@@ -130,7 +130,7 @@ func (w *Worker) run(ctx context.Context, r *running, earlier []*running) {
 	result := job.Report{Done: true, Started: time.Now()}
 	if err := errors.Join(ctx.Err(), t.check()); err != nil {
 		result.Error = err.Error()
-	} else if err := t.do(ctx, &result); err != nil {
+	} else if err := t.doInTurn(ctx, &result); err != nil {
 		result.Error = err.Error()
 		log.G(ctx).WithError(err).WithField("name", r.Kind).Debug("volume job failed")
 	}

@@ -116,12 +116,18 @@ const (
 // cluster.
 func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, NodePath)
-	var path string
-	var err error
-	switch r.Method {
-	case http.MethodGet:
+	if r.Method == http.MethodGet {
 		v.serveInventory(w)
 		return
+	}
+	done, err := volumedir.At(v.dir).Use()
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	defer done()
+	var path string
+	switch r.Method {
 	case http.MethodPut:
 		if r.URL.Query().Get(othersQuery) == "true" {
 			err = volumedir.At(v.dir).CheckDisk()

@@ -33,6 +33,9 @@ type Inventory struct {
 
 // Inventory returns the directory and its volumes.
 func (s Storage) Inventory() (Inventory, error) {
+	if err := s.CheckInPlace(); err != nil {
+		return Inventory{}, err
+	}
 	list, err := s.List()
 	for i, v := range list {
 		if found, err := btrfs.Inspect(v.Path); err == nil {

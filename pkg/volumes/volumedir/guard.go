@@ -26,6 +26,9 @@ type Guard struct {
 // Check is Storage.CheckMount, and also checks static volumes. The PersistentVolume may be nil.
 func (g Guard) Check(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error) {
 	storage := At(g.Paths.LocalStorage)
+	if err := storage.checkSetup(path); err != nil {
+		return true, err
+	}
 	if ours, err = storage.CheckMount(ctx, path); ours || pv == nil {
 		return ours, err
 	}

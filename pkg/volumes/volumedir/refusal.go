@@ -3,7 +3,7 @@ package volumedir
 // Refusal is why pods cannot have a volume for now. The kubelet waits for its end.
 type Refusal struct {
 	Cause error
-	// Fenced is set if another node may have the volume.
+	// Fenced is set if another node may have the volume, or if its mount is about to be replaced.
 	Fenced bool
 }
 

@@ -1,0 +1,34 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// doInTurn is do, but waits while kelp volume setup needs the storage directory for itself.
+func (t *task) doInTurn(ctx context.Context, result *job.Report) error {
+	switch t.Kind {
+	case job.SurveyStandbys, job.List, job.Prune, job.Check, job.Destroy:
+		return t.do(ctx, result) // the claims of other nodes depend on these
+	case job.Measure, job.FindHidden, job.ListTrash, job.Date:
+		if err := t.storage().CheckInPlace(); err != nil {
+			return err
+		}
+		return t.do(ctx, result)
+	}
+	done, err := t.storage().Use()
+	for errors.Is(err, volumedir.ErrSetup) && ctx.Err() == nil {
+		poll.Pause(ctx, time.Second)
+		done, err = t.storage().Use()
+	}
+	if err != nil {
+		return err
+	}
+	defer done()
+	return t.do(ctx, result)
+}
