@@ -74,6 +74,7 @@ func (d *digester) read(ctx context.Context, batchSize uint64) (*job.Sums, error
 type digester struct {
 	root   string
 	prefix []byte
+	except string // the path of a file that does not count, or ""
 	reader *fileReader
 	parts  job.Sums
 }
@@ -95,7 +96,7 @@ func (d *digester) addUnlinked(ctx context.Context) (linked uint64, err error) {
 			linked++
 			return nil
 		}
-		if isSocket || !d.selects(f.key()) {
+		if isSocket || f.path == d.except || !d.selects(f.key()) {
 			return nil
 		}
 		sum, err := d.reader.checksum(ctx, f)

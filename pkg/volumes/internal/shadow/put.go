@@ -14,7 +14,11 @@ import (
 
 // checkRoom returns an error unless the disk has inodes, and need bytes, beyond its reserve.
 func (s *Shadow) checkRoom(need int64) error {
-	short, err := disk.Short(filepath.Dir(s.Dir), need)
+	dir := filepath.Dir(s.Dir)
+	if s.whole {
+		dir = s.Dir // it can be a mount point
+	}
+	short, err := disk.Short(dir, need)
 	if short {
 		return unix.ENOSPC
 	}
@@ -70,7 +74,7 @@ func (s *Shadow) putFile(ctx context.Context, e *entry) error {
 		}
 	}
 	delete(s.copies, printed(e.path))
-	if changed {
+	if changed && !s.whole {
 		s.copies[printed(e.path)] = true
 	}
 	var err error
@@ -78,7 +82,9 @@ func (s *Shadow) putFile(ctx context.Context, e *entry) error {
 	case !e.is(unix.S_IFREG):
 	case changed:
 		// restic reads only files whose size or mtime differs from the first pass.
-		mtime.Nsec ^= 1
+		if !s.whole {
+			mtime.Nsec ^= 1
+		}
 		err = s.copyContent(ctx, e, (e.Blocks-earlier.Blocks)*512)
 	default:
 		err = os.Truncate(to, e.Size)

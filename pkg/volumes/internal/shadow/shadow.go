@@ -27,6 +27,7 @@ type Shadow struct {
 	settled stamps          // those that need no other update while their stamp stays
 	copies  map[string]bool // the paths of the files that are no stubs, as restic prints them
 	buffer  []byte
+	whole   bool // it is a Mirror, which restic does not read
 }
 
 // Prepare builds a shadow while the pods run, so that little is left for Update. Only root may have
