@@ -75,3 +75,16 @@
         - "{{ {} if inventory_hostname == first else join }}"
       register: result
       changed_when: "'nothing was changed' not in result.stderr"
+
+    - name: Put the volumes on btrfs
+      when: kelp_volume_setup is defined
+      block:
+        - name: Install btrfs-progs
+          ansible.builtin.apt: {name: btrfs-progs, cache_valid_time: 86400}
+          tags: packages
+
+        - name: Run kelp volume setup
+          ansible.builtin.command:
+            argv: "{{ ['kelp', 'volume', 'setup', '--yes'] + kelp_volume_setup }}"
+          register: result
+          changed_when: "'Nothing was changed' not in result.stdout"

@@ -178,7 +178,7 @@ Examples:
   # Cancel a move
   kelp volume cancel shop/data`,
 			Flags: flags(), Action: withVolumes(1, 1, cancelVolume),
-		}, {
+		}, volumeSetupCommand(), {
 			Name: "resume", Usage: "Thaw the pods of a volume that has lost its standby and quorum", ArgsUsage: "CLAIM",
 			Description: `Run this on the node of the volume, as root, when you know that its standby is off. With
 kelp.io/standby: auto, a node that reaches neither the standby nor a server with quorum freezes the

@@ -18,7 +18,9 @@ import (
 func TestAnsible(t *testing.T) {
 	scenario.NeedHosts(t, 2)
 	server := scenario.BareHost(t, "play-server")
-	dir := installWithAnsible(t, []*scenario.Server{server}, scenario.BareHost(t, "play-agent"))
+	agent := scenario.BareHost(t, "play-agent")
+	dir := installWithAnsible(t, []*scenario.Server{server}, agent)
+	agent.AwaitOutput(t, "stat -fc %T "+scenario.DataDir+"/storage", "btrfs")
 	server.AwaitOutput(t, "kelp kubectl get nodes -l disk=ssd -o name", "node/play-agent")
 	server.MustShell(t, "kelp-uninstall.sh")
 	if out, err := runPlaybook(t, dir); err == nil || !strings.Contains(out, "but the first server is not") {
@@ -96,7 +98,7 @@ func writePlaybook(t *testing.T, servers, agents []*scenario.Server) string {
 		"kelp.yaml":        textOf(t, "../../examples/ansible/kelp.yaml"),
 		"files/install.sh": textOf(t, "../../install.sh"),
 		// The agents come first, to show that the playbook sets the order.
-		"inventory.yaml": group("agents", agents) + "  vars: {kelp_flags: [--node-label=disk=ssd]}\n" + group("servers", servers),
+		"inventory.yaml": group("agents", agents) + "  vars: {kelp_flags: [--node-label=disk=ssd], kelp_volume_setup: [--size=300Mi]}\n" + group("servers", servers),
 		"ssh":            sshToLab,
 	} {
 		must(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))

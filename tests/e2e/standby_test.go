@@ -29,13 +29,11 @@ func TestStandbyCopy(t *testing.T) {
 	s.AwaitDiagnosis(t, scenario.Ready, "warning", "has no standby copy", "is not on btrfs")
 	s.AwaitEvent(t, "default", "data-ledger-0", "is not on btrfs")
 
-	agent.RunBlock(t, "standby.md", "file", scenario.Placeholders{"50G", "400M"})
-	moveStorage(t, agent)
+	agent.RunBlock(t, "standby.md", "file", scenario.Placeholders{"50Gi", "400Mi --yes"})
 	agent.AwaitOutputWithin(t, scenario.VolumesBack, "cat "+ledgerLog, "start,start,")
 	device := s.MustShell(t, "truncate -s 400M /root/disk; losetup --find --show /root/disk")
 	defer s.MustShell(t, "losetup --detach "+device) // the kernel waits for the unmount
-	s.RunBlock(t, "standby.md", "disk", scenario.Placeholders{"/dev/sdb", device})
-	moveStorage(t, s)
+	s.RunBlock(t, "standby.md", "disk", scenario.Placeholders{"/dev/sdb", device + " --yes"})
 	s.AwaitCopied(t, claim)
 	const converted = "start,start,start,"
 	agent.AwaitOutputWithin(t, scenario.VolumesBack, "cat "+ledgerLog, converted)
@@ -51,11 +49,4 @@ func TestStandbyCopy(t *testing.T) {
 	s.AwaitOutputWithin(t, scenario.VolumesBack, "cat "+ledgerLog, converted+"copied,start,")
 	plug()
 	agent.AwaitOutputWithin(t, scenario.VolumesBack, "cd "+scenario.DataDir+"/storage; ls .standby/send; grep -h later .trash/*/data/log", converted+"copied,later,")
-}
-
-func moveStorage(t *testing.T, s *scenario.Server) {
-	t.Helper()
-	s.MustWriteFile(t, "/usr/local/bin/kelp-killall.sh", scenario.Packaged(t, "kelp-killall.sh"))
-	s.MustShell(t, "chmod +x /usr/local/bin/kelp-killall.sh")
-	s.RunBlock(t, "standby.md", "mount", nil)
 }
