@@ -3,7 +3,6 @@ package failover
 import (
 	"context"
 	"slices"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -19,13 +18,7 @@ func AskServers(ctx context.Context, client peer.Client, machines []registry.Mac
 	servers := slices.DeleteFunc(slices.Clone(machines), func(m registry.Machine) bool {
 		return m.Role != registry.Server || m.State == registry.Evicted
 	})
-	all := make(reports, len(servers))
-	var asking sync.WaitGroup
-	for i, m := range servers {
-		asking.Go(func() { all[i] = askServer(ctx, client, m) })
-	}
-	asking.Wait()
-	return Survey{all}
+	return Survey{reportsOf(ctx, client, servers)}
 }
 
 // Reached reports whether any server reaches a machine.

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/node/peers"
 )
@@ -82,25 +82,24 @@ func (w Witness) askServers(ctx context.Context, client peer.Client) (reports, e
 	others := slices.DeleteFunc(slices.Clone(machines), func(m registry.Machine) bool {
 		return m.Role != registry.Server || m.State == registry.Evicted || m.Name == w.Name
 	})
-	all := make(reports, len(others))
-	var asking sync.WaitGroup
-	for i, m := range others {
-		asking.Go(func() { all[i] = askServer(ctx, client, m) })
-	}
-	asking.Wait()
-	return append(all, w.report(machines)), nil
+	return append(reportsOf(ctx, client, others), w.report(machines)), nil
 }
 
-func askServer(ctx context.Context, client peer.Client, server registry.Machine) report {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	var r report
-	err := client.At(server.API).Call(ctx, http.MethodGet, Path, nil, &r)
-	if err == nil {
-		return r
+// reportsOf returns a report for each server. That of a server that gives none has no opinions about others.
+func reportsOf(ctx context.Context, client peer.Client, servers []registry.Machine) (all reports) {
+	ask := func(ctx context.Context, server registry.Machine) (r report, err error) {
+		err = client.At(server.API).Call(ctx, http.MethodGet, Path, nil, &r)
+		return r, err
 	}
-	log.G(ctx).WithError(err).WithField("node", server.Name).Debug("failed to ask server for reachable machines")
-	// A server that is older or still starts has no opinions, but its response shows that it runs.
-	_, responded := errors.AsType[*peer.StatusError](err)
-	return report{Machines: map[string]opinion{server.Name: {Connected: responded}}}
+	for _, a := range fanout.Ask(ctx, servers, askTimeout, ask) {
+		if a.Err == nil {
+			all = append(all, a.Value)
+			continue
+		}
+		log.G(ctx).WithError(a.Err).WithField("node", a.Machine.Name).Debug("failed to ask server for reachable machines")
+		// A server that is older or still starts has no opinions, but its response shows that it runs.
+		_, responded := errors.AsType[*peer.StatusError](a.Err)
+		all = append(all, report{Machines: map[string]opinion{a.Machine.Name: {Connected: responded}}})
+	}
+	return all
 }

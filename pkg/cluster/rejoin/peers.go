@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/attempts"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -79,20 +79,13 @@ func newPeers(cfg config.Config) Peers {
 }
 
 // ask returns the reports of the servers that respond.
-func (p Peers) ask(ctx context.Context, servers []membership.Server) []response {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	responses := make([]response, len(servers))
-	var requests sync.WaitGroup
-	for i, s := range servers {
-		requests.Go(func() {
-			if report, err := p.reported(ctx, s); err == nil {
-				responses[i] = response{s, report}
-			}
-		})
+func (p Peers) ask(ctx context.Context, servers []membership.Server) (responses []response) {
+	for _, a := range fanout.Ask(ctx, servers, requestTimeout, p.reported) {
+		if a.Err == nil {
+			responses = append(responses, response{a.Machine, a.Value})
+		}
 	}
-	requests.Wait()
-	return slices.DeleteFunc(responses, func(r response) bool { return r.server == membership.Server{} })
+	return responses
 }
 
 // confirm returns nil if a quorum of the etcd members of one of the servers has the newest epoch.

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/paths"
@@ -87,11 +87,7 @@ func observeConnections(ctx context.Context, cfg config.Config, nodes []corev1.N
 			found = append(found, Connection{Node: n.Name, Address: kubeletAddress(ip), PodNetwork: true})
 		}
 	}
-	var running sync.WaitGroup
-	for i := range found {
-		running.Go(func() { found[i].dial(ctx) })
-	}
-	running.Wait()
+	found = dialAll(ctx, found)
 	slices.SortFunc(found, func(a, b Connection) int {
 		return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.Address, b.Address))
 	})
@@ -113,12 +109,20 @@ func podNetworkIP(cfg config.Config, n *corev1.Node) string {
 	return ""
 }
 
-// dial sets the result of connecting to an address.
-func (c *Connection) dial(ctx context.Context) {
-	err := reach.Dial(ctx, c.Address)
-	if c.Silent = errors.Is(err, reach.ErrSilent); err != nil && !c.Silent {
-		c.Err = err.Error()
+// dialAll returns the connections with the results of trying them.
+func dialAll(ctx context.Context, wanted []Connection) (tried []Connection) {
+	dial := func(ctx context.Context, c Connection) (struct{}, error) {
+		return struct{}{}, reach.Dial(ctx, c.Address)
 	}
+	for _, a := range fanout.Ask(ctx, wanted, 0, dial) {
+		c := a.Machine
+		c.Silent = errors.Is(a.Err, reach.ErrSilent)
+		if a.Err != nil && !c.Silent {
+			c.Err = a.Err.Error()
+		}
+		tried = append(tried, c)
+	}
+	return tried
 }
 
 // Responds reports whether a process responds at the address.
@@ -136,45 +140,36 @@ func (c Connection) Failure() string {
 func observeServers(ctx context.Context, cfg config.Config) []Connection {
 	cluster, _, _ := membership.Read(cfg.Paths()) // if it is damaged, the servers are unknown
 	found := make([]Connection, len(cluster.Servers))
-	var running sync.WaitGroup
 	for i, s := range cluster.Servers {
 		found[i] = Connection{Node: s.Name, Address: s.API}
-		running.Go(func() { found[i].dial(ctx) })
 	}
-	running.Wait()
-	return found
+	return dialAll(ctx, found)
 }
 
 // observeTunnels requests /healthz of each ready kubelet through the API server, and returns the
 // errors by node.
 func observeTunnels(ctx context.Context, client objects.Client, nodes []corev1.Node) map[string]string {
-	var (
-		running sync.WaitGroup
-		mu      sync.Mutex
-		errs    = map[string]string{}
-	)
+	var ready []string
 	for i := range nodes[:min(len(nodes), MaxNodes)] {
-		n := &nodes[i]
-		if !nodefacts.Ready(n) {
-			continue
+		if nodefacts.Ready(&nodes[i]) {
+			ready = append(ready, nodes[i].Name)
 		}
-		running.Go(func() {
-			start := time.Now()
-			limited, cancel := context.WithTimeout(ctx, 2*dialTimeout)
-			defer cancel()
-			_, err := client.Kube.CoreV1().RESTClient().Get().Resource("nodes").Name(n.Name).SubResource("proxy").Suffix("healthz").MaxRetries(0).DoRaw(limited)
-			if ctx.Err() != nil && time.Since(start) < dialTimeout {
-				return // an error would only mean that the API server was slow
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			errs[n.Name] = ""
-			if err != nil {
-				errs[n.Name] = err.Error()
-			}
-		})
 	}
-	running.Wait()
+	ask := func(ctx context.Context, node string) ([]byte, error) {
+		return client.Kube.CoreV1().RESTClient().Get().Resource("nodes").Name(node).SubResource("proxy").Suffix("healthz").MaxRetries(0).DoRaw(ctx)
+	}
+	start := time.Now()
+	answers := fanout.Ask(ctx, ready, 2*dialTimeout, ask)
+	hadNoTime := ctx.Err() != nil && time.Since(start) < dialTimeout // an error would only mean that the API server was slow
+	errs := map[string]string{}
+	for _, a := range answers {
+		switch {
+		case a.Err == nil:
+			errs[a.Machine] = ""
+		case !hadNoTime:
+			errs[a.Machine] = a.Err.Error()
+		}
+	}
 	return errs
 }
 

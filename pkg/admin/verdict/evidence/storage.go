@@ -2,12 +2,12 @@ package evidence
 
 import (
 	"context"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -22,7 +22,7 @@ type Storage struct {
 // observeStorage lists the volumes of this node, and on a server those of all nodes that are ready.
 func observeStorage(ctx context.Context, cfg config.Config, client objects.Client, nodes []corev1.Node) []Storage {
 	ask, clientErr := client.VolumeLister(nodes, int(cfg.API.HTTPSPort))
-	list := func(node string) (volumedir.Inventory, error) {
+	list := func(ctx context.Context, node string) (volumedir.Inventory, error) {
 		switch {
 		case node == cfg.Node.Name:
 			return try(ctx, volumedir.At(cfg.Paths().LocalStorage).Inventory)
@@ -33,23 +33,21 @@ func observeStorage(ctx context.Context, cfg config.Config, client objects.Clien
 		defer cancel()
 		return ask(limited, node)
 	}
-	var found []Storage
+	var asked []string
 	for i := range nodes {
 		n := &nodes[i]
-		canBeAsked := nodefacts.Ready(n) && len(found) < MaxNodes
+		canBeAsked := nodefacts.Ready(n) && len(asked) < MaxNodes
 		if n.Name == cfg.Node.Name || canBeAsked {
-			found = append(found, Storage{Node: n.Name})
+			asked = append(asked, n.Name)
 		}
 	}
-	var running sync.WaitGroup
-	for i := range found {
-		running.Go(func() {
-			var err error
-			if found[i].Inventory, err = list(found[i].Node); err != nil {
-				found[i].Err = err.Error()
-			}
-		})
+	var found []Storage
+	for _, a := range fanout.Ask(ctx, asked, 0, list) {
+		s := Storage{Node: a.Machine, Inventory: a.Value}
+		if a.Err != nil {
+			s.Err = a.Err.Error()
+		}
+		found = append(found, s)
 	}
-	running.Wait()
 	return found
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
 )
 
 const (
@@ -72,27 +73,21 @@ func ReadyGateways(c objects.Cluster) (pods []*corev1.Pod) {
 type gatewayAnswer struct {
 	errors   routing.RecentErrors
 	outcomes routing.RecentOutcomes
-	err      error
 }
 
 // askGateways adds up the answers of the first pods.
 func (t *Traffic) askGateways(ctx context.Context, client objects.Client, pods []*corev1.Pod) {
-	answers := make([]gatewayAnswer, min(len(pods), MaxNodes))
-	var running sync.WaitGroup
-	for i := range answers {
-		running.Go(func() {
-			a := &answers[i]
-			a.err = askGateway(ctx, client, pods[i], routing.OutcomesPath, &a.outcomes)
-			if a.err == nil {
-				a.err = askGateway(ctx, client, pods[i], routing.ErrorsPath, &a.errors)
-			}
-		})
+	ask := func(ctx context.Context, p *corev1.Pod) (a gatewayAnswer, err error) {
+		err = askGateway(ctx, client, p, routing.OutcomesPath, &a.outcomes)
+		if err == nil {
+			err = askGateway(ctx, client, p, routing.ErrorsPath, &a.errors)
+		}
+		return a, err
 	}
-	running.Wait()
 	t.Errors = routing.RecentErrors{}
 	t.Outcomes = routing.RecentOutcomes{}
-	for _, a := range answers {
-		t.add(a)
+	for _, a := range fanout.Ask(ctx, pods[:min(len(pods), MaxNodes)], 0, ask) {
+		t.add(a.Value, a.Err)
 	}
 }
 
@@ -108,11 +103,11 @@ func askGateway(ctx context.Context, client objects.Client, p *corev1.Pod, path 
 	return json.Unmarshal(body, answer)
 }
 
-func (t *Traffic) add(a gatewayAnswer) {
+func (t *Traffic) add(a gatewayAnswer, err error) {
 	t.Asked++
-	if a.err != nil {
+	if err != nil {
 		t.Silent++
-		t.Err = a.err.Error()
+		t.Err = err.Error()
 		return
 	}
 	for route, seen := range a.outcomes {
