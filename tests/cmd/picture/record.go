@@ -22,7 +22,7 @@ var steps = []step{
 	{command: "kelp kubectl create deployment web --image=kelp.local/busybox:v1.35.0 --port=8080 -- httpd -f -p 8080"},
 	{command: "kelp kubectl expose deployment web --port=80 --target-port=8000"},
 	{command: "kelp kubectl create ingress web --rule='www.example.com/*=web:80,tls'"},
-	{command: "kelp doctor | sed -n '/^problem/,$p'", await: "targetPort 8000"},
+	{command: "kelp doctor | sed -E '/^(warning|note)/,/^good/d'", await: "targetPort 8000"},
 }
 
 // record runs the steps on a server, and returns their commands with the unchanged output.
