@@ -44,7 +44,7 @@ func check(c *cli.Context) error {
 	report.Findings = withRoleChange(c.Context, cfg, c.Bool("agent"), report.Findings)
 	report.Findings = append(report.Findings, checkIdentity(cfg, role)...)
 	if given(c, "output") == "json" {
-		err = printJSON(c.App.Writer, report)
+		err = printJSON(c.App.Writer, report.Output())
 	} else {
 		err = printReport(c.App.Writer, report)
 	}
@@ -63,12 +63,12 @@ func checkIdentity(cfg config.Config, role preflight.Role) []preflight.Finding {
 	if !errors.As(identity.Check(identityOf(cfg, role == preflight.Agent)), &mismatch) {
 		return nil
 	}
-	return []preflight.Finding{{Level: preflight.Error, Check: "identity", Text: mismatch.Error(), Fix: mismatch.Hint()}}
+	return []preflight.Finding{{Level: preflight.Error, Subject: "identity", Text: mismatch.Error(), Next: []string{mismatch.Hint()}}}
 }
 
 func printReport(w io.Writer, report preflight.Report) error {
 	t := newTable(w)
-	for _, f := range report.Findings {
+	for _, f := range report.Output().Findings {
 		fmt.Fprintf(t, "%s\t%s\t%s\n", f.Level, f.Check, f.Text)
 		if f.Fix != "" {
 			fmt.Fprintf(t, "\t\t→ %s\n", f.Fix)

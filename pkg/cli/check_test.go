@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,8 +24,9 @@ func TestCheckReportsErrors(t *testing.T) {
 	if err == nil || exitStatus(err) != 1 {
 		t.Errorf("a data directory below a file is accepted: %v", err)
 	}
-	var report preflight.Report
-	if err := json.Unmarshal([]byte(out), &report); err != nil || report.Err() == nil {
+	var report preflight.Output
+	isError := func(r preflight.Row) bool { return r.Level == "error" }
+	if err := json.Unmarshal([]byte(out), &report); err != nil || !slices.ContainsFunc(report.Findings, isError) {
 		t.Errorf("%v: %s", err, out)
 	}
 	if _, err := run(t, "check", "-o", "yaml"); err == nil || !strings.Contains(err.Error(), `"yaml"`) {
@@ -36,8 +38,8 @@ func TestReportTable(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	err := printReport(&out, preflight.Report{Findings: []preflight.Finding{
-		{Level: preflight.Good, Check: "root", Text: "running as root"},
-		{Level: preflight.Error, Check: "port 6443", Text: "port 6443 is taken", Fix: "stop it"},
+		{Level: preflight.Good, Subject: "root", Text: "running as root"},
+		{Level: preflight.Error, Subject: "port 6443", Text: "port 6443 is taken", Next: []string{"stop it"}},
 	}})
 	want := "good   root       running as root\nerror  port 6443  port 6443 is taken\n                  → stop it\n"
 	if err != nil || out.String() != want {

@@ -106,22 +106,12 @@ func hostFindings(cfg config.Config) []finding.Finding {
 	passed := 0
 	var list []finding.Finding
 	for _, f := range report.Findings {
-		a := finding.Finding{Level: finding.Good, Subject: f.Check, Text: f.Text, Code: f.Code}
-		switch f.Level {
-		case preflight.Warning:
-			a.Level = finding.Warning
-		case preflight.Error:
-			a.Level = finding.Problem
-		default:
+		if f.Level == finding.Good {
 			passed++
-			if f.Check != preflight.ProxyCheck { // which explains other findings
-				continue
-			}
 		}
-		if f.Fix != "" {
-			a.Next = []string{f.Fix}
+		if f.Level != finding.Good || f.Subject == preflight.ProxyCheck { // which explains other findings
+			list = append(list, f)
 		}
-		list = append(list, a)
 	}
 	return append(list, finding.Finding{Level: finding.Good, Subject: "machine", Text: fmt.Sprintf("%d of %d checks passed", passed, len(report.Findings))})
 }

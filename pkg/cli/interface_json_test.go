@@ -34,7 +34,7 @@ var jsonOutputs = map[string]any{
 	"kelp args":                   []arguments.Entry{},
 	"kelp certificate check":      []pki.Status{},
 	"kelp certificate list":       []pki.Status{},
-	"kelp check":                  preflight.Report{},
+	"kelp check":                  preflight.Output{},
 	"kelp config":                 configOutput{},
 	"kelp config diff":            []config.Change{},
 	"kelp config show":            configOutput{},

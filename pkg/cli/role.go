@@ -130,13 +130,13 @@ func withRoleChange(ctx context.Context, cfg config.Config, isAgent bool, findin
 		return findings
 	}
 	// An agent gets the keys of the CAs and the cluster's tokens when it joins the servers.
-	findings = slices.DeleteFunc(findings, func(f preflight.Finding) bool { return f.Check == "certificates" || f.Check == "token" })
+	findings = slices.DeleteFunc(findings, func(f preflight.Finding) bool { return f.Subject == "certificates" || f.Subject == "token" })
 	err := role.Check(ctx, cfg, wantedRole(isAgent))
 	switch {
 	case err == nil && isAgent:
-		return append(findings, preflight.Finding{Level: preflight.Good, Check: "role", Text: "this server has left its cluster, and can become an agent"})
+		return append(findings, preflight.Finding{Level: preflight.Good, Subject: "role", Text: "this server has left its cluster, and can become an agent"})
 	case err == nil:
-		return append(findings, preflight.Finding{Level: preflight.Good, Check: "role", Text: "this machine is an agent, and can become a server"})
+		return append(findings, preflight.Finding{Level: preflight.Good, Subject: "role", Text: "this machine is an agent, and can become a server"})
 	}
-	return append(findings, preflight.Finding{Level: preflight.Error, Check: "role", Text: err.Error(), Fix: hint.Of(err)})
+	return append(findings, preflight.Finding{Level: preflight.Error, Subject: "role", Text: err.Error(), Next: []string{hint.Of(err)}})
 }

@@ -48,6 +48,10 @@ type Finding struct {
 	Component string `json:"-"`
 	// Name is that of the object, for the list of a group.
 	Name string `json:"-"`
+	// Command mends a finding of a preflight check without a decision, in a shell of root.
+	Command string `json:"-"`
+	// OnlyNode is set if a failed preflight check lets a server run without its node part.
+	OnlyNode bool `json:"-"`
 	// LogSources are the containers from which the doctor reads Logs.
 	LogSources []LogSource `json:"-"`
 }
@@ -83,3 +87,15 @@ func (f Finding) NeedsAttention() bool { return f.Level == Warning || f.Level ==
 
 // Line returns the text and the cause as one sentence.
 func (f Finding) Line() string { return strings.TrimSuffix(f.Text+": "+f.Cause, ": ") }
+
+// WithCode returns the finding with the code of a problem.
+func (f Finding) WithCode(code health.Code) Finding {
+	f.Code = code
+	return f
+}
+
+// WithCommand returns the finding with the command that mends it.
+func (f Finding) WithCommand(command string) Finding {
+	f.Command = command
+	return f
+}

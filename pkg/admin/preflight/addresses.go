@@ -45,7 +45,7 @@ func checkInterfaces(cfg config.Config, have Interfaces, err error) []Finding {
 	var found []Finding
 	add := func(text, fix string) {
 		f := failure(check, text, fix)
-		f.node = true
+		f.OnlyNode = true
 		found = append(found, f)
 	}
 	for _, a := range cfg.Node.IPs {

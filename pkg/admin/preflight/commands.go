@@ -13,11 +13,6 @@ const (
 	useNativeSnapshotter = "mkdir -p " + dropIns + " && echo 'containerd: {snapshotter: native}' >" + dropIns + "/50-snapshotter.yaml"
 )
 
-func (f Finding) withCommand(command string) Finding {
-	f.Command = command
-	return f
-}
-
 // Command returns one line for a shell of root that fixes the errors that a command can fix, or "".
 func (r Report) Command() string {
 	var commands []string

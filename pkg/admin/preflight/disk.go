@@ -89,9 +89,9 @@ func checkDatastoreDisk(dataDir, dir string, d Disk) []Finding {
 	}
 	switch {
 	case d.ReadOnly:
-		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).withCode(health.DiskReadOnly)}
+		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).WithCode(health.DiskReadOnly)}
 	case d.Free < minDatastoreFree:
-		return []Finding{failure(check, fmt.Sprintf("the disk of %s is full: %s free", dir, printable.Size(d.Free)), health.DiskFull.Remedy()).withCode(health.DiskFull)}
+		return []Finding{failure(check, fmt.Sprintf("the disk of %s is full: %s free", dir, printable.Size(d.Free)), health.DiskFull.Remedy()).WithCode(health.DiskFull)}
 	}
 	return nil
 }
@@ -121,18 +121,18 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 	case d.NotDir:
 		return []Finding{failure(check, fmt.Sprintf("cannot create %s: %s is not a directory", dir, d.Path), move)}
 	case d.ReadOnly && wasReady(cfg): // another directory would lack the data
-		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).withCode(health.DiskReadOnly)}
+		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).WithCode(health.DiskReadOnly)}
 	case d.ReadOnly:
-		return []Finding{failure(check, dir+" is on a read-only file system", "mount it writable, or "+move).withCode(health.DiskReadOnly)}
+		return []Finding{failure(check, dir+" is on a read-only file system", "mount it writable, or "+move).WithCode(health.DiskReadOnly)}
 	case d.Free < minFree:
-		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %s free, %s required", dir, printable.Size(d.Free), printable.Size(minFree)), "free some space, or "+move).withCode(health.DiskFull)}
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %s free, %s required", dir, printable.Size(d.Free), printable.Size(minFree)), "free some space, or "+move).WithCode(health.DiskFull)}
 	case d.Limited && d.Inodes < minInodes:
-		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "free some space, or "+move).withCode(health.DiskFull)}
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "free some space, or "+move).WithCode(health.DiskFull)}
 	}
 	var found []Finding
 	if d.NoExec && !cfg.Components.DisableAgent {
 		f := failure(check, dir+" is on a file system that is mounted with noexec, but containers need the programs in it", "remount it with mount -o remount,exec and change /etc/fstab, or "+move)
-		f.node = true
+		f.OnlyNode = true
 		f.Command = fmt.Sprintf(`mount -o remount,exec "$(stat -c %%m %q)"`, d.Path+"/")
 		found = append(found, f)
 	}
@@ -157,5 +157,5 @@ func overlayFailure(cfg config.Config, text, place string) Finding {
 	if wasReady(cfg) {
 		return failure(check, text, "move the data directory to "+place+"; the snapshotter of this node can no longer be changed")
 	}
-	return failure(check, text, "use a directory on "+place+", or --snapshotter=native").withCommand(useNativeSnapshotter)
+	return failure(check, text, "use a directory on "+place+", or --snapshotter=native").WithCommand(useNativeSnapshotter)
 }

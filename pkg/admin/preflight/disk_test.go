@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/tests/need"
@@ -22,7 +23,7 @@ func TestCheckDisk(t *testing.T) {
 		disk   Disk
 		err    error
 		change func(*config.Config)
-		level  Level
+		level  finding.Level
 		want   string
 	}{
 		"healthy":        {disk: fine, level: Good, want: "/data has 50 GiB of free space"},
@@ -70,7 +71,7 @@ func TestAdviceForNodeThatHasRunKeepsItsSnapshotterAndData(t *testing.T) {
 		"find out why with dmesg":                 {ReadOnly: true},
 	} {
 		found := checkDisk(cfg, d, nil)
-		if got := found[len(found)-1]; !strings.HasPrefix(got.Fix, want) || got.Command != "" {
+		if got := found[len(found)-1]; !strings.HasPrefix(fixOf(got), want) || got.Command != "" {
 			t.Errorf("got %+v, want the advice %q", got, want)
 		}
 	}
@@ -88,7 +89,7 @@ func TestOverlayTrialBlamesReadOnlyDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(root, unix.MNT_DETACH) })
-	if got := tryOverlay(cfg); len(got) != 1 || got[0].Fix != health.DiskReadOnly.Remedy() || got[0].Command != "" {
+	if got := tryOverlay(cfg); len(got) != 1 || fixOf(got[0]) != health.DiskReadOnly.Remedy() || got[0].Command != "" {
 		t.Errorf("got %+v", got)
 	}
 }

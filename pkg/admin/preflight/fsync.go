@@ -102,7 +102,7 @@ func checkFsyncs(dir string, s Fsyncs) []Finding {
 	}
 	if errors.Is(s.Err, errStalled) {
 		// It may be a short interruption: other checks report a datastore that does not respond.
-		return []Finding{warning(check, fmt.Sprintf("the disk of %s hangs: a write did not finish within %s", dir, fsyncStall), "check dmesg and the storage").withCode(health.DiskFailing)}
+		return []Finding{warning(check, fmt.Sprintf("the disk of %s hangs: a write did not finish within %s", dir, fsyncStall), "check dmesg and the storage").WithCode(health.DiskFailing)}
 	}
 	if s.Err != nil {
 		return []Finding{warning(check, fmt.Sprintf("cannot measure the speed of the disk of %s: %v", dir, s.Err), "check dmesg")}

@@ -10,6 +10,7 @@ import (
 
 	semver "k8s.io/apimachinery/pkg/util/version"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/tests/need"
 )
@@ -98,7 +99,7 @@ func TestCheckCgroups(t *testing.T) {
 `
 	for name, c := range map[string]struct {
 		seen  Cgroups
-		level Level
+		level finding.Level
 		want  string
 	}{
 		"v2":              {Cgroups{Unified: true, Controllers: strings.Fields("cpuset cpu io memory hugetlb pids")}, Good, "cgroup v2 with cpu, cpuset, memory, pids"},
@@ -123,7 +124,7 @@ func TestCheckPacketFilters(t *testing.T) {
 	missing := &exec.Error{Name: "nft", Err: exec.ErrNotFound}
 	for _, c := range []struct {
 		filters PacketFilters
-		level   Level
+		level   finding.Level
 		want    string
 	}{
 		{PacketFilters{}, Good, "kube-proxy will use nftables"},

@@ -102,7 +102,7 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 	case wasReady(cfg):
 		found = append(found, failure(check, "overlayfs is not available", "load the module overlay; the snapshotter of this node can no longer be changed"))
 	default:
-		found = append(found, failure(check, "overlayfs is not available", "load the module overlay, or use --snapshotter=native, which needs more disk space").withCommand(useNativeSnapshotter))
+		found = append(found, failure(check, "overlayfs is not available", "load the module overlay, or use --snapshotter=native, which needs more disk space").WithCommand(useNativeSnapshotter))
 	}
 	if k.Namespace != nil {
 		return append(found, failure(check, fmt.Sprintf("cannot create network namespaces: %v", k.Namespace), "run kelp with all capabilities, not in an unprivileged container"))
@@ -114,9 +114,9 @@ func checkKernel(cfg config.Config, k Kernel) []Finding {
 		case err == nil:
 			found = append(found, good(check, kind+" interfaces are available"))
 		case kind == "vxlan" || kind == "wireguard":
-			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which the network between nodes needs: %v", kind, err), "load the module "+kind+", or choose another --network").withCommand("modprobe "+kind))
+			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which the network between nodes needs: %v", kind, err), "load the module "+kind+", or choose another --network").WithCommand("modprobe "+kind))
 		default:
-			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which pods need: %v", kind, err), "load the module "+kind).withCommand("modprobe "+kind))
+			found = append(found, failure(check, fmt.Sprintf("cannot create %s interfaces, which pods need: %v", kind, err), "load the module "+kind).WithCommand("modprobe "+kind))
 		}
 	}
 	return found
@@ -143,7 +143,7 @@ func checkPacketFilters(p PacketFilters) []Finding {
 	const check = "packet filter"
 	switch old := p.Linux != nil && p.Linux.LessThan(nftablesKernel); {
 	case old && !p.IPTables:
-		return []Finding{failure(check, fmt.Sprintf("kube-proxy needs iptables, because Linux %s is older than %s", p.Linux, nftablesKernel), "install iptables").withCommand(installCommand("iptables"))}
+		return []Finding{failure(check, fmt.Sprintf("kube-proxy needs iptables, because Linux %s is older than %s", p.Linux, nftablesKernel), "install iptables").WithCommand(installCommand("iptables"))}
 	case old && p.NFT == nil:
 		return []Finding{good(check, fmt.Sprintf("kube-proxy will use iptables, because Linux %s is older than %s", p.Linux, nftablesKernel))}
 	case p.NFT == nil:
@@ -155,5 +155,5 @@ func checkPacketFilters(p PacketFilters) []Finding {
 		}
 		return []Finding{warning(check, "kube-proxy will use iptables, because nftables does not work: "+why, "install nftables: it is faster, and pods with network policies do not start without it")}
 	}
-	return []Finding{failure(check, fmt.Sprintf("neither nft nor iptables works: %v", p.NFT), "install nftables").withCommand(installCommand("nftables"))}
+	return []Finding{failure(check, fmt.Sprintf("neither nft nor iptables works: %v", p.NFT), "install nftables").WithCommand(installCommand("nftables"))}
 }

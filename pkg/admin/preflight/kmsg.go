@@ -19,7 +19,8 @@ func checkKernelLog(device, uidMap string) []Finding {
 	inUserNamespace := uidMap != "" && !strings.HasSuffix(uidMap, " 4294967295")
 	switch {
 	case inUserNamespace:
-		f.Level, f.Fix = Warning, f.Fix+", or use the feature gate KubeletInUserNamespace"
+		f.Level = Warning
+		f.Next = []string{fixOf(f) + ", or use the feature gate KubeletInUserNamespace"}
 	case errors.Is(err, fs.ErrNotExist):
 		f.Command = "mknod -m 644 " + device + " c 1 11"
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -100,7 +101,7 @@ func TestCheckFsyncs(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		fsyncs Fsyncs
-		level  Level
+		level  finding.Level
 		want   string
 	}{
 		"fast":            {with(0), Good, "median 1ms, p95 1ms"},
@@ -296,7 +297,7 @@ func TestInspectDoesNotChangeTheDataDirectory(t *testing.T) {
 func checks(r Report) string {
 	var names strings.Builder
 	for _, f := range r.Findings {
-		names.WriteString(f.Check + "\n")
+		names.WriteString(f.Subject + "\n")
 	}
 	return names.String()
 }

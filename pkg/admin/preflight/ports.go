@@ -132,7 +132,7 @@ func checkPorts(ports []port, listeners []Listener, err error, holder int) []Fin
 	}
 	for _, owner := range owners {
 		finding := conflict(owner, used[owner])
-		finding.node = !slices.ContainsFunc(used[owner], func(p port) bool { return !p.node })
+		finding.OnlyNode = !slices.ContainsFunc(used[owner], func(p port) bool { return !p.node })
 		found = append(found, finding)
 	}
 	return found

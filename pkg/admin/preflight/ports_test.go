@@ -9,15 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
 // texts returns the findings of a level, one per line.
-func texts(found []Finding, level Level) string {
+func texts(found []Finding, level finding.Level) string {
 	var lines []string
 	for _, f := range found {
 		if f.Level == level {
-			lines = append(lines, f.Line())
+			lines = append(lines, lineOf(f))
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -61,7 +61,7 @@ func RunAfter(cfg config.Config, last *config.Config, role Role) (Report, error)
 
 // onlyAddresses reports whether the machine lacks nothing but an address, which it may get later.
 func onlyAddresses(r Report) bool {
-	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level == Error && f.Check != "addresses" })
+	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level == Error && f.Subject != "addresses" })
 }
 
 // NewErrors returns the errors that the checks of the host find for a configuration, but not for the
@@ -164,7 +164,7 @@ func inspect(cfg config.Config, role Role) Report {
 		add(checkKernelLog("/dev/kmsg", readText("/proc/self/uid_map"))...)
 		add(checkCgroups(observeCgroups("/proc", "/sys/fs/cgroup"))...)
 		for i := range r.Findings[before:] {
-			r.Findings[before+i].node = true
+			r.Findings[before+i].OnlyNode = true
 		}
 	}
 	return r
@@ -186,7 +186,7 @@ func checkDatabase(cfg config.Config) []Finding {
 	}
 	file := cfg.Paths().SQLiteFile
 	if err := kine.Intact(file); err != nil {
-		return []Finding{failure("database", err.Error(), hint.Of(err)).withCode(health.From(err, "").Code)}
+		return []Finding{failure("database", err.Error(), hint.Of(err)).WithCode(health.From(err, "").Code)}
 	}
 	if !atomicfile.Exists(file) {
 		return nil
@@ -202,7 +202,7 @@ func checkClockSet(now, built time.Time) []Finding {
 		return nil
 	}
 	return []Finding{failure("clock", fmt.Sprintf("the clock says %s, but this kelp was built on %s: new certificates would expire as soon as the clock is set", now.UTC().Format(time.DateOnly), built.UTC().Format(time.DateOnly)),
-		"set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp").withCommand("timedatectl set-ntp true")}
+		"set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp").WithCommand("timedatectl set-ntp true")}
 }
 
 // checkCertificates reports CAs that are damaged or not valid yet, so that no certificates can be

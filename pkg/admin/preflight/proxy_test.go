@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 )
 
 func TestCheckProxies(t *testing.T) {
@@ -12,7 +14,7 @@ func TestCheckProxies(t *testing.T) {
 	const proxy = "http://me:canary@proxy.example:3128"
 	for name, c := range map[string]struct {
 		proxies Proxies
-		level   Level
+		level   finding.Level
 		want    string
 	}{
 		"before the installation": {Proxies{Shell: proxy}, Good, "use the proxy proxy.example:3128;"},

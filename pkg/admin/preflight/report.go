@@ -4,63 +4,53 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
-// Level is the severity of a finding.
-type Level string
+// Finding is the result of a check. Its subject is the name of the check, such as "port 6443".
+type Finding = finding.Finding
 
-// The levels of findings.
+// The levels that checks use.
 const (
-	Good    Level = "good"
-	Warning Level = "warning" // kelp works, but not optimally
-	Error   Level = "error"   // kelp cannot run
+	Good    = finding.Good
+	Warning = finding.Warning // kelp works, but not optimally
+	Error   = finding.Problem // kelp cannot run
 )
 
-// Finding is the result of a check.
-type Finding struct {
-	Level   Level       `json:"level"`
-	Check   string      `json:"check"` // name of the check, such as "port 6443"
-	Text    string      `json:"text"`
-	Fix     string      `json:"fix,omitempty"`     // what to do
-	Command string      `json:"command,omitempty"` // that does it, in a shell of root
-	Code    health.Code `json:"-"`                 // of the problem, if it has one of its own
-	node    bool        // it affects only the components of the node part
-}
-
-// Line returns the text and what to do.
-func (f Finding) Line() string {
-	if f.Fix == "" {
-		return f.Text
-	}
-	return f.Text + ": " + f.Fix
-}
-
-func good(check, text string) Finding { return Finding{Level: Good, Check: check, Text: text} }
+func good(check, text string) Finding { return Finding{Level: Good, Subject: check, Text: text} }
 
 func warning(check, text, fix string) Finding {
-	return Finding{Level: Warning, Check: check, Text: text, Fix: fix}
-}
-
-func failure(check, text, fix string) Finding {
-	return Finding{Level: Error, Check: check, Text: text, Fix: fix}
-}
-
-func (f Finding) withCode(code health.Code) Finding {
-	f.Code = code
+	f := finding.NewWarning(check, text, "")
+	if fix != "" {
+		f.Next = []string{fix}
+	}
 	return f
 }
 
+func failure(check, text, fix string) Finding {
+	f := warning(check, text, fix)
+	f.Level = Error
+	return f
+}
+
+// fixOf returns what to do about a finding.
+func fixOf(f Finding) string { return strings.Join(f.Next, "; ") }
+
+// lineOf returns the text and what to do.
+func lineOf(f Finding) string { return strings.TrimSuffix(f.Text+": "+fixOf(f), ": ") }
+
 // Report contains the findings in the order of the checks.
 type Report struct {
-	Findings []Finding `json:"findings"`
+	Findings []Finding
 	// Holder is the process ID of the kelp that uses the data directory, 0 if none does, -1 if it
 	// is unknown.
-	Holder int `json:"holder,omitempty"`
+	Holder int
 }
 
 // Err returns the findings of level Error as one error, or nil.
@@ -68,7 +58,7 @@ func (r Report) Err() error {
 	var errs []error
 	for _, f := range r.Findings {
 		if f.Level == Error {
-			errs = append(errs, health.Problem{Code: f.Code, Cause: f.Line()})
+			errs = append(errs, health.Problem{Code: f.Code, Cause: lineOf(f)})
 		}
 	}
 	return errors.Join(errs...)
@@ -86,7 +76,7 @@ func (r Report) refusal() error {
 // newErrors returns the errors of checks that another report does not have, as one error or nil.
 func (r Report) newErrors(other Report) error {
 	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
-		return slices.ContainsFunc(other.Findings, func(o Finding) bool { return o.Level == Error && o.Check == f.Check })
+		return slices.ContainsFunc(other.Findings, func(o Finding) bool { return o.Level == Error && o.Subject == f.Subject })
 	})
 	return r.Err()
 }
@@ -95,7 +85,7 @@ func (r Report) newErrors(other Report) error {
 func (r Report) tolerateNode() Report {
 	r.Findings = slices.Clone(r.Findings)
 	for i, f := range r.Findings {
-		if f.node && f.Level == Error {
+		if f.OnlyNode && f.Level == Error {
 			r.Findings[i].Level = Warning
 		}
 	}
@@ -106,7 +96,7 @@ func (r Report) tolerateNode() Report {
 func (r Report) Log(ctx context.Context) {
 	for _, f := range r.Findings {
 		if f.Level == Warning {
-			log.G(ctx).WithField("name", f.Check).WithField("reason", f.Line()).Warn("preflight check found a problem")
+			log.G(ctx).WithField("name", f.Subject).WithField("reason", lineOf(f)).Warn("preflight check found a problem")
 		}
 	}
 }

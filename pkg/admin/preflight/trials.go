@@ -69,7 +69,7 @@ func diskFault(cfg config.Config, code health.Code, text string) []Finding {
 	if d.ReadOnly {
 		return nil
 	}
-	return []Finding{failure("data directory", text, code.Remedy()).withCode(code)}
+	return []Finding{failure("data directory", text, code.Remedy()).WithCode(code)}
 }
 
 // moduleRule is a rule that needs a kernel module.
@@ -108,7 +108,8 @@ func tryServiceRules(ctx context.Context, rules []moduleRule) []Finding {
 	for _, r := range rules {
 		if err := try(r); err != nil {
 			f := rejectedRule("Services", r.module, err)
-			f.Level, f.Fix = Warning, f.Fix+", or set --kube-proxy-arg=proxy-mode=iptables"
+			f.Level = Warning
+			f.Next = []string{fixOf(f) + ", or set --kube-proxy-arg=proxy-mode=iptables"}
 			found = append(found, f)
 		}
 	}
@@ -118,5 +119,5 @@ func tryServiceRules(ctx context.Context, rules []moduleRule) []Finding {
 func rejectedRule(user, module string, err error) Finding {
 	reason, _, _ := strings.Cut(err.Error(), "\n") // nft repeats the rule
 	return failure("packet filter", fmt.Sprintf("the kernel rejects the nftables rules of %s: %s", user, reason),
-		fmt.Sprintf("load the module %s, or use a kernel with CONFIG_%s", module, strings.ToUpper(module))).withCommand("modprobe " + module)
+		fmt.Sprintf("load the module %s, or use a kernel with CONFIG_%s", module, strings.ToUpper(module))).WithCommand("modprobe " + module)
 }

@@ -22,7 +22,7 @@ func TestOnlyRulesThatTheKernelRejectsAreReported(t *testing.T) {
 		t.Error(err)
 	}
 	found := tryServiceRules(t.Context(), append(slices.Clone(serviceRules), moduleRule{"nft_absent", "jump absent"}))
-	if len(found) != 1 || !strings.Contains(found[0].Fix, "CONFIG_NFT_ABSENT") {
+	if len(found) != 1 || !strings.Contains(fixOf(found[0]), "CONFIG_NFT_ABSENT") {
 		t.Errorf("got %+v", found)
 	}
 }
