@@ -148,7 +148,7 @@ func TestServiceHidesListenersOnItsAddress(t *testing.T) {
 
 func TestUnwritableDiskOfVolumes(t *testing.T) {
 	t.Parallel()
-	for want, disk := range map[string]volumedir.Inventory{"read-only": {ReadOnly: true}, "no space": {Full: true}} {
+	for want, disk := range map[string]volumedir.Inventory{"read-only": {ReadOnly: true}, "is full": {Full: true}, "no space": {Full: true, NoSpace: true}, "no inodes": {Full: true, NoInodes: true}} {
 		disk.Volumes = []volumedir.Volume{{State: volumedir.Present}}
 		fault{func(e *evidence.Evidence) { e.Storage = []evidence.Storage{{Node: "far", Inventory: disk}} }, finding.Problem, []string{"cannot write", want, "on far: "}}.check(t, want)
 	}

@@ -127,7 +127,7 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 	case d.Free < minFree:
 		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %s free, %s required", dir, printable.Size(d.Free), printable.Size(minFree)), "free some space, or "+move).WithCode(health.DiskFull)}
 	case d.Limited && d.Inodes < minInodes:
-		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "free some space, or "+move).WithCode(health.DiskFull)}
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "delete some files, or "+move).WithCode(health.DiskFull)}
 	}
 	var found []Finding
 	if d.NoExec && !cfg.Components.DisableAgent {

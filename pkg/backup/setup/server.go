@@ -116,7 +116,7 @@ func (s Server) try(ctx context.Context, p Plan) (answer, error) {
 	a := answer{Joined: c.to.joined}
 	dir := c.next.SnapshotDir()
 	if p.get("snapshot-dir") != "" {
-		if err := disk.Responds(ctx, dir); err != nil {
+		if err := disk.AcceptsWrites(ctx, dir); err != nil {
 			return a, err
 		}
 		if err := store.Dir(dir).Probe(); err != nil {
@@ -124,6 +124,9 @@ func (s Server) try(ctx context.Context, p Plan) (answer, error) {
 		}
 	}
 	if !c.next.S3.Enabled() {
+		if err := disk.Responds(ctx, c.next.Paths().LocalStorage); err != nil {
+			return a, err
+		}
 		risk := store.Dir(dir).Risk(c.next)
 		if risk == store.InMemory {
 			return a, hint.New(dir+" is "+risk.Describe(), "use a directory on another disk, or a bucket")

@@ -69,7 +69,14 @@ func (s *Sweeper) Run(ctx context.Context) error {
 }
 
 // Sweep makes one pass. It must not be called during Run.
-func (s *Sweeper) Sweep(ctx context.Context) error { return s.sweep(ctx, time.Now()) }
+func (s *Sweeper) Sweep(ctx context.Context) error {
+	done, err := s.trash.Use()
+	if err != nil {
+		return nil // kelp volume setup is copying the trash
+	}
+	defer done()
+	return s.sweep(ctx, time.Now())
+}
 
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	failed := []error{s.list(ctx, now)}

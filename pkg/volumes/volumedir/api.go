@@ -29,6 +29,9 @@ type Inventory struct {
 	// ReadOnly and Full describe its file system.
 	ReadOnly bool `json:"readOnly,omitempty"`
 	Full     bool `json:"full,omitempty"`
+	// NoSpace and NoInodes say why it is full. Nodes before format 6 set neither.
+	NoSpace  bool `json:"noSpace,omitempty"`
+	NoInodes bool `json:"noInodes,omitempty"`
 }
 
 // Inventory returns the directory and its volumes.
@@ -45,8 +48,10 @@ func (s Storage) Inventory() (Inventory, error) {
 	found := Inventory{Dir: s.dir, Volumes: list}
 	var stat unix.Statfs_t
 	if unix.Statfs(s.dir, &stat) == nil { // it is created with the first volume
-		noSpace, noInodes := stat.Blocks > 0 && stat.Bavail == 0, stat.Files > 0 && stat.Ffree == 0
-		found.ReadOnly, found.Full = stat.Flags&unix.ST_RDONLY != 0, noSpace || noInodes
+		found.ReadOnly = stat.Flags&unix.ST_RDONLY != 0
+		found.NoSpace = stat.Blocks > 0 && stat.Bavail == 0
+		found.NoInodes = stat.Files > 0 && stat.Ffree == 0
+		found.Full = found.NoSpace || found.NoInodes
 	}
 	return found, err
 }

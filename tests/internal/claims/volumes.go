@@ -32,12 +32,21 @@ var volumes = []Claim{
 		Files: []string{"tests/internal/scenario/standby.go"},
 	},
 	{
+		Name:     "TestDeadVolumeDiskFailsOver",
+		Packages: []string{"pkg/volumes/internal/diskdeath", "pkg/volumes/standby/primary"},
+	},
+	{
 		Name: "TestStandbyFailover",
 		Packages: []string{
 			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
 			"pkg/volumes/leader", "pkg/volumes/internal/scheduling",
 		},
 		Files: []string{"tests/internal/scenario/standby.go", "tests/internal/pgtest"},
+	},
+	{
+		Name:     "TestVolumeSetup",
+		Packages: []string{"pkg/volumes/setup"},
+		Command:  "make test-e2e E2E=TestVolumeSetup",
 	},
 	{
 		Name: "TestStandbyPowerCuts",

@@ -48,7 +48,7 @@ func CheckVolumeDisk(e evidence.Evidence, s evidence.Storage) []finding.Finding 
 		f.Cause = s.Dir + " is on a read-only file system"
 		f.Next = []string{suggest.On(s.Node, suggest.Command("findmnt", "--target", s.Dir)), "check the kernel's log for errors of the disk, then make it writable"}
 	case s.Full:
-		f.Cause = "the disk of " + s.Dir + " has no space or no inodes left"
+		f.Cause = "the disk of " + s.Dir + " " + whyFull(s.Inventory)
 		f.Next = []string{suggest.On(s.Node, suggest.Command("df", "--output=pcent,ipcent,target", s.Dir))}
 	default:
 		return nil
@@ -57,6 +57,16 @@ func CheckVolumeDisk(e evidence.Evidence, s evidence.Storage) []finding.Finding 
 		f = f.Follows(finding.DiskUnusable)
 	}
 	return []finding.Finding{f}
+}
+
+func whyFull(disk volumedir.Inventory) string {
+	switch {
+	case disk.NoSpace:
+		return "has no space left"
+	case disk.NoInodes:
+		return "has no inodes left"
+	}
+	return "is full"
 }
 
 // volumesOn returns the bound PersistentVolumes that the provisioner created on a node.
