@@ -109,6 +109,23 @@ func brokenStatefulPod(revision string, partition int32) func(application) {
 	}
 }
 
+func TestMemoryLimitIsBlamedOnlyWithEvidence(t *testing.T) {
+	t.Parallel()
+	beside := func(limit string) func(application) {
+		return func(a application) {
+			for _, p := range a.e.Cluster.Pods {
+				p.Spec.Containers[0].Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(limit)}
+			}
+			restartedAfter("OOMKilled", 137, 35*time.Minute, "3Gi")(a)
+		}
+	}
+	checkStories(t, map[string]story{
+		"small neighbour": {beside("64Mi"), "[raise resources.limits.memory", ""},
+		"large neighbour": {beside("3Gi"), "unless node main ran out", ""},
+		"without a limit": {beside("0"), "unless node main ran out", ""},
+	})
+}
+
 func TestWorkloadIsJudgedByItsHistory(t *testing.T) {
 	t.Parallel()
 	checkStories(t, map[string]story{

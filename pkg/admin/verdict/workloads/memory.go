@@ -32,10 +32,39 @@ func memoryCause(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, k
 		return ofNode + "; the limit of " + limit.String() + " is more than the node has for them", findUser
 	case nodeLackedMemory(e, p.Spec.NodeName, killed):
 		return ofNode + " at that time, so the container may have been below the limit of " + limit.String(), findUser
-	case ofPod:
-		return "OOMKilled: the containers used more memory than the pod's limit of " + limit.String(), "raise resources.limits.memory of the pod"
 	}
-	return "OOMKilled: it used more memory than its limit of " + limit.String(), "raise resources.limits.memory, or let the application use less"
+	cause = "OOMKilled: it used more memory than its limit of " + limit.String()
+	next = "raise resources.limits.memory, or let the application use less"
+	if ofPod {
+		cause = "OOMKilled: the containers used more memory than the pod's limit of " + limit.String()
+		next = "raise resources.limits.memory of the pod"
+	}
+	if limitsFit(e, p.Spec.NodeName) {
+		return cause, next
+	}
+	// No event tells when all pods together reach the memory that the node has for them.
+	return cause + ", unless node " + p.Spec.NodeName + " ran out of memory for pods", "if the node has memory to spare, " + next
+}
+
+// limitsFit reports whether the limits of the pods on a node keep them from using up its memory.
+func limitsFit(e evidence.Evidence, node string) bool {
+	var sum int64
+	for i := range e.Cluster.Pods {
+		p := &e.Cluster.Pods[i]
+		if p.Spec.NodeName != node {
+			continue
+		}
+		for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+			limit, _ := memoryLimit(p, corev1.ContainerStatus{Name: c.Name})
+			if limit.IsZero() {
+				return false
+			}
+			sum += limit.Value()
+		}
+	}
+	return slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool {
+		return n.Name == node && sum <= n.Status.Allocatable.Memory().Value()
+	})
 }
 
 // memoryLimit returns the limit of a container, or else that of its pod. It is zero without either.
