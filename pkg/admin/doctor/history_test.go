@@ -189,3 +189,24 @@ func TestFailedDeletionOfChartIsNoFailedInstallation(t *testing.T) {
 	add := func(e *evidence.Evidence) { e.Cluster.Charts = []apis.HelmChart{chart} }
 	fault{add, finding.Problem, []string{"cannot be deleted"}}.check(t, "deleted chart")
 }
+
+func TestLaterHostPortIsReported(t *testing.T) {
+	t.Parallel()
+	at := func(hostIP string, addresses ...string) func(application) {
+		return func(a application) {
+			s := corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: routing.Namespace, Name: "gateway"}}
+			s.Spec.Ports = []corev1.ServicePort{{Port: 80}}
+			for _, ip := range addresses {
+				s.Status.LoadBalancer.Ingress = append(s.Status.LoadBalancer.Ingress, corev1.LoadBalancerIngress{IP: ip})
+			}
+			a.e.Cluster.Services = append(a.e.Cluster.Services, s)
+			a.pod(0).Spec.Containers[0].Ports = []corev1.ContainerPort{{ContainerPort: 80, HostPort: 80, HostIP: hostIP}}
+		}
+	}
+	checkStories(t, map[string]story{
+		"all addresses": {at("", "10.0.0.9"), "shop/web-0 has the hostPort 80", verdict.SiteDown},
+		"one address":   {at("", "10.0.0.9", "10.0.0.8"), "hostPort 80", ""},
+		"another node":  {at("", "10.0.0.8"), "", ""},
+		"loopback":      {at("127.0.0.1", "10.0.0.9"), "", ""},
+	})
+}

@@ -28,10 +28,11 @@ type backends struct {
 	services  map[string][]*corev1.Service
 	workloads map[string][]workloads.Workload
 	gateways  []*corev1.Pod
+	hostPorts []hostPort
 }
 
 func backendsOf(e evidence.Evidence) *backends {
-	x := &backends{e, e.PodsByNamespace(), map[string][]*corev1.Service{}, map[string][]workloads.Workload{}, evidence.ReadyGateways(e.Cluster)}
+	x := &backends{e, e.PodsByNamespace(), map[string][]*corev1.Service{}, map[string][]workloads.Workload{}, evidence.ReadyGateways(e.Cluster), webHostPorts(e.Cluster)}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
 		x.services[s.Namespace] = append(x.services[s.Namespace], s)

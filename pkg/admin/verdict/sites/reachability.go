@@ -42,7 +42,8 @@ func (x *backends) checkReachability(w objects.Website) (outages, flaws []findin
 	case cause == "" && conflict != nil && conflict.Status == metav1.ConditionTrue:
 		flaws = append(flaws, finding.NewWarning(finding.SubjectServices, "is not served at all addresses", conflict.Message, suggest.Describe("service", service)))
 	}
-	return outages, flaws
+	taken, shared := x.checkHostPorts(w, service)
+	return append(outages, taken...), append(flaws, shared...)
 }
 
 // withoutAddress returns why the Service of the gateway lacks an address, or "".
