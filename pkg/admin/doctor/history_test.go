@@ -153,6 +153,22 @@ func TestWorkloadIsJudgedByItsHistory(t *testing.T) {
 	})
 }
 
+func TestSlowCronJobIsHealthy(t *testing.T) {
+	t.Parallel()
+	slow := runsEachMinute(batchv1.ForbidConcurrent, 5*time.Minute, 4*time.Minute)
+	withoutHistory := func(a application) {
+		slow(a)
+		a.e.Cluster.Jobs = a.e.Cluster.Jobs[1:]
+	}
+	betweenRuns := func(a application) {
+		slow(a)
+		a.e.Cluster.Jobs = nil
+		a.e.Cluster.CronJobs[0].Status.Active = nil
+		a.e.Cluster.CronJobs[0].Status.LastSuccessfulTime = new(ago(time.Second))
+	}
+	checkStories(t, map[string]story{"without history": {withoutHistory, "", ""}, "between runs": {betweenRuns, "", ""}})
+}
+
 func TestSiteIsJudgedAsVisitorsSeeIt(t *testing.T) {
 	t.Parallel()
 	ends := func(status int) func(application) {

@@ -54,6 +54,9 @@ func checkSchedule(e evidence.Evidence, cron *batchv1.CronJob, pods map[string]*
 	calm := undisturbedSince(e, cron)
 	job, hangs := oldestRun(e, cron)
 	policy := cron.Spec.ConcurrencyPolicy
+	if policy == batchv1.ForbidConcurrent { // with a starting deadline, no run makes up for those that a long one held up
+		calm = later(calm, succeeded)
+	}
 	blocked := policy == batchv1.ForbidConcurrent && len(cron.Status.Active) > 0
 	next := []string{suggest.Describe("cronjob", cron)}
 
@@ -116,6 +119,9 @@ func oldestRun(e evidence.Evidence, cron *batchv1.CronJob) (oldest *batchv1.Job,
 		case oldest == nil, job.CreationTimestamp.Before(&oldest.CreationTimestamp):
 			oldest = job
 		}
+	}
+	if usual == 0 && cron.Status.LastSuccessfulTime != nil { // its finished Jobs were deleted
+		usual = longBlock / 2
 	}
 	return oldest, oldest != nil && e.Now.Sub(oldest.CreationTimestamp.Time) > 2*usual
 }
