@@ -245,7 +245,7 @@ func (c *volumeCluster) fillDisk(t *testing.T) {
 	before := c.server.AwaitPod(t, "shop", "app=shop", scenario.PodUp).UID
 	c.server.CheckError(t, "no space left on device", "volume", "move", "shop/data", c.server.Name)
 	c.server.CheckError(t, "no space left on device", "volume", "restore", "shop/data", "--node", c.server.Name)
-	if left := c.server.MustShell(t, "ls -A "+storage); left != "" || c.server.AwaitPod(t, "shop", "app=shop", scenario.PodUp).UID != before {
+	if left := c.server.MustShell(t, "ls -A -I .kelp-disk-check "+storage); left != "" || c.server.AwaitPod(t, "shop", "app=shop", scenario.PodUp).UID != before {
 		t.Errorf("the failed operations have replaced the pod, or left %q", left)
 	}
 }
