@@ -16,6 +16,10 @@ func TestDataThatDiesWithItsPodGetsOneWarning(t *testing.T) {
 	id := strings.Repeat("a", 64)
 	type pod = corev1.Pod
 	asIs := func(*pod, *imageVolumes) {}
+	restarted := func(p *pod, v *imageVolumes) {
+		v.created = time.Now().Add(time.Hour)
+		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodInitialized, Status: corev1.ConditionTrue}}
+	}
 	for name, c := range map[string]struct {
 		source, path string
 		change       func(*pod, *imageVolumes)
@@ -27,6 +31,7 @@ func TestDataThatDiesWithItsPodGetsOneWarning(t *testing.T) {
 		"claim":          {"pods/u/volumes/kubernetes.io~local-volume/pvc-1", "/db", asIs, 0},
 		"cache":          {emptyDir, "/var/cache/db", asIs, 0},
 		"only old files": {emptyDir, "/db", func(_ *pod, v *imageVolumes) { v.created = time.Now().Add(time.Hour) }, 0},
+		"restarted":      {emptyDir, "/db", restarted, 1},
 		"Job":            {emptyDir, "/db", func(p *pod, _ *imageVolumes) { p.Spec.RestartPolicy = corev1.RestartPolicyNever }, 0},
 		"silenced":       {emptyDir, "/db", func(p *pod, _ *imageVolumes) { p.Annotations = map[string]string{alertsAnnotation: "false"} }, 0},
 	} {

@@ -105,21 +105,35 @@ func (v imageVolumes) unkept(p *corev1.Pod) (path, why string) {
 			continue
 		}
 		source := v.mounts[i].Source
+		since := v.created
 		switch {
 		case hasClaimBelow(p, path): // its owner has chosen which part to keep
 			continue
 		case volumeAt(p, source).EmptyDir != nil:
 			why = "it is an emptyDir, which is deleted with the pod"
+			since = v.firstCreated(p)
 		case volumedir.IsImageVolume(source) && !v.hidesLocalVolume(path):
 			why = "the pod mounts nothing there, so it is deleted when the container restarts"
 		default:
 			continue
 		}
-		if writtenSince(source, v.created) {
+		if writtenSince(source, since) {
 			return path, why
 		}
 	}
 	return "", ""
+}
+
+// firstCreated returns when the container came to its pod, before any restart. Init containers write
+// their files again in each new pod, so these do not count.
+func (v imageVolumes) firstCreated(p *corev1.Pod) time.Time {
+	for _, c := range p.Status.Conditions {
+		initialized := c.LastTransitionTime.Add(time.Second) // the API rounds it down
+		if c.Type == corev1.PodInitialized && c.Status == corev1.ConditionTrue && initialized.Before(v.created) {
+			return initialized
+		}
+	}
+	return v.created
 }
 
 func hasClaimBelow(p *corev1.Pod, path string) bool {
