@@ -47,7 +47,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 			return nil
 		case spec != settings.Schedule:
 			spec = settings.Schedule
-			due = s.withJitter(schedule.Next(s.now()))
+			due = s.firstDue(schedule)
 		}
 		if keys.happened(s.source().Owner) {
 			due = s.now()
@@ -70,7 +70,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	})
 }
 
-// firstDue returns when the first snapshot after a start is due: soon if one was missed.
+// firstDue returns when the first snapshot after a start or by a new schedule is due: soon if one was missed.
 func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 	now, last, incomplete := s.now(), time.Time{}, false
 	list, _ := s.source().Dir.List() // saving a snapshot reports the error
