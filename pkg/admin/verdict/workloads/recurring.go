@@ -83,7 +83,8 @@ func (x objectIndex) subjectOf(v *corev1.Event) (object string, counts bool) {
 	ofKind, listed := x[about.Kind]
 	o := ofKind[name]
 	isGone := listed && (o == nil || !evidence.IsAbout(v, o))
-	if isGone || !inOwnNamespace(v) || slices.Contains(judgedKinds, about.Kind) {
+	isFromKelp := strings.HasPrefix(v.ReportingController, "kelp.io/") // it reports these problems itself, until they end
+	if isGone || isFromKelp || !inOwnNamespace(v) || slices.Contains(judgedKinds, about.Kind) {
 		return "", false
 	}
 	if p, isPod := o.(*corev1.Pod); isPod {
