@@ -3,6 +3,7 @@ package leader
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -51,30 +52,48 @@ func tiesToNode(other, own *corev1.PersistentVolumeClaim) bool {
 // fail over together, so their pods compete for the standbys.
 func (seen observation) fitPods(ctx context.Context, objects *scheduling.Cluster) {
 	losses := map[string]*scheduling.Simulation{} // by node
+	mayArm := map[string]bool{}                   // by the ID of a pair that takes over with a lease, if its pods fit
 	for _, c := range seen.claims {
+		for _, r := range c.Records {
+			lacksLease := r.ID == c.Serving().ID && errors.Is(c.CheckFailover(), standby.ErrNoLease)
+			mayArm[r.ID] = lacksLease || c.failsOverWith(r)
+		}
 		if c.Node != "" && losses[c.Node] == nil {
 			losses[c.Node] = objects.Simulate(ctx, c.Node, seen.movesFrom(c.Node, (*pairedClaim).failsOverWith))
 		}
 	}
 	for _, c := range seen.claims {
-		known := map[string]standby.Misfit{} // by server
-		serving := c.Serving()
-		switch {
-		case serving.ID == "":
-		case !c.used && c.verdict.Pair == serving.ID && c.Now.Sub(c.verdict.Pods.Seen) < restartTime:
-			known[serving.Standby] = c.verdict.Pods.Misfit
-		default:
-			known[serving.Standby] = losses[c.Node].Check(ctx, scheduling.Move{Claim: c.Claim, To: serving.Standby})
+		// after moves the claim to a server after some of the other pairs.
+		after := func(server string, counts func(*pairedClaim, standby.Record) bool) standby.Misfit {
+			own := scheduling.Move{Claim: c.Claim, To: server}
+			others := slices.DeleteFunc(seen.movesFrom(c.Node, counts), func(m scheduling.Move) bool { return m.Claim == c.Claim })
+			return objects.Simulate(ctx, c.Node, append(others, own)).Check(ctx, own)
 		}
 		// A new standby must leave room for all other pairs, also for those that begin later in this pass.
-		isOther := func(other *pairedClaim, r standby.Record) bool { return other != c && r.ID == other.Latest().ID }
+		isLatest := func(other *pairedClaim, r standby.Record) bool { return r.ID == other.Latest().ID }
+		known := map[string]standby.Misfit{} // by server
 		c.Misfit = func(server string) standby.Misfit {
 			if _, found := known[server]; !found {
-				loss := objects.Simulate(ctx, c.Node, seen.movesFrom(c.Node, isOther))
-				known[server] = loss.Check(ctx, scheduling.Move{Claim: c.Claim, To: server})
+				known[server] = after(server, isLatest)
 			}
 			return known[server]
 		}
+		serving := c.Serving()
+		if serving.ID == "" {
+			continue
+		}
+		found := losses[c.Node].Check(ctx, scheduling.Move{Claim: c.Claim, To: serving.Standby})
+		switch {
+		case !c.used && c.verdict.Pair == serving.ID && c.Now.Sub(c.verdict.Pods.Seen) < restartTime:
+			found = c.verdict.Pods.Misfit
+		case found.Fits():
+		case c.Mode == standby.Auto:
+			c.Unaccompanied = found
+			found = after(serving.Standby, func(_ *pairedClaim, r standby.Record) bool { return mayArm[r.ID] })
+		default: // a person recovers all claims of the node
+			found = after(serving.Standby, isLatest)
+		}
+		known[serving.Standby] = found
 	}
 }
 

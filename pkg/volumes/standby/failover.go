@@ -10,6 +10,9 @@ import (
 // ErrNotNow is wrapped by the errors of CheckFailover that may end within seconds.
 var ErrNotNow = errors.New("kelp tries again")
 
+// ErrNoLease is wrapped by the error of CheckFailover if the primary could arm the pair, but has not.
+var ErrNoLease = errors.New("has no lease from its standby")
+
 // CheckFailover returns nil if the claim would fail over now, and otherwise the reason. It is the only
 // judge of that question. The promotion calls it, and all that kelp shows is its stored Verdict. The
 // primary arms a pair only while the first half holds, because the second half follows from that arming.
@@ -88,7 +91,9 @@ func (v View) checkCopy(r Record) error {
 	case lag > MaxLag && !wasIdleToTheEnd:
 		return fmt.Errorf("the copy is more than %s behind", MaxLag)
 	case !isArmed:
-		return hint.New("node "+r.Primary+" has no lease from its standby", "run kelp doctor on "+r.Primary)
+		return hint.Wrap(fmt.Errorf("node %s %w", r.Primary, ErrNoLease), "run kelp doctor on "+r.Primary)
+	case !v.Unaccompanied.Fits():
+		return fmt.Errorf("its pods need those of a claim that has no lease: %s", v.Unaccompanied.Cause)
 	}
 	return nil
 }

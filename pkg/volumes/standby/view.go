@@ -69,6 +69,9 @@ type View struct {
 	Shared Shared
 	// Misfit asks the scheduler's filters about a server. If it is nil, the pods fit everywhere.
 	Misfit func(server string) Misfit
+	// Unaccompanied is why the pods do not fit on the standby until other claims have their leases, too. It
+	// does not prevent arming, or claims that need each other would never begin.
+	Unaccompanied Misfit
 
 	// Machines has all servers, the node of the volume and the machines of its pairs.
 	Machines map[string]Machine

@@ -2,6 +2,7 @@ package scheduling
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	"k8s.io/apimachinery/pkg/types"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 )
@@ -16,6 +17,7 @@ type Cluster struct {
 	pods       []*corev1.Pod // without those that have ended
 	volumes    []*corev1.PersistentVolume
 	namespaces []*corev1.Namespace
+	priorities []*schedulingv1.PriorityClass
 	workloads  map[types.UID]*workload
 	filters    *filters // nil until the first pod is checked
 }
@@ -34,6 +36,8 @@ func (c *Cluster) add(object any) {
 		c.Claims[o.Namespace+"/"+o.Name] = o
 	case *corev1.PersistentVolume:
 		c.volumes = append(c.volumes, o)
+	case *schedulingv1.PriorityClass:
+		c.priorities = append(c.priorities, o)
 	case *corev1.Pod:
 		if !podutil.IsPodTerminal(o) {
 			c.pods = append(c.pods, o)
@@ -41,5 +45,16 @@ func (c *Cluster) add(object any) {
 	}
 	if w := workloadOf(object); w != nil && w.GetDeletionTimestamp() == nil {
 		c.workloads[w.GetUID()] = w
+	}
+}
+
+// setPriority gives the pod of a template the priority that admission would give it.
+func (c *Cluster) setPriority(pod *corev1.Pod) {
+	for _, class := range c.priorities {
+		isDefault := class.GlobalDefault && pod.Spec.PriorityClassName == ""
+		if isDefault || class.Name == pod.Spec.PriorityClassName {
+			pod.Spec.Priority = &class.Value
+			pod.Spec.PreemptionPolicy = class.PreemptionPolicy
+		}
 	}
 }

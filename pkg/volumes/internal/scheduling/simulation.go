@@ -16,6 +16,7 @@ type Move struct{ Claim, To string }
 // Simulation is the cluster after the loss of a node, and after some moves of its volumes.
 type Simulation struct {
 	cluster *Cluster
+	lost    string
 	nodes   []*corev1.Node
 	pods    []*corev1.Pod // those that have stayed on their nodes
 	moved   []*corev1.Pod
@@ -24,7 +25,7 @@ type Simulation struct {
 
 // Simulate makes the moves after the loss of a node. If their pods compete, the earlier move wins.
 func (c *Cluster) Simulate(ctx context.Context, lost string, moves []Move) *Simulation {
-	s := &Simulation{cluster: c, results: map[Move]standby.Misfit{}}
+	s := &Simulation{cluster: c, lost: lost, results: map[Move]standby.Misfit{}}
 	nodes := maps.Clone(c.Nodes)
 	if n := nodes[lost].DeepCopy(); n != nil { // a dead node still counts for the spread of pods
 		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoSchedule})
@@ -39,7 +40,15 @@ func (c *Cluster) Simulate(ctx context.Context, lost string, moves []Move) *Simu
 		s.results[m] = s.move(ctx, m)
 		return s.results[m].Fits()
 	})
-	return s
+	made := without(moves, func(m Move) bool { return !s.results[m].Fits() })
+	if len(made) == len(moves) {
+		return s
+	}
+	// The old pods of the other moves stay, and can hold these back.
+	rest := c.Simulate(ctx, lost, made)
+	maps.Copy(s.results, rest.results)
+	rest.results = s.results
+	return rest
 }
 
 // Check returns the result of one of the moves, or that of one more move, which it does not keep.
@@ -61,7 +70,11 @@ func (s *Simulation) move(ctx context.Context, m Move) standby.Misfit {
 	var misfit standby.Misfit
 	placedAll := inRounds(needed(s.cluster.UsersOf(m.Claim)), func(u User) bool {
 		pod := withoutMovedVolumes(u.Pod, m.Claim)
-		if found := trial.fit(ctx, pod, m.To); !found.Fits() {
+		found := trial.fit(ctx, pod, m.To)
+		if found.Fits() {
+			found = trial.checkOrder(u)
+		}
+		if !found.Fits() {
 			misfit = found
 			misfit.Cause = u.Name + ": " + found.Cause
 			return false

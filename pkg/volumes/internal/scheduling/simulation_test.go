@@ -80,6 +80,7 @@ func clusterWith(t *testing.T, objects ...string) *Cluster {
 
 func TestFiltersJudgePodsAsIfVolumeHadMoved(t *testing.T) {
 	t.Parallel()
+	const high = `{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 1}`
 	const terminating = `deletionTimestamp: "2027-01-01T00:00:00Z"`
 	for name, c := range map[string]struct {
 		want    string
@@ -101,6 +102,7 @@ func TestFiltersJudgePodsAsIfVolumeHadMoved(t *testing.T) {
 		"spread without it":                 {"", []string{pod("db-0", "a", data+fmt.Sprintf(spread, "nodeTaintsPolicy: Honor")), pod("db-1", "b", ""), pod("db-2", "c", "")}},
 		"a shared volume":                   {"", sharedVolume("a, b")},
 		"one that b cannot mount":           {"node affinity", sharedVolume("a, c")},
+		"a template has its priority":       {"", []string{app("StatefulSet", "", data+large+"priorityClassName: high"), pod("web", "b", large), high}},
 		"a device":                          {"could not check", []string{pod("db", "a", data+"resourceClaims: [{name: gpu}]")}},
 		"a terminating pod":                 {"selector", []string{pod("db", "a", data+"nodeSelector: {host: a}", terminating)}},
 		"a restart needs room once":         {"", []string{pod("db", "a", data+large, owned, terminating), app("StatefulSet", "", data+large)}},
@@ -156,5 +158,29 @@ func TestCacheFollowsTemplatesAlsoAfterStop(t *testing.T) {
 	}
 	if users := append(c.UsersOf("shop/wal-db-old"), c.UsersOf("other/wal-db-0")...); len(users) > 0 {
 		t.Errorf("other claims have the users %+v", users)
+	}
+}
+
+func TestOrderedStatefulSetNeedsItsEarlierPods(t *testing.T) {
+	t.Parallel()
+	ready := func(node string) string {
+		return strings.TrimSuffix(pod("db-0", node, files, owned), "}") + `, status: {conditions: [{type: Ready, status: "True"}]}}`
+	}
+	for name, c := range map[string]struct {
+		fits          bool
+		first, policy string
+		others        []Move
+	}{
+		"the first stays on the lost node": {false, ready("a"), "OrderedReady", nil},
+		"it moves, too":                    {true, ready("a"), "OrderedReady", []Move{{"shop/files", "c"}}},
+		"it runs elsewhere":                {true, ready("c"), "OrderedReady", nil},
+		"it is not ready":                  {false, pod("db-0", "c", files, owned), "OrderedReady", nil},
+		"there is no order":                {true, ready("a"), "Parallel", nil},
+	} {
+		cluster := clusterWith(t, app("StatefulSet", "replicas: 2, podManagementPolicy: "+c.policy, ""), c.first, pod("db-1", "a", data, owned))
+		moves := append([]Move{{"shop/data", "b"}}, c.others...)
+		if got := cluster.Simulate(t.Context(), "a", moves).Check(t.Context(), moves[0]); got.Fits() != c.fits {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }

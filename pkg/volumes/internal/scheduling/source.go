@@ -38,6 +38,7 @@ func kinds(c kubernetes.Interface, f informers.SharedInformerFactory) []kind {
 		kindOf(c.AppsV1().ReplicaSets("").List, f.Apps().V1().ReplicaSets().Informer),
 		kindOf(c.AppsV1().StatefulSets("").List, f.Apps().V1().StatefulSets().Informer),
 		kindOf(c.AppsV1().DaemonSets("").List, f.Apps().V1().DaemonSets().Informer),
+		kindOf(c.SchedulingV1().PriorityClasses().List, f.Scheduling().V1().PriorityClasses().Informer),
 		kindOf(c.BatchV1().Jobs("").List, f.Batch().V1().Jobs().Informer),
 		kindOf(c.BatchV1().CronJobs("").List, f.Batch().V1().CronJobs().Informer),
 	}

@@ -16,6 +16,8 @@ type User struct {
 	// Pod has a node only if its template names one.
 	Pod *corev1.Pod
 
+	// owner is the workload that creates the pod, or nil.
+	owner *workload
 	// spare is set if the application runs without the pod: it terminates or has no node, or its workload
 	// is idle.
 	spare bool
@@ -36,6 +38,7 @@ func (c *Cluster) UsersOf(claim string) (users []User) {
 		u.Pod.DeletionTimestamp = nil
 		u.Pod.Status = corev1.PodStatus{}
 		if owner := c.controllerOf(pod); owner != nil {
+			u.owner = owner
 			top := cmp.Or(c.controllerOf(owner), owner)
 			u.Pod.Spec.NodeName = owner.template.Spec.NodeName
 			u.spare = u.spare || owner.hasOutdated(pod)
@@ -50,7 +53,8 @@ func (c *Cluster) UsersOf(claim string) (users []User) {
 			continue
 		}
 		if pod := w.podWith(name); pod != nil {
-			users = append(users, User{Name: w.kind + " " + w.GetName(), Pod: pod, spare: w.idle, occasional: w.kind == "CronJob"})
+			c.setPriority(pod)
+			users = append(users, User{Name: w.kind + " " + w.GetName(), Pod: pod, owner: w, spare: w.idle, occasional: w.kind == "CronJob"})
 		}
 	}
 	slices.SortFunc(users, func(a, b User) int { return cmp.Compare(a.Name, b.Name) })
