@@ -43,6 +43,7 @@ func (c *Cluster) MoveAsking(ctx context.Context, claim, node string, q Question
 	if err := c.noteLeftBehind(ctx, &t); err != nil {
 		return Result{Claim: claim, Node: node, Err: err}
 	}
+	t.AddNote(c.misfitNote(ctx, t, t.Target))
 	op, err := c.begin(ctx, operation.Move, t)
 	return c.result(ctx, op, err, show)
 }

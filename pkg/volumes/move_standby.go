@@ -3,7 +3,9 @@ package volumes
 import (
 	"context"
 
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
 // PairForMove returns the ID of the pair whose standby is the target of a move, or "" if there is none. It also
@@ -30,4 +32,16 @@ func (c *Cluster) PairForMove(ctx context.Context, t operation.Transfer) (id str
 		}
 	}
 	return "", false, nil
+}
+
+// misfitNote returns a warning if a node is the standby of a transfer's volume, and the leader has found that its
+// pods cannot run there. Otherwise it returns "".
+func (c *Cluster) misfitNote(ctx context.Context, t operation.Transfer, node string) string {
+	pairs, _ := c.readPairings(ctx) // the transfer reports a broken datastore
+	serving, _ := standby.PairsOf(pairs.records, t.Source, t.Directory)
+	verdict := pairs.verdicts[t.Claim]
+	if serving.Standby != node || verdict.Pair != serving.ID || verdict.Pods.Misfit.Fits() {
+		return ""
+	}
+	return "at the last check for a failover, its pods could not run on node " + node + ": " + job.Reason(verdict.Pods.Misfit.Cause)
 }

@@ -112,6 +112,7 @@ func (c *Cluster) planRescue(ctx context.Context, r RescueRequest) ([]Plan, erro
 	for i, p := range plans {
 		if p.begins() {
 			plans[i].transfer.AddNote(c.ephemeralNote(ctx, p.Node))
+			plans[i].transfer.AddNote(c.misfitNote(ctx, p.transfer, p.Node))
 		}
 	}
 	return plans, nil
