@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -33,6 +34,8 @@ type Cluster struct {
 	*Client
 	Kube kubernetes.Interface
 	Jobs job.Caller
+	// epoch is that of this server. Only Open sets it, for those who show whether claims fail over.
+	epoch *fencing.Epoch
 }
 
 // Connect returns the Cluster of a server. The kubeconfig is that of kelp itself.
@@ -56,8 +59,16 @@ func Connect(documents *state.Store, kubeconfig string) (*Cluster, error) {
 
 // Open returns the Cluster for a command on a server. The caller must close it.
 func Open(cfg config.Config) (*Cluster, error) {
-	documents := state.Open(cfg)
-	return Connect(documents, pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	epoch, err := fencing.Current(cfg.Paths())
+	if err != nil {
+		return nil, err
+	}
+	c, err := Connect(state.Open(cfg), pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	if err != nil {
+		return nil, err
+	}
+	c.epoch = &epoch
+	return c, nil
 }
 
 // Close closes the connection to the datastore.

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -39,9 +40,11 @@ type pairings struct {
 	records    []standby.Record
 	verdicts   map[string]standby.Verdict
 	operations map[string]operation.Operation
+	epoch      *fencing.Epoch // that of the Cluster
 }
 
 func (c *Cluster) readPairings(ctx context.Context) (p pairings, err error) {
+	p.epoch = c.epoch
 	p.operations, err = c.Operations.List(ctx) // first, because they end records
 	if err != nil {
 		return p, err
@@ -65,6 +68,11 @@ func (p pairings) statusOf(v Volume) *StandbyStatus {
 	s := &StandbyStatus{Mode: standby.ModeOf(v.Claim.Annotations), Node: serving.Standby, Next: next.Standby, id: serving.ID}
 	if s.Mode == standby.Auto {
 		s.Armed, s.Reason = p.verdicts[v.Name()].For(serving, time.Now())
+	}
+	wasRestored := p.epoch != nil && serving.Epoch != p.epoch.ID
+	if s.Armed && serving.State == standby.Armed && wasRestored { // the verdict is from the snapshot, too
+		s.Armed = false
+		s.Reason = "the cluster was just restored"
 	}
 	if s.Armed && swapsOn(p.operations[operation.TransferName(v.Name())], serving.Primary) {
 		s.Armed = false
@@ -104,9 +112,10 @@ func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volu
 }
 
 // SurveyStandbys asks a machine for its sides of all pairs. The times are those of this machine's clock.
-// With standby.ErrDiskDead, it also returns what the machine knows without its disk.
-func (c *Cluster) SurveyStandbys(ctx context.Context, node string) (standby.Survey, error) {
-	r, err := c.askOnce(ctx, node, job.Job{Kind: job.SurveyStandbys})
+// With standby.ErrDiskDead, it also returns what the machine knows without its disk. Moves are the IDs
+// for Survey.Arrived.
+func (c *Cluster) SurveyStandbys(ctx context.Context, node string, moves ...string) (standby.Survey, error) {
+	r, err := c.askOnce(ctx, node, job.Job{Kind: job.SurveyStandbys, IDs: moves})
 	if r.Error == "invalid job" { // format 4 expects a target in each job that it does not know
 		return standby.Survey{}, peer.ErrUnsupported
 	}

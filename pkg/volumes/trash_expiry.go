@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/containerd/log"
@@ -30,13 +31,39 @@ func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
 	if err != nil {
 		return err
 	}
-	if _, present := survey.Volumes[filepath.Base(volumedir.PathOf(pv))]; !present {
+	subvolume, present := survey.Volumes[filepath.Base(volumedir.PathOf(pv))]
+	if !present {
 		return fmt.Errorf("the volume of %s is missing on node %s", e.Claim, node)
 	}
 	if survey.ReadOnly { // it can show the volume of a dead disk from its cache
 		return fmt.Errorf("the volume disk of node %s is read-only", node)
 	}
+	switch {
+	case e.Move != "":
+		return c.checkArrival(ctx, e, node)
+	case e.SourceLeft && subvolume != e.CopyOf:
+		return nil
+	}
 	return c.checkDescent(ctx, e, node)
+}
+
+// checkArrival returns nil if the disk to which a move has led still knows of it. A directory with the name
+// of the volume, which is on a node now, proves nothing: it can be from an earlier stay.
+func (c *Cluster) checkArrival(ctx context.Context, e volumedir.Entry, node string) error {
+	if e.MovedTo != node {
+		gone, err := c.GoneOrLost(ctx, e.MovedTo)
+		if gone || err != nil {
+			return err
+		}
+	}
+	survey, err := c.SurveyStandbys(ctx, e.MovedTo, e.Move)
+	switch {
+	case err != nil || slices.Contains(survey.Arrived, true):
+		return err
+	case len(survey.Arrived) == 0 || e.MovedTo != node: // it has format 5, or may have got a new disk since
+		return fmt.Errorf("node %s does not confirm the move of %s", e.MovedTo, e.Claim)
+	}
+	return volumedir.ErrDiverged
 }
 
 // checkDescent returns nil if the former primary of a standby copy has had all its writes. The volume is

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs/btrfstest"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -60,4 +61,36 @@ func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNewDiskAfterMoveToStandbyIsNoDivergence(t *testing.T) {
+	w, _ := newPairWorld(t, "data")
+	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
+	w.maintainPairs(fencing.Epoch{})
+	w.expectInTrashOfServer(volumedir.StandbyEnded, "data")
+	storage := w.machines["agent"].Paths.LocalStorage
+	must(t, os.Rename(storage+"/.standby", storage+"/.gone"))
+	entries, err := volumedir.At(w.machines["server"].Paths.LocalStorage).Trash().List()
+	must(t, err)
+	must(t, w.CheckExpiry(t.Context(), entries[0]))
+}
+
+func TestMovedCopyStaysIfItsTargetGoesBackToEarlierStay(t *testing.T) {
+	w := newWorld(t)
+	w.mountBtrfs()
+	w.lead(fencing.Epoch{})
+	w.provision("data", "agent", "old")
+	goBack := btrfstest.Save(t, w.machines["agent"].Paths.LocalStorage)
+	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
+	w.write(w.expect("data", "server", "old"), "new")
+	must(t, w.Move(t.Context(), "shop/data", "agent", nil).Err)
+	for _, m := range w.machines {
+		entries, err := volumedir.At(m.Paths.LocalStorage).Trash().List()
+		must(t, err, w.CheckExpiry(t.Context(), entries[0]))
+	}
+	goBack()
+	sweeper := w.machines["server"].Sweeper(0)
+	sweeper.CheckExpiry = w.CheckExpiry
+	must(t, sweeper.Sweep(t.Context()))
+	w.expectInTrashOfServer(volumedir.NodeLost, "new")
 }

@@ -34,10 +34,10 @@ func (p *pairs) retiredAs(ctx context.Context, machines map[string]standby.Machi
 		}
 		node.Survey = again
 	}
-	if node.Covers(pair.ID, mark) {
-		return volumedir.Origin{Reason: reason}, nil
-	}
 	_, present := node.Volumes[pair.Directory]
+	if node.Covers(pair.ID, mark) {
+		return volumedir.Origin{Reason: reason, SourceLeft: reason == volumedir.StandbyEnded && !present}, nil
+	}
 	isAllThatIsLeft := reason == volumedir.NodeLost && !present
 	kept.Diverged = !isAllThatIsLeft
 	return kept, nil

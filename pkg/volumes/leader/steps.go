@@ -96,6 +96,7 @@ func (m *mover) originOn(node string) volumedir.Origin {
 	case m.op.Kind == operation.Move:
 		origin.Reason = volumedir.VolumeMoved
 		origin.MovedTo = m.Target
+		origin.Move = m.op.ID
 	}
 	return origin
 }

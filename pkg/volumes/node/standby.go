@@ -108,6 +108,13 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 	if err != nil {
 		return err
 	}
+	for _, id := range t.IDs {
+		arrived, err := t.storage().HasArrived(id)
+		if err != nil {
+			return err
+		}
+		result.Arrived = append(result.Arrived, arrived)
+	}
 	result.Histories, err = t.Sources.Histories()
 	if err != nil {
 		return err

@@ -76,3 +76,13 @@ func (m Machine) askExpiryOf(ctx context.Context, server string, e volumedir.Ent
 	err = client.Call(ctx, http.MethodPost, volumedir.ExpiryPath, e, &response)
 	return response, err
 }
+
+// recordArrival follows a swap. It lets the source of a move expire, for as long as this disk does not go back.
+func (t *task) recordArrival(ctx context.Context) {
+	if t.Origin.Reason != volumedir.NodeLost {
+		return // the leader gives this reason to each node but the source
+	}
+	if err := t.storage().RecordArrival(t.Operation); err != nil { // the source then stays in its trash
+		log.G(ctx).WithError(err).Warn("failed to record arrival of volume")
+	}
+}

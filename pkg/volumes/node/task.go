@@ -105,6 +105,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		err = t.storage().Hold(at.Directory)
 	case job.Swap:
 		err = t.swap(at, result)
+		if err == nil {
+			t.recordArrival(ctx)
+		}
 	case job.Users:
 		err = t.findUsers(at, result)
 	case job.Undelete:

@@ -65,8 +65,14 @@ func (s Survey) Covers(id string, m volumedir.Mark) bool { return s.Histories[id
 
 // Diverged returns the problem of a diverged copy in the trash of a server.
 func Diverged(server string, e volumedir.Entry) health.Problem {
-	cause := fmt.Sprintf("the standby copy of %s from %s can have writes that the volume lacks, as when the disk of node %s is put back to an older state: it stays in the trash of %s",
-		e.Claim, e.Until.UTC().Format(time.RFC3339), e.Shape.Node, server)
+	kind := "standby"
+	node := e.Shape.Node
+	if !e.IsStandby() {
+		kind = "moved"
+		node = e.MovedTo
+	}
+	cause := fmt.Sprintf("the %s copy of %s from %s can have writes that the volume lacks, as when the disk of node %s is put back to an older state: it stays in the trash of %s",
+		kind, e.Claim, e.Until.UTC().Format(time.RFC3339), node, server)
 	remedy := fmt.Sprintf("to continue with that copy: kelp volume undelete %[1]s --id %[2]s; to compare them, add --to NEW-CLAIM; to delete that copy for good: kelp volume purge --id %[2]s", e.Claim, e.ID)
 	return health.Problem{Code: health.StandbyDiverged, Severity: health.Warning, Object: e.Claim, Cause: printable.Line(cause), Remedy: printable.Line(remedy)}
 }

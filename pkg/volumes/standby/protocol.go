@@ -64,6 +64,8 @@ type Survey struct {
 	Replicas map[string]Replica `json:"replicas,omitempty"`
 	// Histories has those of the pairs whose primary it is or was, by their ID. It is nil only with format 5.
 	Histories map[string]History `json:"histories,omitzero"`
+	// Arrived says for each move that the request names whether this disk has got its data.
+	Arrived []bool `json:"arrived,omitempty"`
 	// Diverged has the diverged copies in its trash.
 	Diverged []volumedir.Entry `json:"diverged,omitempty"`
 }

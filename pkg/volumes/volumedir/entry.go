@@ -32,13 +32,18 @@ type Origin struct {
 	Until time.Time `json:"until,omitzero"`
 	// MovedTo is the node that has got the volume, if the reason is a move.
 	MovedTo string `json:"movedTo,omitempty"`
+	// Move is the ID of that move, which the disk of that node records. Format 5 leaves it out.
+	Move string `json:"move,omitempty"`
 	// CopyOf is set for a standby copy. It is the UUID of its source, a subvolume on the node in Shape.
 	CopyOf string `json:"copyOf,omitempty"`
 	// Copy says which copy of its pair that is. It is zero if a server with format 5 has put it there.
 	Copy Mark `json:"copy,omitzero"`
-	// Diverged is set for a standby copy that can have writes which its source lacks. Its reason is
+	// Diverged is set for a standby or moved copy that can have writes which the volume lacks. Its reason is
 	// NodeLost, which format 5 does not let expire either.
 	Diverged bool `json:"diverged,omitempty"`
+	// SourceLeft is set for a standby copy whose source has left its node with all writes of the copy, as in
+	// a move. What happens to the disk of that node afterwards says nothing about the volume.
+	SourceLeft bool `json:"sourceLeft,omitempty"`
 }
 
 // IsStandby reports whether the data is or was a standby copy.

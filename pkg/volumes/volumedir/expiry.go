@@ -13,7 +13,7 @@ type Expiry struct {
 	Diverged bool `json:"diverged,omitempty"`
 }
 
-// ErrDiverged reports a former standby copy whose primary has gone back to an older disk since.
+// ErrDiverged reports an entry whose data was also on a node that has gone back to an older disk since.
 var ErrDiverged = errors.New("the copy can have writes that the volume lacks")
 
 // KeepDiverged changes an entry, so that it stays with a warning until a person chooses or purges it.

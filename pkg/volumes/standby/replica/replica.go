@@ -153,12 +153,13 @@ func (r *replica) takeTurn(ctx context.Context) (_ context.Context, done func())
 	}
 }
 
-// retire moves the copy of a closed pair to the trash. It takes Reason and Diverged from the origin.
+// retire moves the copy of a closed pair to the trash. It takes Reason, Diverged and SourceLeft from the origin.
 func (r *replica) retire(ctx context.Context, as volumedir.Origin) error {
 	_, done := r.takeTurn(ctx)
 	defer done()
 	e := r.state().entry(as.Reason)
 	e.Diverged = as.Diverged
+	e.SourceLeft = as.SourceLeft
 	if err := r.putInTrash(ctx, e); err != nil {
 		return err
 	}
