@@ -20,11 +20,12 @@ type savedDisk struct {
 }
 
 // addDisk mounts the storage directory of a machine. With btrfs, the sizes differ, so that a seed repeats
-// its choice of standbys, and the server that never dies is the last choice.
+// its choice of standbys, and the server that never dies is the last choice. They are large, because a
+// sender looks at a small disk ten times a second.
 func (s *site) addDisk(name string) {
 	dir := s.machines[name].Paths.LocalStorage
 	if s.layout != plainDisks {
-		btrfstest.Mount(s.t, dir, int64(200+30*slices.Index(s.nodes, name))<<20)
+		btrfstest.Mount(s.t, dir, int64(8000+100*slices.Index(s.nodes, name))<<20)
 		return
 	}
 	must(s.t, os.MkdirAll(dir, 0o700))

@@ -90,6 +90,7 @@ func (s *site) switchOff(name string) {
 	s.hardware[name].switchedOff = time.Now()
 	s.state.Unlock()
 	s.setDown(name, true)
+	go s.hardware[name].stopSources() // they try for seconds to give up their leases; stopKelp waits for that
 	s.stopJobs(name)
 	s.changeNode(name, func(n *corev1.Node) { n.Status.Conditions[0].Status = corev1.ConditionUnknown })
 }

@@ -167,6 +167,9 @@ var restoreCluster = action{
 		s.listensToEvents = true
 		s.state.Unlock()
 		s.epoch = fencing.Epoch{ID: fmt.Sprint("epoch-", s.now), At: time.Now()}
+		if s.layout == threeServers {
+			_ = s.maintain() // a leader begins with a pass, and more follow
+		}
 		r := volumes.Recovery{Epoch: s.epoch.ID, Snapshot: saved.set, RollBack: next.variant == 1}
 		must(s.t, s.recovery(r).run(ctx))
 		s.startLeader()

@@ -36,7 +36,13 @@ func (s *site) finish(next step, ended func() bool) violation {
 	if next.action.onlyData {
 		return violation{}
 	}
-	stuck := s.awaitRest(ended)
+	stuck := s.repeat(func() error {
+		left := s.work(ended())
+		if left == nil && s.checkAuto(nil).rule != "" {
+			return errors.New("no failover begins")
+		}
+		return left
+	})
 	if found := s.checkAuto(stuck); found.rule != "" {
 		return found
 	}

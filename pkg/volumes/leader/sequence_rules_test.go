@@ -123,7 +123,9 @@ func (s *site) checkAge(before []foundCopy, taken foundCopy, e effect, said stri
 			continue
 		}
 		details := fmt.Sprintf("%s has %v, instead of %s", taken.claim, sets.List(taken.files), c)
-		named := slices.ContainsFunc(newer, func(other foundCopy) bool { return other.time >= c.time && s.isNamed(other, said) })
+		named := slices.ContainsFunc(before, func(other foundCopy) bool {
+			return other.claim == c.claim && other.time >= c.time && s.isNamed(other, said)
+		})
 		if !named {
 			return violation{"a command has taken older data, and has not said so", details}
 		}
@@ -136,7 +138,7 @@ func (s *site) checkAge(before []foundCopy, taken foundCopy, e effect, said stri
 
 // wasSilent reports whether the node of a copy was down at some time in the current step.
 func (s *site) wasSilent(c foundCopy) bool {
-	return c.wasDown || !s.isUp(c.node) || slices.ContainsFunc(s.currentDeaths(), func(d nodeDeath) bool { return d.node == c.node })
+	return c.wasDown || !s.isUp(c.node) || slices.ContainsFunc(s.currentDeaths(), func(d nodeDeath) bool { return d.node == c.node && !d.endsQuorum })
 }
 
 // mustConsider reports whether a choice has to reckon with a copy. One on a silent node counts unless
