@@ -7,7 +7,8 @@ import (
 )
 
 // markOutdatedStandbys marks the standby copies of data that a person has replaced, if their source cannot
-// show that because its node is dead. A copy that the replacement has passed over keeps its state.
+// show that because its node is dead. A copy that the replacement has passed over keeps its state, and so
+// does a copy of the data that it has brought back.
 func (f Facts) markOutdatedStandbys(list []Copy) {
 	for i, c := range list {
 		pv := f.Volumes[c.Volume]
@@ -15,7 +16,8 @@ func (f Facts) markOutdatedStandbys(list []Copy) {
 			continue
 		}
 		now := volumedir.ShapeOf(pv)
-		if c.Entry.Shape.Replaced().Before(now.Replaced()) && !slices.Contains(now.Lacks(), c.Entry.ID) {
+		isStillWanted := slices.Contains(now.Lacks(), c.Entry.ID) || c.Entry.CopyOf == now.Undeleted()
+		if c.Entry.Shape.Replaced().Before(now.Replaced()) && !isStillWanted {
 			list[i].State = Replaced
 		}
 	}

@@ -73,7 +73,7 @@ func (m *mover) setOrigin(pv *corev1.PersistentVolume) {
 		volumedir.SetLacks(pv, m.Lacks)
 	}
 	if m.replacesData() && m.wantsSubvolume() {
-		volumedir.SetReplaced(pv, m.Stopped)
+		volumedir.SetReplaced(pv, m.Stopped, m.EntrySubvolume)
 	}
 }
 

@@ -22,6 +22,12 @@ var foundSequences = map[string][]step{
 		step{action: replaceStandby, variant: 2}, step{action: cutOff}, step{action: expireAll}),
 	"node dies after the swap of an import": withAuto("agent",
 		step{action: importFiles, fault: sourceDies, from: operation.StepClean, afterJobs: 1}),
+	"node dies in the swap of an import": withAuto("agent",
+		step{action: importFiles, fault: sourceDies, from: operation.StepSwap, afterJobs: 1}),
+	"node is lost after an undelete has brought back the source of a standby copy": {
+		{action: install, node: "agent"}, {action: backUp}, {action: write}, {action: copyToStandby},
+		{action: restoreVolume}, {action: undelete}, {action: declareLost},
+	},
 	"quorum has no spare server": withAuto("other",
 		step{action: cutOff}, step{action: cutOff}),
 	"cluster is restored without the target of a move": {

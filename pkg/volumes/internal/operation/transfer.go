@@ -54,7 +54,9 @@ type Transfer struct {
 	Backup     repository.Backup `json:"backup,omitzero"`
 	// Entry is the ID of what an undelete takes out of the trash of the target.
 	Entry string `json:"entry,omitempty"`
-	// Standby is set if that is a standby copy, and Failover if the leader has promoted it by itself.
+	// EntrySubvolume is the UUID of its data, if that is a subvolume.
+	EntrySubvolume string `json:"entrySubvolume,omitempty"`
+	// Standby is set if the entry is a standby copy, and Failover if the leader has promoted it by itself.
 	Standby  bool `json:"standby,omitempty"`
 	Failover bool `json:"failover,omitempty"`
 	// Origin is the volume in which that data began, and DataTime until when it has all writes.
@@ -131,6 +133,7 @@ func (t *Transfer) Take(choice copies.Choice) {
 	t.PassedOver = choice.Notes()
 	t.Lacks = choice.PassedEntries()
 	t.Entry = c.Entry.ID
+	t.EntrySubvolume = job.Reason(c.Entry.Subvolume) // a node has reported it
 	t.Standby = c.Kind == copies.Standby
 	t.Repository = c.Backup.Repository.Name
 	t.Backup = c.Backup.Backup
