@@ -41,7 +41,7 @@ type Config struct {
 	// Enable profiling endpoints, without debug logs.
 	Profiling bool `yaml:"profiling" flag:"enable-pprof" scope:"node" change:"restart"`
 
-	// Keep kelp's timers precise while it is idle. They are otherwise up to 50 ms late, which saves CPU time.
+	// Keep kelp's timers precise. To save CPU time, they are otherwise up to 50 ms late while it is idle.
 	DisableTimerSlack bool `yaml:"disableTimerSlack" flag:"disable-timer-slack" scope:"node" change:"restart"`
 
 	// Defaults for the cluster: default, or hardened to pass the CIS Kubernetes Benchmark.

@@ -43,7 +43,7 @@ var help = map[string]string{
 	"datastore.kind":                "Datastore: sqlite, etcd, external, or auto to use etcd as soon as a second server joins.",
 	"datastore.voterGrace":          "Time after which an unreachable etcd voter is replaced by another server.",
 	"debug":                         "Enable debug logs and profiling endpoints.",
-	"disableTimerSlack":             "Keep kelp's timers precise while it is idle. They are otherwise up to 50 ms late, which saves CPU time.",
+	"disableTimerSlack":             "Keep kelp's timers precise. To save CPU time, they are otherwise up to 50 ms late while it is idle.",
 	"failover":                      "Reaction to the loss of a node.",
 	"failover.disable":              "Send no probes, spread no replicas, and leave the pods of lost nodes to the timers of Kubernetes.",
 	"gateway":                       "Gateway pods, which serve Ingresses and Gateways.",
