@@ -17,8 +17,8 @@ type alerting struct {
 
 func newAlerting(s *subsystems, sources metrics.Sources) alerting {
 	sender := &alerts.Sender{
-		Config: s.config, Current: s.writingConfig, Documents: s.documents, Tunnels: s.tunnels, Drill: s.drill != nil, Enabled: toggle.New(false),
-		Machine: alerts.Machine{Snapshot: s.snapshot, Findings: sources.Findings, Leads: sources.Leads},
+		Config: s.config, Documents: s.documents, Tunnels: s.tunnels, Drill: s.drill != nil, Enabled: toggle.New(false),
+		Machine: alerts.Machine{Snapshot: s.snapshot, Findings: sources.Findings, Leads: sources.Leads, Backups: s.writingConfig},
 	}
 	return alerting{sender, settings.NewSecrets(s.config, s.documents, sender.Configure)}
 }

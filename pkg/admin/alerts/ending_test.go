@@ -23,7 +23,7 @@ func TestAlertEndsOnlyOnEvidence(t *testing.T) {
 	late := func(object, component string) observation {
 		return agentHas(health.Problem{Code: verdict.CheckFailed, Object: object, Component: component, Severity: health.Warning})
 	}
-	var saved evidence.Evidence
+	saved := evidence.Evidence{Now: now}
 	saved.Cluster.Snapshots = []apis.Snapshot{{Spec: apis.SnapshotSpec{Created: now}, Status: apis.SnapshotStatus{State: apis.SnapshotGood}}}
 	site := func(unvisited map[string]time.Time, problems ...health.Problem) observation {
 		return observation{survey: verdict.Survey{Checked: []health.Code{verdict.SiteDown}, Problems: problems, Unvisited: unvisited}}

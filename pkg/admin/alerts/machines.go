@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -29,17 +31,22 @@ type Machine struct {
 	Snapshot func() supervisor.Snapshot
 	Findings func() []health.Problem
 	Leads    func() bool // nil on an agent
+	// Backups returns the settings of backups that are in effect. It is nil on an agent.
+	Backups func() config.Config
 }
 
-func (m Machine) report() evidence.Report {
+func (m Machine) report(ctx context.Context) evidence.Report {
 	r := evidence.ReportOf(m.Snapshot(), time.Now())
 	r.Problems = slices.Concat(m.Findings(), r.Problems)
 	r.Leads = m.Leads != nil && m.Leads()
+	if m.Backups != nil { // a hanging disk delays only the first report, if that waits until the hang is known
+		r.BackupRisk = store.RiskOf(context.WithoutCancel(ctx), m.Backups())
+	}
 	return r
 }
 
 // ServeHTTP responds with the report.
-func (m Machine) ServeHTTP(w http.ResponseWriter, _ *http.Request) { respond(w, m.report()) }
+func (m Machine) ServeHTTP(w http.ResponseWriter, r *http.Request) { respond(w, m.report(r.Context())) }
 
 func respond(w http.ResponseWriter, value any) {
 	w.Header().Set("Content-Type", "application/json")
@@ -48,7 +55,7 @@ func respond(w http.ResponseWriter, value any) {
 
 // askServers returns all servers, with this one.
 func (s *Sender) askServers(ctx context.Context, timeout time.Duration) evidence.Machines {
-	own := evidence.Machine{Name: s.Config.Node.Name, Server: true, Report: s.Machine.report()}
+	own := evidence.Machine{Name: s.Config.Node.Name, Server: true, Report: s.Machine.report(ctx)}
 	return evidence.Machines{List: []evidence.Machine{own}}.With(evidence.AskServers(ctx, s.Config.Paths(), timeout))
 }
 

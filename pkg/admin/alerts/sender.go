@@ -38,7 +38,6 @@ const (
 // Sender sends the alerts and heartbeats of a cluster.
 type Sender struct {
 	Config           config.Config
-	Current          func() config.Config // has the settings of backups that are in effect
 	Documents        *state.Store
 	Tunnels          *tunnel.Hub
 	Machine          Machine
@@ -109,7 +108,7 @@ func (s *Sender) observe(ctx context.Context) (_ view, acts bool) {
 	withAgents := func(ctx context.Context, _ config.Config) evidence.Machines {
 		return o.machines.With(evidence.AskAgents(ctx, s.Documents, s.Tunnels, askTimeout))
 	}
-	e := evidence.CollectSummary(ctx, s.Current(), evidence.Scope{Timeout: evidence.APITimeout, Machines: withAgents})
+	e := evidence.CollectSummary(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: withAgents})
 	o.machines = e.Machines
 	o.survey = judge.Survey(e)
 	return newView(o, s.LeaderComponents), true

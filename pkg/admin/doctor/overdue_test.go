@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -32,10 +33,11 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 		change func(*evidence.Evidence)
 		want   []string
 	}{
-		"recent snapshot":     {func(*evidence.Evidence) {}, nil},
-		"old snapshot":        {func(e *evidence.Evidence) { e.Cluster.Snapshots[0] = old }, []string{snapshots}},
-		"incomplete snapshot": {func(e *evidence.Evidence) { e.Cluster.Snapshots[0].Status.Incomplete = true }, []string{snapshots}},
-		"no upload":           {func(e *evidence.Evidence) { e.Config.S3.Bucket = "b" }, []string{snapshots}},
+		"recent snapshot":           {func(*evidence.Evidence) {}, nil},
+		"old snapshot":              {func(e *evidence.Evidence) { e.Cluster.Snapshots[0] = old }, []string{snapshots}},
+		"incomplete snapshot":       {func(e *evidence.Evidence) { e.Cluster.Snapshots[0].Status.Incomplete = true }, []string{snapshots}},
+		"snapshot of a wrong clock": {func(e *evidence.Evidence) { e.Cluster.Snapshots[0].Spec.Created = noon.AddDate(1, 0, 0) }, []string{snapshots}},
+		"no upload":                 {func(e *evidence.Evidence) { e.Config.S3.Bucket = "b" }, []string{snapshots}},
 		"no schedule": {func(e *evidence.Evidence) {
 			e.Cluster.Snapshots[0] = old
 			e.Config.Snapshots.Disable = true
@@ -67,7 +69,13 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
 	t.Parallel()
 	for risk, level := range map[store.Risk]finding.Level{store.SameDisk: finding.Note, store.InMemory: finding.Warning} {
-		fault{func(e *evidence.Evidence) { e.BackupRisk = risk }, level, []string{"snapshots: the backups in /var/lib/kelp"}}.check(t, string(risk))
+		e := healthy()
+		e.Machines.List = []evidence.Machine{{Name: "b", Server: true, Report: evidence.Report{BackupRisk: risk}}}
+		r := Diagnose(e)
+		text := printed(t, r)
+		if !inOrder(text, []string{string(level), "the backups on b are " + risk.Describe()}) || (r.Concerns != "") != (level == finding.Warning) {
+			t.Errorf("%s: got\n%s", risk, text)
+		}
 	}
 }
 
@@ -76,12 +84,14 @@ func TestHangingBackupDiskIsOneProblemWithItsMissedSnapshots(t *testing.T) {
 	e := healthy()
 	e.Config.Snapshots.Dir = "/mnt/nas"
 	e.Disks = []health.Problem{{Code: verdict.CheckFailed, Object: "/mnt/nas"}}
+	e.Status.Components = append(e.Status.Components, supervisor.Status{Name: names.SnapshotSchedule, State: supervisor.Degraded})
 	e.Status.Problems = []health.Problem{
+		health.Problem{Code: health.SnapshotFailed}.Complete(names.SnapshotSchedule, noon),
 		health.Problem{Code: health.DiskUnresponsive, Object: "/mnt/nas", Cause: "the disk does not respond"}.Complete(names.Disks, noon),
 		health.Problem{Code: health.SnapshotOverdue}.Complete(names.SnapshotSchedule, noon),
 	}
 	text := printed(t, Diagnose(e))
-	want := []string{"/mnt/nas: the disk does not respond", "effects: a successful snapshot is overdue", ": 1 problem; needs attention: 1 node with problems, snapshots are overdue"}
+	want := []string{"/mnt/nas: the disk does not respond", "effects: ", "a successful snapshot is overdue", ": 1 problem; needs attention: 1 node with problems, snapshots are overdue"}
 	if !inOrder(text, want) {
 		t.Errorf("got\n%s", text)
 	}

@@ -50,6 +50,9 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	running.Wait()
 	c.Drill = drill
 	c.Stored = stored
+	if own, found := e.Machines.Named(cfg.Node.Name); found && stored.Dir != "" {
+		c.Stored.Risk = own.Report.BackupRisk
+	}
 	return c
 }
 

@@ -35,7 +35,6 @@ type Stored struct {
 func getStored(ctx context.Context, cfg config.Config) (s Stored) {
 	if datastore.Kind(cfg) != config.DatastoreExternal { // that one has no snapshots
 		s.Dir = cfg.SnapshotDir()
-		s.Risk = store.RiskOf(ctx, cfg)
 	}
 	s.Target = describeBucket(cfg.S3)
 	documents := state.Open(cfg)

@@ -54,7 +54,8 @@ func Check(e evidence.Evidence) []finding.Finding {
 
 // reportedElsewhere reports whether the checks of disks, volumes, snapshots or paths have a problem, too.
 func reportedElsewhere(e evidence.Evidence, p health.Problem) bool {
-	ofSnapshots := backups.Describes(e, p) && e.Component(p.Component).OK()
+	endsReadiness := !e.Component(p.Component).OK() && p.Code != health.SnapshotOverdue && p.Code != health.SnapshotIncomplete
+	ofSnapshots := backups.Describes(e, p) && !endsReadiness
 	return ofSnapshots || nodes.IsOfDisk(p) || nodes.OfListedVolume(e, p.Code, p.Object) || p.Code == health.PathBlocked
 }
 
@@ -69,6 +70,9 @@ func checkProblem(e evidence.Evidence, p health.Problem) finding.Finding {
 		return finding.NewProblem(finding.SubjectDatastore, p.Cause, "it was probably restored from a backup of the machine; writes to it do not reach this cluster", p.Remedy).Of(p)
 	}
 	c := e.Component(p.Component)
+	if !c.OK() && p.Code == health.SnapshotFailed {
+		return ofComponent(checkComponent(e, c, p), c).Of(p).Follows(finding.DirectoryHangs(e.Config.SnapshotDir()))
+	}
 	if !c.OK() {
 		return ofComponent(checkComponent(e, c, p), c).Of(p)
 	}

@@ -34,7 +34,8 @@ func LastSuccess(e evidence.Evidence) (last time.Time) {
 	for _, o := range e.Cluster.Snapshots {
 		awaitsUpload := e.Config.S3.Enabled() && o.Status.Uploaded == ""
 		succeeded := o.Status.State == apis.SnapshotGood && !o.Status.Incomplete && !awaitsUpload
-		if succeeded && o.Spec.Created.After(last) {
+		fromWrongClock := o.Spec.Created.After(e.Now.Add(time.Hour)) // it would hide all later failures
+		if succeeded && !fromWrongClock && o.Spec.Created.After(last) {
 			last = o.Spec.Created
 		}
 	}

@@ -132,14 +132,23 @@ func ownProblems(e evidence.Evidence) (list []finding.Finding) {
 
 // CheckPlace reports backups that would be lost with the data. Only memory is a warning, because each new
 // cluster has its snapshots on the disk of its data.
-func CheckPlace(e evidence.Evidence) []finding.Finding {
-	if e.BackupRisk == "" || e.Datastore.External() {
+func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
+	if e.Datastore.External() {
 		return nil
 	}
-	text := "the backups in " + e.Config.SnapshotDir() + " are " + e.BackupRisk.Describe()
-	f := finding.NewWarning(finding.SubjectSnapshots, text, "", "give them a directory on another disk, or a bucket")
-	if e.BackupRisk != store.InMemory {
-		f.Level = finding.Note
+	servers := map[store.Risk][]string{}
+	for _, m := range e.Machines.Servers() {
+		servers[m.Report.BackupRisk] = append(servers[m.Report.BackupRisk], m.Name)
 	}
-	return []finding.Finding{f}
+	add := func(risk store.Risk, level finding.Level) {
+		if len(servers[risk]) == 0 {
+			return
+		}
+		slices.Sort(servers[risk])
+		text := "the backups on " + finding.FirstNames(servers[risk]) + " are " + risk.Describe()
+		list = append(list, finding.Finding{Level: level, Subject: finding.SubjectSnapshots, Text: text, Next: []string{"give them a directory on another disk, or a bucket"}})
+	}
+	add(store.InMemory, finding.Warning)
+	add(store.SameDisk, finding.Note)
+	return list
 }

@@ -28,7 +28,7 @@ func IsAbout(f finding.Finding) bool {
 // Judge returns a verdict about the snapshots, and one about the backups of each claim. Reported are the
 // findings of servers for which IsAbout holds.
 func Judge(e evidence.Evidence, reported []finding.Finding) (list verdict.List) {
-	snapshots := verdict.Verdict{Category: verdict.Backup, Kind: KindSnapshots, Name: "snapshots", Summary: "snapshots have problems"}
+	snapshots := verdict.Verdict{Category: verdict.Backup, Kind: KindSnapshots, Name: "snapshots", Summary: "snapshots have problems", Findings: CheckPlace(e)}
 	byClaim := map[string][]finding.Finding{}
 	for _, f := range slices.Concat(reported, CheckStandbys(e)) {
 		if isOfSnapshots(f.Code) {

@@ -8,11 +8,9 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -40,7 +38,6 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 	running.Go(func() {
 		e.Host = before(ctx, host, []finding.Finding{unfinishedChecks(e.Load)})
 	})
-	running.Go(func() { e.Disks = disks.Survey(ctx, cfg) })
 	running.Go(func() { e.LacksISCSI = before(ctx, lacksISCSI, false) })
 	running.Go(func() { e.Unit = observeUnit(ctx, e.Server, cfg.Paths().Exits) })
 	running.Go(func() {
@@ -52,8 +49,14 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		if st, err := localapi.Ask(limited, cfg.Paths().StatusSocket); err != nil {
 			e.StatusErr = err.Error()
 		} else {
-			e.Status, e.Paths = &st, observePaths(limited, cfg)
+			e.Status = &st
+			running.Go(func() {
+				limited, cancel := context.WithTimeout(ctx, APITimeout)
+				defer cancel()
+				e.Paths = observePaths(limited, cfg)
+			})
 		}
+		e.Disks = observeDisks(ctx, cfg, e.Status)
 	})
 	running.Go(func() {
 		list, err := try(ctx, func() ([]pki.Status, error) { return pki.List(cfg) })
@@ -64,7 +67,6 @@ func Collect(ctx context.Context, cfg config.Config, configErr string, host func
 		e.Certificates = list
 	})
 	if e.Server {
-		running.Go(func() { e.BackupRisk = store.RiskOf(ctx, cfg) })
 		running.Go(func() {
 			e.Machines = before(ctx, func() Machines { return AskMachines(ctx, cfg) }, Machines{Err: "no answer came in time"})
 		})

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -56,9 +55,6 @@ type Evidence struct {
 	Failover    Failover
 	Traffic     Traffic
 	LacksISCSI  bool // this machine has no iscsiadm
-
-	// BackupRisk says why the directory of this server's backups does not protect the data.
-	BackupRisk store.Risk
 
 	HiddenListeners []HiddenListener
 	// RefusedBehindServices has the endpoints of Services on whose port nothing listens.

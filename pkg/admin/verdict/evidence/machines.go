@@ -77,6 +77,7 @@ func (e Evidence) AllMachines() Machines {
 	own := Machine{Name: e.Config.Node.Name, Server: e.Server, Report: ReportOf(e.Status.Snapshot, e.Now)}
 	asked, _ := e.Machines.Named(own.Name)
 	own.Report.Leads = asked.Report.Leads
+	own.Report.BackupRisk = asked.Report.BackupRisk
 	surveyed := slices.DeleteFunc(slices.Clone(asked.Report.Problems), func(p health.Problem) bool { return p.Component != "" })
 	own.Report.Problems = slices.Concat(surveyed, own.Report.Problems)
 	others := slices.DeleteFunc(slices.Clone(e.Machines.List), func(m Machine) bool { return m.Name == own.Name })

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -36,6 +37,8 @@ type Report struct {
 	Unsettled []string `json:"unsettled,omitempty"`
 	// Uptime is the time since the start of kelp.
 	Uptime time.Duration `json:"uptime,omitempty"`
+	// BackupRisk says why the directory of a server's backups does not protect the data.
+	BackupRisk store.Risk `json:"backupRisk,omitempty"`
 	// NoSchedule is set on a server that would save no scheduled snapshots as the leader, as in a drill.
 	NoSchedule bool `json:"noSchedule,omitempty"`
 }
