@@ -50,6 +50,7 @@ func Ask[T any](ctx context.Context, r Request, call func() (T, error)) (T, erro
 	try, known := r.admit(began)
 	if try {
 		go func() {
+			awaitServer(ctx, r.Dir)
 			value, err = call()
 			hangs.Lock()
 			defer hangs.Unlock()
