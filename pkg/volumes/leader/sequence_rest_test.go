@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -92,18 +91,6 @@ func (s *site) rescue(name string) violation {
 		return violation{"an operation blocks kelp node lost", fmt.Sprint(stuck)}
 	}
 	return violation{}
-}
-
-func (s *site) countRequests() {
-	send := s.Jobs.SendData
-	s.Jobs.SendData = func(ctx context.Context, method, path string, body []byte) (string, error) {
-		// Only a job that outlasts its first request is work. A step that waits repeats short ones.
-		if method == http.MethodGet {
-			s.requests.Add(1)
-			defer s.requests.Add(-1)
-		}
-		return send(ctx, method, path, body)
-	}
 }
 
 // activeOperations returns the operations that have not finished, sorted by name.

@@ -106,7 +106,7 @@ func newSiteWith(t *testing.T, l layout) *site {
 	s.api.PrependReactor("create", "events", s.recordEvent)
 	s.api.PrependReactor("delete", "pods", s.keepPodOfDeadNode)
 	s.setIntercept(s.carry)
-	s.countRequests()
+	s.watchJobs()
 	for _, name := range s.nodes {
 		version, err := resticVersion()
 		must(t, err, os.WriteFile(s.machines[name].Paths.Bin+"/restic-version", version, 0o600))
