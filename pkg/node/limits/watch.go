@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/fsnotify/fsnotify"
+	"github.com/kelp-project/kelp/pkg/internal/watch"
 )
 
 // watchRoots calls moved at its start, and whenever a program moves a process to the root of a hierarchy,
 // until ctx is done.
 func watchRoots(ctx context.Context, hierarchies []hierarchy, moved func()) error {
-	watcher, err := fsnotify.NewWatcher()
+	watcher, err := watch.New(watch.Options{})
 	if err != nil {
 		return err
 	}
@@ -23,11 +23,8 @@ func watchRoots(ctx context.Context, hierarchies []hierarchy, moved func()) erro
 	}
 	for {
 		moved()
-		select {
-		case <-ctx.Done():
+		if !watcher.Wait(ctx, nil, nil) {
 			return nil
-		case <-watcher.Events:
-		case <-watcher.Errors: // Events were lost.
 		}
 	}
 }
