@@ -43,11 +43,7 @@ var volumes = []Claim{
 		},
 		Files: []string{"tests/internal/scenario/standby.go", "tests/internal/pgtest"},
 	},
-	{
-		Name:     "TestVolumeSetup",
-		Packages: []string{"pkg/volumes/setup"},
-		Command:  "make test-e2e E2E=TestVolumeSetup",
-	},
+	{Name: "TestVolumeSetup", Packages: []string{"pkg/volumes/setup"}},
 	{
 		Name: "TestStandbyPowerCuts",
 		Packages: []string{
