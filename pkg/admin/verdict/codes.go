@@ -10,7 +10,6 @@ const (
 	CertificateExpiring health.Code = "certificate-expiring"
 	CheckFailed         health.Code = "check-failed"
 	CronJobFailing      health.Code = "cronjob-failing"
-	DiskLow             health.Code = "disk-low"
 	JobFailed           health.Code = "job-failed"
 	NodeLost            health.Code = "node-lost"
 	NodePressure        health.Code = "node-pressure"
