@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/containerd/log"
@@ -22,6 +22,9 @@ import (
 // stopInterval is the least time between two stops of a container. If its successor loses its cgroup, too,
 // more restarts would do more harm than the missing limits.
 const stopInterval = 24 * time.Hour
+
+// signalDelay is how long containerd may take to send the stop signal.
+const signalDelay = 10 * time.Second
 
 // stops remembers when containers were stopped. The zero value is ready for use.
 type stops struct{ byName map[string]time.Time }
@@ -45,32 +48,21 @@ func (k *Keeper) replace(ctx context.Context, o outcome) {
 	log.G(ctx).WithError(o.err).Warn("failed to restore limits of container, stopping it")
 	k.notify(Notice{Pod: o.pod, Reason: "LimitsLost", Message: fmt.Sprintf("Stopping container %s, which runs without its limits: %v", o.name, o.err)})
 
-	// Without a PID namespace of its own, the other processes outlive the first one, and runc looks for them
-	// in the cgroup. A handle never refers to a later process with the same ID.
-	var handles []*os.Process
-	for _, p := range o.processes {
-		if handle, err := os.FindProcess(p.pid); err == nil {
-			handles = append(handles, handle)
-		}
-	}
-	err := poll.Retry(ctx, "failed to stop container", poll.Backoff{}, func(ctx context.Context) error { return stop(ctx, k.Socket, o.id) })
-	for _, handle := range handles {
-		if err == nil {
-			_ = handle.Kill() // It fails if the process has ended.
-		}
-		_ = handle.Release()
-	}
+	l := holdLeftovers(o.running)
+	defer l.release()
+	// It fails only when ctx is done.
+	_ = poll.Retry(ctx, "failed to stop container", poll.Backoff{}, func(ctx context.Context) error { return stop(ctx, k.Socket, l) })
 }
 
 // stop waits for containerd, and stops a container with its stop signal and the grace period of its pod.
-func stop(ctx context.Context, socket, id string) error {
+func stop(ctx context.Context, socket string, l leftovers) error {
 	conn, err := grpc.NewClient("unix://"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return fmt.Errorf("connect to containerd: %w", err)
 	}
 	defer conn.Close()
 	runtime := cri.NewRuntimeServiceClient(conn)
-	current, err := runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: id}, grpc.WaitForReady(true))
+	current, err := runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: l.id}, grpc.WaitForReady(true))
 	if status.Code(err) == codes.NotFound {
 		return nil
 	}
@@ -81,6 +73,9 @@ func stop(ctx context.Context, socket, id string) error {
 	if err != nil {
 		seconds = corev1.DefaultTerminationGracePeriodSeconds
 	}
-	_, err = runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: id, Timeout: seconds})
+	var killing sync.WaitGroup
+	defer killing.Wait()
+	killing.Go(func() { l.killAfterFirst(ctx, time.Duration(seconds)*time.Second+signalDelay) })
+	_, err = runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: l.id, Timeout: seconds})
 	return err
 }
