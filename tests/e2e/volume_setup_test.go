@@ -31,7 +31,8 @@ spec:
       trap 'echo term >>/data/stops; exit' TERM
       touch /data/rows; n=$(wc -l </data/rows)
       while sleep 0.1; do
-        n=$((n + 1)); echo $n >>/data/rows; echo $n >>/part/rows; sync /data/rows /part/rows; echo $n >>/host/acknowledged
+        n=$((n + 1)); echo $n >>/data/rows; echo $n >>/part/rows; sync /data/rows /part/rows
+        echo $n >>/host/acknowledged; sync /host/acknowledged
       done
     lifecycle: {preStop: {exec: {command: [sh, -c, echo hook >>/data/stops]}}}
     volumeMounts: [{name: data, mountPath: /data}, {name: data, mountPath: /part, subPath: part}, {name: host, mountPath: /host}]
@@ -95,13 +96,13 @@ until %s || ! kill -0 $!; do sleep 0.01; done; sleep 0.%03d; kill -STOP $! || gr
 }
 
 // checkRows waits until the pod writes, and checks that both its mounts have each acknowledged row. After a lost
-// row, it would acknowledge a number twice.
+// row, it would acknowledge a number twice. A power cut can leave zeros in place of a row that was not synced.
 func checkRows(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	before := s.MustShell(t, "touch /root/acknowledged; wc -l </root/acknowledged")
 	s.AwaitOutputWithin(t, afterCut, "test $(wc -l </root/acknowledged) -gt "+before+" && echo writes", "writes")
-	s.MustShell(t, "cd "+setupStorage+`/*_rows; cp /root/acknowledged /run/rows; sort -cnu /run/rows
-for file in rows part/rows; do if grep -avxFf $file /run/rows >&2; then exit 1; fi; done
+	s.MustShell(t, "cd "+setupStorage+`/*_rows; tr -d '\0' </root/acknowledged >/run/rows; sort -cnu /run/rows
+for file in rows part/rows; do tr -d '\0' <$file >/run/stored; if grep -vxFf /run/stored /run/rows >&2; then exit 1; fi; done
 test ! -e /root/sums || sha256sum --quiet -c /root/sums`)
 }
 
