@@ -154,6 +154,7 @@ func (s *site) findCopies() (all []foundCopy) {
 			all = append(all, c)
 		}
 		all = append(all, s.findStandbys(node)...)
+		all = append(all, s.findStaged(node)...)
 	}
 	return append(all, s.findBackups()...)
 }
@@ -168,6 +169,27 @@ func (s *site) findBackups() (all []foundCopy) {
 			s.backups[b.ID] = foundCopy{name: b.Set, claim: b.Repository.Claim, files: source.files, time: s.now, repository: b.Repository.Name, names: source.node}
 		}
 		all = append(all, s.backups[b.ID])
+	}
+	return all
+}
+
+// findStaged reads the replaced directories and the entries of the trash that a node was handling when it
+// died. They belong to no claim, and must be in a volume or in the trash once the node is back.
+func (s *site) findStaged(node string) (all []foundCopy) {
+	if s.isUp(node) {
+		return nil
+	}
+	stagings, _ := filepath.Glob(s.machines[node].Paths.LocalStorage + "/.staging-*")
+	for _, dir := range stagings {
+		names := []string{"old/data"}
+		if atomicfile.Exists(dir + "/entry.json") {
+			names = append(names, "data", "ready")
+		}
+		for _, name := range names {
+			if path := filepath.Join(dir, name); atomicfile.Exists(path) {
+				all = append(all, s.readCopy(node, path))
+			}
+		}
 	}
 	return all
 }

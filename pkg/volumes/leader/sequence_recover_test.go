@@ -171,8 +171,14 @@ var restoreCluster = action{
 			_ = s.maintain() // a leader begins with a pass, and more follow
 		}
 		r := volumes.Recovery{Epoch: s.epoch.ID, Snapshot: saved.set, RollBack: next.variant == 1}
-		must(s.t, s.recovery(r).run(ctx))
+		start := s.recovery(r)
+		err = start.run(ctx)
 		s.startLeader()
+		if errors.As(err, new(operation.BusyError)) { // a failover was faster, and Recover tries again
+			s.awaitRecoveries(ctx)
+			err = start.run(ctx)
+		}
+		must(s.t, err)
 		s.awaitRecoveries(ctx)
 		if next.variant == 2 {
 			bringBack.run(ctx, s, next)
