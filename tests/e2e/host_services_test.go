@@ -25,6 +25,7 @@ done
 func TestServicesOfTheHostAndWatchdog(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := scenario.OwnServer(t, scenario.SpecNamed("services"), "disable: [helm, metrics-server, coredns]\n")
+	s.MustShell(t, "sed -i s/^Restart=no/Restart=always/ /etc/systemd/system/kelp.service; systemctl daemon-reload") // as packaged
 	s.MustStartKelp(t)
 	s.MustKubectl(t, "run", "web", "--image="+scenario.WebImage)
 	s.AwaitPodNamed(t, "default", "web", scenario.Ready)
@@ -42,7 +43,7 @@ func TestServicesOfTheHostAndWatchdog(t *testing.T) {
 	const restartRequired = "kelp status | grep 'restart required' | wc -l"
 	s.AwaitOutput(t, restartRequired, "1")
 	s.AwaitDiagnosis(t, 4*time.Minute, "warning", "clocks differ", "fast is", "ahead")
-	s.MustShell(t, "systemctl stop fast-clock")
+	s.MustShell(t, "systemctl stop --no-block fast-clock")
 	if now := s.PID(t); now != kelp {
 		t.Fatalf("kelp was the process %s, and is %s", kelp, now)
 	}
