@@ -40,6 +40,8 @@ var otherKeys = []string{
 	"backup.kelp.io/former-nodes",
 	"backup.kelp.io/origin",
 	"backup.kelp.io/passed-over",
+	"backup.kelp.io/replaced",
+	"backup.kelp.io/undeleted",
 	"drill.kelp.io/external-storage",
 	"kelp.io/action",
 	"kelp.io/applied",
