@@ -28,6 +28,10 @@ var foundSequences = map[string][]step{
 		{action: install, node: "agent"}, {action: backUp}, {action: write}, {action: copyToStandby},
 		{action: restoreVolume}, {action: undelete}, {action: declareLost},
 	},
+	"node dies before the data that a restore has replaced is in its trash": {
+		{action: install, node: "other"}, {action: backUp}, {action: write},
+		{action: restoreVolume, variant: 1, fault: targetDies, from: operation.StepClean, afterJobs: 1}, {action: bringBack},
+	},
 	"quorum has no spare server": withAuto("other",
 		step{action: cutOff}, step{action: cutOff}),
 	"cluster is restored without the target of a move": {

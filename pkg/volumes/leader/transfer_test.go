@@ -99,7 +99,8 @@ func TestMoveSurvivesNewLeaderAtEachStep(t *testing.T) {
 	must(t, result.Err)
 	moved := w.expect("data", "server", "final")
 	expectFiles(t, moved+"/*", 1)
-	expectFiles(t, filepath.Dir(moved)+"/*", 2)
+	expectFiles(t, filepath.Dir(moved)+"/*", 3) // with its marker, and the record of its arrival
+	expectFiles(t, filepath.Dir(moved)+"/.arrivals/*", 1)
 	expectFiles(t, filepath.Dir(dir)+"/*", 1)
 	w.expectTrash("moved on agent: final")
 	expectFiles(t, w.dir.Path+"/volumes/*", 0)
