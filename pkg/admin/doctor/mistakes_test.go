@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
@@ -95,6 +96,30 @@ func TestNewPodEndsAnAlertOnlyIfNoRequestFails(t *testing.T) {
 		newPod, unvisited := judge.Survey(e).Unvisited["Ingress/shop/web"]
 		if !unvisited || newPod.IsZero() == c.ends {
 			t.Errorf("%s: got unvisited %t, with a pod from %s", name, unvisited, newPod)
+		}
+	}
+}
+
+func TestSiteWhoseHomePageHasJustFailedIsNotReady(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		seen routing.Outcomes
+		want verdict.State
+	}{
+		"the first request":   {routing.Outcomes{Requests: 1, Failed: 1, Status: 500, HomeFails: true}, verdict.Degraded},
+		"beside static files": {routing.Outcomes{Requests: 32, Failed: 9, Status: 499, Working: 5, HomeFails: true}, verdict.Degraded},
+		"before its new pod":  {routing.Outcomes{Requests: 1, Failed: 1, Status: 500, SinceFailure: 2 * time.Minute, HomeFails: true}, verdict.Ready},
+		"another page":        {routing.Outcomes{Requests: 1, Failed: 1, Status: 500}, verdict.Ready},
+	} {
+		e := healthy()
+		addSite(&e)
+		e.Cluster.Pods[0].Status.Conditions[0].LastTransitionTime = ago(time.Minute)
+		e.Traffic.Outcomes = routing.RecentOutcomes{"Ingress/shop/web": c.seen}
+		if got := sites.Judge(e)[0]; got.State != c.want {
+			t.Errorf("%s: got %+v, want %s", name, got, c.want)
+		}
+		if judge.Survey(e).Has(verdict.SiteDown) {
+			t.Errorf("%s: one visitor has caused an alert", name)
 		}
 	}
 }

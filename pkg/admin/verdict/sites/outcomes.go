@@ -46,12 +46,29 @@ func (x *backends) checkOutcomes(w objects.Website) finding.Finding {
 	return f
 }
 
+// checkHomePage returns a warning if the home page has just failed, and no other page speaks for the site.
+// One request can cause that, so it is no outage. But it is all that a new pod of the gateway knows at first.
+func (x *backends) checkHomePage(w objects.Website) []finding.Finding {
+	seen := x.Traffic.Outcomes[ID(w.Report)]
+	if !seen.HomeFails || seen.Failed == 0 {
+		return nil
+	}
+	f := describeFailures(seen)
+	f.Level = finding.Warning
+	f.Text = "has just failed a request for its home page"
+	if pods := x.readyPods(w); len(pods) > 0 {
+		f.Next = append(f.Next, suggest.Kubectl(pods[0], "logs", pods[0].Name, "--all-containers"))
+		f = x.withLogs(f, pods[0])
+	}
+	return []finding.Finding{f}
+}
+
 // checkSomeFailures returns a note about a site that keeps failing requests, but too few for a verdict.
 func (x *backends) checkSomeFailures(w objects.Website) []finding.Finding {
 	const fewestFailures = 3
 	seen := x.Traffic.Outcomes[ID(w.Report)]
 	pods := x.readyPods(w)
-	if seen.Failed < fewestFailures || seen.MostFailed() || len(pods) == 0 || x.failuresAreOver(w) {
+	if seen.Failed < fewestFailures || seen.MostFailed() || seen.HomeFails || len(pods) == 0 || x.failuresAreOver(w) {
 		return nil
 	}
 	return []finding.Finding{x.withLogs(newNote("has failed some of its requests", describeFailures(seen).Cause), pods[0])}

@@ -88,14 +88,18 @@ func (x *backends) checkSite(w objects.Website) (outages, flaws []finding.Findin
 	if x.failuresAreOver(w) {
 		return nil, flaws
 	}
+	var faults []finding.Finding
 	for _, reason := range slices.Sorted(maps.Keys(recent)) {
 		over := reason == routing.NoEndpoint || reason == routing.InvalidRoute // the objects would still show these
 		if reason.IsFault() && !over {
 			text := fmt.Sprintf("failed %d of its requests in the last %.0f minutes", recent[reason], routing.ErrorWindow.Minutes())
-			flaws = append(flaws, finding.NewWarning(finding.SubjectServices, text, "the gateway reports "+describeReason(reason), gatewayLogs))
+			faults = append(faults, finding.NewWarning(finding.SubjectServices, text, "the gateway reports "+describeReason(reason), gatewayLogs))
 		}
 	}
-	return outages, flaws
+	if len(faults) == 0 {
+		faults = x.checkHomePage(w)
+	}
+	return nil, append(flaws, faults...)
 }
 
 // ofService returns a finding about a Service. That of the gateway has no ready pods without the paths.

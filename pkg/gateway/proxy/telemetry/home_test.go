@@ -22,6 +22,13 @@ func TestStaticFilesDoNotHideAHomePageThatNeverWorked(t *testing.T) {
 	}
 }
 
+func TestManyStaticFilesDoNotDisplaceAFailedHomePage(t *testing.T) {
+	s := story{first: []exchange{{url: "/", status: 500}}, repeated: often(ok("/a.css"))}
+	if got := s.play(t); !got.HomeFails || got.Failed != 1 || got.Status != 500 {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestSlowHomePageCanHang(t *testing.T) {
 	for usual, want := range map[time.Duration]bool{3 * time.Second: true, 12 * time.Second: false} {
 		s := story{first: []exchange{{url: "/", wait: usual, status: 200}}, repeated: []exchange{givenUp("/")}}
