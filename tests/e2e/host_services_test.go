@@ -20,6 +20,8 @@ END
 done
 `
 
+const sendRedirects = "/proc/sys/net/ipv4/conf/all/send_redirects"
+
 // kelp outlives the services of the host, and reports the changes that it cannot follow. If it stops
 // responding, the watchdog of its unit restarts it. A pod notices none of that.
 func TestServicesOfTheHostAndWatchdog(t *testing.T) {
@@ -37,11 +39,17 @@ func TestServicesOfTheHostAndWatchdog(t *testing.T) {
 	s.MustShell(t, "systemctl stop systemd-journald; systemctl start systemd-journald")
 	s.MustShell(t, "systemctl restart dbus; systemctl restart systemd-logind")
 	s.MustShell(t, "echo NO_PROXY=example.test >>/etc/kelp/kelp.env")
+	s.MustShell(t, "echo 1 >"+sendRedirects)
 	s.AwaitLog(t, scenario.Ready, "change of the host needs a restart")
 	s.AwaitOutput(t, "systemd-inhibit --list --no-legend | grep -c kubelet", "1")
 	s.AwaitDiagnosis(t, scenario.Ready, "warning", "/etc/kelp/kelp.env have changed")
 	const restartRequired = "kelp status | grep 'restart required' | wc -l"
 	s.AwaitOutput(t, restartRequired, "1")
+	s.MustShell(t, "systemd-id128 new >/root/id; mount --bind /root/id /etc/machine-id")
+	s.MustShell(t, "mount --make-private /; ln -s /bin/true /usr/local/bin/criu")
+	s.AwaitOutputWithin(t, 2*scenario.Ready, "kelp status --components | grep -c 'needs restart: .*machine ID, mount propagation, program for checkpoints'", "1")
+	s.MustShell(t, "umount /etc/machine-id") // journalctl finds the log by it
+	s.AwaitOutputWithin(t, 2*scenario.Ready, "cat "+sendRedirects, "0")
 	s.AwaitDiagnosis(t, 4*time.Minute, "warning", "clocks differ", "fast is", "ahead")
 	s.MustShell(t, "systemctl stop --no-block fast-clock")
 	if now := s.PID(t); now != kelp {
