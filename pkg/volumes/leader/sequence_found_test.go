@@ -41,6 +41,9 @@ var foundSequences = map[string][]step{
 		{action: move, node: "other", fault: sourceDies, from: operation.StepClean, afterJobs: 1}, {action: write},
 		{action: restoreCluster}, {action: bringBack}, {action: expireAll},
 	},
+	"cluster is restored after a node has died at the end of a restore": withAuto("other",
+		step{action: backUp}, step{action: write}, step{action: sendCopies},
+		step{action: restoreVolume, variant: 1, fault: sourceDies, from: operation.StepClean, afterJobs: 1}, step{action: restoreCluster, variant: 2}),
 	"quorum has no spare server": withAuto("other",
 		step{action: cutOff}, step{action: cutOff}),
 	"cluster is restored without the target of a move": {

@@ -60,7 +60,7 @@ func (s step) isOneOf(actions ...action) bool {
 }
 
 // noteForgotten begins or ends the time in which checkForgotten applies.
-func (s *site) noteForgotten(next step) {
+func (s *site) noteForgotten(next step, before []foundCopy) {
 	if next.isOneOf(write, backUp, bringBack, expireAll, sendCopies, maintainPairs) && next.fault == "" {
 		return
 	}
@@ -69,6 +69,10 @@ func (s *site) noteForgotten(next step) {
 	if takesNewest && len(s.snapshots) > 0 && next.fault != sourceIsLost {
 		for claim, c := range s.lastSeen {
 			s.forgotten[claim] = c.files
+			// The owner can have replaced the data on a node that died before any pod ran there again.
+			if volume := boundCopy(before, claim); volume.bound {
+				s.forgotten[claim] = c.files.Intersection(volume.files)
+			}
 		}
 	}
 }

@@ -48,6 +48,7 @@ func (s *site) check(before []foundCopy, e effect) violation {
 	}
 	for _, c := range after {
 		if !c.inUse {
+			s.dateIfChosen(c, before, e)
 			continue
 		}
 		if found.rule == "" {
@@ -72,6 +73,16 @@ func (s *site) check(before []foundCopy, e effect) violation {
 		s.lastNode[c.claim] = c.node
 	}
 	return found
+}
+
+// dateIfChosen dates a directory that the owner has just given to its claim, on a node that has died before
+// any pod could use it.
+func (s *site) dateIfChosen(c foundCopy, before []foundCopy, e effect) {
+	isChosen := c.bound && e.recovers != nil && e.recovers(c.claim)
+	existed := slices.ContainsFunc(before, func(old foundCopy) bool { return old.inode == c.inode })
+	if isChosen && !existed {
+		s.lastUsed[c.inode] = s.now
+	}
 }
 
 // checkKept requires a reason for each copy that has ended with the last instance of a record.

@@ -178,7 +178,7 @@ func (s *site) take(next step) violation {
 	s.lost = ""
 	maps.DeleteFunc(s.givenUp, func(name string, _ bool) bool { return s.isUp(name) })
 	before := s.findCopies()
-	s.noteForgotten(next)
+	s.noteForgotten(next, before)
 	ctx, interrupt := context.WithCancel(s.t.Context())
 	defer interrupt()
 	s.scheduleFault(next, interrupt)
