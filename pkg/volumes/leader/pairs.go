@@ -56,6 +56,8 @@ type pairs struct {
 
 	claims map[string]*claimMemory
 	unwell map[string]time.Time // since when each pair's standby has been
+	// unattended has the time since which each machine has been alive without sending a survey.
+	unattended map[string]time.Time
 	// searched has the servers that have shown their copies to this leader.
 	searched map[string]bool
 	// resting is set while no claim asks for a copy, and nothing is left of one.

@@ -1,9 +1,11 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,7 +43,21 @@ func (p *pairs) askMachines(ctx context.Context, names sets.Set[string], dead st
 		a.Value.Server = servers.Has(a.Machine)
 		found[a.Machine] = a.Value
 	}
+	p.noteUnattended(found, time.Now())
 	return found, nil
+}
+
+// noteUnattended sets Machine.Unattended from the earlier passes.
+func (p *pairs) noteUnattended(found map[string]standby.Machine, now time.Time) {
+	since := map[string]time.Time{}
+	for name, m := range found {
+		if m.Alive && !m.Responds() {
+			since[name] = cmp.Or(p.unattended[name], now)
+			m.Unattended = now.Sub(since[name])
+			found[name] = m
+		}
+	}
+	p.unattended = since
 }
 
 // askMachine describes a machine. Its own silence is in Machine.Err; the error is one of the cluster.

@@ -54,7 +54,10 @@ func (v View) mustFree(r Record) bool {
 		_, knowsPair := v.sourceOf(r.Pair)
 		return !knowsPair
 	}
-	return node.Alive && v.Now.Sub(v.current(r.Pair)) > MaxLag // its pods run without kelp
+	// One look proves nothing: a node that has just died still counts as alive, and its death can make the
+	// standby miss a survey, so that the copy seems to be old.
+	runsWithoutKelp := node.Unattended >= MaxLag/2
+	return runsWithoutKelp && v.Now.Sub(v.current(r.Pair)) > MaxLag
 }
 
 // decideBusy keeps the failover working during a transfer. All else waits for the end of that.

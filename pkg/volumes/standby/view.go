@@ -15,6 +15,8 @@ type Machine struct {
 	Lost bool
 	// Alive is set if its kernel answers. Its pods can run without kelp.
 	Alive bool
+	// Unattended is for how long it has been alive without sending a survey.
+	Unattended time.Duration
 	// Answered is set if its kelp runs, but could not send a survey.
 	Answered bool
 	// Survey is empty unless Err is nil or ErrDiskDead.
