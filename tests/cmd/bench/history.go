@@ -3,7 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/results"
@@ -20,11 +23,15 @@ type HistoryFigures struct {
 // history measures and prints what the history costs a server with 20 sites and 40 pods.
 func (b *bench) history(ctx context.Context, report *Report) error {
 	var with, without HistoryFigures
+	both, running := errgroup.WithContext(ctx) // side by side, so that the noise of the machine meets both
 	for disabled, f := range map[bool]*HistoryFigures{false: &with, true: &without} {
 		spec := hosts.Spec{Name: fmt.Sprint("history-", !disabled), LoopDisk: true}
-		if err := b.on(ctx, spec, kelp{datastore: "sqlite"}, func(m *subject) error { return m.measureHistory(ctx, disabled, f) }); err != nil {
-			return err
-		}
+		both.Go(func() error {
+			return b.on(running, spec, kelp{datastore: "sqlite"}, func(m *subject) error { return m.measureHistory(running, disabled, f) })
+		})
+	}
+	if err := both.Wait(); err != nil {
+		return err
 	}
 	report.History = &HistoryFigures{CPU: with.CPU - without.CPU, Memory: with.Memory - without.Memory, Written: with.Written - without.Written}
 	return report.publish("history", column("more than with history.disable", []figure{
@@ -72,6 +79,7 @@ func (m *subject) measureHistory(ctx context.Context, disabled bool, f *HistoryF
 		if err != nil {
 			return err
 		}
+		fmt.Fprintf(os.Stderr, "%s: %.2f %% of a core, %.0f MB\n", m.host.Name, u.all().CPU, u.all().Anonymous)
 		f.CPU += u.all().CPU / rounds
 		f.Memory += u.all().Anonymous / rounds
 	}
