@@ -55,7 +55,8 @@ func runDoctor(c *cli.Context) error {
 	if err != nil {
 		invalid = err.Error()
 		if errors.As(err, new(*config.MissingAddressError)) {
-			invalid, late = "", []finding.Finding{process.MissingAddress(err)}
+			invalid = ""
+			late = []finding.Finding{process.MissingAddress(err)}
 		}
 		if last, _, lastErr := lastConfig(cfg); lastErr == nil { // else the settings that could be read
 			cfg = last

@@ -102,17 +102,21 @@ func TestAdmissionAndAggregatedAPIs(t *testing.T) {
 		"an optional one":   func(e *evidence.Evidence) { e.Cluster.Webhooks[0].Optional = true },
 		"unknown endpoints": func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"webhooks": "timeout"} },
 		"a policy for pods": func(e *evidence.Evidence) {
-			e.Cluster.Webhooks, e.Writes = nil, []evidence.Write{{What: evidence.NewPods, Err: "violates PodSecurity"}}
+			e.Cluster.Webhooks = nil
+			e.Writes = []evidence.Write{{What: evidence.NewPods, Err: "violates PodSecurity"}}
 		},
 		"a slow datastore": func(e *evidence.Evidence) {
-			e.Cluster.Webhooks, e.Writes = nil, []evidence.Write{{What: evidence.Heartbeats, Err: "etcdserver: request timed out"}}
+			e.Cluster.Webhooks = nil
+			e.Writes = []evidence.Write{{What: evidence.Heartbeats, Err: "etcdserver: request timed out"}}
 		},
 		"a slow API server": func(e *evidence.Evidence) {
-			e.Cluster.Webhooks, e.Writes = nil, []evidence.Write{{What: evidence.Heartbeats, Err: late}}
+			e.Cluster.Webhooks = nil
+			e.Writes = []evidence.Write{{What: evidence.Heartbeats, Err: late}}
 		},
 		"a slow API server with a webhook": func(e *evidence.Evidence) {
 			e.Cluster.Webhooks = []objects.Webhook{webhook("w", 1, "leases")}
-			e.API.Latency, e.Writes = 2*time.Second, []evidence.Write{{What: evidence.Heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: late}}
+			e.API.Latency = 2 * time.Second
+			e.Writes = []evidence.Write{{What: evidence.Heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: late}}
 		},
 		"a starting API pod": func(e *evidence.Evidence) {
 			e.Cluster.Webhooks, e.Cluster.APIServices = nil, []unstructured.Unstructured{apiService(time.Minute)}

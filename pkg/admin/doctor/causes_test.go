@@ -59,7 +59,8 @@ func TestOnlyCausesAreProblems(t *testing.T) {
 		"a server is down": {func(e *evidence.Evidence) {
 			b := readyNode("b")
 			b.Status.Conditions[0].Status = corev1.ConditionUnknown
-			e.Cluster.Nodes, e.Connections = append(e.Cluster.Nodes, b), []evidence.Connection{{Node: "b", Address: "10.0.0.2:10250", Err: "timeout"}}
+			e.Cluster.Nodes = append(e.Cluster.Nodes, b)
+			e.Connections = []evidence.Connection{{Node: "b", Address: "10.0.0.2:10250", Err: "timeout"}}
 			e.Datastore.Members = []voters.Member{{Name: "main"}, {Name: "b", Problem: "unreachable"}, {Name: "c"}}
 		}, []string{"node b is not ready"}},
 		"independent problems": {func(e *evidence.Evidence) { degrade(e, "helm"); e.DNS.Err = "timeout" }, []string{"component helm", "10.43.0.10 does not resolve"}},
@@ -109,7 +110,9 @@ func TestWhatOtherProcessesReport(t *testing.T) {
 			e.Machines.List = []evidence.Machine{{Name: "b", Server: true, Report: evidence.Report{Pending: []string{"datastore degraded: the disk is full"}}}}
 		}, finding.Warning, []string{"nodes: b has components that are not ready", "the disk is full", "on b: kelp doctor"}},
 		"a late address": {func(e *evidence.Evidence) {
-			e.Status, e.Unit.Active, e.Unit.AwaitedAddress = nil, "activating", "this machine has no IPv6 address"
+			e.Status = nil
+			e.Unit.Active = "activating"
+			e.Unit.AwaitedAddress = "this machine has no IPv6 address"
 		}, finding.Problem, []string{"kelp is waiting for an address", "no IPv6 address", "starts by itself"}},
 		"a component that starts again": {func(e *evidence.Evidence) {
 			e.Status.Components[3] = supervisor.Status{Name: "kubelet", State: supervisor.Starting, LastError: "not started yet", Failure: "port 10250 is in use"}

@@ -178,7 +178,8 @@ func TestKelpAndAPIServer(t *testing.T) {
 		}, finding.Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "kelp snapshot restore", "journalctl -u kelp"}},
 		"damaged data of one of several servers": {func(e *evidence.Evidence) {
 			down(e)
-			e.Datastore.Kind, e.Servers = config.DatastoreEtcd, []evidence.Connection{{Node: "b"}}
+			e.Datastore.Kind = config.DatastoreEtcd
+			e.Servers = []evidence.Connection{{Node: "b"}}
 			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.DatastoreDamaged, Cause: "start etcd: wal: crc mismatch"}
 		}, finding.Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "systemctl stop kelp; mv /var/lib/kelp/server/db/etcd /root/damaged-etcd; systemctl start kelp"}},
 		"read-only disk": {func(e *evidence.Evidence) {
@@ -233,14 +234,17 @@ func TestKelpAndAPIServer(t *testing.T) {
 			e.API.Failed, e.Datastore.Reads = []string{"etcd", "etcd-readiness"}, []time.Duration{2 * time.Second}
 		}, finding.Warning, []string{"api: the API server reported for a moment that the datastore does not respond", "a read took up to 2s"}},
 		"api: slow": {func(e *evidence.Evidence) {
-			e.API.ListLatency, e.Load = 3*time.Second, evidence.Load{Average: 9, CPUs: 2}
+			e.API.ListLatency = 3 * time.Second
+			e.Load = evidence.Load{Average: 9, CPUs: 2}
 		}, finding.Warning, []string{"api: the API server is slow: a request took 3s", "too little CPU: the load average is 9.0 with 2 CPUs"}},
 		"api: slow without evidence": {func(e *evidence.Evidence) { e.API.ListLatency = 3 * time.Second }, finding.Warning, []string{"api: the API server is slow", "unknown", "apiserver_current_inflight_requests"}},
 		"api: on an agent": {func(e *evidence.Evidence) {
 			e.Server, e.API.Err = false, "connection refused"
 		}, finding.Problem, []string{"api:", "no server is reachable: connection refused", "on a server: kelp doctor"}},
 		"api: on an agent, with a server that responds": {func(e *evidence.Evidence) {
-			e.Server, e.API.Err, e.Servers = false, "timeout", []evidence.Connection{{Node: "a", Err: "refused"}, {Node: "b"}}
+			e.Server = false
+			e.API.Err = "timeout"
+			e.Servers = []evidence.Connection{{Node: "a", Err: "refused"}, {Node: "b"}}
 		}, finding.Problem, []string{"api:", "1 of 2 servers respond, but requests fail: timeout"}},
 		"expired certificate": {func(e *evidence.Evidence) {
 			e.Certificates[1].NotAfter, e.Certificates[1].DaysLeft = noon.Add(-50*time.Hour), -3
@@ -275,7 +279,8 @@ func TestDatastore(t *testing.T) {
 		}, finding.Problem, []string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over 4s", "context deadline exceeded", "vmstat 1 5"}},
 		"kelp is not running": {func(e *evidence.Evidence) { e.Status, e.Datastore.Err = nil, "kelp is stopped" }, finding.Unknown, []string{"datastore: not checked: kelp is not running"}},
 		"external, unreachable": {func(e *evidence.Evidence) {
-			e.Status, e.Datastore = nil, evidence.Datastore{Kind: config.DatastoreExternal, Err: "connection refused"}
+			e.Status = nil
+			e.Datastore = evidence.Datastore{Kind: config.DatastoreExternal, Err: "connection refused"}
 		}, finding.Problem, []string{"datastore: the datastore does not respond", "connection refused", "reachable from this machine"}},
 		"slow disk": {func(e *evidence.Evidence) {
 			etcd(e)

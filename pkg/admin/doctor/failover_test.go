@@ -75,12 +75,14 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		return func(e *evidence.Evidence) {
 			e.Datastore.Members = []voters.Member{{Name: "main"}}
 			for _, name := range names {
-				e.Servers, e.Datastore.Members = append(e.Servers, evidence.Connection{Node: name}), append(e.Datastore.Members, voters.Member{Name: name})
+				e.Servers = append(e.Servers, evidence.Connection{Node: name})
+				e.Datastore.Members = append(e.Datastore.Members, voters.Member{Name: name})
 			}
 		}
 	}
 	dead := func(e *evidence.Evidence) {
-		e.Failover.Silent, e.Failover.Dead = map[string]bool{"worker": true}, map[string]bool{"worker": true}
+		e.Failover.Silent = map[string]bool{"worker": true}
+		e.Failover.Dead = map[string]bool{"worker": true}
 	}
 	unreachable := func(e *evidence.Evidence) {
 		n := &e.Cluster.Nodes[1]
