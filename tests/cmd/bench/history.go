@@ -25,7 +25,7 @@ func (b *bench) history(ctx context.Context, report *Report) error {
 	var with, without HistoryFigures
 	both, running := errgroup.WithContext(ctx) // side by side, so that the noise of the machine meets both
 	for disabled, f := range map[bool]*HistoryFigures{false: &with, true: &without} {
-		spec := hosts.Spec{Name: fmt.Sprint("history-", !disabled), LoopDisk: true}
+		spec := hosts.Spec{Name: fmt.Sprint("record-", !disabled), LoopDisk: true}
 		both.Go(func() error {
 			return b.on(running, spec, kelp{datastore: "sqlite"}, func(m *subject) error { return m.measureHistory(running, disabled, f) })
 		})
