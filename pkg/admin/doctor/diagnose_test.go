@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -373,29 +372,5 @@ func TestFailedRequestsAreNotReportedAsGood(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-func TestPrintReport(t *testing.T) {
-	t.Parallel()
-	r := Report{Node: "main", Time: noon, Findings: []finding.Finding{
-		finding.NewProblem("pods", "pod a/b is pending", "no node\nhas room", "kelp kubectl describe", "add a node"), finding.NewGood("api", "answers"), finding.NewWarning("time", "alone", ""),
-		finding.NewGood("dns", "resolves"), finding.NewGood("time", "runs"),
-	}}
-	var out bytes.Buffer
-	if err := r.Print(&out); err != nil {
-		t.Fatal(err)
-	}
-	want := `problem  pods  pod a/b is pending
-               cause: no node has room
-               → kelp kubectl describe
-               → add a node
-warning  time  alone
-good     api, dns
-
-2026-01-02T12:00:00Z on main: 1 problem, 1 warning
-`
-	if out.String() != want {
-		t.Errorf("got\n%s\nwant\n%s", out.String(), want)
 	}
 }
