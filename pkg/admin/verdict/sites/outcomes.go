@@ -46,16 +46,16 @@ func (x *backends) checkOutcomes(w objects.Website) finding.Finding {
 	return f
 }
 
-// checkHomePage returns a warning if the home page has just failed, and no other page speaks for the site.
+// checkHomePage returns a warning if the home page has recently failed, and no other page works.
 // One request can cause that, so it is no outage. But it is all that a new pod of the gateway knows at first.
 func (x *backends) checkHomePage(w objects.Website) []finding.Finding {
 	seen := x.Traffic.Outcomes[ID(w.Report)]
 	if !seen.HomeFails || seen.Failed == 0 {
 		return nil
 	}
-	f := describeFailures(seen)
+	f := describeFailed("a recent request", seen)
 	f.Level = finding.Warning
-	f.Text = "has just failed a request for its home page"
+	f.Text = "has recently failed a request for its home page"
 	if pods := x.readyPods(w); len(pods) > 0 {
 		f.Next = append(f.Next, suggest.Kubectl(pods[0], "logs", pods[0].Name, "--all-containers"))
 		f = x.withLogs(f, pods[0])
@@ -85,7 +85,11 @@ func (x *backends) withLogs(f finding.Finding, p *corev1.Pod) finding.Finding {
 
 // describeFailures returns the finding for the way in which the newest request has failed.
 func describeFailures(seen routing.Outcomes) finding.Finding {
-	count := fmt.Sprintf("%d of its last %d requests", seen.Failed, seen.Requests)
+	return describeFailed(fmt.Sprintf("%d of its last %d requests", seen.Failed, seen.Requests), seen)
+}
+
+// describeFailed is describeFailures with other words for how many requests have failed.
+func describeFailed(count string, seen routing.Outcomes) finding.Finding {
 	switch {
 	case seen.Status == routing.StatusUnanswered:
 		return finding.NewProblem(finding.SubjectServices, "does not answer its visitors", count+" failed: the application has sent no response in time",

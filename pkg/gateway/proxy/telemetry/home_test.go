@@ -29,6 +29,14 @@ func TestManyStaticFilesDoNotDisplaceAFailedHomePage(t *testing.T) {
 	}
 }
 
+func TestManyWorkingPagesOutweighAFailedHomePage(t *testing.T) {
+	lateFile := exchange{url: "/a.css", sending: 2 * time.Minute, status: 200}
+	s := story{first: []exchange{{url: "/", status: 500}}, repeated: often(page("/shop")), last: []exchange{lateFile}}
+	if got := s.play(t); got.HomeFails || got.Failed > 0 {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestSlowHomePageCanHang(t *testing.T) {
 	for usual, want := range map[time.Duration]bool{3 * time.Second: true, 12 * time.Second: false} {
 		s := story{first: []exchange{{url: "/", wait: usual, status: 200}}, repeated: []exchange{givenUp("/")}}

@@ -101,7 +101,7 @@ func (s *site) recent(overdue []visit, now time.Duration) routing.Outcomes {
 	if realPageFails && pages.SiteFails() {
 		seen = pages
 	}
-	seen.HomeFails = with.home.recent(now) && pages.Working == 0
+	seen.HomeFails = with.home.recent(now) && pages.Working == 0 && pages.Failed > 0
 	if seen.HomeFails && seen.Failed == 0 { // static files have displaced the failure
 		seen = seen.Add(routing.Outcomes{Requests: 1, Failed: 1, Status: pages.Status, SinceFailure: pages.SinceFailure})
 	}
