@@ -52,6 +52,7 @@ func TestChaos(t *testing.T) {
 		step := choose()
 		target := pick(c, step.targets)
 		c.log("%s: %s", target.Name, step.name)
+		t.Log(c.done[len(c.done)-1]) // at once, for a run that takes long
 		step.run(t, target)
 	}
 	c.log("check the cluster")
