@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
@@ -155,4 +157,23 @@ func (c *Cluster) measureLags(ctx context.Context, list []Status, asking *errgro
 			return nil
 		})
 	}
+}
+
+// AutoClaims returns the claims on a node that ask for an automatic failover. The error names one that
+// would not get it now.
+func (c *Cluster) AutoClaims(ctx context.Context, node string) (claims []string, _ error) {
+	list, err := c.List(ctx, config.Snapshots{})
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range list {
+		if s.Node != node || s.Standby == nil || s.Standby.Mode != standby.Auto {
+			continue
+		}
+		if !s.Standby.Armed {
+			return nil, fmt.Errorf("claim %s would not fail over: %s", s.Claim, cmp.Or(s.Standby.Reason, standby.ErrNotArmed.Error()))
+		}
+		claims = append(claims, s.Claim)
+	}
+	return claims, nil
 }

@@ -110,7 +110,9 @@ func (p *pairs) act(ctx context.Context, c *pairedClaim, r standby.Record, actio
 		return p.retire(ctx, c.Machines, r.Pair, volumedir.NodeLost)
 	case standby.TakeOver:
 		promoted, err := p.takeOver(ctx, c, r)
-		if promoted {
+		if promoted && r.IsParked() {
+			p.event(ctx, c.Claim, true, "NodeNotBack", "node "+r.Primary+" is not back from its reboot with the volume, so the standby copy on "+r.Standby+" takes over")
+		} else if promoted {
 			p.event(ctx, c.Claim, true, "VolumeDiskDead", "the volume disk of node "+r.Primary+" keeps failing with I/O errors, so the standby copy on "+r.Standby+" takes over")
 		}
 		return err

@@ -100,7 +100,8 @@ func (seen observation) fitPods(ctx context.Context, objects *scheduling.Cluster
 // failsOverWith reports whether a pair takes over if its pods fit, or has done so.
 func (c *pairedClaim) failsOverWith(r standby.Record) bool {
 	if r.ID == c.Serving().ID {
-		return c.CheckFailover() == nil
+		err := c.CheckFailover()
+		return err == nil || errors.Is(err, standby.ErrRebooting)
 	}
 	isBeingBound := c.Node == "" && c.Rescuing && c.transfer.Transfer.Entry == r.ID
 	return r.State == standby.Promoted && (c.Node == r.Standby || isBeingBound)

@@ -76,6 +76,8 @@ func (p *pairs) promote(ctx context.Context, c *pairedClaim, r standby.Record, d
 		return false, nil
 	}
 	switch err := c.CheckFailover(); {
+	case errors.Is(err, standby.ErrRebooting):
+		return false, nil
 	case errors.Is(err, standby.ErrNotNow):
 		return false, err
 	case err != nil:

@@ -17,7 +17,7 @@ const (
 	KeepCopy        // move the copy to the trash, until a person deletes it
 	SetAside        // move the data of the former primary to its trash, and end the record
 	Replace         // begin a second pair, with the server that Replacement returns
-	TakeOver        // promote the record, because the disk of the primary is dead
+	TakeOver        // promote the record, because the disk of the primary is dead, or it is not back from a reboot
 )
 
 // Decide returns the next action for a pair of the claim. Unwell is for how long IsUnwell has been true.
@@ -27,6 +27,8 @@ func (v View) Decide(r Record, unwell time.Duration) Action {
 		return SetFree
 	case r.State.Live() && v.Mode != "" && v.holds(r.Pair) && v.Machines[r.Primary].hasDeadDisk():
 		return v.decideDeadDisk(r)
+	case v.staysAway(r) && r.ID == v.Serving().ID && !v.Rescuing && v.CheckFailover() == nil:
+		return TakeOver
 	case v.Busy:
 		return v.decideBusy(r)
 	case r.State.Live():
@@ -48,6 +50,9 @@ func (v View) mustFree(r Record) bool {
 	}
 	if r.State != Armed {
 		return false
+	}
+	if r.IsParked() {
+		return v.showsVolume(r.Pair) && v.hasForgottenParking(r)
 	}
 	node := v.Machines[r.Primary]
 	if node.Responds() || node.hasDeadDisk() {

@@ -27,7 +27,13 @@ func (v View) CheckFailover() error {
 	if err := v.checkMayArm(r.Pair); err != nil {
 		return err
 	}
-	return v.checkCopy(r)
+	if err := v.checkCopy(r); err != nil {
+		return err
+	}
+	if v.awaitsReboot(r) {
+		return fmt.Errorf("node %s %w", r.Primary, ErrRebooting)
+	}
+	return nil
 }
 
 // checkMayArm returns why not even a current copy could take over. A lease could then only stop the pods.
@@ -88,7 +94,7 @@ func (v View) checkCopy(r Record) error {
 		return fmt.Errorf("server %s has no copy yet", r.Standby)
 	case !isArmed && !knowsPair && !v.Machines[r.Primary].Responds():
 		return errors.New("the node was shut down, or its pods would not stop by themselves")
-	case lag > MaxLag && !wasIdleToTheEnd:
+	case lag > MaxLag && !wasIdleToTheEnd && !v.hasParkedCopy(r):
 		return fmt.Errorf("the copy is more than %s behind", MaxLag)
 	case !isArmed:
 		return hint.Wrap(fmt.Errorf("node %s %w", r.Primary, ErrNoLease), "run kelp doctor on "+r.Primary)

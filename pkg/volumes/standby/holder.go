@@ -2,6 +2,7 @@ package standby
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 )
@@ -17,7 +18,7 @@ type Link interface {
 	Mark(bound bool) error
 }
 
-// Holder is the primary's side of a lease. Only one call of Renew, Release or Refresh may run at a time.
+// Holder is the primary's side of a lease. Only one call of Renew, Park, Release or Refresh may run at a time.
 // The other methods are safe for concurrent use.
 type Holder struct {
 	link    Link
@@ -83,7 +84,7 @@ func (h *Holder) Renew(ctx context.Context, fit bool) error {
 
 // arm reads the record first: without quorum, the marker could only stop the pods.
 func (h *Holder) arm(ctx context.Context) error {
-	record, err := h.send(ctx, "")
+	record, err := h.send(ctx, Change{})
 	if err != nil || !record.State.Live() {
 		return err
 	}
@@ -94,6 +95,24 @@ func (h *Holder) arm(ctx context.Context) error {
 	applied, err := h.change(ctx, Armed)
 	h.armed.Store(applied)
 	return err
+}
+
+// Park marks the armed record as parked. Also after an error, the caller must start no pod while the holder
+// is bound.
+func (h *Holder) Park(ctx context.Context) error {
+	if !h.Armed() {
+		return ErrNotArmed
+	}
+	outcome, err := h.send(ctx, Change{To: Armed, Park: true})
+	switch {
+	case err != nil:
+		return err
+	case !outcome.Applied:
+		return ErrChanged
+	case outcome.Parked.IsZero():
+		return errors.New("a server has an older version of kelp")
+	}
+	return nil
 }
 
 // Release frees the record, so that the pods need no lease.
@@ -112,14 +131,14 @@ func (h *Holder) Release(ctx context.Context) error {
 
 // Refresh reads the record.
 func (h *Holder) Refresh(ctx context.Context) error {
-	_, err := h.send(ctx, "")
+	_, err := h.send(ctx, Change{})
 	return err
 }
 
 // change makes two attempts, because the first may only learn the version.
 func (h *Holder) change(ctx context.Context, to State) (applied bool, _ error) {
 	for range 2 {
-		outcome, err := h.send(ctx, to)
+		outcome, err := h.send(ctx, Change{To: to})
 		if err != nil || outcome.Applied || !outcome.State.Live() {
 			return outcome.Applied, err
 		}
@@ -127,8 +146,9 @@ func (h *Holder) change(ctx context.Context, to State) (applied bool, _ error) {
 	return false, ErrChanged
 }
 
-func (h *Holder) send(ctx context.Context, to State) (Outcome, error) {
-	outcome, err := h.link.Change(ctx, Change{To: to, Version: h.version})
+func (h *Holder) send(ctx context.Context, c Change) (Outcome, error) {
+	c.Version = h.version
+	outcome, err := h.link.Change(ctx, c)
 	if err != nil {
 		return Outcome{}, err
 	}

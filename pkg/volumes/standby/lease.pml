@@ -1,6 +1,7 @@
 /* The lease of one pair, as lease.go and holder.go implement it. Messages are delayed or lost at will,
    both sides restart at will, and the leader suspects the primary at any time. The disk of the primary
-   can die and return. While it is dead, the marker on it cannot change.
+   can die and return. While it is dead, the marker on it cannot change. Before a reboot, the primary parks
+   the pair. While the record says so, no pod may run, so that the last copy has all writes.
 
    TestModelOfLease checks it with Spin, and that each of the variants below fails. The model assumes that
    kelp runs on the primary, and that the clocks run equally fast. It also assumes that pods cannot write
@@ -13,9 +14,10 @@
 mtype = {free, armed, promoted, ended};
 mtype record = free;
 byte version;
+bool recordParked;
 
 /* the primary */
-bool bound, marker, diskDead;
+bool bound, marker, parked, diskDead;
 byte lease, seen, turn;
 
 /* the standby, and the transfer that promotes its copy */
@@ -23,15 +25,15 @@ bool closed, confirmed, standbyRuns;
 byte quiet;
 
 /* messages */
-bool asking, answering, arming, freeing, freed;
+bool asking, answering, arming, parking, freeing, freed;
 byte askAge, answerAge, armVersion, freeVersion, freeTurn, freedTurn;
 
 #define live ((record == free || record == armed) && version < VERSIONS)
 
 #ifdef NO_SELF_STOP
-#define primaryRuns true
+#define primaryRuns (!parked)
 #else
-#define primaryRuns (!bound || lease > 0)
+#define primaryRuns (!parked && (!bound || lease > 0))
 #endif
 
 #ifdef ARM_WITHOUT_MARKER
@@ -62,25 +64,33 @@ active proctype world() {
 	/* Holder.arm, Holder.Release and Stamp.Apply */
 	:: d_step { seen = version }
 	:: d_step { !arming && turn < 3 && mayArm -> marker = marker || !diskDead; bound = true; turn++; arming = true; armVersion = seen }
-	:: d_step { arming -> arming = false; armVersion = 0 }
+	:: d_step { arming -> arming = false; parking = false; armVersion = 0 }
 #ifdef NO_VERSION
-	:: d_step { arming && live -> record = armed; version++ }
+	:: d_step { arming && live -> record = armed; recordParked = parking; version++ }
 #else
-	:: d_step { arming && live && version == armVersion -> record = armed; version++ }
+	:: d_step { arming && live && version == armVersion -> record = armed; recordParked = parking; version++ }
 #endif
 	:: d_step { bound && !freeing -> freeing = true; freeVersion = seen; freeTurn = turn }
 	:: d_step { freeing -> freeing = false; freeVersion = 0; freeTurn = 0 }
-	:: d_step { freeing && live && version == freeVersion -> record = free; version++; freed = true; freedTurn = freeTurn }
+	:: d_step { freeing && live && version == freeVersion -> record = free; recordParked = false; version++; freed = true; freedTurn = freeTurn }
 	:: d_step { freed -> freed = false; freedTurn = 0 }
 	:: d_step { freed && freedTurn == turn -> freed = false; freedTurn = 0; bound = false; marker = marker && diskDead }
 	:: d_step { record == ended -> bound = false; marker = marker && diskDead }
 
+	/* source.park and source.unpark; parked is on the disk */
+	:: d_step { bound && !diskDead && !arming && turn < 3 -> parked = true; turn++; arming = true; parking = true; armVersion = seen }
+#ifdef UNPARK_ON_LEASE
+	:: d_step { lease > 0 -> parked = false }
+#else
+	:: d_step { !bound && !diskDead -> parked = false }
+#endif
+
 	:: d_step { diskDead = !diskDead }
 
 	/* the leader */
-	:: d_step { live -> record = free; version++ }
-	:: d_step { record == armed -> record = promoted } /* also for a primary that still renews */
-	:: d_step { !confirmed -> record = ended } /* also gives the volume back to the primary */
+	:: d_step { live -> record = free; recordParked = false; version++ }
+	:: d_step { record == armed -> record = promoted; recordParked = false } /* also for a primary that still renews */
+	:: d_step { !confirmed -> record = ended; recordParked = false } /* also gives the volume back to the primary */
 	:: d_step { record == promoted -> confirmed = true }
 	:: d_step { !standbyRuns -> confirmed = false } /* the transfer is undone */
 	:: d_step { confirmed -> closed = true }
@@ -98,6 +108,6 @@ active proctype world() {
 	:: d_step { quiet = 0 }
 #endif
 
-	:: assert(!(primaryRuns && standbyRuns))
+	:: assert(!(primaryRuns && (standbyRuns || recordParked)))
 	od
 }

@@ -18,6 +18,7 @@ func TestModelOfLease(t *testing.T) {
 		"LEASE_FROM_ANSWER":  "assertion violated",
 		"NO_VERSION":         "assertion violated",
 		"ARM_WITHOUT_MARKER": "assertion violated",
+		"UNPARK_ON_LEASE":    "assertion violated",
 		"NO_WAIT":            "assertion violated",
 		"STANDBY_FORGETS":    "assertion violated",
 	} {

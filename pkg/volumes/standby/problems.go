@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -28,6 +29,9 @@ func (v View) Judge(since time.Time) error {
 	hasCopy := r.ID != "" && !isBecomingVolume
 	if r.State.Live() && v.Machines[r.Primary].hasDeadDisk() {
 		return v.judgeDeadDisk(r)
+	}
+	if r.IsParked() && errors.Is(v.CheckFailover(), ErrRebooting) {
+		return nil
 	}
 	if hasCopy && v.Now.Sub(later(v.current(r.Pair), r.Created)) > lagLimit {
 		return v.problem(health.StandbyLagging, fmt.Sprintf("the standby copy of %s on %s is minutes behind", v.Claim, r.Standby), v.whyLagging(r))

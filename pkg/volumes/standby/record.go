@@ -45,6 +45,9 @@ type Stamp struct {
 	State State `json:"state,omitempty"`
 	// Version is random, so that a late request does not match again after a restore of the cluster.
 	Version string `json:"version,omitempty"`
+	// Parked is set from before a reboot of the primary until the next change. Its pods have ended, the
+	// standby has all their writes, and none starts before that change.
+	Parked time.Time `json:"parked,omitzero"`
 }
 
 // Record is a pair in the cluster state.
@@ -60,6 +63,8 @@ type Record struct {
 type Change struct {
 	To      State  `json:"to,omitempty"`
 	Version string `json:"version,omitempty"`
+	// Park sets Stamp.Parked of an armed record. Format 5 ignores it.
+	Park bool `json:"park,omitempty"`
 }
 
 // Outcome is the record after a Change.
@@ -84,5 +89,8 @@ func (s *Stamp) Apply(c Change) Outcome {
 		return Outcome{Stamp: *s}
 	}
 	*s = Stamp{State: c.To, Version: volumedir.NewID()}
+	if c.Park && c.To == Armed {
+		s.Parked = time.Now().UTC()
+	}
 	return Outcome{Stamp: *s, Applied: true}
 }

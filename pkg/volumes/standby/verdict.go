@@ -3,6 +3,7 @@ package standby
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -42,7 +43,7 @@ func (v View) Conclude(last Verdict) Verdict {
 		return next
 	}
 	next.Reason = describe(err)
-	if v.Mode == Auto {
+	if v.Mode == Auto && !errors.Is(err, ErrRebooting) {
 		next.Since = cmp.Or(last.Since, v.Now)
 	}
 	return next

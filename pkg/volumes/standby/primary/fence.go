@@ -30,6 +30,7 @@ type fence struct {
 
 	frozen  atomic.Bool // it has frozen a pod
 	leaving atomic.Bool // kelp stops
+	parked  atomic.Bool // the parkedMarker may exist
 
 	mu sync.Mutex // is held while pods are frozen or thawed
 	// thawed is false at the start, because an earlier process may have frozen them.
@@ -38,6 +39,9 @@ type fence struct {
 
 // permits reports whether the pods may run.
 func (f *fence) permits() bool {
+	if f.parked.Load() {
+		return false
+	}
 	unguarded := f.leaving.Load() && f.lease.Bound()
 	if f.lease.MayRun() && !unguarded {
 		return true

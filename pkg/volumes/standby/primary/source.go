@@ -29,6 +29,13 @@ type source struct {
 
 	started atomic.Bool
 	auto    atomic.Bool
+
+	// leasing is held while the lease is renewed or parked.
+	leasing sync.Mutex
+	// rebootBy is the time on the machine's clock until which it expects a reboot.
+	rebootBy atomic.Int64
+	// confirmed is set while the record is known to be parked.
+	confirmed atomic.Bool
 }
 
 func newSource(m Machine, a standby.Assignment, disk *diskdeath.Watch, changed func()) *source {
@@ -36,6 +43,7 @@ func newSource(m Machine, a standby.Assignment, disk *diskdeath.Watch, changed f
 	lease := standby.NewHolder(l, m.Now, l.has(boundMarker))
 	s := &source{link: l, lease: lease, sender: &sender{link: l}, renew: wakeup.New()}
 	s.fence = &fence{link: l, lease: lease, changed: changed, wake: wakeup.New()}
+	s.fence.parked.Store(l.has(parkedMarker))
 	s.auto.Store(a.Auto)
 	return s
 }
@@ -83,8 +91,10 @@ func (s *source) hold(ctx context.Context) {
 	over := poll.Permanent(errors.New("the pair has ended"))
 	loop := poll.Loop{Every: standby.RenewInterval, Changed: s.renew, Backoff: poll.Backoff{Min: time.Second}}
 	_ = loop.Run(ctx, func(ctx context.Context) error {
+		s.leasing.Lock()
+		defer s.leasing.Unlock()
 		last := s.sender.last()
-		err := s.lease.Renew(ctx, s.mayArm())
+		err := s.tend(ctx)
 		s.fence.wake.Send()
 		if err == nil && last.err != nil && !s.lease.Bound() {
 			err = s.lease.Refresh(ctx)
@@ -97,9 +107,14 @@ func (s *source) hold(ctx context.Context) {
 	})
 }
 
-// stop frees the record and sends a last copy. Pods that still need a lease are frozen, because nobody
-// would stop them in time.
+// stop frees the record and sends a last copy, unless the pair is parked. Pods that still need a lease are
+// frozen, because nobody would stop them in time.
 func (s *source) stop(ctx context.Context) {
+	if s.parksAtStop(ctx) {
+		return
+	}
+	s.leasing.Lock()
+	defer s.leasing.Unlock()
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	if s.sender.last().fit() {

@@ -27,6 +27,7 @@ const (
 	assignmentFile = "pair.json"
 	boundMarker    = "bound"
 	resumedMarker  = "resumed"
+	parkedMarker   = "parked"
 )
 
 // Machine is what the sources need to know about this machine.
@@ -166,6 +167,10 @@ func (s *Sources) CheckMount(path string) error {
 	}
 	list, _ := s.list() // the leader frees a pair that cannot be read
 	for _, one := range list {
+		if one.Directory == name && one.fence.parked.Load() {
+			cause := fmt.Errorf("%s is held for a reboot, until the servers confirm that its standby copy has not taken over", one.Claim)
+			return volumedir.Refusal{Cause: cause, Fenced: true}
+		}
 		if one.Directory == name && !one.fence.permits() {
 			cause := fmt.Errorf("the standby copy of %s on %s may have taken over: this node waits for that server, or for quorum", one.Claim, one.Standby)
 			return volumedir.Refusal{Cause: cause, Fenced: true}
