@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test deps-e2e build dist publish advisories run test test-changed test-full test-night test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories run test test-changed test-full test-night test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -209,9 +209,13 @@ critest: check-hosts deps-e2e deps-conformance build ## run the official tests o
 dist: deps ## build the release files for install.sh in dist/; for ARCHS and DIST_URL see scripts/dist
 	@scripts/dist
 
-publish: deps ## sign the release files of a tag, and attach them to a draft on GitHub; see scripts/publish
+publish: deps ## sign the release files of a tag, attach them to a draft on GitHub, and add it to the list of releases; see scripts/publish
 	@scripts/deps publish
 	@scripts/publish
+
+sign-list: deps ## sign the list of releases again; to withdraw a release: WITHDRAW=version; see scripts/releases
+	@$(if $(LIST),,scripts/deps publish)
+	@scripts/releases
 
 advisories: build ## list known vulnerabilities in kelp that have no VEX statement
 	@scripts/advisories

@@ -44,12 +44,15 @@ umask 022
 default_url=''
 # For a signed build, it sets this to the public keys: DER in base64, with spaces between them.
 default_keys=''
+# It sets this to the URL of the signed list of releases, from which kelp learns of updates.
+default_releases=''
 
 bin=/usr/local/bin
 etc=/etc/kelp
 settings=$etc/config.yaml.d/00-install.yaml
 token_file=$etc/token
 environment=$etc/kelp.env
+releases_file=$etc/releases-url
 
 info() { echo "install.sh: $*" >&2; }
 die() {
@@ -409,6 +412,13 @@ stage_packaging() {
 	openrc) mode=755 unit=$work/files/kelp.openrc ;;
 	esac
 	stage "$unit" "$(service_file $service)" "$mode"
+}
+
+# stage_releases records the URL of the list. It is not in the settings, which an older kelp would reject.
+stage_releases() {
+	[ -n "$default_releases" ] || return 0
+	echo "$default_releases" >"$work/releases"
+	stage "$work/releases" $releases_file 644
 }
 
 # stage_settings writes the flags and the KELP_ variables to a configuration file, and the token to
@@ -808,6 +818,7 @@ install_kelp() {
 	choose_source
 	get_program
 	stage_packaging
+	stage_releases
 	stage_settings "$@"
 	stage_proxy
 	check_host "$@"
@@ -822,7 +833,7 @@ install_kelp() {
 	complete=yes
 	stop_former
 	for target in $staged; do
-		case $target in *.sh) ;; *) restart=yes ;; esac
+		case $target in *.sh | "$releases_file") ;; *) restart=yes ;; esac
 	done
 	deadline=$(($(date +%s) + ${INSTALL_KELP_TIMEOUT:-300}))
 	if [ "${INSTALL_KELP_SKIP_START:-}" = true ]; then

@@ -242,7 +242,7 @@ wipe_node() {
 # wipe_settings DIRECTORY deletes it. Behind a link to one with another name, which may have files
 # of others, it deletes only those of kelp.
 wipe_settings() {
-	for name in token kubeconfig.yaml identity.json kelp.env registries.yaml config.yaml config.yaml.d kubelet.conf.d containerd.conf.d; do
+	for name in token kubeconfig.yaml identity.json kelp.env releases-url registries.yaml config.yaml config.yaml.d kubelet.conf.d containerd.conf.d; do
 		remove "$1/$name"
 	done
 	if [ -n "$(ls -A "$1/" 2>/dev/null)" ]; then wipe "$1"; else finish "$1"; fi

@@ -2,6 +2,7 @@ name: release
 on:
   push: {tags: ["v[0-9]*"]}
 permissions: {contents: write}
+concurrency: list-of-releases
 jobs:
   publish:
     timeout-minutes: 180

@@ -28,15 +28,22 @@ mkdir -p .build "$CHECKOUT"/.build/{container,sources}
 ln -s "$CHECKOUT"/.build/{container,sources} .build/
 `
 
-// localGH takes the place of gh release create TAG OPTION… FILE…. Like GitHub, it accepts no
-// directories.
+// localGH takes the place of gh release create, upload and download, with TAG OPTION… FILE…. Like GitHub,
+// it accepts no directories, and no second release for a tag.
 const localGH = `#!/bin/sh
 set -eu
-[ "$1 $2" = "release create" ]
-git rev-parse --verify "refs/tags/$3"
-mkdir -p "$PAGE/$3"
+case "$1 $2" in
+"release create") mkdir "$PAGE/$3" ;;
+"release upload") [ "$4" = --clobber ] ;;
+"release download") exec cp "$PAGE/$3/$5" "$7/" ;;
+*) exit 2 ;;
+esac
 for word; do
-	case $word in dist/*) ln "$word" "$PAGE/$3/" ;; esac
+	case $word in
+	--verify-tag) git rev-parse --verify "refs/tags/$3" ;;
+	dist/*) ln "$word" "$PAGE/$3/" ;;
+	*/releases.json) cp "$word" "$PAGE/$3/" ;;
+	esac
 done
 `
 

@@ -38,8 +38,10 @@ func TestPublishedReleases(t *testing.T) {
 	r.host.MustShell(t, r.installLine(""))
 	r.checkRunning(t, r.first)
 
+	r.page.mustRun(t, "SIGNING_KEY=../second.pem scripts/releases")
 	r.page.mustRun(t, "openssl pkey -in ../second.pem -pubout >packaging/release-keys.pem")
 	r.page.mustRun(t, publishScript(r.second, "second.pem"))
+	r.host.AwaitOutput(t, "kelp upgrade --check | cut -d';' -f1", "kelp "+r.second+" is available")
 	t.Run("refused upgrades", r.checkRefusals)
 	t.Run("upgrade and rollback", r.checkUpgrade)
 	t.Run("package", r.checkPackage)

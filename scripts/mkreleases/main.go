@@ -1,0 +1,158 @@
+// Command mkreleases changes the list of releases in a file, and signs it with the next serial number.
+// scripts/releases runs it.
+package main
+
+import (
+	"crypto"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/client-go/util/keyutil"
+
+	"github.com/kelp-project/kelp/pkg/upgrade/releases"
+)
+
+// validity is how long clusters accept a list.
+const validity = 90 * 24 * time.Hour
+
+type options struct {
+	list, key, trusted string
+	create             bool
+	add, url           string
+	withdraw, manual   string
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.list, "list", "releases.json", "`file` of the list")
+	flag.StringVar(&o.key, "key", "", "`file` of the private key")
+	flag.StringVar(&o.trusted, "trusted", "", "`file` with other public keys that may have signed the list")
+	flag.BoolVar(&o.create, "create", false, "start an empty list if the file does not exist")
+	flag.StringVar(&o.add, "add", "", "add the release in this `directory`, which make dist has built from this source")
+	flag.StringVar(&o.url, "url", "", "`address` of that directory")
+	flag.StringVar(&o.withdraw, "withdraw", "", "mark this `version` as withdrawn")
+	flag.StringVar(&o.manual, "manual", "", "mark this `version` as one that needs a person")
+	flag.Parse()
+	if err := o.run(time.Now().UTC().Truncate(time.Second)); err != nil {
+		fmt.Fprintln(os.Stderr, "error:", err)
+		os.Exit(1)
+	}
+}
+
+func (o options) run(now time.Time) error {
+	private, err := keyutil.PrivateKeyFromFile(o.key)
+	if err != nil {
+		return err
+	}
+	key, ok := private.(crypto.Signer)
+	if !ok {
+		return fmt.Errorf("the key in %s cannot sign", o.key)
+	}
+	list, err := o.read(key.Public())
+	if err != nil {
+		return fmt.Errorf("read %s: %w", o.list, err)
+	}
+	if err := o.change(&list, now); err != nil {
+		return err
+	}
+	list.Serial = max(list.Serial+1, now.Unix()) // so clusters also accept a list that had to start again
+	list.Expires = now.Add(validity)
+	text, err := list.Sign(key)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(o.list+".new", text, 0o644); err != nil {
+		return err
+	}
+	fmt.Printf("signed a list of %d releases; sign it again before %s\n", len(list.Releases), list.Expires.Format(time.DateOnly))
+	return os.Rename(o.list+".new", o.list)
+}
+
+// read verifies the list, because whoever can change the published file must not get it signed.
+func (o options) read(own crypto.PublicKey) (releases.List, error) {
+	text, err := os.ReadFile(o.list)
+	if errors.Is(err, fs.ErrNotExist) && o.create {
+		return releases.List{}, nil
+	}
+	if err != nil {
+		return releases.List{}, err
+	}
+	keys := releases.Keys{own}
+	if o.trusted != "" {
+		others, err := keyutil.PublicKeysFromFile(o.trusted)
+		if err != nil {
+			return releases.List{}, err
+		}
+		for _, key := range others {
+			keys = append(keys, key)
+		}
+	}
+	return keys.Open(text)
+}
+
+func (o options) change(list *releases.List, now time.Time) error {
+	if o.add != "" {
+		r, err := describe(o.add)
+		if err != nil {
+			return err
+		}
+		r.URL = o.url
+		r.Date = now
+		add(list, r)
+	}
+	for _, version := range []string{o.withdraw, o.manual} {
+		if version != "" && list.Find(version) == nil {
+			return fmt.Errorf("the list has no release %q", version)
+		}
+	}
+	if o.withdraw != "" {
+		list.Find(o.withdraw).Withdrawn = true
+	}
+	if o.manual != "" {
+		list.Find(o.manual).Manual = true
+	}
+	return nil
+}
+
+// add keeps the marks of a draft that is built again.
+func add(list *releases.List, r releases.Release) {
+	if old := list.Find(r.Version); old != nil {
+		r.Withdrawn = old.Withdrawn
+		r.Manual = old.Manual
+		*old = r
+		return
+	}
+	list.Releases = append(list.Releases, r)
+	slices.SortFunc(list.Releases, func(a, b releases.Release) int { return releases.Compare(a.Version, b.Version) })
+	list.Releases = list.Releases[max(len(list.Releases)-releases.MaxReleases, 0):]
+}
+
+func describe(dist string) (releases.Release, error) {
+	version, err := os.ReadFile(filepath.Join(dist, "version"))
+	if err != nil {
+		return releases.Release{}, err
+	}
+	r := releases.Built(strings.TrimSpace(string(version)))
+	r.Checksums = map[string]string{}
+	for _, arch := range []string{"amd64", "arm64"} {
+		text, err := os.ReadFile(filepath.Join(dist, "kelp-"+arch+".sha256"))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return r, err
+		}
+		if _, err := os.Stat(filepath.Join(dist, "kelp-"+arch+".sig")); err != nil {
+			return r, fmt.Errorf("the release is not signed: %w", err)
+		}
+		r.Checksums[arch], _, _ = strings.Cut(string(text), " ")
+	}
+	return r, nil
+}
