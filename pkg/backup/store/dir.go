@@ -26,7 +26,8 @@ const (
 	BeforeReset   = "before-reset"
 	BeforeMove    = "before-move"
 	BeforeUpgrade = "before-upgrade"
-	BeforeAgent   = "before-agent" // a server becomes an agent
+	BeforeUpdate  = "before-update" // an unattended upgrade
+	BeforeAgent   = "before-agent"  // a server becomes an agent
 )
 
 // TimeInName is the layout of the time in the name of a snapshot, which has it in lower case.

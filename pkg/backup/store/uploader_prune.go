@@ -25,6 +25,9 @@ func (u *Uploader) deleteOld(ctx context.Context, b *Bucket, owner Owner, list [
 	if err != nil {
 		return err
 	}
+	if err := u.deleteOldUpdates(ctx, b, owner, o, list); err != nil {
+		return err
+	}
 	own := scheduledOn(list, o)
 	if len(own) == 0 || b.cfg.Retain == 0 {
 		return nil
