@@ -25,6 +25,8 @@ type StandbyStatus struct {
 	Armed bool `json:"armed"`
 	// Reason is why it does not, if the claim asks for that.
 	Reason string `json:"reason,omitempty"`
+	// TakesOver is when an armed copy does, unless its node is back from a reboot by then.
+	TakesOver time.Time `json:"takesOver,omitzero"`
 	// Next is the server that takes the place of Node once its copy is complete.
 	Next string `json:"next,omitempty"`
 	// Current is until when the copy has all writes, and Empty is set until the first one is complete.
@@ -70,6 +72,9 @@ func (p pairings) statusOf(v Volume) *StandbyStatus {
 	s := &StandbyStatus{Mode: standby.ModeOf(v.Claim.Annotations), Node: serving.Standby, Next: next.Standby, id: serving.ID}
 	if s.Mode == standby.Auto {
 		s.Armed, s.Reason = p.verdicts[v.Name()].For(serving, time.Now())
+	}
+	if serving.IsParked() {
+		s.TakesOver = serving.Parked.Add(standby.RebootPatience)
 	}
 	wasRestored := p.epoch != nil && serving.Epoch != p.epoch.ID
 	if s.Armed && serving.State == standby.Armed && wasRestored { // the verdict is from the snapshot, too

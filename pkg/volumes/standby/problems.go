@@ -33,7 +33,7 @@ func (v View) Judge(since time.Time) error {
 	if r.IsParked() && errors.Is(v.CheckFailover(), ErrRebooting) {
 		return nil
 	}
-	if hasCopy && v.Now.Sub(later(v.current(r.Pair), r.Created)) > lagLimit {
+	if hasCopy && !v.hasParkedCopy(r) && v.Now.Sub(later(v.current(r.Pair), r.Created)) > lagLimit {
 		return v.problem(health.StandbyLagging, fmt.Sprintf("the standby copy of %s on %s is minutes behind", v.Claim, r.Standby), v.whyLagging(r))
 	}
 	var reason error

@@ -51,4 +51,7 @@ func TestRebootIsNeitherFailoverNorProblem(t *testing.T) {
 	if err := s.Judge(s.Conclude(Verdict{}).Since); err != nil {
 		t.Error(err)
 	}
+	if err := sceneWith([]change{parkedFor(RebootPatience), down("a")}).Judge(time.Time{}); err != nil {
+		t.Errorf("at the takeover: %v", err)
+	}
 }

@@ -39,11 +39,11 @@ type LastPods struct {
 func (v View) Conclude(last Verdict) Verdict {
 	next := Verdict{Pair: v.Serving().ID, Checked: v.Now.Truncate(time.Minute), Pods: last.Pods}
 	err := v.CheckFailover()
-	if err == nil {
+	if err == nil || errors.Is(err, ErrRebooting) {
 		return next
 	}
 	next.Reason = describe(err)
-	if v.Mode == Auto && !errors.Is(err, ErrRebooting) {
+	if v.Mode == Auto {
 		next.Since = cmp.Or(last.Since, v.Now)
 	}
 	return next

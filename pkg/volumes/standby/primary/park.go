@@ -46,7 +46,7 @@ func (s *Sources) Park(ctx context.Context, required []string) error {
 	list = slices.DeleteFunc(list, func(one *source) bool { return !one.auto.Load() || one.lease.Deposed() })
 	for _, claim := range required {
 		if !slices.ContainsFunc(list, func(one *source) bool { return one.Claim == claim }) {
-			return fmt.Errorf("claim %s: %w", claim, standby.ErrNotArmed)
+			failed = append(failed, fmt.Errorf("claim %s: %w", claim, standby.ErrNotArmed))
 		}
 	}
 	park := func(ctx context.Context, one *source) (struct{}, error) {

@@ -63,6 +63,7 @@ func TestParkingEndsWithoutReboot(t *testing.T) {
 	d.clock += rebootTimeout
 	must(t, d.tend(t.Context()))
 	d.expectParked(false)
+	must(t, d.tend(t.Context()))
 	if err := d.sources.Park(t.Context(), []string{"shop/other"}); !errors.Is(err, standby.ErrNotArmed) {
 		t.Errorf("a claim without a pair gets %v", err)
 	}
