@@ -42,6 +42,10 @@ spec:
                 paused: {type: boolean, description: "do not upgrade further nodes"}
                 timeout: {type: string, pattern: "^([0-9.]+(ms|s|m|h))*$", description: "how long the new version may take to become ready, such as 5m"}
                 drainTimeout: {type: string, pattern: "^([0-9.]+(ms|s|m|h))*$", description: "how long the drain of a node may take, 10m by default"}
+                checkApplications: {type: boolean, description: "stop unless the applications work again after each node, and take an upgrade back"}
+                unattended: {type: boolean, description: "kelp has made this request by itself; implies checkApplications"}
+                startBefore: {type: string, format: date-time, description: "afterwards an upgrade pauses, and an action skips the other nodes"}
+                abort: {type: string, description: "why the request must fail after the current node"}
                 action: {type: string, enum: [Restart, Reboot], description: "restart kelp or reboot the machines, instead of installing a version"}
                 nodes: {type: array, items: {type: string}, description: "with action, the names of the nodes; all nodes by default"}
                 ifRequired: {type: boolean, description: "with action, skip the nodes that do not need it"}
@@ -50,8 +54,41 @@ spec:
               properties:
                 phase: {type: string, enum: [Pending, Running, Paused, Done, Failed]}
                 message: {type: string}
-                epoch: {type: string, description: "with action, the restore generation of the request; a restore cancels it"}
-                waitingSince: {type: string, format: date-time, description: "with action, since when no node can be next"}
+                epoch: {type: string, description: "the restore generation of the request; a restore cancels it"}
+                waitingSince: {type: string, format: date-time, description: "since when no node can be next"}
+                reason: {type: string, description: "Applications or Restored, if that is why it has failed"}
+                gate:
+                  type: object
+                  description: what has worked before the start, and whether it works again
+                  properties:
+                    message: {type: string}
+                    recorded: {type: boolean}
+                    passed: {type: boolean}
+                    stuckBefore: {type: boolean}
+                    applications:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id: {type: string}
+                          url: {type: string}
+                          status: {type: integer}
+                          pods: {type: integer}
+                    check:
+                      type: object
+                      properties:
+                        since: {type: string, format: date-time}
+                        deadline: {type: string, format: date-time}
+                        wellSince: {type: string, format: date-time}
+                        restarts: {type: integer}
+                        probe: {type: array, items: {type: string}}
+                takeBack:
+                  type: object
+                  description: the return of the nodes that this upgrade has changed
+                  properties:
+                    cause: {type: string}
+                    waiting: {type: array, items: {type: string}}
+                    result: {type: string, description: "Cured, NotCured or Incomplete"}
                 nodes:
                   type: array
                   items:
@@ -59,10 +96,15 @@ spec:
                     required: [name]
                     properties:
                       name: {type: string}
-                      state: {type: string, enum: [Draining, Running, Restarting, Skipped, Done, Failed], description: "empty until the upgrade of the node starts"}
+                      state: {type: string, enum: [Draining, Running, Restarting, Skipped, Done, Failed, TakingBack, TakenBack], description: "empty until the upgrade of the node starts"}
                       version: {type: string, description: "current version of kelp"}
                       message: {type: string}
                       instance: {type: string, description: "with action, the process or the boot that must end"}
                       started: {type: string, format: date-time}
                       ended: {type: string, format: date-time}
                       cordoned: {type: boolean, description: "whether this upgrade cordoned the node and will uncordon it"}
+                      from: {type: string, description: "with checkApplications, its version before the upgrade"}
+                      line: {type: string, description: "the format and the minor releases of that version"}
+                      newPod: {type: string, description: "how far a new pod got before the start: Nothing, Start, Service or DNS"}
+                      checked: {type: boolean, description: "whether the applications have worked after this node"}
+                      standbys: {type: array, items: {type: string}, description: "the claims whose standby copies must stay armed during its reboot"}

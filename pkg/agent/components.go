@@ -34,7 +34,7 @@ func components(s *subsystems) []supervisor.Component {
 		{Name: names.VolumeStandby, Run: s.volumes.Sources.Run},
 		{Name: names.VolumeTrash, Run: s.trash.Run},
 		node.FloatingAddresses(announcer),
-		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.currentConfig, s.restart, s.reloader).Run},
+		{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.currentConfig, s.restart, s.reloader, s.volumes.Sources).Run},
 	}
 	api := supervisor.Wait{For: names.LoadBalancer, State: "a server responds", Until: func(ctx context.Context) error {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })

@@ -68,7 +68,7 @@ func definitions(t *testing.T) (all []apiextensionsv1.CustomResourceDefinitionSp
 }
 
 var schemaTypes = map[reflect.Kind]string{
-	reflect.String: "string", reflect.Bool: "boolean", reflect.Int64: "integer",
+	reflect.String: "string", reflect.Bool: "boolean", reflect.Int: "integer", reflect.Int64: "integer",
 	reflect.Slice: "array", reflect.Map: "object", reflect.Struct: "object", reflect.Interface: "",
 }
 

@@ -56,6 +56,14 @@ type UpgradeSpec struct {
 	Timeout   string            `json:"timeout,omitempty"`
 	// DrainTimeout is how long the drain of a node may take.
 	DrainTimeout string `json:"drainTimeout,omitempty"`
+	// CheckApplications enforces the gate. Without it, the status only reports what the gate sees.
+	CheckApplications bool `json:"checkApplications,omitempty"`
+	// Unattended marks the requests that kelp makes by itself. It implies CheckApplications.
+	Unattended bool `json:"unattended,omitempty"`
+	// StartBefore is the end of their window. Then an upgrade pauses, and a reboot skips the other nodes.
+	StartBefore *metav1.Time `json:"startBefore,omitempty"`
+	// Abort is why the request must fail after the current node, such as a withdrawal of its release.
+	Abort string `json:"abort,omitempty"`
 
 	// Action is set instead of Version and URL. The fields below apply only to it.
 	Action     Action   `json:"action,omitempty"`
@@ -69,10 +77,15 @@ type UpgradeStatus struct {
 	Message string        `json:"message,omitempty"`
 	Nodes   []UpgradeNode `json:"nodes,omitempty"`
 
-	// Epoch is the ID of the restore generation in which a restart or a reboot was requested.
+	// Epoch is the ID of the restore generation in which the request was made.
 	Epoch string `json:"epoch,omitempty"`
-	// WaitingSince is set while no node can be restarted or rebooted next.
+	// WaitingSince is set while no node can be next.
 	WaitingSince *metav1.Time `json:"waitingSince,omitempty"`
+
+	// Reason is set for the failures that programs must tell apart.
+	Reason   string    `json:"reason,omitempty"`
+	Gate     *Gate     `json:"gate,omitempty"`
+	TakeBack *TakeBack `json:"takeBack,omitempty"`
 }
 
 // UpgradeNode is the progress on a node.
@@ -85,15 +98,27 @@ type UpgradeNode struct {
 	Ended    *metav1.Time `json:"ended,omitempty"`
 	Cordoned bool         `json:"cordoned,omitempty"` // by the upgrade, which also uncordons it
 	Instance string       `json:"instance,omitempty"` // the process or the boot that a restart or a reboot ends
+
+	// From is its version before an upgrade with an enforced gate, and Line the format and the minor
+	// releases of that version.
+	From string `json:"from,omitempty"`
+	Line string `json:"line,omitempty"`
+	// NewPod is how far a new pod got on it before the start, and Checked whether the gate has let it pass.
+	NewPod  PodReach `json:"newPod,omitempty"`
+	Checked bool     `json:"checked,omitempty"`
+	// Standbys are the claims whose standby copies must stay armed during its reboot.
+	Standbys []string `json:"standbys,omitempty"`
 }
 
 // Busy reports whether it is the turn of the node.
 func (n UpgradeNode) Busy() bool {
-	return n.State == Draining || n.State == Running || n.State == Restarting
+	return n.State == Draining || n.State == Running || n.State == Restarting || n.State == TakingBack
 }
 
 // Over reports whether the node has its final state.
-func (n UpgradeNode) Over() bool { return n.State == Done || n.State == Failed || n.State == Skipped }
+func (n UpgradeNode) Over() bool {
+	return n.State == Done || n.State == Failed || n.State == Skipped || n.State == TakenBack
+}
 
 // Finished reports whether the upgrade is finished.
 func (u Upgrade) Finished() bool { return u.Status.Phase == Done || u.Status.Phase == Failed }

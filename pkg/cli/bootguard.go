@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
+	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -18,12 +19,15 @@ import (
 // because it needs only the data directory.
 func enter(c *cli.Context) bootguard.Result {
 	cfg, _, _ := config.Load(loadOptions(c))
-	return bootguard.Boot(cfg.Paths().Upgrade, version.Version, func(r bootguard.Record) string {
+	result := bootguard.Boot(cfg.Paths().Upgrade, version.Version, func(r bootguard.Record) string {
 		if stored := datastore.NewerEtcdData(cfg.Paths(), r.Etcd); stored.Members > 1 {
 			return "etcd has raised the version of the cluster to " + stored.Version + ", which the previous version cannot join"
 		}
 		return ""
 	})
+	// After a rollback, the unit is still that of the other version.
+	_ = installation.At(cfg.Paths()).RestoreFiles(c.Context, version.Version) // the confirmed start tries again, and logs
+	return result
 }
 
 // guarded calls run. If an upgrade is pending and kelp is not ready in time, it stops run and

@@ -38,7 +38,7 @@ func nodeRebootCommand() *cli.Command {
 		Name: "reboot", Usage: "Reboot the machines of nodes, one after another", ArgsUsage: "[NAME...]",
 		Description: restartRules + `Examples:
   # Reboot the machines whose updates need it
-  kelp node reboot --all --if-required
+  kelp node reboot --all --if-required --check-applications
 
   # Reboot two machines
   kelp node reboot worker-1 worker-2`,
@@ -53,6 +53,7 @@ func restartFlags(ifRequired string) []cli.Flag {
 		&cli.BoolFlag{Name: "if-required", Usage: ifRequired, DisableDefaultText: true},
 		&cli.BoolFlag{Name: "no-drain", Usage: "Do not cordon the nodes or evict their pods", DisableDefaultText: true},
 		&cli.BoolFlag{Name: "no-wait", Usage: "Return when the request is created", DisableDefaultText: true},
+		checkApplicationsFlag("Wait for the applications after each node, and stop if one fails"),
 		durationFlag("drain-timeout", cluster.DefaultDrainTimeout, "Fail if a node is not drained after this `DURATION`"),
 		durationFlag("timeout", cluster.DefaultRestartTimeout, "Fail if a node or etcd is not ready after this `DURATION`"),
 	)
@@ -67,7 +68,7 @@ func restartSpec(c *cli.Context, action apis.Action) (apis.UpgradeSpec, error) {
 		return apis.UpgradeSpec{}, errors.New("--timeout and --drain-timeout must be greater than 0")
 	}
 	return apis.UpgradeSpec{
-		Action: action, Nodes: c.Args().Slice(), IfRequired: c.Bool("if-required"),
+		Action: action, Nodes: c.Args().Slice(), IfRequired: c.Bool("if-required"), CheckApplications: c.Bool("check-applications"),
 		Drain: !c.Bool("no-drain"), Timeout: c.Duration("timeout").String(), DrainTimeout: c.Duration("drain-timeout").String(),
 	}, nil
 }

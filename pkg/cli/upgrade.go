@@ -39,19 +39,24 @@ A signed build of kelp also requires a .sig file that fits one of its keys. Use 
 another key, and --sha256 for an unsigned build.
 
 Examples:
+  # Show which releases are available
+  kelp upgrade --check
+
   # Upgrade this machine
   kelp upgrade https://kelp.example/
 
-  # Upgrade all nodes, servers first, and drain each node before
-  kelp upgrade --cluster --drain ./kelp-amd64.zst
+  # Upgrade all nodes, servers first, and go back if an application fails
+  kelp upgrade --cluster --check-applications ./kelp-amd64.zst
 
   # Return to the previous version
   kelp upgrade --rollback`,
 		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "check", Usage: "Show which releases are available, and install nothing; run this on a server", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "rollback", Usage: "Return to the previous version", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "cluster", Usage: "Upgrade all nodes one after another, servers first; run this on a server", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "cordon", Usage: "With --cluster, mark each node unschedulable during its upgrade", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "drain", Usage: "With --cluster, evict the pods of each node before its upgrade", DisableDefaultText: true},
+			checkApplicationsFlag("With --cluster, wait for the applications after each node, and take the upgrade back if one fails"),
 			durationFlag("timeout", machine.DefaultTimeout, "Roll back if the new version is not ready after this `DURATION`"),
 			&cli.StringFlag{Name: "sha256", Usage: "Expected `CHECKSUM` of the program, instead of the .sha256 file and the keys of this build"},
 			&cli.StringFlag{Name: "public-key", Usage: "Verify the program's .sig file with the public key in `FILE` (PEM), instead of the keys of this build"},
@@ -72,6 +77,9 @@ Examples:
 }
 
 func runUpgrade(c *cli.Context) error {
+	if c.Bool("check") {
+		return checkForUpdates(c)
+	}
 	if err := checkUpgradeFlags(c); err != nil {
 		return err
 	}
@@ -85,7 +93,7 @@ func runUpgrade(c *cli.Context) error {
 	r := machine.Request{Source: c.Args().First(), SHA256: c.String("sha256"), PublicKey: c.String("public-key"), Timeout: c.Duration("timeout")}
 	switch {
 	case c.Bool("cluster"):
-		return upgradeCluster(ctx, c, u, cluster.Request{Request: r, Cordon: c.Bool("cordon"), Drain: c.Bool("drain")})
+		return upgradeCluster(ctx, c, u, cluster.Request{Request: r, Cordon: c.Bool("cordon"), Drain: c.Bool("drain"), CheckApplications: c.Bool("check-applications")})
 	case c.Bool("rollback"):
 		err = u.Rollback(ctx, r.Timeout)
 	default:
@@ -106,6 +114,8 @@ func checkUpgradeFlags(c *cli.Context) error {
 		return hint.New("--rollback cannot be used with --cluster", "run it on each machine, or run kelp upgrade --cluster with the previous version")
 	case !c.Bool("cluster") && (c.Bool("cordon") || c.Bool("drain")):
 		return errors.New("--cordon and --drain require --cluster")
+	case !c.Bool("cluster") && c.Bool("check-applications"):
+		return errors.New("--check-applications requires --cluster, also on a single server")
 	case c.Duration("timeout") <= 0:
 		return errors.New("--timeout must be greater than 0")
 	case os.Geteuid() != 0:

@@ -90,6 +90,8 @@ func standbyFault(s *volumes.StandbyStatus) string {
 		return "no standby copy yet"
 	case s.Current.IsZero():
 		return "its standby did not respond"
+	case s.Armed && !s.TakesOver.IsZero():
+		return "its node reboots; the copy has all writes, and takes over at " + s.TakesOver.Local().Format(time.TimeOnly)
 	case s.Reason != "":
 		return "no failover: " + s.Reason
 	}

@@ -80,6 +80,9 @@ type Config struct {
 	// Record of the last 35 days, for kelp history and kelp dashboard.
 	History History `yaml:"history"`
 
+	// Notices of new releases, and unattended upgrades and reboots.
+	Updates Updates `yaml:"updates"`
+
 	// Packaged components.
 	Components Components `yaml:"components"`
 

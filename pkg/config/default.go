@@ -28,6 +28,7 @@ func Default() Config {
 			CheckDataEvery: Period(30 * 24 * time.Hour),
 		},
 		Alerts:     Alerts{Format: AlertAuto},
+		Updates:    Updates{Window: "0 3 * * *", Delay: Period(7 * 24 * time.Hour)},
 		S3:         S3{Endpoint: "s3.amazonaws.com", Region: "us-east-1", Retain: 60, Timeout: Duration(10 * time.Minute)},
 		Volumes:    Volumes{KeepDeleted: Period(24 * time.Hour)},
 		Gateway:    Gateway{ACME: ACME{Server: "https://acme-v02.api.letsencrypt.org/directory"}},

@@ -11,7 +11,7 @@ import (
 
 func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	t.Parallel()
-	help, err := docgen.Help("config.go", "config_backups.go", "config_gateway.go")
+	help, err := docgen.Help("config.go", "config_backups.go", "config_gateway.go", "config_updates.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,6 +46,7 @@ type Paths struct {
 	Removed        string // exists if the server was removed from its cluster
 	VersionFile    string // last version that wrote to the data directory
 	FormatFile     string // format of the data directory
+	ReleasesURL    string // the address of the list of releases, as install.sh has recorded it
 	Upgrade        string // state of the current and the last upgrade
 	Programs       string // kelp binaries that this server offers to other nodes
 	StatusSocket   string // socket of kelp status, 0600
@@ -124,6 +125,7 @@ func (c Config) Paths() Paths {
 		Removed:        data("server", "removed"),
 		VersionFile:    data("version.json"),
 		FormatFile:     data("format.json"),
+		ReleasesURL:    "/etc/kelp/releases-url",
 		Upgrade:        data("upgrade"),
 		Programs:       data("upgrade", "programs"),
 		StatusSocket:   run("kelp.sock"),

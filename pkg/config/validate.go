@@ -75,6 +75,7 @@ func (c Config) Validate(o Origins) error {
 	k.acme()
 	k.defaultCertificate()
 	k.alerts()
+	k.updates()
 	k.arguments()
 	return errors.Join(k.errs...)
 }

@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"time"
-
-	"github.com/robfig/cron/v3"
 )
 
 // SnapshotDir returns the directory of snapshots.
@@ -26,7 +24,7 @@ func ValidSnapshotName(name string) bool { return snapshotName.MatchString(name)
 
 func (k *checker) snapshots() {
 	s := k.cfg.Snapshots
-	switch schedule, err := cron.ParseStandard(s.Schedule); {
+	switch schedule, err := parseCron(s.Schedule); {
 	case err != nil:
 		k.addf("snapshots.schedule", "%q is not a cron expression such as \"0 */6 * * *\": %v", s.Schedule, err)
 	case schedule.Next(time.Now()).IsZero(): // not within five years

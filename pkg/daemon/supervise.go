@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
+	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
 )
 
@@ -82,6 +83,9 @@ func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.G
 func (p Plan) confirm(ctx context.Context) {
 	if err := formats.Confirm(p.Config.Paths()); err != nil {
 		log.G(ctx).WithError(err).Error("failed to complete the migration of the data directory, retrying at the next start")
+	}
+	if err := installation.At(p.Config.Paths()).Confirm(ctx); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to update unit and scripts, retrying at the next start")
 	}
 	if p.Confirmed != nil {
 		p.Confirmed(ctx)

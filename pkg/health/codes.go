@@ -19,6 +19,7 @@ const (
 	DatastoreReadOnly   Code = "datastore-read-only"
 	DiskErrors          Code = "disk-errors"
 	DiskFailing         Code = "disk-failing"
+	UpdatesBlocked      Code = "updates-blocked"
 	DiskFilling         Code = "disk-filling"
 	DiskFull            Code = "disk-full"
 	DiskLow             Code = "disk-low"
@@ -67,6 +68,7 @@ var defaults = map[Code]Problem{
 	DatastoreNearQuota: {Remedy: "delete objects that you do not need", Severity: Warning},
 	DiskErrors:         {Severity: Warning},
 	DiskFailing:        {Remedy: "replace the disk, then restore a snapshot or join the other servers again"},
+	UpdatesBlocked:     {Remedy: "correct the cause; kelp tries again in the next window", Severity: Warning},
 	DiskFilling:        {Remedy: "stop the growth, free some space, or enlarge the disk", Severity: Warning},
 	DiskFull:           {Remedy: "free some space: no data was lost, and kelp continues by itself"},
 	DiskLow:            {Severity: Warning},

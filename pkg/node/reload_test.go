@@ -8,10 +8,10 @@ import (
 )
 
 // Besides these appliers, agents have only that of the trash. They have no snapshots, and the servers
-// send alerts, record the history, configure the gateway and have the virtual address.
+// send alerts, record the history, plan updates, configure the gateway and have the virtual address.
 func TestAgentsApplyLiveSettings(t *testing.T) {
 	t.Parallel()
-	onlyServers := regexp.MustCompile(`^(snapshots\.|s3\.|alerts\.|history\.|gateway\.|api\.virtualAddress$)`)
+	onlyServers := regexp.MustCompile(`^(snapshots\.|s3\.|alerts\.|history\.|updates\.|gateway\.|api\.virtualAddress$)`)
 	applied := map[string]bool{"volumes.keepDeleted": true}
 	for _, a := range Appliers(&Node{}) {
 		for _, s := range a.Settings {

@@ -90,11 +90,16 @@ func datastoreComponents(s *subsystems) []supervisor.Component {
 	return list
 }
 
-func controlPlaneComponents(s *subsystems) []supervisor.Component {
+func newEgress(s *subsystems) *tunnel.Egress {
 	egress := tunnel.NewEgress(s.tunnels, s.config.Paths().EgressSocket, s.machines.Machines.NodeOf)
 	if s.drill != nil {
 		egress.Permit = drill.NewFirewall(*s.drill, s.config).Permit
 	}
+	return egress
+}
+
+func controlPlaneComponents(s *subsystems) []supervisor.Component {
+	egress := newEgress(s)
 	user := manifests.New(s.config, s.kubeconfig)
 	list := []supervisor.Component{
 		{Name: names.APIListener, Essential: true, After: []string{names.Certificates}, Run: s.listener.Run, Ready: s.listener.Ready},
@@ -205,16 +210,14 @@ func controllers(s *subsystems) []supervisor.Component {
 	paths := s.config.Paths()
 	manager := controllermanager.New(s.config, controllermanager.Inputs{Paths: paths})
 	sched := scheduler.New(s.config, scheduler.Inputs{Paths: paths})
-	upgrades := cluster.NewController(cluster.ControllerOptions{
-		Kubeconfig: s.kubeconfig, Paths: paths, Nodes: s.nodes, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
-	})
 	list := []supervisor.Component{
 		{
 			Name: names.ControllerManager, After: []string{names.APIServer}, Waits: s.waitForDiscovery(),
 			Run: manager.Run, Ready: manager.Ready, AbandonStartAfter: supervisor.StartGrace,
 		},
 		{Name: names.Scheduler, After: []string{names.APIServer}, Run: sched.Run, Ready: sched.Ready, AbandonStartAfter: supervisor.StartGrace},
-		{Name: names.ClusterUpgrade, After: []string{names.APIServer}, Run: upgrades.Run},
+		{Name: names.ClusterUpgrade, After: []string{names.APIServer}, Run: newUpgradeController(s).Run},
+		plannedUpdates(s),
 	}
 	if !controllermanager.UsesNodeIPAM(s.config) {
 		return append(list, supervisor.Skipped(names.NodeIPAM, "disabled by network.backend or args.controllerManager"))
@@ -275,7 +278,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 	})
 	return append(list,
 		kubeletRedirects(s),
-		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.writingConfig, s.restart, s.reloader).Run},
+		supervisor.Component{Name: names.NodeUpgrade, After: []string{names.Kubelet}, Run: cluster.NewNodeUpgrader(s.writingConfig, s.restart, s.reloader, s.volumes.worker.Sources).Run},
 		supervisor.Component{Name: names.NodeRole, After: []string{names.Kubelet}, Run: role.Run, Ready: role.Ready},
 		supervisor.Component{
 			Name: names.DefaultServiceAccount, After: []string{names.Certificates}, Waits: s.waitForServing(), Run: account.Run, Ready: account.Ready,

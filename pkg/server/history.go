@@ -9,7 +9,7 @@ import (
 
 func newHistory(s *subsystems) *recorder.Recorder {
 	return recorder.New(recorder.Options{
-		Config: s.writingConfig, Alerts: s.alerts.sender, Tunnels: s.tunnels, Meter: disks.NewMeter(s.writingConfig),
+		Config: s.writingConfig, Alerts: s.alerts.sender, Tunnels: s.tunnels, Documents: s.documents, Meter: disks.NewMeter(s.writingConfig),
 		Enabled: s.newSwitch(names.History, "history.disable", func(c config.Config) bool { return !c.History.Disable }),
 	})
 }

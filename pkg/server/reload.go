@@ -35,12 +35,13 @@ const disable = "components.disable"
 // appliers returns the functions that apply changed settings without a restart.
 func appliers(s *subsystems) []reload.Applier {
 	list := append(node.Appliers(s.node),
-		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"alerts.format", "alerts.disableReport", "history.disable", disable, volumenode.KeepSetting}, backupSettings(), siteSettings, gatewaySettings, acmeSettings), Apply: s.join.Apply},
+		reload.Applier{Name: names.JoinAPI, Settings: slices.Concat([]string{"alerts.format", "alerts.disableReport", "history.disable", disable, volumenode.KeepSetting}, backupSettings(), siteSettings, gatewaySettings, acmeSettings, updateSettings), Apply: s.join.Apply},
 		reload.Applier{Name: names.GatewayCertificates, Settings: append([]string{"gateway.acme.caFile", "gateway.acme.dns.hook"}, acmeSettings...), Apply: s.websites.Apply},
 		reload.Applier{Name: names.Snapshots, Settings: backupSettings(), Apply: s.applySnapshots},
 		reload.Applier{Name: names.PackagedComponents, Settings: append([]string{disable}, gatewaySettings...), Apply: s.packaged.Apply},
 		reload.Applier{Name: names.VolumeTrash, Settings: []string{volumenode.KeepSetting}, Apply: s.volumes.trash.Apply},
 		reload.Applier{Name: names.Alerts, Settings: []string{"alerts.webhook", "alerts.heartbeat", "alerts.format", "alerts.disableReport"}, Apply: s.alerts.secrets.Apply},
+		reload.Applier{Name: names.Updates, Settings: updateSettings, Apply: s.planner.Apply},
 		reload.Applier{Name: names.Ingress, Settings: siteSettings, Apply: func(_ context.Context, cfg config.Config) error {
 			s.sites.Set(cfg.Gateway)
 			return nil

@@ -40,6 +40,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/clock"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 )
 
 // options are the inputs of newSubsystems.
@@ -89,6 +90,7 @@ type subsystems struct {
 	sites      latest.Value[config.Gateway]
 	alerts     alerting
 	history    *recorder.Recorder
+	planner    *updates.Planner
 
 	scheduledSnapshots, clusterDNS, serviceLB, localStorage, gateway, gatewayAPI, helm, failover *toggle.Switch
 
@@ -156,6 +158,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.alerts = newAlerting(s, sources)
 	s.history = newHistory(s)
 	s.alerts.sender.History = s.history.View
+	s.planner = newPlanner(s)
 	s.reloader = newReloader(s)
 	s.status = metrics.Endpoints(s.snapshot, sources)
 

@@ -56,6 +56,7 @@ func TestOnePackageHandlesEventsOfInformers(t *testing.T) {
 func TestOnePackageCallsOtherMachines(t *testing.T) {
 	t.Parallel()
 	onlyIn(t, "pkg/internal/peer", regexp.MustCompile(`^NewRequest(WithContext)?$`), "it limits responses, and tells an old version from a missing object", map[string]string{
+		"pkg/admin/gate/visit.go":                 "requests the sites of users",
 		"pkg/admin/doctor/pages.go":               "it reads the error page of an application",
 		"pkg/addons/helm/release/registry.go":     "a registry of charts",
 		"pkg/addons/helm/release/source.go":       "a repository of charts",

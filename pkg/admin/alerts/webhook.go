@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 )
 
 const (
@@ -28,11 +29,12 @@ type webhookState struct {
 // from memory if the datastore does not.
 type webhook struct {
 	webhookState
-	stored webhookState
-	loaded bool
-	waits  int       // how often the report that is due has waited for the history
-	last   time.Time // of an attempt to send something that is no alert
-	err    error     // of the last attempt to send anything
+	stored  webhookState
+	loaded  bool
+	waits   int            // how often the report that is due has waited for the history
+	last    time.Time      // of an attempt to send something that is no alert
+	err     error          // of the last attempt to send anything
+	noticed updates.Notice // the last one that has arrived
 }
 
 func (w *webhook) dead(now time.Time) bool {
@@ -52,6 +54,10 @@ func (s *Sender) tend(ctx context.Context, w *webhook, out *outbox, l ledger, no
 		w.note(out.err, now)
 	}
 	isDue := reports && w.loaded && reportDue(w.Reported, now)
+	notices := s.waitingNotices(ctx)
+	if len(notices) > 0 && out.err == nil && (w.err == nil || now.Sub(w.last) >= maxRetryPause) {
+		s.sendNotice(ctx, w, out.to, notices[0], now)
+	}
 	switch {
 	case out.err != nil, now.Sub(w.last) < maxRetryPause:
 	case isDue && w.waits < maxReportWaits && s.lacksPresent(ctx, now):

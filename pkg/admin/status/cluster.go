@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/restartreport"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/pki"
+	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 )
 
 // Cluster summarizes the cluster, as this machine sees it.
@@ -34,6 +35,8 @@ type Cluster struct {
 	Stored      Stored      `json:"stored,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes
+	// Updates is empty while they are not set up.
+	Updates updates.Summary `json:"updates,omitzero"`
 	// Applications is nil on agents, and without the API.
 	Applications *verdict.Applications `json:"applications,omitempty"`
 	// Floating says which machine has each floating address.
@@ -113,6 +116,7 @@ type Upgrade struct {
 	Version string `json:"version"`
 	Phase   string `json:"phase"`
 	Message string `json:"message,omitempty"`
+	Gate    string `json:"gate,omitempty"` // what it has last seen of the applications
 }
 
 func nextExpiry(list []pki.Status, now time.Time) Certificate {
@@ -246,9 +250,9 @@ func (c *Cluster) addNewestRequests(all []apis.Upgrade) {
 	for _, u := range slices.SortedStableFunc(slices.Values(all), newestFirst) {
 		switch {
 		case u.Spec.Action == "" && c.Upgrade.Name == "":
-			c.Upgrade = Upgrade{u.Name, u.Spec.Version, u.Status.Phase, u.Status.Message}
+			c.Upgrade = Upgrade{u.Name, u.Spec.Version, u.Status.Phase, u.Status.Message, seenByGate(u)}
 		case u.Spec.Action != "" && c.Restart.Name == "":
-			c.Restart = Restart{u.Name, string(u.Spec.Action), cmp.Or(u.Status.Phase, apis.Pending), u.Status.Message}
+			c.Restart = Restart{u.Name, string(u.Spec.Action), cmp.Or(u.Status.Phase, apis.Pending), u.Status.Message, seenByGate(u)}
 		}
 	}
 }

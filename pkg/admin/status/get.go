@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
+	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 )
 
 // timeout limits each step, so that kelp status shows this machine soon when the cluster does not respond.
@@ -29,6 +30,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	var (
 		drill   *Drill
 		stored  Stored
+		planned updates.Summary
 		running sync.WaitGroup
 	)
 	noAPI := apiProblem(machine.Components)
@@ -38,6 +40,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	}
 	if server && noAPI == "" {
 		running.Go(func() { stored = getStored(limited, cfg) })
+		running.Go(func() { planned = getUpdates(limited, cfg) })
 	}
 	e := evidence.CollectSummary(ctx, cfg, evidence.Scope{Timeout: timeout, NoAPI: noAPI})
 	e.Status = &machine
@@ -50,6 +53,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	running.Wait()
 	c.Drill = drill
 	c.Stored = stored
+	c.Updates = planned
 	if own, found := e.Machines.Named(cfg.Node.Name); found && stored.Dir != "" {
 		c.Stored.Risk = own.Report.BackupRisk
 	}

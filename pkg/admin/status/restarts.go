@@ -12,12 +12,14 @@ type Restart struct {
 	Action  string `json:"action"` // Restart or Reboot
 	Phase   string `json:"phase"`
 	Message string `json:"message,omitempty"`
+	Gate    string `json:"gate,omitempty"` // what it has last seen of the applications
 }
 
 // printRestarts adds rows for the last request, and for the nodes that need a restart or a reboot.
 func (c Cluster) printRestarts(t printable.Table) {
 	if r := c.Restart; r.Name != "" {
 		t.Row("node "+strings.ToLower(r.Action), strings.TrimSuffix(r.Name+": "+strings.ToLower(r.Phase)+": "+r.Message, ": "))
+		printGate(t, r.Gate)
 	}
 	var restart, reboot []string
 	for _, n := range c.Nodes {

@@ -40,8 +40,10 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	}
 	if c.Upgrade.Name != "" {
 		t.Row("cluster upgrade", c.Upgrade.line())
+		printGate(t, c.Upgrade.Gate)
 	}
 	c.printRestarts(t)
+	c.printUpdates(t, now)
 	if c.Certificate.overdue {
 		t.Row("certificates", fmt.Sprintf("next expiry on this machine: %s, in %d days", c.Certificate.Name, c.Certificate.DaysLeft))
 	}

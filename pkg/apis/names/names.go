@@ -43,6 +43,7 @@ const (
 	Certificates       = "certificates"
 	CertificateRenewal = "certificate-renewal"
 	ClusterUpgrade     = "cluster-upgrade"
+	Updates            = "updates"  // tells of releases, and requests unattended upgrades and reboots
 	Failover           = "failover" // replaces the pods of lost nodes
 	Alerts             = "alerts"
 	History            = "history"         // records what kelp history shows

@@ -96,6 +96,18 @@ func (e *Egress) connect(ctx context.Context, w http.ResponseWriter, r *http.Req
 	pipe.Copy(&bufferedConn{conn, buffered.Reader}, upstream)
 }
 
+// Dial connects to an address on the way that the API server would take. It does not need Run.
+func (e *Egress) Dial(ctx context.Context, address string) (net.Conn, error) {
+	upstream, err := e.dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	if direct, ok := upstream.(net.Conn); ok {
+		return direct, nil
+	}
+	return streamConn{upstream}, nil
+}
+
 func (e *Egress) dial(ctx context.Context, address string) (io.ReadWriteCloser, error) {
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		if ip, err := netip.ParseAddr(host); err == nil {

@@ -37,6 +37,15 @@ func Restart(ctx context.Context, name string) error {
 	return err
 }
 
+// Reload makes systemd read its units again. It does nothing on a machine without systemd.
+func Reload(ctx context.Context) error {
+	if !atomicfile.Exists("/run/systemd/system") {
+		return nil
+	}
+	_, err := child.Output(ctx, "systemctl", "daemon-reload")
+	return err
+}
+
 // Stop stops a service of systemd or OpenRC, if there is one with this name.
 func Stop(ctx context.Context, name string) (err error) {
 	unit, _ := Show(ctx, name) // empty without systemd

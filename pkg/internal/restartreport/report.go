@@ -20,6 +20,22 @@ type Report struct {
 	NeedsRestart []string `json:"needsRestart,omitempty"` // settings that have changed
 	NeedsReboot  bool     `json:"needsReboot,omitempty"`  // the operating system asks for one
 	Answer       Answer   `json:"answer,omitzero"`
+	Installation
+}
+
+// Installation describes the binary of a node. Format 5 does not report it.
+type Installation struct {
+	// Line has its format and minor releases. Only within one line can an upgrade be taken back.
+	Line     string `json:"line,omitempty"`
+	Packaged bool   `json:"packaged,omitempty"`
+	Left     []Left `json:"left,omitempty"`
+}
+
+// Left is a newer version from which a node has returned.
+type Left struct {
+	Version string `json:"version"`
+	// ByUpgrade is set if its Upgrade has taken it back. Otherwise a person has, or it did not start.
+	ByUpgrade bool `json:"byUpgrade,omitempty"`
 }
 
 // Answer is the response of a node to the request for a restart or a reboot that is in progress.

@@ -123,7 +123,7 @@ func (s Store) rollBack(r Record, reason string, m system) Result {
 // finish records the outcome, a success if the reason is empty. If it is interrupted, the next
 // start repeats it.
 func (s Store) finish(r Record, reason string, now time.Time) (Outcome, error) {
-	o := Outcome{ID: r.ID, From: r.From, To: r.To, Succeeded: reason == "", Reason: reason, Began: r.Began, Ended: now.UTC(), Snapshot: r.Snapshot, RequestedBy: r.RequestedBy}
+	o := Outcome{ID: r.ID, From: r.From, To: r.To, Succeeded: reason == "", Reason: reason, Began: r.Began, Ended: now.UTC(), Snapshot: r.Snapshot, RequestedBy: r.RequestedBy, FromSHA256: r.FromSHA256}
 	err := atomicfile.WriteJSON(s.outcome(), o)
 	if err == nil && reason != "" {
 		err = atomicfile.Remove(r.Candidate)

@@ -22,6 +22,8 @@ type Record struct {
 	RequestedBy string        `json:"for,omitempty"`      // the UID of the Upgrade object, if any
 	Starts      int           `json:"starts"`             // of the new version so far
 	LastError   string        `json:"lastError,omitempty"`
+	// FromSHA256 is the checksum of the old program. Format 5 does not record it.
+	FromSHA256 string `json:"fromSHA256,omitempty"`
 	// Etcd is the version of etcd in the old program.
 	Etcd string `json:"etcd,omitempty"`
 	// Irreversible is why the new version has failed, and why it is started again anyway.
@@ -41,6 +43,7 @@ type Outcome struct {
 	Ended       time.Time `json:"ended"`
 	Snapshot    string    `json:"snapshot,omitempty"`
 	RequestedBy string    `json:"for,omitempty"`
+	FromSHA256  string    `json:"fromSHA256,omitempty"`
 }
 
 // Previous returns where the previous version of a program is kept.

@@ -137,7 +137,7 @@ func TestRemovePrograms(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
-	m := NewNodeUpgrader(func() config.Config { return cfg }, nil, nil)
+	m := NewNodeUpgrader(func() config.Config { return cfg }, nil, nil, nil)
 	if err := m.removePrograms(nil); err != nil {
 		t.Errorf("without a directory: %v", err)
 	}

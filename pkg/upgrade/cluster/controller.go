@@ -30,6 +30,9 @@ type ControllerOptions struct {
 	Node       string // of this server
 	// EtcdProblem returns the problem of an etcd member, empty if all are healthy.
 	EtcdProblem func(context.Context) string
+	Gate        Gate
+	// AutoClaims returns the claims of a node that ask for a failover, or why one would get none.
+	AutoClaims func(ctx context.Context, node string) ([]string, error)
 }
 
 // Controller decides which node is upgraded, restarted or rebooted next. It runs on one server.
@@ -38,6 +41,7 @@ type Controller struct {
 	nodes  corelisters.NodeLister
 	since  time.Time // when this server became the leader
 	active bool      // the last step found an active Upgrade
+	looked time.Time // when the gate last did
 }
 
 // NewController returns a Controller.
@@ -78,6 +82,9 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []apis.Upgrad
 	if err := uncordonAbandoned(ctx, c.Kube, nodes, u.UID); err != nil {
 		return 0, err
 	}
+	if !found && len(all) > 0 && isObserved(all[len(all)-1]) {
+		return busyInterval, l.observe(ctx, c, all[len(all)-1], nodes)
+	}
 	wasActive := l.active
 	if l.active = found; !found && wasActive {
 		return retryInterval, nil // the cache may not show the last cordon yet
@@ -96,7 +103,14 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []apis.Upgrad
 			}
 		}
 	}
+	look := l.look(ctx, u)
+	if look != nil { // it can take a minute
+		if nodes, err = l.nodes.List(labels.Everything()); err != nil {
+			return 0, fmt.Errorf("list nodes: %w", err)
+		}
+	}
 	v := l.view(ctx, u, nodes, epoch)
+	v.Look = look
 	next := Decide(v)
 	if err := l.updateStatus(ctx, c, u, next); err != nil {
 		return 0, err
@@ -110,7 +124,9 @@ func (l *Controller) reconcile(ctx context.Context, c clients, all []apis.Upgrad
 func (l *Controller) view(ctx context.Context, u apis.Upgrade, nodes []*corev1.Node, epoch fencing.Epoch) View {
 	v := View{
 		Spec: u.Spec, Status: u.Status, Timeout: timeoutOf(u), EtcdProblem: l.opts.EtcdProblem(ctx),
-		Now: time.Now().UTC().Truncate(time.Second), LeaderSince: l.since,
+		Now:         time.Now().UTC().Truncate(time.Second),
+		LeaderSince: time.Now().Add(-time.Since(l.since) - time.Second).Round(0), // never after Now, also if the clock was set
+		AutoClaims:  func(node string) ([]string, error) { return l.opts.AutoClaims(ctx, node) },
 	}
 	v.Status.Epoch = epochOf(u, epoch)
 	v.Restored = v.Status.Epoch != epoch.ID
@@ -128,7 +144,7 @@ func (l *Controller) nodeOf(n *corev1.Node, u apis.Upgrade) Node {
 	}
 	return Node{
 		Name: n.Name, Server: server, Leader: n.Name == l.opts.Node, Ready: nodefacts.Ready(n),
-		Version: n.Status.NodeInfo.KubeletVersion, Failure: failureOf(n, u.UID),
+		Version: n.Status.NodeInfo.KubeletVersion, Failure: failureOf(n, u.UID), BackFailure: failureOf(n, wayBackOf(u)),
 		Report: report, JoinedLater: n.CreationTimestamp.After(u.CreationTimestamp.Time),
 	}
 }

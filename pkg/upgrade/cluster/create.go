@@ -14,14 +14,18 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
+	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/upgrade/machine"
+	"github.com/kelp-project/kelp/pkg/version"
 )
 
 // Request contains the options of kelp upgrade --cluster.
 type Request struct {
 	machine.Request
-	Cordon, Drain bool
+	Cordon, Drain     bool
+	CheckApplications bool
 }
 
 // Create checks the program and creates an Upgrade for it. If the program is a file, this server
@@ -66,10 +70,30 @@ func create(ctx context.Context, c clients, prefix string, spec apis.UpgradeSpec
 	if err != nil {
 		return apis.Upgrade{}, err
 	}
+	if spec.Gated() {
+		if err := checkServersHaveGate(ctx, c); err != nil {
+			return apis.Upgrade{}, err
+		}
+	}
 	if o, err = c.Dynamic.Resource(apis.Upgrades).Create(ctx, o, metav1.CreateOptions{FieldManager: "kelp"}); err != nil {
 		return apis.Upgrade{}, fmt.Errorf("create upgrade: %w", err)
 	}
 	return apis.Decode[apis.Upgrade](o)
+}
+
+// checkServersHaveGate returns an error if a server that can become the leader would ignore the gate.
+func checkServersHaveGate(ctx context.Context, c clients) error {
+	servers, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{LabelSelector: nodelabels.ControlPlane})
+	if err != nil {
+		return fmt.Errorf("list nodes: %w", err)
+	}
+	for i := range servers.Items {
+		n := &servers.Items[i]
+		if report, _ := restartreport.Of(n); report.Line == "" && n.Status.NodeInfo.KubeletVersion != version.Version {
+			return hint.New("the version of kelp on "+n.Name+" cannot check applications", "upgrade all servers without --check-applications first")
+		}
+	}
+	return nil
 }
 
 // newSpec downloads and checks the program, and returns the spec with its checksums, so that all
@@ -87,6 +111,7 @@ func newSpec(ctx context.Context, u *machine.Upgrade, r Request) (apis.UpgradeSp
 		return apis.UpgradeSpec{}, err
 	}
 	spec := apis.UpgradeSpec{Version: p.Kelp, URL: r.Source, SHA256: p.SHA256, Cordon: r.Cordon || r.Drain, Drain: r.Drain, Timeout: r.Timeout.String()}
+	spec.CheckApplications = r.CheckApplications
 	if strings.Contains(r.Source, "://") {
 		if !p.Named { // a directory with one program for each architecture
 			spec.SHA256 = ""

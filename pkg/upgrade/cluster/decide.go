@@ -15,23 +15,26 @@ import (
 
 const (
 	// maxParallelAgents is how many agents are upgraded at the same time. With spec.drain it is
-	// one, because their pods need space on the other nodes.
+	// one, because their pods need space on the other nodes, and so it is behind the gate.
 	maxParallelAgents = 3
 	// preparationTime is how long a node may take for the download and the rehearsal, in addition
 	// to the timeout of the start.
 	preparationTime = 30 * time.Minute
+	// minPatience is how long an upgrade waits for an absent node, also with a shorter timeout.
+	minPatience = 2 * time.Minute
 
 	pausedMessage = "paused by spec.paused"
 )
 
 // Node is the state of a node.
 type Node struct {
-	Name    string
-	Server  bool
-	Leader  bool // has the leader lease
-	Ready   bool
-	Version string
-	Failure string // why its upgrade failed, as reported by the node
+	Name        string
+	Server      bool
+	Leader      bool // has the leader lease
+	Ready       bool
+	Version     string
+	Failure     string // why its upgrade failed, as reported by the node
+	BackFailure string // the same for its way back
 
 	Report      restartreport.Report // without an answer to another request
 	JoinedLater bool                 // than the request was created
@@ -47,6 +50,10 @@ type View struct {
 	Now         time.Time
 	LeaderSince time.Time // since when this server decides
 	Restored    bool      // the cluster was restored or reset after the request
+	// Look is nil unless the gate has just looked at the applications.
+	Look *Look
+	// AutoClaims returns the claims of a node that ask for a failover, or why one would get none.
+	AutoClaims func(node string) ([]string, error)
 
 	nodes map[string]Node // by name, set by Decide
 }
@@ -60,7 +67,7 @@ func Decide(v View) apis.UpgradeStatus {
 	if v.Spec.Action != "" {
 		return v.decideRestart()
 	}
-	s, last := apis.UpgradeStatus{Phase: apis.Running}, map[string]apis.UpgradeNode{}
+	s, last := v.carriedStatus(), map[string]apis.UpgradeNode{}
 	for _, e := range v.Status.Nodes {
 		last[e.Name] = e
 	}
@@ -68,44 +75,39 @@ func Decide(v View) apis.UpgradeStatus {
 		s.Nodes = append(s.Nodes, v.nodeStatus(n, last[n.Name]))
 	}
 	sortNodes(v, s.Nodes)
-	if final, ok := finalStatus(s); ok {
-		return final
-	}
-	if s.Message = v.blockedBy(s); s.Message != "" {
+	if !v.proceeds(&s) {
 		return s
 	}
-	if v.Spec.Paused {
-		s.Phase, s.Message = apis.Paused, pausedMessage
-		return s
+	s.Message = v.blockedBy(s)
+	switch {
+	case s.Message != "":
+	case v.pause() != "":
+		s.Phase, s.Message = apis.Paused, v.pause()
+	default:
+		v.startNodes(&s)
 	}
-	v.startNodes(&s)
-	return s
-}
-
-// finalStatus returns the status if a node has failed or none is left. Ok is false otherwise.
-func finalStatus(s apis.UpgradeStatus) (_ apis.UpgradeStatus, ok bool) {
-	for _, n := range s.Nodes {
-		if n.State == apis.Failed {
-			s.Message = fmt.Sprintf("%s: %s", n.Name, n.Message)
-			return withFinalPhase(s, apis.Failed), true
-		}
-	}
-	if slices.ContainsFunc(s.Nodes, func(n apis.UpgradeNode) bool { return !n.Over() }) {
-		return s, false
-	}
-	return withFinalPhase(s, apis.Done), true
-}
-
-// withFinalPhase sets the final phase once all cordoned nodes are uncordoned.
-func withFinalPhase(s apis.UpgradeStatus, phase string) apis.UpgradeStatus {
-	if !slices.ContainsFunc(s.Nodes, needsUncordon) {
-		s.Phase = phase
+	if v.pause() == "" && !anyBusy(s) {
+		v.limitWait(&s, max(v.Timeout, minPatience))
 	}
 	return s
 }
 
-// needsUncordon reports whether the upgrade of a node is finished and the node is still cordoned.
-func needsUncordon(n apis.UpgradeNode) bool { return n.Cordoned && n.Over() }
+// pause returns why no further node may begin although it could, or "".
+func (v View) pause() string {
+	switch {
+	case v.Spec.Paused:
+		return pausedMessage
+	case v.windowHasEnded():
+		return "waiting for the next window"
+	}
+	return ""
+}
+
+func (v View) windowHasEnded() bool {
+	return v.Spec.StartBefore != nil && !v.Now.Before(v.Spec.StartBefore.Time)
+}
+
+func anyBusy(s apis.UpgradeStatus) bool { return slices.ContainsFunc(s.Nodes, apis.UpgradeNode.Busy) }
 
 // nodeStatus returns the new status of a node. The last one is empty for a new node.
 func (v View) nodeStatus(n Node, e apis.UpgradeNode) apis.UpgradeNode {
@@ -117,11 +119,18 @@ func (v View) nodeStatus(n Node, e apis.UpgradeNode) apis.UpgradeNode {
 		switch {
 		case n.Failure != "":
 			return ended(e, apis.Failed, n.Failure, v.Now)
-		case upgraded:
+		case upgraded && (n.Report.Version != "" || !v.Spec.Gated()): // the way back depends on its report
 			return ended(e, apis.Done, "", v.Now)
 		case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
 			return ended(e, apis.Failed, fmt.Sprintf("timed out after %s", limit), v.Now)
 		}
+	case apis.Done:
+		if e.From != "" && n.Version != v.Spec.Version && v.Status.TakeBack == nil {
+			e.State = apis.Failed
+			e.Message = "it has left the new version, and runs kelp " + n.Version
+		}
+	case apis.TakingBack:
+		return v.statusOnWayBack(n, e)
 	case "":
 		if upgraded {
 			return ended(e, apis.Done, "", v.Now)
@@ -208,7 +217,7 @@ func (v View) hasWaiting(s apis.UpgradeStatus, servers bool) bool {
 // startNodes starts the upgrade of the next nodes.
 func (v View) startNodes(s *apis.UpgradeStatus) {
 	servers, slots := v.hasWaiting(*s, true), maxParallelAgents
-	if servers || v.Spec.Drain {
+	if servers || v.Spec.Drain || v.Spec.Gated() {
 		slots = 1
 	}
 	for _, e := range s.Nodes {
@@ -228,9 +237,13 @@ func (v View) startNodes(s *apis.UpgradeStatus) {
 			now := metav1.NewTime(v.Now)
 			e.State, e.Started = firstState(v.Spec), &now
 			slots--
+			if v.Spec.Gated() {
+				e.From = n.Version
+				e.Line = n.Report.Line
+			}
 		}
 	}
-	if !slices.ContainsFunc(s.Nodes, apis.UpgradeNode.Busy) && len(notReady) > 0 {
+	if !anyBusy(*s) && len(notReady) > 0 {
 		s.Message = fmt.Sprintf("waiting for %s, which is not ready", strings.Join(notReady, ", "))
 	}
 }

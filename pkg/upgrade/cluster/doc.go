@@ -9,6 +9,9 @@
 // of them, and no further node after a failure. It only depends on objects in the API, so another
 // server can continue.
 //
+// The gate records what works before the first node, and looks again after each one. If it is enforced, a
+// failure takes back the nodes that the Upgrade has changed. Its state is in the status, too.
+//
 // Nodes can read Upgrades but not write them. A node reports in annotations of its own Node, the
 // only object that it may change. It answers a request for a restart or a reboot with the ID of its
 // process or boot. The Controller copies that instance to the status. The node acts only while it is

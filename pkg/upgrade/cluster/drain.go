@@ -1,21 +1,14 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/kubectl/pkg/drain"
 
 	"github.com/kelp-project/kelp/pkg/apis"
 )
@@ -64,6 +57,14 @@ func (l *Controller) prepare(ctx context.Context, c clients, u apis.Upgrade, v V
 
 // drainStep cordons a node and evicts its pods. When they are gone, it is the node's turn.
 func drainStep(ctx context.Context, client kubernetes.Interface, u apis.Upgrade, v View, e *apis.UpgradeNode) error {
+	if v.Spec.Unattended && v.evicts() && !e.Cordoned {
+		waiting, err := rehearseDrain(ctx, client, e.Name)
+		if waiting != "" || err != nil {
+			e.Message = waiting
+			concludeDrainStep(u, v, e, err)
+			return ctx.Err()
+		}
+	}
 	ours, err := cordon(ctx, client, e.Name, u.UID)
 	if apierrors.IsNotFound(err) {
 		return nil
@@ -81,6 +82,15 @@ func drainStep(ctx context.Context, client kubernetes.Interface, u apis.Upgrade,
 	if e.Message == "" {
 		e.Message = v.unsafeToStop(e.Name) // the cluster was healthy before the drain
 	}
+	if e.Message == "" && v.Spec.Unattended {
+		e.Message = v.awaitStandbys(e) // the evicted pods may have taken the room on the standby
+	}
+	concludeDrainStep(u, v, e, err)
+	return nil
+}
+
+// concludeDrainStep ends the drain of a node after an error, after its time, or if it waits for nothing.
+func concludeDrainStep(u apis.Upgrade, v View, e *apis.UpgradeNode, err error) {
 	now := metav1.NewTime(v.Now)
 	switch limit := drainTimeoutOf(u); {
 	case err != nil:
@@ -90,7 +100,6 @@ func drainStep(ctx context.Context, client kubernetes.Interface, u apis.Upgrade,
 	case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
 		e.State, e.Ended, e.Message = apis.Failed, &now, fmt.Sprintf("drain node %s: timed out after %s, %s", e.Name, limit, e.Message)
 	}
-	return nil
 }
 
 // paceOf returns the pace of a node's drain. The pods of the only node get no replacements.
@@ -99,68 +108,4 @@ func paceOf(u apis.Upgrade, v View, e apis.UpgradeNode) pace {
 		return pace{}
 	}
 	return pace{started: e.Started.Time, now: v.Now, timeout: drainTimeoutOf(u)}
-}
-
-// evict evicts the pods of a node like kubectl drain --ignore-daemonsets --delete-emptydir-data, but
-// only those that are due. It returns what the drain is waiting for, empty if the pods are gone, and
-// an error if waiting is useless.
-func evict(ctx context.Context, client kubernetes.Interface, node string, p pace) (waiting string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, evictionTimeout)
-	defer cancel()
-	helper := &drain.Helper{
-		Ctx: ctx, Client: client, GracePeriodSeconds: -1, IgnoreAllDaemonSets: true, DeleteEmptyDirData: true, Out: io.Discard, ErrOut: io.Discard,
-	}
-	found, errs := helper.GetPodsForDeletion(node)
-	if found == nil {
-		return "waiting for the list of pods: " + errors.Join(errs...).Error(), nil
-	}
-	if len(errs) > 0 {
-		// The text names a flag of kubectl.
-		return "", errors.New(strings.ReplaceAll(errors.Join(errs...).Error(), "use --force to override", "delete them, or do without the drain"))
-	}
-	var blocked, replacing, stopping []string
-	leaving := map[workload][]corev1.Pod{}
-	for _, pod := range found.Pods() {
-		if w := workloadOf(pod); pod.DeletionTimestamp == nil {
-			leaving[w] = append(leaving[w], pod)
-		} else {
-			stopping = append(stopping, waitingFor(pod)+" to stop")
-		}
-	}
-	for _, pods := range leaving {
-		due, waiting := duePods(ctx, client, pods, p)
-		if waiting != "" {
-			replacing = append(replacing, waiting)
-		}
-		for _, pod := range due {
-			// A pod that is gone needs another round, too: other replicas may be left.
-			if err := helper.EvictPod(pod, policyv1.SchemeGroupVersion); err == nil || apierrors.IsNotFound(err) {
-				stopping = append(stopping, waitingFor(pod)+" to stop")
-			} else {
-				blocked = append(blocked, waitingFor(pod)+": "+whyNotEvicted(err))
-			}
-		}
-	}
-	return cmp.Or(firstOf(blocked), firstOf(replacing), firstOf(stopping)), nil
-}
-
-func waitingFor(pod corev1.Pod) string { return "waiting for pod " + pod.Namespace + "/" + pod.Name }
-
-// firstOf returns the first message in alphabetical order, and the number of the others.
-func firstOf(messages []string) string {
-	switch len(messages) {
-	case 0:
-		return ""
-	case 1:
-		return messages[0]
-	}
-	return fmt.Sprintf("%s (and %d more)", slices.Min(messages), len(messages)-1)
-}
-
-// whyNotEvicted returns the reason of a rejected eviction. Only its cause names the budget.
-func whyNotEvicted(err error) string {
-	if cause, found := apierrors.StatusCause(err, policyv1.DisruptionBudgetCause); found {
-		return cause.Message
-	}
-	return err.Error()
 }

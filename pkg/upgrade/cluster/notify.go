@@ -23,7 +23,7 @@ const runningAnnotation = "kelp.io/running-nodes"
 func runningNodes(s apis.UpgradeStatus) string {
 	var names []string
 	for _, n := range s.Nodes {
-		if n.State == apis.Running || n.State == apis.Restarting {
+		if n.State == apis.Running || n.State == apis.Restarting || n.State == apis.TakingBack {
 			names = append(names, n.Name)
 		}
 	}

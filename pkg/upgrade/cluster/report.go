@@ -18,8 +18,11 @@ type messages struct {
 
 var (
 	upgradeMessages = messages{
-		states: map[string]string{apis.Draining: "draining node", apis.Running: "upgrading node", apis.Done: "upgraded node", apis.Failed: "node upgrade failed"},
-		done:   "upgraded cluster", failed: "cluster upgrade failed",
+		states: map[string]string{
+			apis.Draining: "draining node", apis.Running: "upgrading node", apis.Done: "upgraded node", apis.Failed: "node upgrade failed",
+			apis.TakingBack: "taking upgrade of node back", apis.TakenBack: "took upgrade of node back",
+		},
+		done: "upgraded cluster", failed: "cluster upgrade failed",
 	}
 	restartMessages = messages{
 		states: map[string]string{apis.Draining: "draining node", apis.Restarting: "restarting node", apis.Done: "restarted node", apis.Failed: "node restart failed"},
@@ -38,6 +41,9 @@ func (l *Controller) report(ctx context.Context, c clients, u apis.Upgrade, next
 	if action := string(u.Spec.Action); action != "" {
 		texts, entry = restartMessages, log.G(ctx).WithField("name", u.Name)
 		event.Reason, event.Message, failedReason = action+"ed", Summary(next, u.Spec), action+"Failed"
+	}
+	if g := next.Gate; g != nil && g.Message != gateMessage(u.Status) {
+		entry.WithField("output", g.Message).Info("checked applications")
 	}
 	before := map[string]string{}
 	for _, n := range u.Status.Nodes {

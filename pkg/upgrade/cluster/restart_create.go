@@ -62,6 +62,9 @@ func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, server
 		if old.Spec.Action == "" || old.GenerateName == "" { // a manifest would bring it back, as a new request
 			continue
 		}
+		if old.HoldsReboots() {
+			continue
+		}
 		if err := c.Dynamic.Resource(apis.Upgrades).Delete(ctx, old.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 			return apis.Upgrade{}, fmt.Errorf("delete finished upgrade %s: %w", old.Name, err)
 		}

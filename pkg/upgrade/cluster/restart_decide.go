@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -13,21 +14,16 @@ import (
 // maxInstance and maxProblem limit what one node adds to the status, in characters.
 const maxInstance, maxProblem = 64, 500
 
+// standbyPatience is how long the reboot that a person has requested waits for standby copies.
+const standbyPatience = time.Minute
+
 // decideRestart is Decide for a restart or a reboot. It takes one node at a time. No wait is longer
 // than the timeout, so that no node reboots long after the request.
 func (v View) decideRestart() apis.UpgradeStatus {
-	s := apis.UpgradeStatus{Phase: apis.Running, Epoch: v.Status.Epoch, Nodes: v.restartEntries()}
-	if v.Restored {
-		s.Phase, s.Message = apis.Failed, "cancelled, because the cluster was restored or reset after the request"
-		for i, e := range s.Nodes {
-			if e.Busy() {
-				s.Nodes[i] = apis.UpgradeNode{Name: e.Name, Version: e.Version} // uncordonAbandoned uncordons it
-			}
-		}
+	s := v.carriedStatus()
+	s.Nodes = v.restartEntries()
+	if !v.proceeds(&s) {
 		return s
-	}
-	if final, ok := finalStatus(s); ok {
-		return final
 	}
 	if i := slices.IndexFunc(s.Nodes, apis.UpgradeNode.Busy); i >= 0 {
 		s.Message = progressOf(v.Spec, s.Nodes[i])
@@ -39,19 +35,36 @@ func (v View) decideRestart() apis.UpgradeStatus {
 	}
 	now := metav1.NewTime(v.Now)
 	next, waiting := v.nextRestart(s)
+	if problem := v.node(s.Nodes[next].Name).Report.Answer.Problem; waiting == "" && problem != "" {
+		s.Nodes[next] = ended(s.Nodes[next], apis.Failed, fmt.Sprintf("%.*s", maxProblem, problem), v.Now)
+		return s
+	}
+	// The reboot before has often disarmed them for some seconds. A person's request does not fail for them.
+	if waiting == "" && (v.Spec.Unattended || !v.timedOut(v.Status.WaitingSince, min(standbyPatience, v.Timeout/2))) {
+		waiting = v.awaitStandbys(&s.Nodes[next])
+	}
 	if waiting == "" {
 		s.Nodes[next].State, s.Nodes[next].Started = firstState(v.Spec), &now
 		s.Message = progressOf(v.Spec, s.Nodes[next])
 		return s
 	}
-	if s.Message, s.WaitingSince = waiting, v.Status.WaitingSince; s.WaitingSince == nil {
-		s.WaitingSince = &now
-	}
-	if v.timedOut(s.WaitingSince) {
-		s.Message = fmt.Sprintf("timed out after %s, %s", v.Timeout, waiting)
-		return withFinalPhase(s, apis.Failed)
-	}
+	s.Message = waiting
+	v.limitWait(&s, v.Timeout)
 	return s
+}
+
+// awaitStandbys records which standby copies the reboot of a node needs. It returns what that
+// reboot waits for, or "".
+func (v View) awaitStandbys(e *apis.UpgradeNode) (waiting string) {
+	if v.Spec.Action != apis.Reboot || v.AutoClaims == nil {
+		return ""
+	}
+	claims, err := v.AutoClaims(e.Name)
+	if err != nil {
+		return fmt.Sprintf("waiting for the standby copies of %s: %v", e.Name, err)
+	}
+	e.Standbys = claims
+	return ""
 }
 
 // restartEntries returns the new status of the nodes that the request is for, in their order.
@@ -98,9 +111,11 @@ func (v View) restartStatus(n Node, e apis.UpgradeNode, idle bool) apis.UpgradeN
 		return ended(e, apis.Done, "", v.Now)
 	case e.State == "" && answer.Request != "" && v.Spec.IfRequired && !required:
 		return ended(e, apis.Skipped, "not required", v.Now)
-	case problem != "" && (idle || e.State != ""):
+	case e.State == "" && v.windowHasEnded():
+		return ended(e, apis.Skipped, "the window has ended", v.Now)
+	case problem != "" && (idle && !v.Spec.Unattended || e.State != ""): // unattended, the nodes before it get their turn
 		return ended(e, apis.Failed, problem, v.Now)
-	case e.State == apis.Restarting && v.timedOut(e.Started):
+	case e.State == apis.Restarting && v.timedOut(e.Started, v.Timeout):
 		return ended(e, apis.Failed, fmt.Sprintf("not ready %s after the start of its %s", v.Timeout, noun(v.Spec)), v.Now)
 	}
 	return e
@@ -108,8 +123,8 @@ func (v View) restartStatus(n Node, e apis.UpgradeNode, idle bool) apis.UpgradeN
 
 // timedOut reports whether a wait has taken too long. Time without a leader does not count: nodes
 // cannot report while the only server reboots.
-func (v View) timedOut(since *metav1.Time) bool {
-	return since != nil && min(v.Now.Sub(since.Time), v.Now.Sub(v.LeaderSince)) > v.Timeout
+func (v View) timedOut(since *metav1.Time, limit time.Duration) bool {
+	return since != nil && min(v.Now.Sub(since.Time), v.Now.Sub(v.LeaderSince)) > limit
 }
 
 // nextRestart returns the index of the node whose turn it is, or what the request is waiting for.
@@ -144,7 +159,9 @@ func (v View) nextRestart(s apis.UpgradeStatus) (next int, waiting string) {
 
 // epochOf returns the ID of the epoch in which an Upgrade was created, if the current one is given.
 func epochOf(u apis.Upgrade, current fencing.Epoch) string {
-	if u.Status.Phase != "" || u.CreationTimestamp.Time.Before(current.At) {
+	// A leader of format 5 records neither the epoch of an upgrade nor a gate.
+	mayLackEpoch := u.Spec.Action == "" && u.Status.Epoch == "" && u.Status.Gate == nil
+	if u.Status.Phase != "" && !mayLackEpoch || u.CreationTimestamp.Time.Before(current.At) {
 		return u.Status.Epoch
 	}
 	return current.ID

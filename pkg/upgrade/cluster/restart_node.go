@@ -28,6 +28,7 @@ type Configuration interface {
 
 // host is the machine that kelp runs on. machine.Local implements it.
 type host interface {
+	Installation() restartreport.Installation
 	NeedsReboot() bool
 	BootID() (string, error)
 	CheckReboot(context.Context) error
@@ -35,13 +36,20 @@ type host interface {
 	Restart(context.Context) error
 }
 
+// Standbys keeps the standby copies of this node's volumes armed during a reboot. primary.Sources implements it.
+type Standbys interface {
+	ExpectReboot(bool)
+	Park(ctx context.Context, required []string) error
+}
+
 // restarter reports whether this node needs a restart or a reboot, and does them when it is its turn.
 type restarter struct {
-	node    string
-	process string // differs for each start of kelp
-	host    host
-	config  Configuration
-	acted   types.UID // the request for which this process has begun a restart or a reboot
+	node     string
+	process  string // differs for each start of kelp
+	host     host
+	config   Configuration
+	standbys Standbys
+	acted    types.UID // the request for which this process has begun a restart or a reboot
 
 	mu        sync.Mutex
 	answer    restartreport.Answer // only follow changes it
@@ -94,11 +102,30 @@ func (r *restarter) answerTo(ctx context.Context, u apis.Upgrade) restartreport.
 func (r *restarter) act(ctx context.Context, u apis.Upgrade) error {
 	entry := log.G(ctx).WithField("name", u.Name)
 	if u.Spec.Action == apis.Reboot {
-		entry.Info("rebooting machine on request")
-		return r.host.Reboot(ctx)
+		r.standbys.ExpectReboot(true)
+		err := r.reboot(log.WithLogger(ctx, entry), u)
+		if err != nil && ctx.Err() == nil {
+			r.standbys.ExpectReboot(false)
+		}
+		return err
 	}
 	entry.Info("restarting kelp on request")
 	return r.host.Restart(ctx)
+}
+
+func (r *restarter) reboot(ctx context.Context, u apis.Upgrade) error {
+	if u.Spec.Drain || u.Spec.Unattended {
+		switch err := r.standbys.Park(ctx, u.Status.Node(r.node).Standbys); {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case err != nil && u.Spec.Unattended:
+			return fmt.Errorf("the reboot is called off, because a standby copy could not take over: %w", err)
+		case err != nil:
+			log.G(ctx).WithError(err).Warn("failed to keep standby copy armed during reboot")
+		}
+	}
+	log.G(ctx).Info("rebooting machine on request")
+	return r.host.Reboot(ctx)
 }
 
 // reportChanges keeps the report up to date until ctx ends. The checks of the configuration are
@@ -116,6 +143,7 @@ func (r *restarter) publish(ctx context.Context, client kubernetes.Interface) er
 	defer r.mu.Unlock()
 	text, err := json.Marshal(restartreport.Report{
 		Version: version.Version, NeedsRestart: r.config.NeedsRestart(), NeedsReboot: r.host.NeedsReboot(), Answer: r.answer,
+		Installation: r.host.Installation(),
 	})
 	if err != nil || string(text) == r.published {
 		return err

@@ -19,18 +19,21 @@ import (
 
 // fakeHost stands for a machine and its configuration, and records what was done to it.
 type fakeHost struct {
-	unable, failure error
-	settings        []string
-	calls           string
+	unable, failure, unparked error
+	settings                  []string
+	calls                     string
 }
 
-func (h *fakeHost) NeedsReboot() bool                 { return false }
-func (h *fakeHost) BootID() (string, error)           { return "boot", nil }
-func (h *fakeHost) CheckReboot(context.Context) error { return h.unable }
-func (h *fakeHost) Reboot(context.Context) error      { h.calls += "reboot"; return h.failure }
-func (h *fakeHost) Restart(context.Context) error     { h.calls += "restart"; return h.failure }
-func (h *fakeHost) NeedsRestart() []string            { return h.settings }
-func (h *fakeHost) Reloaded() <-chan struct{}         { return nil }
+func (h *fakeHost) NeedsReboot() bool                            { return false }
+func (h *fakeHost) BootID() (string, error)                      { return "boot", nil }
+func (h *fakeHost) CheckReboot(context.Context) error            { return h.unable }
+func (h *fakeHost) Reboot(context.Context) error                 { h.calls += "reboot"; return h.failure }
+func (h *fakeHost) Restart(context.Context) error                { h.calls += "restart"; return h.failure }
+func (h *fakeHost) NeedsRestart() []string                       { return h.settings }
+func (h *fakeHost) Reloaded() <-chan struct{}                    { return nil }
+func (h *fakeHost) ExpectReboot(bool)                            {}
+func (h *fakeHost) Park(context.Context, []string) error         { return h.unparked }
+func (h *fakeHost) Installation() (i restartreport.Installation) { return i }
 
 func nodeWith(name, kelp string, server bool) *corev1.Node {
 	n := newNode(name, false)
@@ -58,10 +61,12 @@ func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
 		"upgrade":               {apis.UpgradeSpec{Version: "v2"}, apis.Restarting, "", fakeHost{}, "", "{  }"},
 		"unable":                {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{unable: errors.New("disabled")}, "", "{1 boot disabled}"},
 		"the reboot is refused": {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{failure: errors.New("denied")}, "reboot", "{1 boot denied}"},
+		"no standby, by hand":   {apis.UpgradeSpec{Action: apis.Reboot, Drain: true}, apis.Restarting, "boot", fakeHost{unparked: errors.New("in use")}, "reboot", "{1 boot }"},
+		"no standby, by kelp":   {apis.UpgradeSpec{Action: apis.Reboot, Unattended: true}, apis.Restarting, "boot", fakeHost{unparked: errors.New("in use")}, "", "{1 boot the reboot is called off"},
 		"unknown action":        {apis.UpgradeSpec{Action: "Halt"}, apis.Restarting, "", fakeHost{}, "", "{1  kelp "},
 	} {
 		api := fakeClients(t, nil, nodeWith("a", version.Version, false))
-		r := &restarter{node: "a", process: "process", host: &c.host, config: &c.host}
+		r := &restarter{node: "a", process: "process", host: &c.host, config: &c.host, standbys: &c.host}
 		u := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{UID: "1"}, Spec: c.spec, Status: apis.UpgradeStatus{Nodes: []apis.UpgradeNode{{Name: "a", State: c.state, Instance: c.instance}}}}
 		if err := errors.Join(r.follow(t.Context(), api.Kube, u), r.follow(t.Context(), api.Kube, u)); err != nil {
 			t.Fatal(err)

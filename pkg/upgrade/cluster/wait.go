@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -43,13 +44,36 @@ func Wait(ctx context.Context, cfg config.Config, u apis.Upgrade, show progress.
 		switch u = now; {
 		case u.Status.Phase == apis.Failed && u.Spec.Action != "":
 			return u, fmt.Errorf("%s failed: %s; %s", noun(u.Spec), u.Status.Message, Summary(u.Status, u.Spec))
+		case u.Status.Phase == apis.Failed && u.Status.TakeBack != nil:
+			return u, fmt.Errorf("upgrade of the cluster to kelp %s failed: %s", u.Spec.Version, u.Status.Message)
 		case u.Status.Phase == apis.Failed:
 			return u, fmt.Errorf("upgrade of the cluster to kelp %s failed: %s; nodes that were already upgraded keep the new version, the others keep the old one", u.Spec.Version, u.Status.Message)
 		case u.Status.Phase == apis.Done:
-			return u, nil
+			return awaitFirstLook(ctx, c, u, show), nil
 		}
 		poll.Pause(ctx, busyInterval/4)
 	}
+}
+
+// awaitFirstLook shows what a gate that is not enforced sees at the end. The result does not depend on it.
+func awaitFirstLook(ctx context.Context, c clients, u apis.Upgrade, show progress.Func) apis.Upgrade {
+	if !isObserved(u) {
+		return u
+	}
+	_ = poll.Until(ctx, retryInterval, func(ctx context.Context) error {
+		now, err := get(ctx, c, u.Name)
+		if err != nil || now.UID != u.UID {
+			return err
+		}
+		if gateMessage(now.Status) == "" {
+			return errors.New("the gate has not looked yet")
+		}
+		printChanges(u.Status, now, show)
+		u = now
+		return nil
+	})
+	show.Step("applications: the check continues, and kelp status shows its result")
+	return u
 }
 
 // get returns an Upgrade, or the zero value if it was deleted.
@@ -79,13 +103,18 @@ func printChanges(before apis.UpgradeStatus, u apis.Upgrade, show progress.Func)
 		switch {
 		case n.State == apis.Restarting:
 			line = n.Name + ": " + noun(u.Spec) + "ing"
-		case n.State == apis.Done && u.Spec.Action == "":
+		case n.State == apis.TakingBack:
+			line = n.Name + ": going back to kelp " + n.From
+		case n.State == apis.TakenBack, n.State == apis.Done && u.Spec.Action == "":
 			line = n.Name + ": kelp " + n.Version
 		}
 		if n.Message != "" {
 			line += ", " + n.Message
 		}
 		show.Step(line)
+	}
+	if text := gateMessage(now); text != "" && text != gateMessage(before) {
+		show.Step("applications: " + text)
 	}
 	if now.Message != before.Message && now.Phase != apis.Failed && strings.HasPrefix(now.Message, "waiting") {
 		show.Step(now.Message)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"time"
@@ -87,6 +88,15 @@ func (s source) text(ctx context.Context, client *http.Client) ([]byte, error) {
 		return nil, fmt.Errorf("read %s: %w", s, err)
 	}
 	return text, nil
+}
+
+// Download returns a small file of a release. For the status 404, the error wraps fs.ErrNotExist.
+func Download(ctx context.Context, address string) ([]byte, error) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return nil, fmt.Errorf("parse URL: %w", err)
+	}
+	return source{url: u}.text(ctx, &http.Client{CheckRedirect: rejectPlainRedirect})
 }
 
 // counter counts the bytes that are read.

@@ -43,8 +43,8 @@ func BuiltinKeys() ([]byte, error) {
 	return text, nil
 }
 
-// trustedKeys returns the keys in a file, or those of this build if the name is empty.
-func trustedKeys(file string) ([]crypto.PublicKey, error) {
+// TrustedKeys returns the keys in a file, or those of this build if the name is empty.
+func TrustedKeys(file string) ([]crypto.PublicKey, error) {
 	if file == "" {
 		text, err := BuiltinKeys()
 		if err != nil {

@@ -13,6 +13,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/internal/initsystem"
+	"github.com/kelp-project/kelp/pkg/internal/restartreport"
+	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 )
 
 // rebootFiles exist while installed updates need a reboot: on Debian and Ubuntu, and on SUSE.
@@ -27,6 +29,11 @@ type Local struct {
 
 // NeedsReboot reports whether the operating system asks for a reboot.
 func (Local) NeedsReboot() bool { return slices.ContainsFunc(rebootFiles, atomicfile.Exists) }
+
+// Installation describes the binary.
+func (l Local) Installation() restartreport.Installation {
+	return installation.At(l.Config.Paths()).Describe()
+}
 
 // BootID returns a text that changes with each boot. A container can have the boot ID of its host,
 // so the text also has the start time of process 1.

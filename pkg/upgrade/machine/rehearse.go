@@ -21,12 +21,19 @@ const Rehearse = "rehearse"
 
 // rehearse saves a snapshot on a server, and checks with the new program that it can start. It
 // returns the name of the snapshot, even with an error.
-func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (saved string, err error) {
+func (u *Upgrade) rehearse(ctx context.Context, r Request, candidate string, to Version) (saved string, err error) {
+	if r.takesBack {
+		return "", nil
+	}
+	snapshot := save.Pinned(store.BeforeUpgrade)
+	if r.Unattended {
+		snapshot = save.Request{Name: store.BeforeUpdate, Reason: store.BeforeUpdate}
+	}
 	ctx, cancel := context.WithTimeout(ctx, rehearsalTimeout)
 	defer cancel()
 	file := ""
 	if u.Running.Role == "server" {
-		e, err := save.Live(ctx, save.SourceOf(u.Config), save.Pinned(store.BeforeUpgrade))
+		e, err := save.Live(ctx, save.SourceOf(u.Config), snapshot)
 		if err != nil {
 			return "", fmt.Errorf("save snapshot before the upgrade: %w", err)
 		}
@@ -41,6 +48,11 @@ func (u *Upgrade) rehearse(ctx context.Context, candidate string, to Version) (s
 		return saved, fmt.Errorf("kelp %s cannot start on this machine: %w", to.Kelp, programError(out, err))
 	}
 	u.Progress.Step("kelp " + to.Kelp + " accepts the configuration and the data")
+	if r.Unattended && saved != "" { // the new one has just proved that it opens
+		if err := store.OwnerOf(u.Config).PruneUpdates(saved); err != nil {
+			u.Progress.Stepf("could not delete the snapshots of earlier updates: %v", err)
+		}
+	}
 	return saved, nil
 }
 

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
+	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 )
 
 // Rollback returns to the previous version. It cancels an upgrade that is not confirmed yet, or
@@ -33,6 +36,37 @@ func (u *Upgrade) Rollback(ctx context.Context, timeout time.Duration) error {
 		return fmt.Errorf("no previous version to roll back to: %s does not exist", previous)
 	}
 	return u.Run(ctx, Request{Source: previous, Timeout: timeout, ranBefore: true})
+}
+
+// WayBack returns the request that undoes what an Upgrade has done to this machine. It accepts only the
+// binary that this Upgrade has replaced.
+func (u *Upgrade) WayBack(upgrade string, timeout time.Duration) (Request, error) {
+	last, _, err := u.store().LastOutcome()
+	if err != nil {
+		return Request{}, err
+	}
+	if last.RequestedBy != upgrade || last.To != u.Running.Version || last.FromSHA256 == "" {
+		return Request{}, errors.New("this upgrade was not the last change of the machine")
+	}
+	return Request{
+		Source: bootguard.Previous(u.Running.Program), SHA256: last.FromSHA256, Version: last.From,
+		RequestedBy: upgrade + installation.TakeBackSuffix, Timeout: timeout, takesBack: true,
+	}, nil
+}
+
+// stagePrevious links the binary of a way back. Its checksum shows that it has run in this cluster.
+func stagePrevious(r Request, path string) (Program, error) {
+	if err := errors.Join(atomicfile.Remove(path), os.Link(r.Source, path)); err != nil {
+		return Program{}, fmt.Errorf("take previous program: %w", err)
+	}
+	sum, err := sumOfFile(path)
+	if err != nil {
+		return Program{}, err
+	}
+	if sum != r.SHA256 {
+		return Program{}, fmt.Errorf("%s is no longer the program from before the upgrade", r.Source)
+	}
+	return Program{Version: Version{Kelp: r.Version}, SHA256: sum}, atomicfile.SyncDir(filepath.Dir(path))
 }
 
 // Run upgrades this machine and waits for the result.

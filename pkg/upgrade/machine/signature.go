@@ -2,15 +2,13 @@ package machine
 
 import (
 	"context"
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/rsa"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/upgrade/releases"
 )
 
 // errNotSigned is returned if a program has no signature of a trusted key.
@@ -49,7 +47,7 @@ func (u *Upgrade) checkSignature(ctx context.Context, s source, r Request, sum s
 // verifySignature verifies a signature of a file with the given SHA-256 checksum, as created by
 // openssl dgst -sha256 -sign. Without a file of public keys, it uses those of this build.
 func verifySignature(keyFile string, signature []byte, sum string) error {
-	keys, err := trustedKeys(keyFile)
+	keys, err := TrustedKeys(keyFile)
 	if err != nil {
 		return err
 	}
@@ -57,24 +55,12 @@ func verifySignature(keyFile string, signature []byte, sum string) error {
 	if err != nil {
 		return fmt.Errorf("parse checksum: %w", err)
 	}
-	for _, key := range keys {
-		if signedBy(key, digest, signature) {
-			return nil
-		}
+	if releases.Keys(keys).HaveSigned(digest, signature) {
+		return nil
 	}
 	if keyFile != "" {
 		return fmt.Errorf("%w with the key in %s", errNotSigned, keyFile)
 	}
 	err = fmt.Errorf("%w with a key of this build: it was altered, or has another key", errNotSigned)
 	return hint.Wrap(err, "if the publisher has announced a new key, pass it with --public-key")
-}
-
-func signedBy(key crypto.PublicKey, digest, signature []byte) bool {
-	switch k := key.(type) {
-	case *ecdsa.PublicKey:
-		return ecdsa.VerifyASN1(k, digest, signature)
-	case *rsa.PublicKey:
-		return rsa.VerifyPKCS1v15(k, crypto.SHA256, digest, signature) == nil
-	}
-	return false
 }

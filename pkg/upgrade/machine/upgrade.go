@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
+	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 	"github.com/kelp-project/kelp/pkg/version"
 )
 
@@ -34,7 +34,11 @@ type Request struct {
 	Version     string        // the expected version, if any
 	RequestedBy string        // the UID of the Upgrade object, if any
 	Timeout     time.Duration // how long a start may take to become ready
+	Unattended  bool          // its snapshot expires
+	// Confirm can call the upgrade off after the rehearsal. It may be nil.
+	Confirm func(context.Context) error
 
+	takesBack bool // sites are waiting, and it must need neither the API nor space on a disk
 	ranBefore bool // the source is the previous binary of this machine, which has no .sig file
 }
 
@@ -89,7 +93,13 @@ func (u *Upgrade) Prepare(ctx context.Context, r Request) (bootguard.Record, err
 		ID: rand.Text(), From: u.Running.Version, To: to.Kelp, Program: u.Running.Program, Candidate: candidate,
 		Timeout: r.Timeout, Began: time.Now().UTC(), RequestedBy: r.RequestedBy, Etcd: datastore.EtcdVersion(),
 	}
-	saved, err := u.rehearse(ctx, candidate, to.Version)
+	if record.FromSHA256, err = sumOfFile(u.Running.Program); err != nil {
+		return bootguard.Record{}, err
+	}
+	saved, err := u.rehearse(ctx, r, candidate, to.Version)
+	if err == nil && r.Confirm != nil {
+		err = r.Confirm(ctx)
+	}
 	if err == nil {
 		record.Snapshot = saved
 		err = u.store().Begin(record)
@@ -101,6 +111,9 @@ func (u *Upgrade) Prepare(ctx context.Context, r Request) (bootguard.Record, err
 		return bootguard.Record{}, err
 	}
 	u.prepared = true
+	if err := u.bringFiles(ctx, r, record); err != nil { // its confirmed start tries again
+		u.Progress.Stepf("could not install the unit and the scripts of kelp %s: %v", to.Kelp, err)
+	}
 	return record, nil
 }
 
@@ -112,7 +125,7 @@ func (u *Upgrade) checkReplaceable() error {
 		return err
 	case pending:
 		return fmt.Errorf("the upgrade to kelp %s from %s is not confirmed yet: wait for it, or cancel it with kelp upgrade --rollback", found.To, found.Began.Local().Format(time.TimeOnly))
-	case strings.HasPrefix(u.Running.Program, "/usr/bin/"):
+	case installation.IsPackaged(u.Running.Program):
 		return fmt.Errorf("%s was installed by a package: upgrade it with apt-get or dnf", u.Running.Program)
 	}
 	// A file that can be linked can be renamed. That excludes mount points.
@@ -157,6 +170,9 @@ type Program struct {
 // Stage downloads the program to path, and checks that it can replace the running one in this
 // cluster.
 func (u *Upgrade) Stage(ctx context.Context, r Request, path string) (p Program, err error) {
+	if r.takesBack {
+		return stagePrevious(r, path)
+	}
 	s, err := parseSource(r.Source, runtime.GOARCH)
 	if err != nil {
 		return p, err

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/program"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
+	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 )
 
 const (
@@ -130,6 +131,9 @@ func (u *Upgrade) abandon(ctx context.Context, r bootguard.Record, reason string
 		return err
 	}
 	u.Progress.Step("rolling back from kelp " + r.To + ": " + reason)
+	if err := installation.At(u.Config.Paths()).RestoreFiles(ctx, r.From); err != nil { // the new unit may start nothing
+		u.Progress.Stepf("could not restore the unit and the scripts: %v", err)
+	}
 	err := u.Switch(ctx)
 	if err != nil && u.Running.Unit == "" {
 		return u.kill(r)

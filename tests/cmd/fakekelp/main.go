@@ -25,6 +25,7 @@ func main() {
 	switch os.Args[1] {
 	case "--version":
 		fmt.Print(versions)
+	case "packaging": // it has no files
 	case "upgrade":
 		if rehearsal != "" {
 			fmt.Fprintln(os.Stderr, "error: "+rehearsal)

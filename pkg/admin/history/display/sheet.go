@@ -28,6 +28,7 @@ type Sheet struct {
 	Workloads []Subject `json:"workloads,omitempty"`
 	Claims    []Subject `json:"claims,omitempty"`
 	Backups   []Figure  `json:"backups,omitempty"`
+	Updates   []string  `json:"updates,omitempty"`
 
 	Events []period.Event `json:"events,omitempty"`
 }
@@ -45,7 +46,7 @@ func Of(v period.View) Sheet {
 		From: v.From, To: v.To, StepSeconds: v.StepSeconds, Points: v.Points, Server: v.Server,
 		Headline: headline(v), Now: v.Now, Notes: notes(v), Gaps: v.Gaps,
 		Sites: sites(v), Nodes: nodes(v), Workloads: workloads(v), Claims: claims(v),
-		Backups: backups(v), Events: v.Events,
+		Backups: backups(v), Updates: v.Updates, Events: v.Events,
 	}
 }
 

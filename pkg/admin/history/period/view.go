@@ -23,6 +23,8 @@ type View struct {
 
 	// Now is the newest judgement, whatever the period. It is nil if none was made in the last minutes.
 	Now *Now `json:"now,omitempty"`
+	// Updates has the lines of kelp status about them, whatever the period.
+	Updates []string `json:"updates,omitempty"`
 
 	// The lists are sorted by name.
 	Sites     []Site     `json:"sites,omitempty"`

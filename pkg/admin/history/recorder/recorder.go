@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/trend"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -41,6 +42,8 @@ type Options struct {
 	Alerts  *alerts.Sender
 	Tunnels evidence.Tunnels
 	Meter   *disks.Meter
+	// Documents has the state of updates. It may be nil.
+	Documents *state.Store
 }
 
 // Recorder is the history of a server.

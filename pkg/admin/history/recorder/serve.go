@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/view"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
+	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 )
 
 // Path is where a server takes a record.Selection from another one, and responds with a record.Extract.
@@ -37,7 +38,22 @@ func (r *Recorder) View(ctx context.Context, q period.Query) (period.View, error
 	v, err := view.Build(ctx, r.readAll, q, time.Now())
 	v.Server = r.Config().Node.Name
 	v.Off = !r.Enabled.On()
+	v.Updates = r.describeUpdates(ctx)
 	return v, err
+}
+
+// describeUpdates gives up soon, because the history must also be readable without a quorum.
+func (r *Recorder) describeUpdates(ctx context.Context) []string {
+	if r.Documents == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	stored, err := updates.Read(ctx, r.Documents)
+	if err != nil {
+		return []string{"could not check: the datastore does not respond"}
+	}
+	return stored.Summary.Lines(time.Now())
 }
 
 // readAll is a record.Source. It needs no quorum.

@@ -102,6 +102,9 @@ func (s screen) present() {
 		s.row("", string(c.Severity), about(c.Kind, c.Name, c.Text))
 	}
 	s.row(strings.TrimSuffix("backups: "+sentence(s.sheet.Backups)+"; "+now.Backups.Risk, "; "))
+	for _, line := range s.sheet.Updates {
+		s.row("updates: " + line)
+	}
 }
 
 // about returns a text after the thing that it is about, if there is one.

@@ -40,6 +40,7 @@ func Report(v period.View, openAlerts []string, lines int) string {
 	section("backups", backupLines(v))
 	section("disks", diskLines(v))
 	section("versions", versionLines(v))
+	section("updates", updateLines(v))
 	section("not included", omissions(v))
 	return text.String()
 }
@@ -124,6 +125,14 @@ func versionLines(v period.View) (list []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		list = append(list, name+" on "+strings.Join(nodes[name], ", "))
+	}
+	return list
+}
+
+// updateLines gives each part of a line its own, so that no command is cut off.
+func updateLines(v period.View) (list []string) {
+	for _, line := range v.Updates {
+		list = append(list, strings.Split(strings.ReplaceAll(line, ": kelp upgrade ", ":; kelp upgrade "), "; ")...)
 	}
 	return list
 }

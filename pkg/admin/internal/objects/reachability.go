@@ -29,6 +29,7 @@ func addReachability(sites []Website, documents []corev1.Secret) {
 			routes[s.Name] = &r
 		}
 	}
+	addEntrances(sites, listeners, routes)
 	type object struct{ kind, namespace, name string }
 	shadows := map[object][]table.Shadow{}
 	for _, s := range table.Shadows(listeners, routes) {

@@ -21,6 +21,8 @@ type Website struct {
 	Backends []Backend
 	// Shadows are its paths whose requests other sites get.
 	Shadows []table.Shadow
+	// Entrances are the requests with which the gate of upgrades tries it.
+	Entrances []Entrance
 	// NoListener is set if the gateway has none of the listeners that it asks for.
 	NoListener bool
 }

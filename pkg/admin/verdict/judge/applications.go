@@ -38,8 +38,8 @@ func Sites(ctx context.Context, cfg config.Config) (list []sites.Site, notes []s
 	return sites.Judge(e), notes, nil
 }
 
-// judgeApplications returns the verdicts about sites, workloads, claims and certificates.
-func judgeApplications(e evidence.Evidence) (list verdict.List) {
+// Applications returns the verdicts about sites, workloads, claims and certificates.
+func Applications(e evidence.Evidence) (list verdict.List) {
 	list = slices.Concat(judgeSites(e), judgeWorkloads(e), verdict.List(workloads.JudgeClaims(e)))
 	quiet := silencedIn(e.Cluster)
 	anyFails := false

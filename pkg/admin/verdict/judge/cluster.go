@@ -31,7 +31,7 @@ func All(e evidence.Evidence) verdict.List {
 	list := nodes.Judge(e)
 	moveForecasts(e, list)
 	ofBackups := takeBackupFindings(e, list)
-	return slices.Concat(list, judgeApplications(e), backups.Judge(e, ofBackups), judgeAddresses(e), judgeUpgrades(e), judgeEvidence(e))
+	return slices.Concat(list, Applications(e), backups.Judge(e, ofBackups), judgeAddresses(e), judgeUpgrades(e), judgeEvidence(e))
 }
 
 // takeBackupFindings removes from the verdicts about servers what these report about backups, and

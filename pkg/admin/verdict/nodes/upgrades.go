@@ -25,7 +25,8 @@ func CheckUpgradeRequest(u apis.Upgrade, all []apis.Upgrade) []finding.Finding {
 	replaces := func(other apis.Upgrade) bool {
 		return other.Spec.Action == u.Spec.Action && other.CreationTimestamp.After(u.CreationTimestamp.Time)
 	}
-	if u.Status.Phase != apis.Failed || slices.ContainsFunc(all, replaces) {
+	needsNobody := u.Spec.Unattended && u.Status.RollbackCured() // it gets a notice
+	if u.Status.Phase != apis.Failed || needsNobody || slices.ContainsFunc(all, replaces) {
 		return nil
 	}
 	text := fmt.Sprintf("the %s failed", cmp.Or(strings.ToLower(string(u.Spec.Action)), "upgrade to "+u.Spec.Version))

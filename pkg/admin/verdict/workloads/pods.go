@@ -68,6 +68,8 @@ func checkPod(e evidence.Evidence, p *corev1.Pod) (f finding.Finding, kind strin
 	case p.Spec.NodeName == "":
 		f, kind = checkUnscheduled(e, p)
 		return f.Follows(finding.NoReadyNode), kind
+	case awaitsUpgrade(e, p):
+		return finding.Finding{}, ""
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		switch w, t := s.State.Waiting, s.State.Terminated; {

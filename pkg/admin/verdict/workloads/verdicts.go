@@ -39,10 +39,7 @@ func newWorkloadVerdict(kind string, o metav1.Object) Judged {
 
 // Judge returns a verdict for each workload that should run, and for each Job and CronJob that fails.
 func Judge(e evidence.Evidence) (list []Judged) {
-	down := map[string]bool{}
-	for i := range e.Cluster.Nodes {
-		down[e.Cluster.Nodes[i].Name] = evidence.IsDown(e, &e.Cluster.Nodes[i])
-	}
+	down := downNodes(e)
 	lost := lostPods(e)
 	for _, w := range workloadsWithPods(e.Cluster) {
 		if w.Wanted > 0 && w.DeletionTimestamp == nil {
@@ -60,6 +57,14 @@ func Judge(e evidence.Evidence) (list []Judged) {
 		}
 	}
 	return list
+}
+
+func downNodes(e evidence.Evidence) map[string]bool {
+	down := map[string]bool{}
+	for i := range e.Cluster.Nodes {
+		down[e.Cluster.Nodes[i].Name] = evidence.IsDown(e, &e.Cluster.Nodes[i])
+	}
+	return down
 }
 
 // podTally is what the pods of a workload do.

@@ -16,6 +16,7 @@ function overview(sheet, isStale) {
     sheet.nodes && section("Nodes", "", el("div.cards", nodes.shown.map(node => nodeCard(sheet, node)), nodes.button)),
     section("Applications", "Most memory first", el("div.card", table(sheet, "applications", sheet.workloads))),
     section("Backups and volumes", "", el("div.card", backups(sheet), table(sheet, "volumes", sheet.claims))),
+    sheet.updates && section("Updates", "", el("div.card", el("div.stack", sheet.updates.map(line => el("p", line))))),
     events,
   ];
 }

@@ -17,7 +17,7 @@ func main() {
 }
 
 func run() error {
-	help, err := docgen.Help("config.go", "config_backups.go", "config_gateway.go")
+	help, err := docgen.Help("config.go", "config_backups.go", "config_gateway.go", "config_updates.go")
 	if err != nil {
 		return err
 	}

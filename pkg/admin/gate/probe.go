@@ -1,0 +1,129 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
+)
+
+const (
+	probeLabel                   = "kelp.io/gate"
+	probeTimeout, cleanupTimeout = time.Minute, 3 * time.Second
+	// The exit codes of probeScript.
+	noService, noDNS = 10, 11
+)
+
+// probeScript connects to the Service of the API, which each cluster has, and resolves its name.
+const probeScript = `try() { for _ in 1 2 3; do "$@" </dev/null && return; sleep 1; done; return 1; }
+try timeout 5 nc "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" -e true || exit 10
+resolves() { timeout 5 nslookup "$0" | grep -F "$KUBERNETES_SERVICE_HOST"; }
+try resolves || exit 11`
+
+// Probe implements cluster.Gate.
+func (g Gate) Probe(ctx context.Context, owner apis.Upgrade, node string) cluster.Probe {
+	result, err := g.runPod(ctx, probePod(owner, node, g.Config.Network.ClusterDomain))
+	if err != nil {
+		return cluster.Probe{Fault: fmt.Sprintf("could not try a new pod on %s: %v", node, err)}
+	}
+	if result.Fault != "" {
+		result.Fault = "a new pod on " + node + " " + result.Fault
+	}
+	return result
+}
+
+func (g Gate) runPod(ctx context.Context, pod *corev1.Pod) (cluster.Probe, error) {
+	client, err := g.Connect()
+	if err != nil {
+		return cluster.Probe{}, err
+	}
+	pods := client.CoreV1().Pods(metav1.NamespaceSystem)
+	ofNode := metav1.ListOptions{LabelSelector: probeLabel, FieldSelector: "spec.nodeName=" + pod.Spec.NodeName}
+	defer func() { // also those that an earlier leader has left
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
+		_ = pods.DeleteCollection(ctx, metav1.DeleteOptions{}, ofNode) // otherwise they go with their Upgrade
+	}()
+	limited, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	pod, err = pods.Create(limited, pod, metav1.CreateOptions{})
+	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
+		return cluster.Probe{Reach: apis.ReachNothing, Fault: "is rejected: " + err.Error()}, nil
+	}
+	if err != nil {
+		return cluster.Probe{}, err
+	}
+	var unread error
+	_ = poll.Forever(limited, func(ctx context.Context) error { // after the time, its last state counts
+		now, err := pods.Get(ctx, pod.Name, metav1.GetOptions{})
+		if ctx.Err() == nil {
+			unread = err
+		}
+		if err != nil {
+			return err
+		}
+		if pod = now; !podutil.IsPodTerminal(pod) {
+			return errors.New("the pod has not ended")
+		}
+		return nil
+	})
+	return resultOf(pod), cmp.Or(ctx.Err(), unread)
+}
+
+func resultOf(pod *corev1.Pod) cluster.Probe {
+	reason := pod.Status.Reason
+	for _, c := range pod.Status.ContainerStatuses {
+		switch ended := c.State.Terminated; {
+		case c.State.Waiting != nil:
+			reason = c.State.Waiting.Reason
+		case ended == nil:
+			return cluster.Probe{Reach: apis.ReachStart, Fault: "has not finished in time"}
+		case ended.ExitCode == 0:
+			return cluster.Probe{Reach: apis.ReachDNS}
+		case ended.ExitCode == noDNS:
+			return cluster.Probe{Reach: apis.ReachService, Fault: "gets no answer from the cluster's DNS"}
+		case ended.ExitCode == noService:
+			return cluster.Probe{Reach: apis.ReachStart, Fault: "cannot connect to the Service kubernetes"}
+		default:
+			reason = ended.Reason
+		}
+	}
+	return cluster.Probe{Reach: apis.ReachNothing, Fault: strings.TrimSuffix("does not start: "+reason, ": ")}
+}
+
+// probePod has a controller, so that it blocks no drain, and passes the restricted Pod Security Standard.
+func probePod(owner apis.Upgrade, node, domain string) *corev1.Pod {
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			GenerateName: "kelp-gate-", Labels: map[string]string{probeLabel: ""}, Annotations: map[string]string{objects.AlertsAnnotation: "false"},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: apis.Kelp.String(), Kind: apis.UpgradeKind, Name: owner.Name, UID: owner.UID, Controller: new(true)}},
+		},
+		Spec: corev1.PodSpec{
+			NodeName: node, Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}},
+			RestartPolicy: corev1.RestartPolicyNever, TerminationGracePeriodSeconds: new(int64(0)),
+			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+			Containers: []corev1.Container{{
+				Name: "probe", Image: images.BusyBox, ImagePullPolicy: corev1.PullNever,
+				Command: []string{"sh", "-c", probeScript, "kubernetes.default.svc." + domain + "."},
+				SecurityContext: &corev1.SecurityContext{
+					RunAsUser: new(int64(65532)), RunAsNonRoot: new(true), AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true),
+					Capabilities:   &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+					SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+				},
+			}},
+		},
+	}
+}

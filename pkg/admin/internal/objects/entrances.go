@@ -1,0 +1,95 @@
+package objects
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+)
+
+const (
+	// maxEntrance limits the length of a URL.
+	maxEntrance = 200
+	// anyName stands for the host of a site that takes all names.
+	anyName = "kelp-gate.invalid"
+)
+
+// Entrance is a plain GET that a site accepts, at a port of the gateway's pods.
+type Entrance struct {
+	URL  string
+	Port int32
+}
+
+// addEntrances gives each site its shortest URL with HTTPS, and that with HTTP.
+func addEntrances(sites []Website, listeners []*routing.Listener, routes map[string]*routing.Route) {
+	type key struct{ kind, namespace, name, scheme string }
+	best := map[key]Entrance{}
+	for _, name := range slices.Sorted(maps.Keys(routes)) {
+		r := routes[name]
+		for _, a := range r.Attachments {
+			i := slices.IndexFunc(listeners, func(l *routing.Listener) bool { return l.Parent == a.Parent && l.Name == a.Listener })
+			if i < 0 || listeners[i].TLSMode != "" || r.Kind == "GRPCRoute" {
+				continue
+			}
+			k := key{r.Kind, r.Namespace, r.Name, "https"}
+			if listeners[i].Protocol == routing.HTTP {
+				k.scheme = "http"
+			}
+			for _, u := range urlsOf(r, a, k.scheme) {
+				if len(u) < cmp.Or(len(best[k].URL), maxEntrance) {
+					best[k] = Entrance{URL: u, Port: listeners[i].Port}
+				}
+			}
+		}
+	}
+	for i, w := range sites {
+		for _, scheme := range []string{"https", "http"} {
+			if e, found := best[key{w.Kind, w.Namespace, w.Name, scheme}]; found {
+				sites[i].Entrances = append(sites[i].Entrances, e)
+			}
+		}
+	}
+}
+
+// urlsOf returns a URL for each match that needs only a path. Rules without backends count only if the route
+// has no others.
+func urlsOf(r *routing.Route, a routing.Attachment, scheme string) (list []string) {
+	hasBackends := func(rule routing.Rule) bool { return len(rule.Backends) > 0 }
+	anyHasBackends := slices.ContainsFunc(r.Rules, hasBackends)
+	for _, rule := range r.Rules {
+		if anyHasBackends && !hasBackends(rule) {
+			continue
+		}
+		host := strings.Replace(cmp.Or(cmp.Or(rule.Hostnames...), cmp.Or(a.Hostnames...), anyName), "*", "www", 1)
+		if len(rule.Matches) == 0 {
+			rule.Matches = []routing.Match{{}}
+		}
+		for _, m := range rule.Matches {
+			if cmp.Or(m.Method, http.MethodGet) == http.MethodGet && len(m.Headers)+len(m.Query) == 0 {
+				list = append(list, (&url.URL{Scheme: scheme, Host: host, Path: pathOf(m.Path)}).String())
+			}
+		}
+	}
+	return list
+}
+
+// pathOf returns a path that fits. Of a regular expression, that is a guess: the text with which it starts.
+func pathOf(m *routing.ValueMatch) string {
+	if m == nil {
+		return "/"
+	}
+	if m.Type != routing.RegularExpression {
+		return cmp.Or(m.Value, "/")
+	}
+	expression, err := regexp.Compile(strings.NewReplacer("(?i)", "", "(?i:", "(?:", "^", "").Replace(m.Value))
+	if err != nil {
+		return "/"
+	}
+	prefix, _ := expression.LiteralPrefix()
+	return cmp.Or(prefix, "/")
+}

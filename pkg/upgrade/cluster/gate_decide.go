@@ -1,0 +1,181 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
+)
+
+// maxProbes is on how many nodes one look starts a pod.
+const maxProbes = 10
+
+// hasBegun reports whether the turn of a node has come.
+func hasBegun(s apis.UpgradeStatus) bool {
+	return slices.ContainsFunc(s.Nodes, func(e apis.UpgradeNode) bool { return e.Started != nil })
+}
+
+// lastChanged returns the node whose turn has begun last.
+func lastChanged(s apis.UpgradeStatus) (last apis.UpgradeNode) {
+	for _, e := range s.Nodes {
+		if e.Started != nil && !e.Started.Before(last.Started) {
+			last = e
+		}
+	}
+	return last
+}
+
+// passGate reports whether the gate lets the request go on. Otherwise it completes the status.
+func (v View) passGate(s *apis.UpgradeStatus) bool {
+	isRecorded := s.Gate != nil && s.Gate.Recorded
+	switch {
+	case !v.Spec.Gated():
+		v.recordGlance(s)
+		return true
+	case anyBusy(*s):
+		return true
+	case !isRecorded && (allOver(*s) || v.pause() != ""):
+		s.Gate = nil
+		return true
+	case !isRecorded:
+		return v.record(s)
+	}
+	next := v.stageOf(*s)
+	if !hasBegun(*s) || next.node.Checked && (s.Gate.Passed || !allOver(*s)) {
+		return true
+	}
+	s.Message = "checking the applications after " + next.node.Name
+	if slices.ContainsFunc(s.Nodes, needsUncordon) {
+		return false
+	}
+	switch v.check(s, next) {
+	case looking:
+		return false
+	case failing:
+		s.Reason = apis.ReasonApplications
+		v.fail(s, fmt.Sprintf("after %s, %s", next.node.Name, s.Gate.Message))
+		return false
+	}
+	for i, e := range s.Nodes {
+		s.Nodes[i].Checked = e.Started != nil
+	}
+	s.Gate.Passed = allOver(*s)
+	s.Message = ""
+	return true
+}
+
+// stageOf returns the check that follows the last node so far.
+func (v View) stageOf(s apis.UpgradeStatus) stage {
+	if allOver(s) && v.Spec.Action == "" {
+		return stage{node: lastChanged(s), settle: finalSettleTime, awaitsRollout: !s.Gate.StuckBefore}
+	}
+	return stage{node: lastChanged(s), settle: settleTime}
+}
+
+// record keeps the applications that work at each look for some time, and tries a pod on each node. It
+// reports whether that is complete.
+func (v View) record(s *apis.UpgradeStatus) bool {
+	s.Message = "recording which applications work"
+	c := v.openCheck(s)
+	if v.Look == nil || c.Since.Time.Equal(v.Now) && c.Restarts > 0 { // that look has left out requests
+		return false
+	}
+	g := s.Gate
+	if missing := cmp.Or(v.Look.Missing, v.recordProbes(s)); missing != "" {
+		g.Message = "could not check the applications: " + missing
+		if v.Now.After(c.Deadline.Time) {
+			v.fail(s, g.Message)
+		}
+		return false
+	}
+	steady := v.Look.steady()
+	if c.WellSince == nil {
+		c.WellSince = new(metav1.NewTime(v.Now))
+		g.Applications = steady
+	}
+	g.Applications = alsoIn(g.Applications, steady)
+	if v.Now.Sub(c.WellSince.Time) < settleTime || len(c.Probe) > 0 {
+		return false
+	}
+	g.Recorded = true
+	g.StuckBefore = v.Look.Rollout != ""
+	g.Check = nil
+	g.Message = describeRecord(g.Applications)
+	s.Message = ""
+	return true
+}
+
+// recordProbes stores the results of new pods, and names the nodes for the next ones. It returns why a result
+// is unknown, or "".
+func (v View) recordProbes(s *apis.UpgradeStatus) (missing string) {
+	var untried []string
+	for i := range s.Nodes {
+		e := &s.Nodes[i]
+		if e.State != "" || e.NewPod != "" || !v.node(e.Name).Ready {
+			continue
+		}
+		result := v.Look.Probes[e.Name]
+		e.NewPod = result.Reach
+		if e.NewPod == "" {
+			missing = cmp.Or(missing, result.Fault)
+			untried = append(untried, e.Name)
+		}
+	}
+	s.Gate.Check.Probe = untried[:min(len(untried), maxProbes)]
+	return missing
+}
+
+// recordGlance keeps the only look that a gate gets before the start if it is not enforced.
+func (v View) recordGlance(s *apis.UpgradeStatus) {
+	switch {
+	case v.Look == nil || s.Gate != nil:
+	case v.Look.Missing != "":
+		s.Gate = &apis.Gate{Message: "could not check the applications: " + v.Look.Missing}
+	default:
+		s.Gate = &apis.Gate{Recorded: true, Applications: v.Look.steady()}
+	}
+}
+
+// beginReport lets such a gate look again after the end, so that it delays nothing.
+func (v View) beginReport(s *apis.UpgradeStatus) {
+	if s.Phase == apis.Done && !v.Spec.Gated() && s.Gate != nil && s.Gate.Recorded && hasBegun(*s) {
+		v.openCheck(s)
+	}
+}
+
+func (l Look) steady() (list []apis.Application) {
+	for _, seen := range l.Applications {
+		if seen.Fault == "" && !seen.Unsteady {
+			list = append(list, seen.Application)
+		}
+	}
+	return list
+}
+
+// alsoIn returns the applications that a later look has found steady, too, with the same kind of response.
+func alsoIn(recorded, later []apis.Application) []apis.Application {
+	statuses := map[string]int{}
+	for _, a := range later {
+		statuses[a.Key()] = a.Status
+	}
+	return slices.DeleteFunc(slices.Clone(recorded), func(a apis.Application) bool {
+		status, found := statuses[a.Key()]
+		return !found || status/100 != a.Status/100
+	})
+}
+
+func describeRecord(list []apis.Application) string {
+	var sites, workloads int
+	for _, a := range list {
+		switch {
+		case a.Pods > 0:
+			workloads++
+		case a.URL == "":
+			sites++
+		}
+	}
+	return fmt.Sprintf("%d of the sites and %d of the workloads work steadily", sites, workloads)
+}

@@ -1,0 +1,110 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
+)
+
+const (
+	// lookInterval is the pause between two looks.
+	lookInterval = 5 * time.Second
+	// glanceTimeout is how long a gate that is not enforced may delay the start.
+	glanceTimeout = 10 * time.Second
+)
+
+// Gate observes the applications. Package admin/gate implements it.
+type Gate interface {
+	// Look judges all applications, and sends those of their requests for which wanted returns true.
+	Look(ctx context.Context, wanted func(apis.Application) bool) Look
+	// Probe starts a pod on a node, and deletes it again.
+	Probe(ctx context.Context, owner apis.Upgrade, node string) Probe
+}
+
+// Look is the state of the applications at one moment.
+type Look struct {
+	// Missing is why it is unknown, or "".
+	Missing string
+	// Applications lacks those whose alerts are turned off.
+	Applications []Seen
+	// Rollout says which of kelp's own components is not yet that of the leader's version, or is "".
+	Rollout string
+	// Probes has the results for the nodes that the check has named.
+	Probes map[string]Probe
+}
+
+// Seen is the state of an application.
+type Seen struct {
+	apis.Application
+	// Fault is why it does not work, or "". Unsteady is set if it works, but proves little by failing.
+	Fault    string
+	Unsteady bool
+	// StartTime is how long the probes of a workload let its pods take.
+	StartTime time.Duration
+}
+
+// Probe is the result of a new pod. Fault says why it got no further.
+type Probe struct {
+	Reach apis.PodReach
+	Fault string
+}
+
+// look returns nil unless the status asks for a look, and one is due.
+func (l *Controller) look(ctx context.Context, u apis.Upgrade) *Look {
+	g := u.Status.Gate
+	all := func(apis.Application) bool { return true }
+	if g == nil && !u.Spec.Gated() && !u.Spec.Paused && !hasBegun(u.Status) {
+		ctx, cancel := context.WithTimeout(ctx, glanceTimeout)
+		defer cancel()
+		return new(l.opts.Gate.Look(ctx, all))
+	}
+	if g == nil || g.Check == nil || time.Since(l.looked) < lookInterval {
+		return nil
+	}
+	// Requests that fail anyway are not repeated, because they would make their site look broken.
+	recorded := map[string]bool{}
+	for _, a := range g.Applications {
+		recorded[a.Key()] = true
+	}
+	isFirst := !g.Recorded && g.Check.WellSince == nil
+	look := l.opts.Gate.Look(ctx, func(a apis.Application) bool { return isFirst || recorded[a.Key()] })
+	look.Probes = map[string]Probe{}
+	probe := func(ctx context.Context, node string) (Probe, error) { return l.opts.Gate.Probe(ctx, u, node), nil }
+	for _, a := range fanout.Ask(ctx, g.Check.Probe, 0, probe) {
+		look.Probes[a.Machine] = a.Value
+	}
+	l.looked = time.Now()
+	return &look
+}
+
+// isObserved reports whether a gate that is not enforced still looks, after the end of its request.
+func isObserved(u apis.Upgrade) bool {
+	return u.Status.Phase == apis.Done && u.Status.Gate != nil && u.Status.Gate.Check != nil
+}
+
+// observe takes the next step of that observation.
+func (l *Controller) observe(ctx context.Context, c clients, u apis.Upgrade, nodes []*corev1.Node) error {
+	look := l.look(ctx, u)
+	v := l.view(ctx, u, nodes, fencing.Epoch{})
+	v.Look = look
+	next := u.Status
+	next.Gate = v.carriedStatus().Gate
+	next.Gate.Passed = v.check(&next, v.stageOf(next)) == working
+	if err := l.updateStatus(ctx, c, u, next); err != nil {
+		return err
+	}
+	l.report(ctx, c, u, next)
+	return nil
+}
+
+func gateMessage(s apis.UpgradeStatus) string {
+	if s.Gate == nil {
+		return ""
+	}
+	return s.Gate.Message
+}

@@ -1,0 +1,210 @@
+package updates
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
+	"github.com/kelp-project/kelp/pkg/upgrade/releases"
+)
+
+// settleTime is how long a new leader waits. After a boot, the gate would not protect what is still starting.
+const settleTime = 2 * time.Minute
+
+// Node is the state of a node.
+type Node = cluster.Node
+
+// Facts is the input of Plan.
+type Facts struct {
+	Now      time.Time // in the time zone of the leader
+	Leading  time.Duration
+	Settings config.Updates
+	Catalog  Catalog
+	// Own is the release of the leader.
+	Own releases.Release
+	// Nodes has the servers first, and the leader last of them.
+	Nodes       []Node
+	Servers     int
+	WithoutNode []string // servers
+	EtcdProblem string
+	Heartbeat   bool // alerts.heartbeat is set
+	// Upgrades starts with the oldest.
+	Upgrades []apis.Upgrade
+}
+
+// Decision is what to do once the state is stored. At most one field is set.
+type Decision struct {
+	Create *apis.UpgradeSpec
+	Update *apis.Upgrade
+}
+
+// Plan advances the state, and decides. Each window gets one request.
+func Plan(s *State, f Facts) Decision {
+	s.followClock(f.Now)
+	s.conclude(f)
+	due := s.summarize(f)
+	s.announce(f)
+	reboots := f.reboots()
+	if due == nil && (s.Summary.Problem == "" || !f.Settings.Install) {
+		s.Summary.Install.unblock()
+	}
+	if len(reboots) == 0 {
+		s.Summary.Reboot.unblock()
+	}
+	w := windowAt(f.Settings, f.Now)
+	if u := f.active(); u != nil && u.Spec.Unattended && u.Spec.StartBefore != nil && !u.Spec.Paused {
+		s.Busy = f.Now.UTC()
+		return Decision{Update: f.amend(*u, w)}
+	}
+	if !w.hasRoom(f.Now) || !w.opened.After(s.Busy) || f.Leading < settleTime {
+		return Decision{}
+	}
+	mayInstall := due != nil && f.hasFreshList() && s.Summary.Install.passes(f.whyNoUpgrade(*due), f.Now)
+	mayReboot := len(reboots) > 0 && s.Summary.Reboot.passes(f.whyNoReboot(), f.Now)
+	spec := apis.UpgradeSpec{Unattended: true, CheckApplications: true, StartBefore: new(metav1.NewTime(w.end()))}
+	switch {
+	case mayInstall && (!mayReboot || !s.Upgraded): // they take turns, so that one that fails starves no other
+		spec.Version = due.Version
+		spec.URL = directoryOf(*due)
+		spec.Checksums = due.Checksums
+	case mayReboot:
+		spec.Action = apis.Reboot
+		spec.Nodes = reboots
+		spec.IfRequired = true
+		spec.Drain = true
+	default:
+		return Decision{}
+	}
+	s.Busy = f.Now.UTC()
+	s.Upgraded = spec.Action == ""
+	return Decision{Create: &spec}
+}
+
+// passes reports whether there is no obstacle, and otherwise records it.
+func (t *Task) passes(obstacle string, now time.Time) bool {
+	if obstacle != "" {
+		t.block(obstacle, now)
+	}
+	return obstacle == ""
+}
+
+// followClock keeps a clock that was set back from stopping all work until it has caught up.
+func (s *State) followClock(now time.Time) {
+	for _, t := range []*time.Time{&s.Busy, &s.Unlisted, &s.Summary.Install.Since, &s.Summary.Reboot.Since} {
+		if t.After(now) {
+			*t = now.UTC()
+		}
+	}
+	s.Notices = slices.DeleteFunc(s.Notices, func(n Notice) bool { return now.Sub(n.Time).Abs() > noticeLife })
+}
+
+func (f Facts) active() *apis.Upgrade {
+	if i := slices.IndexFunc(f.Upgrades, func(u apis.Upgrade) bool { return !u.Finished() }); i >= 0 {
+		return &f.Upgrades[i]
+	}
+	return nil
+}
+
+// hasFreshList reports whether a withdrawal would be known.
+func (f Facts) hasFreshList() bool {
+	return f.Catalog.fault(f.Now) == "" && f.Now.Sub(f.Catalog.Tried).Abs() < windowInterval+fetchTimeout
+}
+
+// amend returns a request of the planner that must end, or may continue in this window. Otherwise it returns nil.
+func (f Facts) amend(u apis.Upgrade, w window) *apis.Upgrade {
+	listed := f.Catalog.List.Find(u.Spec.Version)
+	isLate := !f.Now.Before(u.Spec.StartBefore.Time)
+	hasNodesLeft := slices.ContainsFunc(u.Status.Nodes, func(n apis.UpgradeNode) bool { return n.State == "" })
+	switch {
+	case u.Spec.Action != "" && !f.Settings.Reboot && !isLate:
+		u.Spec.StartBefore = new(metav1.NewTime(f.Now))
+	case u.Spec.Action != "", u.Spec.Abort != "":
+		return nil
+	case !f.Settings.Install && hasNodesLeft:
+		u.Spec.Abort = "updates.install was turned off"
+	case f.hasFreshList() && (listed == nil || !f.Catalog.offers(*listed) || listed.Manual):
+		u.Spec.Abort = "its publisher has withdrawn the release from unattended upgrades"
+	case !isLate || !w.hasRoom(f.Now):
+		return nil
+	case f.Catalog.fault(f.Now) != "": // a pause without an end would block all other work
+		u.Spec.Abort = f.Catalog.fault(f.Now)
+	case f.hasFreshList():
+		u.Spec.StartBefore = new(metav1.NewTime(w.end()))
+	default:
+		return nil
+	}
+	return &u
+}
+
+// reboots returns the nodes that kelp should reboot.
+func (f Facts) reboots() (names []string) {
+	for _, n := range f.Nodes {
+		if f.Settings.Reboot && n.Report.NeedsReboot && !n.Report.Packaged {
+			names = append(names, n.Name)
+		}
+	}
+	after := slices.Index(names, f.stuckAt()) + 1 // so that node keeps no other from its reboot
+	return slices.Concat(names[after:], names[:after])
+}
+
+// stuckAt returns the node at which the last unattended reboot has failed, or "".
+func (f Facts) stuckAt() string {
+	for _, u := range f.Upgrades {
+		i := slices.IndexFunc(u.Status.Nodes, func(n apis.UpgradeNode) bool { return n.State == apis.Failed })
+		if i < 0 {
+			i = slices.IndexFunc(u.Status.Nodes, func(n apis.UpgradeNode) bool { return n.State == "" })
+		}
+		if u.Spec.Unattended && u.Spec.Action == apis.Reboot && u.Status.Phase == apis.Failed && i >= 0 {
+			return u.Status.Nodes[i].Name
+		}
+	}
+	return ""
+}
+
+// whyNoWork returns why the cluster cannot spare a machine now, or "".
+func (f Facts) whyNoWork() string {
+	if u := f.active(); u != nil {
+		return "the request " + u.Name + " is in progress or paused"
+	}
+	for _, n := range f.Nodes {
+		switch {
+		case !n.Ready:
+			return "node " + n.Name + " is not ready"
+		case n.Report.Line == "":
+			return "node " + n.Name + " runs a kelp that does not report its format"
+		}
+	}
+	if f.EtcdProblem != "" {
+		return "etcd is not healthy: " + f.EtcdProblem
+	}
+	return ""
+}
+
+func (f Facts) whyNoUpgrade(to releases.Release) string {
+	if i := slices.IndexFunc(f.Nodes, func(n Node) bool { return releases.Compare(n.Version, to.Version) > 0 }); i >= 0 {
+		return "node " + f.Nodes[i].Name + " has a newer version than " + to.Version
+	}
+	if i := slices.IndexFunc(f.Nodes, func(n Node) bool { return n.Report.Line != f.Own.Line() }); i >= 0 {
+		return cmp.Or(f.whyNoWork(), "node "+f.Nodes[i].Name+" has another format or minor release than the leader: upgrade it yourself")
+	}
+	return f.whyNoWork()
+}
+
+const needsHeartbeat = "a single server reboots by itself only with alerts.heartbeat, because nothing else would tell that it has not returned"
+
+func (f Facts) lacksHeartbeat() bool { return f.Settings.Reboot && f.Servers < 2 && !f.Heartbeat }
+
+func (f Facts) whyNoReboot() string {
+	if f.lacksHeartbeat() {
+		return needsHeartbeat
+	}
+	if i := slices.IndexFunc(f.Upgrades, apis.Upgrade.HoldsReboots); i >= 0 {
+		return "an application has failed after a reboot; when that is mended, run: kelp kubectl delete upgrade " + f.Upgrades[i].Name
+	}
+	return f.whyNoWork()
+}
