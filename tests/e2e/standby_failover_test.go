@@ -107,16 +107,15 @@ func (c standbyCluster) cutOff(t *testing.T, r standbyRoles) {
 
 // reboot keeps the machine away for longer than a failover takes, as a slow firmware does.
 func (c standbyCluster) reboot(t *testing.T, r standbyRoles) {
-	// The unit is disabled during the shutdown, because kelp node reboot checks that it is enabled.
-	r.primary.MustShell(t, `systemctl enable -q kelp
-		systemd-run -q --remain-after-exit -p 'ExecStop=rm /etc/systemd/system/multi-user.target.wants/kelp.service' true`)
+	r.primary.MustShell(t, noKelpAfterReboot)
 	boots := r.primary.Boots()
 	r.third.MustShell(t, "systemd-run -q kelp node reboot "+r.primary.Name)
 	if err := r.primary.AwaitBoot(t.Context(), boots); err != nil {
 		t.Fatal(err)
 	}
 	plug := unplug(t, r.primary)
-	r.third.AwaitOutputWithin(t, scenario.FailedOver, "kelp kubectl get events --field-selector=reason=StandbyNotPromoted | grep -c 'was shut down'", "1")
+	r.third.AwaitOutputWithin(t, scenario.FailedOver, "kelp volume list | grep -q 'its node reboots'", "")
+	scenario.WaitUntilElapsed(t, time.Now(), time.Minute)
 	plug()
 	r.primary.MustShell(t, "systemctl enable -q --now kelp")
 	c.expectNoFailover(t, r)

@@ -70,10 +70,19 @@ var releases = []Claim{
 	{Name: "TestUpgradeThreeServers", Packages: []string{"pkg/upgrade/cluster"}},
 	{Name: "TestRebootNodes", Packages: []string{"pkg/upgrade/cluster", "pkg/internal/restartreport"}},
 	{
+		Name:     "TestUpdates",
+		Packages: []string{"pkg/upgrade/updates", "pkg/upgrade/releases", "pkg/upgrade/installation", "pkg/upgrade/cluster", "pkg/admin/gate"},
+		Files:    []string{"scripts/releases", "scripts/mkreleases", "tests/cmd/badgateway", "tests/internal/scenario/publisher.go"},
+	},
+	{
+		Name:  "TestUpdatesOfThreeServers",
+		Files: []string{"pkg/upgrade/cluster/takeback.go", "pkg/volumes/standby/reboot.go", "pkg/volumes/standby/primary/park.go"},
+	},
+	{
 		Name:     "TestPublishedReleases",
 		Packages: []string{"pkg/upgrade/machine"},
 		Files: []string{
-			"install.sh", "packaging/package", "scripts/dist", "scripts/publish", "scripts/public-keys",
+			"install.sh", "packaging/package", "scripts/dist", "scripts/publish", "scripts/public-keys", "scripts/releases",
 			"scripts/sbom", "scripts/mksbom", "scripts/mkvex", "scripts/sources", "scripts/modules/nfpm",
 		},
 		Command: "make test-publish",
