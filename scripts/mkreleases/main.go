@@ -72,6 +72,11 @@ func (o options) run(now time.Time) error {
 		return err
 	}
 	fmt.Printf("signed a list of %d releases; sign it again before %s\n", len(list.Releases), list.Expires.Format(time.DateOnly))
+	for _, r := range list.Releases {
+		if r.Withdrawn {
+			fmt.Println("withdrawn:", r.Version)
+		}
+	}
 	return os.Rename(o.list+".new", o.list)
 }
 
