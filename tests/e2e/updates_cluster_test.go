@@ -60,7 +60,7 @@ func startAloneCluster(t *testing.T, prefix string, servers, agents int) *aloneC
 		s.MustWriteFile(t, "/etc/kelp/releases-url", c.publisher.ListURL+"\n")
 		s.MustWriteFile(t, "/etc/systemd/system/kelp.service", scenario.Packaged(t, "kelp.service"))
 		s.MustShell(t, "systemctl daemon-reload")
-		c.apis = append(c.apis, dynamic.NewForConfigOrDie(s.RESTConfig(t)))
+		c.apis = append(c.apis, apiFromOutside(t, s))
 	}
 	if servers > 1 {
 		for _, s := range c.all {
@@ -82,6 +82,15 @@ func startAloneCluster(t *testing.T, prefix string, servers, agents int) *aloneC
 	users.Go(func() { c.repeat(t.Context(), time.Second, c.visit) })
 	users.Go(func() { c.repeat(t.Context(), 3*time.Second, c.write) })
 	return c
+}
+
+// apiFromOutside returns a client that outlasts reboots.
+func apiFromOutside(t *testing.T, s *scenario.Server) dynamic.Interface {
+	config := s.RESTConfig(t)
+	config.Host = "https://" + s.Address + ":6443"
+	config.Dial = scenario.Env.Lab.Dial
+	config.NextProtos = []string{"http/1.1"} // a request that times out closes its connection
+	return dynamic.NewForConfigOrDie(config)
 }
 
 // repeat sends requests to one machine after the other.
