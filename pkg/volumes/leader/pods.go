@@ -28,7 +28,8 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 		return fmt.Errorf("list pods: %w", err)
 	}
 	pods := slices.DeleteFunc(all.Items, func(p corev1.Pod) bool {
-		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !mounts(&p, claim) || hasEnded(&p)
+		isFinished := hasEnded(&p) && p.DeletionTimestamp == nil // its deletion needs no kubelet
+		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !mounts(&p, claim) || isFinished
 	})
 	for _, pod := range pods {
 		if metav1.GetControllerOf(&pod) == nil && pod.DeletionTimestamp == nil && !slices.ContainsFunc(m.Pods, func(p corev1.Pod) bool { return p.Name == pod.Name }) {
@@ -45,9 +46,12 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 		if err := poll.Forever(ctx, func(ctx context.Context) error {
 			now, err := api.Get(ctx, pod.Name, metav1.GetOptions{})
 			replaced := err == nil && now.UID != pod.UID
-			ended := err == nil && hasEnded(now)
-			if apierrors.IsNotFound(err) || replaced || ended {
+			if apierrors.IsNotFound(err) || replaced {
 				return nil
+			}
+			// Its node can die before it removes the object, for which a StatefulSet would wait for ever.
+			if err == nil && hasEnded(now) {
+				return m.deletePod(ctx, &pod, new(int64))
 			}
 			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone || m.cannotHaveStarted(ctx, &pod) {
 				return m.deletePod(ctx, &pod, new(int64)) // no kubelet confirms it
