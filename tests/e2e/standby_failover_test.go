@@ -109,7 +109,7 @@ func (c standbyCluster) cutOff(t *testing.T, r standbyRoles) {
 func (c standbyCluster) reboot(t *testing.T, r standbyRoles) {
 	r.primary.MustShell(t, noKelpAfterReboot)
 	boots := r.primary.Boots()
-	r.third.MustShell(t, "systemd-run -q kelp node reboot "+r.primary.Name)
+	r.third.MustShell(t, "systemd-run -q kelp node reboot --no-drain "+r.primary.Name)
 	if err := r.primary.AwaitBoot(t.Context(), boots); err != nil {
 		t.Fatal(err)
 	}

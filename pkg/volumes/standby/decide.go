@@ -122,7 +122,7 @@ func (v View) decidePromoted(r Record) Action {
 		return Wait
 	case copyIsLeft:
 		return KeepCopy // a person has chosen other data
-	case former.writes():
+	case former.writes() && (present || former.Unsuited == ""): // otherwise its disk is not mounted yet
 		return SetAside
 	case former.Left:
 		return Forget

@@ -86,6 +86,7 @@ func crowded(name string) change {
 func TestPairEndsOnlyIfItsCopyIsNotNeeded(t *testing.T) {
 	t.Parallel()
 	demoted := machine("b", func(m *Machine) { m.Server = false })
+	unmounted := machine("a", func(m *Machine) { m.Volumes, m.Unsuited = nil, "not btrfs" })
 	answersPings := machine("a", func(m *Machine) { m.Alive = true })
 	forAMinute := machine("a", func(m *Machine) { m.Unattended = time.Minute })
 	for name, c := range map[string]struct {
@@ -119,6 +120,7 @@ func TestPairEndsOnlyIfItsCopyIsNotNeeded(t *testing.T) {
 		"the primary is back before that":       {End, []change{inState(Promoted)}},
 		"the former primary stays away":         {Wait, []change{inState(Promoted), onStandby, withoutCopy, down("a")}},
 		"the former primary is back":            {SetAside, []change{inState(Promoted), onStandby, withoutCopy}},
+		"it is back without its disk":           {Wait, []change{inState(Promoted), onStandby, withoutCopy, unmounted}},
 		"a person has taken a backup":           {KeepCopy, []change{inState(Promoted), onStandby, down("a")}},
 	} {
 		s := sceneWith(c.changes)

@@ -24,8 +24,8 @@ const (
 	parkTimeout = 45 * time.Second
 )
 
-// ExpectReboot says whether the machine is about to reboot. If so, a stop of kelp parks the armed pairs
-// whose pods have ended. If not, parked pairs return to their pods.
+// ExpectReboot says whether the machine is about to reboot. If so, armed pairs are parked as soon as
+// their pods have ended. If not, parked pairs return to their pods.
 func (s *Sources) ExpectReboot(expected bool) {
 	var until time.Duration
 	if expected {
@@ -67,6 +67,9 @@ func (s *source) expectsReboot() bool { return s.machine.Now() < time.Duration(s
 func (s *source) park(ctx context.Context) error {
 	s.leasing.Lock()
 	defer s.leasing.Unlock()
+	if s.confirmed.Load() {
+		return nil
+	}
 	if !s.lease.Armed() {
 		return standby.ErrNotArmed
 	}
@@ -92,14 +95,30 @@ func (s *source) park(ctx context.Context) error {
 	return nil
 }
 
-// parksAtStop reports whether the pair is parked for a reboot. Without a drain, its pods have ended only now.
+// parkIfDue parks the pair during a shutdown without a drain. It returns the pause until the next attempt,
+// or 0. The stop of kelp would often be too short for that.
+func (s *source) parkIfDue(ctx context.Context) time.Duration {
+	if !s.expectsReboot() || !s.auto.Load() {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, parkTimeout)
+	defer cancel()
+	_ = s.park(ctx) // Park or parksAtStop reports a failure that lasts
+	return time.Second
+}
+
+// parksAtStop makes a last attempt, and reports whether the pair is parked.
 func (s *source) parksAtStop(ctx context.Context) bool {
-	if !s.expectsReboot() {
+	if !s.expectsReboot() || !s.auto.Load() && !s.confirmed.Load() {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout/2) // a release may have to follow
 	defer cancel()
-	return s.confirmed.Load() || s.park(ctx) == nil
+	err := s.park(ctx)
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("failed to keep standby copy armed during reboot")
+	}
+	return err == nil
 }
 
 // tend renews the lease, or ends a parking that is over.

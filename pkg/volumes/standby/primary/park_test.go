@@ -68,3 +68,14 @@ func TestParkingEndsWithoutReboot(t *testing.T) {
 		t.Errorf("a claim without a pair gets %v", err)
 	}
 }
+
+func TestPairIsParkedWithoutDrain(t *testing.T) {
+	d := newTwoDisks(t, t.TempDir())
+	d.copy()
+	must(t, d.tend(t.Context()))
+	d.parkIfDue(t.Context())
+	d.expectParked(false)
+	d.sources.ExpectReboot(true)
+	d.parkIfDue(t.Context())
+	d.expectParked(true)
+}

@@ -90,7 +90,11 @@ func (s *source) copied(err error) {
 func (s *source) hold(ctx context.Context) {
 	over := poll.Permanent(errors.New("the pair has ended"))
 	loop := poll.Loop{Every: standby.RenewInterval, Changed: s.renew, Backoff: poll.Backoff{Min: time.Second}}
-	_ = loop.Run(ctx, func(ctx context.Context) error {
+	_ = loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
+		pause := s.parkIfDue(ctx)
+		if ctx.Err() != nil { // a release would undo a parking that stop can complete
+			return 0, nil
+		}
 		s.leasing.Lock()
 		defer s.leasing.Unlock()
 		last := s.sender.last()
@@ -101,9 +105,9 @@ func (s *source) hold(ctx context.Context) {
 			s.fence.wake.Send()
 		}
 		if s.lease.Over() {
-			return over
+			return 0, over
 		}
-		return err
+		return pause, err
 	})
 }
 
