@@ -104,7 +104,7 @@ spec:
                       ended: {type: string, format: date-time}
                       cordoned: {type: boolean, description: "whether this upgrade cordoned the node and will uncordon it"}
                       from: {type: string, description: "with checkApplications, its version before the upgrade"}
-                      line: {type: string, description: "the format and the minor releases of that version"}
+                      line: {type: string, description: "the format and the minor releases of its version before the upgrade"}
                       newPod: {type: string, description: "how far a new pod got before the start: Nothing, Start, Service or DNS"}
                       checked: {type: boolean, description: "whether the applications have worked after this node"}
                       standbys: {type: array, items: {type: string}, description: "the claims whose standby copies must stay armed during its reboot"}

@@ -29,6 +29,8 @@ type Installation struct {
 	Line     string `json:"line,omitempty"`
 	Packaged bool   `json:"packaged,omitempty"`
 	Left     []Left `json:"left,omitempty"`
+	// Unconfirmed is set while a failed start would still roll it back.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // Left is a newer version from which a node has returned.

@@ -115,11 +115,12 @@ func (v View) nodeStatus(n Node, e apis.UpgradeNode) apis.UpgradeNode {
 	upgraded := n.Ready && n.Version == v.Spec.Version
 	switch e.State {
 	case apis.Running:
+		isConfirmed := n.Report.Version != "" && !n.Report.Unconfirmed
 		limit := v.Timeout + preparationTime
 		switch {
 		case n.Failure != "":
 			return ended(e, apis.Failed, n.Failure, v.Now)
-		case upgraded && (n.Report.Version != "" || !v.Spec.Gated()): // the way back depends on its report
+		case upgraded && (isConfirmed || e.Line == ""): // without a line, it has not reported before either
 			return ended(e, apis.Done, "", v.Now)
 		case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
 			return ended(e, apis.Failed, fmt.Sprintf("timed out after %s", limit), v.Now)
@@ -237,9 +238,9 @@ func (v View) startNodes(s *apis.UpgradeStatus) {
 			now := metav1.NewTime(v.Now)
 			e.State, e.Started = firstState(v.Spec), &now
 			slots--
+			e.Line = n.Report.Line
 			if v.Spec.Gated() {
 				e.From = n.Version
-				e.Line = n.Report.Line
 			}
 		}
 	}

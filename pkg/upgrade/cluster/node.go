@@ -87,6 +87,9 @@ func (m *NodeUpgrader) follow(ctx context.Context, c clients, u apis.Upgrade) (t
 	if e.State == apis.TakingBack {
 		task, target = wayBackOf(u), e.From
 	}
+	if version.Version == target && e.Busy() {
+		return busyInterval, nil // the leader waits for the report of its confirmation
+	}
 	if m.reported == task || version.Version == target {
 		return idleInterval, nil
 	}

@@ -80,7 +80,9 @@ func (i Installation) write(r record) error {
 
 // Describe returns what the node reports. It does not wait for Confirm.
 func (i Installation) Describe() restartreport.Installation {
-	return restartreport.Installation{Line: releases.Built(i.version).Line(), Packaged: IsPackaged(i.program), Left: i.left(i.read())}
+	return restartreport.Installation{
+		Line: releases.Built(i.version).Line(), Packaged: IsPackaged(i.program), Left: i.left(i.read()), Unconfirmed: i.store.State().Pending != nil,
+	}
 }
 
 // left returns the newer versions that have run here, or have failed to start.
