@@ -80,7 +80,7 @@ func lookAt(e evidence.Evidence) (look cluster.Look, visits []visit) {
 		v, counts := verdicts[w.ID]
 		isUnstable := slices.ContainsFunc(v.Findings, func(f finding.Finding) bool { return f.Code == verdict.WorkloadUnstable })
 		for _, p := range w.Pods {
-			unsteadyPods[p.Namespace+"/"+p.Name] = isUnstable
+			unsteadyPods[p.Namespace+"/"+p.Name] = isUnstable || !counts
 		}
 		if counts {
 			look.Applications = append(look.Applications, seeWorkload(w, v))

@@ -30,7 +30,7 @@ const (
 // probeScript connects to the Service of the API, which each cluster has, and resolves its name.
 const probeScript = `try() { for _ in 1 2 3; do "$@" </dev/null && return; sleep 1; done; return 1; }
 try timeout 5 nc "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" -e true || exit 10
-resolves() { timeout 5 nslookup "$0" | grep -F "$KUBERNETES_SERVICE_HOST"; }
+resolves() { timeout 5 nslookup "$0" | grep -Fw "$KUBERNETES_SERVICE_HOST"; }
 try resolves || exit 11`
 
 // Probe implements cluster.Gate.
