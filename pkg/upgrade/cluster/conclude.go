@@ -52,7 +52,7 @@ func (v View) proceeds(s *apis.UpgradeStatus) bool {
 func cancelAfterRestore(s *apis.UpgradeStatus) {
 	s.Phase = apis.Failed
 	s.Reason = apis.ReasonRestored
-	s.Message = "cancelled, because the cluster was restored or reset after the request"
+	s.Message = "cancelled, because the cluster was restored or reset after the request; each node keeps the version that it has"
 	s.Gate = nil
 	for i, e := range s.Nodes {
 		if e.Busy() {

@@ -48,7 +48,7 @@ func (s *State) noticeCancellation(f Facts) {
 	exists := slices.ContainsFunc(f.Upgrades, func(u apis.Upgrade) bool { return u.Spec.Unattended && u.Spec.Version == s.Installing })
 	if s.Installing != "" && !exists {
 		s.Refused = with(s.Refused, s.Installing)
-		text := fmt.Sprintf("the upgrade to kelp %s was deleted, and kelp does not continue it; the nodes run %s", s.Installing, strings.Join(f.versions(), " and "))
+		text := fmt.Sprintf("the upgrade to kelp %s was deleted: a node that has begun keeps it unchecked, and no other follows; see kelp node list", s.Installing)
 		s.tell(noticeCancelled, s.Installing, text, f.Now)
 	}
 	s.Installing = ""
