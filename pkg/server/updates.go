@@ -5,6 +5,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/gate"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 	"github.com/kelp-project/kelp/pkg/upgrade/updates"
@@ -14,9 +15,10 @@ import (
 var updateSettings = []string{"updates.url", "updates.publicKeyFile", "updates.install", "updates.reboot", "updates.window", "updates.delay"}
 
 func newUpgradeController(s *subsystems) *cluster.Controller {
+	connect := func() (kubeclient.Set, error) { return kubeclient.Connect(s.kubeconfig, "kelp-gate") }
 	return cluster.NewController(cluster.ControllerOptions{
 		Kubeconfig: s.kubeconfig, Paths: s.config.Paths(), Nodes: s.nodes, Node: s.config.Node.Name, EtcdProblem: etcdProblem(s.config, s.datastore),
-		Gate: gate.Gate{Config: s.config, Connect: s.connect, Dial: newEgress(s).Dial, Applied: s.packaged.Ready},
+		Gate: gate.Gate{Config: s.config, Connect: connect, Dial: newEgress(s).Dial, Applied: s.packaged.Ready},
 		AutoClaims: func(ctx context.Context, node string) ([]string, error) {
 			c, err := volumes.Connect(s.documents, s.kubeconfig)
 			if err != nil {

@@ -45,11 +45,11 @@ func (g Gate) knock(ctx context.Context) cluster.Seen {
 
 // publicAddresses returns at least one, or an error.
 func (g Gate) publicAddresses(ctx context.Context) (list []string, _ error) {
-	client, err := g.Connect()
+	clients, err := g.Connect()
 	if err != nil {
 		return nil, err
 	}
-	service, err := client.CoreV1().Services(routing.Namespace).Get(ctx, names.Gateway, metav1.GetOptions{})
+	service, err := clients.Kube.CoreV1().Services(routing.Namespace).Get(ctx, names.Gateway, metav1.GetOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("could not check: %w", err)
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
@@ -18,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
 
@@ -27,7 +27,7 @@ const maxApplications = 2000
 // Gate implements cluster.Gate on a server.
 type Gate struct {
 	Config  config.Config
-	Connect func() (kubernetes.Interface, error)
+	Connect func() (kubeclient.Set, error)
 	// Dial reaches the pods of all nodes.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Applied returns nil when this server has applied the packaged components of its version.
@@ -41,7 +41,16 @@ func (g Gate) Look(ctx context.Context, wanted func(apis.Application) bool) clus
 	if err != nil {
 		return cluster.Look{Missing: err.Error()}
 	}
-	look, visits := lookAt(e)
+	clients, err := g.Connect()
+	if err != nil {
+		return cluster.Look{Missing: err.Error()}
+	}
+	verdicts := judge.Applications(e)
+	lost, err := unserved(ctx, clients.Metadata, verdicts)
+	if err != nil {
+		return cluster.Look{Missing: err.Error()}
+	}
+	look, visits := lookAt(e, verdicts)
 	if unapplied != nil {
 		look.Rollout = "the packaged components are not applied: " + unapplied.Error()
 	}
@@ -50,7 +59,7 @@ func (g Gate) Look(ctx context.Context, wanted func(apis.Application) bool) clus
 	if err != nil {
 		return cluster.Look{Missing: err.Error()}
 	}
-	look.Applications = append(answers, look.Applications...)
+	look.Applications = slices.Concat(answers, look.Applications, lost)
 	if len(e.Cluster.Websites) > 0 && wanted(frontDoor) {
 		look.Applications = append(look.Applications, g.knock(ctx))
 	}
@@ -58,14 +67,14 @@ func (g Gate) Look(ctx context.Context, wanted func(apis.Application) bool) clus
 }
 
 // lookAt returns what the verdicts say, and the requests that complete it.
-func lookAt(e evidence.Evidence) (look cluster.Look, visits []visit) {
+func lookAt(e evidence.Evidence, all []verdict.Verdict) (look cluster.Look, visits []visit) {
 	if look.Missing = whatIsMissing(e); look.Missing != "" {
 		return look, nil
 	}
-	verdicts, judged := map[string]verdict.Verdict{}, map[string]bool{}
-	for _, v := range judge.Applications(e) {
-		judged[v.ID()] = true
-		if !v.Silenced && (v.Category == verdict.Site || v.Category == verdict.Workload) {
+	verdicts := map[string]verdict.Verdict{}
+	for _, v := range all {
+		isApplication := v.Category == verdict.Site || v.Category == verdict.Workload
+		if isApplication && !v.Silenced {
 			verdicts[v.ID()] = v
 		}
 	}
@@ -102,11 +111,6 @@ func lookAt(e evidence.Evidence) (look cluster.Look, visits []visit) {
 		}
 		look.Applications = append(look.Applications, seen)
 		visits = append(visits, visitsOf(seen, websites[id])...)
-	}
-	for _, in := range e.Cluster.Ingresses { // one that a new version overlooks was not deleted
-		if id := "Ingress/" + in.Namespace + "/" + in.Name; !judged[id] {
-			look.Applications = append(look.Applications, cluster.Seen{Application: apis.Application{ID: id}, Fault: "kelp's gateway does not serve it"})
-		}
 	}
 	return look, visits
 }

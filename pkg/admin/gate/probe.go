@@ -46,11 +46,11 @@ func (g Gate) Probe(ctx context.Context, owner apis.Upgrade, node string) cluste
 }
 
 func (g Gate) runPod(ctx context.Context, pod *corev1.Pod) (cluster.Probe, error) {
-	client, err := g.Connect()
+	clients, err := g.Connect()
 	if err != nil {
 		return cluster.Probe{}, err
 	}
-	pods := client.CoreV1().Pods(metav1.NamespaceSystem)
+	pods := clients.Kube.CoreV1().Pods(metav1.NamespaceSystem)
 	ofNode := metav1.ListOptions{LabelSelector: nameLabel + "=" + probeName, FieldSelector: "spec.nodeName=" + pod.Spec.NodeName}
 	defer func() { // also those that an earlier leader has left
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)

@@ -1,0 +1,62 @@
+package gate
+
+import (
+	"context"
+	"fmt"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/metadata"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/gateway/traefik"
+	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
+)
+
+var gatewayAPI = schema.GroupVersion(gatewayv1.GroupVersion)
+
+// siteKinds are the objects from which the gateway gets its sites.
+var siteKinds = []struct {
+	kind     string
+	resource schema.GroupVersionResource
+}{
+	{"Ingress", networkingv1.SchemeGroupVersion.WithResource("ingresses")},
+	{"HTTPRoute", gatewayAPI.WithResource("httproutes")},
+	{"GRPCRoute", gatewayAPI.WithResource("grpcroutes")},
+	{routing.TLSRouteKind, gatewayAPI.WithResource("tlsroutes")},
+	{traefik.IngressRouteKind, traefik.Resource(traefik.Group, traefik.IngressRouteKind)},
+	{traefik.IngressRouteKind, traefik.Resource(traefik.OldGroup, traefik.IngressRouteKind)},
+}
+
+// unserved returns the sites that exist and have no verdict. One that a new version overlooks was not deleted.
+func unserved(ctx context.Context, client metadata.Interface, verdicts []verdict.Verdict) (list []cluster.Seen, _ error) {
+	judged := map[string]bool{}
+	for _, v := range verdicts {
+		judged[v.ID()] = true
+	}
+	ctx, cancel := context.WithTimeout(ctx, evidence.APITimeout)
+	defer cancel()
+	for _, k := range siteKinds {
+		found, err := client.Resource(k.resource).List(ctx, metav1.ListOptions{})
+		if apierrors.IsNotFound(err) { // the cluster lacks the definition
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("cannot list %s: %w", k.resource.Resource, err)
+		}
+		for _, o := range found.Items {
+			id := sites.ID(routing.Report{Kind: k.kind, Namespace: o.Namespace, Name: o.Name})
+			if !judged[id] && o.DeletionTimestamp == nil {
+				list = append(list, cluster.Seen{Application: apis.Application{ID: id}, Fault: "kelp's gateway does not serve it"})
+			}
+		}
+	}
+	return list, nil
+}
