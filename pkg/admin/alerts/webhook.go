@@ -55,7 +55,8 @@ func (s *Sender) tend(ctx context.Context, w *webhook, out *outbox, l ledger, no
 	}
 	isDue := reports && w.loaded && reportDue(w.Reported, now)
 	notices := s.waitingNotices(ctx)
-	if len(notices) > 0 && out.err == nil && (w.err == nil || now.Sub(w.last) >= maxRetryPause) {
+	mayTryNotices := w.err == nil || now.Sub(w.last) >= maxRetryPause
+	if len(notices) > 0 && out.err == nil && mayTryNotices {
 		s.sendNotice(ctx, w, out.to, notices[0], now)
 	}
 	switch {

@@ -117,10 +117,11 @@ func (v View) nodeStatus(n Node, e apis.UpgradeNode) apis.UpgradeNode {
 	case apis.Running:
 		isConfirmed := n.Report.Version != "" && !n.Report.Unconfirmed
 		limit := v.Timeout + preparationTime
+		isFinal := isConfirmed || e.Line == "" // without a line, it has not reported before either
 		switch {
 		case n.Failure != "":
 			return ended(e, apis.Failed, n.Failure, v.Now)
-		case upgraded && (isConfirmed || e.Line == ""): // without a line, it has not reported before either
+		case upgraded && isFinal:
 			return ended(e, apis.Done, "", v.Now)
 		case e.Started != nil && v.Now.Sub(e.Started.Time) > limit:
 			return ended(e, apis.Failed, fmt.Sprintf("timed out after %s", limit), v.Now)

@@ -87,7 +87,9 @@ func (v View) judgeLook(g *apis.Gate, at stage) outcome {
 	c.Probe = nil
 	fault, startTime := v.Look.compare(g.Applications)
 	// A rollout gets no time at the cost of a site that it is breaking.
-	if v.Look.Rollout != "" && (at.afterTakeBack || at.awaitsRollout && fault == "") {
+	isHarmless := at.awaitsRollout && fault == ""
+	rolloutGetsTime := at.afterTakeBack || isHarmless
+	if v.Look.Rollout != "" && rolloutGetsTime {
 		startTime = max(startTime, time.Duration(len(v.Nodes))*rolloutTime)
 	}
 	if at.awaitsRollout {
@@ -97,7 +99,8 @@ func (v View) judgeLook(g *apis.Gate, at stage) outcome {
 		return v.judgeFault(g, fault, startTime)
 	}
 	endsFinalCheck := c.WellSince != nil && v.Now.Sub(c.WellSince.Time) >= finalSettleTime
-	if (c.WellSince == nil || endsFinalCheck) && v.needsProbe(at.node) {
+	isProbeDue := c.WellSince == nil || endsFinalCheck
+	if isProbeDue && v.needsProbe(at.node) {
 		switch result, tried := v.Look.Probes[at.node.Name]; {
 		case !tried:
 			c.Probe = []string{at.node.Name}

@@ -31,20 +31,23 @@ func lastChanged(s apis.UpgradeStatus) (last apis.UpgradeNode) {
 // passGate reports whether the gate lets the request go on. Otherwise it completes the status.
 func (v View) passGate(s *apis.UpgradeStatus) bool {
 	isRecorded := s.Gate != nil && s.Gate.Recorded
+	noneBegins := allOver(*s) || v.pause() != ""
 	switch {
 	case !v.Spec.Gated():
 		v.recordGlance(s)
 		return true
 	case anyBusy(*s):
 		return true
-	case !isRecorded && (allOver(*s) || v.pause() != ""):
+	case !isRecorded && noneBegins:
 		s.Gate = nil
 		return true
 	case !isRecorded:
 		return v.record(s)
 	}
 	next := v.stageOf(*s)
-	if !hasBegun(*s) || next.node.Checked && (s.Gate.Passed || !allOver(*s)) {
+	lacksFinalCheck := allOver(*s) && !s.Gate.Passed
+	isChecked := next.node.Checked && !lacksFinalCheck
+	if !hasBegun(*s) || isChecked {
 		return true
 	}
 	s.Message = "checking the applications after " + next.node.Name
@@ -80,7 +83,8 @@ func (v View) stageOf(s apis.UpgradeStatus) stage {
 func (v View) record(s *apis.UpgradeStatus) bool {
 	s.Message = "recording which applications work"
 	c := v.openCheck(s)
-	if v.Look == nil || c.Since.Time.Equal(v.Now) && c.Restarts > 0 { // that look has left out requests
+	beginsAgain := c.Since.Time.Equal(v.Now) && c.Restarts > 0
+	if v.Look == nil || beginsAgain { // that look has left out requests
 		return false
 	}
 	g := s.Gate

@@ -93,7 +93,8 @@ func (m *NodeUpgrader) follow(ctx context.Context, c clients, u apis.Upgrade) (t
 	if m.reported == task || version.Version == target {
 		return idleInterval, nil
 	}
-	if e.State != apis.Running && e.State != apis.TakingBack || m.isFromBeforeRestore(u) {
+	hasTurn := e.State == apis.Running || e.State == apis.TakingBack
+	if !hasTurn || m.isFromBeforeRestore(u) {
 		return checkInterval(len(u.Status.Nodes)), nil
 	}
 	err := m.upgrade(log.WithLogger(ctx, log.G(ctx).WithField("version", target)), c, u, task)

@@ -39,8 +39,9 @@ func (v View) decideRestart() apis.UpgradeStatus {
 		s.Nodes[next] = ended(s.Nodes[next], apis.Failed, fmt.Sprintf("%.*s", maxProblem, problem), v.Now)
 		return s
 	}
+	awaitsStandbys := v.Spec.Unattended || !v.timedOut(v.Status.WaitingSince, min(standbyPatience, v.Timeout/2))
 	// The reboot before has often disarmed them for some seconds. A person's request does not fail for them.
-	if waiting == "" && (v.Spec.Unattended || !v.timedOut(v.Status.WaitingSince, min(standbyPatience, v.Timeout/2))) {
+	if waiting == "" && awaitsStandbys {
 		waiting = v.awaitStandbys(&s.Nodes[next])
 	}
 	if waiting == "" {
@@ -105,6 +106,8 @@ func (v View) restartStatus(n Node, e apis.UpgradeNode, idle bool) apis.UpgradeN
 	if v.Spec.Action == apis.Restart {
 		required = len(n.Report.NeedsRestart) > 0
 	}
+	failsEarly := idle && !v.Spec.Unattended // unattended, the nodes before it get their turn
+	problemCounts := failsEarly || e.State != ""
 	switch {
 	case e.Over():
 	case restarted && n.Ready: // also if the user was faster
@@ -113,7 +116,7 @@ func (v View) restartStatus(n Node, e apis.UpgradeNode, idle bool) apis.UpgradeN
 		return ended(e, apis.Skipped, "not required", v.Now)
 	case e.State == "" && v.windowHasEnded():
 		return ended(e, apis.Skipped, "the window has ended", v.Now)
-	case problem != "" && (idle && !v.Spec.Unattended || e.State != ""): // unattended, the nodes before it get their turn
+	case problem != "" && problemCounts:
 		return ended(e, apis.Failed, problem, v.Now)
 	case e.State == apis.Restarting && v.timedOut(e.Started, v.Timeout):
 		return ended(e, apis.Failed, fmt.Sprintf("not ready %s after the start of its %s", v.Timeout, noun(v.Spec)), v.Now)
@@ -161,7 +164,8 @@ func (v View) nextRestart(s apis.UpgradeStatus) (next int, waiting string) {
 func epochOf(u apis.Upgrade, current fencing.Epoch) string {
 	// A leader of format 5 records neither the epoch of an upgrade nor a gate.
 	mayLackEpoch := u.Spec.Action == "" && u.Status.Epoch == "" && u.Status.Gate == nil
-	if u.Status.Phase != "" && !mayLackEpoch || u.CreationTimestamp.Time.Before(current.At) {
+	isRecorded := u.Status.Phase != "" && !mayLackEpoch
+	if isRecorded || u.CreationTimestamp.Time.Before(current.At) {
 		return u.Status.Epoch
 	}
 	return current.ID

@@ -65,7 +65,8 @@ func (v View) takeBack(s *apis.UpgradeStatus) {
 		}
 	}
 	holdsServers := func(e apis.UpgradeNode) bool {
-		return e.Busy() && (v.node(e.Name).Server || !v.timedOut(e.Started, agentsHeadStart))
+		goesFirst := v.node(e.Name).Server || !v.timedOut(e.Started, agentsHeadStart)
+		return e.Busy() && goesFirst
 	}
 	switch {
 	case slices.ContainsFunc(s.Nodes, holdsServers):

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -63,7 +64,7 @@ func (r Release) check() error {
 	switch {
 	case !semver.IsValid(r.Version) || numberOf(r.Version) == 0:
 		return fmt.Errorf("%q is not a version such as v1.37.3+kelp1", r.Version)
-	case err != nil || address.Host == "" || address.Scheme != "https" && address.Scheme != "http":
+	case err != nil || address.Host == "" || !slices.Contains([]string{"https", "http"}, address.Scheme):
 		return fmt.Errorf("release %s has no URL that starts with https:// or http://", r.Version)
 	case r.Date.IsZero() || r.Format == 0 || r.Etcd == "" || len(r.Checksums) == 0:
 		return fmt.Errorf("release %s lacks its date, format, version of etcd or checksums", r.Version)

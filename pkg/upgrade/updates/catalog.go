@@ -101,7 +101,9 @@ func (c Catalog) fetch(ctx context.Context, keys releases.Keys) (Catalog, error)
 	}
 	next := Catalog{Source: c.Source, Tried: c.Tried, List: list}
 	for _, r := range slices.Backward(list.Releases[max(len(list.Releases)-maxInspected, 0):]) {
-		if old := c.List.Find(r.Version); r.Withdrawn || old != nil && c.offers(*old) && maps.Equal(old.Checksums, r.Checksums) {
+		old := c.List.Find(r.Version)
+		wasVerified := old != nil && c.offers(*old) && maps.Equal(old.Checksums, r.Checksums)
+		if r.Withdrawn || wasVerified {
 			continue
 		}
 		switch signed, err := isSigned(ctx, r, keys); {

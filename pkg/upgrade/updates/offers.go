@@ -46,7 +46,8 @@ func minorOf(version string) int {
 func (s *State) wasTakenBack(f Facts, version string) bool {
 	for _, n := range f.Nodes {
 		for _, left := range n.Report.Left {
-			if left.Version == version && (!left.ByUpgrade || !slices.Contains(s.Excused, version)) {
+			isExcused := left.ByUpgrade && slices.Contains(s.Excused, version)
+			if left.Version == version && !isExcused {
 				return true
 			}
 		}
@@ -110,7 +111,9 @@ func (s *State) choose(f Facts) (offers []Offer, due *releases.Release) {
 		o := s.offer(f, r)
 		isPatch := r.Line() == f.Own.Line()
 		isDue := o.Obstacle == "" && !o.Due.After(f.Now)
-		if isDue || isPatch && !hasPatch || !isPatch && !hasOther {
+		isNewestPatch := isPatch && !hasPatch
+		isNewestOther := !isPatch && !hasOther
+		if isDue || isNewestPatch || isNewestOther {
 			offers = append(offers, o)
 		}
 		if isDue {

@@ -50,7 +50,8 @@ func Plan(s *State, f Facts) Decision {
 	due := s.summarize(f)
 	s.announce(f)
 	reboots := f.reboots()
-	if due == nil && (s.Summary.Problem == "" || !f.Settings.Install) {
+	lacksList := f.Settings.Install && s.Summary.Problem != ""
+	if due == nil && !lacksList {
 		s.Summary.Install.unblock()
 	}
 	if len(reboots) == 0 {
@@ -67,8 +68,9 @@ func Plan(s *State, f Facts) Decision {
 	mayInstall := due != nil && f.hasFreshList() && s.Summary.Install.passes(f.whyNoUpgrade(*due), f.Now)
 	mayReboot := len(reboots) > 0 && s.Summary.Reboot.passes(f.whyNoReboot(), f.Now)
 	spec := apis.UpgradeSpec{Unattended: true, CheckApplications: true, StartBefore: new(metav1.NewTime(w.end()))}
+	rebootsGoFirst := mayReboot && s.Upgraded // they take turns, so that one that fails starves no other
 	switch {
-	case mayInstall && (!mayReboot || !s.Upgraded): // they take turns, so that one that fails starves no other
+	case mayInstall && !rebootsGoFirst:
 		spec.Version = due.Version
 		spec.URL = directoryOf(*due)
 		spec.Checksums = due.Checksums
@@ -120,6 +122,7 @@ func (f Facts) amend(u apis.Upgrade, w window) *apis.Upgrade {
 	listed := f.Catalog.List.Find(u.Spec.Version)
 	isLate := !f.Now.Before(u.Spec.StartBefore.Time)
 	hasNodesLeft := slices.ContainsFunc(u.Status.Nodes, func(n apis.UpgradeNode) bool { return n.State == "" })
+	isWithdrawn := listed == nil || !f.Catalog.offers(*listed) || listed.Manual
 	switch {
 	case u.Spec.Action != "" && !f.Settings.Reboot && !isLate:
 		u.Spec.StartBefore = new(metav1.NewTime(f.Now))
@@ -127,7 +130,7 @@ func (f Facts) amend(u apis.Upgrade, w window) *apis.Upgrade {
 		return nil
 	case !f.Settings.Install && hasNodesLeft:
 		u.Spec.Abort = "updates.install was turned off"
-	case f.hasFreshList() && (listed == nil || !f.Catalog.offers(*listed) || listed.Manual):
+	case f.hasFreshList() && isWithdrawn:
 		u.Spec.Abort = "its publisher has withdrawn the release from unattended upgrades"
 	case !isLate || !w.hasRoom(f.Now):
 		return nil

@@ -153,7 +153,8 @@ func (t term) observe(ctx context.Context, settings config.Updates, from Source)
 	f.Catalog = catalog
 	f.Upgrades = upgrades
 	f.Heartbeat = t.HasHeartbeat()
-	if (settings.Install || settings.Reboot) && windowAt(settings, f.Now).hasRoom(f.Now) {
+	acts := settings.Install || settings.Reboot
+	if acts && windowAt(settings, f.Now).hasRoom(f.Now) {
 		f.EtcdProblem = t.EtcdProblem(ctx)
 	}
 	return f, nil

@@ -113,6 +113,7 @@ func (v View) decidePromoted(r Record) Action {
 	former := v.Machines[r.Primary]
 	_, present := former.Volumes[r.Directory]
 	_, copyIsLeft := v.ReplicaOf(r.Pair)
+	hasItsDisk := present || former.Unsuited == "" // otherwise that is not mounted yet
 	switch {
 	case v.holds(r.Pair) && former.writes() && present:
 		return End // the promotion has failed, and the primary has all writes
@@ -122,7 +123,7 @@ func (v View) decidePromoted(r Record) Action {
 		return Wait
 	case copyIsLeft:
 		return KeepCopy // a person has chosen other data
-	case former.writes() && (present || former.Unsuited == ""): // otherwise its disk is not mounted yet
+	case former.writes() && hasItsDisk:
 		return SetAside
 	case former.Left:
 		return Forget

@@ -109,7 +109,8 @@ func (s *source) parkIfDue(ctx context.Context) time.Duration {
 
 // parksAtStop makes a last attempt, and reports whether the pair is parked.
 func (s *source) parksAtStop(ctx context.Context) bool {
-	if !s.expectsReboot() || !s.auto.Load() && !s.confirmed.Load() {
+	mayFailOver := s.auto.Load() || s.confirmed.Load()
+	if !s.expectsReboot() || !mayFailOver {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout/2) // a release may have to follow
