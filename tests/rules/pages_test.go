@@ -236,3 +236,26 @@ func anchors(t *testing.T, file string) []string {
 	}
 	return list
 }
+
+var citedTest = regexp.MustCompile(`\bTest[A-Z0-9]\w+`)
+
+func TestCitedTestsExist(t *testing.T) {
+	t.Parallel()
+	tests := readersOfPages(t)
+	decisions, err := fs.Glob(os.DirFS(filepath.Join(root, "docs")), "internals/adr/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const placeholder = "TestName"
+	for _, page := range append(pagesOf(t), decisions...) {
+		text, err := os.ReadFile(filepath.Join(root, "docs", page))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range citedTest.FindAllString(string(text), -1) {
+			if tests[name] == nil && name != placeholder {
+				t.Errorf("%s cites %s, which does not exist", page, name)
+			}
+		}
+	}
+}
