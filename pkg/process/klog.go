@@ -47,9 +47,14 @@ var _ logr.LogSink = sink{}
 // Init implements logr.LogSink.
 func (s sink) Init(logr.RuntimeInfo) {}
 
+// maxVerbosity is the highest of klog's levels in the debug log. Above it, upstream logs the bodies of
+// requests and the environments of containers, which have Secrets and tokens.
+const maxVerbosity = 6
+
 // Enabled accepts all messages of level 0, as some of them announce an exit (exitMessages).
 func (s sink) Enabled(level int) bool {
-	return level == 0 || logrus.IsLevelEnabled(logrus.DebugLevel)
+	isWanted := level <= maxVerbosity && logrus.IsLevelEnabled(logrus.DebugLevel)
+	return level == 0 || isWanted
 }
 
 // Info logs a message at level debug.

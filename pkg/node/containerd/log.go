@@ -3,6 +3,7 @@ package containerd
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/containerd/log"
@@ -51,11 +52,17 @@ var noise = []struct{ start, end string }{
 	{"failed to load cni during init", ""},
 }
 
-// noiseFilter is a formatter that drops the warnings in noise.
+// withEnvironment has the beginnings of debug messages with the variables of a container, and so its Secrets.
+var withEnvironment = []string{"Container config ", "Loaded container "}
+
+// noiseFilter is a formatter that drops those, and the warnings in noise.
 type noiseFilter struct{ logrus.Formatter }
 
 // Format implements logrus.Formatter.
 func (f noiseFilter) Format(e *logrus.Entry) ([]byte, error) {
+	if slices.ContainsFunc(withEnvironment, func(start string) bool { return strings.HasPrefix(e.Message, start) }) {
+		return nil, nil
+	}
 	if e.Logger.IsLevelEnabled(logrus.DebugLevel) {
 		return f.Formatter.Format(e)
 	}
