@@ -9,7 +9,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/filelimits"
 	"github.com/kelp-project/kelp/pkg/node/floating"
-	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
 	"github.com/kelp-project/kelp/pkg/node/links"
 	"github.com/kelp-project/kelp/pkg/node/payload"
@@ -60,11 +59,10 @@ func UnpackBinaries(ctx context.Context, paths config.Paths) error {
 func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opts Options) []supervisor.Component {
 	stop := shutdown.Options{
 		Node: cfg.Node.Name, ContainerdSocket: cfg.Paths().ContainerdSocket, HandOver: opts.Announcer.Leave, Restart: opts.Restart,
-		ClusterDNS: cfg.Network.ClusterDNS, ClusterDomain: cfg.Network.ClusterDomain,
+		ClusterDNS: cfg.Network.ClusterDNS, ClusterDomain: cfg.Network.ClusterDomain, AwaitImages: n.Images.AwaitPackaged,
 	}
 	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume, stop) }
 	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
-	importer := images.New(cfg)
 	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Waits: kubelet, Run: n.Proxy.Run, Ready: n.Proxy.Ready}
 	if !cfg.KubeProxyEnabled() {
 		removeRules := func(ctx context.Context) error { return proxy.RemoveRules(ctx, cfg.Paths()) }
@@ -77,7 +75,7 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 		{Name: names.Binaries, Once: true, Run: unpack, AbandonStartAfter: supervisor.StartGrace},
 		n.runtimeComponent(cfg, usual, opts.Images),
 		{Name: names.StandardPaths, After: []string{names.Containerd}, Run: usual.Run, Ready: usual.Ready, Message: usual.Message},
-		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: importer.Run, Ready: importer.Ready},
+		{Name: names.Images, After: []string{names.Containerd}, Waits: kubelet, Run: n.Images.Run, Ready: n.Images.Ready},
 		{
 			Name: names.Kubelet, After: withContainerd, Waits: api,
 			Run: runKubelet, Ready: n.Kubelet.Ready, Revision: n.Kubelet.Revision, AbandonStartAfter: supervisor.StartGrace,

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/hostruntime"
+	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/kubelet"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/node/network"
@@ -34,6 +35,7 @@ const readyTimeout = 2 * time.Second
 type Node struct {
 	Containerd    *containerd.Containerd
 	HostRuntime   *hostruntime.Runtime // replaces Containerd if it is not nil
+	Images        *images.Importer
 	Network       *network.Network
 	Kubelet       *kubelet.Kubelet
 	Proxy         *proxy.Proxy
@@ -60,10 +62,14 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	proxyIn := proxyInputs(cfg, host, err)
 	proxyIn.Avoided = prober.AvoidedNodes
 	proxyIn.InPodCIDR = prober.InPodCIDR
+	importer := images.New(cfg)
+	runtimeIn := containerdInputs(host)
+	runtimeIn.ImportPending = importer.Pending
 	n := &Node{
+		Images:     importer,
 		Peers:      prober,
 		Nodes:      nodes,
-		Containerd: containerd.New(cfg, containerdInputs(host)),
+		Containerd: containerd.New(cfg, runtimeIn),
 		Network:    network.New(cfg, network.Inputs{Kubeconfig: kubeconfig, Nodes: nodes, NFTables: host.NFTables}),
 		Proxy:      proxy.New(cfg, proxyIn),
 		Labels:     labels.New(cfg, kubeconfig),

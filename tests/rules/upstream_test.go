@@ -50,7 +50,9 @@ var ties = map[string][]tie{
 	},
 	"pkg/node/shutdown/boot.go": {
 		{"kubernetes/pkg/kubelet/kuberuntime/kuberuntime_sandbox.go", "m.osInterface.MkdirAll(podSandboxConfig.LogDirectory", false},
+		{"kubernetes/pkg/kubelet/kuberuntime/kuberuntime_container.go", "m.osInterface.MkdirAll(logDir", false},
 	},
+	"pkg/node/kubelet/volumes_register.go": {{"kubernetes/pkg/kubelet/util/manager/watch_based_manager.go", ` not registered"`, true}},
 	"pkg/process/expected.go": {
 		{"apimachinery/pkg/api/errors/errors.go", "the server is currently unable to handle the request", true},
 		{"apimachinery/pkg/watch/mux.go", "broadcaster already stopped", true},

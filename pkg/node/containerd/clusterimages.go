@@ -18,7 +18,6 @@ import (
 	"golang.org/x/sync/singleflight"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
@@ -48,7 +47,8 @@ type ImageSource interface {
 type clusterImages struct {
 	source              ImageSource
 	socket, snapshotter string
-	proxy               *registryProxy // for the names of mirrors in errors
+	proxy               *registryProxy                      // for the names of mirrors in errors
+	importPending       func(ref string, present bool) bool // or nil
 	// lifetime ends when containerd stops. A pull continues after its request, because the kubelet
 	// waits only shortly for the status of an image.
 	lifetime context.Context
@@ -58,10 +58,10 @@ type clusterImages struct {
 // clusterImagesKey is the key of the clusterImages in the context of containerd's plugins.
 type clusterImagesKey struct{}
 
-func withClusterImages(ctx context.Context, cfg config.Config, source ImageSource, proxy *registryProxy) context.Context {
+func (c *Containerd) withClusterImages(ctx context.Context, source ImageSource) context.Context {
 	return context.WithValue(ctx, clusterImagesKey{}, &clusterImages{
-		source: source, proxy: proxy, socket: cfg.Paths().ContainerdSocket, snapshotter: string(cfg.Containerd.Snapshotter),
-		lifetime: namespaces.WithNamespace(ctx, criNamespace),
+		source: source, proxy: &c.hosts.proxy, socket: c.cfg.Paths().ContainerdSocket, snapshotter: string(c.cfg.Containerd.Snapshotter),
+		lifetime: namespaces.WithNamespace(ctx, criNamespace), importPending: c.in.ImportPending,
 	})
 }
 

@@ -101,7 +101,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	}
 	killHangingShims(ctx, conf)
 	restore := klogVerbosity()
-	srv, err := server.New(withClusterImages(inner, c.cfg, source, &c.hosts.proxy), conf)
+	srv, err := server.New(c.withClusterImages(inner, source), conf)
 	restore()
 	if err != nil {
 		return supervisor.RestartRequired(fmt.Errorf("initialise plugins of containerd: %w", err))

@@ -55,6 +55,8 @@ type Inputs struct {
 	RestrictOOMScoreAdj bool
 	// Runtimes are the installed OCI runtimes, without runc.
 	Runtimes []Runtime
+	// ImportPending reports whether an archive on this node may bring or replace an image. It may be nil.
+	ImportPending func(ref string, present bool) bool
 }
 
 // Config returns containerd's configuration without the user's drop-ins.

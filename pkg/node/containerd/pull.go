@@ -2,6 +2,7 @@ package containerd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/attempts"
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
 )
 
@@ -23,6 +25,8 @@ const (
 	podAnnotation = "kubernetes.io/config.source"
 	// statusTimeout is how long that request waits for the pull of an imported image.
 	statusTimeout = 10 * time.Second
+	// importTimeout is how long it waits for archives. The kubelet gives a request two minutes.
+	importTimeout = 90 * time.Second
 )
 
 // Upstream (containerd 2.4): the CRI plugin has no hook for pulls, so its image service is replaced
@@ -74,7 +78,23 @@ func (p puller) ImageStatus(ctx context.Context, r *cri.ImageStatusRequest) (*cr
 			return &cri.ImageStatusResponse{}, nil
 		}
 	}
+	p.awaitArchives(ctx, r.GetImage())
 	return p.imageService.ImageStatus(ctx, r)
+}
+
+// awaitArchives keeps a pod from overtaking the import of its image, which would cost it a back-off, or
+// give it the content of a registry.
+func (p puller) awaitArchives(ctx context.Context, image *cri.ImageSpec) {
+	if p.cluster.importPending == nil {
+		return
+	}
+	_ = poll.Until(ctx, importTimeout, func(ctx context.Context) error { // then the pod goes on without it
+		status, err := p.imageService.ImageStatus(ctx, &cri.ImageStatusRequest{Image: image})
+		if err == nil && p.cluster.importPending(image.GetImage(), status.GetImage() != nil) {
+			return errors.New("an archive is being imported")
+		}
+		return nil
+	})
 }
 
 // PullImage pulls an image of kelp image import only from the servers. For others, it gives the
@@ -101,6 +121,7 @@ func (p puller) PullImage(ctx context.Context, r *cri.PullImageRequest) (*cri.Pu
 	pulled, err := p.imageService.PullImage(watched, r)
 	err = hosts.Explain(err)
 	if err != nil {
+		p.awaitArchives(ctx, r.GetImage())
 		if local := p.imported(ctx, r); local != nil {
 			log.G(ctx).WithError(err).WithField("name", named.String()).Warn("failed to pull image; using the imported one")
 			return local, nil

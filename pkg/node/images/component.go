@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/containerd/v2/pkg/namespaces"
@@ -21,6 +22,8 @@ type Importer struct {
 	connect  func(context.Context) (store, error)
 	interval time.Duration // between checks for removed images
 	ready    readiness.Result
+	progress atomic.Pointer[progress] // nil until the embedded images are imported
+	stopped  atomic.Bool
 }
 
 // store is the image store of containerd, or of a test. It is safe for concurrent use.
@@ -55,6 +58,8 @@ func New(cfg config.Config) *Importer {
 // Run imports the embedded images, then the archives in the images directory, also new ones,
 // until ctx ends. It returns an error if an embedded image cannot be imported.
 func (i *Importer) Run(ctx context.Context) error {
+	i.stopped.Store(false)
+	defer i.stopped.Store(true)
 	s, err := i.connect(ctx)
 	if err != nil {
 		return err

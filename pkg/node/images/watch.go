@@ -35,11 +35,12 @@ func (i *Importer) watch(ctx context.Context, s store) error {
 	if err := w.Add(i.dir); err != nil {
 		return fmt.Errorf("watch images directory %s: %w", i.dir, err)
 	}
-	a := archives{dir: i.dir, record: i.record, store: s, now: time.Now}
+	a := &archives{dir: i.dir, record: i.record, store: s, now: time.Now}
 	if err := a.read(); err != nil {
 		log.G(ctx).WithError(err).WithField("path", i.record).Warn("failed to read record of imported archives; importing all of them again")
 	}
-	if a.scan(ctx) {
+	i.publish(a, false)
+	if i.scan(ctx, a) {
 		w.Schedule()
 	}
 	check := time.NewTicker(i.interval)
@@ -51,8 +52,14 @@ func (i *Importer) watch(ctx context.Context, s store) error {
 		case !changed:
 			i.restoreEmbedded(ctx, s)
 			w.Schedule()
-		case a.scan(ctx):
+		case i.scan(ctx, a):
 			w.Schedule()
 		}
 	}
+}
+
+func (i *Importer) scan(ctx context.Context, a *archives) (again bool) {
+	again = a.scan(ctx)
+	i.publish(a, true)
+	return again
 }

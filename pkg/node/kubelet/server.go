@@ -114,6 +114,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 	if err := guardVolumes(ctx, deps.VolumePlugins, checkVolume, server.RootDirectory); err != nil {
 		return err
 	}
+	booting, booted := context.WithTimeout(ctx, bootTime)
+	defer booted()
+	awaitRegistration(booting, deps.VolumePlugins)
 	guard, err := newCSIGuard(deps.VolumePlugins, func(ctx context.Context) error {
 		exists := func(*corev1.Node) bool { return true }
 		_, err := nodewatch.Until(ctx, server.KubeConfig, server.HostnameOverride, exists)

@@ -3,8 +3,6 @@ package shutdown
 import (
 	"context"
 	"strings"
-	"sync"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -33,8 +31,7 @@ const (
 func Attach(ctx context.Context, deps *kubelet.Dependencies, opts Options) *Coordinator {
 	c := &Coordinator{opts: opts, client: deps.KubeClient, hurry: wakeup.New()}
 	deps.KubeClient, deps.HeartbeatClient = &client{deps.KubeClient, c}, &client{deps.HeartbeatClient, c}
-	started := time.Now()
-	deps.OSInterface = startOrder{deps.OSInterface, sync.OnceFunc(func() { c.awaitFirstPods(ctx, started) })}
+	deps.OSInterface = c.newStartOrder(ctx, deps.OSInterface)
 	for i, p := range deps.VolumePlugins {
 		if p.GetPluginName() == emptydir.EmptyDirPluginName {
 			deps.VolumePlugins[i] = emptyDirs{p.(volume.ResizableEphemeralVolumePlugin), c}

@@ -29,6 +29,8 @@ type Options struct {
 	// ClusterDNS and ClusterDomain are the settings with which pods resolve names.
 	ClusterDNS    []netip.Addr
 	ClusterDomain string
+	// AwaitImages returns when the image of sandboxes is imported, or will not be soon.
+	AwaitImages func(context.Context)
 	// HandOver returns when other machines have the floating addresses of Services, or cannot take them.
 	HandOver func(context.Context)
 	// Restart restarts the process.
