@@ -34,7 +34,9 @@ func TestDeadVolumeDiskFailsOver(t *testing.T) {
 	copied := c.orders.Rows()
 	r.third.AwaitCopied(t, "default/"+c.orders.Claim)
 	died := time.Now()
-	r.primary.MustShell(t, `truncate -cs 0 /var/lib/kelp-storage.img; losetup -c "$(findmnt -fno SOURCE --mountpoint /var/lib/kelp/storage)"`)
+	// A write between the two commands extends the file again, and the disk would go on accepting writes.
+	r.primary.MustShell(t, `device=$(findmnt -fno SOURCE --mountpoint /var/lib/kelp/storage)
+		until [ "$(blockdev --getsize64 "$device")" = 0 ]; do truncate -cs 0 /var/lib/kelp-storage.img; losetup -c "$device"; done`)
 	c.orders.AwaitRowOn(t, r.standby.Name)
 	outage := time.Since(died).Round(time.Second)
 	r.third.AwaitEvent(t, "default", c.orders.Claim, "keeps failing with I/O errors")
