@@ -29,8 +29,9 @@ type GatewayFigures struct {
 
 const (
 	siteHost  = "site.example"
-	sitePort  = 8000 // of the nginx that is the backend
-	nginxPort = 8001 // of the nginx that is the proxy
+	largePath = "/large" // a file in /run
+	sitePort  = 8000     // of the nginx that is the backend
+	nginxPort = 8001     // of the nginx that is the proxy
 )
 
 // nginxConfig has the parameters PORT and LOCATION.
@@ -108,7 +109,7 @@ func (m *subject) createSite(ctx context.Context) (string, error) {
 	}); err != nil {
 		return "", err
 	}
-	return address, m.startNginx(ctx, "web", sitePort, `default_type text/plain; return 200 "hello\n";`, "")
+	return address, m.startNginx(ctx, "web", sitePort, `default_type text/plain; location `+largePath+` { root /run; } return 200 "hello\n";`, "")
 }
 
 // createIngress returns the time from the creation of the Ingress until its first response.

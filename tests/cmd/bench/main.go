@@ -92,6 +92,9 @@ func run(ctx context.Context, o options) (err error) {
 
 // writeComparisons writes each section of the page of benchmarks that the report can fill.
 func (r Report) writeComparisons() error {
+	if err := r.writeTargets(); err != nil {
+		return err
+	}
 	if r.has(releaseParts, releaseSteps) {
 		if err := results.WriteSection(benchmarksPage, "make bench ONLY=against-release", r.header()+r.releaseTable()); err != nil {
 			return err
@@ -154,6 +157,9 @@ func (b *bench) compare(ctx context.Context, o options, report *Report) (err err
 
 // measurePart adds the results of a part to the report.
 func (b *bench) measurePart(ctx context.Context, name string, report *Report) (err error) {
+	if targetMeasurements[name] != nil {
+		return b.target(ctx, name, report)
+	}
 	switch name {
 	case "outages":
 		err = b.outages(ctx, report)

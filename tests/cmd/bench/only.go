@@ -8,7 +8,7 @@ import (
 
 const (
 	compared   = "kelp-sqlite,kelp-etcd,separate"
-	allSystems = "outages,standby,history,history-file,floating,disk-wear,slow-disk,kelp-etcd,separate," + releaseParts
+	allSystems = "outages,standby,history,history-file,floating,disk-wear,slow-disk,kelp-etcd,separate," + releaseParts + "," + targetParts
 	allSteps   = releaseSteps + ",gateway,restart,volumes,snapshot"
 	// The page of benchmarks has a section for each of the two comparisons.
 	separateParts = compared + ",floating,disk-wear,slow-disk"
@@ -24,6 +24,7 @@ func (o options) selected() (options, error) {
 	}
 	var systems, steps []string
 	only := strings.Replace(o.systems, "against-release", releaseParts+","+releaseSteps, 1)
+	only = strings.Replace(only, "targets", targetParts, 1)
 	for name := range strings.SplitSeq(only, ",") {
 		switch {
 		case in(allSystems)(name):
@@ -31,7 +32,7 @@ func (o options) selected() (options, error) {
 		case in(allSteps)(name):
 			steps = append(steps, name)
 		default:
-			return o, fmt.Errorf("unknown part %q: use some of against-release,%s,%s", name, allSystems, allSteps)
+			return o, fmt.Errorf("unknown part %q: use some of targets,against-release,%s,%s", name, allSystems, allSteps)
 		}
 	}
 	if len(steps) == 0 {

@@ -20,15 +20,24 @@ const (
 
 // measureRelease measures a part with the binary of an earlier release.
 func (b *bench) measureRelease(ctx context.Context, part string, into *Report) error {
-	build := exec.CommandContext(ctx, "scripts/release", into.Commit)
+	earlier, err := b.withRelease(ctx, into.Commit)
+	if err != nil {
+		return err
+	}
+	return earlier.measurePart(ctx, strings.TrimPrefix(part, "release-"), into)
+}
+
+// withRelease returns a copy that has the binary of an earlier release.
+func (b *bench) withRelease(ctx context.Context, commit string) (*bench, error) {
+	build := exec.CommandContext(ctx, "scripts/release", commit)
 	build.Stderr = os.Stderr
 	dir, err := build.Output()
 	if err != nil {
-		return fmt.Errorf("build release %s: %w", into.Commit, err)
+		return nil, fmt.Errorf("build release %s: %w", commit, err)
 	}
 	earlier := b.withSteps(strings.Split(releaseSteps, ",")...)
 	earlier.kelp = filepath.Join(strings.TrimSpace(string(dir)), "bin", "kelp")
-	return earlier.measurePart(ctx, strings.TrimPrefix(part, "release-"), into)
+	return earlier, nil
 }
 
 // withSteps returns a copy that leaves out all other steps.

@@ -23,6 +23,8 @@ type Report struct {
 	// Release has the results of an earlier release, and there Commit names it.
 	Release *Report `json:"release,omitempty"`
 	Commit  string  `json:"commit,omitempty"`
+	// Targets has alternating runs of this build and that release.
+	Targets []Runs `json:"targets,omitempty"`
 	// Single has the results for the disk and the reboot of a single node.
 	Single SingleFigures `json:"single,omitzero"`
 	// Outages has what visitors saw of faults, or is nil.
@@ -94,6 +96,9 @@ func (r Report) Table() string {
 	}
 	if r.Release != nil && slices.ContainsFunc(r.Finished, isReleasePart) {
 		text += "\n" + r.releaseTable()
+	}
+	if r.Release != nil && len(r.Targets) > 0 {
+		text += "\n" + r.targetsTable()
 	}
 	if r.Single != (SingleFigures{}) {
 		text += "\n" + r.Single.table()

@@ -23,6 +23,7 @@ func TestPagesHaveSectionsForResults(t *testing.T) {
 	t.Parallel()
 	for command, path := range map[string]string{
 		"make bench":                        "docs/internals/benchmarks.md",
+		"make bench ONLY=targets":           "docs/internals/benchmarks.md",
 		"make bench-scale":                  "docs/internals/benchmarks.md",
 		"make conformance DATASTORE=sqlite": "docs/internals/conformance.md",
 		"make conformance DATASTORE=etcd":   "docs/internals/conformance.md",
