@@ -45,6 +45,7 @@ const (
 	SnapshotUpload      Code = "snapshot-upload"
 	SpreadFailed        Code = "spread-failed"
 	StandbyDiverged     Code = "standby-diverged"
+	StandbyImages       Code = "standby-images"
 	StandbyLagging      Code = "standby-lagging"
 	StandbyMissing      Code = "standby-missing"
 	StartFailed         Code = "start-failed"
@@ -92,6 +93,7 @@ var defaults = map[Code]Problem{
 	SpreadFailed:       {Remedy: "give that node what the pod lacks, such as its image, and then run: kelp kubectl rollout restart deployment NAME", Severity: Warning},
 	SnapshotUpload:     {Remedy: "check the settings below s3, and the credentials; kelp tries again by itself"},
 	StandbyDiverged:    {Severity: Warning},
+	StandbyImages:      {Remedy: "correct the image or its pull secret, or import it with kelp image import; kelp tries again by itself", Severity: Warning},
 	StandbyLagging:     {Severity: Warning},
 	StandbyMissing:     {Severity: Warning},
 	VolumeBackupFailed: {Severity: Warning},

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	nameLabel, probeName         = "app.kubernetes.io/name", "kelp-gate"
+	probeName                    = "kelp-gate"
 	probeTimeout, cleanupTimeout = time.Minute, 3 * time.Second
 	// The exit codes of probeScript.
 	noService, noDNS = 10, 11
@@ -51,7 +51,7 @@ func (g Gate) runPod(ctx context.Context, pod *corev1.Pod) (cluster.Probe, error
 		return cluster.Probe{}, err
 	}
 	pods := clients.Kube.CoreV1().Pods(metav1.NamespaceSystem)
-	ofNode := metav1.ListOptions{LabelSelector: nameLabel + "=" + probeName, FieldSelector: "spec.nodeName=" + pod.Spec.NodeName}
+	ofNode := metav1.ListOptions{LabelSelector: apis.NameLabel + "=" + probeName, FieldSelector: "spec.nodeName=" + pod.Spec.NodeName}
 	defer func() { // also those that an earlier leader has left
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
@@ -108,7 +108,7 @@ func resultOf(pod *corev1.Pod) cluster.Probe {
 func probePod(owner apis.Upgrade, node, domain string) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			GenerateName: probeName + "-", Labels: map[string]string{nameLabel: probeName}, Annotations: map[string]string{objects.AlertsAnnotation: "false"},
+			GenerateName: probeName + "-", Labels: map[string]string{apis.NameLabel: probeName}, Annotations: map[string]string{objects.AlertsAnnotation: "false"},
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: apis.Kelp.String(), Kind: apis.UpgradeKind, Name: owner.Name, UID: owner.UID, Controller: new(true)}},
 		},
 		Spec: corev1.PodSpec{

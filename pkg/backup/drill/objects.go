@@ -4,6 +4,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // StorageLabel is the label, with the value true, by which a user lets the node of a drill mount
@@ -79,7 +81,7 @@ func Reschedule(pod *corev1.Pod) (keep bool) {
 		adaptPod(pod, pod.DeepCopy()) // it must not run again
 		return true
 	}
-	if pod.DeletionTimestamp != nil || belongsToNode(pod) {
+	if pod.DeletionTimestamp != nil || belongsToNode(pod) || apis.IsImageHolder(pod) {
 		return false
 	}
 	adaptPod(pod, nil)

@@ -15,6 +15,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	"k8s.io/utils/ptr"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // workload identifies the controller of pods that are replicas of each other.
@@ -25,7 +27,7 @@ func (w workload) String() string { return w.kind + " " + w.namespace + "/" + w.
 // workloadOf returns the workload of a pod, or the zero value if the pod is not a replica.
 func workloadOf(pod corev1.Pod) workload {
 	owner := metav1.GetControllerOf(&pod)
-	if owner == nil || owner.Kind == "Job" {
+	if owner == nil || owner.Kind == "Job" || apis.IsImageHolder(&pod) {
 		return workload{}
 	}
 	name, hashed := strings.CutSuffix(owner.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])

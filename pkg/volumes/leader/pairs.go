@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/kubewatch"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/prefetch"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -53,6 +54,9 @@ type pairs struct {
 	failover Failover
 	// objects is set by run. Without it, each observation lists them.
 	objects *scheduling.Cache
+	// images is set by run, too. lackingImages has the claims whose owners were told of a fault.
+	images        *prefetch.Keeper
+	lackingImages map[string]bool
 
 	claims map[string]*claimMemory
 	unwell map[string]time.Time // since when each pair's standby has been
@@ -93,6 +97,7 @@ func (p *pairs) run(ctx context.Context, client kubernetes.Interface) error {
 	}
 	p.objects = &scheduling.Cache{Client: client}
 	defer p.objects.Stop()
+	p.images = &prefetch.Keeper{Client: p.Kube}
 	var following sync.WaitGroup
 	defer following.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -138,7 +143,7 @@ func (p *pairs) pass(ctx context.Context, annotated []string) (time.Duration, er
 		names.Insert(r.Claim)
 	}
 	if len(names) == 0 && p.epoch.ID == "" { // only a restore leaves copies without a record
-		err := errors.Join(p.Standbys.SetVerdicts(ctx, nil), p.report(ctx, nil))
+		err := errors.Join(p.Standbys.SetVerdicts(ctx, nil), p.report(ctx, nil), p.keepImages(ctx, observation{}))
 		p.resting = err == nil
 		return 0, err
 	}
@@ -158,7 +163,7 @@ func (p *pairs) pass(ctx context.Context, annotated []string) (time.Duration, er
 			pause = actedPause
 		}
 	}
-	failed = append(failed, p.report(ctx, seen.claims))
+	failed = append(failed, p.report(ctx, seen.claims), p.keepImages(ctx, seen))
 	err = errors.Join(failed...)
 	p.resting = len(names) == 0 && err == nil && p.hasSearched(seen)
 	if p.resting {

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/prefetch"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
@@ -27,7 +28,8 @@ type observation struct {
 	machines map[string]standby.Machine
 	unread   error // of the claims that are left out
 	// verdicts are the stored ones, by claim.
-	verdicts map[string]standby.Verdict
+	verdicts   map[string]standby.Verdict
+	imageNeeds []prefetch.Need
 }
 
 // pairedClaim is a claim that has a pair or asks for one. It may no longer exist.
@@ -77,6 +79,7 @@ func (p *pairs) observe(ctx context.Context, claims []string, records []standby.
 		c.Died = dead.Heartbeat
 		c.verdict = seen.verdicts[c.Claim]
 		c.findUsers(objects)
+		seen.imageNeeds = append(seen.imageNeeds, c.imageNeeds(objects)...)
 	}
 	if dead.Name == "" {
 		p.observeQuorum(ctx, seen.claims, objects.Nodes)

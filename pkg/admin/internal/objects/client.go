@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -89,7 +90,8 @@ func (c Client) pods(ctx context.Context, opts metav1.ListOptions) ([]corev1.Pod
 		if err != nil {
 			return all, err
 		}
-		all = append(all, list.Items...)
+		// The leader reports the faults of holders as those of their claims.
+		all = append(all, slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return apis.IsImageHolder(&p) })...)
 		if opts.Continue = list.Continue; opts.Continue == "" {
 			return all, nil
 		}

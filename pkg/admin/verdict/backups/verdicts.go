@@ -18,6 +18,7 @@ const KindSnapshots = "Snapshots"
 // ofClaims are the codes of the problems that the leader reports about the backups and copies of a claim.
 var ofClaims = []health.Code{
 	health.VolumeBackupFailed, health.VolumeBackupDamaged, health.VolumeCheckFailed, health.VolumeShrank, health.StandbyMissing, health.StandbyLagging,
+	health.StandbyImages,
 }
 
 // IsAbout reports whether a finding that a server has reported is about backups, and not about that server.
@@ -85,7 +86,7 @@ func judgeClaim(s volumes.Status, reported []finding.Finding) verdict.Verdict {
 	case s.Unprotected != "":
 		v.State = verdict.Failing
 		v.Summary = "without a recent backup"
-	case hasCode(v.Findings, health.StandbyMissing, health.StandbyLagging):
+	case hasCode(v.Findings, health.StandbyMissing, health.StandbyLagging, health.StandbyImages):
 		v.Summary = "with standby problems"
 	}
 	return v

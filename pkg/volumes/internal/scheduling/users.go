@@ -61,6 +61,14 @@ func (c *Cluster) UsersOf(claim string) (users []User) {
 	return users
 }
 
+// PodsAfterFailover returns the pods that must be able to start where a claim takes over.
+func (c *Cluster) PodsAfterFailover(claim string) (pods []*corev1.Pod) {
+	for _, u := range needed(c.UsersOf(claim)) {
+		pods = append(pods, u.Pod)
+	}
+	return pods
+}
+
 // needed returns the users that must be able to run. If the application has only spare ones, each of
 // them must fit, but not together with the others.
 func needed(users []User) []User {
