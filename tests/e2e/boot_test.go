@@ -32,9 +32,9 @@ func TestDNSAndGatewayStartFirst(t *testing.T) {
 	}
 	s.MustShell(t, `
 created() { kelp crictl "$1" --name="$2" --state="$3" -o json | sed -n 's/.*"createdAt": *"\([0-9]*\)".*/\1/p'; }
-sandbox=$(created pods application ready)
-test "$(created ps coredns running)" -lt "$sandbox"
-test "$(created ps gateway running)" -lt "$sandbox"`)
+first=$(created ps resolve exited | sort -n | tail -n 1)
+test "$(created ps coredns running)" -lt "$first"
+test "$(created ps gateway running)" -lt "$first"`)
 	if got := s.MustShell(t, "kelp crictl exec $(kelp crictl ps -q --name=application) cat /out/dns"); !strings.Contains(got, "status 0") {
 		t.Errorf("the application could not resolve a name at its start:\n%s", got)
 	}
