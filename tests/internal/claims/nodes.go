@@ -42,6 +42,7 @@ var nodes = []Claim{
 	{Name: "TestBringYourOwnCNI", Packages: []string{"pkg/node/network", "pkg/node/links", "pkg/node/proxy"}},
 	{Name: "TestBlockedPaths", Packages: []string{"pkg/node/paths", "pkg/node/firewall"}},
 	{Name: "TestTwoNetworks", Packages: []string{"pkg/node/network", "pkg/internal/netevents", "pkg/admin/preflight"}},
+	{Name: "TestServersOverVPN", Packages: []string{"pkg/internal/netevents"}, Files: []string{"tests/internal/hosts/vpn.go"}},
 	{Name: "TestDebugLogHasNoSecrets", Files: []string{"pkg/process/klog.go", "pkg/node/containerd/log.go"}},
 	{Name: "TestHostWithoutDefaultRoute", Packages: []string{"pkg/config", "pkg/node/network"}},
 	{

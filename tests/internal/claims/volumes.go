@@ -36,6 +36,11 @@ var volumes = []Claim{
 		Packages: []string{"pkg/volumes/internal/diskdeath", "pkg/volumes/standby/primary"},
 	},
 	{
+		Name:     "TestWitnessAndFailoverWithoutRegistry",
+		Packages: []string{"pkg/volumes/internal/prefetch"},
+		Files:    []string{"pkg/volumes/leader/pairs_images.go"},
+	},
+	{
 		Name: "TestStandbyFailover",
 		Packages: []string{
 			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
