@@ -22,6 +22,15 @@ type progress struct {
 	scanned bool
 }
 
+func (p *progress) has(ref string) bool {
+	for _, archive := range p.handled {
+		if archive.Images[ref] != "" {
+			return true
+		}
+	}
+	return false
+}
+
 func (i *Importer) publish(a *archives, scanned bool) {
 	handled := maps.Clone(a.known)
 	maps.Copy(handled, a.broken)
@@ -48,6 +57,8 @@ func (i *Importer) Pending(ref string, present bool) bool {
 		return false
 	case p == nil:
 		return !present
+	case present && !p.has(named.String()): // such a container must not depend on the disks of archives
+		return false
 	}
 	files, _ := (&archives{dir: i.dir}).list() // a scan imports nothing then
 	for name, info := range files {
