@@ -66,7 +66,11 @@ func (s startOrder) MkdirAll(path string, mode os.FileMode) error {
 func (s startOrder) wait(dir string) {
 	if namespace, pod := podOf(dir); pod != "" {
 		s.awaitSandbox(namespace, pod)
-	} else if namespace, pod := podOf(filepath.Dir(dir)); pod != "" && !isSystem(namespace) && s.plan().early.Has(pod) {
+		return
+	}
+	namespace, pod := podOf(filepath.Dir(dir))
+	isOfApplication := pod != "" && !isSystem(namespace)
+	if isOfApplication && s.plan().early.Has(pod) {
 		s.awaitServices()
 	}
 }

@@ -20,7 +20,8 @@ func (c *pairedClaim) imageNeeds(objects *scheduling.Cluster) (needs []prefetch.
 	for _, r := range c.Records {
 		isTakingOver := r.State == standby.Promoted && c.Busy
 		counts := r.State.Live() || isTakingOver
-		if node := objects.Nodes[r.Standby]; counts && node != nil {
+		node := objects.Nodes[r.Standby]
+		if counts && node != nil {
 			needs = append(needs, prefetch.Need{Claim: c.Claim, Node: node, Pods: objects.PodsAfterFailover(c.Claim)})
 		}
 	}

@@ -94,7 +94,8 @@ func faultOf(pod *corev1.Pod, last string, now time.Time) string {
 		return strings.TrimSuffix("the pod that held them has ended: "+pod.Status.Message, ": ")
 	}
 	for _, c := range pod.Status.ContainerStatuses {
-		if waiting := c.State.Waiting; waiting != nil && waiting.Message != "" {
+		waiting := c.State.Waiting
+		if waiting != nil && waiting.Message != "" {
 			return waiting.Message
 		}
 	}
