@@ -14,7 +14,7 @@ import (
 const startBytes = 256 << 20
 
 // checkDiskSpace returns an error unless the disks have enough space for the program, and on a
-// server for a snapshot and a copy of the data. A rollback has no such check: it may use the reserve.
+// server for a snapshot and a copy of the data.
 func checkDiskSpace(cfg config.Config, programs string, size int64, server bool) error {
 	if err := disk.LoadThresholds(cfg.Paths().RunDir); err != nil {
 		return err
