@@ -71,10 +71,12 @@ func Plan(s *State, f Facts) Decision {
 	rebootsGoFirst := mayReboot && s.Upgraded // they take turns, so that one that fails starves no other
 	switch {
 	case mayInstall && !rebootsGoFirst:
+		s.Summary.Install.retry()
 		spec.Version = due.Version
 		spec.URL = directoryOf(*due)
 		spec.Checksums = due.Checksums
 	case mayReboot:
+		s.Summary.Reboot.retry()
 		spec.Action = apis.Reboot
 		spec.Nodes = reboots
 		spec.IfRequired = true
@@ -93,6 +95,13 @@ func (t *Task) passes(obstacle string, now time.Time) bool {
 		t.block(obstacle, now)
 	}
 	return obstacle == ""
+}
+
+// retry drops the last obstacle, which may be gone. Its time counts until an attempt succeeds.
+func (t *Task) retry() {
+	if t.Blocked != "" {
+		t.Blocked = "a new attempt has begun"
+	}
 }
 
 // followClock keeps a clock that was set back from stopping all work until it has caught up.
