@@ -17,8 +17,7 @@ import (
 )
 
 const (
-	// minFree is the space in bytes that a start needs for programs, images, the database and logs.
-	minFree = 200 << 20
+	minFree = disk.StartSpace
 	// lowFree is the free space in bytes at which the kubelet evicts pods on a small disk.
 	lowFree = 1 << 30
 	// minInodes is the number of inodes that unpacked images need.
@@ -149,6 +148,16 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 
 // wasReady reports whether kelp was ready with this data directory. Then the snapshotter cannot change.
 func wasReady(cfg config.Config) bool { return atomicfile.Exists(cfg.Paths().LastConfig) }
+
+// tolerateLowSpace lets a machine that was ready before start while its datastore can write. A restart
+// must not end what would have kept running, and only a kelp that runs deletes images and sends alerts.
+func (r Report) tolerateLowSpace(cfg config.Config) Report {
+	d, err := observeDisk(cfg.DataDir)
+	if err != nil || d.Free < minDatastoreFree || !wasReady(cfg) {
+		return r
+	}
+	return r.tolerate(func(f Finding) bool { return f.Subject == "data directory" && f.Code == health.DiskFull })
+}
 
 // overlayFailure advises a place on which overlayfs works, and the other snapshotter if kelp would
 // accept it.

@@ -117,3 +117,29 @@ func TestObserveDisk(t *testing.T) {
 		t.Errorf("got %+v, %v", d, err)
 	}
 }
+
+func TestOnlyKnownMachineStartsWithLittleSpace(t *testing.T) {
+	need.Privileges(t)
+	t.Parallel()
+	for _, c := range []struct {
+		size             string
+		wasReady, starts bool
+	}{{"31m", true, true}, {"31m", false, false}, {"8m", true, false}} {
+		cfg := config.Default()
+		cfg.DataDir = t.TempDir()
+		if err := unix.Mount("tmpfs", cfg.DataDir, "tmpfs", 0, "size="+c.size); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = unix.Unmount(cfg.DataDir, unix.MNT_DETACH) })
+		if last := cfg.Paths().LastConfig; c.wasReady {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(last), 0o700), os.WriteFile(last, nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		d, err := observeDisk(cfg.DataDir)
+		r := Report{Findings: checkDisk(cfg, d, err)}.tolerateLowSpace(cfg)
+		if starts := r.Err() == nil; starts != c.starts {
+			t.Errorf("%+v: got %+v", c, r.Findings)
+		}
+	}
+}

@@ -37,7 +37,7 @@ func Run(cfg config.Config, role Role) (Report, error) { return RunAfter(cfg, ni
 // RunAfter is like Run, but returns all errors that the last valid configuration does not have. Last
 // can be nil.
 func RunAfter(cfg config.Config, last *config.Config, role Role) (Report, error) {
-	r := inspect(cfg, role)
+	r := inspect(cfg, role).tolerateLowSpace(cfg)
 	if r.Holder != 0 {
 		return r, datadir.InUse(cfg.DataDir, r.Holder) // other findings are consequences
 	}

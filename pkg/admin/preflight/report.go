@@ -83,9 +83,13 @@ func (r Report) newErrors(other Report) error {
 
 // tolerateNode turns errors that affect only the node part into warnings.
 func (r Report) tolerateNode() Report {
+	return r.tolerate(func(f Finding) bool { return f.OnlyNode })
+}
+
+func (r Report) tolerate(matches func(Finding) bool) Report {
 	r.Findings = slices.Clone(r.Findings)
 	for i, f := range r.Findings {
-		if f.OnlyNode && f.Level == Error {
+		if matches(f) && f.Level == Error {
 			r.Findings[i].Level = Warning
 		}
 	}

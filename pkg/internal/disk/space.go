@@ -16,6 +16,8 @@ const (
 	EvictionPercent = 5
 	// marginPercent is the part of a disk by which the reserve exceeds the eviction threshold.
 	marginPercent = 1
+	// StartSpace is the space in bytes that a start can need for programs, images, the database and logs.
+	StartSpace = 200 << 20
 )
 
 // Space is the size of a file system and its free part, in bytes. Both are 0 if the file system

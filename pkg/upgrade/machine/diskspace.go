@@ -2,12 +2,14 @@ package machine
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // startBytes is the space that the first start of a version needs for its programs and images.
@@ -28,6 +30,16 @@ func checkDiskSpace(cfg config.Config, programs string, size int64, server bool)
 		return disk.Check(programs, size+data)
 	}
 	return errors.Join(disk.Check(programs, size), disk.Check(cfg.DataDir, data))
+}
+
+// checkSpaceToStart returns an error if kelp must keep running, because it might not start again.
+func checkSpaceToStart(cfg config.Config) error {
+	space, err := disk.Measure(cfg.DataDir)
+	if err != nil || space.Total == 0 || space.Free >= disk.StartSpace {
+		return nil // a reboot may cure a disk that cannot be measured
+	}
+	return fmt.Errorf("kelp might not start again: %s has %s free, and needs %s; free some space",
+		cfg.DataDir, printable.Size(space.Free), printable.Size(disk.StartSpace))
 }
 
 // sizeOf returns the size of all files below a directory.

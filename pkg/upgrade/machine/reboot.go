@@ -56,7 +56,10 @@ func bootID(kernel, stat string) (string, error) {
 }
 
 // CheckReboot returns an error if kelp cannot reboot this machine, or would not start afterwards.
-func (Local) CheckReboot(ctx context.Context) error {
+func (l Local) CheckReboot(ctx context.Context) error {
+	if err := checkSpaceToStart(l.Config); err != nil {
+		return err
+	}
 	_, err := findService(ctx).rebootCommand()
 	return err
 }
@@ -67,7 +70,7 @@ func (l Local) Reboot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return l.unlessUpgrading(func() error {
+	return l.ifSafeToStop(func() error {
 		// The shutdown can end ctx before the command returns.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restartTimeout)
 		defer cancel()
@@ -79,12 +82,15 @@ func (l Local) Reboot(ctx context.Context) error {
 // Restart restarts kelp. It returns before the process ends.
 func (l Local) Restart(ctx context.Context) error {
 	u := Upgrade{Running: Running{Unit: unitOf(ctx, os.Getpid())}, Restart: func(context.Context) error { l.Reexec(); return nil }}
-	return l.unlessUpgrading(func() error { return u.Switch(ctx) })
+	return l.ifSafeToStop(func() error { return u.Switch(ctx) })
 }
 
-// unlessUpgrading calls do, unless kelp upgrade runs on this machine: a restart would count as a
-// failed start of the new version.
-func (l Local) unlessUpgrading(do func() error) error {
+// ifSafeToStop calls do, unless the disk is too full, or kelp upgrade runs on this machine: a restart
+// would count as a failed start of the new version.
+func (l Local) ifSafeToStop(do func() error) error {
+	if err := checkSpaceToStart(l.Config); err != nil {
+		return err
+	}
 	u := Upgrade{Config: l.Config}
 	unlock, err := u.lock()
 	if err != nil {

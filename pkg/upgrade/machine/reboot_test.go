@@ -44,7 +44,7 @@ func TestNoRestartDuringUpgradeOfMachine(t *testing.T) {
 	u := Upgrade{Config: config.Default()}
 	u.Config.DataDir = t.TempDir()
 	calls := 0
-	try := func() error { return Local{Config: u.Config}.unlessUpgrading(func() error { calls++; return nil }) }
+	try := func() error { return Local{Config: u.Config}.ifSafeToStop(func() error { calls++; return nil }) }
 	if err := try(); err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,7 @@ type Request struct {
 	// Confirm can call the upgrade off after the rehearsal. It may be nil.
 	Confirm func(context.Context) error
 
-	takesBack bool // sites are waiting, and it must need neither the API nor space on a disk
+	takesBack bool // sites are waiting, and it must need neither the API nor space for a copy
 	ranBefore bool // the source is the previous binary of this machine, which has no .sig file
 }
 
@@ -97,6 +97,9 @@ func (u *Upgrade) Prepare(ctx context.Context, r Request) (bootguard.Record, err
 		return bootguard.Record{}, err
 	}
 	saved, err := u.rehearse(ctx, r, candidate, to.Version)
+	if err == nil {
+		err = checkSpaceToStart(u.Config)
+	}
 	if err == nil && r.Confirm != nil {
 		err = r.Confirm(ctx)
 	}
