@@ -27,3 +27,16 @@ func TestFailedUpgradeIsReportedUntilAnotherReplacesIt(t *testing.T) {
 		t.Errorf("a replaced upgrade is reported: %+v", found)
 	}
 }
+
+func TestHoldOfRebootsIsReportedUntilItIsDeleted(t *testing.T) {
+	t.Parallel()
+	var held, byHand apis.Upgrade
+	held.Name = "first"
+	held.CreationTimestamp = ago(time.Hour)
+	held.Spec = apis.UpgradeSpec{Action: apis.Reboot, Unattended: true}
+	held.Status = apis.UpgradeStatus{Phase: apis.Failed, Reason: apis.ReasonApplications}
+	byHand.CreationTimestamp = ago(time.Minute)
+	byHand.Spec.Action = apis.Reboot
+	want := []string{"the reboot failed", "reboots no machine by itself", "kelp kubectl delete upgrade first"}
+	fault{func(e *evidence.Evidence) { e.Cluster.Upgrades = []apis.Upgrade{held, byHand} }, finding.Warning, want}.check(t, "held")
+}

@@ -104,7 +104,7 @@ func (v View) judgeLook(g *apis.Gate, at stage) outcome {
 		switch result, tried := v.Look.Probes[at.node.Name]; {
 		case !tried:
 			c.Probe = []string{at.node.Name}
-			g.Message = "all that worked before works so far; trying a new pod on " + at.node.Name
+			g.Message = "trying a new pod on " + at.node.Name
 			return looking
 		case result.Reach.Covers(cmp.Or(at.node.NewPod, apis.ReachDNS)):
 		case v.Spec.Gated():
@@ -117,7 +117,8 @@ func (v View) judgeLook(g *apis.Gate, at stage) outcome {
 	}
 	c.WellSince = cmp.Or(c.WellSince, new(metav1.NewTime(v.Now)))
 	if v.Now.Sub(c.WellSince.Time) < at.settle {
-		g.Message = "all that worked before works so far"
+		// It names no result, because it stays while the status cannot be written.
+		g.Message = "watching whether the applications keep working"
 		return looking
 	}
 	g.Message = "all that worked before works"

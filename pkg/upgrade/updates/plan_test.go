@@ -143,3 +143,17 @@ func TestNodeThatCannotRebootGoesLast(t *testing.T) {
 		t.Errorf("the order is %s", got)
 	}
 }
+
+func TestNewAttemptDropsTheObstacleAndKeepsItsTime(t *testing.T) {
+	t.Parallel()
+	var s State
+	f := withDuePatch()
+	f.Nodes[0].Ready = false
+	Plan(&s, f)
+	f.Nodes[0].Ready = true
+	f.Now = start.Add(time.Minute)
+	d := Plan(&s, f)
+	if task := s.Summary.Install; d.Create == nil || strings.Contains(task.Blocked, "not ready") || !task.Since.Equal(start) {
+		t.Errorf("the decision is %+v, and the task %+v", d, task)
+	}
+}

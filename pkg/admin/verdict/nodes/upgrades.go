@@ -26,9 +26,14 @@ func CheckUpgradeRequest(u apis.Upgrade, all []apis.Upgrade) []finding.Finding {
 		return other.Spec.Action == u.Spec.Action && other.CreationTimestamp.After(u.CreationTimestamp.Time)
 	}
 	needsNobody := u.Spec.Unattended && u.Status.RollbackCured() // it gets a notice
-	if u.Status.Phase != apis.Failed || needsNobody || slices.ContainsFunc(all, replaces) {
+	isReplaced := slices.ContainsFunc(all, replaces) && !u.HoldsReboots()
+	if u.Status.Phase != apis.Failed || needsNobody || isReplaced {
 		return nil
 	}
 	text := fmt.Sprintf("the %s failed", cmp.Or(strings.ToLower(string(u.Spec.Action)), "upgrade to "+u.Spec.Version))
-	return []finding.Finding{finding.NewWarning(finding.SubjectCluster, text, u.Status.Message, suggest.Deleting("try it again, or delete the request", suggest.Command("kelp", "kubectl", "delete", "upgrade", u.Name)))}
+	advice := "try it again, or delete the request"
+	if u.HoldsReboots() {
+		advice = "kelp reboots no machine by itself until you mend the application, and delete the request"
+	}
+	return []finding.Finding{finding.NewWarning(finding.SubjectCluster, text, u.Status.Message, suggest.Deleting(advice, suggest.Command("kelp", "kubectl", "delete", "upgrade", u.Name)))}
 }
