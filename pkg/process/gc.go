@@ -83,6 +83,18 @@ func AdaptGC(ctx context.Context) error {
 	return nil
 }
 
+// ExpectLastingData keeps the heap dense for some seconds, at the cost of more collections.
+func ExpectLastingData() {
+	heap.expectLastingData(time.Now())
+	heap.adapt(readUsage)
+}
+
+func (c *collector) expectLastingData(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.targets.growing = now.Add(growTime)
+}
+
 // begin sets the first target. A process that starts is busy.
 func (c *collector) begin(limits targets, now usage) {
 	c.mu.Lock()
@@ -117,11 +129,15 @@ func (c *collector) adapt(read func() usage) {
 	c.set(c.targets.next(c.target, now, perSecond))
 }
 
-// endBurst reports once that the target has halved.
+// endBurst reports once that the target has halved, and again when it has reached the idle one. The
+// tail of a burst would otherwise keep its pages.
 func (c *collector) endBurst() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.target == 0 || 2*c.target > c.peak {
+	hasHalved := 2*c.target <= c.peak
+	hasSettled := c.target < c.peak && c.target == c.targets.idle()
+	hasEnded := hasHalved || hasSettled
+	if c.target == 0 || !hasEnded {
 		return false
 	}
 	c.peak = c.target

@@ -64,7 +64,7 @@ func TestTargetFollowsAllocations(t *testing.T) {
 		memory, live, perSecond uint64
 		least, most             int
 	}{
-		"idle server":                    {16 << 30, 160 << 20, 1 << 20, 15, 15},
+		"idle server":                    {16 << 30, 160 << 20, 1 << 20, 30, 30},
 		"server with pods":               {16 << 30, 200 << 20, 6 << 20, 28, 36},
 		"server with pods and 512 MB":    {512 << 20, 200 << 20, 6 << 20, 10, 10},
 		"busy server":                    {16 << 30, 200 << 20, 100 << 20, 100, 100},
@@ -88,8 +88,30 @@ func TestMemoryIsReturnedOnceAfterABurst(t *testing.T) {
 		t.Error("memory was returned during the burst")
 	}
 	s.allocate(1<<20, time.Hour)
-	if s.bursts != 1 || s.target != maxIdle {
+	if s.bursts != 1 || s.target != roomyIdle {
 		t.Errorf("memory was returned %d times, and the target is %d", s.bursts, s.target)
+	}
+}
+
+func TestMemoryIsReturnedAfterASmallBurst(t *testing.T) {
+	t.Parallel()
+	s := simulate(16<<30, 160<<20)
+	s.allocate(6<<20, time.Minute)
+	s.allocate(1<<20, time.Hour)
+	if s.bursts != 1 {
+		t.Errorf("memory was returned %d times", s.bursts)
+	}
+}
+
+func TestLastingDataLimitsTheTargetForAWhile(t *testing.T) {
+	t.Parallel()
+	s := simulate(16<<30, 160<<20)
+	s.expectLastingData(s.now.at)
+	s.allocate(100<<20, idleInterval)
+	during := s.target
+	s.allocate(100<<20, time.Minute)
+	if during != 30 || s.target != maxBusy {
+		t.Errorf("the target was %d, and then %d", during, s.target)
 	}
 }
 

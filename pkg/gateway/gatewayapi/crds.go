@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/manifests"
 	"github.com/kelp-project/kelp/pkg/internal/placeholder"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/process"
 )
 
 // tlsRoutes is the resource that does not depend on the others. Users have installed it next to the
@@ -93,6 +94,7 @@ func (c clients) install(ctx context.Context) error {
 	}
 	missing := outdated(installed, packaged)
 	for _, d := range missing {
+		process.ExpectLastingData() // the API server compiles its rules
 		if _, err := crds.Patch(ctx, d.Name, types.ApplyPatchType, d.text, metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)}); err != nil {
 			return fmt.Errorf("install CustomResourceDefinition %s: %w", d.Name, err)
 		}
