@@ -26,6 +26,7 @@ import (
 type ControllerManager struct {
 	cfg    config.Config
 	paths  config.Paths
+	health flags.Health
 	merged func() (*arguments.Set, error) // cached, because Ready is called often
 }
 
@@ -143,7 +144,7 @@ func (c *ControllerManager) Ready(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	report, err := flags.CheckHealth(ctx, set, healthPath, pki.FilesOf(c.paths, pki.ControllerManagerServing).CA)
+	report, err := c.health.Check(ctx, set, healthPath, pki.FilesOf(c.paths, pki.ControllerManagerServing).CA)
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ const configzName = "componentconfig"
 type Scheduler struct {
 	cfg    config.Config
 	paths  config.Paths
+	health flags.Health
 	merged func() (*arguments.Set, error) // cached, because Ready is called often
 }
 
@@ -112,6 +113,6 @@ func (s *Scheduler) Ready(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = flags.CheckHealth(ctx, set, "/readyz", pki.FilesOf(s.paths, pki.SchedulerServing).CA)
+	_, err = s.health.Check(ctx, set, "/readyz", pki.FilesOf(s.paths, pki.SchedulerServing).CA)
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/diskdeath"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
@@ -33,6 +34,8 @@ type link struct {
 	disk    *diskdeath.Watch
 	// marked is set while the boundMarker is known to be on the disk. Only Mark uses it.
 	marked bool
+	// The lease has a connection of its own, so that it never waits behind a copy.
+	forLease, forCopies peer.Kept
 }
 
 func (l *link) file(name string) string {
@@ -77,7 +80,21 @@ func (l *link) post(ctx context.Context, server, path string, request, response 
 func (l *link) Ask(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	return l.post(ctx, l.Standby, standby.LeaseRequest, nil, nil)
+	err := l.forLease.Use(l.connectStandby, func(c peer.Client) error {
+		return c.Call(ctx, http.MethodPost, standby.Path+l.ID+standby.LeaseRequest, nil, nil)
+	})
+	if err != nil {
+		l.forCopies.Forget() // a copy has no time limit, and would wait for the pings
+	}
+	return err
+}
+
+func (l *link) connectStandby() (peer.Client, error) {
+	client, err := l.machine.Connect(l.Standby)
+	if err != nil {
+		return peer.Client{}, standbyError{l.Standby, err}
+	}
+	return client, nil
 }
 
 // Change implements standby.Link. It returns the first answer of any server. The standby is asked last,

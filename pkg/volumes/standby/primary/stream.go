@@ -94,10 +94,10 @@ func (s *sender) sendSnapshot(ctx context.Context) error {
 }
 
 func (s *sender) stream(ctx context.Context, mark volumedir.Mark, taken time.Time) error {
-	client, err := s.machine.Connect(s.Standby)
-	if err != nil {
-		return standbyError{s.Standby, err}
-	}
+	return s.forCopies.Use(s.connectStandby, func(client peer.Client) error { return s.streamTo(ctx, client, mark, taken) })
+}
+
+func (s *sender) streamTo(ctx context.Context, client peer.Client, mark volumedir.Mark, taken time.Time) error {
 	body, feed, err := os.Pipe()
 	if err != nil {
 		return err
