@@ -61,6 +61,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	defer context.AfterFunc(api.Context, cancel)()
 	timerslack.CountRequest()
+	skipLocalCompression(r)
 	api.Handler.ServeHTTP(w, r.WithContext(ctx))
 }
 
