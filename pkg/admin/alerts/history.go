@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -33,8 +34,13 @@ func (s *Sender) Recent(ctx context.Context) (list []Entry, err error) {
 	return list, err
 }
 
-// Collect returns the evidence from which alerts are judged. It also works without a URL.
+// Collect returns the evidence from which alerts are judged, and gives them a pass with it. It also works without a URL.
 func (s *Sender) Collect(ctx context.Context) evidence.Evidence {
+	began := time.Now()
 	all := func(ctx context.Context, _ config.Config) evidence.Machines { return s.askAll(ctx) }
-	return evidence.CollectSummary(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: all})
+	e := evidence.CollectSummary(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: all})
+	if h := s.handoff.Load(); h != nil && ctx.Err() == nil {
+		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: judge.Survey(e)}, began)
+	}
+	return e
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -18,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/toggle"
+	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
 const (
@@ -50,6 +52,7 @@ type Sender struct {
 
 	settings  latest.Value[config.Alerts]
 	wellUntil latest.Value[time.Time]
+	handoff   atomic.Pointer[handoff] // nil unless it runs
 }
 
 // Configure sets the URLs and the format.
@@ -71,9 +74,12 @@ func (s *Sender) Run(ctx context.Context) error {
 	own := opinions{}
 	var hook webhook
 	termBegan := time.Now()
-	return poll.Loop{Every: interval, Warning: "failed to send alerts"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
+	ofHistory := &handoff{offered: wakeup.New()}
+	s.handoff.Store(ofHistory)
+	defer s.handoff.Store(nil)
+	return poll.Loop{Every: interval, Changed: ofHistory.offered, Warning: "failed to send alerts"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		s.share(ctx, alerts, own)
-		v, acts := s.observe(ctx)
+		v, acts := s.observe(ctx, ofHistory)
 		if v.leader() == "" {
 			termBegan = time.Now()
 		}
@@ -108,7 +114,10 @@ func (s *Sender) Run(ctx context.Context) error {
 }
 
 // observe returns the current problems, unless another server sends.
-func (s *Sender) observe(ctx context.Context) (_ view, acts bool) {
+func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts bool) {
+	if o, ok := ofHistory.take(time.Now()); ok {
+		return newView(o, s.LeaderComponents), true
+	}
 	o := observation{self: s.Config.Node.Name, machines: s.askServers(ctx, askTimeout)}
 	if !o.acts() { // it also acts if it cannot ask the others: two senders are better than none
 		return view{}, false

@@ -1,0 +1,33 @@
+package alerts
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+func TestPassTakesOnlyFreshAndCompleteEvidence(t *testing.T) {
+	t.Parallel()
+	lastPass := time.Now()
+	for name, c := range map[string]struct {
+		began, pass time.Duration
+		other       evidence.Machine
+		taken       bool
+	}{
+		"fresh":                    {began: time.Second, pass: 2 * time.Second, taken: true},
+		"older than the last pass": {began: -time.Second, pass: 2 * time.Second},
+		"after a slow delivery":    {began: time.Second, pass: time.Minute},
+		"a machine is silent":      {began: time.Second, pass: 2 * time.Second, other: evidence.Machine{Err: "timed out"}},
+		"another server leads":     {began: time.Second, pass: 2 * time.Second, other: evidence.Machine{Name: "b", Server: true, Report: evidence.Report{Leads: true}}},
+	} {
+		h := handoff{lastPass: lastPass}
+		h.offer(observation{self: "a", machines: evidence.Machines{List: []evidence.Machine{{Name: "a", Server: true}, c.other}}}, lastPass.Add(c.began))
+		if _, taken := h.take(lastPass.Add(c.pass)); taken != c.taken {
+			t.Errorf("%s: taken: %t", name, taken)
+		}
+		if _, again := h.take(lastPass.Add(c.pass)); again {
+			t.Errorf("%s: the next pass took it, too", name)
+		}
+	}
+}
