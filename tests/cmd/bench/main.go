@@ -163,6 +163,8 @@ func (b *bench) measurePart(ctx context.Context, name string, report *Report) (e
 	switch name {
 	case "outages":
 		err = b.outages(ctx, report)
+	case "outages-precise":
+		err = b.preciseOutages(ctx)
 	case "standby":
 		err = b.standby(ctx, report)
 	case "slow-disk", "disk-wear", "reboot":
@@ -187,7 +189,7 @@ func (b *bench) measurePart(ctx context.Context, name string, report *Report) (e
 
 // outages measures and prints the table of outages, which has a page of its own.
 func (b *bench) outages(ctx context.Context, report *Report) (err error) {
-	report.Outages, err = b.measureOutages(ctx)
+	report.Outages, err = b.measureOutages(ctx, "", outageCluster.events)
 	fmt.Println(report.Outages.table())
 	if err != nil || report.Quick {
 		return err

@@ -8,7 +8,7 @@ import (
 
 const (
 	compared   = "kelp-sqlite,kelp-etcd,separate"
-	allSystems = "outages,standby,history,history-file,floating,disk-wear,slow-disk,kelp-etcd,separate," + releaseParts + "," + targetParts
+	allSystems = "outages,outages-precise,standby,history,history-file,floating,disk-wear,slow-disk,kelp-etcd,separate," + releaseParts + "," + targetParts
 	allSteps   = releaseSteps + ",gateway,restart,volumes,snapshot"
 	// The page of benchmarks has a section for each of the two comparisons.
 	separateParts = compared + ",floating,disk-wear,slow-disk"

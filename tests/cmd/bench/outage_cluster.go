@@ -21,18 +21,18 @@ var (
 	early  = website.Site{Name: "early", Replicas: 2} // runs before the second server joins
 )
 
-// outageCluster has three servers with sites. Its only setting is that for their floating addresses.
+// outageCluster has three servers with sites. They have floating addresses.
 type outageCluster struct {
 	*hosts.Cluster
 	lab *hosts.Lab
 }
 
-func (b *bench) bootOutageCluster(ctx context.Context) (c outageCluster, err error) {
+func (b *bench) bootOutageCluster(ctx context.Context, settings string) (c outageCluster, err error) {
 	c.lab = b.lab
 	var deployErr error
 	c.Cluster, err = b.lab.BootCluster(ctx, hosts.Plan{
 		Servers: 3, Kelp: b.kelp, Images: b.archive, Restart: true,
-		Config: "network: {loadBalancerAddresses: [" + floatingSite + ", " + front.Address + ", " + single.Address + "]}",
+		Config: settings + "network: {loadBalancerAddresses: [" + floatingSite + ", " + front.Address + ", " + single.Address + "]}",
 		Started: func(h *hosts.Host, _ time.Duration) {
 			if h.Name == "server-1" {
 				deployErr = deploySites(ctx, h, early, front, back, single)

@@ -53,14 +53,14 @@ func (c outageCluster) events() []event {
 }
 
 // measureOutages runs each event twice on one cluster. With an error, it returns the figures so far.
-func (b *bench) measureOutages(ctx context.Context) (f *OutageFigures, err error) {
+func (b *bench) measureOutages(ctx context.Context, settings string, events func(outageCluster) []event) (f *OutageFigures, err error) {
 	defer func() { err = b.stopHosts(ctx, err) }()
 	f = &OutageFigures{Leader: map[outageRow]website.Outage{}, Follower: map[outageRow]website.Outage{}}
-	c, err := b.bootOutageCluster(ctx)
+	c, err := b.bootOutageCluster(ctx, settings)
 	if err != nil {
 		return f, err
 	}
-	for _, e := range c.events() {
+	for _, e := range events(c) {
 		if err := c.measure(ctx, e, c.leader, f.Leader); err != nil {
 			return f, err
 		}
