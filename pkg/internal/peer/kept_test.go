@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/servehttp2"
 )
 
 func TestConnectionIsKeptUntilItFailsOrExpires(t *testing.T) {
@@ -21,6 +23,9 @@ func TestConnectionIsKeptUntilItFailsOrExpires(t *testing.T) {
 		fmt.Fprintf(w, "%q", r.RemoteAddr)
 	}))
 	server.EnableHTTP2 = true
+	if err := servehttp2.Enable(server.Config); err != nil {
+		t.Fatal(err)
+	}
 	server.StartTLS()
 	defer server.Close()
 	connect := func() (Client, error) {

@@ -95,7 +95,7 @@ func (d *twoDisks) expectWriting(p pod, row string) {
 
 func (d *twoDisks) loseLease(p pod) {
 	d.t.Helper()
-	d.cutOff = true
+	d.cutOff.Store(true)
 	d.clock += standby.LeaseTime
 	_ = d.lease.Renew(d.t.Context(), true)
 	d.await(func() error { return d.fence.enforce(d.t.Context()) })
@@ -106,7 +106,7 @@ func (d *twoDisks) loseLease(p pod) {
 }
 
 func (d *twoDisks) reconnect() {
-	d.cutOff = false
+	d.cutOff.Store(false)
 	must(d.t, d.lease.Renew(d.t.Context(), true))
 }
 
@@ -152,13 +152,13 @@ func TestStopSendsLastCopyAndFreesRecord(t *testing.T) {
 	d.reconnect()
 	d.expectWriting(p, "last")
 
-	d.cutOff = true
+	d.cutOff.Store(true)
 	impatient, cancel := context.WithCancel(t.Context())
 	cancel()
 	d.stop(impatient)
 	d.await(func() error { return d.machine.freezer().CheckFrozen(p.cgroup) })
 
-	d.cutOff = false
+	d.cutOff.Store(false)
 	d.sender.result.Store(&result{current: time.Now()})
 	d.stop(t.Context())
 	d.expectOnStandby("rows", []byte("last"))

@@ -52,7 +52,7 @@ type twoDisks struct {
 	format5 atomic.Bool // the standby gets only the requests and parameters of format 5
 
 	clock    time.Duration
-	cutOff   bool
+	cutOff   atomic.Bool
 	record   standby.Stamp
 	limit    atomic.Int64 // of each stream
 	received atomic.Int64 // bytes of streams
@@ -76,7 +76,7 @@ func newTwoDisks(t *testing.T, cgroups string) *twoDisks {
 		Storage: local, Cgroups: cgroups, Holds: t.TempDir(), Now: func() time.Duration { return d.clock },
 		Servers: func() ([]string, error) { return nil, nil },
 		Connect: func(string) (peer.Client, error) {
-			if d.cutOff {
+			if d.cutOff.Load() {
 				return peer.Client{}, peer.ErrUnreachable
 			}
 			return peer.Client{URL: server.URL, HTTP: server.Client()}, nil
@@ -95,6 +95,8 @@ func (d *twoDisks) serve() *httptest.Server {
 			r.URL.RawQuery = "age=0s"
 		}
 		switch {
+		case d.cutOff.Load(): // on a connection that was kept
+			panic(http.ErrAbortHandler)
 		case d.format5.Load() && strings.HasSuffix(r.URL.Path, standby.KeepRequest):
 			http.NotFound(w, r)
 		case strings.HasSuffix(r.URL.Path, standby.RecordRequest):

@@ -38,12 +38,12 @@ func (d *twoDisks) reboot() {
 func TestPodsWaitForTheRecordAfterReboot(t *testing.T) {
 	d := parkedPair(t)
 	d.reboot()
-	d.cutOff = true
+	d.cutOff.Store(true)
 	if err := d.tend(t.Context()); err == nil {
 		t.Error("the node has changed the record without a server")
 	}
 	d.expectParked(true)
-	d.cutOff = false
+	d.cutOff.Store(false)
 	must(t, d.tend(t.Context()))
 	d.expectParked(false)
 }
