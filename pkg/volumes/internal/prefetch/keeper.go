@@ -34,7 +34,12 @@ type Keeper struct {
 	Client kubernetes.Interface
 
 	faults map[string]string // by holder, also those without one
+	// reported outlasts a holder, whose name changes with its images and secrets.
+	reported map[standby]string
 }
+
+// standby is a claim on a node.
+type standby struct{ claim, node string }
 
 // Sync makes the holders match the needs. It returns why images are not held, by the index of their need.
 func (k *Keeper) Sync(ctx context.Context, needs []Need) ([]string, error) {
@@ -49,6 +54,7 @@ func (k *Keeper) Sync(ctx context.Context, needs []Need) ([]string, error) {
 	known := newCredentials(k.Client)
 	byHolder := map[string]string{}
 	spared := map[place]int{}
+	reported := map[standby]string{}
 	byNeed := make([]string, len(needs))
 	for i, need := range needs {
 		holders, err := need.holders(ctx, known)
@@ -58,6 +64,8 @@ func (k *Keeper) Sync(ctx context.Context, needs []Need) ([]string, error) {
 		case err != nil:
 			return nil, err
 		}
+		at := standby{need.Claim, need.Node.Name}
+		var unrefuted string
 		for _, h := range holders {
 			name := h.name()
 			if _, tended := byHolder[name]; !tended {
@@ -65,10 +73,14 @@ func (k *Keeper) Sync(ctx context.Context, needs []Need) ([]string, error) {
 			}
 			if !runs(pods[name]) {
 				spared[place{h.node, h.namespace}] = maxHolders
+				unrefuted = k.reported[at]
 			}
 			byNeed[i] = cmp.Or(byNeed[i], byHolder[name])
 		}
+		byNeed[i] = cmp.Or(byNeed[i], unrefuted)
+		reported[at] = byNeed[i]
 	}
+	k.reported = reported
 	k.faults = byHolder
 	return byNeed, k.deleteUnneeded(ctx, list.Items, spared)
 }
@@ -77,7 +89,10 @@ func (k *Keeper) Sync(ctx context.Context, needs []Need) ([]string, error) {
 func (k *Keeper) tend(ctx context.Context, h holder, pod *corev1.Pod, node *corev1.Node) (fault string) {
 	last := k.faults[h.name()]
 	if node.Spec.Unschedulable || !nodefacts.Ready(node) { // a drain would never end
-		return last
+		if runs(pod) {
+			return ""
+		}
+		return cmp.Or(last, h.faultWithoutPod(node))
 	}
 	if pod == nil {
 		if err := k.create(ctx, h); err != nil {

@@ -134,3 +134,23 @@ func TestNoHolderDuringDrainOrPastTheLimit(t *testing.T) {
 		t.Error("a cordoned node has got a pod")
 	}
 }
+
+func TestFaultOutlastsChangedHolderAndNewLeader(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	_, pods, _ := w.sync(w.need("shop", "db:1"))
+	w.set(pods[0], corev1.PodStatus{Phase: corev1.PodFailed}, 0)
+	w.sync(w.need("shop", "db:1"))
+	changed := w.need("shop", "db:1", "dump:1")
+	w.node.Spec.Unschedulable = true
+	if faults, _, _ := w.sync(changed); faults[0] == "" {
+		t.Error("another image has ended the fault")
+	}
+	w.node.Status.Images = []corev1.ContainerImage{{Names: []string{"registry.example/dump:1"}}}
+	for image, lacks := range map[string]bool{"registry.example/dump:1": false, "registry.example/db:1": true} {
+		w.Keeper = Keeper{Client: w.Client}
+		if faults, _, _ := w.sync(w.need("shop", image)); (faults[0] != "") != lacks {
+			t.Errorf("for %s, a new leader has the fault %q", image, faults[0])
+		}
+	}
+}
