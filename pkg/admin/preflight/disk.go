@@ -123,6 +123,10 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 		return []Finding{failure(check, dir+" is on a read-only file system", health.DiskReadOnly.Remedy()).WithCode(health.DiskReadOnly)}
 	case d.ReadOnly:
 		return []Finding{failure(check, dir+" is on a read-only file system", "mount it writable, or "+move).WithCode(health.DiskReadOnly)}
+	case d.Free < minFree && wasReady(cfg):
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %s free", dir, printable.Size(d.Free)), "free some space").WithCode(health.DiskFull)}
+	case d.Limited && d.Inodes < minInodes && wasReady(cfg):
+		return []Finding{failure(check, fmt.Sprintf("%s has not enough free inodes: %d", dir, d.Inodes), "delete some files").WithCode(health.DiskFull)}
 	case d.Free < minFree:
 		return []Finding{failure(check, fmt.Sprintf("%s has not enough space: %s free, %s required", dir, printable.Size(d.Free), printable.Size(minFree)), "free some space, or "+move).WithCode(health.DiskFull)}
 	case d.Limited && d.Inodes < minInodes:

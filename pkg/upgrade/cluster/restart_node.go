@@ -31,6 +31,7 @@ type host interface {
 	Installation() restartreport.Installation
 	NeedsReboot() bool
 	BootID() (string, error)
+	CheckRestart() error
 	CheckReboot(context.Context) error
 	Reboot(context.Context) error
 	Restart(context.Context) error
@@ -86,6 +87,7 @@ func (r *restarter) answerTo(ctx context.Context, u apis.Upgrade) restartreport.
 	switch u.Spec.Action {
 	case apis.Restart:
 		answer.Instance = r.process
+		err = r.host.CheckRestart()
 	case apis.Reboot:
 		if answer.Instance, err = r.host.BootID(); err == nil {
 			err = r.host.CheckReboot(ctx)

@@ -20,12 +20,14 @@ import (
 // fakeHost stands for a machine and its configuration, and records what was done to it.
 type fakeHost struct {
 	unable, failure, unparked error
+	full                      error
 	settings                  []string
 	calls                     string
 }
 
 func (h *fakeHost) NeedsReboot() bool                            { return false }
 func (h *fakeHost) BootID() (string, error)                      { return "boot", nil }
+func (h *fakeHost) CheckRestart() error                          { return h.full }
 func (h *fakeHost) CheckReboot(context.Context) error            { return h.unable }
 func (h *fakeHost) Reboot(context.Context) error                 { h.calls += "reboot"; return h.failure }
 func (h *fakeHost) Restart(context.Context) error                { h.calls += "restart"; return h.failure }
@@ -54,6 +56,7 @@ func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
 	}{
 		"reboot":                {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{}, "reboot", "{1 boot }"},
 		"restart":               {apis.UpgradeSpec{Action: apis.Restart}, apis.Restarting, "process", fakeHost{unable: errors.New("disabled")}, "restart", "{1 process }"},
+		"no space to restart":   {apis.UpgradeSpec{Action: apis.Restart}, "", "", fakeHost{full: errors.New("full")}, "", "{1 process full}"},
 		"being drained":         {apis.UpgradeSpec{Action: apis.Reboot}, apis.Draining, "boot", fakeHost{}, "", "{1 boot }"},
 		"after the reboot":      {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "earlier", fakeHost{}, "", "{1 boot }"},
 		"leader of format 2":    {apis.UpgradeSpec{Action: apis.Reboot}, apis.Running, "", fakeHost{}, "", "{1 boot }"},

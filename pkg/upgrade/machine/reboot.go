@@ -55,9 +55,12 @@ func bootID(kernel, stat string) (string, error) {
 	return strings.TrimSpace(kernel) + "/" + fields[startTime], nil
 }
 
+// CheckRestart returns an error if kelp might not start again.
+func (l Local) CheckRestart() error { return checkSpaceToStart(l.Config) }
+
 // CheckReboot returns an error if kelp cannot reboot this machine, or would not start afterwards.
 func (l Local) CheckReboot(ctx context.Context) error {
-	if err := checkSpaceToStart(l.Config); err != nil {
+	if err := l.CheckRestart(); err != nil {
 		return err
 	}
 	_, err := findService(ctx).rebootCommand()
@@ -88,7 +91,7 @@ func (l Local) Restart(ctx context.Context) error {
 // ifSafeToStop calls do, unless the disk is too full, or kelp upgrade runs on this machine: a restart
 // would count as a failed start of the new version.
 func (l Local) ifSafeToStop(do func() error) error {
-	if err := checkSpaceToStart(l.Config); err != nil {
+	if err := l.CheckRestart(); err != nil {
 		return err
 	}
 	u := Upgrade{Config: l.Config}
