@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/cluster/role"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -124,6 +125,9 @@ func currentCertificates(names []string) []string {
 }
 
 func rotateCertificates(c *cli.Context, cfg config.Config) error {
+	if role.Of(cfg) == role.Agent {
+		return hint.New("this machine is an agent, which gets its certificates from the servers", "run kelp certificate rotate on a server")
+	}
 	backup, issued, err := pki.New(cfg).Rotate(c.Context, currentCertificates(c.Args().Slice())...)
 	if err != nil {
 		return err

@@ -42,6 +42,7 @@ func TestAgent(t *testing.T) {
 	if role, has := node.Labels["node-role.kubernetes.io/control-plane"]; has {
 		t.Errorf("the agent has the control plane label %q", role)
 	}
+	agent.CheckError(t, "this machine is an agent", "certificate", "rotate")
 	namespace := s.Namespace(t, "agents")
 	scenario.CheckConnectivity(t, s, namespace, s, agent)
 	checkMTU(t, s, namespace, "1450", s, agent) // a VXLAN header less than the hosts' 1500
