@@ -36,6 +36,7 @@ func (o options) selected() (options, error) {
 		}
 	}
 	if len(steps) == 0 {
+		o.systems = only
 		return o, nil
 	}
 	if slices.Contains(steps, "restart") {

@@ -6,6 +6,7 @@ func TestOnlySelectsSystemsAndSteps(t *testing.T) {
 	t.Parallel()
 	for only, want := range map[string]options{
 		allSystems:            {systems: allSystems, steps: allSteps},
+		"targets":             {systems: targetParts, steps: allSteps},
 		"idle,reboot,volumes": {systems: "reboot,kelp-sqlite", steps: "idle,volumes"},
 		"kelp-etcd,restart":   {systems: "kelp-etcd", steps: "restart,pods"},
 	} {
