@@ -39,7 +39,8 @@ func (s *Sender) Collect(ctx context.Context) evidence.Evidence {
 	began := time.Now()
 	all := func(ctx context.Context, _ config.Config) evidence.Machines { return s.askAll(ctx) }
 	e := evidence.CollectSummary(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: all})
-	if h := s.handoff.Load(); h != nil && ctx.Err() == nil {
+	h := s.handoff.Load()
+	if h != nil && ctx.Err() == nil {
 		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: judge.Survey(e)}, began)
 	}
 	return e
