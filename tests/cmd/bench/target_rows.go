@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -121,13 +122,16 @@ func (m *subject) costOfRequest(ctx context.Context, url string) (float64, error
 // readStandby compares three servers with ten changing volumes before and after these get their copies.
 func (b *bench) readStandby(ctx context.Context) (_ []reading, err error) {
 	defer func() { err = b.stopHosts(ctx, err) }()
-	c := &standbyCluster{window: b.idle / 2}
+	c := &standbyCluster{window: b.idle / 6} // has one copy of each volume
 	c.Cluster, err = b.lab.BootCluster(ctx, hosts.Plan{Servers: 3, Kelp: b.kelp, Images: b.archive, Restart: true})
 	if err != nil {
 		return nil, err
 	}
 	claims, err := c.deployAppenders(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if err := pause(ctx, b.settle/2); err != nil {
 		return nil, err
 	}
 	without, err := c.cpuOfKelp(ctx)
@@ -164,16 +168,25 @@ func (c *standbyCluster) deployAppenders(ctx context.Context) (claims []string, 
 	return claims, err
 }
 
-// cpuOfKelp lets the servers settle, and returns their sum in percent of a core.
+// cpuOfKelp returns the sum of the servers in percent of a core. It is the median of several windows,
+// because servers have bursts of other work in their first minutes.
 func (c *standbyCluster) cpuOfKelp(ctx context.Context) (float64, error) {
-	if err := pause(ctx, c.window/2); err != nil {
-		return 0, err
+	var samples []float64
+	for range 5 {
+		began := time.Now()
+		before, err := c.used(ctx)
+		if err != nil {
+			return 0, err
+		}
+		if err := pause(ctx, time.Until(began.Add(c.window))); err != nil {
+			return 0, err
+		}
+		after, err := c.used(ctx)
+		if err != nil {
+			return 0, err
+		}
+		samples = append(samples, (after.Kelp-before.Kelp)/c.window.Seconds())
 	}
-	before, err := c.used(ctx)
-	began := time.Now()
-	if err := errors.Join(err, pause(ctx, c.window)); err != nil {
-		return 0, err
-	}
-	after, err := c.used(ctx)
-	return (after.Kelp - before.Kelp) / time.Since(began).Seconds(), err
+	fmt.Fprintf(os.Stderr, "CPU of three servers: %.1f\n", samples)
+	return medianOf(samples), nil
 }
