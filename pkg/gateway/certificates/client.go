@@ -50,16 +50,23 @@ func newServer(settings config.ACME, kube kubernetes.Interface) (*acmeServer, er
 type limits struct {
 	next    http.RoundTripper
 	until   atomic.Int64 // Unix time
+	date    atomic.Int64 // of the last response, in Unix time
 	created atomic.Bool  // the server has created an account or an order
 }
 
 // RoundTrip implements http.RoundTripper.
 func (l *limits) RoundTrip(req *http.Request) (*http.Response, error) {
 	res, err := l.next.RoundTrip(req)
-	if err == nil && res.StatusCode == http.StatusCreated {
+	if err != nil {
+		return nil, err
+	}
+	if date, err := http.ParseTime(res.Header.Get("Date")); err == nil {
+		l.date.Store(date.Unix())
+	}
+	if res.StatusCode == http.StatusCreated {
 		l.created.Store(true)
 	}
-	if err == nil && (res.StatusCode == http.StatusTooManyRequests || res.StatusCode == http.StatusServiceUnavailable) {
+	if res.StatusCode == http.StatusTooManyRequests || res.StatusCode == http.StatusServiceUnavailable {
 		after := res.Header.Get("Retry-After")
 		if seconds, err := strconv.Atoi(after); err == nil {
 			l.until.Store(time.Now().Add(time.Duration(seconds) * time.Second).Unix())
@@ -67,7 +74,7 @@ func (l *limits) RoundTrip(req *http.Request) (*http.Response, error) {
 			l.until.Store(at.Unix())
 		}
 	}
-	return res, err
+	return res, nil
 }
 
 // notBefore returns when the ACME server accepts requests again, or a time in the past if it does now.
@@ -75,5 +82,12 @@ func (s *acmeServer) notBefore() time.Time {
 	if s == nil {
 		return time.Time{}
 	}
-	return time.Unix(s.limits.until.Load(), 0)
+	return time.Unix(min(s.limits.until.Load(), time.Now().Add(longestRetry).Unix()), 0)
+}
+
+// isPremature reports whether a certificate is not valid yet, also by the clock of the ACME server. If
+// only this machine is behind, visitors accept it, and each further order would have the same result.
+func (s *acmeServer) isPremature(c *x509.Certificate, now time.Time) bool {
+	date := s.limits.date.Load()
+	return date != 0 && c.NotBefore.Sub(later(now, time.Unix(date, 0))) > maxSkew
 }

@@ -25,6 +25,10 @@ const (
 	// localRetry is the pause after failures on the way to the ACME server, such as a missing file, an
 	// unreachable server, or a gateway pod that does not serve the challenge yet.
 	localRetry = time.Minute
+	// longestRetry limits the pause that an ACME server can ask for. The limits of Let's Encrypt last a week.
+	longestRetry = 7 * day
+	// maxSkew is how far clocks can differ without being wrong.
+	maxSkew = time.Hour
 )
 
 // view is the state from which the certificates and orders of some host names follow.
@@ -82,6 +86,8 @@ func (v view) certificates() (next map[string]certificate, changed bool) {
 func (v view) needsInternal(h host, c certificate) bool {
 	switch {
 	case c.leaf == nil || v.now.After(c.leaf.NotAfter):
+		return true
+	case c.Server == "" && v.now.Before(c.leaf.NotBefore): // the clock was set back
 		return true
 	case c.Server == "":
 		return !v.now.Before(renewal(c.leaf)) || !bytes.Equal(c.leaf.RawIssuer, v.ca.RawSubject) || !bytes.Equal(c.leaf.AuthorityKeyId, v.ca.SubjectKeyId)
@@ -142,7 +148,11 @@ func (v view) orderTime(c certificate) time.Time {
 			at = suggested
 		}
 	}
-	if c.Failure != nil && c.Failure.Server == v.acme.Server && c.Failure.DNS == dnsMethod(v.acme.DNS, c.Host) {
+	if c.Failure == nil {
+		return at
+	}
+	fromWrongClock := c.Failure.Retry.Sub(v.now) > longestRetry+maxSkew
+	if !fromWrongClock && c.Failure.Server == v.acme.Server && c.Failure.DNS == dnsMethod(v.acme.DNS, c.Host) {
 		return later(at, c.Failure.Retry)
 	}
 	return at

@@ -22,13 +22,20 @@ type renewInfo struct {
 	acme.RenewalInfo
 	serial string    // of the certificate
 	next   time.Time // when to ask again
+	// premature is set if the certificate was issued while the clock of the ACME server was ahead.
+	premature bool
 }
 
 // suggested returns the recommended times for the stored certificates, by host name.
 func (c *Controller) suggested(v view) map[string]time.Time {
 	times := map[string]time.Time{}
 	for host, cert := range v.stored {
-		if info, asked := c.renewals[host]; asked && cert.leaf != nil && cert.leaf.SerialNumber.String() == info.serial && info.HasWindow() {
+		info := c.renewals[host]
+		switch {
+		case cert.leaf == nil || cert.leaf.SerialNumber.String() != info.serial:
+		case info.premature:
+			times[host] = v.now
+		case info.HasWindow():
 			times[host] = info.SelectedTime
 		}
 	}
@@ -83,7 +90,9 @@ func (c *Controller) ask(ctx context.Context, v view, cert certificate, info *re
 	if err != nil {
 		return err
 	}
-	if info.RenewalInfo, err = server.client.GetRenewalInfo(ctx, cert.leaf); err == nil && info.RetryAfter != nil {
+	info.RenewalInfo, err = server.client.GetRenewalInfo(ctx, cert.leaf)
+	info.premature = server.isPremature(cert.leaf, v.now)
+	if err == nil && info.RetryAfter != nil {
 		info.next = later(*info.RetryAfter, v.now.Add(time.Minute))
 	}
 	return err
