@@ -46,6 +46,14 @@ func RenewalReason(table []Entry, now time.Time) (string, error) {
 	return "", nil
 }
 
+// NotValidYet reports whether a certificate on disk begins in the future, as after the clock was set back.
+func NotValidYet(table []Entry, now time.Time) bool {
+	return slices.ContainsFunc(table, func(e Entry) bool {
+		chain, err := ReadChain(e.Files.Cert)
+		return err == nil && now.Before(chain[0].NotBefore)
+	})
+}
+
 // signedByOldCA reports whether the CA on disk is valid and has not signed the certificate.
 func signedByOldCA(e Entry, c *x509.Certificate) bool {
 	chain, err := ReadChain(e.Files.CA)

@@ -192,8 +192,8 @@ func (s *Server) IsServer(r *http.Request) bool {
 
 // verifyNode returns the name and key in a node's client certificate. They are empty unless the
 // cluster's CA signed it.
-func (s *Server) verifyNode(r *http.Request, mayBeExpired bool) (name, key string) {
-	leaf := s.verifyClient(r, mayBeExpired)
+func (s *Server) verifyNode(r *http.Request, atAnyDate bool) (name, key string) {
+	leaf := s.verifyClient(r, atAnyDate)
 	if leaf == nil || !slices.Contains(leaf.Subject.Organization, "system:nodes") {
 		return "", ""
 	}
@@ -202,13 +202,16 @@ func (s *Server) verifyNode(r *http.Request, mayBeExpired bool) (name, key strin
 
 // verifyClient returns the client certificate of a request if a CA that the cluster trusts now has
 // signed it, and otherwise nil.
-func (s *Server) verifyClient(r *http.Request, mayBeExpired bool) *x509.Certificate {
+func (s *Server) verifyClient(r *http.Request, atAnyDate bool) *x509.Certificate {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return nil
 	}
 	leaf, at := r.TLS.PeerCertificates[0], s.now()
-	if mayBeExpired && leaf.NotAfter.Before(at) {
+	if atAnyDate && leaf.NotAfter.Before(at) {
 		at = leaf.NotAfter
+	}
+	if atAnyDate && leaf.NotBefore.After(at) { // the clock was set back
+		at = leaf.NotBefore
 	}
 	if pki.VerifyChain(r.TLS.PeerCertificates, pki.CAFiles(s.cfg.Paths(), pki.ClientCA).Cert, x509.ExtKeyUsageClientAuth, at) != nil {
 		return nil

@@ -23,6 +23,12 @@ import (
 // expire replaces a node's certificate with one of the same CA and key that has expired.
 func (h *hub) expire(t *testing.T, cfg config.Config) (serial *big.Int) {
 	t.Helper()
+	return h.redate(t, cfg, time.Now().Add(-time.Hour), time.Now().Add(-time.Minute))
+}
+
+// redate gives the certificate of a node other dates.
+func (h *hub) redate(t *testing.T, cfg config.Config, from, to time.Time) (serial *big.Int) {
+	t.Helper()
 	signer, err := pki.ReadPair(pki.CAFiles(h.cfg.Paths(), pki.ClientCA))
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +43,9 @@ func (h *hub) expire(t *testing.T, cfg config.Config) (serial *big.Int) {
 		t.Fatal(err)
 	}
 	c := *own.Leaf
-	c.SerialNumber, c.NotBefore, c.NotAfter = big.NewInt(7), ca.Leaf.NotBefore, time.Now().Add(-time.Minute)
+	c.SerialNumber = big.NewInt(7)
+	c.NotBefore = from
+	c.NotAfter = to
 	der, err := x509.CreateCertificate(rand.Reader, &c, ca.Leaf, own.Leaf.PublicKey, ca.PrivateKey)
 	if err != nil {
 		t.Fatal(err)

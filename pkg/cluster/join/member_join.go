@@ -72,6 +72,10 @@ func (m *Member) EnsureCertificates(ctx context.Context, cfg config.Config, url 
 	if id := cfg.ProviderID(); reason == "" && id != "" && m.providerID != nil && *m.providerID != id && !m.statedID {
 		reason = "the node's provider ID is not registered"
 	}
+	// Without a server, a node whose own clock is behind must still start.
+	if reason == "" && m.fetched && pki.NotValidYet(table, time.Now()) {
+		reason = "a certificate is not valid yet"
+	}
 	if reason != "" {
 		if err := m.requestCertificates(ctx, cfg, table); err != nil {
 			return err
