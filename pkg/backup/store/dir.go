@@ -126,7 +126,7 @@ func (d Dir) list() ([]Entry, error) {
 		}
 	}
 	slices.SortFunc(list, func(a, b Entry) int { return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.Name, b.Name)) })
-	return list, nil
+	return placeFuture(list, time.Now()), nil
 }
 
 func isSnapshot(name string) bool {

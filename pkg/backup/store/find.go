@@ -75,13 +75,9 @@ func newestIfDirectory(source string, ring backup.Keyring) (string, error) {
 	if len(list) == 0 {
 		return "", fmt.Errorf("%s has no snapshots: check that its disk is mounted", source)
 	}
-	var found []described
-	for _, e := range list {
-		found = append(found, described{e.Name, e.Metadata})
-	}
 	// A file without a description has the time at which it was copied.
-	slices.SortStableFunc(found, func(a, b described) int { return cmp.Compare(nameTime(b.name), nameTime(a.name)) })
-	name, err := chooseNewest(found, ring.ClusterHash())
+	slices.SortStableFunc(list, func(a, b Entry) int { return cmp.Compare(nameTime(b.Name), nameTime(a.Name)) })
+	name, err := chooseNewest(list, ring.ClusterHash())
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", source, err)
 	}

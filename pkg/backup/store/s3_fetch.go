@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
@@ -83,18 +84,18 @@ func (b *Bucket) newest(ctx context.Context, caHash string) (name string, err er
 	}); err != nil || len(list) == 0 {
 		return "", err
 	}
-	var found []described
+	var found []Entry
 	own := 0
 	for _, c := range slices.Backward(list) {
-		d := described{name: c.Name}
+		var d Entry
 		if err := b.retry(ctx, func(ctx context.Context) (_ bool, err error) {
-			d.Metadata, err = b.describe(ctx, c.Name)
+			d, err = b.entry(ctx, c.Name)
 			return false, err
 		}); err != nil {
 			return "", err
 		}
 		found = append(found, d)
-		if d.mayHave(caHash) {
+		if d.mayHave(caHash) && d.Created.Before(time.Now()) {
 			if own++; own == comparedCopies {
 				break
 			}
@@ -115,28 +116,30 @@ type described struct {
 	snapshotfile.Metadata
 }
 
-func (d described) mayHave(caHash string) bool {
-	return caHash == "" || d.CAHash == "" || d.CAHash == caHash
+func (e Entry) mayHave(caHash string) bool {
+	return caHash == "" || e.CAHash == "" || e.CAHash == caHash
 }
 
 // chooseNewest returns the newest copy of the cluster that had a CA hash. The list starts with the
 // newest one. The copy can have newer CAs: an old token must not select old data.
-func chooseNewest(list []described, caHash string) (string, error) {
-	i := slices.IndexFunc(list, func(d described) bool { return d.mayHave(caHash) })
+func chooseNewest(list []Entry, caHash string) (string, error) {
+	i := slices.IndexFunc(list, func(d Entry) bool { return d.mayHave(caHash) })
 	if i < 0 {
 		return "", fmt.Errorf("none of the %d snapshots has the CA hash %.12s… of the token: check the folder and the token", len(list), caHash)
 	}
 	if list[i].Cluster == "" {
-		return list[i].name, nil
+		return list[i].Name, nil
 	}
-	own := slices.DeleteFunc(slices.Clone(list), func(d described) bool { return d.Cluster != list[i].Cluster })
+	own := slices.DeleteFunc(slices.Clone(list), func(d Entry) bool { return d.Cluster != list[i].Cluster })
 	// A name has the time before the volumes were backed up.
-	slices.SortStableFunc(own, func(a, b described) int { return b.Created.Compare(a.Created) })
-	newest := own[0]
-	for _, d := range own[1:] {
+	slices.Reverse(own)
+	slices.SortStableFunc(own, func(a, b Entry) int { return a.Created.Compare(b.Created) })
+	own = placeFuture(own, time.Now())
+	newest := own[len(own)-1]
+	for _, d := range slices.Backward(own) {
 		if d.Epoch.ID != newest.Epoch.ID && !newest.Epoch.At.IsZero() && d.Created.After(newest.Epoch.At) {
-			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s: add the name of one to the URL or path", newest.name, d.name)
+			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s: add the name of one to the URL or path", newest.Name, d.Name)
 		}
 	}
-	return newest.name, nil
+	return newest.Name, nil
 }

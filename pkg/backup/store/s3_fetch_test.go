@@ -18,22 +18,22 @@ import (
 
 func TestNewestSnapshotIsThatOfTheTokensCluster(t *testing.T) {
 	t.Parallel()
-	at := func(name, cluster, caHash string, hoursAgo time.Duration, e fencing.Epoch) described {
-		return described{name, snapshotfile.Metadata{Cluster: cluster, CAHash: caHash, Created: noon.Add(-hoursAgo * time.Hour), Epoch: e}}
+	at := func(name, cluster, caHash string, hoursAgo time.Duration, e fencing.Epoch) Entry {
+		return Entry{Name: name, Metadata: snapshotfile.Metadata{Cluster: cluster, CAHash: caHash, Created: noon.Add(-hoursAgo * time.Hour), Epoch: e}}
 	}
 	var first fencing.Epoch
 	restored := first.Next("restore", "new", noon.Add(-5*time.Hour))
 	for name, c := range map[string]struct {
-		list []described
+		list []Entry
 		want string
 	}{
-		"another cluster is newer": {[]described{at("theirs", "b", "other", 1, first), at("ours", "a", "ca", 2, first)}, "ours"},
-		"the CAs were replaced":    {[]described{at("new", "a", "next", 1, first), at("old", "a", "ca", 2, first)}, "new"},
-		"no description":           {[]described{{name: "new"}, at("old", "a", "ca", 2, first)}, "new"},
-		"restored since":           {[]described{at("new", "a", "ca", 1, restored), at("old", "a", "ca", 6, first)}, "new"},
-		"a drill still runs":       {[]described{at("drill", "a", "ca", 1, restored), at("real", "a", "ca", 2, first)}, "two copies of the cluster"},
-		"a drill has ended":        {[]described{at("real", "a", "ca", 1, first), at("drill", "a", "ca", 2, restored)}, "real"},
-		"only another cluster":     {[]described{at("theirs", "b", "other", 1, first)}, "none of the 1 snapshots"},
+		"another cluster is newer": {[]Entry{at("theirs", "b", "other", 1, first), at("ours", "a", "ca", 2, first)}, "ours"},
+		"the CAs were replaced":    {[]Entry{at("new", "a", "next", 1, first), at("old", "a", "ca", 2, first)}, "new"},
+		"no description":           {[]Entry{{Name: "new"}, at("old", "a", "ca", 2, first)}, "new"},
+		"restored since":           {[]Entry{at("new", "a", "ca", 1, restored), at("old", "a", "ca", 6, first)}, "new"},
+		"a drill still runs":       {[]Entry{at("drill", "a", "ca", 1, restored), at("real", "a", "ca", 2, first)}, "two copies of the cluster"},
+		"a drill has ended":        {[]Entry{at("real", "a", "ca", 1, first), at("drill", "a", "ca", 2, restored)}, "real"},
+		"only another cluster":     {[]Entry{at("theirs", "b", "other", 1, first)}, "none of the 1 snapshots"},
 	} {
 		got, err := chooseNewest(c.list, "ca")
 		if got != c.want && (err == nil || !strings.HasPrefix(err.Error(), c.want)) {

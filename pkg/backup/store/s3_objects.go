@@ -154,3 +154,9 @@ func (b *Bucket) describe(ctx context.Context, name string) (snapshotfile.Metada
 	d, err := b.description(ctx, name)
 	return d.Metadata, err
 }
+
+// entry is like describe, with the name and the revision.
+func (b *Bucket) entry(ctx context.Context, name string) (Entry, error) {
+	d, err := b.description(ctx, name)
+	return Entry{Name: name, Metadata: d.Metadata, Summary: d.Summary}, err
+}

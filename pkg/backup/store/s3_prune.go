@@ -20,20 +20,17 @@ func (b *Bucket) surplus(ctx context.Context, prefix string, o origin, cluster s
 	if len(list) <= r.Keep {
 		return nil, err
 	}
+	entries := make([]Entry, len(list))
 	all := make([]snapshotfile.Metadata, len(list))
 	for i, c := range list {
-		if all[i], err = b.describe(ctx, c.Name); err != nil {
+		if entries[i], err = b.entry(ctx, c.Name); err != nil {
 			return nil, err
 		}
+		all[i] = entries[i].Metadata
 	}
 	o = o.among(all)
-	var own []Entry
-	for i, m := range all {
-		if m.Cluster == cluster && o.scheduledHere(m) {
-			own = append(own, Entry{Name: list[i].Name, Metadata: m})
-		}
-	}
-	for _, e := range r.exceeding(own, time.Time{}) { // copies have no maximum age
+	own := slices.DeleteFunc(entries, func(e Entry) bool { return e.Cluster != cluster || !o.scheduledHere(e.Metadata) })
+	for _, e := range r.exceeding(placeFuture(own, time.Now()), time.Time{}) { // copies have no maximum age
 		names = append(names, e.Name)
 	}
 	return names, nil

@@ -1,0 +1,69 @@
+package store
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/backup"
+)
+
+func TestOnlySnapshotsFromTheFutureArePlacedByRevision(t *testing.T) {
+	t.Parallel()
+	at := func(name string, hours time.Duration, revision int64) Entry {
+		e := entry(name, Scheduled, "one", -hours*time.Hour)
+		e.Revision = revision
+		return e
+	}
+	foreign := at("a", -1, 9)
+	foreign.Cluster = "other"
+	for _, c := range []struct {
+		name string
+		list []Entry
+	}{
+		{"the clock was set back", []Entry{at("a", -2, 1), at("c", -1, 3), at("b", 5, 2)}},
+		{"it was set back twice", []Entry{at("c", -1, 3), at("b", 5, 2), at("a", 9, 1)}},
+		{"it is behind", []Entry{at("a", 1, 1), at("b", 2, 2), at("c", 3, 3)}},
+		{"the disk went back", []Entry{at("a", -3, 8), at("b", -2, 9), at("c", -1, 1)}},
+		{"revisions say nothing", []Entry{foreign, at("b", 1, 1), at("c", 2, 0)}},
+	} {
+		if got := names(placeFuture(c.list, noon)); got != "a b c" {
+			t.Errorf("%s: got %s", c.name, got)
+		}
+	}
+}
+
+func TestLastSnapshotIsKeptAndRestoredAfterClockWasSetBack(t *testing.T) {
+	t.Parallel()
+	s := newBackedUp(t)
+	s.cfg.Snapshots.Retain = comparedCopies + 1
+	s.cfg.S3.Retain = comparedCopies + 1
+	s.now = time.Now().AddDate(1, 0, 0)
+	first := s.save()
+	for range comparedCopies {
+		s.save()
+	}
+	s.after(0)
+	s.now = noon
+	s.importImage("raises the revision")
+	last := s.save()
+	s.after(0)
+
+	owner := OwnerOf(s.cfg)
+	deleted, err := owner.Dir.Prune(owner, s.now)
+	if err != nil || names(deleted) != ObjectName(first.Name) {
+		t.Errorf("deleted %s, want %s: %v", names(deleted), first.Name, err)
+	}
+	file, err := newestIfDirectory(string(owner.Dir), backup.Keyring{})
+	if err != nil || file != last.Location {
+		t.Errorf("the newest file is %s, want %s: %v", file, last.Location, err)
+	}
+	copies, err := s.uploader.bucket.List(t.Context())
+	if err != nil || slices.ContainsFunc(copies, func(c Copy) bool { return c.Name == first.Name }) {
+		t.Errorf("the bucket still has %s: %v", first.Name, err)
+	}
+	name, err := s.uploader.bucket.newest(t.Context(), "")
+	if err != nil || name != last.Name {
+		t.Errorf("the newest copy is %s, want %s: %v", name, last.Name, err)
+	}
+}
