@@ -91,7 +91,9 @@ func (s *Scheduler) observe(list []store.Entry) outcome {
 func (s *Scheduler) reportSchedule(ctx context.Context, schedule cron.Schedule, since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if last := s.outcome.succeeded.Created; last.After(since) {
+	last := s.outcome.succeeded.Created
+	fromWrongClock := last.After(s.now().Add(time.Minute)) // it would hide all later failures
+	if last.After(since) && !fromWrongClock {
 		since = last
 	}
 	s.scheduling = true

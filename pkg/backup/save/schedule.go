@@ -62,7 +62,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		}
 		err = s.saveScheduled(ctx, c)
 		due = s.withJitter(schedule.Next(s.now()))
-		again := s.now().Add(retry.after(err))
+		again := s.dateAfter(retry.after(err))
 		if err != nil && again.Before(due) {
 			due = again
 		}
@@ -82,11 +82,16 @@ func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 	if !last.IsZero() && schedule.Next(last).Before(now) {
 		return s.withJitter(now)
 	}
-	if again := now.Add(retryInterval); incomplete && again.Before(schedule.Next(now)) {
+	again := s.dateAfter(retryInterval)
+	if incomplete && again.Before(schedule.Next(now)) {
 		return again // the nodes may be starting, too
 	}
 	return s.withJitter(schedule.Next(now))
 }
+
+// dateAfter returns the end of a pause. It has no monotonic reading, which would ignore that the clock jumps
+// past the next scheduled time, or that the machine sleeps.
+func (s *Scheduler) dateAfter(pause time.Duration) time.Time { return s.now().Round(0).Add(pause) }
 
 // withJitter adds a random delay of up to the configured jitter.
 func (s *Scheduler) withJitter(at time.Time) time.Time {
