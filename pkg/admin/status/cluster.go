@@ -141,7 +141,9 @@ func (c *Cluster) add(found objects.Cluster, members []voters.Member) {
 	}
 	c.sortNodes()
 	c.addNewestRequests(found.Upgrades)
-	c.Snapshots.Newest, c.Snapshots.Node = objects.NewestSnapshot(found.Snapshots)
+	newest := objects.NewestSnapshot(found.Snapshots, time.Now())
+	c.Snapshots.Newest = newest.Spec.Created
+	c.Snapshots.Node = newest.Spec.Node
 	for _, s := range found.Snapshots {
 		c.Snapshots.add(s)
 	}

@@ -117,7 +117,7 @@ func (s *Snapshots) add(o apis.Snapshot) {
 		return
 	}
 	s.Valid++
-	if o.Status.Uploaded != "" && o.Spec.Created.After(s.Uploaded) {
+	if o.Status.Uploaded != "" && o.Spec.Created.After(s.Uploaded) && !o.Spec.Created.After(s.Newest) {
 		s.Uploaded = o.Spec.Created
 	}
 	if o.Spec.Created.Equal(s.Newest) {

@@ -57,13 +57,20 @@ func InternalIP(n *corev1.Node) string {
 	return ""
 }
 
-// NewestSnapshot returns when the newest valid snapshot was created, and on which server. The time
-// is zero if there is none.
-func NewestSnapshot(list []apis.Snapshot) (created time.Time, node string) {
+// NewestSnapshot returns the newest valid snapshot, which is zero if there is none. One with a date in
+// the future is passed over if another has a higher revision, because the clock was set back between them.
+func NewestSnapshot(list []apis.Snapshot, now time.Time) (newest apis.Snapshot) {
+	var revision int64
 	for _, o := range list {
-		if at := o.Spec.Created; o.Status.State == apis.SnapshotGood && at.After(created) {
-			created, node = at, o.Spec.Node
+		if o.Status.State == apis.SnapshotGood {
+			revision = max(revision, o.Status.Revision)
 		}
 	}
-	return created, node
+	for _, o := range list {
+		isSuperseded := o.Spec.Created.After(now) && o.Status.Revision < revision
+		if o.Status.State == apis.SnapshotGood && !isSuperseded && o.Spec.Created.After(newest.Spec.Created) {
+			newest = o
+		}
+	}
+	return newest
 }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -63,11 +64,7 @@ func checkObjects(e evidence.Evidence) (list []finding.Finding) {
 }
 
 func newestSnapshot(e evidence.Evidence) (newest apis.Snapshot, found bool) {
-	for _, o := range e.Cluster.Snapshots {
-		if o.Status.State == apis.SnapshotGood && o.Spec.Created.After(newest.Spec.Created) {
-			newest = o
-		}
-	}
+	newest = objects.NewestSnapshot(e.Cluster.Snapshots, e.Now)
 	return newest, !newest.Spec.Created.IsZero()
 }
 
