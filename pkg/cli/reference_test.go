@@ -16,7 +16,8 @@ const referencePreface = `<!-- Generated from the help of the commands by make g
 
 This page has the texts of ` + "`kelp COMMAND --help`" + `. Options can stand before or after arguments.
 A command exits with status 0 if it succeeds and 1 if it fails, unless its description says more.
-Commands that have the option ` + "`--config`" + ` also accept all [settings](settings.md) as options.
+Commands with ` + "`[settings]`" + ` accept all [settings](settings.md) as options, and another
+configuration file with ` + "`--config FILE`, `-c` or `KELP_CONFIG`" + `.
 
 | command | summary |
 |---|---|
@@ -46,17 +47,22 @@ func writeUsage(b *strings.Builder, line string, c *cli.Command) {
 	if len(c.Aliases) > 0 {
 		fmt.Fprintf(b, "Alias: `%s`.\n", strings.Join(c.Aliases, "`, `"))
 	}
-	usage := line + " [options] " + c.ArgsUsage
+	usage := line
 	if len(c.VisibleCommands()) > 0 {
-		usage = line + " [COMMAND] [options] " + c.ArgsUsage
+		usage += " [COMMAND]"
 	}
+	usage += " [options] "
+	if slices.Contains(flagNames(c.Flags), configFlag) {
+		usage += "[settings] "
+	}
+	usage += c.ArgsUsage
 	fmt.Fprintf(b, "\n```text\n%s\n```\n", strings.TrimSpace(strings.TrimSpace(usage)+"\n\n"+c.Description))
 }
 
 // writeOptions writes the flags of a command, without those of the settings.
 func writeOptions(b *strings.Builder, c *cli.Command) {
 	heading := "\n| option | meaning |\n|---|---|\n"
-	settings := slices.DeleteFunc(flagNames(ServerFlags()), func(name string) bool { return name == configFlag })
+	settings := flagNames(ServerFlags())
 	hasSettings := slices.Contains(flagNames(c.Flags), configFlag)
 	for _, f := range c.VisibleFlags() {
 		if _, own := f.(*ownFlag); hasSettings && !own && slices.Contains(settings, f.Names()[0]) {
