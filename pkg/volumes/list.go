@@ -151,11 +151,12 @@ func (h history) statusOf(v Volume) Status {
 func (h history) unprotected(v Volume) string {
 	last, found := h.newest[v.PV.Name]
 	since := v.Claim.CreationTimestamp.Time
-	if found {
+	if found && !h.fromWrongClock(last.Time) {
 		since = last.Time
 	}
 	for _, set := range slices.Backward(h.sets) {
-		if i := slices.IndexFunc(set.Lacking, func(l Lack) bool { return l.Claim == v.Name() }); i >= 0 && set.Finished.After(since) {
+		i := slices.IndexFunc(set.Lacking, func(l Lack) bool { return l.Claim == v.Name() })
+		if i >= 0 && set.Finished.After(since) && !h.fromWrongClock(set.Finished) {
 			return fmt.Sprintf("snapshot %s lacks it: %s", set.Name, set.Lacking[i].Reason)
 		}
 	}
@@ -172,8 +173,11 @@ func (h history) unprotected(v Volume) string {
 	if !found {
 		return "it was never backed up"
 	}
-	return "its last backup is from " + since.UTC().Format(time.RFC3339)
+	return "its last backup is from " + last.Time.UTC().Format(time.RFC3339)
 }
+
+// fromWrongClock reports whether a result has a date in the future, with which it would hide all later ones.
+func (h history) fromWrongClock(t time.Time) bool { return t.After(h.now.Add(time.Hour)) }
 
 // Static reports whether the volume is a static one that kelp backs up, and returns its path.
 func (s Status) Static() (path string, ok bool) {

@@ -2,6 +2,7 @@ package volumes
 
 import (
 	"context"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -60,7 +61,7 @@ func (c *Cluster) Copies(ctx context.Context, claim string) (list []Copy, unaske
 // backupsOf returns the backups of a claim. It needs only the datastore.
 func (c *Client) backupsOf(ctx context.Context, claim string) ([]copies.Copy, error) {
 	all, err := c.Repositories.List(ctx)
-	return copies.List(copies.Facts{Repositories: all})[claim], err
+	return copies.List(copies.Facts{Now: time.Now(), Repositories: all})[claim], err
 }
 
 // Backups is Copies for the backups alone.

@@ -21,3 +21,20 @@ func TestVolumeIsOverdueAfterTwoSnapshots(t *testing.T) {
 		}
 	}
 }
+
+func TestResultFromTheFutureHidesNoLaterOne(t *testing.T) {
+	t.Parallel()
+	v := Volume{PV: &corev1.PersistentVolume{}, Claim: &corev1.PersistentVolumeClaim{}}
+	now := time.Now()
+	judge := func(succeeded, failed time.Time) string {
+		h := history{now: now, newest: map[string]repository.Stored{v.PV.Name: {Backup: Backup{Time: succeeded}}}}
+		h.sets = []Set{{Finished: failed, Lacking: []Lack{{Claim: v.Name()}}}}
+		return h.unprotected(v)
+	}
+	if judge(now.AddDate(1, 0, 0), now) == "" {
+		t.Error("a failure is hidden")
+	}
+	if got := judge(now, now.AddDate(1, 0, 0)); got != "" {
+		t.Errorf("after a success: %s", got)
+	}
+}

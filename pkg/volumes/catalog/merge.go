@@ -44,7 +44,24 @@ func (e Entry) mergeInto(r *repository.Record) {
 	}
 	r.Backups = append(r.Backups, added...)
 	slices.SortStableFunc(r.Backups, func(a, b repository.Backup) int { return a.Time.Compare(b.Time) })
+	keepOrder(r.Backups, listed)
 	r.Created, r.Shape, r.Problem = true, e.Record.Shape, cmp.Or(r.Problem, e.Record.Problem)
+}
+
+// keepOrder gives the backups that a catalog lists its order, which holds also if the clock was set back.
+func keepOrder(backups, listed []repository.Backup) {
+	var places []int
+	var ordered []repository.Backup
+	for _, b := range listed {
+		if i := indexOf(backups, b); i >= 0 {
+			places = append(places, i)
+			ordered = append(ordered, backups[i])
+		}
+	}
+	slices.Sort(places)
+	for i, place := range places {
+		backups[place] = ordered[i]
+	}
 }
 
 // adopt merges a catalog into the cluster state, and returns the backups that are new there. With pin,

@@ -55,9 +55,14 @@ func identityOf(pv *corev1.PersistentVolume) Identity {
 }
 
 func (f Facts) backups() (list []Copy) {
+	next := map[string]time.Time{} // of the backup that followed, by volume
 	for _, b := range repository.BackupsOf(f.Repositories, func(repository.Record) bool { return true }) {
 		r := b.Repository
 		c := Copy{Kind: Backup, State: Usable, Claim: r.Claim, Identity: IdentityOf(r.Volume, r.Shape), Time: b.Time, Bytes: b.Bytes, Backup: b, Lacks: r.Shape.Lacks()}
+		if b.Time.After(f.Now) { // the clock was set back
+			c.Time = cmp.Or(next[r.Volume], f.Now).Add(-time.Nanosecond)
+		}
+		next[r.Volume] = c.Time
 		if !r.Location.InBucket() {
 			c.Node = r.Location.Server
 		}

@@ -33,7 +33,8 @@ func (a ambiguous) Error() string {
 func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 	backups := filter(all, func(c Copy) bool {
 		ofVolume := r.Of.Origin == "" || c.IsOf(r.Of)
-		inTime := r.Before.IsZero() || !c.Time.After(r.Before)
+		isLater := c.Time.After(r.Before) || c.Backup.Time.After(r.Before) // they differ if this clock is behind
+		inTime := r.Before.IsZero() || !isLater
 		return c.Kind == Backup && ofVolume && inTime
 	})
 	backups, err := InSnapshot(backups, r.Snapshot)

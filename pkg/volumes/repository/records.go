@@ -129,17 +129,39 @@ type Stored struct {
 	Repository Record
 }
 
-// BackupsOf returns the backups in the repositories that match, the newest first.
+// BackupsOf returns the backups in the repositories that match, the newest first. Those of one repository
+// stay in the order in which they were made, also if the clock was set back between them.
 func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
-	var list []Stored
+	var ranked []rankedBackup
 	for _, r := range all {
 		if r.HasBackups() && match(r) {
-			for _, b := range r.Backups {
-				list = append(list, Stored{b, r})
-			}
+			ranked = append(ranked, r.ranked()...)
 		}
 	}
-	slices.SortFunc(list, func(a, b Stored) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(ranked, func(a, b rankedBackup) int { return cmp.Or(b.rank.Compare(a.rank), cmp.Compare(a.ID, b.ID)) })
+	var list []Stored
+	for _, b := range ranked {
+		list = append(list, b.Stored)
+	}
+	return list
+}
+
+// rankedBackup has a time that never goes back within a repository.
+type rankedBackup struct {
+	Stored
+	rank time.Time
+}
+
+func (r Record) ranked() (list []rankedBackup) {
+	var rank time.Time
+	for _, b := range r.Backups {
+		if b.Time.Before(rank) {
+			rank = rank.Add(time.Nanosecond)
+		} else {
+			rank = b.Time
+		}
+		list = append(list, rankedBackup{Stored{b, r}, rank})
+	}
 	return list
 }
 

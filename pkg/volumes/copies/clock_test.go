@@ -1,0 +1,45 @@
+package copies
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+func TestLastBackupIsTheNewestAfterClockWasSetBack(t *testing.T) {
+	t.Parallel()
+	f := Facts{Now: time.Now()}
+	r := repository.Record{Claim: "shop/data", Volume: "pvc-1"}
+	want := ""
+	for i, days := range []int{-3, 364, 365, -2, -1} {
+		id := string(rune('a' + i))
+		want = id + want
+		r.Backups = append(r.Backups, repository.Backup{ID: id, Time: f.Now.AddDate(0, 0, days)})
+		f.Repositories = map[string]repository.Record{"one": r}
+		got := ""
+		for _, c := range List(f)[r.Claim] {
+			got += c.Backup.ID
+			if !c.Time.Before(f.Now) {
+				t.Errorf("backup %s is not older than the directory in use", c.Backup.ID)
+			}
+		}
+		if got != want {
+			t.Errorf("the copies are %s, want %s", got, want)
+		}
+		if newest := repository.ByVolume(f.Repositories)[r.Volume][0]; newest.ID != id {
+			t.Errorf("the newest backup is %s, want %s", newest.ID, id)
+		}
+	}
+}
+
+func TestRollbackTakesNoLaterBackupIfClockIsBehind(t *testing.T) {
+	t.Parallel()
+	r := repository.Record{Claim: "shop/data", Volume: "pvc-1"}
+	r.Backups = []repository.Backup{{ID: "before", Time: noon.Add(-time.Hour)}, {ID: "after", Time: noon.Add(time.Hour)}}
+	f := Facts{Now: noon.AddDate(-1, 0, 0), Repositories: map[string]repository.Record{"one": r}}
+	choice, err := Choose(List(f)[r.Claim], Rule{Wants: Backup, Before: noon})
+	if err != nil || choice.Taken.Backup.ID != "before" {
+		t.Errorf("took %q: %v", choice.Taken.Backup.ID, err)
+	}
+}
