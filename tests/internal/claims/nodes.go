@@ -51,6 +51,16 @@ var nodes = []Claim{
 		Files:    []string{"scripts/modules/coredns"},
 	},
 	{Name: "TestProxyIsOnlyForTheOutside", Packages: []string{"pkg/process", "pkg/host/membership"}},
+	{Name: "TestYear", Packages: []string{"pkg/pki", "pkg/admin/alerts"}, Command: "make test-year"},
+	{
+		Name: "TestCalendar",
+		Packages: []string{
+			"pkg/process/clock", "pkg/pki", "pkg/gateway/certificates", "pkg/backup/save", "pkg/backup/store",
+			"pkg/volumes/repository", "pkg/volumes/copies", "pkg/admin/history/recorder",
+		},
+		Files:   []string{"scripts/modules/pebble"},
+		Command: "make year-calendar",
+	},
 	{
 		Name:     "TestVirtualMachineWithCgroupV2",
 		Packages: []string{"pkg/process/clock", "pkg/node/network", "pkg/node/kubelet", "pkg/pki"},
