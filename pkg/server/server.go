@@ -97,7 +97,7 @@ func (s *start) plan(p daemon.Process) (daemon.Plan, error) {
 		return daemon.Plan{}, err
 	}
 	return daemon.Plan{
-		Config: s.config, APIURL: pki.ServerURL(s.config), Components: components(sys), Reloader: sys.reloader, Status: sys.history.WithViews(sys.alerts.sender.WithTrial(sys.node.WithPaths(sys.status))),
+		Config: s.config, APIURL: pki.ServerURL(s.config), Components: components(sys), Reloader: sys.reloader, Status: sys.history.WithViews(sys.alerts.sender.WithTrial(sys.node.WithPaths(sys.status), sys.reloader.Refresh)),
 		Confirmed: s.writeVersion, Known: func() (fencing.Known, error) { return rejoin.Known(s.config) },
 		HandleExit: func(ctx context.Context, component string, err error) bool {
 			return s.node != nil && component == names.Kubelet && s.node.Kubelet.HandleExitRequest(ctx, err)

@@ -32,11 +32,18 @@ func Try(ctx context.Context, socket string) ([]string, error) {
 	return t.Lines, err
 }
 
-// WithTrial returns a handler for the local socket that also serves Try and evidence.AskMachines.
-func (s *Sender) WithTrial(others http.Handler) http.Handler {
+// WithTrial returns a handler for the local socket that also serves Try and evidence.AskMachines. A trial
+// calls refresh first, so that it never tests the URLs from before an edit.
+func (s *Sender) WithTrial(others http.Handler, refresh func(context.Context) error) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", others)
-	mux.HandleFunc("POST "+trialPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.try(r.Context())) })
+	mux.HandleFunc("POST "+trialPath, func(w http.ResponseWriter, r *http.Request) {
+		if err := refresh(r.Context()); err != nil {
+			respond(w, trial{Errors: []string{err.Error()}})
+			return
+		}
+		respond(w, s.try(r.Context()))
+	})
 	mux.HandleFunc("GET "+evidence.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.askAll(r.Context())) })
 	mux.HandleFunc("GET "+problemsPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.problemsOfOthers(r.Context())) })
 	return mux

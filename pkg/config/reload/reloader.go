@@ -167,6 +167,9 @@ func (r *Reloader) do(ctx context.Context, request func(context.Context)) error 
 	return nil
 }
 
+// Refresh applies changes of the files now, without the wait for their watcher.
+func (r *Reloader) Refresh(ctx context.Context) error { return r.do(ctx, r.reload) }
+
 // reload applies the current configuration, or reports why it is invalid.
 func (r *Reloader) reload(ctx context.Context) {
 	health.Report(ctx, health.InputIgnored, unreadInputs(r.opts.Source.File, r.running))
