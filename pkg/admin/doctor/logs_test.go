@@ -106,7 +106,7 @@ func TestFailingSiteNamesServiceThatCannotAnswer(t *testing.T) {
 	for host, want := range map[string]string{
 		"mysql":          "DB_HOST is mysql, but the namespace shop has no Service mysql",
 		"db:3306":        "that Service has no port 3306",
-		"db.shop.svc":    "that Service has no ready pod",
+		"db.shop.svc":    "that Service has no ready pod: Deployment shop/db is scaled to 0",
 		"db.example.com": "",
 		"web":            "",
 	} {

@@ -94,10 +94,21 @@ func checkService(e evidence.Evidence, from *corev1.Pod, s *corev1.Service, port
 	})
 	isOwn := from.Namespace == s.Namespace && evidence.Serves(s, from.Labels) // then that is an effect of its failure
 	if !hasPod && !isOwn {
-		return "that Service has no ready pod"
+		return "that Service has no ready pod" + stoppedBackend(e, s)
 	}
 	if policies := deniedBy(e, from, s); len(policies) > 0 && !isOwn {
 		return "NetworkPolicy " + s.Namespace + "/" + strings.Join(policies, ", ") + " does not admit this pod"
+	}
+	return ""
+}
+
+// stoppedBackend names a workload of a Service that is scaled to 0, and so has no finding of its own.
+func stoppedBackend(e evidence.Evidence, s *corev1.Service) string {
+	for _, w := range List(e.Cluster) {
+		isStopped := w.Wanted == 0 && w.Kind != "DaemonSet"
+		if isStopped && w.Namespace == s.Namespace && evidence.Serves(s, w.PodLabels) {
+			return ": " + w.String() + " is scaled to 0"
+		}
 	}
 	return ""
 }
