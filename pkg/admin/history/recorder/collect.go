@@ -3,6 +3,7 @@ package recorder
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -78,6 +79,9 @@ func askGateways(ctx context.Context, c objects.Client, cluster objects.Cluster,
 		var a visits.Answer
 		if err := get(ctx, request, maxVisits, &a); err != nil {
 			return nil, err // the requests of the others still count
+		}
+		if a.Now.IsZero() { // its lack of requests would count as a site that works
+			return nil, errors.New("the gateway does not count requests")
 		}
 		adding.Lock()
 		defer adding.Unlock()
