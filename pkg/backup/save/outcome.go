@@ -59,14 +59,14 @@ func errIncomplete(e store.Entry) error {
 }
 
 // CheckOverdue returns an error if two scheduled times have passed since the last success, and the
-// second snapshot has had its time.
+// second snapshot has had its time. Later ones can have succeeded, and be on a disk that is missing.
 func CheckOverdue(schedule cron.Schedule, last, now time.Time, jitter time.Duration) error {
 	second := schedule.Next(schedule.Next(last.In(now.Location())))
 	patience := min(retryInterval, schedule.Next(second).Sub(second))
 	if second.IsZero() || now.Before(second.Add(jitter+patience)) {
 		return nil
 	}
-	return fmt.Errorf("no snapshot has succeeded since %s", last.UTC().Format(time.RFC3339))
+	return fmt.Errorf("kelp finds no successful snapshot since %s", last.UTC().Format(time.RFC3339))
 }
 
 // observe records the content of the directory.
