@@ -28,6 +28,7 @@ func TestEachCauseHasOneText(t *testing.T) {
 		want string
 	}{
 		"healthy":        {Disk{Space: disk.Space{Total: 1000, Free: 110}, Inodes: 1000, FreeInodes: 70}, ""},
+		"small trash":    {Disk{Space: low, Usage: []Share{{Volumes, 90 << 20, 1}, {Trash, 1 << 20, 1}}}, "| free some space"},
 		"no figures":     {Disk{}, ""},
 		"system image":   {Disk{Space: low, ReadOnly: true}, ""},
 		"space":          {Disk{Space: low, Usage: usage}, "out of space: 8.0 MiB of 100 MiB are free; used by the trash of volumes (60 MiB), volumes (30 MiB) |"},

@@ -60,8 +60,12 @@ func (d Disk) shortage() health.Problem {
 		cause += "; used by " + strings.Join(parts, ", ")
 	}
 	remedy += ": df --output=pcent,ipcent,target " + d.quoted()
-	if slices.ContainsFunc(shares, func(s Share) bool { return s.Kind == Trash }) {
-		remedy = "kelp volume list --deleted shows the trash, and kelp volume purge deletes its data for good"
+	const purge = "kelp volume list --deleted shows the trash, and kelp volume purge deletes its data for good"
+	switch place := slices.IndexFunc(shares, func(s Share) bool { return s.Kind == Trash }); {
+	case place == 0:
+		remedy = purge
+	case place > 0: // it can be too small to help
+		remedy += "; " + purge
 	}
 	return d.problem(health.DiskLow, health.Warning, cause, remedy)
 }
