@@ -43,3 +43,17 @@ func TestRollbackTakesNoLaterBackupIfClockIsBehind(t *testing.T) {
 		t.Errorf("took %q: %v", choice.Taken.Backup.ID, err)
 	}
 }
+
+func TestBackupFromTheFutureDoesNotLiftItsRepository(t *testing.T) {
+	t.Parallel()
+	at := func(id string, days int) repository.Backup {
+		return repository.Backup{ID: id, Time: time.Now().AddDate(0, 0, days)}
+	}
+	all := map[string]repository.Record{
+		"former leader": {Volume: "pvc-1", Backups: []repository.Backup{at("a", 365), at("b", -5)}},
+		"leader":        {Volume: "pvc-1", Backups: []repository.Backup{at("c", -1)}},
+	}
+	if newest := repository.ByVolume(all)["pvc-1"][0]; newest.ID != "c" {
+		t.Errorf("the newest backup is %s, want c", newest.ID)
+	}
+}

@@ -152,13 +152,27 @@ type rankedBackup struct {
 	rank time.Time
 }
 
+// timesAt returns the times of the backups. One in the future comes right before its successor, so that it
+// does not lift this repository above the later backups of others.
+func (r Record) timesAt(now time.Time) []time.Time {
+	times := make([]time.Time, len(r.Backups))
+	for i, b := range slices.Backward(r.Backups) {
+		times[i] = b.Time
+		if i+1 < len(times) && b.Time.After(now) && b.Time.After(times[i+1]) {
+			times[i] = times[i+1].Add(-time.Nanosecond)
+		}
+	}
+	return times
+}
+
 func (r Record) ranked() (list []rankedBackup) {
 	var rank time.Time
-	for _, b := range r.Backups {
-		if b.Time.Before(rank) {
+	times := r.timesAt(time.Now())
+	for i, b := range r.Backups {
+		if times[i].Before(rank) {
 			rank = rank.Add(time.Nanosecond)
 		} else {
-			rank = b.Time
+			rank = times[i]
 		}
 		list = append(list, rankedBackup{Stored{b, r}, rank})
 	}
