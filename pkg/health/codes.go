@@ -69,7 +69,7 @@ var defaults = map[Code]Problem{
 	DatastoreNearQuota: {Remedy: "delete objects that you do not need", Severity: Warning},
 	DiskErrors:         {Severity: Warning},
 	DiskFailing:        {Remedy: "replace the disk, then restore a snapshot or join the other servers again"},
-	UpdatesBlocked:     {Remedy: "correct the cause; kelp tries again in the next window", Severity: Warning},
+	UpdatesBlocked:     {Remedy: "correct the cause, or turn updates.install or updates.reboot off; kelp tries again in the next window", Severity: Warning},
 	DiskFilling:        {Remedy: "stop the growth, free some space, or enlarge the disk", Severity: Warning},
 	DiskFull:           {Remedy: "free some space: no data was lost, and kelp continues by itself"},
 	DiskLow:            {Severity: Warning},

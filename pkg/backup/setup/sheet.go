@@ -91,7 +91,7 @@ func (s Sheet) toKeep() []string {
 	if s.privateCA {
 		lines = append(lines, "- The CA certificate of the store, for "+caFile+".")
 	}
-	return append(lines, "- install.sh and the release files of kelp "+version.Version+", or of the version that you upgrade to.")
+	return append(lines, "- install.sh and the binary or release files of kelp "+version.Version+", or of the version that you upgrade to.")
 }
 
 func (s Sheet) restoreCommand() string {
