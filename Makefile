@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories run test test-changed test-full test-night test-release test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -58,7 +58,7 @@ run: build ## start a cluster on this machine
 TEST_STEPS := test-unit test-main
 FULL_STEPS := lint test-unit-all test-hosts test-e2e
 NIGHT_STEPS := test-vm test-race test-fuzz
-RELEASE_STEPS := test-publish test-upgrades test-addons test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
+RELEASE_STEPS := test-year year-calendar test-publish test-upgrades test-addons test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
 
 # In a tier, a unit test that lacks a tool fails instead of skipping.
 TIER := KELP_TEST_STRICT=1 scripts/steps
@@ -77,7 +77,7 @@ test-full: check-hosts deps-e2e deps-ansible deps-browser deps-lint build ## run
 test-night: deps-test deps-vm build ## run virtual machines, the race detector and fuzzing; for some steps: ONLY=names
 	@REPEAT=1 $(TIER) $(or $(ONLY),$(NIGHT_STEPS))
 
-test-release: check-hosts deps-e2e deps-vm deps-conformance build ## run the rehearsal of a release, upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
+test-release: check-hosts deps-e2e deps-vm deps-conformance build ## run the rehearsals of a year and of a release, upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
 	@$(TIER) $(or $(ONLY),$(RELEASE_STEPS))
 
 test-quick: check-hosts deps-test build ## run lint, the unit tests and a failover test with three servers
@@ -135,6 +135,13 @@ changed-main: check-hosts deps-test build
 
 test-chaos: check-hosts deps-e2e build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) KELP_CHAOS_FAULTS=$(FAULTS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
+
+test-year: check-hosts deps-e2e build ## rehearse a year without a login on three servers and an agent; set SEED; for some steps: STEPS=names
+	@export KELP_YEAR_SEED='$(SEED)' KELP_YEAR_STEPS='$(STEPS)'; \
+	$(SUITE) -tags=$(TAGS),e2e,year -run=TestYear
+
+year-calendar: deps-test deps-vm build ## move the clock of an emulated server a year forward, and back
+	@$(SUITE) -tags=$(TAGS),vm -run=TestCalendar
 
 test-sequences: deps-test ## search for a sequence of deletions and recoveries that loses data of a volume, as root; set SEED and SEEDS
 	go test $(TESTFLAGS) -count=1 -timeout=4h ./pkg/volumes/leader -run=RandomSequences -seed=$(or $(SEED),1) -seeds=$(or $(SEEDS),500)

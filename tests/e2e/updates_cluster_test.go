@@ -42,18 +42,33 @@ type aloneCluster struct {
 }
 
 func startAloneCluster(t *testing.T, prefix string, servers, agents int) *aloneCluster {
-	c := &aloneCluster{publisher: scenario.StartPublisher(t)}
 	inbox, url := newAlertInbox(t)
+	c := bootAloneCluster(t, scenario.SpecNamed(prefix), fmt.Sprintf("{webhook: %s, format: text, heartbeat: %[1]s}", url), servers, agents)
 	c.inbox = inbox
-	settings := fmt.Sprintf("alerts: {webhook: %s, format: text, heartbeat: %[1]s}\nupdates: {publicKeyFile: /etc/kelp/publisher.pem}\n", url)
-	first := scenario.BootUpgradable(t, prefix+"-1", "server", scenario.WithGateway+settings).Server
+	c.deploy(t)
+	var users sync.WaitGroup
+	t.Cleanup(users.Wait)
+	users.Go(func() { c.repeat(t.Context(), time.Second, c.visit) })
+	users.Go(func() { c.repeat(t.Context(), 3*time.Second, c.write) })
+	return c
+}
+
+// bootAloneCluster starts hosts whose names begin with that of the template.
+func bootAloneCluster(t *testing.T, template hosts.Spec, alerts string, servers, agents int) *aloneCluster {
+	c := &aloneCluster{publisher: scenario.StartPublisher(t)}
+	boot := func(suffix, command, config string) *scenario.Server {
+		spec := template
+		spec.Name += suffix
+		return scenario.BootUpgradableAs(t, spec, command, config).Server
+	}
+	first := boot("-1", "server", scenario.WithGateway+"alerts: "+alerts+"\nupdates: {publicKeyFile: /etc/kelp/publisher.pem}\n")
 	c.servers = []*scenario.Server{first}
 	for i := 2; i <= servers; i++ {
-		c.servers = append(c.servers, scenario.BootUpgradable(t, fmt.Sprint(prefix, "-", i), "server", scenario.ServerConfig(first, first.ServerToken(t))).Server)
+		c.servers = append(c.servers, boot(fmt.Sprint("-", i), "server", scenario.ServerConfig(first, first.ServerToken(t))))
 	}
 	c.all = slices.Clone(c.servers)
 	for i := range agents {
-		c.all = append(c.all, scenario.BootUpgradable(t, fmt.Sprint(prefix, "-a", i+1), "agent", scenario.AgentConfig(first, first.AgentToken(t))).Server)
+		c.all = append(c.all, boot(fmt.Sprint("-a", i+1), "agent", scenario.AgentConfig(first, first.AgentToken(t))))
 	}
 	for _, s := range c.servers { // as after install.sh
 		s.MustWriteFile(t, "/etc/kelp/publisher.pem", c.publisher.PublicKey)
@@ -68,8 +83,14 @@ func startAloneCluster(t *testing.T, prefix string, servers, agents int) *aloneC
 		}
 		first.AwaitVoters(t, scenario.Ready, servers, 0)
 	}
+	return c
+}
+
+// deploy starts the site, and turns updates on.
+func (c *aloneCluster) deploy(t *testing.T) {
+	first := c.servers[0]
 	c.site = first.DeployWordPress(t)
-	if servers > 1 {
+	if len(c.servers) > 1 {
 		first.MustKubectl(t, "-n", "wordpress", "annotate", "pvc", "--all", "kelp.io/standby=auto")
 		first.AwaitCopied(t, databaseClaim, "wordpress/files")
 	}
@@ -77,11 +98,6 @@ func startAloneCluster(t *testing.T, prefix string, servers, agents int) *aloneC
 		c.site.On(s).AwaitPosts(t, "Hello world!")
 	}
 	first.RunBlock(t, "updates.md", "enable", scenario.Placeholders{"0 3 * * *", "* * * * *", "7d", "0s"})
-	var users sync.WaitGroup
-	t.Cleanup(users.Wait)
-	users.Go(func() { c.repeat(t.Context(), time.Second, c.visit) })
-	users.Go(func() { c.repeat(t.Context(), 3*time.Second, c.write) })
-	return c
 }
 
 // apiFromOutside returns a client that outlasts reboots.

@@ -51,7 +51,7 @@ var nodes = []Claim{
 		Files:    []string{"scripts/modules/coredns"},
 	},
 	{Name: "TestProxyIsOnlyForTheOutside", Packages: []string{"pkg/process", "pkg/host/membership"}},
-	{Name: "TestYear", Packages: []string{"pkg/pki", "pkg/admin/alerts"}, Command: "make test-year"},
+	{Name: "TestYear", Packages: []string{"pkg/pki", "pkg/admin/alerts"}, Files: []string{"tests/internal/witness"}, Command: "make test-year"},
 	{
 		Name: "TestCalendar",
 		Packages: []string{

@@ -45,12 +45,17 @@ func (u Upgradable) BuildFakeKelp(t *testing.T, version, kubernetes string, stam
 // current one.
 func BootUpgradable(t *testing.T, name, command, config string) Upgradable {
 	t.Helper()
+	return BootUpgradableAs(t, SpecNamed(name), command, config)
+}
+
+// BootUpgradableAs is BootUpgradable for any kind of host.
+func BootUpgradableAs(t *testing.T, spec hosts.Spec, command, config string) Upgradable {
+	t.Helper()
 	next, err := BuildNextVersion()
 	if err != nil {
 		t.Fatal(err)
 	}
 	u := Upgradable{Programs: t.TempDir()}
-	spec := SpecNamed(name)
 	spec.Bind = map[string]string{"/opt/kelp/now": Env.Binary, "/opt/kelp/next": next, "/opt/fake": u.Programs}
 	h, err := Env.Lab.Boot(t.Context(), spec)
 	if err != nil {
