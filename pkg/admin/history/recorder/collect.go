@@ -49,7 +49,7 @@ func (r *Recorder) collect(ctx context.Context, from, minute record.Minute) samp
 	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	var running sync.WaitGroup
-	running.Go(func() { in.Visits = askGateways(ctx, c, in.Cluster, from, minute) })
+	running.Go(func() { in.Visits, in.FewVisits = askGateways(ctx, c, in.Cluster, from, minute) })
 	running.Go(func() { in.Usage = askKubelets(ctx, c, in.Cluster.Nodes) })
 	running.Go(func() { in.Meters = r.askMeters(ctx, in.Machines) })
 	running.Go(func() { r.measureLags(ctx, in.Volumes.List) })
@@ -66,14 +66,16 @@ func get(ctx context.Context, request *rest.Request, limit int64, into any) erro
 	return json.NewDecoder(io.LimitReader(body, limit)).Decode(into)
 }
 
-func askGateways(ctx context.Context, c objects.Client, cluster objects.Cluster, from, to record.Minute) sample.Visits {
+// askGateways also reports whether at most half of the gateways have answered.
+func askGateways(ctx context.Context, c objects.Client, cluster objects.Cluster, from, to record.Minute) (_ sample.Visits, few bool) {
 	all := sample.Visits{}
 	if len(cluster.Websites) == 0 {
-		return all
+		return all, false
 	}
 	var adding sync.Mutex
-	anyAnswered := false
-	fanout.Ask(ctx, evidence.ReadyGateways(cluster), askTimeout, func(ctx context.Context, p *corev1.Pod) (any, error) {
+	answered := 0
+	gateways := evidence.ReadyGateways(cluster)
+	fanout.Ask(ctx, gateways, askTimeout, func(ctx context.Context, p *corev1.Pod) (any, error) {
 		request := c.Kube.CoreV1().RESTClient().Get().Namespace(p.Namespace).Resource("pods").Name(fmt.Sprintf("http:%s:%d", p.Name, routing.ManagementPort)).
 			SubResource("proxy").Suffix(visits.Path).Param(visits.Parameter, fmt.Sprint(record.MinuteOf(time.Now())-from))
 		var a visits.Answer
@@ -86,14 +88,14 @@ func askGateways(ctx context.Context, c objects.Client, cluster objects.Cluster,
 		adding.Lock()
 		defer adding.Unlock()
 		all.Add(a, time.Now())
-		anyAnswered = true
+		answered++
 		return nil, nil
 	})
-	if !anyAnswered {
-		return nil
+	if answered == 0 {
+		return nil, true
 	}
 	maps.DeleteFunc(all, func(m record.Minute, _ map[string]*visits.Minute) bool { return m < from || m > to })
-	return all
+	return all, 2*answered <= len(gateways)
 }
 
 // answersOf asks machines, and returns the answers by name.

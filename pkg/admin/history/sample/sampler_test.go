@@ -107,6 +107,22 @@ func TestFailedListKeepsTheKnownBackups(t *testing.T) {
 	}
 }
 
+func TestFewGatewaysProveOnlyFailures(t *testing.T) {
+	in := cluster(0)
+	in.FewVisits = true
+	var seen visits.Log
+	seen.Count(noon.Add(-3*time.Minute), visits.Worked, 0)
+	seen.Count(noon.Add(-2*time.Minute), visits.Failed, 0)
+	seen.Count(noon.Add(-time.Minute), visits.Worked, 0)
+	in.Visits.Add(visits.Answer{Now: noon, Routes: map[string]visits.Log{site.Name: seen}}, noon)
+	got := new(Sampler).Take(in).Samples
+	for i, seconds := range []uint64{0, 60, 0} {
+		if c := got[i].Cells.Of(site); c.Seconds != seconds || c.Requests != 1 {
+			t.Errorf("minute %d is %+v", i, c)
+		}
+	}
+}
+
 func TestSilentGatewaysAreAGap(t *testing.T) {
 	for seconds, answers := range map[uint64]Visits{0: nil, 60: {}} {
 		p := pass{Input: Input{Visits: answers}, cells: record.Cells{site: {}}, things: map[record.Key]period.Thing{site: {State: period.Ready}}}

@@ -45,8 +45,19 @@ func (p *pass) addSites() {
 				count(cells.Of(k), counts)
 			}
 		}
+		p.omitUnproven(cells)
 	}
+	p.omitUnproven(p.cells)
 	p.omitUnwatched(firstStart(evidence.ReadyGateways(p.Cluster)))
+}
+
+// omitUnproven keeps a minute without known failures from counting as available, if too few gateways say so.
+func (p *pass) omitUnproven(cells record.Cells) {
+	for _, c := range cells {
+		if p.FewVisits && c.DownMillis == 0 {
+			c.Seconds = 0
+		}
+	}
 }
 
 // firstStart returns since when one of some pods runs, or zero.
