@@ -60,7 +60,7 @@ func (y *year) reboots(t *testing.T, _ *scenario.Server) {
 // offCondition keeps kelp from running on a machine that counts as off.
 const offCondition = "/etc/systemd/system/kelp.service.d/off.conf"
 
-// absence cuts the power of the machine with the database, until the site works without it.
+// absence cuts the power of the machine with the database, for longer than Kubernetes tolerates.
 func (y *year) absence(t *testing.T, _ *scenario.Server) {
 	victim := serverNamed(y.all, y.awaitDatabase(t).Node)
 	victim.MustWriteFile(t, offCondition, "[Unit]\nConditionPathExists=/power\n")
@@ -80,6 +80,7 @@ func (y *year) absence(t *testing.T, _ *scenario.Server) {
 	y.awaitAlert(t, since, witness.Wanted{Codes: []string{"node-lost"}, Text: victim.Name})
 	y.awaitAlert(t, since, witness.Wanted{Codes: []string{"volume-failed-over"}, Text: databaseClaim})
 	y.awaitWrite(t)
+	scenario.WaitUntilElapsed(t, since, 6*time.Minute)
 }
 
 func (y *year) stoppedKelp(t *testing.T, victim *scenario.Server) {

@@ -87,7 +87,7 @@ func TestYear(t *testing.T) {
 	t.Run("history", func(t *testing.T) { y.checkHistory(t, began, ended) })
 	y.awaitBackup(t, ended)
 	stopUsers()
-	if slices.Contains(chosen, recoveryStep) {
+	if slices.Contains(chosen, recoveryStep) && !t.Failed() { // it destroys the logs
 		t.Run(recoveryStep, func(t *testing.T) { y.recoverFromSheet(t, ended) })
 	}
 }
