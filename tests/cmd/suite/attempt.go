@@ -22,6 +22,7 @@ type outcome struct {
 type attempt struct {
 	waiting job
 	report  func(outcome)
+	logs    string
 	// current is the scenario that started last. Its outcome is reported when the next one starts or the
 	// process ends, because the process can still fail after it.
 	current *outcome
@@ -35,7 +36,11 @@ func (a *attempt) see(e event) {
 		a.begin(i)
 	}
 	a.output.WriteString(e.Output)
-	if a.current == nil || e.Test != a.current.scenario.name {
+	if a.current == nil {
+		return
+	}
+	_ = appendToFile(outputFile(a.logs, a.current.scenario), e.Output) // the outcome replaces the file
+	if e.Test != a.current.scenario.name {
 		return
 	}
 	switch e.Action {
@@ -68,7 +73,7 @@ func (a *attempt) finish() {
 func (b binary) runJob(ctx context.Context, j job, logs string, report func(outcome)) {
 	for len(j) > 0 && ctx.Err() == nil {
 		anyFailed := false
-		a := &attempt{waiting: slices.Clone(j), report: func(o outcome) {
+		a := &attempt{waiting: slices.Clone(j), logs: logs, report: func(o outcome) {
 			anyFailed = anyFailed || o.status == failed
 			report(o)
 		}}

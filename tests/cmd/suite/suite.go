@@ -93,8 +93,10 @@ func (s *suite) record(o outcome, logs string) {
 		fmt.Fprint(s.out, o.output)
 	}
 	fmt.Fprintln(s.out, result)
-	s.problems = append(s.problems, writeFile(filepath.Join(logs, o.scenario.name, "output"), o.output), s.records.write(result))
+	s.problems = append(s.problems, writeFile(outputFile(logs, o.scenario), o.output), s.records.write(result))
 }
+
+func outputFile(logs string, of scenario) string { return filepath.Join(logs, of.name, "output") }
 
 // summarize prints the scenarios that need attention, and the counts.
 func (s *suite) summarize(scenarios []scenario) error {
