@@ -17,12 +17,18 @@ func TestOnlySnapshotsFromTheFutureArePlacedByRevision(t *testing.T) {
 	}
 	foreign := at("a", -1, 9)
 	foreign.Cluster = "other"
+	behind := func(e Entry) Entry {
+		e.Follows = noon.Add(-time.Hour)
+		return e
+	}
 	for _, c := range []struct {
 		name string
 		list []Entry
 	}{
 		{"the clock was set back", []Entry{at("a", -2, 1), at("c", -1, 3), at("b", 5, 2)}},
 		{"it was set back twice", []Entry{at("c", -1, 3), at("b", 5, 2), at("a", 9, 1)}},
+		{"their dates have come", []Entry{behind(at("c", -3, 3)), at("a", -2, 1), at("b", -1, 2)}},
+		{"then the disk went back", []Entry{behind(at("b", -3, 9)), behind(at("c", -2, 5)), at("a", -1, 1)}},
 		{"it is behind", []Entry{at("a", 1, 1), at("b", 2, 2), at("c", 3, 3)}},
 		{"the disk went back", []Entry{at("a", -3, 8), at("b", -2, 9), at("c", -1, 1)}},
 		{"revisions say nothing", []Entry{foreign, at("b", 1, 1), at("c", 2, 0)}},
@@ -65,5 +71,19 @@ func TestLastSnapshotIsKeptAndRestoredAfterClockWasSetBack(t *testing.T) {
 	name, err := s.uploader.bucket.newest(t.Context(), "")
 	if err != nil || name != last.Name {
 		t.Errorf("the newest copy is %s, want %s: %v", name, last.Name, err)
+	}
+}
+
+func TestSnapshotFollowsLaterDatesOfItsClusterUntilTheyHaveCome(t *testing.T) {
+	t.Parallel()
+	future := entry("a", Scheduled, "one", -time.Hour)
+	foreign := entry("b", Scheduled, "one", -9*time.Hour)
+	foreign.Cluster = "other"
+	first := entry("c", Scheduled, "one", time.Hour)
+	first.Follows = Followed([]Entry{future, foreign}, first.Metadata)
+	for age, want := range map[time.Duration]time.Time{0: future.Created, -2 * time.Hour: {}} {
+		if got := Followed([]Entry{first}, entry("d", Scheduled, "one", age).Metadata); !got.Equal(want) {
+			t.Errorf("at the age of %s it follows %s, want %s", age, got, want)
+		}
 	}
 }

@@ -1,6 +1,11 @@
 package copies
 
 import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,5 +60,36 @@ func TestBackupFromTheFutureDoesNotLiftItsRepository(t *testing.T) {
 	}
 	if newest := repository.ByVolume(all)["pvc-1"][0]; newest.ID != "c" {
 		t.Errorf("the newest backup is %s, want c", newest.ID)
+	}
+}
+
+// The clock jumps, the leader changes and retention deletes, all at random. Any date may have come since.
+func TestBackupsKeepTheOrderInWhichTheyWereMade(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		f := Facts{Now: time.Now(), Repositories: map[string]repository.Record{}}
+		want := ""
+		for i, day := range random.Perm(12) {
+			made := f.Now.AddDate(0, 0, day-8).Add(time.Hour)
+			b := repository.Backup{ID: string(rune('a' + i)), Time: made}
+			b.Follows = repository.DatedAfter(slices.Collect(maps.Values(f.Repositories)), made)
+			leader := fmt.Sprint(random.IntN(3))
+			backups := append(f.Repositories[leader].Backups, b)
+			want = b.ID + want
+			if len(backups) > 2 {
+				expired := random.IntN(2)
+				want = strings.Replace(want, backups[expired].ID, "", 1)
+				backups = slices.Delete(backups, expired, expired+1)
+			}
+			f.Repositories[leader] = repository.Record{Name: leader, Claim: "shop/data", Volume: "pvc-1", Backups: backups}
+			got := ""
+			for _, c := range List(f)["shop/data"] {
+				got += c.Backup.ID
+			}
+			if got != want {
+				t.Fatalf("seed %d: the copies are %s, want %s", seed, got, want)
+			}
+		}
 	}
 }

@@ -55,14 +55,11 @@ func identityOf(pv *corev1.PersistentVolume) Identity {
 }
 
 func (f Facts) backups() (list []Copy) {
-	next := map[string]time.Time{} // of the backup that followed, by volume
-	for _, b := range repository.BackupsOf(f.Repositories, func(repository.Record) bool { return true }) {
+	all := repository.BackupsOf(f.Repositories, func(repository.Record) bool { return true })
+	times := f.timesInOrder(all)
+	for i, b := range all {
 		r := b.Repository
-		c := Copy{Kind: Backup, State: Usable, Claim: r.Claim, Identity: IdentityOf(r.Volume, r.Shape), Time: b.Time, Bytes: b.Bytes, Backup: b, Lacks: r.Shape.Lacks()}
-		if b.Time.After(f.Now) { // the clock was set back
-			c.Time = cmp.Or(next[r.Volume], f.Now).Add(-time.Nanosecond)
-		}
-		next[r.Volume] = c.Time
+		c := Copy{Kind: Backup, State: Usable, Claim: r.Claim, Identity: IdentityOf(r.Volume, r.Shape), Time: times[i], Bytes: b.Bytes, Backup: b, Lacks: r.Shape.Lacks()}
 		if !r.Location.InBucket() {
 			c.Node = r.Location.Server
 		}
@@ -81,6 +78,28 @@ func (f Facts) backups() (list []Copy) {
 		}
 	}
 	return list
+}
+
+// timesInOrder returns times for a list that starts with the newest backup. After the clock was set back, they
+// differ from the recorded ones: none is in the future, or before that of the claim's previous backup.
+func (f Facts) timesInOrder(list []repository.Stored) []time.Time {
+	times := make([]time.Time, len(list))
+	next := map[string]time.Time{} // by claim
+	for i, b := range list {
+		times[i] = b.Time
+		if b.Time.After(f.Now) {
+			times[i] = cmp.Or(next[b.Repository.Claim], f.Now).Add(-time.Nanosecond)
+		}
+		next[b.Repository.Claim] = times[i]
+	}
+	previous := map[string]time.Time{}
+	for i, b := range slices.Backward(list) {
+		if before := previous[b.Repository.Claim]; times[i].Before(before) {
+			times[i] = before.Add(time.Nanosecond)
+		}
+		previous[b.Repository.Claim] = times[i]
+	}
+	return times
 }
 
 func (f Facts) trashOf(name string, node Node) (list []Copy) {

@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -33,7 +34,7 @@ func (a ambiguous) Error() string {
 func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 	backups := filter(all, func(c Copy) bool {
 		ofVolume := r.Of.Origin == "" || c.IsOf(r.Of)
-		isLater := c.Time.After(r.Before) || c.Backup.Time.After(r.Before) // they differ if this clock is behind
+		isLater := cmp.Or(c.Backup.Time, c.Time).After(r.Before) // they differ after the clock was set back
 		inTime := r.Before.IsZero() || !isLater
 		return c.Kind == Backup && ofVolume && inTime
 	})

@@ -120,6 +120,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		repositories[i].Shape = v.Shape()
 		result, copyErr := copyAt(answer, i, jobErr)
 		result.Backup.Set, result.Backup.Time = b.request.Name, started
+		result.Backup.Follows = repository.DatedAfter(b.earlier[v.Name()], started)
 		result.Backup.BeforeLoss = false // not for the node to say
 		result.Backup.Diverged = false
 		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); copyErr == nil {
@@ -190,6 +191,7 @@ func copyAt(r job.Report, i int, jobErr error) (job.Copied, error) {
 		return r.Copies[i], job.Failf("%s", job.Reason(r.Copies[i].Error))
 	}
 	c := r.Copies[i]
+	c.Backup.Follows = nil
 	c.Backup.NotConsistent = job.Reason(c.Backup.NotConsistent)
 	if !restic.ValidID(c.Backup.Base) {
 		c.Backup.Base = ""

@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -52,6 +51,8 @@ type Backup struct {
 	Set  string    `json:"snapshot"`
 	ID   string    `json:"id"` // of the restic snapshot
 	Time time.Time `json:"time"`
+	// Follows has the short IDs of the claim's earlier backups with a later time. The clock was set back then.
+	Follows []string `json:"follows,omitempty"`
 	// BeforeLoss is set if the next backup had lost most of the data. It does not expire then.
 	BeforeLoss bool `json:"beforeLoss,omitempty"`
 	// Diverged is set if a restore of the cluster has left the volume without its writes. It does not expire then.
@@ -127,56 +128,6 @@ func (r Record) Document() string { return Dir + "/" + r.Name }
 type Stored struct {
 	Backup
 	Repository Record
-}
-
-// BackupsOf returns the backups in the repositories that match, the newest first. Those of one repository
-// stay in the order in which they were made, also if the clock was set back between them.
-func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
-	var ranked []rankedBackup
-	for _, r := range all {
-		if r.HasBackups() && match(r) {
-			ranked = append(ranked, r.ranked()...)
-		}
-	}
-	slices.SortFunc(ranked, func(a, b rankedBackup) int { return cmp.Or(b.rank.Compare(a.rank), cmp.Compare(a.ID, b.ID)) })
-	var list []Stored
-	for _, b := range ranked {
-		list = append(list, b.Stored)
-	}
-	return list
-}
-
-// rankedBackup has a time that never goes back within a repository.
-type rankedBackup struct {
-	Stored
-	rank time.Time
-}
-
-// timesAt returns the times of the backups. One in the future comes right before its successor, so that it
-// does not lift this repository above the later backups of others.
-func (r Record) timesAt(now time.Time) []time.Time {
-	times := make([]time.Time, len(r.Backups))
-	for i, b := range slices.Backward(r.Backups) {
-		times[i] = b.Time
-		if i+1 < len(times) && b.Time.After(now) && b.Time.After(times[i+1]) {
-			times[i] = times[i+1].Add(-time.Nanosecond)
-		}
-	}
-	return times
-}
-
-func (r Record) ranked() (list []rankedBackup) {
-	var rank time.Time
-	times := r.timesAt(time.Now())
-	for i, b := range r.Backups {
-		if times[i].Before(rank) {
-			rank = rank.Add(time.Nanosecond)
-		} else {
-			rank = times[i]
-		}
-		list = append(list, rankedBackup{Stored{b, r}, rank})
-	}
-	return list
 }
 
 // Records keeps the records of repositories in the cluster state.
