@@ -20,7 +20,7 @@ type Input struct {
 	Usage  map[string]Summary         // by node
 	Meters map[string][]disks.Reading // by machine
 	Slow   map[string]string          // the causes by site
-	// FewVisits is set if Visits lacks half of the gateways or more. It then proves only failures.
+	// FewVisits is set if Visits lacks half of the gateways or more.
 	FewVisits bool
 }
 

@@ -19,6 +19,7 @@ type Sampler struct {
 	backups  *knownBackups     // nil until they could be listed
 	cpu      map[string]CPU    // by the UID of a pod or a Node
 	restarts map[string]uint64 // by the UID of a pod
+	few      int               // observations in a row with FewVisits
 }
 
 // pass is the work on one Input.

@@ -123,6 +123,25 @@ func TestFewGatewaysProveOnlyFailures(t *testing.T) {
 	}
 }
 
+func TestFewGatewaysStandForAllIfThatLasts(t *testing.T) {
+	in := cluster(0)
+	var seen visits.Log
+	seen.Count(noon.Add(-time.Minute), visits.Worked, 0)
+	in.Visits.Add(visits.Answer{Now: noon, Routes: map[string]visits.Log{site.Name: seen}}, noon)
+	var s Sampler
+	for range 2 {
+		in.FewVisits = true
+		for i := range unprovenMinutes + 2 {
+			counts := s.Take(in).Samples[0].Cells.Of(site).Seconds > 0
+			if counts != (i >= unprovenMinutes) {
+				t.Errorf("minute %d counts: %t", i, counts)
+			}
+		}
+		in.FewVisits = false
+		s.Take(in)
+	}
+}
+
 func TestSilentGatewaysAreAGap(t *testing.T) {
 	for seconds, answers := range map[uint64]Visits{0: nil, 60: {}} {
 		p := pass{Input: Input{Visits: answers}, cells: record.Cells{site: {}}, things: map[record.Key]period.Thing{site: {State: period.Ready}}}

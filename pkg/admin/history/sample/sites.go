@@ -17,6 +17,9 @@ import (
 
 // addSites adds the requests of this minute, and late samples for those of earlier ones.
 func (p *pass) addSites() {
+	if p.FewVisits {
+		p.after.few = p.before.few + 1
+	}
 	hostNames := map[string][]string{}
 	for _, w := range p.Cluster.Websites {
 		for _, h := range w.Hosts {
@@ -51,10 +54,17 @@ func (p *pass) addSites() {
 	p.omitUnwatched(firstStart(evidence.ReadyGateways(p.Cluster)))
 }
 
+// unprovenMinutes is how long few gateways prove only failures. Then they stand for all, because the
+// availability of a period would otherwise consist of its bad minutes.
+const unprovenMinutes = 15
+
 // omitUnproven keeps a minute without known failures from counting as available, if too few gateways say so.
 func (p *pass) omitUnproven(cells record.Cells) {
+	if !p.FewVisits || p.after.few > unprovenMinutes {
+		return
+	}
 	for _, c := range cells {
-		if p.FewVisits && c.DownMillis == 0 {
+		if c.DownMillis == 0 {
 			c.Seconds = 0
 		}
 	}
