@@ -149,8 +149,11 @@ func (d Duration) String() string {
 // UnmarshalText parses a positive duration such as 5m.
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := ParseDuration(string(text))
-	if err != nil || v <= 0 {
+	if err != nil {
 		return fmt.Errorf("%q is not a duration such as 5m, 1h30m or 7d", text)
+	}
+	if v <= 0 {
+		return fmt.Errorf("%q is not a duration above zero, such as 1s, 5m or 7d", text)
 	}
 	*d = Duration(v)
 	return nil
