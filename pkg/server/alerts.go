@@ -33,5 +33,5 @@ func (a alerting) addTo(list []supervisor.Component) []supervisor.Component {
 	}
 	return append(list,
 		supervisor.Component{Name: names.SecretSettings, After: []string{names.APIServer}, Run: a.secrets.Run},
-		supervisor.Component{Name: names.Alerts, After: []string{names.Certificates}, Run: a.sender.Run, Enabled: a.sender.Enabled})
+		supervisor.Component{Name: names.Alerts, After: []string{names.Certificates}, Run: a.sender.Run, Message: a.sender.Message, Enabled: a.sender.Enabled})
 }

@@ -34,7 +34,10 @@ func TestBackupSetup(t *testing.T) {
 	checkSetupFails(t, old, "s3://backups --s3-region=moon --s3-ca-file=ca.crt"+flags, "--s3-region")
 	checkSetupFails(t, old, "/mnt/missing", "mount the disk")
 
-	ofDirectory := old.MustShell(t, "mkdir '/mnt/my backups'; kelp snapshot setup '/mnt/my backups' 2>&1")
+	scenario.CheckAdvice(t)
+	old.MustShell(t, "mkdir '/mnt/my backups'")
+	old.AwaitDiagnosis(t, scenario.Ready, "note", "no backup outside").Follow(t, "kelp snapshot setup", "setup", "setup '/mnt/my backups' >/root/sheet 2>&1")
+	ofDirectory := old.MustShell(t, "cat /root/sheet")
 	expectIn(t, ofDirectory, "volumes: 1 (")
 	expectIn(t, old.MustShell(t, "kelp kubectl get snapshots -o name"), "/setup-")
 	archive := old.MustShell(t, "tar -C /mnt -cz 'my backups' | base64")
@@ -55,6 +58,7 @@ func TestBackupSetup(t *testing.T) {
 		t.Error("kelp has restarted")
 	}
 	ofBucket := old.MustShell(t, "cat /root/recovery.txt")
+	old.AwaitNoFinding(t, "note", "no backup outside")
 	token := old.ServerToken(t)
 	scenario.Destroy(t, old)
 

@@ -45,6 +45,9 @@ func TestHistory(t *testing.T) {
 	s.CheckNoFileContains(t, "private-", dir)
 	t.Log(s.MustShell(t, "kelp history; kelp history node history"))
 
+	s.MustWriteFile(t, scenario.ConfigFile+".d/alerts.yaml", "alerts: {webhook: 'http://127.0.0.1:9'}\n")
+	s.AwaitOutput(t, "kelp status | grep -o 'but without a [a-z]*' || true", "but without a heartbeat")
+
 	const setting = scenario.ConfigFile + ".d/history.yaml"
 	s.MustWriteFile(t, setting, "history: {disable: true}\n")
 	s.AwaitHistory(t, "stopped, and kept its records", func(v period.View) bool { return v.Off && v.Now == nil && len(v.Sites) == 1 })

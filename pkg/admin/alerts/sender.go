@@ -64,6 +64,18 @@ func (s *Sender) Configure(settings config.Alerts) {
 	s.Enabled.Set(settings.Webhook != "" || settings.Heartbeat != "")
 }
 
+// Message says what is missing, if only the webhook or only the heartbeat is set.
+func (s *Sender) Message() string {
+	settings, _, _ := s.settings.Peek()
+	switch {
+	case settings.Heartbeat == "":
+		return "without a heartbeat"
+	case settings.Webhook == "":
+		return "without a webhook"
+	}
+	return ""
+}
+
 // Run sends until ctx ends.
 func (s *Sender) Run(ctx context.Context) error {
 	defer health.Forget(ctx)

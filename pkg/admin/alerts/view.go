@@ -86,6 +86,10 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 			Code: health.Code(clean(string(p.Code), 60)), Object: clean(p.Object, 340), Node: node, Severity: health.Error,
 			Remedy: clean(p.Remedy, 240), Source: from, Component: clean(p.Component, 60), Server: v.self,
 		}
+		// The cause can be in another application, such as its database.
+		if a.Code == verdict.SiteDown && !strings.Contains(a.Remedy, "kelp doctor") {
+			a.Remedy = strings.TrimSuffix("kelp doctor; "+a.Remedy, "; ")
+		}
 		if isOfSchedule(a.Code) {
 			a.LastSnapshot = v.survey.LastSnapshot.UTC()
 		}

@@ -72,3 +72,14 @@ func TestWellMeansNoLastingError(t *testing.T) {
 		}
 	}
 }
+
+func TestAlertOfSitePointsToTheDoctorOnce(t *testing.T) {
+	t.Parallel()
+	for remedy, want := range map[string]string{"": "kelp doctor", "kelp doctor": "kelp doctor", "kelp logs": "kelp doctor; kelp logs"} {
+		v := newView(agentHas(health.Problem{Code: verdict.SiteDown, Remedy: remedy}), nil)
+		list := ledger(v.problems).filter(alert.firing)
+		if len(list) != 1 || list[0].Remedy != want {
+			t.Errorf("got %+v, want the remedy %q", list, want)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func checkUnattended(e evidence.Evidence) (list []finding.Finding) {
 	if cause := whyNoBackupOutside(e); cause != "" {
 		list = append(list, finding.Finding{
 			Level: finding.Note, Subject: finding.SubjectSnapshots, Text: "the cluster has data in volumes, but kelp knows of no backup outside its machines",
-			Cause: cause, Next: []string{"set up backups of volumes to a bucket"},
+			Cause: cause, Next: []string{"to back up to a bucket: kelp snapshot setup"},
 		})
 	}
 	return list

@@ -48,6 +48,8 @@ type Cluster struct {
 	// Alerts is whether a webhook or a heartbeat is set. It is nil if this machine does not know.
 	Alerts *bool `json:"alerts,omitempty"`
 
+	alertsNote string // which of the two is missing
+
 	agent   bool   // this machine is one
 	version string // of kelp on this machine
 	own     Node   // has the problems of this machine that PrintMachine lists

@@ -16,6 +16,7 @@ func (c *Cluster) AddSettings(cfg config.Config, components []supervisor.Status,
 	for _, component := range components {
 		if component.Name == names.Alerts && component.State == supervisor.Ready {
 			c.Alerts = new(component.Note != supervisor.DisabledNote)
+			c.alertsNote = component.Note
 		}
 	}
 	if c.Datastore.Kind == "" || c.Problem != "" || cfg.Snapshots.Disable {
@@ -29,9 +30,11 @@ func (c *Cluster) AddSettings(cfg config.Config, components []supervisor.Status,
 func (c Cluster) printAlerts(t printable.Table) {
 	switch {
 	case c.Alerts == nil, c.Drill != nil:
-	case *c.Alerts:
-		t.Row("alerts", "set up; to try them: kelp alert test")
-	default:
+	case !*c.Alerts:
 		t.Row("alerts", "not set up: see kelp alert --help")
+	case c.alertsNote != "":
+		t.Row("alerts", "set up, but "+c.alertsNote+": see kelp alert --help")
+	default:
+		t.Row("alerts", "set up; to try them: kelp alert test")
 	}
 }

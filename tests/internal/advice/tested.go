@@ -27,6 +27,7 @@ var Tested = map[string][]string{
 		"df", "ps", "kelp crictl rmi", "kelp kubectl top", "kelp snapshot save", "kelp status", "kelp kubectl delete validatingwebhookconfiguration",
 	},
 	"TestDisksFillAndHang":                          {"kelp volume purge"},
+	"TestBackupSetup":                               {"kelp snapshot setup"},
 	"TestNodeLost":                                  {"kelp volume undelete"},
 	"TestDoctorReportsWhyDNSFails":                  {"kelp kubectl scale"},
 	"TestDoctorReportsMissingControllerManagerRole": {"systemctl restart"},
