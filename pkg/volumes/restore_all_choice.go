@@ -61,13 +61,30 @@ func (a application) snapshot() (string, error) {
 		return "", hint.New("no volume of the namespace has a backup", "kelp volume list shows the claims, and --namespace selects theirs")
 	}
 	if a.Snapshot == "" {
-		return a.backups[0].Backup.Set, nil
+		return a.newestSet(), nil
 	}
 	named, err := copies.InSnapshot(a.backups, a.Snapshot)
 	if err != nil {
 		return "", err
 	}
 	return named[0].Backup.Set, nil
+}
+
+// newestSet passes over a set that a backup follows. The last backup of a deleted claim would otherwise keep
+// it in front after the clock was set back.
+func (a application) newestSet() string {
+	newest := map[string]Backup{} // by origin
+	followed := map[string]bool{}
+	for _, c := range a.backups {
+		later, found := newest[c.Origin]
+		if !found {
+			newest[c.Origin] = c.Backup.Backup
+		} else if c.Backup.Time.After(later.Time) {
+			followed[c.Backup.Set] = true
+		}
+	}
+	i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return !followed[c.Backup.Set] })
+	return a.backups[max(i, 0)].Backup.Set
 }
 
 // choose returns the requested snapshot and its claims. For an incomplete one, it takes no other by itself.

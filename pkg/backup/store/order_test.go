@@ -8,7 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup"
 )
 
-func TestOnlySnapshotsFromTheFutureArePlacedByRevision(t *testing.T) {
+func TestOnlySnapshotsWithWrongDatesArePlacedByRevision(t *testing.T) {
 	t.Parallel()
 	at := func(name string, hours time.Duration, revision int64) Entry {
 		e := entry(name, Scheduled, "one", -hours*time.Hour)
@@ -17,8 +17,10 @@ func TestOnlySnapshotsFromTheFutureArePlacedByRevision(t *testing.T) {
 	}
 	foreign := at("a", -1, 9)
 	foreign.Cluster = "other"
-	behind := func(e Entry) Entry {
-		e.Follows = noon.Add(-time.Hour)
+	follows := func(e Entry, hours ...time.Duration) Entry {
+		for _, h := range hours {
+			e.Follows = append(e.Follows, noon.Add(h*time.Hour))
+		}
 		return e
 	}
 	for _, c := range []struct {
@@ -27,8 +29,12 @@ func TestOnlySnapshotsFromTheFutureArePlacedByRevision(t *testing.T) {
 	}{
 		{"the clock was set back", []Entry{at("a", -2, 1), at("c", -1, 3), at("b", 5, 2)}},
 		{"it was set back twice", []Entry{at("c", -1, 3), at("b", 5, 2), at("a", 9, 1)}},
-		{"their dates have come", []Entry{behind(at("c", -3, 3)), at("a", -2, 1), at("b", -1, 2)}},
-		{"then the disk went back", []Entry{behind(at("b", -3, 9)), behind(at("c", -2, 5)), at("a", -1, 1)}},
+		{"their dates have come", []Entry{follows(at("c", -3, 3), -2, -1), at("a", -2, 1), at("b", -1, 2)}},
+		{"then the disk went back", []Entry{follows(at("b", -3, 9), -1), follows(at("c", -2, 5), -1), at("a", -1, 1)}},
+		{"or to before the wrong date", []Entry{follows(at("a", -3, 9), 100), at("b", -2, 1), at("c", -1, 2)}},
+		{"both dates have come", []Entry{follows(at("c", -3, 3), -2, -1), follows(at("b", -2, 2), -1), at("a", -1, 1)}},
+		{"another server has saved since", []Entry{follows(at("b", -3, 2), -1), at("c", -2, 3), at("a", -1, 1)}},
+		{"it was behind, and knew only one", []Entry{follows(at("c", -99, 3), -1), at("a", -2, 1), at("b", -1, 2)}},
 		{"it is behind", []Entry{at("a", 1, 1), at("b", 2, 2), at("c", 3, 3)}},
 		{"the disk went back", []Entry{at("a", -3, 8), at("b", -2, 9), at("c", -1, 1)}},
 		{"revisions say nothing", []Entry{foreign, at("b", 1, 1), at("c", 2, 0)}},
@@ -81,8 +87,8 @@ func TestSnapshotFollowsLaterDatesOfItsClusterUntilTheyHaveCome(t *testing.T) {
 	foreign.Cluster = "other"
 	first := entry("c", Scheduled, "one", time.Hour)
 	first.Follows = Followed([]Entry{future, foreign}, first.Metadata)
-	for age, want := range map[time.Duration]time.Time{0: future.Created, -2 * time.Hour: {}} {
-		if got := Followed([]Entry{first}, entry("d", Scheduled, "one", age).Metadata); !got.Equal(want) {
+	for age, want := range map[time.Duration][]time.Time{0: {future.Created}, -2 * time.Hour: {}} {
+		if got := Followed([]Entry{first}, entry("d", Scheduled, "one", age).Metadata); !slices.EqualFunc(got, want, time.Time.Equal) {
 			t.Errorf("at the age of %s it follows %s, want %s", age, got, want)
 		}
 	}

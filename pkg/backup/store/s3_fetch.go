@@ -86,6 +86,9 @@ func (b *Bucket) newest(ctx context.Context, caHash string) (name string, err er
 	}
 	var found []Entry
 	own := 0
+	// After the clock was set back, the last upload has an early name.
+	lastUpload := slices.MaxFunc(list, func(a, b Copy) int { return a.Copied.Compare(b.Copied) }).Copied
+	hasLastUpload := false
 	for _, c := range slices.Backward(list) {
 		var d Entry
 		if err := b.retry(ctx, func(ctx context.Context) (_ bool, err error) {
@@ -96,9 +99,11 @@ func (b *Bucket) newest(ctx context.Context, caHash string) (name string, err er
 		}
 		found = append(found, d)
 		if d.mayHave(caHash) && d.Created.Before(time.Now()) {
-			if own++; own == comparedCopies {
-				break
-			}
+			own++
+		}
+		hasLastUpload = hasLastUpload || c.Copied.Equal(lastUpload)
+		if own >= comparedCopies && hasLastUpload {
+			break
 		}
 	}
 	if name, err = chooseNewest(found, caHash); err != nil {

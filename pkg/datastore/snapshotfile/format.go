@@ -47,8 +47,8 @@ type Metadata struct {
 	Reason     string    `json:"reason"`
 	Pinned     bool      `json:"pinned,omitempty"` // never deleted by retention
 	Created    time.Time `json:"created"`
-	// Follows is the latest date of an earlier snapshot, if that is after Created. The clock was set back then.
-	Follows time.Time `json:"follows,omitzero"`
+	// Follows has the dates after Created that earlier snapshots have. The clock was set back then.
+	Follows []time.Time `json:"follows,omitempty"`
 	// Settings are the cluster-wide settings.
 	Settings map[string][]string `json:"settings,omitempty"`
 	// Epoch is the restore generation of the data. A restore starts a newer one, on new machines

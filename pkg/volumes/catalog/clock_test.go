@@ -17,3 +17,20 @@ func TestMergeKeepsOrderAfterClockWasSetBack(t *testing.T) {
 		t.Errorf("got %v", r.Backups)
 	}
 }
+
+func TestExpiredBackupWithWrongDateDoesNotBecomeTheNewest(t *testing.T) {
+	t.Parallel()
+	for want, stored := range map[string][]string{"b": {"b"}, "ab": {"a", "b"}} {
+		r := repository.Record{Backups: []repository.Backup{{ID: "a", Time: time.Now().AddDate(1, 0, 0)}}}
+		e := Entry{snapshots: stored}
+		e.Record.Backups = []repository.Backup{{ID: "b", Time: time.Now(), Follows: []string{"a"}}}
+		e.mergeInto(&r)
+		got := ""
+		for _, b := range r.Backups {
+			got += b.ID
+		}
+		if got != want {
+			t.Errorf("the record has %s, want %s", got, want)
+		}
+	}
+}

@@ -31,7 +31,8 @@ func (e Entry) mergeInto(r *repository.Record) {
 	listed, added := e.Record.Backups, e.unknownTo(*r)
 	// A backup that is gone although the catalog lists it stays, so that a check reports it.
 	r.Backups = slices.DeleteFunc(r.Backups, func(b repository.Backup) bool {
-		superseded := len(listed) > 0 && b.Time.Before(listed[len(listed)-1].Time)
+		isOlder := len(listed) > 0 && b.Time.Before(listed[len(listed)-1].Time)
+		superseded := isOlder || slices.ContainsFunc(listed, b.IsFollowedBy)
 		return superseded && indexOf(listed, b) < 0 && !e.exists(b)
 	})
 	if len(added) == 0 {
@@ -45,6 +46,7 @@ func (e Entry) mergeInto(r *repository.Record) {
 	r.Backups = append(r.Backups, added...)
 	slices.SortStableFunc(r.Backups, func(a, b repository.Backup) int { return a.Time.Compare(b.Time) })
 	keepOrder(r.Backups, listed)
+	r.Backups = beforeFollowers(r.Backups)
 	r.Created, r.Shape, r.Problem = true, e.Record.Shape, cmp.Or(r.Problem, e.Record.Problem)
 }
 
@@ -62,6 +64,18 @@ func keepOrder(backups, listed []repository.Backup) {
 	for i, place := range places {
 		backups[place] = ordered[i]
 	}
+}
+
+// beforeFollowers puts each backup before the first one that follows it.
+func beforeFollowers(backups []repository.Backup) (placed []repository.Backup) {
+	for _, b := range backups {
+		i := slices.IndexFunc(placed, b.IsFollowedBy)
+		if i < 0 {
+			i = len(placed)
+		}
+		placed = slices.Insert(placed, i, b)
+	}
+	return placed
 }
 
 // adopt merges a catalog into the cluster state, and returns the backups that are new there. With pin,

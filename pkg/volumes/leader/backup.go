@@ -30,7 +30,7 @@ type backupRun struct {
 	hooks   *hookClock
 	// usedBefore is set if this cluster has backups at the destination.
 	usedBefore bool
-	// earlier has the repositories of each claim as they were at the start.
+	// earlier has the repositories of each origin as they were at the start.
 	earlier map[string][]repository.Record
 
 	mu    sync.Mutex
@@ -94,7 +94,7 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volumes.Volume, erro
 	done := map[string]repository.Backup{}
 	b.earlier = map[string][]repository.Record{}
 	for _, r := range repositories {
-		b.earlier[r.Claim] = append(b.earlier[r.Claim], r)
+		b.earlier[r.Origin()] = append(b.earlier[r.Origin()], r)
 		b.known[r.Volume] = append(b.known[r.Volume], r)
 		if b.atDestination(r) && r.HasBackups() {
 			b.usedBefore = true

@@ -120,7 +120,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		repositories[i].Shape = v.Shape()
 		result, copyErr := copyAt(answer, i, jobErr)
 		result.Backup.Set, result.Backup.Time = b.request.Name, started
-		result.Backup.Follows = repository.DatedAfter(b.earlier[v.Name()], started)
+		result.Backup.Follows = repository.DatedAfter(b.earlier[v.Identity().Origin], started)
 		result.Backup.BeforeLoss = false // not for the node to say
 		result.Backup.Diverged = false
 		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); copyErr == nil {

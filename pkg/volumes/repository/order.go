@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// BackupsOf returns the backups in the repositories that match, the newest first. Those of one claim
+// BackupsOf returns the backups in the repositories that match, the newest first. Those of one origin
 // stay in the order in which they were made, also if the clock was set back between them.
 func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
 	var ranked []rankedBackup
@@ -24,13 +24,15 @@ func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
 	return list
 }
 
+// maxFollowed is how many backups of one repository another one names. The last one would do, but can expire.
+const maxFollowed = 20
+
 // DatedAfter returns what a new backup with a time follows, of the backups in some repositories.
 func DatedAfter(records []Record, t time.Time) (ids []string) {
 	for _, r := range records {
-		for _, b := range r.Backups {
-			if b.Time.After(t) {
-				ids = append(ids, b.shortID())
-			}
+		later := slices.DeleteFunc(slices.Clone(r.Backups), func(b Backup) bool { return !b.Time.After(t) })
+		for _, b := range later[max(len(later)-maxFollowed, 0):] {
+			ids = append(ids, b.shortID())
 		}
 	}
 	return ids
@@ -38,33 +40,43 @@ func DatedAfter(records []Record, t time.Time) (ids []string) {
 
 func (b Backup) shortID() string { return b.ID[:min(len(b.ID), 8)] }
 
+// IsFollowedBy reports whether another backup names this one as an earlier one.
+func (b Backup) IsFollowedBy(other Backup) bool { return slices.Contains(other.Follows, b.shortID()) }
+
 // placeFollowed moves each backup behind those that follow it. The list starts with the newest.
 func placeFollowed(list []rankedBackup) {
 	affected := map[string]bool{}
-	places := map[string][]int{} // by claim, the oldest first
+	places := map[string][]int{} // by origin, the oldest first
 	for i, b := range slices.Backward(list) {
-		claim := b.Repository.Claim
-		places[claim] = append(places[claim], i)
+		origin := b.Repository.Origin()
+		places[origin] = append(places[origin], i)
 		if len(b.Follows) > 0 {
-			affected[claim] = true
+			affected[origin] = true
 		}
 	}
-	for claim := range affected {
+	for origin := range affected {
 		var own []rankedBackup
-		for _, place := range places[claim] {
+		for _, place := range places[origin] {
 			own = append(own, list[place])
 		}
 		for i, b := range asMade(own) {
-			list[places[claim][i]] = b
+			list[places[origin][i]] = b
 		}
 	}
 }
 
-// asMade returns the backups of one claim in the order in which they were made.
+// asMade returns the backups of one origin in the order in which they were made.
 func asMade(own []rankedBackup) (placed []rankedBackup) {
 	slices.SortStableFunc(own, func(a, b rankedBackup) int { return a.Time.Compare(b.Time) })
+	byID := map[string]*rankedBackup{}
+	for i, b := range own {
+		byID[b.shortID()] = &own[i]
+	}
 	for _, b := range own {
-		i := slices.IndexFunc(placed, b.precedes)
+		leadsToID := func(id string) bool { return b.leadsTo(byID[id]) }
+		i := slices.IndexFunc(placed, func(other rankedBackup) bool {
+			return b.leadsTo(&other) || slices.ContainsFunc(other.Follows, leadsToID)
+		})
 		if i < 0 {
 			i = len(placed)
 		}
@@ -73,12 +85,9 @@ func asMade(own []rankedBackup) (placed []rankedBackup) {
 	return placed
 }
 
-// precedes reports whether a backup was made before one with an earlier time.
-func (b rankedBackup) precedes(other rankedBackup) bool {
-	if b.Repository.Name == other.Repository.Name {
-		return b.rank.Before(other.rank)
-	}
-	return slices.Contains(other.Follows, b.shortID())
+// leadsTo reports whether another backup is this one, or a later one of its repository.
+func (b *rankedBackup) leadsTo(other *rankedBackup) bool {
+	return other != nil && b.Repository.Name == other.Repository.Name && !other.rank.Before(b.rank)
 }
 
 // rankedBackup has a time that never goes back within a repository.

@@ -51,7 +51,7 @@ type Backup struct {
 	Set  string    `json:"snapshot"`
 	ID   string    `json:"id"` // of the restic snapshot
 	Time time.Time `json:"time"`
-	// Follows has the short IDs of the claim's earlier backups with a later time. The clock was set back then.
+	// Follows has the short IDs of the volume's earlier backups with a later time. The clock was set back then.
 	Follows []string `json:"follows,omitempty"`
 	// BeforeLoss is set if the next backup had lost most of the data. It does not expire then.
 	BeforeLoss bool `json:"beforeLoss,omitempty"`
@@ -96,6 +96,9 @@ type Record struct {
 	// Lost is set if it was on the disk of an earlier machine with the name of its server.
 	Lost bool `json:"lost,omitempty"`
 }
+
+// Origin returns the first name of the volume, which stays the same when it is restored or gets another claim.
+func (r Record) Origin() string { return r.Shape.FirstName(r.Volume) }
 
 // HasBackups reports whether the repository has backups that users can see.
 func (r Record) HasBackups() bool { return r.Move == "" && !r.Lost && len(r.Backups) > 0 }

@@ -1,0 +1,25 @@
+package volumes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+func TestDeletedClaimKeepsNoSnapshotWithWrongDateInFront(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	wrong := Backup{ID: "a", Set: "wrong", Time: now.AddDate(1, 0, 0)}
+	last := Backup{ID: "b", Set: "last", Time: now.Add(-time.Hour), Follows: []string{"a"}}
+	all := copies.List(copies.Facts{Now: now, Repositories: map[string]repository.Record{
+		"one": {Claim: "shop/deleted", Volume: "pvc-1", Backups: []Backup{wrong}},
+		"two": {Claim: "shop/data", Volume: "pvc-2", Backups: []Backup{wrong, last}},
+	}})
+	app := application{backups: append(all["shop/deleted"], all["shop/data"]...)}
+	got, err := app.snapshot()
+	if err != nil || got != "last" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
