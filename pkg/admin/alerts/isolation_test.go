@@ -1,11 +1,14 @@
 package alerts
 
 import (
+	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 var withoutAPI = evidence.Evidence{API: evidence.API{Err: "timeout"}}
@@ -50,6 +53,27 @@ func TestUnsentOpinionsEndWithTheIsolation(t *testing.T) {
 		own.withdraw(s.ledger)
 		if len(s.ledger) != want {
 			t.Errorf("the receiver was down: %t; the others learn of %v, want %d alerts", down, s.ledger, want)
+		}
+	}
+}
+
+func TestThawedServerDoesNotRestartAlertThatAnotherHasEnded(t *testing.T) {
+	t.Parallel()
+	failing := newView(agentHas(health.Problem{Code: "disk-low"}), nil)
+	began := time.Now()
+	alerts, clock := ledger{}, newTimers()
+	clock.advance(alerts, failing, began)
+	clock.advance(alerts, failing, began.Add(hold))
+	known := maps.Clone(alerts)
+	for _, a := range known {
+		a.Ended = began.Add(2 * hold)
+		alerts.put(a, a.Ended)
+	}
+	clock.forgetChanged(known, alerts)
+	for want, after := range []time.Duration{4 * hold, 5 * hold} {
+		clock.advance(alerts, failing, began.Add(after))
+		if open := alerts.filter(alert.firing); len(open) != want {
+			t.Errorf("after %s, %d alerts are open, want %d", after, len(open), want)
 		}
 	}
 }

@@ -91,6 +91,17 @@ func newTimers() timers {
 	return timers{present: map[string]time.Time{}, absent: map[string]time.Time{}, grown: map[string]time.Time{}}
 }
 
+// forgetChanged drops the timers of the alerts that another server has started or ended.
+func (t timers) forgetChanged(before, after ledger) {
+	for key, a := range after {
+		if old, known := before[key]; !known || old.firing() != a.firing() {
+			delete(t.present, key)
+			delete(t.absent, key)
+			delete(t.grown, key)
+		}
+	}
+}
+
 // advance starts and ends alerts. One whose source could not be read stays as it is.
 func (t timers) advance(l ledger, v view, now time.Time) {
 	count := map[health.Code]int{}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/containerd/log"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
@@ -28,6 +29,7 @@ const (
 	// The pause between passes grows from 15 s to a minute with 1,000 nodes.
 	interval, intervalPerNode = 15 * time.Second, 45 * time.Millisecond
 	shareTimeout              = 3 * time.Second
+	catchUpTimeout            = 12 * time.Second
 	// wellFor is how long a pass vouches for the cluster, so that heartbeats end if the passes hang.
 	wellFor = 3 * time.Minute
 )
@@ -85,13 +87,16 @@ func (s *Sender) Run(ctx context.Context) error {
 	alerts, clock, out := ledger{}, newTimers(), outbox{}
 	own := opinions{}
 	var hook webhook
+	var wasCurrent bool
 	termBegan := time.Now()
 	ofHistory := &handoff{offered: wakeup.New()}
 	s.handoff.Store(ofHistory)
 	defer s.handoff.Store(nil)
 	return poll.Loop{Every: interval, Changed: ofHistory.offered, Warning: "failed to send alerts"}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
-		s.share(ctx, alerts, own)
 		v, acts := s.observe(ctx, ofHistory)
+		known := maps.Clone(alerts)
+		wasCurrent = s.catchUp(ctx, alerts, own, wasCurrent)
+		clock.forgetChanged(known, alerts)
 		if v.leader() == "" {
 			termBegan = time.Now()
 		}
@@ -143,8 +148,19 @@ func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts 
 	return newView(o, s.LeaderComponents), true
 }
 
+// catchUp shares the ledger, and insists for a moment if that has worked until now. After a freeze, a server
+// still takes itself for the leader, and would repeat alerts that another one has ended.
+func (s *Sender) catchUp(ctx context.Context, alerts ledger, own opinions, insist bool) (isCurrent bool) {
+	try := func(ctx context.Context) (bool, error) {
+		isCurrent = s.share(ctx, alerts, own)
+		return isCurrent || !insist, nil
+	}
+	_ = wait.PollUntilContextTimeout(ctx, time.Second, catchUpTimeout, true, try) // a server without a quorum sends, too
+	return isCurrent
+}
+
 // share merges the ledger with its copy in the cluster state. It writes only if they differ.
-func (s *Sender) share(ctx context.Context, alerts ledger, own opinions) {
+func (s *Sender) share(ctx context.Context, alerts ledger, own opinions) (succeeded bool) {
 	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
 	defer cancel()
 	stored, err := state.Get[ledger](ctx, s.Documents, document)
@@ -162,6 +178,7 @@ func (s *Sender) share(ctx context.Context, alerts ledger, own opinions) {
 	if err != nil { // the datastore reports its own problems
 		log.G(ctx).WithError(err).Debug("failed to share alerts with other servers")
 	}
+	return err == nil
 }
 
 // beat requests the heartbeat URL if the cluster is well, and returns the time until the next one.
