@@ -46,6 +46,11 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 			e.Cluster.Snapshots[0] = old
 			e.Status.Started = noon.Add(-time.Minute)
 		}, nil},
+		"missing disk, which has its own alert": {func(e *evidence.Evidence) {
+			e.Cluster.Snapshots = nil
+			e.Status.Problems = []health.Problem{health.Problem{Code: health.SnapshotLost}.Complete(names.Snapshots, noon)}
+		}, nil},
+		"no snapshot": {func(e *evidence.Evidence) { e.Cluster.Snapshots = nil }, []string{snapshots}},
 		"old backup": {func(e *evidence.Evidence) {
 			e.Volumes.List = []volumes.Status{{Claim: "shop/data", Unprotected: "its last backup is old"}}
 		}, []string{"volume-backup-failed shop/data warning"}},

@@ -54,6 +54,9 @@ func checkOverdue(e evidence.Evidence) []finding.Finding {
 		uptime = max(uptime, m.Report.Uptime)
 	}
 	last := LastSuccess(e)
+	if last.IsZero() && anyServerReports(e, func(p health.Problem) bool { return p.Code == health.SnapshotLost }) {
+		return nil // a missing disk can have one from a minute ago
+	}
 	jitter := time.Duration(e.Config.Snapshots.Jitter)
 	err = save.CheckOverdue(schedule, cmp.Or(last, e.Now.Add(-uptime)), e.Now, jitter)
 	if err == nil {
