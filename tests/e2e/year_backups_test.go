@@ -57,7 +57,7 @@ func (y *year) awaitBackup(t *testing.T, since time.Time) {
 // missingBackupDisk leaves the empty mount point, as a failed mount does.
 func (y *year) missingBackupDisk(t *testing.T, _ *scenario.Server) {
 	ofDisk := []string{"snapshot-failed", "snapshot-lost", "snapshot-incomplete", "volume-backup-failed"}
-	explains := append([]string{"snapshot-overdue", "volume-check-failed", "upgrade-failed"}, ofDisk...)
+	explains := append([]string{"snapshot-overdue", "volume-check-failed", "volume-backup-damaged", "upgrade-failed"}, ofDisk...)
 	defer y.faults.Begin(witness.Fault{Name: "a missing backup disk", Explains: explains})()
 	since := time.Now()
 	logNow(t, "the backup disk is missing")

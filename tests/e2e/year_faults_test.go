@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -46,6 +47,14 @@ func (y *year) reboots(t *testing.T, _ *scenario.Server) {
 	for _, s := range y.all {
 		boots = append(boots, s.Boots())
 		s.MustShell(t, "touch /run/reboot-required")
+	}
+	// A host takes no commands until its boot was awaited, also none of the steps beside this one.
+	var booting sync.WaitGroup
+	t.Cleanup(booting.Wait)
+	for i, s := range y.all {
+		booting.Go(func() {
+			_ = hosts.Until(t.Context(), time.Hour, func(ctx context.Context) error { return s.AwaitBoot(ctx, boots[i]) }) // the boots are counted below
+		})
 	}
 	for _, s := range y.all {
 		y.awaitAlert(t, since, witness.Wanted{Codes: []string{"nodes-rebooted"}, Text: s.Name})
