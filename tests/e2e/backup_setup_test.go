@@ -16,6 +16,7 @@ const keysOfConsole = "\ufeffAccess key ID,Secret access key\r\n" + scenario.S3A
 // A server gets backups to a directory, and then to a bucket. Each sheet recovers the site on a new machine.
 func TestBackupSetup(t *testing.T) {
 	scenario.NeedHosts(t, 2) // besides the S3 server, one host runs at a time
+	scenario.CheckAdvice(t)
 	store := scenario.BootS3Server(t)
 	ca := store.MustShell(t, "cat /etc/db/ca.crt")
 	old := scenario.OwnServer(t, scenario.SpecNamed("setup-old"), scenario.SiteLabel)
@@ -34,7 +35,6 @@ func TestBackupSetup(t *testing.T) {
 	checkSetupFails(t, old, "s3://backups --s3-region=moon --s3-ca-file=ca.crt"+flags, "--s3-region")
 	checkSetupFails(t, old, "/mnt/missing", "mount the disk")
 
-	scenario.CheckAdvice(t)
 	old.MustShell(t, "mkdir '/mnt/my backups'")
 	old.AwaitDiagnosis(t, scenario.Ready, "note", "no backup outside").Follow(t, "kelp snapshot setup", "setup", "setup '/mnt/my backups' >/root/sheet 2>&1")
 	ofDirectory := old.MustShell(t, "cat /root/sheet")

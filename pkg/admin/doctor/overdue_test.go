@@ -22,6 +22,10 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 	const snapshots = "snapshot-overdue snapshot-schedule warning"
 	old := snapshotObject("old", "Good", noon.AddDate(0, 0, -1))
 	old.Status.Uploaded = "s3://b/old"
+	withoutSnapshots := func(e *evidence.Evidence) {
+		e.Cluster.Snapshots = nil
+		e.Status.Started = noon.AddDate(0, 0, -2)
+	}
 	certificate := func(daysLeft int) func(*evidence.Evidence) {
 		return func(e *evidence.Evidence) {
 			c := objects.Certificate{NotBefore: noon.AddDate(0, 0, daysLeft-90), NotAfter: noon.AddDate(0, 0, daysLeft)}
@@ -47,10 +51,10 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 			e.Status.Started = noon.Add(-time.Minute)
 		}, nil},
 		"missing disk, which has its own alert": {func(e *evidence.Evidence) {
-			e.Cluster.Snapshots = nil
+			withoutSnapshots(e)
 			e.Status.Problems = []health.Problem{health.Problem{Code: health.SnapshotLost}.Complete(names.Snapshots, noon)}
 		}, nil},
-		"no snapshot": {func(e *evidence.Evidence) { e.Cluster.Snapshots = nil }, []string{snapshots}},
+		"no snapshot": {withoutSnapshots, []string{snapshots}},
 		"old backup": {func(e *evidence.Evidence) {
 			e.Volumes.List = []volumes.Status{{Claim: "shop/data", Unprotected: "its last backup is old"}}
 		}, []string{"volume-backup-failed shop/data warning"}},
