@@ -25,6 +25,9 @@ func TestLastBackupIsTheNewestAfterClockWasSetBack(t *testing.T) {
 		got := ""
 		for _, c := range List(f)[r.Claim] {
 			got += c.Backup.ID
+			if date := c.Backup.Time.UTC().Format(time.RFC3339); !strings.Contains(c.String(), date) {
+				t.Errorf("%q lacks the recorded date %s", c, date)
+			}
 			if !c.Time.Before(f.Now) {
 				t.Errorf("backup %s is not older than the directory in use", c.Backup.ID)
 			}

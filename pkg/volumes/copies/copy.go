@@ -97,9 +97,17 @@ func (c Copy) same(other Copy) bool {
 	return c.Kind == other.Kind && c.Node == other.Node && c.Volume == other.Volume && c.Entry.ID == other.Entry.ID && c.Backup.ID == other.Backup.ID
 }
 
+// Date returns the time to show. After the clock was set back, the Time of a backup only gives its rank.
+func (c Copy) Date() time.Time {
+	if c.Kind == Backup && !c.Backup.Time.IsZero() {
+		return c.Backup.Time
+	}
+	return c.Time
+}
+
 // String names the copy and the time of its data, as a part of a sentence.
 func (c Copy) String() string {
-	at := c.Time.UTC().Format(time.RFC3339)
+	at := c.Date().UTC().Format(time.RFC3339)
 	switch {
 	case c.Kind == Backup:
 		return fmt.Sprintf("the backup in %s, with data from %s", c.Backup.Set, at)

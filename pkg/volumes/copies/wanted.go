@@ -1,7 +1,6 @@
 package copies
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,8 +33,7 @@ func (a ambiguous) Error() string {
 func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 	backups := filter(all, func(c Copy) bool {
 		ofVolume := r.Of.Origin == "" || c.IsOf(r.Of)
-		isLater := cmp.Or(c.Backup.Time, c.Time).After(r.Before) // they differ after the clock was set back
-		inTime := r.Before.IsZero() || !isLater
+		inTime := r.Before.IsZero() || !c.Date().After(r.Before)
 		return c.Kind == Backup && ofVolume && inTime
 	})
 	backups, err := InSnapshot(backups, r.Snapshot)
@@ -88,7 +86,7 @@ func checkOneVolume(backups []Copy) error {
 		if !seen[c.Origin] {
 			seen[c.Origin] = true
 			choices = append(choices, fmt.Sprintf("--snapshot %s: %s of volume %s, backed up at %s",
-				c.Backup.Set, printable.Size(c.Bytes), c.Volume, c.Time.UTC().Format(time.RFC3339)))
+				c.Backup.Set, printable.Size(c.Bytes), c.Volume, c.Date().UTC().Format(time.RFC3339)))
 		}
 	}
 	if len(choices) == 1 {
