@@ -120,7 +120,7 @@ func save(ctx context.Context, from Source, ds *datastore.Datastore, client *cli
 	if m.Settings, err = clusterSettings(ctx, source, from.settings); err != nil {
 		return store.Entry{}, err
 	}
-	earlier, _ := from.Dir.List() // no reason to go without a snapshot
+	earlier := earlierSnapshots(ctx, from.Dir, source, m.Cluster)
 	m.Follows = store.Followed(earlier, m)
 	opts := snapshotfile.Options{Metadata: m, Seal: seal, Compress: from.Snapshots.Compress}
 	opts.Files = func(add func(snapshotfile.File) error) ([]string, error) {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -90,6 +91,43 @@ func TestSnapshotFollowsLaterDatesOfItsClusterUntilTheyHaveCome(t *testing.T) {
 	for age, want := range map[time.Duration][]time.Time{0: {future.Created}, -2 * time.Hour: {}} {
 		if got := Followed([]Entry{first}, entry("d", Scheduled, "one", age).Metadata); !slices.EqualFunc(got, want, time.Time.Equal) {
 			t.Errorf("at the age of %s it follows %s, want %s", age, got, want)
+		}
+	}
+}
+
+func TestOrderHoldsForMoreWrongDatesThanASnapshotNames(t *testing.T) {
+	t.Parallel()
+	var made []Entry
+	for i := range 2 * maxFollowed {
+		wrong := entry(fmt.Sprint(i), Scheduled, "one", -time.Duration(i+1)*time.Hour)
+		wrong.Revision = int64(i + 1)
+		made = append(made, wrong)
+	}
+	last := entry("last", Scheduled, "one", 0)
+	last.Revision = 1000
+	last.Follows = Followed(made, last.Metadata)
+	byDate := append([]Entry{last}, made...)
+	if got := names(placeFuture(byDate, noon.AddDate(1, 0, 0))); got != names(made)+" last" {
+		t.Errorf("the order is %s", got)
+	}
+}
+
+func TestSnapshotWithMoreWritesIsNamedAndKept(t *testing.T) {
+	t.Parallel()
+	for revision, isLater := range map[int64]bool{4: false, 5: true, 6: true} {
+		former := entry("former", Scheduled, "lost", time.Hour)
+		former.Cluster = "a"
+		former.Revision = 5
+		own := entry("own", Scheduled, "one", 0)
+		own.Cluster = "a"
+		own.Revision = revision
+		byDate := []Entry{former, own}
+		if _, found := rivalOf(byDate); found == isLater {
+			t.Errorf("revision %d has a rival: %t", revision, found)
+		}
+		deleted := replacedCopies(byDate, serverOne, own.Metadata, []string{"one"}, 1)
+		if slices.Contains(deleted, former.Name) != isLater {
+			t.Errorf("revision %d replaces %q", revision, deleted)
 		}
 	}
 }

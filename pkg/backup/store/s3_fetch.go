@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/containerd/log"
+
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
 const S3Scheme = "s3://"
@@ -115,12 +116,6 @@ func (b *Bucket) newest(ctx context.Context, caHash string) (name string, err er
 // comparedCopies is how many of a cluster's newest copies must have one history.
 const comparedCopies = 10
 
-// described is a copy with its description, which is not authenticated and may be empty.
-type described struct {
-	name string
-	snapshotfile.Metadata
-}
-
 func (e Entry) mayHave(caHash string) bool {
 	return caHash == "" || e.CAHash == "" || e.CAHash == caHash
 }
@@ -145,6 +140,10 @@ func chooseNewest(list []Entry, caHash string) (string, error) {
 		if d.Epoch.ID != newest.Epoch.ID && !newest.Epoch.At.IsZero() && d.Created.After(newest.Epoch.At) {
 			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s: add the name of one to the URL or path", newest.Name, d.Name)
 		}
+	}
+	if rival, found := rivalOf(own); found {
+		log.L.WithField("taken", newest.Name).WithField("other", rival.Name).
+			Warn("a snapshot with an earlier date has more writes; if the clock was set back, add its name to the URL or path")
 	}
 	return newest.Name, nil
 }

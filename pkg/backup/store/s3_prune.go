@@ -60,32 +60,31 @@ func (b *Bucket) surplusOfLost(ctx context.Context, s config.Snapshots, o origin
 	}) {
 		return nil, err
 	}
-	var all []described
-	var own []Entry
+	var all, own []Entry
 	for _, c := range list {
-		m, err := b.describe(ctx, c.Name)
+		e, err := b.entry(ctx, c.Name)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, described{c.Name, m})
-		if o.current(m) || o.replaced(m) {
-			own = append(own, Entry{Name: c.Name, Metadata: m})
+		all = append(all, e)
+		if o.current(e.Metadata) || o.replaced(e.Metadata) {
+			own = append(own, e)
 		}
 	}
-	kept := calendarOf(s).keeps(own)
+	kept := calendarOf(s).keeps(placeFuture(own, time.Now()))
 	return slices.DeleteFunc(replacedCopies(all, o, newest, servers, b.cfg.Retain), func(name string) bool { return kept[name] }), nil
 }
 
 // replacedCopies returns the scheduled copies of former servers after which this server has uploaded at
 // least keep complete ones. A copy with volumes also needs a later one with volumes.
-func replacedCopies(all []described, o origin, newest snapshotfile.Metadata, servers []string, keep int) (names []string) {
+func replacedCopies(all []Entry, o origin, newest snapshotfile.Metadata, servers []string, keep int) (names []string) {
 	if keep == 0 || newest.Cluster == "" || !slices.Contains(servers, newest.Node) {
 		return nil
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(d described) bool { return d.Cluster != newest.Cluster || d.Reason != Scheduled || d.Pinned })
+	all = slices.DeleteFunc(slices.Clone(all), func(d Entry) bool { return d.Cluster != newest.Cluster || d.Reason != Scheduled || d.Pinned })
 	// A restore or a reset has replaced the data on this machine only. If the other servers still run, they
 	// upload later copies.
-	inherits := newest.Created.Sub(newest.Epoch.At) >= volumes.InheritAfter && !slices.ContainsFunc(all, func(d described) bool {
+	inherits := newest.Created.Sub(newest.Epoch.At) >= volumes.InheritAfter && !slices.ContainsFunc(all, func(d Entry) bool {
 		return d.Epoch.ID != newest.Epoch.ID && !d.Created.Before(newest.Epoch.At)
 	})
 	for _, old := range all {
@@ -96,13 +95,19 @@ func replacedCopies(all []described, o origin, newest snapshotfile.Metadata, ser
 		}
 		later, complete := 0, old.Volumes == nil
 		for _, d := range all {
-			if d.Node == newest.Node && d.Epoch.ID == newest.Epoch.ID && d.Created.After(old.Created) && !d.LacksVolumes() {
+			if d.Node == newest.Node && d.Epoch.ID == newest.Epoch.ID && d.isSurelyAfter(old) && !d.LacksVolumes() {
 				later, complete = later+1, complete || d.Volumes != nil
 			}
 		}
 		if later >= keep && complete {
-			names = append(names, old.name)
+			names = append(names, old.Name)
 		}
 	}
 	return names
+}
+
+// isSurelyAfter reports whether the dates and the revisions agree. A clock can go back, and so can a disk.
+func (e Entry) isSurelyAfter(other Entry) bool {
+	hasFewerWrites := e.Epoch.ID == other.Epoch.ID && e.hasLessThan(other)
+	return e.Created.After(other.Created) && !hasFewerWrites
 }
