@@ -22,6 +22,8 @@ type Recovery struct {
 	// Snapshot is the name of its set, or "", and Saved is when it was saved.
 	Snapshot string    `json:"snapshot,omitempty"`
 	Saved    time.Time `json:"saved,omitzero"`
+	// Listed has the IDs of the backups that a snapshot without a set knows, for a rollback. Format 5 leaves it nil.
+	Listed []string `json:"listed,omitzero"`
 	// From is where the snapshot file was. Repositories that are there are used from there.
 	From Location `json:"from"`
 	// Lost are the machines that the restore removes. Their volumes come to this node.

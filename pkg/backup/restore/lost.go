@@ -154,6 +154,8 @@ func (m *setup) requestVolumes(ctx context.Context, next fencing.Epoch) error {
 	}
 	if v := m.snapshot.Volumes; v != nil {
 		r.Snapshot = v.Name
+	} else if r.RollBack {
+		r.Listed = append([]string{}, m.original.backups...) // not nil
 	}
 	r.Saved = m.snapshot.Created
 	r.Prefer = m.opts.Prefer

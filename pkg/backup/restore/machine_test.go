@@ -26,6 +26,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/membership"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 func writeFiles(t *testing.T, files map[string]string) {
@@ -61,6 +62,12 @@ func savedCluster(t *testing.T, etc string) (config.Config, *snapshotfile.Snapsh
 	// The service has flags that the command which saves the snapshot lacks.
 	if err := state.Update(t.Context(), documents, "settings", func(s *map[string][]string) error {
 		*s = map[string][]string{"network.clusterCIDRs": {"10.50.0.0/16"}, "snapshots.retain": {"7"}}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := state.Update(t.Context(), documents, repository.Record{Name: "db"}.Document(), func(r *repository.Record) error {
+		r.Backups = []repository.Backup{{ID: "known"}}
 		return nil
 	}); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/node/containerd/imported"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 // The prefixes of the keys of API objects.
@@ -23,6 +24,9 @@ const (
 	podsKey    = "/registry/pods/"
 	volumesKey = "/registry/persistentvolumes/"
 )
+
+// repositoriesKey is the prefix of the records of volume backups in the cluster state.
+const repositoriesKey = "/kelp/" + repository.Dir + "/"
 
 // serverLabel is the label of a server's Node.
 const serverLabel = "node-role.kubernetes.io/control-plane"
@@ -33,6 +37,7 @@ type original struct {
 	members  []registry.Machine // those with a record that belong to the cluster
 	nodes    []corev1.Node
 	images   []imported.Image
+	backups  []string      // the IDs of those of its volumes
 	labels   []string      // that users have given its Nodes, as KEY=VALUE; each key once
 	settings config.Config // of the cluster
 }
@@ -54,6 +59,11 @@ func survey(s *snapshotfile.Snapshot) (o original, err error) {
 		case key == backup.ImagesKey:
 			catalog, _ := backup.DecodeDocument[imagestore.Catalog](kv) // a damaged one must not prevent a restore
 			o.images = catalog.Images
+		case strings.HasPrefix(key, repositoriesKey):
+			record, _ := backup.DecodeDocument[repository.Record](kv) // nor must this
+			for _, b := range record.Backups {
+				o.backups = append(o.backups, b.ID)
+			}
 		case strings.HasPrefix(key, nodesKey) && backup.DecodeObject(kv, &node) == nil:
 			o.nodes = append(o.nodes, node)
 		}

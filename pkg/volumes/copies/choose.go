@@ -170,9 +170,8 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		}
 		// After a reinstall, the last deletion of a name can be that of an empty volume.
 		isEarlierClaim := r.Wants == Trash && r.Entry == "" && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
-		// After the clock was set back, a backup can count as newer than its own date.
-		mayBeNewer := c.Kind != Backup && len(taken.Backup.Follows) > 0 && c.Time.After(taken.Backup.Time)
-		if c.Time.After(taken.Time) || mayBeNewer || c.hasDiverged() || isEarlierClaim || slices.Contains(taken.Lacks, c.Entry.ID) {
+		mayBeNewer := c.Time.After(taken.Time) || c.isUndatedAgainst(taken)
+		if mayBeNewer || c.hasDiverged() || isEarlierClaim || slices.Contains(taken.Lacks, c.Entry.ID) {
 			list = append(list, c)
 		}
 		if c.Kind == Backup {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func TestLastBackupIsTheNewestAfterClockWasSetBack(t *testing.T) {
@@ -93,6 +94,49 @@ func TestBackupsKeepTheOrderInWhichTheyWereMade(t *testing.T) {
 			if got != want {
 				t.Fatalf("seed %d: the copies are %s, want %s", seed, got, want)
 			}
+		}
+	}
+}
+
+func TestEntryAgainstBackupsWithWrongDates(t *testing.T) {
+	t.Parallel()
+	const standby = volumedir.StandbyEnded
+	for name, c := range map[string]struct {
+		backups []int // days from now, in the order in which they were made
+		entry   int
+		reason  volumedir.Reason
+		want    string // the copy that is taken, and those that are named
+	}{
+		"a right clock":                    {[]int{-3, -2}, -1, standby, "entry"},
+		"and a stale standby":              {[]int{-3, -1}, -2, standby, "b"},
+		"no backup since it went back":     {[]int{-3, 365}, -1, standby, "entry b"},
+		"and the claim was deleted":        {[]int{-3, 365}, -1, volumedir.ClaimDeleted, "entry b"},
+		"and the volume has moved":         {[]int{-3, 365}, -1, volumedir.VolumeMoved, "b entry"},
+		"and the standby was stale before": {[]int{-3, 365}, -4, standby, "b"},
+		"the wrong date has come":          {[]int{-1, -9}, -8, standby, "entry b"},
+		"the entry has the wrong date":     {[]int{-3, -1}, 365, volumedir.VolumeMoved, "entry b"},
+		"the clock is behind":              {[]int{1, 3}, 2, volumedir.VolumeMoved, "b entry"},
+		"behind a later deletion":          {[]int{1, 2}, 3, volumedir.ClaimDeleted, "entry b"},
+	} {
+		f := factsWithVolume("home")
+		f.Now = time.Now()
+		r := repository.Record{Claim: "shop/db", Volume: testVolume}
+		for i, day := range c.backups {
+			b := repository.Backup{ID: string(rune('a' + i)), Time: f.Now.AddDate(0, 0, day)}
+			b.Follows = repository.DatedAfter([]repository.Record{r}, b.Time)
+			r.Backups = append(r.Backups, b)
+		}
+		f.Repositories = map[string]repository.Record{"r": r}
+		server := inTrash(c.reason, "")
+		server.Trash[0].Deleted = f.Now.AddDate(0, 0, c.entry)
+		if c.reason == standby {
+			server.Trash[0].CopyOf = "source"
+			server = Node{Standbys: server.Trash}
+		}
+		f.Nodes["server"] = server
+		choice, err := Choose(List(f)[r.Claim], Rule{})
+		if got := namesOf(append([]Copy{choice.Taken}, choice.PassedOver...)...); got != c.want || err != nil {
+			t.Errorf("%s: got %q, want %q: %v", name, got, c.want, err)
 		}
 	}
 }

@@ -77,6 +77,7 @@ type Copy struct {
 	Backup repository.Stored // of a Backup
 
 	subvolume string // the UUID, if it is one and is in a storage directory or a trash
+	misdated  bool   // its date cannot be compared with those of the backups
 }
 
 // IsOf reports whether the copy has data of a volume. What has left the directory of a PersistentVolume

@@ -33,6 +33,7 @@ func List(f Facts) map[string][]Copy {
 		dateDiverged(list)
 		rankStandbys(list)
 		f.markOutdatedStandbys(list)
+		f.rankMisdated(list)
 		list = append(list, f.unreachableTargets(list)...)
 		slices.SortFunc(list, newestFirst)
 		all[claim] = list
@@ -78,28 +79,6 @@ func (f Facts) backups() (list []Copy) {
 		}
 	}
 	return list
-}
-
-// timesInOrder returns times for a list that starts with the newest backup. After the clock was set back, they
-// differ from the recorded ones: none is in the future, or before that of the volume's previous backup.
-func (f Facts) timesInOrder(list []repository.Stored) []time.Time {
-	times := make([]time.Time, len(list))
-	next := map[string]time.Time{} // by origin
-	for i, b := range list {
-		times[i] = b.Time
-		if b.Time.After(f.Now) {
-			times[i] = cmp.Or(next[b.Repository.Origin()], f.Now).Add(-time.Nanosecond)
-		}
-		next[b.Repository.Origin()] = times[i]
-	}
-	previous := map[string]time.Time{}
-	for i, b := range slices.Backward(list) {
-		if before := previous[b.Repository.Origin()]; times[i].Before(before) {
-			times[i] = before.Add(time.Nanosecond)
-		}
-		previous[b.Repository.Origin()] = times[i]
-	}
-	return times
 }
 
 func (f Facts) trashOf(name string, node Node) (list []Copy) {

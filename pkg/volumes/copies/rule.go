@@ -43,6 +43,8 @@ type Rule struct {
 	// is set.
 	Snapshot string
 	Before   time.Time
+	// Among has the IDs of the backups that existed at Before. If it is nil, their dates must tell.
+	Among []string
 	// Entry is the ID of the wanted entry. Without it, that is the last one that went to the trash.
 	Entry string
 	// OrNewest takes the newest copy if the wanted one does not exist or is damaged.

@@ -33,8 +33,7 @@ func (a ambiguous) Error() string {
 func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 	backups := filter(all, func(c Copy) bool {
 		ofVolume := r.Of.Origin == "" || c.IsOf(r.Of)
-		inTime := r.Before.IsZero() || !c.Date().After(r.Before)
-		return c.Kind == Backup && ofVolume && inTime
+		return c.Kind == Backup && ofVolume && r.isInTime(c)
 	})
 	backups, err := InSnapshot(backups, r.Snapshot)
 	if err != nil {
@@ -50,6 +49,13 @@ func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 		return Copy{}, fmt.Errorf("%w in %s on server %s, which %w", errUnreachableBackup, at.Path, at.Server, job.ErrGone)
 	}
 	return Copy{}, fmt.Errorf("%w on %s itself", errUnreachableBackup, at.Server)
+}
+
+func (r Rule) isInTime(backup Copy) bool {
+	if r.Among != nil {
+		return slices.Contains(r.Among, backup.Backup.ID)
+	}
+	return r.Before.IsZero() || !backup.Date().After(r.Before)
 }
 
 // InSnapshot returns the backups that belong to a snapshot, or all without a name. It returns an error if

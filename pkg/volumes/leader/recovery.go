@@ -125,6 +125,7 @@ func (r recovery) pick(all []copies.Copy, v copies.Identity) (_ copies.Choice, r
 		saved.Snapshot = r.Snapshot
 		if r.Snapshot == "" {
 			saved.Before = r.Saved
+			saved.Among = r.Listed
 		}
 		if choice, err := copies.Choose(all, saved); err == nil {
 			return choice, true

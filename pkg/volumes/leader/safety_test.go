@@ -149,6 +149,7 @@ func TestWhichBackupARecoveryTakes(t *testing.T) {
 	for i, set := range []string{"damaged", "newest", "older", "oldest"} {
 		c := copies.Copy{Kind: copies.Backup, State: copies.Usable, Identity: volume, Time: now.Add(-time.Duration(i) * time.Hour)}
 		c.Backup.Set = set
+		c.Backup.ID = set
 		all = append(all, c)
 	}
 	all[0].State = copies.Damaged
@@ -163,6 +164,9 @@ func TestWhichBackupARecoveryTakes(t *testing.T) {
 		"snapshot lacks the volume": {volumes.Recovery{RollBack: true, Snapshot: "other"}, false, "newest", false},
 		"snapshot without volumes":  {volumes.Recovery{RollBack: true, Saved: now.Add(-90 * time.Minute)}, false, "older", true},
 		"snapshot before all":       {volumes.Recovery{RollBack: true, Saved: now.Add(-9 * time.Hour)}, false, "newest", false},
+		"its clock was ahead":       {volumes.Recovery{RollBack: true, Saved: now.AddDate(1, 0, 0), Listed: []string{"oldest", "older"}}, false, "older", true},
+		"its clock was behind":      {volumes.Recovery{RollBack: true, Saved: now.AddDate(-1, 0, 0), Listed: []string{"oldest", "expired"}}, false, "oldest", true},
+		"it knows no backup":        {volumes.Recovery{RollBack: true, Saved: now.AddDate(1, 0, 0), Listed: []string{}}, false, "newest", false},
 		"second drill":              {volumes.Recovery{RollBack: true, Snapshot: "oldest"}, true, "newest", true},
 	} {
 		choice, replace := recovery{Recovery: c.recovery, drill: c.drill}.pick(all, volume)
