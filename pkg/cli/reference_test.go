@@ -18,6 +18,8 @@ This page has the texts of ` + "`kelp COMMAND --help`" + `. Options can stand be
 A command exits with status 0 if it succeeds and 1 if it fails, unless its description says more.
 Commands with ` + "`[settings]`" + ` accept all [settings](settings.md) as options, and another
 configuration file with ` + "`--config FILE`, `-c` or `KELP_CONFIG`" + `.
+Commands with ` + "`[remote]`" + ` also work [without root, and on another machine](remote.md). They use
+your kubeconfig, or ` + "`--kubeconfig FILE` and `--context NAME`" + `.
 
 | command | summary |
 |---|---|
@@ -55,17 +57,24 @@ func writeUsage(b *strings.Builder, line string, c *cli.Command) {
 	if slices.Contains(flagNames(c.Flags), configFlag) {
 		usage += "[settings] "
 	}
+	if strings.Contains(c.Description, remoteHelp) {
+		usage += "[remote] "
+	}
 	usage += c.ArgsUsage
-	fmt.Fprintf(b, "\n```text\n%s\n```\n", strings.TrimSpace(strings.TrimSpace(usage)+"\n\n"+c.Description))
+	description := strings.Replace(c.Description, remoteHelp, "", 1)
+	fmt.Fprintf(b, "\n```text\n%s\n```\n", strings.TrimSpace(strings.TrimSpace(usage)+"\n\n"+description))
 }
 
-// writeOptions writes the flags of a command, without those of the settings.
+// writeOptions writes the flags of a command, without those that the preface explains.
 func writeOptions(b *strings.Builder, c *cli.Command) {
 	heading := "\n| option | meaning |\n|---|---|\n"
 	settings := flagNames(ServerFlags())
 	hasSettings := slices.Contains(flagNames(c.Flags), configFlag)
 	for _, f := range c.VisibleFlags() {
 		if _, own := f.(*ownFlag); hasSettings && !own && slices.Contains(settings, f.Names()[0]) {
+			continue
+		}
+		if strings.Contains(c.Description, remoteHelp) && slices.Contains([]string{"kubeconfig", "context"}, f.Names()[0]) {
 			continue
 		}
 		option, meaning, _ := strings.Cut(strings.ReplaceAll(f.String(), "|", `\|`), "\t")

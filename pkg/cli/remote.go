@@ -18,6 +18,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
+// remoteHelp is a paragraph in the help of each command that can run with a kubeconfig.
+const remoteHelp = "Without root, or on another machine, it uses your kubeconfig to run on a server.\n\n"
+
 // clientFlags are the flags that take effect on the user's machine when a server runs the command.
 var clientFlags = []string{"kubeconfig", "context", "wait", "timeout", "watch", "port"}
 
@@ -29,7 +32,7 @@ func allowKubeconfig(commands []*cli.Command, parents string) {
 		if remote.Options(parents+c.Name) == nil && !usesHistorySource {
 			continue
 		}
-		c.Description = strings.Replace(c.Description, "Examples:", "Without root, or on another machine, it uses your kubeconfig to run on a server.\n\nExamples:", 1)
+		c.Description = strings.Replace(c.Description, "Examples:", remoteHelp+"Examples:", 1)
 		c.Flags = append(c.Flags,
 			&cli.StringFlag{Name: "kubeconfig", Usage: "Run the command on the server in this kubeconfig `FILE`", TakesFile: true},
 			&cli.StringFlag{Name: "context", Usage: "Use the context with this `NAME` in the kubeconfig"})
