@@ -131,3 +131,15 @@ func TestSnapshotWithMoreWritesIsNamedAndKept(t *testing.T) {
 		}
 	}
 }
+
+func TestRevisionDecidesBetweenSnapshotsOfOneMoment(t *testing.T) {
+	t.Parallel()
+	list := []Entry{entry("fewer", Scheduled, "one", 0), entry("more", Scheduled, "two", time.Second)}
+	for i := range list {
+		list[i].Cluster = "a"
+		list[i].Revision = int64(i + 1)
+	}
+	if got, err := chooseNewest(list, ""); got != list[1].Name {
+		t.Errorf("got %s: %v", got, err)
+	}
+}

@@ -138,11 +138,14 @@ func chooseNewest(list []Entry, caHash string) (string, error) {
 	newest := own[len(own)-1]
 	for _, d := range slices.Backward(own) {
 		if d.Epoch.ID != newest.Epoch.ID && !newest.Epoch.At.IsZero() && d.Created.After(newest.Epoch.At) {
-			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s: add the name of one to the URL or path", newest.Name, d.Name)
+			return "", fmt.Errorf("two copies of the cluster save snapshots there, %s and %s, or a clock was wrong: add the name of one to the URL or path", newest.Name, d.Name)
 		}
 	}
 	if rival, found := rivalOf(own); found {
-		log.L.WithField("taken", newest.Name).WithField("other", rival.Name).
+		if newest.Created.Sub(rival.Created) < time.Minute { // two servers have saved together
+			return rival.Name, nil
+		}
+		log.L.WithField("name", rival.Name).
 			Warn("a snapshot with an earlier date has more writes; if the clock was set back, add its name to the URL or path")
 	}
 	return newest.Name, nil
