@@ -46,6 +46,12 @@ func volumeQuestions(c *cli.Context, cfg config.Config) volumes.Questions {
 func describeNewer(plans []volumes.Plan, now time.Time) string {
 	var text strings.Builder
 	for _, p := range plans {
+		if p.Newer.IsUndatedAgainst(p.Taken) {
+			fmt.Fprintf(&text, "Claim %s can have newer data than this command would take. A clock was wrong:\n", p.Claim)
+			fmt.Fprintf(&text, "  probably newer: %s\n", p.Newer)
+			fmt.Fprintf(&text, "  probably older: %s\n", p.Taken)
+			continue
+		}
 		fmt.Fprintf(&text, "Claim %s has newer data than this command would take:\n", p.Claim)
 		fmt.Fprintf(&text, "  newer: %s (%s old)\n", p.Newer, ageAt(now, p.Newer.Time))
 		fmt.Fprintf(&text, "  older: %s (%s old)\n", p.Taken, ageAt(now, p.Taken.Time))

@@ -162,6 +162,7 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		state  State
 	}
 	listed := map[group]bool{}
+	_, isInUse := Current(all)
 	for _, c := range all {
 		g := group{c.Origin, c.State}
 		isRepresented := c.Kind == Backup && listed[g]
@@ -170,7 +171,10 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		}
 		// After a reinstall, the last deletion of a name can be that of an empty volume.
 		isEarlierClaim := r.Wants == Trash && r.Entry == "" && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
-		mayBeNewer := c.Time.After(taken.Time) || c.isUndatedAgainst(taken)
+		// Nothing shows that the last backup had a wrong date, once that has come.
+		hasEnded := c.Kind == Trash && c.Entry.IsStandby()
+		mayBeLast := taken.Kind == Backup && c.outlasts(taken) && !hasEnded && !isInUse
+		mayBeNewer := c.Time.After(taken.Time) || c.IsUndatedAgainst(taken) || mayBeLast
 		if mayBeNewer || c.hasDiverged() || isEarlierClaim || slices.Contains(taken.Lacks, c.Entry.ID) {
 			list = append(list, c)
 		}

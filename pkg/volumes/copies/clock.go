@@ -34,49 +34,50 @@ func (f Facts) timesInOrder(list []repository.Stored) []time.Time {
 	return times
 }
 
-// rankMisdated orders the standby copies and the trash against the backups where a wrong clock has made their
-// dates meaningless. It marks these entries, so that a choice names the side that it does not take. The
-// backups in the list must start with the newest.
+// rankMisdated orders copies by their kinds where a wrong clock has made their dates meaningless. It marks
+// them, so that a choice names the one that it does not take. The backups must start with the newest.
 func (f Facts) rankMisdated(list []Copy) {
 	asListed := slices.Clone(list)
 	for i, c := range asListed {
-		if c.Entry.ID == "" || c.State != Usable {
+		if c.Kind == Backup || c.State == InUse || c.State == Unreachable {
 			continue
 		}
 		backups := filter(asListed, c.sharesVolumeWithBackup)
-		if len(backups) == 0 || !f.datesAreDoubtful(c, backups) {
+		list[i].fromFuture = f.isFuture(c.Entry.DataTime())
+		list[i].misdated = list[i].fromFuture || f.mayFollowMisdated(c, backups)
+		if len(backups) == 0 || !list[i].misdated || c.State != Usable {
 			continue
 		}
-		list[i].misdated = true
 		newest := backups[0]
-		date := c.Entry.DataTime()
-		bothInFuture := date.After(f.Now.Add(clockSkew)) && date.Before(newest.Date())
 		switch {
-		case bothInFuture: // the same clock has dated them
+		case list[i].fromFuture && c.Entry.DataTime().Before(newest.Date()): // the same clock has dated them
 			list[i].Time = newest.Time.Add(-time.Nanosecond)
-		case c.outlastsBackup(newest):
+		case c.outlasts(newest):
 			putBackupsBehind(list, c)
 		}
 	}
+	rankFutureSources(list)
 }
+
+func (f Facts) isFuture(t time.Time) bool { return t.After(f.Now.Add(clockSkew)) }
 
 func (c Copy) sharesVolumeWithBackup(b Copy) bool { return b.Kind == Backup && c.IsOf(b.Identity) }
 
-// outlastsBackup reports whether an entry is of a kind that gets the writes of a volume until its end.
-func (c Copy) outlastsBackup(b Copy) bool {
-	isLastState := c.Kind == Standby || c.Entry.Reason == volumedir.ClaimDeleted
-	return isLastState && c.Volume == b.Volume && !c.Entry.Diverged
+// outlasts reports whether an entry is of a kind that gets the writes of the other's volume until its end.
+func (c Copy) outlasts(other Copy) bool {
+	isLastState := c.Entry.IsStandby() || c.Entry.Reason == volumedir.ClaimDeleted
+	return isLastState && c.State == Usable && c.Volume == other.Volume && !c.Entry.Diverged
 }
 
-// datesAreDoubtful reports whether an entry can be from before and from after the first of the backups.
-func (f Facts) datesAreDoubtful(entry Copy, backups []Copy) bool {
-	if entry.Entry.DataTime().After(f.Now.Add(clockSkew)) {
-		return true
+// mayFollowMisdated reports whether the first backup shows a wrong clock, and a copy can be from after it.
+func (f Facts) mayFollowMisdated(c Copy, backups []Copy) bool {
+	if len(backups) == 0 {
+		return false
 	}
 	newest := backups[0]
 	clockWentBack := len(newest.Backup.Follows) > 0 || !newest.Time.Equal(newest.Date())
-	lastPlausible, _ := first(backups, func(b Copy) bool { return !b.Date().After(f.Now.Add(clockSkew)) })
-	return clockWentBack && entry.Time.After(lastPlausible.Date())
+	lastPlausible, found := first(backups, func(b Copy) bool { return !f.isFuture(b.Date()) })
+	return clockWentBack && (!found || c.Time.After(lastPlausible.Date()))
 }
 
 // putBackupsBehind makes the backups of an entry's volume older than it, and keeps their order.
@@ -90,7 +91,28 @@ func putBackupsBehind(list []Copy, entry Copy) {
 	}
 }
 
-// isUndatedAgainst reports whether dates cannot tell which of two copies is the newer one.
-func (c Copy) isUndatedAgainst(other Copy) bool {
-	return (c.misdated && c.sharesVolumeWithBackup(other)) || (other.misdated && other.sharesVolumeWithBackup(c))
+// rankFutureSources puts what a move or a conversion has left, if its date is in the future, behind the
+// last state of its volume.
+func rankFutureSources(list []Copy) {
+	for i, c := range list {
+		isSource := c.Entry.Reason == volumedir.VolumeMoved || c.Entry.Reason == volumedir.Converted
+		if !isSource || !c.fromFuture {
+			continue
+		}
+		for _, last := range list {
+			if last.outlasts(c) && !last.fromFuture && !c.isSourceOf(last) && last.Time.Before(list[i].Time) {
+				list[i].Time = last.Time.Add(-time.Nanosecond)
+			}
+		}
+	}
+}
+
+// IsUndatedAgainst reports whether dates cannot tell which of two copies is the newer one.
+func (c Copy) IsUndatedAgainst(other Copy) bool { return c.doubts(other) || other.doubts(c) }
+
+func (c Copy) doubts(other Copy) bool {
+	if other.Kind == Backup {
+		return c.misdated && c.IsOf(other.Identity)
+	}
+	return c.fromFuture && other.State == Usable && c.IsOf(other.Identity)
 }

@@ -108,12 +108,14 @@ func TestEntryAgainstBackupsWithWrongDates(t *testing.T) {
 		want    string // the copy that is taken, and those that are named
 	}{
 		"a right clock":                    {[]int{-3, -2}, -1, standby, "entry"},
-		"and a stale standby":              {[]int{-3, -1}, -2, standby, "b"},
+		"and an earlier move":              {[]int{-3, -1}, -2, volumedir.VolumeMoved, "b"},
+		"and a stale standby":              {[]int{-3, -1}, -2, standby, "b entry"},
 		"no backup since it went back":     {[]int{-3, 365}, -1, standby, "entry b"},
 		"and the claim was deleted":        {[]int{-3, 365}, -1, volumedir.ClaimDeleted, "entry b"},
 		"and the volume has moved":         {[]int{-3, 365}, -1, volumedir.VolumeMoved, "b entry"},
-		"and the standby was stale before": {[]int{-3, 365}, -4, standby, "b"},
+		"and the standby was stale before": {[]int{-3, 365}, -4, standby, "b entry"},
 		"the wrong date has come":          {[]int{-1, -9}, -8, standby, "entry b"},
+		"after a replacement":              {[]int{-1, -9}, -8, volumedir.DataReplaced, "b entry"},
 		"the entry has the wrong date":     {[]int{-3, -1}, 365, volumedir.VolumeMoved, "entry b"},
 		"the clock is behind":              {[]int{1, 3}, 2, volumedir.VolumeMoved, "b entry"},
 		"behind a later deletion":          {[]int{1, 2}, 3, volumedir.ClaimDeleted, "entry b"},
@@ -137,6 +139,24 @@ func TestEntryAgainstBackupsWithWrongDates(t *testing.T) {
 		choice, err := Choose(List(f)[r.Claim], Rule{})
 		if got := namesOf(append([]Copy{choice.Taken}, choice.PassedOver...)...); got != c.want || err != nil {
 			t.Errorf("%s: got %q, want %q: %v", name, got, c.want, err)
+		}
+	}
+}
+
+func TestSourceOfMoveWithFutureDateIsOlderThanDeletedClaim(t *testing.T) {
+	t.Parallel()
+	for _, deletion := range []time.Time{noon, noon.AddDate(2, 0, 0)} {
+		f := factsWithVolume("home")
+		moved := inTrash(volumedir.VolumeMoved, "home")
+		moved.Trash[0].ID = "a-source"
+		moved.Trash[0].Deleted = noon.AddDate(1, 0, 0)
+		deleted := inTrash(volumedir.ClaimDeleted, "")
+		deleted.Trash[0].Deleted = deletion
+		f.Nodes = map[string]Node{"server": moved, "home": deleted}
+		choice, err := Choose(List(f)["shop/db"], Rule{})
+		note := strings.Join(choice.Notes(), "\n")
+		if err != nil || choice.Taken.Node != "home" || !strings.Contains(note, moved.Trash[0].Deleted.Format(time.DateOnly)) {
+			t.Errorf("took %s, with the note %q: %v", choice.Taken, note, err)
 		}
 	}
 }

@@ -76,8 +76,9 @@ type Copy struct {
 	Entry  job.Deleted       // of the Trash, or what a Standby would be there
 	Backup repository.Stored // of a Backup
 
-	subvolume string // the UUID, if it is one and is in a storage directory or a trash
-	misdated  bool   // its date cannot be compared with those of the backups
+	subvolume  string // the UUID, if it is one and is in a storage directory or a trash
+	misdated   bool   // its date cannot be compared with those of the backups
+	fromFuture bool   // nor with any other
 }
 
 // IsOf reports whether the copy has data of a volume. What has left the directory of a PersistentVolume
@@ -98,10 +99,13 @@ func (c Copy) same(other Copy) bool {
 	return c.Kind == other.Kind && c.Node == other.Node && c.Volume == other.Volume && c.Entry.ID == other.Entry.ID && c.Backup.ID == other.Backup.ID
 }
 
-// Date returns the time to show. After the clock was set back, the Time of a backup only gives its rank.
+// Date returns the time to show. After the clock was set back, Time may only give the rank.
 func (c Copy) Date() time.Time {
 	if c.Kind == Backup && !c.Backup.Time.IsZero() {
 		return c.Backup.Time
+	}
+	if c.fromFuture {
+		return c.Entry.DataTime()
 	}
 	return c.Time
 }

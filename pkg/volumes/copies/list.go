@@ -43,7 +43,8 @@ func List(f Facts) map[string][]Copy {
 
 // newestFirst puts a directory before the backup of the same moment, which needs space and time.
 func newestFirst(a, b Copy) int {
-	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Backup.ID, b.Backup.ID), cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Node, b.Node))
+	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Backup.ID, b.Backup.ID), b.Date().Compare(a.Date()),
+		cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Node, b.Node))
 }
 
 // ClaimOf returns the claim that a PersistentVolume was bound to, as namespace/name.

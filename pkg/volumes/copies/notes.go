@@ -42,7 +42,7 @@ func (c Choice) noteOf(other Copy) string {
 		return fmt.Sprintf("%s can have newer data, but the node does not respond", other)
 	case !other.IsOf(c.Taken.Identity):
 		text = "passed over another volume that the claim has had: "
-	case !other.Time.After(c.Taken.Time):
+	case !other.Time.After(c.Taken.Time), other.IsUndatedAgainst(c.Taken):
 		text = "passed over data that can have other writes: "
 	case other.Kind == Trash:
 		text = "the trash has newer data: "
