@@ -12,7 +12,7 @@ import (
 
 func TestEachVolumeIsCountedWithoutTheTrash(t *testing.T) {
 	cfg := config.Config{DataDir: t.TempDir()}
-	for name, size := range map[string]int{"small": 1 << 16, "large": 1 << 20, ".trash": 1 << 21} {
+	for name, size := range map[string]int{"download": 1 << 21, "pvc-small": 1 << 16, "pvc-large": 1 << 20, ".trash": 1 << 21} {
 		dir := filepath.Join(cfg.Paths().LocalStorage, name, "files")
 		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(dir+"/a", make([]byte, size), 0o600)); err != nil {
 			t.Fatal(err)
@@ -23,7 +23,7 @@ func TestEachVolumeIsCountedWithoutTheTrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := countParts(t.Context(), d, volumeParts(t.Context(), cfg))
-	if len(got) != 2 || got[0].Name != "large" || got[0].Bytes>>20 != 1 {
+	if len(got) != 2 || got[0].Name != "pvc-large" || got[0].Bytes>>20 != 1 {
 		t.Errorf("parts: %+v", got)
 	}
 	if got := countParts(t.Context(), Disk{id: "another"}, volumeParts(t.Context(), cfg)); got != nil {

@@ -28,8 +28,12 @@ type Part struct {
 }
 
 func volumeParts(ctx context.Context, cfg config.Config) []Part {
-	return partsIn(ctx, cfg.Paths().LocalStorage, Volumes)
+	all := partsIn(ctx, cfg.Paths().LocalStorage, Volumes)
+	return slices.DeleteFunc(all, func(p Part) bool { return !isVolume(p.Name) })
 }
+
+// isVolume reports whether a name in the storage directory is like those that the provisioner gives.
+func isVolume(name string) bool { return strings.HasPrefix(name, "pvc-") }
 
 func podParts(ctx context.Context, cfg config.Config) []Part {
 	list := partsIn(ctx, filepath.Join(cfg.Paths().KubeletRoot, "pods"), PodFiles)

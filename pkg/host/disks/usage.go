@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -62,12 +63,28 @@ func Count(ctx context.Context, cfg config.Config, d Disk) ([]Share, error) {
 		}
 	}
 	shares, err := disk.Ask(ctx, disk.Request{Dir: d.Dir, Operation: "count files in", Limit: countLimit}, func() ([]Share, error) {
-		return countDirs(ctx, own, mounts)
+		return countDirs(ctx, withStrangers(own, cfg.Paths().LocalStorage), mounts)
 	})
 	if err != nil {
 		return nil, err
 	}
 	return d.withRest(shares), nil
+}
+
+// withStrangers adds what other programs have put beside the volumes, if the list has their directory.
+func withStrangers(dirs []Dir, storage string) []Dir {
+	if !slices.ContainsFunc(dirs, func(d Dir) bool { return d.Path == storage }) {
+		return dirs
+	}
+	entries, _ := os.ReadDir(storage) // the count reports the error
+	var strangers []Dir
+	for _, e := range entries {
+		isOwn := isVolume(e.Name()) || strings.HasPrefix(e.Name(), ".")
+		if !isOwn && e.Type() != os.ModeSymlink {
+			strangers = append(strangers, Dir{Path: filepath.Join(storage, e.Name()), Kind: Others})
+		}
+	}
+	return append(strangers, dirs...) // the last kind of a path counts
 }
 
 // containerDirs returns the writable layers of the containers that run.
@@ -102,6 +119,9 @@ func countDirs(ctx context.Context, dirs []Dir, mounts []*mountinfo.Info) ([]Sha
 	}
 	var shares []Share
 	for path, kind := range kinds {
+		if kind == Others {
+			continue // it is the rest of the disk
+		}
 		i := slices.IndexFunc(shares, func(s Share) bool { return s.Kind == kind })
 		if i < 0 {
 			i = len(shares)

@@ -71,12 +71,12 @@ func TestFullDiskNamesWhatFillsIt(t *testing.T) {
 	dir := mounted(t, inMemory)
 	await := watching(t, Dir{Path: dir, Role: Data}, Dir{Path: dir + "/storage", Role: Data})
 	await()
-	shell(t, dir, `cd $D; S=$D/agent/containerd; mkdir -p storage/.trash storage/pvc storage/again $S/1 $S/2 $S/work rootfs
-		fallocate -l 4M storage/.trash/old; fallocate -l 2M storage/pvc/db; fallocate -l 512K $S/1/layer
-		ln storage/pvc/db storage/pvc/link; ln -s ../.trash storage/pvc/up; mount --bind storage/pvc storage/again
+	shell(t, dir, `cd $D; S=$D/agent/containerd; mkdir -p storage/.trash storage/pvc-1 storage/pvc-2 $S/1 $S/2 $S/work rootfs
+		fallocate -l 4M storage/.trash/old; fallocate -l 2M storage/pvc-1/db; fallocate -l 512K $S/1/layer
+		ln storage/pvc-1/db storage/pvc-1/link; ln -s ../.trash storage/pvc-1/up; mount --bind storage/pvc-1 storage/pvc-2
 		mount -t overlay -o lowerdir=$S/1,upperdir=$S/2,workdir=$S/work test rootfs; fallocate -l 3M rootfs/cache`)
 	await("used by the trash of volumes (4.0 MiB), containers' own files (3.0 MiB), volumes (2.0 MiB), images and ended containers (512 KiB) |")
-	shell(t, dir, "rm $D/storage/.trash/old; cd $D/storage/pvc; touch $(seq 200) || true")
+	shell(t, dir, "rm $D/storage/.trash/old; cd $D/storage/pvc-1; touch $(seq 200) || true")
 	await("in memory is running out of inodes: 0 of 200 are free; used by volumes (1")
 }
 
