@@ -133,7 +133,7 @@ func (t *Transfer) AddNote(note string) {
 func (t *Transfer) Take(choice copies.Choice) {
 	c := choice.Taken
 	t.Origin = c.Origin
-	t.DataTime = c.Time
+	t.DataTime = c.Date()
 	t.PassedOver = choice.Notes()
 	t.Lacks = choice.PassedEntries()
 	t.Entry = c.Entry.ID
