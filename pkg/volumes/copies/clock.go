@@ -77,7 +77,8 @@ func (f Facts) mayFollowMisdated(c Copy, backups []Copy) bool {
 	newest := backups[0]
 	clockWentBack := len(newest.Backup.Follows) > 0 || !newest.Time.Equal(newest.Date())
 	lastPlausible, found := first(backups, func(b Copy) bool { return !f.isFuture(b.Date()) })
-	return clockWentBack && (!found || c.Time.After(lastPlausible.Date()))
+	isClearlyOlder := found && !c.Time.After(lastPlausible.Date())
+	return clockWentBack && !isClearlyOlder
 }
 
 // putBackupsBehind makes the backups of an entry's volume older than it, and keeps their order.

@@ -158,5 +158,8 @@ func TestSourceOfMoveWithFutureDateIsOlderThanDeletedClaim(t *testing.T) {
 		if err != nil || choice.Taken.Node != "home" || !strings.Contains(note, moved.Trash[0].Deleted.Format(time.DateOnly)) {
 			t.Errorf("took %s, with the note %q: %v", choice.Taken, note, err)
 		}
+		if !strings.Contains(note, "before this copy expires") || !choice.Taken.Date().Equal(deletion) {
+			t.Errorf("%s lacks its recorded date, or %q its warning", choice.Taken, note)
+		}
 	}
 }

@@ -42,7 +42,9 @@ func (c Choice) noteOf(other Copy) string {
 		return fmt.Sprintf("%s can have newer data, but the node does not respond", other)
 	case !other.IsOf(c.Taken.Identity):
 		text = "passed over another volume that the claim has had: "
-	case !other.Time.After(c.Taken.Time), other.IsUndatedAgainst(c.Taken):
+	case other.IsUndatedAgainst(c.Taken):
+		text = "a clock was wrong, so check for missing writes before this copy expires: "
+	case !other.Time.After(c.Taken.Time):
 		text = "passed over data that can have other writes: "
 	case other.Kind == Trash:
 		text = "the trash has newer data: "
