@@ -22,6 +22,13 @@ import (
 // CheckExpiry returns an error if an entry of a trash may be the last copy within reach. It returns nil if
 // the node of the claim shows its volume now, or if the owner has deleted both.
 func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
+	willKeep, err := c.Operations.WillKeep(ctx, e)
+	if err != nil {
+		return err
+	}
+	if willKeep {
+		return fmt.Errorf("a recovery of %s keeps this copy", e.Claim)
+	}
 	if e.Reason == volumedir.ClaimDeleted {
 		return c.checkReviewed(ctx, e)
 	}

@@ -14,6 +14,8 @@ type Choice struct {
 	Newer *Copy
 	// PassedOver are the copies that can have writes which Taken lacks, the newest first.
 	PassedOver []Copy
+	// Undated are those of them that dates cannot rank against Taken. The recovery keeps them.
+	Undated []Copy
 	// Unasked are the nodes that can have more copies, and have not responded. [Facts.Choose] sets it.
 	Unasked []Unasked
 	// Doubted are the backups that the rule passes over only because an earlier check has found damage.
@@ -71,6 +73,9 @@ func (r Rule) choose(all []Copy) (Choice, error) {
 		volume.Origin = taken.Origin
 	}
 	choice := Choice{Taken: taken, PassedOver: r.passedOver(all, volume, taken)}
+	if !hasDirectory(all, volume) { // otherwise that directory has all writes
+		choice.Undated = r.undated(choice)
+	}
 	newest, found := first(own, r.mayTake)
 	if found && newest.State != InUse && newest.Time.After(taken.Time) {
 		choice.Newer = &newest
@@ -162,7 +167,7 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		state  State
 	}
 	listed := map[group]bool{}
-	_, isInUse := Current(all)
+	isInUse := hasDirectory(all, volume)
 	for _, c := range all {
 		g := group{c.Origin, c.State}
 		isRepresented := c.Kind == Backup && listed[g]
@@ -171,9 +176,7 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		}
 		// After a reinstall, the last deletion of a name can be that of an empty volume.
 		isEarlierClaim := r.Wants == Trash && r.Entry == "" && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
-		// Nothing shows that the last backup had a wrong date, once that has come.
-		hasEnded := c.Kind == Trash && c.Entry.IsStandby()
-		mayBeLast := taken.Kind == Backup && c.outlasts(taken) && !hasEnded && !isInUse
+		mayBeLast := c.mayOutlastBackup(taken) && !isInUse
 		mayBeNewer := c.Time.After(taken.Time) || c.IsUndatedAgainst(taken) || mayBeLast
 		if mayBeNewer || c.hasDiverged() || isEarlierClaim || slices.Contains(taken.Lacks, c.Entry.ID) {
 			list = append(list, c)
@@ -183,6 +186,12 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		}
 	}
 	return list
+}
+
+// hasDirectory reports whether the directory in use is of a volume. After a reinstall, it is of another one.
+func hasDirectory(all []Copy, volume Identity) bool {
+	current, found := Current(all)
+	return found && current.IsOf(volume)
 }
 
 func isIn(kind Kind, state State) func(Copy) bool {

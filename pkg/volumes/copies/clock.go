@@ -12,6 +12,9 @@ import (
 // clockSkew is by how much the clocks of two machines may differ before one of them counts as wrong.
 const clockSkew = time.Minute
 
+// maxUndated limits what the list of a node can add to an operation.
+const maxUndated = 100
+
 // timesInOrder returns times for a list that starts with the newest backup. After the clock was set back, they
 // differ from the recorded ones: none is in the future, or before that of the volume's previous backup.
 func (f Facts) timesInOrder(list []repository.Stored) []time.Time {
@@ -116,4 +119,28 @@ func (c Copy) doubts(other Copy) bool {
 		return c.misdated && c.IsOf(other.Identity)
 	}
 	return c.fromFuture && other.State == Usable && c.IsOf(other.Identity)
+}
+
+// mayOutlastBackup reports whether a copy can be later than a backup, whatever their dates. Nothing shows that
+// the last backup had a wrong date, once that has come.
+func (c Copy) mayOutlastBackup(b Copy) bool {
+	hasEnded := c.Kind == Trash && c.Entry.IsStandby()
+	return b.Kind == Backup && c.outlasts(b) && !hasEnded
+}
+
+// undated returns the copies that a choice passes over on a guess, and that would expire.
+func (r Rule) undated(choice Choice) []Copy {
+	taken := choice.Taken
+	list := filter(choice.PassedOver, func(c Copy) bool {
+		isEntry := c.State == Usable && c.Kind != Directory
+		pairGoesOn := c.Kind == Standby && taken.Kind == Directory
+		canExpire := c.Kind == Backup || isEntry
+		if !canExpire || pairGoesOn {
+			return false
+		}
+		staysAnyway := c.Kind == Standby && c.Entry.Shape.Node == r.Without && r.Without != ""
+		seemsOlder := c.mayOutlastBackup(taken) && !c.Time.After(taken.Time) && !staysAnyway
+		return c.IsUndatedAgainst(taken) || seemsOlder
+	})
+	return list[:min(len(list), maxUndated)]
 }

@@ -140,6 +140,9 @@ func TestEntryAgainstBackupsWithWrongDates(t *testing.T) {
 		if got := namesOf(append([]Copy{choice.Taken}, choice.PassedOver...)...); got != c.want || err != nil {
 			t.Errorf("%s: got %q, want %q: %v", name, got, c.want, err)
 		}
+		if c.reason != volumedir.DataReplaced && namesOf(choice.Undated...) != namesOf(choice.PassedOver...) {
+			t.Errorf("%s: only %q is kept", name, namesOf(choice.Undated...))
+		}
 	}
 }
 
@@ -158,7 +161,7 @@ func TestSourceOfMoveWithFutureDateIsOlderThanDeletedClaim(t *testing.T) {
 		if err != nil || choice.Taken.Node != "home" || !strings.Contains(note, moved.Trash[0].Deleted.Format(time.DateOnly)) {
 			t.Errorf("took %s, with the note %q: %v", choice.Taken, note, err)
 		}
-		if !strings.Contains(note, "before this copy expires") || !choice.Taken.Date().Equal(deletion) {
+		if !strings.Contains(note, "kelp keeps it") || !choice.Taken.Date().Equal(deletion) {
 			t.Errorf("%s lacks its recorded date, or %q its warning", choice.Taken, note)
 		}
 	}

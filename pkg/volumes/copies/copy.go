@@ -31,6 +31,8 @@ const (
 	Damaged State = "damaged"
 	// Replaced is data that a person has replaced with other data, as after a bad migration.
 	Replaced State = "replaced"
+	// Undated is an entry that an earlier recovery has passed over on a guess. Its date can be wrong.
+	Undated State = "undated"
 	// Unconfirmed is on a node that is not known to have had a volume of the claim. Any node can list
 	// data for any claim.
 	Unconfirmed State = "unconfirmed"
@@ -138,6 +140,8 @@ func (c Copy) Caveat() string {
 		return "its repository is damaged"
 	case Replaced:
 		return "a restore, undelete or import has replaced it"
+	case Undated:
+		return "an earlier recovery has passed it over"
 	case Unconfirmed:
 		return "node " + c.Node + " is not known to have had the volume"
 	case Released:

@@ -90,6 +90,9 @@ func (f Facts) trashOf(name string, node Node) (list []Copy) {
 		if d.Reason == volumedir.DataReplaced {
 			c.State = Replaced
 		}
+		if d.Undated {
+			c.State = Undated
+		}
 		list = append(list, c)
 	}
 	return list

@@ -42,8 +42,10 @@ func (c Choice) noteOf(other Copy) string {
 		return fmt.Sprintf("%s can have newer data, but the node does not respond", other)
 	case !other.IsOf(c.Taken.Identity):
 		text = "passed over another volume that the claim has had: "
+	case slices.ContainsFunc(c.Undated, other.same):
+		text = "if a clock was wrong, this copy can be newer, so kelp keeps it until you decide: "
 	case other.IsUndatedAgainst(c.Taken):
-		text = "a clock was wrong, so check for missing writes before this copy expires: "
+		text = "a clock was wrong, so this copy can be newer: "
 	case !other.Time.After(c.Taken.Time):
 		text = "passed over data that can have other writes: "
 	case other.Kind == Trash:

@@ -27,6 +27,9 @@ func (m *mover) bind(ctx context.Context) error {
 	if err := m.releaseBackups(ctx); err != nil {
 		return err
 	}
+	if err := m.keepUndatedBackups(ctx); err != nil {
+		return err
+	}
 	api := m.c.Kube.CoreV1().PersistentVolumes()
 	pv, err := api.Get(ctx, m.Volume, metav1.GetOptions{})
 	switch {

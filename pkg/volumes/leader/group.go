@@ -123,6 +123,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		result.Backup.Follows = repository.DatedAfter(b.earlier[v.Identity().Origin], started)
 		result.Backup.BeforeLoss = false // not for the node to say
 		result.Backup.Diverged = false
+		result.Backup.Undated = false
 		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); copyErr == nil {
 			copyErr = b.finish(ctx, repositories[i])
 		}

@@ -39,7 +39,10 @@ func (n needs) keeps(b repository.Backup) bool {
 		return true
 	}
 	for _, op := range n.operations {
-		if op.Active() && op.Transfer != nil && op.Transfer.Backup.ID == b.ID {
+		if !op.Active() || op.Transfer == nil {
+			continue
+		}
+		if op.Transfer.Backup.ID == b.ID || slices.Contains(op.Transfer.Undated.Backups, b.ID) {
 			return true
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
 // bindTo submits the recovery that gives a claim a directory on another node. A later pass keeps the one that
@@ -101,7 +102,7 @@ func (m *mover) releaseBackups(ctx context.Context) error {
 	}
 	for _, b := range repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == m.Claim }) {
 		isRestored := b.ID == m.Backup.ID && !m.Kept
-		getsItsSource := m.Backup.ID == "" && !m.Standby && m.Target == b.Repository.Shape.Node && !m.DataTime.Before(b.Time)
+		getsItsSource := m.Backup.ID == "" && !m.Standby && !b.Undated && m.Target == b.Repository.Shape.Node && !m.DataTime.Before(b.Time)
 		if isRestored || getsItsSource {
 			err = errors.Join(err, ignoreDeleted(m.c.Repositories.MarkDiverged(ctx, b, false)))
 		}
@@ -109,12 +110,15 @@ func (m *mover) releaseBackups(ctx context.Context) error {
 	return err
 }
 
-// divergedBackup returns the problem of a backup that a review has marked.
+// divergedBackup returns the problem of a backup that a review or a recovery has marked.
 func divergedBackup(b repository.Stored) health.Problem {
 	r := b.Repository
+	cause := fmt.Sprintf("since the restore of the cluster, the volume of %s can lack writes that it got on node %s: kelp keeps their backup in %s", r.Claim, r.Shape.Node, b.Set)
+	if b.Undated {
+		cause = standby.UndatedCause(r.Claim) + ": kelp keeps the backup in " + b.Set
+	}
 	return health.Problem{
-		Code: health.StandbyDiverged, Object: r.Claim,
-		Cause:  fmt.Sprintf("since the restore of the cluster, the volume of %s can lack writes that it got on node %s: kelp keeps their backup in %s", r.Claim, r.Shape.Node, b.Set),
+		Code: health.StandbyDiverged, Object: r.Claim, Cause: cause,
 		Remedy: fmt.Sprintf("to continue with that backup: kelp volume restore %[1]s --snapshot %[2]s; to let it expire: kelp volume accept %[1]s", r.Claim, b.Set),
 	}
 }

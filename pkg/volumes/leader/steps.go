@@ -83,6 +83,9 @@ func (m *mover) job(node string, kind job.Kind) job.Job {
 	if m.Entry != "" {
 		j.IDs = []string{m.Entry}
 	}
+	if kind == job.KeepUndated {
+		j.IDs = m.Undated.Entries[node]
+	}
 	return j
 }
 

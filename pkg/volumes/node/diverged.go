@@ -33,13 +33,26 @@ func (m Machine) reportDiverged(ctx context.Context) error {
 	return nil
 }
 
-// keepForgotten makes the entries that the job names stay with a warning.
-func (t *task) keepForgotten() error {
+// keepUndated keeps the copies that the job names. The leader has ended the pairs of those on a standby.
+func (t *task) keepUndated(ctx context.Context) error {
+	for _, id := range t.IDs {
+		if !volumedir.ValidID(id) {
+			continue
+		}
+		if err := t.Replicas.Retire(ctx, id, volumedir.Origin{Reason: volumedir.NodeLost}); err != nil {
+			return err
+		}
+	}
+	return t.keepEntries(func(e *volumedir.Entry) { e.Undated = true })
+}
+
+// keepEntries makes the entries that the job names stay with a warning.
+func (t *task) keepEntries(setCause func(*volumedir.Entry)) error {
 	trash := t.storage().Trash()
 	entries, err := trash.List()
 	for _, e := range entries {
 		if slices.Contains(t.IDs, e.ID) {
-			e.Forgotten = true
+			setCause(&e)
 			err = errors.Join(err, trash.KeepDiverged(e))
 		}
 	}

@@ -73,7 +73,9 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.Purge:
 		return t.purge(ctx)
 	case job.KeepForgotten:
-		return t.keepForgotten()
+		return t.keepEntries(func(e *volumedir.Entry) { e.Forgotten = true })
+	case job.KeepUndated:
+		return t.keepUndated(ctx)
 	case job.Date:
 		t.date(ctx, result)
 		return nil

@@ -47,7 +47,18 @@ func (s Records) MarkDiverged(ctx context.Context, b Stored, diverged bool) erro
 	if b.Diverged == diverged {
 		return nil
 	}
-	return s.changeBackup(ctx, b, func(now *Backup) { now.Diverged = diverged })
+	return s.changeBackup(ctx, b, func(now *Backup) {
+		now.Diverged = diverged
+		now.Undated = false
+	})
+}
+
+// MarkUndated sets Diverged and Undated of a backup.
+func (s Records) MarkUndated(ctx context.Context, b Stored) error {
+	return s.changeBackup(ctx, b, func(now *Backup) {
+		now.Diverged = true
+		now.Undated = true
+	})
 }
 
 func (s Records) changeBackup(ctx context.Context, b Stored, change func(*Backup)) error {

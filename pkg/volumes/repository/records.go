@@ -55,8 +55,10 @@ type Backup struct {
 	Follows []string `json:"follows,omitempty"`
 	// BeforeLoss is set if the next backup had lost most of the data. It does not expire then.
 	BeforeLoss bool `json:"beforeLoss,omitempty"`
-	// Diverged is set if a restore of the cluster has left the volume without its writes. It does not expire then.
+	// Diverged is set if the volume can lack its writes, as after a restore of the cluster. It does not expire then.
 	Diverged bool `json:"diverged,omitempty"`
+	// Undated is set together with Diverged if a recovery has taken another copy, which need not be newer.
+	Undated bool `json:"undated,omitempty"`
 	// Method is how the copy was kept consistent: idle, live, hooks, freeze, snapshot, or hooks with one of the last two.
 	Method string `json:"method"`
 	Bytes  int64  `json:"bytes"`            // the size of the files

@@ -76,6 +76,14 @@ func Diverged(server string, e volumedir.Entry) health.Problem {
 	if e.Forgotten {
 		cause = fmt.Sprintf("since the restore of the cluster, the volume of %s can lack writes that it got in another directory: they stay in the trash of %s", e.Claim, server)
 	}
+	if e.Undated {
+		cause = UndatedCause(e.Claim) + ": the other one stays in the trash of " + server
+	}
 	remedy := fmt.Sprintf("to continue with that copy: kelp volume undelete %[1]s --id %[2]s; to compare them, add --to NEW-CLAIM; to delete that copy for good: kelp volume purge --id %[2]s", e.Claim, e.ID)
 	return health.Problem{Code: health.StandbyDiverged, Severity: health.Warning, Object: e.Claim, Cause: printable.Line(cause), Remedy: printable.Line(remedy)}
+}
+
+// UndatedCause says why kelp keeps a copy that a recovery has passed over.
+func UndatedCause(claim string) string {
+	return "if a clock was wrong, " + claim + " may have been recovered from the older of two copies"
 }

@@ -43,6 +43,8 @@ type Origin struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// Forgotten is set together with Diverged if a restore of the cluster has parted the data from its claim.
 	Forgotten bool `json:"forgotten,omitempty"`
+	// Undated is set together with Diverged if a recovery has taken another copy, which need not be newer.
+	Undated bool `json:"undated,omitempty"`
 	// SourceLeft is set for a standby copy whose source has left its node with all writes of the copy, as in
 	// a move. What happens to the disk of that node afterwards says nothing about the volume.
 	SourceLeft bool `json:"sourceLeft,omitempty"`

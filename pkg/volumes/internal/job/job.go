@@ -47,6 +47,8 @@ const (
 	Date      Kind = "date"     // returns the size and the last change of the directories with the names in IDs
 	// KeepForgotten makes the entries with IDs stay with a warning. Format 5 lacks it.
 	KeepForgotten Kind = "keep-forgotten"
+	// KeepUndated does so for another cause, and first moves standby copies with these IDs to the trash.
+	KeepUndated Kind = "keep-undated"
 )
 
 // Jobs for standby copies. Only Convert has a target, so the others end no job that runs.

@@ -66,6 +66,8 @@ type Transfer struct {
 	PassedOver []string `json:"passedOver,omitempty"`
 	// Lacks has the IDs of those in the trash.
 	Lacks []string `json:"lacks,omitempty"`
+	// Undated has those that must not expire.
+	Undated Undated `json:"undated,omitzero"`
 	// Room is what the target may delete in its trash.
 	Room job.Room `json:"room,omitzero"`
 	// Then are the moves that follow a success, and Follows is set in such a move.
@@ -136,6 +138,7 @@ func (t *Transfer) Take(choice copies.Choice) {
 	t.DataTime = c.Date()
 	t.PassedOver = choice.Notes()
 	t.Lacks = choice.PassedEntries()
+	t.Undated = undatedOf(choice)
 	t.Entry = c.Entry.ID
 	t.EntrySubvolume = job.Reason(c.Entry.Subvolume) // a node has reported it
 	t.Standby = c.Kind == copies.Standby
