@@ -27,7 +27,10 @@ func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
 		return err
 	}
 	if willKeep {
-		return fmt.Errorf("a recovery of %s keeps this copy", e.Claim)
+		return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrClaimIsBack)
+	}
+	if e.Reason == volumedir.Converted {
+		return nil
 	}
 	if e.Reason == volumedir.ClaimDeleted {
 		return c.checkReviewed(ctx, e)

@@ -135,7 +135,8 @@ func (r Rule) undated(choice Choice) []Copy {
 		isEntry := c.State == Usable && c.Kind != Directory
 		pairGoesOn := c.Kind == Standby && taken.Kind == Directory
 		canExpire := c.Kind == Backup || isEntry
-		if !canExpire || pairGoesOn {
+		wasDeclined := slices.Contains(taken.Lacks, c.Entry.ID) // in an earlier recovery
+		if !canExpire || pairGoesOn || wasDeclined {
 			return false
 		}
 		staysAnyway := c.Kind == Standby && c.Entry.Shape.Node == r.Without && r.Without != ""

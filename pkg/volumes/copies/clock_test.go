@@ -166,3 +166,22 @@ func TestSourceOfMoveWithFutureDateIsOlderThanDeletedClaim(t *testing.T) {
 		}
 	}
 }
+
+func TestUndatedEntryIsOnlyTakenByName(t *testing.T) {
+	t.Parallel()
+	f := factsWithVolume("home")
+	kept := inTrash(volumedir.NodeLost, "")
+	kept.Trash[0].ID = "kept"
+	kept.Trash[0].Undated = true
+	kept.Trash[0].Deleted = noon.AddDate(1, 0, 0)
+	f.Nodes = map[string]Node{"server": kept, "home": inTrash(volumedir.ClaimDeleted, "")}
+	for _, c := range []struct {
+		rule Rule
+		want string
+	}{{Rule{}, "home"}, {Rule{Wants: Trash}, "home"}, {Rule{Wants: Trash, Entry: "kept"}, "server"}} {
+		choice, err := Choose(List(f)["shop/db"], c.rule)
+		if err != nil || choice.Taken.Node != c.want {
+			t.Errorf("%+v takes %s, want the entry on %s: %v", c.rule, choice.Taken, c.want, err)
+		}
+	}
+}

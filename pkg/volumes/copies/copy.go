@@ -97,6 +97,9 @@ func (c Copy) hasDiverged() bool {
 	return isStray || c.Entry.Reason == volumedir.NodeLost
 }
 
+// isSetAside reports whether a person or a recovery has chosen other data in place of the copy.
+func (c Copy) isSetAside() bool { return c.State == Replaced || c.State == Undated }
+
 func (c Copy) same(other Copy) bool {
 	return c.Kind == other.Kind && c.Node == other.Node && c.Volume == other.Volume && c.Entry.ID == other.Entry.ID && c.Backup.ID == other.Backup.ID
 }

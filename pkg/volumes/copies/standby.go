@@ -41,8 +41,8 @@ func rankStandbys(list []Copy) {
 		if !list[source].Time.After(standby.Time) {
 			list[source].Time = standby.Time.Add(time.Nanosecond)
 		}
-		if list[source].State == Replaced {
-			list[i].State = Replaced
+		if list[source].isSetAside() {
+			list[i].State = list[source].State
 		}
 	}
 }
@@ -54,7 +54,7 @@ func (r Rule) withoutRedundant(all []Copy) []Copy {
 		if source < 0 || standby.Entry.ID == r.Entry {
 			return true
 		}
-		isAtHand := r.mayTake(all[source]) || all[source].State == Replaced
+		isAtHand := r.mayTake(all[source]) || all[source].isSetAside()
 		return !isAtHand
 	})
 }

@@ -54,9 +54,7 @@ func (f Facts) trusts(h homes, node string) bool { return h.any || h.nodes[node]
 
 // markUnconfirmed marks the copies of a claim that only their own node vouches for.
 func (f Facts) markUnconfirmed(claim string, list []Copy) {
-	onNodes := func(c Copy) bool {
-		return c.Kind != Backup && slices.Contains([]State{Usable, Replaced, Undated}, c.State)
-	}
+	onNodes := func(c Copy) bool { return c.Kind != Backup && (c.State == Usable || c.isSetAside()) }
 	if !slices.ContainsFunc(list, onNodes) {
 		return
 	}

@@ -114,6 +114,10 @@ func (r Rule) wantedEntry(all []Copy) (Copy, error) {
 	if len(entries) == 0 {
 		return Copy{}, fmt.Errorf("%w: data leaves the trash when it is undeleted, when it expires or the disk fills up", errNoEntry)
 	}
+	entries = filter(entries, func(c Copy) bool { return !c.Entry.Undated })
+	if len(entries) == 0 {
+		return Copy{}, fmt.Errorf("%w that kelp takes without --id", errNoEntry)
+	}
 	slices.SortStableFunc(entries, func(a, b Copy) int { return a.Entry.Deleted.Compare(b.Entry.Deleted) })
 	last := entries[len(entries)-1]
 	if last.State != Unconfirmed || isUndisputed(last.Node, entries) {

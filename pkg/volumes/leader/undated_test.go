@@ -136,9 +136,33 @@ func TestUndatedCopyIsKeptIfItsNodeDiesDuringRecovery(t *testing.T) {
 	trash := volumedir.At(w.machines["agent"].Paths.LocalStorage).Trash()
 	entries, err := trash.List()
 	must(t, err)
-	expectError(t, w.CheckExpiry(t.Context(), entries[0]), "keeps this copy")
+	expectError(t, w.CheckExpiry(t.Context(), entries[0]), volumedir.ErrClaimIsBack.Error())
 
 	w.lead(fencing.Epoch{})
 	w.awaitCleanups()
 	w.expectUndatedOn("agent", "last")
+}
+
+func TestSecondRestoreOfNamespaceDoubtsNoClock(t *testing.T) {
+	s := siteWithNewerData(t)
+	s.play(step{action: deleteNamespace}, step{action: restoreNamespace}, step{action: backUp})
+	said := s.play(step{action: deleteNamespace}, step{action: restoreNamespace})
+	if strings.Contains(said, "clock") {
+		t.Errorf("all dates are right, but kelp says: %s", said)
+	}
+}
+
+func TestRecoveryThatFindsItsDirectoryLeavesStandbyAlone(t *testing.T) {
+	w, _ := newPairWorld(t, "saved")
+	w.backUp("set", 1)
+	pairs, err := w.Standbys.List(t.Context())
+	must(t, err)
+	w.recoverFrom(func(t *operation.Transfer) {
+		t.IfMissing = true
+		for _, r := range pairs {
+			t.Undated.Entries = map[string][]string{r.Standby: {r.ID}}
+		}
+	})
+	w.settle()
+	expectFiles(t, w.machines["server"].Paths.LocalStorage+"/.trash/*/data", 0)
 }

@@ -20,7 +20,7 @@ const (
 
 // mayDelete reports whether an entry can go at this moment.
 func (s *Sweeper) mayDelete(ctx context.Context, e volumedir.Entry, now time.Time) bool {
-	if e.Reason == volumedir.ClaimDeleted {
+	if e.Reason == volumedir.ClaimDeleted || e.Reason == volumedir.Converted {
 		// Silence does not keep it, because the full disk can be why no server responds.
 		return s.isAllowed(ctx, e, now) || !s.back[e.ID]
 	}
@@ -59,7 +59,7 @@ func (s *Sweeper) isAllowed(ctx context.Context, e volumedir.Entry, now time.Tim
 	s.refused[e.ID] = now
 	// A dead machine costs a timeout for each entry, while the disk may be filling up.
 	s.timedOut = errors.Is(err, context.DeadlineExceeded)
-	stays := e.Reason != volumedir.ClaimDeleted || s.back[e.ID] // also on a short disk
+	stays := e.MayBeLastCopy() || s.back[e.ID] // also on a short disk
 	if !wasRefused && stays {
 		log.G(ctx).WithError(err).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Warn("keeping volume in the trash, because it may be the last copy")
 	}

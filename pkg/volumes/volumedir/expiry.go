@@ -20,8 +20,8 @@ type Expiry struct {
 	ClaimIsBack bool `json:"claimIsBack,omitempty"`
 }
 
-// ErrClaimIsBack reports the data of a deleted claim that a restored cluster can still need.
-var ErrClaimIsBack = errors.New("a restore of the cluster has brought the claim back")
+// ErrClaimIsBack reports data about which a restored cluster or a recovery has yet to decide.
+var ErrClaimIsBack = errors.New("a restore has brought the claim back")
 
 // ErrDiverged reports an entry whose data was also on a node that has gone back to an older disk since.
 var ErrDiverged = errors.New("the copy can have writes that the volume lacks")

@@ -199,7 +199,9 @@ func (v *View) advance(to Step) Decision {
 	if caveat := v.Backup.Caveat(); to == StepBind && caveat != "" && !v.Kept {
 		v.AddNote("the backup is " + caveat)
 	}
-	if v.Kept && v.Backup.ID != "" { // the notes are about a choice that has not taken effect
+	choseOtherData := v.Backup.ID != "" || v.Entry != ""
+	if v.Kept && choseOtherData { // the notes are about a choice that has not taken effect
+		v.Undated = Undated{}
 		v.PassedOver = nil
 	}
 	if to == StepDone {
