@@ -24,15 +24,16 @@ func (m *mover) keepUndatedBackups(ctx context.Context) error {
 	return err
 }
 
-// keepUndatedEntries does the same for copies on nodes. It waits for none that does not respond.
-func (m *mover) keepUndatedEntries(ctx context.Context) {
+// keepUndatedEntries does the same for copies on nodes. A cleanup repeats the job, because a node can be
+// silent, or its disk full or not mounted. Until that has succeeded, servers refuse the expiry.
+func (m *mover) keepUndatedEntries(ctx context.Context) error {
 	for _, node := range slices.Sorted(maps.Keys(m.Undated.Entries)) {
-		err := m.c.retry(ctx, func() error {
-			_, err := m.runOrPostpone(ctx, node, job.KeepUndated)
+		if err := m.postpone(ctx, node, job.KeepUndated); err != nil {
 			return err
-		})
-		if err != nil {
-			m.AddNote("node " + node + " has failed to keep its copy, so check for missing writes before that expires: " + err.Error())
+		}
+		if _, err := m.runOrPostpone(ctx, node, job.KeepUndated); err != nil {
+			m.AddNote("node " + node + " has not marked its copy yet, and kelp tries again: " + err.Error())
 		}
 	}
+	return nil
 }

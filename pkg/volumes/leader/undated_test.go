@@ -3,8 +3,10 @@ package leader
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/tests/need"
 )
 
 // redateBackup gives the only backup the date of a wrong clock.
@@ -165,4 +168,28 @@ func TestRecoveryThatFindsItsDirectoryLeavesStandbyAlone(t *testing.T) {
 	})
 	w.settle()
 	expectFiles(t, w.machines["server"].Paths.LocalStorage+"/.trash/*/data", 0)
+}
+
+func TestUndatedCopyIsKeptIfItsNodeCannotWrite(t *testing.T) {
+	need.Privileges(t)
+	w := newWorld(t)
+	w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "saved")
+	w.backUp("set", 1)
+	w.write(dir, "last")
+	w.deleteClaim("data", dir)
+	w.redateBackup(time.Now())
+	trash := volumedir.At(w.machines["agent"].Paths.LocalStorage).Trash()
+	entries, err := trash.List()
+	must(t, err)
+	entry := filepath.Dir(trash.Path(entries[0].ID))
+	must(t, syscall.Mount(entry, entry, "", syscall.MS_BIND, ""))
+	t.Cleanup(func() { _ = syscall.Unmount(entry, syscall.MNT_DETACH) }) // after a failure
+	must(t, syscall.Mount("", entry, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+	expectText(t, w.restoreNewest(), "kelp tries again")
+	expectError(t, w.CheckExpiry(t.Context(), entries[0]), volumedir.ErrClaimIsBack.Error())
+
+	must(t, syscall.Unmount(entry, syscall.MNT_DETACH))
+	w.awaitCleanups()
+	w.expectUndatedOn("agent", "last")
 }
