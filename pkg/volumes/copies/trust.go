@@ -54,7 +54,10 @@ func (f Facts) trusts(h homes, node string) bool { return h.any || h.nodes[node]
 
 // markUnconfirmed marks the copies of a claim that only their own node vouches for.
 func (f Facts) markUnconfirmed(claim string, list []Copy) {
-	onNodes := func(c Copy) bool { return c.Kind != Backup && (c.State == Usable || c.isSetAside()) }
+	onNodes := func(c Copy) bool {
+		isOffered := c.State == Usable || c.isSetAside()
+		return c.Kind != Backup && isOffered
+	}
 	if !slices.ContainsFunc(list, onNodes) {
 		return
 	}
