@@ -1,2 +1,3 @@
-// Package hide keeps unit tests away from a cluster on the same machine, such as that of make run.
+// Package hide keeps unit tests away from a cluster on the same machine, such as that of make run,
+// and their mounts away from other tests.
 package hide

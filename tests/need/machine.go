@@ -35,6 +35,9 @@ func Privileges(t testing.TB) {
 	}
 }
 
+// HasPrivileges reports whether Privileges lets a test run.
+func HasPrivileges() bool { return os.Geteuid() == 0 && tryPrivileges() == nil }
+
 // PrivilegesIfRoot is for code that creates a mount namespace only if it runs as root.
 func PrivilegesIfRoot(t testing.TB) {
 	t.Helper()
