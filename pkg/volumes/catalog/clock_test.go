@@ -34,3 +34,14 @@ func TestExpiredBackupWithWrongDateDoesNotBecomeTheNewest(t *testing.T) {
 		}
 	}
 }
+
+func TestCatalogWithFurtherBackupLeavesMarkAlone(t *testing.T) {
+	t.Parallel()
+	r := repository.Record{Backups: []repository.Backup{{ID: "a", Diverged: true, Undated: true}}}
+	e := Entry{snapshots: []string{"a", "b"}}
+	e.Record.Backups = []repository.Backup{{ID: "a"}, {ID: "b", Time: time.Now()}}
+	e.mergeInto(&r)
+	if len(r.Backups) != 2 || !r.Backups[0].Diverged || !r.Backups[0].Undated {
+		t.Errorf("got %+v", r.Backups)
+	}
+}

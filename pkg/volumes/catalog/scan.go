@@ -96,6 +96,9 @@ func (c *Catalogs) Scan(ctx context.Context, cluster *volumes.Cluster, at reposi
 			return f, err
 		}
 		f.add(e.Record, added)
+		if err := c.recallMarks(ctx, e); err != nil {
+			return f, err
+		}
 	}
 	return f, nil
 }

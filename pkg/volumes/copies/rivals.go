@@ -50,7 +50,10 @@ func (g Gap) IsRival(c, current Copy, all []Copy) bool {
 	case !c.IsOf(current.Identity):
 		return false
 	case c.Kind == Backup:
-		return isOfAnother(c, current) && g.isLater(c.Time, current) && c.Time.Before(g.To) && !hasSource(all, c)
+		isMisdated := !c.Time.Equal(c.Date())
+		isFromGap := g.isLater(c.Time, current) && c.Time.Before(g.To)
+		mayBeFromGap := isFromGap || isMisdated
+		return isOfAnother(c, current) && mayBeFromGap && !hasSource(all, c)
 	case c.Entry.Diverged:
 		return false // it has its warning
 	case g.WasSetAside(c):

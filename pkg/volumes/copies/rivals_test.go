@@ -32,6 +32,8 @@ func TestRivalsAndSuccessorsAfterRestore(t *testing.T) {
 		c.Backup.Repository.Shape.Node = "b"
 		return c
 	}
+	misdated := backup(21, "a")
+	misdated.Backup.Time = day(300)
 	for name, c := range map[string]struct {
 		since            time.Time // of the current directory
 		other            Copy
@@ -48,6 +50,7 @@ func TestRivalsAndSuccessorsAfterRestore(t *testing.T) {
 		"directory that a move has displaced":   {day(21), entry(volumedir.NodeLost, 21), true, false},
 		"snapshot is restored on a former node": {day(1), backup(9, "a"), true, false},
 		"disk is in a machine with a new name":  {day(1), backup(15, "c"), false, false},
+		"backup with a date in the future":      {day(15), misdated, true, false},
 		"backup that the recovery has taken":    {day(15), backup(15, "a"), false, false},
 	} {
 		current := Copy{Kind: Directory, State: InUse, Identity: volume, Node: "a", Path: "/storage/pvc", Since: c.since}
