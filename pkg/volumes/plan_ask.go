@@ -50,6 +50,10 @@ func (c *Cluster) askNodes(ctx context.Context, f Found, s Search) (Found, error
 		f.facts.Servers[m.Name] = m.Role == registry.Server
 		f.facts.Lost[m.Name] = m.State == registry.Evicted
 	}
+	f.toKeep, err = c.Operations.ClaimsToKeep(ctx) // before the trash, which has the marks afterwards
+	if err != nil {
+		return Found{}, err
+	}
 	answers := fanout.Ask(ctx, nodes.Items, cmp.Or(s.Timeout, askTimeout), func(ctx context.Context, n corev1.Node) (copies.Node, error) {
 		return c.ask(ctx, &n, f.facts, s)
 	})

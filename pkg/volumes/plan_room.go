@@ -57,13 +57,13 @@ func (f Found) makeRoom(plans []Plan, spares func(claim string) bool) {
 }
 
 // roomOn returns the room of a node. It also spares each claim whose directory is missing or out of reach,
-// because the trash can have its last copy.
+// because the trash can have its last copy, and each of which a recovery has promised to keep a copy.
 func (f Found) roomOn(node string, spares func(claim string) bool) *copies.Room {
 	return copies.RoomOn(node, f.facts.Nodes[node], func(claim string) bool {
 		_, exists := f.volumeOf(claim)
 		isAtHand := slices.ContainsFunc(f.Of(claim), func(c copies.Copy) bool { return c.State == copies.InUse })
 		needsCopy := exists && !isAtHand
-		return needsCopy || spares(claim)
+		return needsCopy || spares(claim) || slices.Contains(f.toKeep, claim)
 	})
 }
 

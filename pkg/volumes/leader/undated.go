@@ -31,9 +31,17 @@ func (m *mover) keepUndatedEntries(ctx context.Context) error {
 		if err := m.postpone(ctx, node, job.KeepUndated); err != nil {
 			return err
 		}
-		if _, err := m.runOrPostpone(ctx, node, job.KeepUndated); err != nil {
-			m.AddNote("node " + node + " has not marked its copy yet, and kelp tries again: " + err.Error())
+		postponed, err := m.runOrPostpone(ctx, node, job.KeepUndated)
+		if err != nil {
+			m.AddNote(notMarked(node, err.Error()))
+		} else if postponed {
+			m.AddNote(notMarked(node, "it does not respond"))
 		}
 	}
 	return nil
+}
+
+func notMarked(node, cause string) string {
+	return "node " + node + " has not marked its copy yet (" + cause + "), and kelp tries again; " +
+		"until then, it can delete that copy if its disk is full and no server responds"
 }

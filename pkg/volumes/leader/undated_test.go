@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -132,7 +133,7 @@ func TestUndatedCopyIsKeptIfItsNodeDiesDuringRecovery(t *testing.T) {
 		w.setDown("agent", true)
 		next.ServeHTTP(res, req)
 	})
-	expectText(t, w.restoreNewest(), "kelp keeps it")
+	expectText(t, w.restoreNewest(), "kelp keeps it", "has not marked its copy yet")
 	stop()
 	w.setIntercept(nil)
 	w.setDown("agent", false)
@@ -170,6 +171,12 @@ func TestRecoveryThatFindsItsDirectoryLeavesStandbyAlone(t *testing.T) {
 	expectFiles(t, w.machines["server"].Paths.LocalStorage+"/.trash/*/data", 0)
 }
 
+func mountReadOnly(t *testing.T, dir string) {
+	must(t, syscall.Mount(dir, dir, "", syscall.MS_BIND, ""))
+	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) }) // unless the test has done so
+	must(t, syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+}
+
 func TestUndatedCopyIsKeptIfItsNodeCannotWrite(t *testing.T) {
 	need.Privileges(t)
 	w := newWorld(t)
@@ -183,13 +190,62 @@ func TestUndatedCopyIsKeptIfItsNodeCannotWrite(t *testing.T) {
 	entries, err := trash.List()
 	must(t, err)
 	entry := filepath.Dir(trash.Path(entries[0].ID))
-	must(t, syscall.Mount(entry, entry, "", syscall.MS_BIND, ""))
-	t.Cleanup(func() { _ = syscall.Unmount(entry, syscall.MNT_DETACH) }) // after a failure
-	must(t, syscall.Mount("", entry, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+	mountReadOnly(t, entry)
 	expectText(t, w.restoreNewest(), "kelp tries again")
 	expectError(t, w.CheckExpiry(t.Context(), entries[0]), volumedir.ErrClaimIsBack.Error())
 
 	must(t, syscall.Unmount(entry, syscall.MNT_DETACH))
 	w.awaitCleanups()
 	w.expectUndatedOn("agent", "last")
+}
+
+func TestUndatedCopyMakesNoRoomBeforeItIsMarked(t *testing.T) {
+	w := newWorld(t)
+	storage := w.machines["agent"].Paths.LocalStorage
+	mountDisk(t, storage)
+	w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "saved")
+	w.backUp("set", 1)
+	writeRandom(dir+"/large", diskSize/2)
+	w.deleteClaim("data", dir)
+	w.redateBackup(time.Now())
+	trash := volumedir.At(storage).Trash()
+	entries, err := trash.List()
+	must(t, err)
+	mountReadOnly(t, filepath.Dir(trash.Path(entries[0].ID)))
+	expectText(t, w.restoreNewest(), "kelp tries again")
+
+	writeRandom(w.provision("other", "server", "other")+"/large", diskSize/2)
+	refuse := volumes.Questions{Confirm: func(plans []volumes.Plan) error { return errors.New(volumes.DescribePurges(plans[0].Purges)) }}
+	expectError(t, w.MoveAsking(t.Context(), "shop/other", "agent", refuse, nil).Err, "not enough disk space")
+}
+
+func TestUndatedBackupOutlastsRestoreOfEarlierSnapshot(t *testing.T) {
+	w := newWorld(t)
+	ctx := t.Context()
+	stop := w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "last")
+	w.backUp("set", 1)
+	stop()
+	restoreSnapshot := w.snapshot()
+	w.write(dir, "stale")
+	r := w.onlyRepository()
+	must(t, w.Repositories.MarkUndated(ctx, repository.Stored{Backup: r.Backups[0], Repository: r}))
+	must(t, w.catalogs.Sync(ctx, r.Location, r.Name, true))
+
+	restoreSnapshot()
+	must(t, w.recovery(volumes.Recovery{Epoch: "restored", Snapshot: "set"}).run(ctx))
+	w.lead(fencing.Epoch{ID: "restored"})
+	w.settle()
+	w.backUp("next", 1)
+	must(t, state.Delete(ctx, w.Documents, volumes.SetsDir+"/set"))
+	must(t, w.Operations.Submit(ctx, operation.New(operation.Prune)))
+	w.settle()
+	expectText(t, w.warningOfBackup(), "if a clock was wrong")
+	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
+	w.expect("data", "agent", "last")
+	must(t, w.catalogs.Sync(ctx, r.Location, r.Name, false))
+	if cause := w.warningOfBackup(); cause != "" {
+		t.Errorf("the catalog has brought the warning back: %s", cause)
+	}
 }

@@ -27,10 +27,10 @@ func (s *Sweeper) mayDelete(ctx context.Context, e volumedir.Entry, now time.Tim
 	return !e.MayBeLastCopy() || s.isAllowed(ctx, e, now)
 }
 
-// mayExpire is mayDelete while the disk has room. The data of a deleted claim then also stays if no
-// server responds.
+// mayExpire is mayDelete while the disk has room. The data of a deleted claim and the source of a
+// conversion then also stay if no server responds.
 func (s *Sweeper) mayExpire(ctx context.Context, e volumedir.Entry, now time.Time) bool {
-	if e.Reason == volumedir.ClaimDeleted {
+	if e.Reason == volumedir.ClaimDeleted || e.Reason == volumedir.Converted {
 		return s.isAllowed(ctx, e, now)
 	}
 	return s.mayDelete(ctx, e, now)

@@ -34,3 +34,21 @@ func TestSourceOfMoveOutlastsAgeAndFullDiskUntilServerAgrees(t *testing.T) {
 		t.Errorf("the trash has %v", left())
 	}
 }
+
+func TestSourceOfConversionExpiresOnlyIfServerAgrees(t *testing.T) {
+	t.Parallel()
+	s, left := sweeperWith(t, "deleted") // its machine knows no server
+	storage := filepath.Dir(s.trash.Dir())
+	dir := volumedir.Name("pvc-"+string(uuid.NewUUID()), "shop", "converted")
+	must(t, os.Mkdir(filepath.Join(storage, dir), 0o777))
+	must(t, volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{Reason: volumedir.Converted}))
+	must(t, s.sweep(t.Context(), time.Now().Add(25*time.Hour)))
+	if !slices.Equal(left(), []string{"converted"}) {
+		t.Fatalf("without a server, the trash has %v", left())
+	}
+	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+	must(t, s.sweep(t.Context(), time.Now().Add(26*time.Hour)))
+	if len(left()) > 0 {
+		t.Errorf("the trash has %v", left())
+	}
+}

@@ -50,3 +50,23 @@ func (s Store) WillKeep(ctx context.Context, e volumedir.Entry) (bool, error) {
 	all, err := s.Cleanups(ctx)
 	return slices.ContainsFunc(all, func(c Cleanup) bool { return c.Transfer.Undated.hasEntry(e.ID) }), err
 }
+
+// ClaimsToKeep returns the claims with an entry for which WillKeep is true.
+func (s Store) ClaimsToKeep(ctx context.Context) (claims []string, _ error) {
+	operations, err := s.List(ctx) // first, as in WillKeep
+	if err != nil {
+		return nil, err
+	}
+	for _, op := range operations {
+		if op.Active() && op.Transfer != nil && len(op.Transfer.Undated.Entries) > 0 {
+			claims = append(claims, op.Transfer.Claim)
+		}
+	}
+	cleanups, err := s.Cleanups(ctx)
+	for _, c := range cleanups {
+		if len(c.Transfer.Undated.Entries) > 0 {
+			claims = append(claims, c.Transfer.Claim)
+		}
+	}
+	return claims, err
+}
