@@ -19,7 +19,7 @@ func divergedLike(b, other repository.Backup) repository.Backup {
 }
 
 // recallMarks marks the backups as diverged that a catalog has as such, because a snapshot can be from
-// before that. Sync must not do so: it would undo kelp volume accept before the catalog has heard of it.
+// before that. At other times it would undo kelp volume accept, of which the catalog may not know.
 func (c *Catalogs) recallMarks(ctx context.Context, e Entry) error {
 	listed := e.Record.Backups
 	if !slices.ContainsFunc(listed, func(b repository.Backup) bool { return b.Diverged }) {

@@ -244,7 +244,8 @@ func TestUndatedBackupOutlastsRestoreOfEarlierSnapshot(t *testing.T) {
 	expectText(t, w.warningOfBackup(), "if a clock was wrong")
 	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
 	w.expect("data", "agent", "last")
-	must(t, w.catalogs.Sync(ctx, r.Location, r.Name, false))
+	_, err := w.catalogs.Scan(ctx, w.Cluster, r.Location)
+	must(t, err, w.catalogs.Sync(ctx, r.Location, r.Name, false))
 	if cause := w.warningOfBackup(); cause != "" {
 		t.Errorf("the catalog has brought the warning back: %s", cause)
 	}
