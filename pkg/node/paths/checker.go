@@ -56,6 +56,7 @@ type Checker struct {
 
 	pod          *pod
 	failingSince time.Time
+	silentSince  map[string]time.Time // of ready nodes
 }
 
 // answer is a report that is newer than a number of requests.
@@ -137,6 +138,7 @@ func (c *Checker) plan(ctx context.Context, nodes []*corev1.Node, asked bool) (t
 			alive[n.Name], version = true, n.Status.NodeInfo.KubeletVersion
 		}
 	}
+	severed := c.findSevered(ctx, nodes, time.Now())
 	rules := sync.OnceValue(func() firewall.Rules { return readRules(ctx) })
 	hosts := firewall.Hosts(c.cfg)
 	for _, cidr := range c.pod.node.PodCIDRs {
@@ -155,6 +157,9 @@ func (c *Checker) plan(ctx context.Context, nodes []*corev1.Node, asked bool) (t
 		}
 		for _, p := range choose(t.peers, version, t.dead) {
 			tries = append(tries, func() Result { return t.tryPeer(ctx, p) })
+		}
+		for _, p := range choose(t.peers, version, func(node string) bool { return !severed.Has(node) }) {
+			tries = append(tries, func() Result { return t.trySevered(ctx, p) })
 		}
 	}
 	return tries

@@ -80,8 +80,12 @@ func (t trial) tryTarget(ctx context.Context, r Result, s service, to target) Re
 	return r.is(Fails, err.Error())
 }
 
+func (p peer) result() Result {
+	return Result{To: "pods of node " + p.name, Address: netip.AddrPortFrom(podAddress(p.pods), podPort), peer: p.name}
+}
+
 func (t trial) tryPeer(ctx context.Context, p peer) Result {
-	r := Result{To: "pods of node " + p.name, Address: netip.AddrPortFrom(podAddress(p.pods), podPort), peer: p.name}
+	r := p.result()
 	err := t.pod.attempt(ctx, request("tcp", r.Address, ""))
 	if err == nil {
 		return t.tryFullSize(ctx, r)
