@@ -43,6 +43,7 @@ type Paths struct {
 	SecretSettings string // copy of the secret settings that servers share, 0600
 	Snapshots      string // default directory of snapshots
 	History        string // directory of what this server has recorded as the leader
+	UnsharedAlerts string // alerts that this server has sent without a quorum
 	Removed        string // exists if the server was removed from its cluster
 	VersionFile    string // last version that wrote to the data directory
 	FormatFile     string // format of the data directory
@@ -122,6 +123,7 @@ func (c Config) Paths() Paths {
 		SecretSettings: data("server", "db", "secret-settings.json"),
 		Snapshots:      data("server", "snapshots"),
 		History:        data("server", "history"),
+		UnsharedAlerts: data("server", "unshared-alerts.json"),
 		Removed:        data("server", "removed"),
 		VersionFile:    data("version.json"),
 		FormatFile:     data("format.json"),

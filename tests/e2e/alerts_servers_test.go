@@ -10,7 +10,8 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// A server that has joined reports the loss of the leader and of the quorum, and repeats nothing.
+// A server that has joined reports the loss of the leader and of the quorum, and repeats nothing. Its
+// alerts end, although it restarts before the quorum is back.
 func TestAlertsWithoutQuorum(t *testing.T) {
 	scenario.NeedThreeServers(t)
 	inbox, url := newAlertInbox(t)
@@ -43,4 +44,11 @@ func TestAlertsWithoutQuorum(t *testing.T) {
 			t.Errorf("%q arrived %d times, want %d", text, got, want)
 		}
 	}
+
+	last.MustShell(t, "systemctl stop kelp")
+	for _, s := range []*scenario.Server{first, second, last} {
+		s.MustShell(t, "systemctl start --no-block kelp")
+	}
+	inbox.await(t, "RESOLVED no-quorum tell-3", "RESOLVED api-unavailable")
+	last.MustShell(t, "test ! -e /var/lib/kelp/server/unshared-alerts.json")
 }

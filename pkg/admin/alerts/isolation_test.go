@@ -77,3 +77,23 @@ func TestThawedServerDoesNotRestartAlertThatAnotherHasEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestAlertsOfIsolatedServerEndAfterItsRestart(t *testing.T) {
+	t.Parallel()
+	before := newStory(t, config.AlertText)
+	before.minute(alone())
+	before.minute(alone())
+	own := opinions{}
+	own.note(nil, before.ledger)
+	file := unsharedFile{path: t.TempDir() + "/alerts.json"}
+	file.save(t.Context(), before.ledger, own)
+
+	after := newStory(t, config.AlertText)
+	file = unsharedFile{path: file.path}
+	file.load(t.Context(), after.ledger, opinions{})
+	after.minute(observed(evidence.Evidence{}))
+	after.minute(observed(evidence.Evidence{}))
+	if got := strings.Join(after.messages(), ""); !strings.Contains(got, "RESOLVED no-quorum") {
+		t.Errorf("the receiver got %q", got)
+	}
+}

@@ -86,6 +86,8 @@ func (s *Sender) Run(ctx context.Context) error {
 	running.Go(func() { _ = poll.Loop{Every: interval, Warning: "failed to send heartbeat"}.RunTimed(ctx, s.beat) }) // ends with ctx
 	alerts, clock, out := ledger{}, newTimers(), outbox{}
 	own := opinions{}
+	unshared := unsharedFile{path: s.Config.Paths().UnsharedAlerts}
+	unshared.load(ctx, alerts, own)
 	var hook webhook
 	var wasCurrent bool
 	termBegan := time.Now()
@@ -96,6 +98,9 @@ func (s *Sender) Run(ctx context.Context) error {
 		v, acts := s.observe(ctx, ofHistory)
 		known := maps.Clone(alerts)
 		wasCurrent = s.catchUp(ctx, alerts, own, wasCurrent)
+		if wasCurrent {
+			unshared.remove(ctx)
+		}
 		clock.forgetChanged(known, alerts)
 		if v.leader() == "" {
 			termBegan = time.Now()
@@ -122,6 +127,7 @@ func (s *Sender) Run(ctx context.Context) error {
 		}
 		settings, _, _ := s.settings.Peek()
 		_ = out.deliver(ctx, newReceiver(settings), alerts, now) // tend returns its error
+		unshared.save(ctx, alerts, own)
 		s.share(ctx, alerts, own)
 		err := s.tend(ctx, &hook, &out, alerts, now)
 		warn(ctx, webhookFailed, err)
