@@ -20,7 +20,7 @@ import (
 // The alerts that are true while a machine is away.
 var (
 	alertsOfReboot = []string{"site-down", "workload-down", "standby-lagging", "snapshot-incomplete", "volume-backup-failed"}
-	alertsOfLoss   = append([]string{"node-lost", "check-failed", "standby-missing", "volume-failed-over", "snapshot-overdue"}, alertsOfReboot...)
+	alertsOfLoss   = append([]string{"node-lost", "etcd-member-failing", "check-failed", "standby-missing", "volume-failed-over", "snapshot-overdue"}, alertsOfReboot...)
 )
 
 func (y *year) goodRelease(t *testing.T, _ *scenario.Server) {

@@ -14,6 +14,8 @@ func (v view) bootExplains(a alert) bool {
 			return v.boots(v.self)
 		}
 		return v.boots(a.Node)
+	case verdict.EtcdMemberFailing:
+		return v.boots(a.Object)
 	case verdict.NodeLost:
 		return a.Object == v.self && v.boots(v.self)
 	case verdict.APIUnavailable, verdict.SiteDown, verdict.WorkloadDown:

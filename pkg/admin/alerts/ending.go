@@ -20,7 +20,7 @@ func (v view) covers(a alert) bool {
 	switch a.Source {
 	case fromSurvey:
 		_, lost := v.problems[alert{Code: verdict.NodeLost, Object: a.Object}.key()]
-		needsNode := a.Code == verdict.NodePressure || a.Code == verdict.CheckFailed
+		needsNode := a.Code == verdict.NodePressure || a.Code == verdict.CheckFailed || a.Code == verdict.EtcdMemberFailing
 		hidden := lost && needsNode
 		return v.survey.Covers(a.Code) && !hidden
 	case fromLeader:

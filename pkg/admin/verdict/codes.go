@@ -10,6 +10,7 @@ const (
 	CertificateExpiring health.Code = "certificate-expiring"
 	CheckFailed         health.Code = "check-failed"
 	CronJobFailing      health.Code = "cronjob-failing"
+	EtcdMemberFailing   health.Code = "etcd-member-failing"
 	JobFailed           health.Code = "job-failed"
 	NodeLost            health.Code = "node-lost"
 	NodePressure        health.Code = "node-pressure"

@@ -39,7 +39,7 @@ func subjectOf(a alerts.Entry) record.Key {
 	switch slashes := strings.Count(a.Object, "/"); {
 	case a.Node != "":
 		k = record.Key{Kind: period.KindNode, Name: a.Node}
-	case a.Code == verdict.NodeLost, a.Code == verdict.NodePressure, a.Code == health.DiskFilling:
+	case a.Code == verdict.NodeLost, a.Code == verdict.NodePressure, a.Code == verdict.EtcdMemberFailing, a.Code == health.DiskFilling:
 		k.Kind = period.KindNode
 		k.Name = k.Node()
 	case a.Code == verdict.SiteDown:

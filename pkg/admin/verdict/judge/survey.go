@@ -99,6 +99,9 @@ func checkedCodes(e evidence.Evidence) []health.Code {
 	if !e.Lacks("nodes") && e.Machines.Err == "" {
 		codes = append(codes, verdict.NodeLost, verdict.NodePressure)
 	}
+	if e.Datastore.Err == "" {
+		codes = append(codes, verdict.EtcdMemberFailing)
+	}
 	if !e.Lacks(sites.Needs...) && e.Traffic.Silent == 0 {
 		codes = append(codes, verdict.SiteDown)
 	}

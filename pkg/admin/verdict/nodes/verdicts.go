@@ -86,7 +86,7 @@ func (m *machine) judge(e evidence.Evidence, asker string) verdict.Verdict {
 		v.Findings = append(finding.Merge(verdict.NodePressure, m.Name, ofNode...), m.silence()...)
 	}
 	if m.etcdProblem != "" {
-		v.Findings = append(v.Findings, finding.NewProblem(finding.SubjectDatastore, "its member of etcd does not work", m.etcdProblem))
+		v.Findings = append(v.Findings, m.ofMember(e))
 	}
 	v.Findings = append(v.Findings, reported(m.Machine)...)
 
@@ -99,6 +99,19 @@ func (m *machine) judge(e evidence.Evidence, asker string) verdict.Verdict {
 		v.State = verdict.Starting
 	}
 	return v
+}
+
+// ofMember returns the finding about a member of etcd that does not work. It has its own alert only if
+// the machine is not lost.
+func (m *machine) ofMember(e evidence.Evidence) finding.Finding {
+	f := finding.NewProblem(finding.SubjectDatastore, "its member of etcd does not work", m.etcdProblem)
+	if m.nodeFails(e) || m.Unreachable || m.Joining {
+		return f
+	}
+	f.Code = verdict.EtcdMemberFailing
+	f.Object = m.Name
+	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
+	return f
 }
 
 // silence returns the finding about a machine that gave no report, although nothing says that it is down.
