@@ -34,11 +34,30 @@ func missingAddress(c *cli.Context) daemon.MissingAddress {
 	case err == nil && host.Node != "":
 		wanted := cfg.Node.IPs
 		if origins["node.ips"].Computed {
-			wanted = slices.DeleteFunc(host.Registered, func(a netip.Addr) bool { return slices.Contains(cfg.Node.ExternalIPs, a) })
+			wanted = registeredAddresses(cfg, host)
 		}
 		if i := slices.IndexFunc(wanted, func(a netip.Addr) bool { return host.InterfaceOf(a) == "" }); i >= 0 {
 			return daemon.MissingAddress{Reason: "this machine does not have " + wanted[i].String() + ", the address of its node"}
 		}
 	}
 	return daemon.MissingAddress{}
+}
+
+// orRegisteredAddresses completes a configuration with the addresses of the node, if the machine only lacks
+// them at the moment. Commands must work while a VPN or a cable is down.
+func orRegisteredAddresses(cfg config.Config, invalid error) (config.Config, error) {
+	if !errors.As(invalid, new(*config.MissingAddressError)) {
+		return cfg, invalid
+	}
+	host, err := pki.DetectHost(cfg.Paths())
+	addresses := registeredAddresses(cfg, host)
+	if err != nil || len(addresses) == 0 {
+		return cfg, invalid
+	}
+	cfg.Node.IPs = addresses
+	return cfg.Complete(host)
+}
+
+func registeredAddresses(cfg config.Config, host config.Host) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(host.Registered), func(a netip.Addr) bool { return slices.Contains(cfg.Node.ExternalIPs, a) })
 }

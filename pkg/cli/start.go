@@ -168,7 +168,7 @@ func logInvalid(ctx context.Context, source reload.Source) {
 // runningConfig is validConfig for commands that need the settings of the running kelp. In a drill,
 // those that lead to the original do not apply.
 func runningConfig(c *cli.Context) (config.Config, error) {
-	cfg, invalid := validConfig(c)
+	cfg, invalid := orRegisteredAddresses(validConfig(c))
 	cfg, err := drill.Effective(cfg)
 	if invalid != nil || errors.Is(err, fs.ErrPermission) { // each command reports whether it needs root
 		return cfg, invalid

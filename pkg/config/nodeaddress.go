@@ -22,7 +22,7 @@ func (e *MissingAddressError) Error() string {
 // Hint returns the fix.
 func (e *MissingAddressError) Hint() string {
 	if e.Interface != "" {
-		return "add an address to " + e.Interface + ", or set an interface that ip address lists"
+		return "bring up " + e.Interface + " with its address, for example by starting your VPN, or correct the name"
 	}
 	return "add an address to a network interface, or set --node-ip"
 }

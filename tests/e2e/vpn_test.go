@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,11 +63,16 @@ func TestServersOverVPN(t *testing.T) {
 	first.AwaitVoters(t, scenario.Ready, 3, 0)
 	first.Apply(t, largePages)
 	first.AwaitOutputWithin(t, scenario.Ready, fetchAllPages, "450000")
+	checkAlertsOfBrokenTunnel(t, first, servers[2], address(1))
+	first.AwaitOutputWithin(t, scenario.Ready, fetchAllPages, "450000")
 
 	ledger := scenario.StartLedger(t, servers[1].Client(t))
 	for _, i := range []int{2, 0} {
 		ledger.AwaitWrites(t, scenario.Ready)
 		vpn.Down(address(i))
+		if out := servers[i].MustShell(t, "kelp volume resume default/none 2>&1 || true"); !strings.Contains(out, "default/none") {
+			t.Errorf("without the interface, the command does not get to its claim: %s", out)
+		}
 		scenario.WaitUntilElapsed(t, time.Now(), 3*time.Second)
 		up(i)
 		back := time.Now()
@@ -84,6 +90,19 @@ func TestServersOverVPN(t *testing.T) {
 		diagnosis, _ := first.Kelp(t, "doctor")
 		t.Log(diagnosis)
 	}
+}
+
+// checkAlertsOfBrokenTunnel parts a server from another one, and its member of etcd from both. The leader
+// still reaches all machines.
+func checkAlertsOfBrokenTunnel(t *testing.T, leader, parted *scenario.Server, from string) {
+	inbox, url := newAlertInbox(t)
+	leader.MustWriteFile(t, "/etc/kelp/config.yaml.d/alerts.yaml", "alerts: {webhook: '"+url+"'}\n")
+	rules := "ip saddr " + from + " drop; tcp sport 2380 drop; tcp dport 2380 drop"
+	parted.MustShell(t, "nft 'table netdev broken { chain c { type filter hook ingress device wg0 priority 0; "+rules+"; }; }'")
+	inbox.await(t, "ERROR etcd-member-failing "+parted.Name)
+	inbox.await(t, "path-blocked", "that node is ready, but does not respond")
+	parted.MustShell(t, "nft delete table netdev broken")
+	inbox.await(t, "RESOLVED etcd-member-failing", "RESOLVED path-blocked")
 }
 
 func medianWrite(t *testing.T, s *scenario.Server) time.Duration {

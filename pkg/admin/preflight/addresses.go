@@ -48,16 +48,23 @@ func checkInterfaces(cfg config.Config, have Interfaces, err error) []Finding {
 		f.OnlyNode = true
 		found = append(found, f)
 	}
+	// Without its setting, a node would move to another network, which can be a public one.
+	addMissing := func(text, fix string) {
+		if have.Host.Node != "" {
+			fix = "start the VPN or the network that provides it; correct the setting only if it is wrong"
+		}
+		add(text, fix)
+	}
 	for _, a := range cfg.Node.IPs {
 		if !slices.Contains(have.Addresses, a) {
-			add(fmt.Sprintf("node.ips: %s is not an address of this machine", a), "set an address of this machine, or remove node.ips")
+			addMissing(fmt.Sprintf("node.ips: %s is not an address of this machine", a), "set an address of this machine, or remove node.ips")
 		}
 	}
 	if a := cfg.API.BindAddress; a.IsValid() && !a.IsUnspecified() && !slices.Contains(have.Addresses, a) {
-		add(fmt.Sprintf("api.bindAddress: %s is not an address of this machine", a), "set an address of this machine, or remove api.bindAddress")
+		addMissing(fmt.Sprintf("api.bindAddress: %s is not an address of this machine", a), "set an address of this machine, or remove api.bindAddress")
 	}
 	if name := cfg.Network.Interface; name != "" && !slices.Contains(have.Names, name) {
-		add(fmt.Sprintf("network.interface: this machine has no interface %s", name), "set one that ip link lists, or remove network.interface")
+		addMissing(fmt.Sprintf("network.interface: this machine has no interface %s", name), "set one that ip link lists, or remove network.interface")
 	}
 	for _, a := range cfg.Node.IPs {
 		// Routers can lead to an address of a loopback or dummy interface through any other one.

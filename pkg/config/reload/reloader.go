@@ -184,7 +184,7 @@ func (r *Reloader) reload(ctx context.Context) {
 // load returns the configuration and its differences from the running one. It returns an error if
 // the configuration is invalid, changes a fixed setting, or would prevent the next start.
 func (r *Reloader) load(ctx context.Context, replacement *config.Text) (config.Config, config.Origins, []config.Change, error) {
-	desired, origins, err := r.opts.Source.Load(replacement)
+	desired, origins, err := r.keepAddresses(r.opts.Source.Load(replacement))
 	if err != nil {
 		return desired, origins, nil, err
 	}
