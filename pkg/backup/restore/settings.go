@@ -26,7 +26,8 @@ var portable = []string{
 // tokenSettings are not restored, because the cluster's keys contain the tokens.
 var tokenSettings = []string{"token", "tokenFile", "agentToken", "agentTokenFile"}
 
-// s3Credentials are the settings that give access to the bucket. Those of this machine replace all old ones.
+// s3Credentials are the settings that give access to the bucket. Those of this machine replace the old ones,
+// except for a Secret that further servers need.
 var s3Credentials = []string{"s3.credentialsFile", "s3.accessKey", "s3.secretKey", "s3.sessionToken", "s3.instanceRole", "s3.authFrom"}
 
 // fromSnapshot is the origin of restored settings.
@@ -104,12 +105,21 @@ func (p *settingsPlan) choose() {
 			p.leaveOut(c.Setting, c.New, "this machine sets it in "+p.origins[c.Setting].String())
 		case !fits:
 			p.leaveOut(c.Setting, c.New, "belongs to the old machine")
+		case c.Setting == "s3.authFrom" && p.keepsSecret():
+			p.taken = append(p.taken, c.Setting)
 		case ownCredentials && slices.Contains(s3Credentials, c.Setting):
 			p.leaveOut(c.Setting, c.New, "this machine has its own credentials")
 		default:
 			p.taken = append(p.taken, c.Setting)
 		}
 	}
+}
+
+// keepsSecret reports whether the cluster stays with the bucket whose keys are in its Secret. Keys of this
+// machine take precedence over those, but the role of an instance would not.
+func (p *settingsPlan) keepsSecret() bool {
+	hasOtherBucket := p.setHere("s3.bucket") && p.own.S3.Bucket != p.old.S3.Bucket
+	return p.old.S3.Bucket != "" && !hasOtherBucket && !p.own.S3.InstanceRole
 }
 
 // merged returns the completed configuration of this machine with some old settings, and its problems.

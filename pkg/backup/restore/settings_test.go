@@ -53,6 +53,14 @@ func TestWhichSettingsANewMachineGets(t *testing.T) {
 			flags:   map[string][]string{"s3-credentials-file": {"/etc/s3"}, "s3-folder": {"drill"}, "token-file": {"/root/token"}, "log-level": {"debug"}},
 			written: "s3.bucket s3.folder s3.credentialsFile", leftOut: []string{"s3.accessKey", "s3.secretKey"},
 		},
+		"Secret for servers that join": {
+			old: "s3: {bucket: b, authFrom: s3}", flags: map[string][]string{"s3-credentials-file": {"/etc/s3"}},
+			written: "s3.bucket s3.authFrom s3.credentialsFile",
+		},
+		"Secret would hide the role": {
+			old: "s3: {bucket: b, authFrom: s3}", own: "s3: {instanceRole: true}",
+			written: "s3.bucket", leftOut: []string{"s3.authFrom"},
+		},
 		"bucket without credentials": {
 			old: "s3: {bucket: b, credentialsFile: /etc/s3}\nsnapshots: {retain: 3}", format2: true,
 			written: "snapshots.retain", leftOut: []string{"s3.bucket: b (missing credentials"},
