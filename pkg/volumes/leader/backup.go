@@ -162,6 +162,9 @@ func (b *backupRun) add(ctx context.Context, v volumes.Volume, result outcome) {
 	if ctx.Err() != nil && result.err != nil {
 		return
 	}
+	if result.err != nil && b.wasGivenUp(ctx, v) {
+		return
+	}
 	if result.err != nil {
 		log.G(ctx).WithError(result.err).WithField("name", v.Name()).WithField("node", v.Node()).Warn("failed to back up volume")
 		b.event(ctx, v.Name(), true, "VolumeBackupFailed", fmt.Sprintf("snapshot %s lacks this volume: %v", b.request.Name, result.err))
@@ -179,6 +182,16 @@ func (b *backupRun) add(ctx context.Context, v volumes.Volume, result outcome) {
 	} else {
 		b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+result.backup.Bytes
 	}
+}
+
+// wasGivenUp reports whether the owner has deleted or excluded a claim since the plan. A snapshot reads the
+// datastore after the volumes, so it does not lack that one.
+func (b *backupRun) wasGivenUp(ctx context.Context, v volumes.Volume) bool {
+	if len(b.request.Claims) > 0 {
+		return false
+	}
+	wanted, err := b.volumeWanted(ctx, repository.Record{Claim: v.Name(), Volume: v.PV.Name})
+	return err == nil && !wanted
 }
 
 func (b *backupRun) showProgress(ctx context.Context, v volumes.Volume, r job.Report) {
