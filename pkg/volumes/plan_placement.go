@@ -34,7 +34,16 @@ func (c *Cluster) place(ctx context.Context, named, previous string, volumes []V
 	if err != nil {
 		return "", err
 	}
-	return emptiest(lasting(nodes.Items, machines), volumes)
+	return emptiest(lasting(withoutEvicted(nodes.Items, machines), machines), volumes)
+}
+
+// withoutEvicted leaves out the Nodes of evicted machines. After a reset, they can still seem ready.
+func withoutEvicted(nodes []corev1.Node, machines []registry.Machine) []corev1.Node {
+	evicted := map[string]bool{}
+	for _, m := range machines {
+		evicted[m.Name] = m.State == registry.Evicted
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return evicted[n.Name] })
 }
 
 // lasting returns the nodes that no autoscaler removes with their volumes, or all nodes if none of those
@@ -76,4 +85,18 @@ func (c *Cluster) ephemeralNote(ctx context.Context, node string) string {
 		return ""
 	}
 	return fmt.Sprintf("node %s is ephemeral, and the volume is lost with it: use kelp volume move", node)
+}
+
+// taintNote returns a warning if a node keeps pods away, as a witness does, or "".
+func (c *Cluster) taintNote(ctx context.Context, name string) string {
+	node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+	if err != nil { // the restore reports it
+		return ""
+	}
+	for _, t := range node.Spec.Taints {
+		if t.Effect != corev1.TaintEffectPreferNoSchedule {
+			return fmt.Sprintf("node %s has the taint %s: unless the pods tolerate it, remove it, or use kelp volume move", name, t.ToString())
+		}
+	}
+	return ""
 }

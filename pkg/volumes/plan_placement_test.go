@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,16 @@ func TestLostVolumesAvoidEphemeralNodes(t *testing.T) {
 	}))
 	expectPlace("", "server")
 	expectPlace("agent", "agent")
-	must(t, registry.Evict(t.Context(), documents, "server", time.Now()), api.CoreV1().Nodes().Delete(t.Context(), "server", metav1.DeleteOptions{}))
-	expectPlace("", "agent") // there is no other
+	must(t, registry.Evict(t.Context(), documents, "server", time.Now()))
+	expectPlace("", "agent") // the server has only its Node left
+}
+
+func TestRestoreNamesTaintOfItsNode(t *testing.T) {
+	t.Parallel()
+	witness := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "small"}}
+	witness.Spec.Taints = []corev1.Taint{{Key: "slow", Effect: corev1.TaintEffectPreferNoSchedule}, {Key: "witness", Effect: corev1.TaintEffectNoExecute}}
+	c := &Cluster{Kube: fake.NewClientset(witness)}
+	if note := c.taintNote(t.Context(), "small"); !strings.Contains(note, "witness:NoExecute") {
+		t.Errorf("the note is %q", note)
+	}
 }

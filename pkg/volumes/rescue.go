@@ -112,6 +112,7 @@ func (c *Cluster) planRescue(ctx context.Context, r RescueRequest) ([]Plan, erro
 	for i, p := range plans {
 		if p.begins() {
 			plans[i].transfer.AddNote(c.ephemeralNote(ctx, p.Node))
+			plans[i].transfer.AddNote(c.taintNote(ctx, p.Node))
 			plans[i].transfer.AddNote(c.misfitNote(ctx, p.transfer, p.Node))
 		}
 	}
@@ -170,6 +171,9 @@ func (c *Cluster) likelyTarget(ctx context.Context, found Found, lost string, pl
 		}
 	}
 	for _, name := range candidates {
+		if found.facts.Lost[name] { // its Node can still seem ready
+			continue
+		}
 		node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
 		if err == nil && nodefacts.Ready(node) {
 			return name

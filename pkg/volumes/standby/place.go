@@ -21,6 +21,7 @@ func (v View) Place(avoid string) (string, error) {
 	}
 	var suited []Machine
 	var reasons []string
+	var repair string
 	remedy := "join another server, or move the volume to an agent"
 	for _, m := range v.servers() {
 		if m.Name == v.Node || m.Name == avoid {
@@ -29,18 +30,29 @@ func (v View) Place(avoid string) (string, error) {
 		if err := v.checkServer(m); err != nil {
 			reasons = append(reasons, err.Error())
 			remedy = hint.Of(err)
+			if v.onlyNeedsRepair(m) {
+				repair = remedy
+			}
 			continue
 		}
 		suited = append(suited, m)
 	}
 	if len(suited) == 0 {
-		return "", hint.New(cmp.Or(strings.Join(reasons, "; "), "there is no server besides its node "+v.Node), remedy)
+		return "", hint.New(cmp.Or(strings.Join(reasons, "; "), "there is no server besides its node "+v.Node), cmp.Or(repair, remedy))
 	}
 	fitting := slices.DeleteFunc(slices.Clone(suited), func(m Machine) bool { return !v.misfit(m.Name).Fits() })
 	if len(fitting) > 0 {
 		suited = fitting
 	}
 	return slices.MaxFunc(suited, func(a, b Machine) int { return cmp.Compare(a.Room, b.Room) }).Name, nil
+}
+
+// onlyNeedsRepair reports whether a server that cannot have a copy may be meant for one, unlike a witness.
+func (v View) onlyNeedsRepair(m Machine) bool {
+	if !m.writes() {
+		return true
+	}
+	return m.Unsuited == "" && !v.misfit(m.Name).Forbidden
 }
 
 // checkVolume returns why no server can have a copy.
