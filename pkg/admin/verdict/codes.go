@@ -6,6 +6,7 @@ import (
 
 // The codes of findings that no component reports. docs/reference/alerts.md describes them.
 const (
+	AddressUnheld       health.Code = "address-unheld"
 	APIUnavailable      health.Code = "api-unavailable"
 	CertificateExpiring health.Code = "certificate-expiring"
 	CheckFailed         health.Code = "check-failed"
@@ -18,6 +19,7 @@ const (
 	SiteCertificate     health.Code = "site-certificate"
 	SiteDown            health.Code = "site-down"
 	UpgradeFailed       health.Code = "upgrade-failed"
+	VolumeLost          health.Code = "volume-lost"
 	WorkloadDown        health.Code = "workload-down"
 	WorkloadUnstable    health.Code = "workload-unstable"
 )

@@ -80,7 +80,7 @@ func judgeClaim(s volumes.Status, reported []finding.Finding) verdict.Verdict {
 	v.State = verdict.StateOf(v.Findings)
 	switch {
 	case s.Lost && s.Operation == "":
-		v.Findings = append(v.Findings, checkLostVolume("the volume of "+s.Claim, s))
+		v.Findings = append(v.Findings, finding.Merge(verdict.VolumeLost, s.Claim, checkLostVolume("the volume of "+s.Claim, s))...)
 		v.State = verdict.Failing
 		v.Summary = "on a node that has left"
 	case s.Unprotected != "":

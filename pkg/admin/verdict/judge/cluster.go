@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/node/floating"
 )
 
 // All returns the verdicts about the cluster. On an agent, it returns only that about this machine.
@@ -134,10 +135,26 @@ func judgeAddresses(e evidence.Evidence) (list verdict.List) {
 		if a.Node == "" || a.MAC != "" {
 			v.State = verdict.Failing
 			v.Summary = "without a holder"
+			raiseUnheld(&v, a)
 		}
 		list = append(list, v)
 	}
 	return list
+}
+
+func raiseUnheld(v *verdict.Verdict, a floating.Status) {
+	if a.MAC == "" && len(a.Claimants) > 0 { // this server may only be unable to see the holder
+		return
+	}
+	severity := health.Error
+	if len(a.Services) > 0 { // a tenant can cause it, and must not stop the heartbeat
+		severity = health.Warning
+	}
+	cause := "no machine has this floating address (" + a.Purpose() + ")"
+	if a.MAC != "" {
+		cause = "a foreign machine with the MAC address " + a.MAC + " uses this floating address (" + a.Purpose() + ")"
+	}
+	v.Raise(verdict.AddressUnheld, severity, cause, "kelp doctor")
 }
 
 func judgeUpgrades(e evidence.Evidence) (list verdict.List) {

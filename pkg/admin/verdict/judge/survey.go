@@ -94,10 +94,10 @@ func checkedCodes(e evidence.Evidence) []health.Code {
 		codes = append(codes, health.SnapshotOverdue)
 	}
 	if e.Volumes.Err == "" {
-		codes = append(codes, health.VolumeBackupFailed)
+		codes = append(codes, health.VolumeBackupFailed, verdict.VolumeLost)
 	}
 	if !e.Lacks("nodes") && e.Machines.Err == "" {
-		codes = append(codes, verdict.NodeLost, verdict.NodePressure)
+		codes = append(codes, verdict.NodeLost, verdict.NodePressure, verdict.AddressUnheld)
 	}
 	if e.Datastore.Err == "" {
 		codes = append(codes, verdict.EtcdMemberFailing)

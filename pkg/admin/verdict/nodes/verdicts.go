@@ -33,6 +33,7 @@ type machine struct {
 	evidence.Machine
 	node        *corev1.Node // can be nil
 	etcdProblem string
+	isLearner   bool
 }
 
 func machinesOf(e evidence.Evidence) map[string]*machine {
@@ -50,6 +51,7 @@ func machinesOf(e evidence.Evidence) map[string]*machine {
 	for _, member := range e.Datastore.Members {
 		if member.Name != "" {
 			named(member.Name).etcdProblem = member.Problem
+			named(member.Name).isLearner = member.Learner
 		}
 	}
 	for i := range e.Cluster.Nodes {
@@ -108,10 +110,11 @@ func (m *machine) ofMember(e evidence.Evidence) finding.Finding {
 	if m.nodeFails(e) || m.Unreachable || m.Joining {
 		return f
 	}
-	f.Code = verdict.EtcdMemberFailing
-	f.Object = m.Name
 	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
-	return f
+	if m.isLearner { // no vote is missing
+		f.Level = finding.Warning
+	}
+	return finding.Merge(verdict.EtcdMemberFailing, m.Name, f)[0]
 }
 
 // silence returns the finding about a machine that gave no report, although nothing says that it is down.

@@ -1,0 +1,30 @@
+package alerts
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/floating"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+func TestUnheldAddressAndLostVolumeHaveAlerts(t *testing.T) {
+	t.Parallel()
+	var address floating.Status
+	address.Address = netip.MustParseAddr("192.0.2.100")
+	broken := evidence.Evidence{Floating: []floating.Status{address}}
+	broken.Volumes.List = []volumes.Status{{Claim: "shop/db", Node: "gone", Lost: true}}
+	s := newStory(t, config.AlertText)
+	for _, e := range []evidence.Evidence{broken, broken, {}, {}} {
+		s.minute(observed(e))
+	}
+	got := strings.Join(s.messages(), "")
+	for _, want := range []string{"ERROR address-unheld 192.0.2.100", "WARNING volume-lost shop/db", "RESOLVED address-unheld", "RESOLVED volume-lost"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing in %q", want, got)
+		}
+	}
+}
