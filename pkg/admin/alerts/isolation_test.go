@@ -90,7 +90,7 @@ func TestAlertsOfIsolatedServerEndAfterItsRestart(t *testing.T) {
 
 	after := newStory(t, config.AlertText)
 	file = unsharedFile{path: file.path}
-	file.load(t.Context(), after.ledger, opinions{})
+	file.load(t.Context(), after.ledger)
 	after.minute(observed(evidence.Evidence{}))
 	after.minute(observed(evidence.Evidence{}))
 	if got := strings.Join(after.messages(), ""); !strings.Contains(got, "RESOLVED no-quorum") {

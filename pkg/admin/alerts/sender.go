@@ -87,7 +87,7 @@ func (s *Sender) Run(ctx context.Context) error {
 	alerts, clock, out := ledger{}, newTimers(), outbox{}
 	own := opinions{}
 	unshared := unsharedFile{path: s.Config.Paths().UnsharedAlerts}
-	unshared.load(ctx, alerts, own)
+	unshared.load(ctx, alerts)
 	var hook webhook
 	var wasCurrent bool
 	termBegan := time.Now()

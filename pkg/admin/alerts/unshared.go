@@ -20,25 +20,29 @@ type unsharedFile struct {
 }
 
 // load adds the alerts of the file to a ledger.
-func (f *unsharedFile) load(ctx context.Context, alerts ledger, own opinions) {
+func (f *unsharedFile) load(ctx context.Context, alerts ledger) {
 	f.use(ctx, func() (stored ledger, err error) {
 		_, err = atomicfile.ReadJSON(f.path, &stored)
 		return stored, err
 	})
 	alerts.merge(f.content, time.Now())
-	own.note(nil, alerts)
 }
 
-// save writes the opinions that a receiver knows.
+// save writes the opinions that a receiver knows, and the current state of the alerts that the file has.
 func (f *unsharedFile) save(ctx context.Context, alerts ledger, own opinions) {
 	told := ledger{}
-	for key := range own {
-		if alerts[key].Told != "" {
-			told[key] = alerts[key]
+	for key, a := range alerts {
+		_, isSaved := f.content[key]
+		isTold := own[key] && a.Told != ""
+		if isSaved || isTold {
+			told[key] = a
 		}
 	}
 	if len(told) > 0 && !maps.Equal(told, f.content) {
 		f.use(ctx, func() (ledger, error) { return told, atomicfile.WriteJSON(f.path, told) })
+	}
+	for key := range f.content {
+		delete(own, key) // the receiver waits for its end, so it cannot be withdrawn
 	}
 }
 
