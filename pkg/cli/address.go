@@ -46,7 +46,7 @@ func missingAddress(c *cli.Context) daemon.MissingAddress {
 // orRegisteredAddresses completes a configuration with the addresses of the node, if the machine only lacks
 // them at the moment. Commands must work while a VPN or a cable is down.
 func orRegisteredAddresses(cfg config.Config, invalid error) (config.Config, error) {
-	if !errors.As(invalid, new(*config.MissingAddressError)) {
+	if !lacksAddress(invalid) {
 		return cfg, invalid
 	}
 	host, err := pki.DetectHost(cfg.Paths())
@@ -61,3 +61,5 @@ func orRegisteredAddresses(cfg config.Config, invalid error) (config.Config, err
 func registeredAddresses(cfg config.Config, host config.Host) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(host.Registered), func(a netip.Addr) bool { return slices.Contains(cfg.Node.ExternalIPs, a) })
 }
+
+func lacksAddress(err error) bool { return errors.As(err, new(*config.MissingAddressError)) }

@@ -23,7 +23,7 @@ import (
 
 // openBucket returns the configured bucket, also in a drill, which may read it.
 func openBucket(c *cli.Context, cfg config.Config) (*store.Bucket, error) {
-	configured, err := validConfig(c)
+	configured, err := orRegisteredAddresses(validConfig(c))
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,7 @@ func showObject(c *cli.Context, s *objects.Snapshot, query objects.Query) error 
 
 // withObjects opens the snapshot in the first argument.
 func withObjects(c *cli.Context, cfg config.Config, do func(*objects.Snapshot) error) error {
-	configured, err := validConfig(c) // a drill may read the bucket
+	configured, err := orRegisteredAddresses(validConfig(c)) // a drill may read the bucket
 	if err != nil {
 		return err
 	}

@@ -183,6 +183,9 @@ func validConfig(c *cli.Context) (config.Config, error) {
 		return cfg, nil
 	}
 	last, _, lastErr := lastConfig(cfg)
+	if lacksAddress(lastErr) && !lacksAddress(err) {
+		return last, errors.Join(err, lastErr) // for orRegisteredAddresses
+	}
 	if lastErr != nil {
 		return cfg, err
 	}
