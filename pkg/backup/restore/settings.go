@@ -119,7 +119,8 @@ func (p *settingsPlan) choose() {
 // machine take precedence over those, but the role of an instance would not.
 func (p *settingsPlan) keepsSecret() bool {
 	hasOtherBucket := p.setHere("s3.bucket") && p.own.S3.Bucket != p.old.S3.Bucket
-	return p.old.S3.Bucket != "" && !hasOtherBucket && !p.own.S3.InstanceRole
+	hasOtherStore := p.setHere("s3.endpoint") && p.own.S3.Endpoint != p.old.S3.Endpoint
+	return p.old.S3.Bucket != "" && !hasOtherBucket && !hasOtherStore && !p.own.S3.InstanceRole
 }
 
 // merged returns the completed configuration of this machine with some old settings, and its problems.
