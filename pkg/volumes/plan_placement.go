@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -94,7 +95,8 @@ func (c *Cluster) taintNote(ctx context.Context, name string) string {
 		return ""
 	}
 	for _, t := range node.Spec.Taints {
-		if t.Effect != corev1.TaintEffectPreferNoSchedule {
+		isOfCondition := strings.HasPrefix(t.Key, "node.kubernetes.io/")
+		if t.Effect != corev1.TaintEffectPreferNoSchedule && !isOfCondition {
 			return fmt.Sprintf("node %s has the taint %s: unless the pods tolerate it, remove it, or use kelp volume move", name, t.ToString())
 		}
 	}
