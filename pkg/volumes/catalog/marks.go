@@ -3,33 +3,33 @@ package catalog
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
-// divergedLike returns a backup that is diverged if another record of it says so. Either can be the later
-// one, and a needless mark only costs a warning.
-func divergedLike(b, other repository.Backup) repository.Backup {
-	if other.Diverged && !b.Diverged {
-		b.Diverged = true
-		b.Undated = other.Undated
-	}
-	return b
-}
+// IsForeign reports whether a repository belongs to another cluster.
+func IsForeign(r repository.Record) bool { return r.Epoch == foreignEpoch }
 
-// recallMarks marks the backups as diverged that a catalog has as such, because a snapshot can be from
-// before that. At other times it would undo kelp volume accept, of which the catalog may not know.
+// recallMarks gives backups the marks that their repository has, because a snapshot can be from before
+// them. At other times it would undo kelp volume accept, of which the repository may not know.
 func (c *Catalogs) recallMarks(ctx context.Context, e Entry) error {
-	listed := e.Record.Backups
-	if !slices.ContainsFunc(listed, func(b repository.Backup) bool { return b.Diverged }) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	files, err := c.stores.Open(ctx, e.Record.Location, e.Record.Name, repository.AccessRead)
+	if err != nil {
+		return err
+	}
+	marks, err := repository.ReadMarks(ctx, files)
+	if err != nil {
+		return err
+	}
+	marks = append(marks, repository.MarksOf(e.Record.Backups...)...)
+	if len(marks) == 0 {
 		return nil
 	}
-	err := c.records.Change(ctx, e.Record, func(r *repository.Record) {
+	err = c.records.Change(ctx, e.Record, func(r *repository.Record) {
 		for i, b := range r.Backups {
-			if j := indexOf(listed, b); j >= 0 {
-				r.Backups[i] = divergedLike(b, listed[j])
-			}
+			r.Backups[i] = b.WithMarks(marks)
 		}
 	})
 	if errors.Is(err, repository.ErrDeleted) {

@@ -67,7 +67,7 @@ func (c *Catalogs) Scan(ctx context.Context, cluster *volumes.Cluster, at reposi
 	return c.scan(ctx, cluster, at, false)
 }
 
-// ScanAfterRestore is Scan for a cluster state that can have forgotten which backups are diverged.
+// ScanAfterRestore is Scan for a cluster state that can have forgotten which backups must stay.
 func (c *Catalogs) ScanAfterRestore(ctx context.Context, cluster *volumes.Cluster, at repository.Location) (Findings, error) {
 	return c.scan(ctx, cluster, at, true)
 }
@@ -93,19 +93,22 @@ func (c *Catalogs) scan(ctx context.Context, cluster *volumes.Cluster, at reposi
 		f.add(known, regained)
 		if known.Name == "" && e.Err != nil {
 			f.Unreadable = append(f.Unreadable, e)
-		}
-		isCopy := known.Name != "" && !known.Location.Same(at)
-		if e.Err != nil || isCopy {
 			continue
 		}
-		// Otherwise the claim protects the last backup.
-		unclaimed := !slices.ContainsFunc(existing, func(v volumes.Volume) bool { return v.PV.Name == e.Record.Volume })
-		added, err := c.adopt(ctx, e, unclaimed)
-		if err != nil {
-			return f, err
+		isCopy := known.Name != "" && !known.Location.Same(at)
+		if isCopy {
+			continue
 		}
-		f.add(e.Record, added)
-		if !restored && len(regained) == 0 {
+		if e.Err == nil {
+			// Otherwise the claim protects the last backup.
+			unclaimed := !slices.ContainsFunc(existing, func(v volumes.Volume) bool { return v.PV.Name == e.Record.Volume })
+			added, err := c.adopt(ctx, e, unclaimed)
+			if err != nil {
+				return f, err
+			}
+			f.add(e.Record, added)
+		}
+		if !restored && len(regained) == 0 && known.Name != "" {
 			continue
 		}
 		if err := c.recallMarks(ctx, e); err != nil {

@@ -83,16 +83,21 @@ func (u *upkeep) updateCatalogs(ctx context.Context) error {
 	})
 }
 
+// updateCatalog writes the catalog of a repository. One from before a restore only gets its marks.
 func (u *upkeep) updateCatalog(ctx context.Context, r repository.Record) error {
-	if !u.writes(r) {
-		return nil
+	update := job.Survey{Write: u.writes(r)}
+	if !update.Write {
+		update.Marks = repository.MarksOf(r.Backups...)
+		if len(update.Marks) == 0 || catalog.IsForeign(r) {
+			return nil
+		}
 	}
 	ctx, release, err := u.locks.borrow(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}
 	defer release()
-	_, err = u.survey(ctx, &r, job.Survey{Write: true})
+	_, err = u.survey(ctx, &r, update)
 	return err
 }
 

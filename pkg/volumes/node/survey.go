@@ -21,7 +21,11 @@ func subsetOf(p *repository.Part) string {
 }
 
 func (t *task) survey(ctx context.Context, at job.Target, files repository.Store) (found job.Surveyed, err error) {
-	err = t.stores.SyncCatalog(ctx, at.Location, at.Repository, t.Survey.Write)
+	if len(t.Survey.Marks) > 0 {
+		err = t.stores.AddMarks(ctx, at.Location, at.Repository, t.Survey.Marks)
+	} else {
+		err = t.stores.SyncCatalog(ctx, at.Location, at.Repository, t.Survey.Write)
+	}
 	if errors.Is(err, repository.ErrMissing) {
 		hasFolder, err := t.stores.HasFolder(ctx, at.Location)
 		return job.Surveyed{Missing: true, FolderMissing: !hasFolder}, err

@@ -47,6 +47,9 @@ func SnapshotIDs(ctx context.Context, files Store) (ids []string, err error) {
 func Inventory(ctx context.Context, files Store) (string, error) {
 	var sum [sha256.Size]byte
 	err := files.List(ctx, "", func(name string, size int64) error {
+		if strings.HasPrefix(name, marksDir+"/") {
+			return nil
+		}
 		if name == configFile || strings.Contains(name, "/") {
 			for i, b := range sha256.Sum256(fmt.Appendf(nil, "%s %d", name, size)) {
 				sum[i] ^= b

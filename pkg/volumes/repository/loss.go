@@ -18,7 +18,7 @@ func (b Backup) LostMostOf(earlier Backup) bool {
 // are the newest first.
 func LastFull(backups []Stored) (Stored, bool) {
 	for _, b := range slices.Backward(backups) {
-		if b.BeforeLoss {
+		if b.BeforeLoss && backups[0].LostMostOf(b.Backup) { // a restore can bring back a mark that had ended
 			return b, true
 		}
 	}

@@ -1,0 +1,87 @@
+package leader
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/catalog"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
+)
+
+// restoreTwice backs up a claim in the snapshot "set", restores that twice, and calls between after
+// the first time.
+func restoreTwice(t *testing.T, between func(w *world, dir string)) *world {
+	w := newWorld(t)
+	ctx := t.Context()
+	stop := w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "precious")
+	w.backUp("set", 1)
+	stop()
+	restoreSnapshot := w.snapshot()
+	file := filepath.Join(w.onlyRepository().Path(), catalog.File)
+	original, err := os.ReadFile(file)
+	must(t, err)
+
+	u := w.upkeep()
+	u.epoch = fencing.Epoch{ID: "first"}
+	stop = w.lead(u.epoch)
+	between(w, dir)
+	stop()
+	must(t, u.updateCatalogs(ctx))
+	if now, err := os.ReadFile(file); err != nil || !bytes.Equal(now, original) {
+		t.Fatalf("the restored cluster has changed the catalog of the original: %v", err)
+	}
+
+	restoreSnapshot()
+	must(t, w.recovery(volumes.Recovery{Epoch: "second", Snapshot: "set"}).run(ctx))
+	w.lead(fencing.Epoch{ID: "second"})
+	w.settle()
+	return w
+}
+
+// expireSet makes a further backup, and lets the snapshot "set" expire.
+func (w *world) expireSet() {
+	w.backUp("next", 1)
+	must(w.t, state.Delete(w.t.Context(), w.Documents, volumes.SetsDir+"/set"))
+	must(w.t, w.Operations.Submit(w.t.Context(), operation.New(operation.Prune)))
+	w.settle()
+}
+
+func TestUndatedBackupOutlastsSecondRestore(t *testing.T) {
+	w := restoreTwice(t, func(w *world, dir string) {
+		w.write(dir, "outdated")
+		r := w.onlyRepository()
+		must(t, w.Repositories.MarkUndated(t.Context(), repository.Stored{Backup: r.Backups[0], Repository: r}))
+	})
+	w.expireSet()
+	expectText(t, w.warningOfBackup(), "if a clock was wrong")
+	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
+	w.expect("data", "agent", "precious")
+}
+
+func TestLastFullBackupOutlastsSecondRestore(t *testing.T) {
+	w := restoreTwice(t, func(w *world, dir string) {
+		w.write(dir, "")
+		w.backUp("wiped", 1)
+	})
+	w.expireSet()
+	w.expectProblems("warning volume-shrank")
+	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
+	w.expect("data", "agent", "precious")
+}
+
+func TestRestoreReportsNoLossThatHasEnded(t *testing.T) {
+	w := restoreTwice(t, func(w *world, dir string) {
+		r := w.onlyRepository()
+		r.Backups[0].BeforeLoss = true
+		must(t, w.stores.AddMarks(t.Context(), r.Location, r.Name, repository.MarksOf(r.Backups...)))
+		w.backUp("back", 1)
+	})
+	w.expectProblems()
+}
