@@ -100,5 +100,8 @@ func (c *Cluster) taintNote(ctx context.Context, name string) string {
 			return fmt.Sprintf("node %s has the taint %s: unless the pods tolerate it, remove it, or use kelp volume move", name, t.ToString())
 		}
 	}
+	if node.Spec.Unschedulable {
+		return fmt.Sprintf("node %s is cordoned, so the pods wait: run kelp kubectl uncordon %[1]s, or use kelp volume move", name)
+	}
 	return ""
 }
