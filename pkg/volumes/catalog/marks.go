@@ -10,8 +10,32 @@ import (
 // IsForeign reports whether a repository belongs to another cluster.
 func IsForeign(r repository.Record) bool { return r.Epoch == foreignEpoch }
 
-// recallMarks gives backups the marks that their repository has, because a snapshot can be from before
-// them. At other times it would undo kelp volume accept, of which the repository may not know.
+// SyncMarks gives the record of a repository the marks that it lacks. With write, it then does the same for
+// the repository. It changes no catalog, and adds no backup.
+func (c *Catalogs) SyncMarks(ctx context.Context, at repository.Location, name string, write bool) error {
+	s, err := readSecrets(c.paths)
+	if err != nil {
+		return err
+	}
+	stored, err := c.read(ctx, s, at, name)
+	if err != nil {
+		return err
+	}
+	if err := c.recallMarks(ctx, stored); err != nil || !write {
+		return err
+	}
+	r, err := c.records.Get(ctx, name)
+	if err != nil {
+		return err
+	}
+	files, err := c.stores.Open(ctx, at, name, repository.AccessDelete) // it may use the reserve of the disk
+	if err != nil {
+		return err
+	}
+	return repository.AddMarks(ctx, files, repository.MarksOf(r.Backups...))
+}
+
+// recallMarks gives backups the marks that their repository has, because a snapshot can be from before them.
 func (c *Catalogs) recallMarks(ctx context.Context, e Entry) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()

@@ -40,7 +40,7 @@ func (e Entry) mergeInto(r *repository.Record) {
 	}
 	for i, b := range r.Backups {
 		if j := indexOf(listed, b); j >= 0 {
-			r.Backups[i] = listed[j].WithMarks(repository.MarksOf(b))
+			r.Backups[i] = listed[j].MarkedLike(b).WithMarks(repository.MarksOf(listed[j]))
 		}
 	}
 	r.Backups = append(r.Backups, added...)

@@ -121,9 +121,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		result, copyErr := copyAt(answer, i, jobErr)
 		result.Backup.Set, result.Backup.Time = b.request.Name, started
 		result.Backup.Follows = repository.DatedAfter(b.earlier[v.Identity().Origin], started)
-		result.Backup.BeforeLoss = false // not for the node to say
-		result.Backup.Diverged = false
-		result.Backup.Undated = false
+		result.Backup = result.Backup.MarkedLike(repository.Backup{}) // not for the node to say
 		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); copyErr == nil {
 			copyErr = b.finish(ctx, repositories[i])
 		}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -79,9 +80,48 @@ func TestLastFullBackupOutlastsSecondRestore(t *testing.T) {
 func TestRestoreReportsNoLossThatHasEnded(t *testing.T) {
 	w := restoreTwice(t, func(w *world, dir string) {
 		r := w.onlyRepository()
-		r.Backups[0].BeforeLoss = true
-		must(t, w.stores.AddMarks(t.Context(), r.Location, r.Name, repository.MarksOf(r.Backups...)))
+		must(t, w.Repositories.MarkLoss(t.Context(), repository.Stored{Backup: r.Backups[0], Repository: r}, true))
+		must(t, w.catalogs.SyncMarks(t.Context(), r.Location, r.Name, true))
 		w.backUp("back", 1)
 	})
 	w.expectProblems()
+}
+
+func TestMarksOutlastDiskThatIsMountedLate(t *testing.T) {
+	w := newWorld(t)
+	ctx := t.Context()
+	stop := w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "precious")
+	w.backUp("set", 1)
+	w.write(dir, "outdated")
+	w.backUp("next", 1)
+	stop()
+	restoreSnapshot := w.snapshot()
+	withoutDisk := func(do func()) {
+		must(t, os.Rename(w.dir.Path, w.dir.Path+"-away"))
+		do()
+		must(t, os.Rename(w.dir.Path+"-away", w.dir.Path))
+	}
+
+	r := w.onlyRepository()
+	must(t, w.Repositories.MarkUndated(ctx, repository.Stored{Backup: r.Backups[0], Repository: r}))
+	u := w.upkeep()
+	u.epoch = fencing.Epoch{ID: "first"}
+	withoutDisk(func() { expectError(t, u.updateCatalogs(ctx), "missing") })
+	must(t, u.updateCatalogs(ctx))
+
+	restoreSnapshot()
+	must(t, state.Delete(ctx, w.Documents, volumes.SetsDir+"/set"))
+	u.epoch = fencing.Epoch{ID: "second", At: time.Now()}
+	withoutDisk(func() { must(t, u.prune(ctx)) })
+	must(t, u.prune(ctx))
+	expectText(t, w.warningOfBackup(), "if a clock was wrong")
+
+	w.lead(u.epoch)
+	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
+	w.expect("data", "agent", "precious")
+	must(t, w.recovery(volumes.Recovery{Epoch: "reset"}).run(ctx))
+	if cause := w.warningOfBackup(); cause != "" {
+		t.Errorf("a reset has brought the warning back: %s", cause)
+	}
 }

@@ -95,6 +95,9 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 		return err
 	}
 	defer release()
+	if c.awaitsMarks(ctx, r) {
+		return nil
+	}
 	if untidy, err := c.expire(ctx, &r, siblings); err != nil || !untidy {
 		return err
 	}

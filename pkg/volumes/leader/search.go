@@ -46,10 +46,7 @@ func (r recovery) search(ctx context.Context) error {
 }
 
 func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
-	key := at.Path
-	if !at.InBucket() {
-		key = at.Server + ":" + at.Path
-	}
+	key := scanKey(at)
 	scanned, err := state.Get[scans](ctx, r.Documents, scannedDocument)
 	if err != nil || scanned.Epochs[key] == r.Epoch {
 		return err
@@ -57,7 +54,7 @@ func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
 	if away, err := r.isAway(ctx, at); away || err != nil {
 		return err
 	}
-	found, err := r.Catalogs.ScanAfterRestore(ctx, r.Cluster, at)
+	found, err := r.Catalogs.Scan(ctx, r.Cluster, at)
 	if err != nil {
 		return err
 	}
@@ -96,6 +93,13 @@ func (r recovery) isAway(ctx context.Context, at repository.Location) (bool, err
 
 type scans struct {
 	Epochs map[string]string `json:"epochs"`
+}
+
+func scanKey(at repository.Location) string {
+	if at.InBucket() {
+		return at.Path
+	}
+	return at.Server + ":" + at.Path
 }
 
 // markLost hides the backups that were on the disk of an earlier machine with the name of this server.

@@ -83,21 +83,16 @@ func (u *upkeep) updateCatalogs(ctx context.Context) error {
 	})
 }
 
-// updateCatalog writes the catalog of a repository. One from before a restore only gets its marks.
 func (u *upkeep) updateCatalog(ctx context.Context, r repository.Record) error {
-	update := job.Survey{Write: u.writes(r)}
-	if !update.Write {
-		update.Marks = repository.MarksOf(r.Backups...)
-		if len(update.Marks) == 0 || catalog.IsForeign(r) {
-			return nil
-		}
+	if !u.writes(r) {
+		return u.storeMarks(ctx, r)
 	}
 	ctx, release, err := u.locks.borrow(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}
 	defer release()
-	_, err = u.survey(ctx, &r, update)
+	_, err = u.survey(ctx, &r, job.Survey{Write: true})
 	return err
 }
 

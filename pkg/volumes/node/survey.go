@@ -21,8 +21,9 @@ func subsetOf(p *repository.Part) string {
 }
 
 func (t *task) survey(ctx context.Context, at job.Target, files repository.Store) (found job.Surveyed, err error) {
-	if len(t.Survey.Marks) > 0 {
-		err = t.stores.AddMarks(ctx, at.Location, at.Repository, t.Survey.Marks)
+	if t.Survey.Marks {
+		err = t.stores.SyncMarks(ctx, at.Location, at.Repository, t.Survey.WriteMarks)
+		found.Marks = err == nil
 	} else {
 		err = t.stores.SyncCatalog(ctx, at.Location, at.Repository, t.Survey.Write)
 	}

@@ -39,7 +39,10 @@ func (s Records) MarkLoss(ctx context.Context, b Stored, beforeLoss bool) error 
 	if b.BeforeLoss == beforeLoss {
 		return nil
 	}
-	return s.changeBackup(ctx, b, func(now *Backup) { now.BeforeLoss = beforeLoss })
+	return s.changeBackup(ctx, b, func(now *Backup) {
+		now.BeforeLoss = beforeLoss
+		now.LossEnded = !beforeLoss
+	})
 }
 
 // MarkDiverged sets Diverged of a backup.
@@ -50,6 +53,7 @@ func (s Records) MarkDiverged(ctx context.Context, b Stored, diverged bool) erro
 	return s.changeBackup(ctx, b, func(now *Backup) {
 		now.Diverged = diverged
 		now.Undated = false
+		now.DivergenceEnded = !diverged
 	})
 }
 
@@ -58,6 +62,7 @@ func (s Records) MarkUndated(ctx context.Context, b Stored) error {
 	return s.changeBackup(ctx, b, func(now *Backup) {
 		now.Diverged = true
 		now.Undated = true
+		now.DivergenceEnded = false
 	})
 }
 

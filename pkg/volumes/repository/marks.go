@@ -38,15 +38,27 @@ func MarksOf(backups ...Backup) (marks []Mark) {
 	return marks
 }
 
-// WithMarks returns the backup with those of the marks that are about it, besides its own. They can be
-// out of date, but a needless mark only costs a warning.
+// WithMarks returns the backup with those of the marks that are about it, besides its own, unless it
+// knows that they have ended.
 func (b Backup) WithMarks(marks []Mark) Backup {
 	has := func(ending string) bool { return slices.Contains(marks, Mark(b.ID+ending)) }
-	b.BeforeLoss = b.BeforeLoss || has(markBeforeLoss)
-	if !b.Diverged {
+	if !b.BeforeLoss && !b.LossEnded {
+		b.BeforeLoss = has(markBeforeLoss)
+	}
+	if !b.Diverged && !b.DivergenceEnded {
 		b.Undated = has(markUndated)
 		b.Diverged = b.Undated || has(markDiverged)
 	}
+	return b
+}
+
+// MarkedLike returns the backup with the marks of another record of it, in the place of its own.
+func (b Backup) MarkedLike(other Backup) Backup {
+	b.BeforeLoss = other.BeforeLoss
+	b.LossEnded = other.LossEnded
+	b.Diverged = other.Diverged
+	b.Undated = other.Undated
+	b.DivergenceEnded = other.DivergenceEnded
 	return b
 }
 
@@ -59,19 +71,8 @@ func ReadMarks(ctx context.Context, files Store) (marks []Mark, _ error) {
 	return marks, err
 }
 
-// AddMarks stores marks in a repository. It returns ErrMissing if that does not exist.
-func (s *Stores) AddMarks(ctx context.Context, at Location, name string, marks []Mark) error {
-	found, err := s.Has(ctx, at, name)
-	if err != nil {
-		return err
-	}
-	if !found {
-		return ErrMissing
-	}
-	files, err := s.Open(ctx, at, name, AccessDelete) // it may use the reserve of the disk
-	if err != nil {
-		return err
-	}
+// AddMarks stores marks in a repository, which must exist.
+func AddMarks(ctx context.Context, files Store, marks []Mark) error {
 	stored, err := ReadMarks(ctx, files)
 	if err != nil {
 		return err

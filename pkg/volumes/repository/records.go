@@ -59,6 +59,9 @@ type Backup struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// Undated is set together with Diverged if a recovery has taken another copy, which need not be newer.
 	Undated bool `json:"undated,omitempty"`
+	// LossEnded and DivergenceEnded are set if BeforeLoss or Diverged was cleared. The repository can still have the mark.
+	LossEnded       bool `json:"lossEnded,omitempty"`
+	DivergenceEnded bool `json:"divergenceEnded,omitempty"`
 	// Method is how the copy was kept consistent: idle, live, hooks, freeze, snapshot, or hooks with one of the last two.
 	Method string `json:"method"`
 	Bytes  int64  `json:"bytes"`            // the size of the files
