@@ -119,7 +119,8 @@ func (p *settingsPlan) choose() {
 // machine take precedence over those, but the role of an instance would not.
 func (p *settingsPlan) keepsSecret() bool {
 	hasOtherBucket := p.setHere("s3.bucket") && p.own.S3.Bucket != p.old.S3.Bucket
-	hasOtherStore := p.setHere("s3.endpoint") && p.own.S3.Endpoint != p.old.S3.Endpoint
+	sameEndpoint := strings.TrimPrefix(p.own.S3.Endpoint, "https://") == strings.TrimPrefix(p.old.S3.Endpoint, "https://")
+	hasOtherStore := p.setHere("s3.endpoint") && !sameEndpoint
 	return p.old.S3.Bucket != "" && !hasOtherBucket && !hasOtherStore && !p.own.S3.InstanceRole
 }
 

@@ -57,6 +57,10 @@ func TestWhichSettingsANewMachineGets(t *testing.T) {
 			old: "s3: {bucket: b, authFrom: s3}", flags: map[string][]string{"s3-credentials-file": {"/etc/s3"}},
 			written: "s3.bucket s3.authFrom s3.credentialsFile",
 		},
+		"same store with its scheme": {
+			old: "s3: {bucket: b, authFrom: s3, endpoint: s3.example.com}", own: "s3: {endpoint: 'https://s3.example.com'}",
+			written: "s3.bucket s3.authFrom", leftOut: []string{"s3.endpoint"},
+		},
 		"Secret would hide the role": {
 			old: "s3: {bucket: b, authFrom: s3}", own: "s3: {instanceRole: true}",
 			written: "s3.bucket", leftOut: []string{"s3.authFrom"},
