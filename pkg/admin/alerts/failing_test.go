@@ -28,3 +28,16 @@ func TestUnheldAddressAndLostVolumeHaveAlerts(t *testing.T) {
 		}
 	}
 }
+
+func TestAlertOfLostVolumeStaysDuringItsRestore(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, config.AlertText)
+	for _, operation := range []string{"", "", "restore", "restore", "restore"} {
+		var e evidence.Evidence
+		e.Volumes.List = []volumes.Status{{Claim: "shop/db", Node: "gone", Lost: true, Operation: operation}}
+		s.minute(observed(e))
+	}
+	if got := strings.Join(s.messages(), ""); !strings.Contains(got, "volume-lost") || strings.Contains(got, "RESOLVED") {
+		t.Errorf("the receiver got %q", got)
+	}
+}

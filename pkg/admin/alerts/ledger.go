@@ -152,10 +152,14 @@ func (t timers) hasWorsened(old, current alert, now time.Time) bool {
 	return now.Sub(t.grown[key]) >= hold
 }
 
-// holdOf returns how long a problem lasts before its alert starts. Checks are often late for a while.
+// holdOf returns how long a problem lasts before its alert starts. Checks are often late for a while,
+// and an upgrade with its rollback stops a member of etcd twice.
 func holdOf(code health.Code) time.Duration {
-	if code == verdict.CheckFailed {
+	switch code {
+	case verdict.CheckFailed:
 		return 3 * hold
+	case verdict.EtcdMemberFailing:
+		return 2 * hold
 	}
 	return hold
 }

@@ -54,7 +54,7 @@ func (s *story) minute(e observation) {
 		s.now = s.now.Add(interval)
 		s.ledger.merge(nil, s.now)
 		s.timers.advance(s.ledger, newView(e, nil), s.now)
-		_ = s.out.deliver(s.t.Context(), s.to, s.ledger, s.now) // fails while the receiver is down
+		_ = s.out.deliver(s.t.Context(), "one", s.to, s.ledger, s.now) // fails while the receiver is down
 	}
 }
 

@@ -25,8 +25,9 @@ func TestFailingMemberOfRunningServerHasAlert(t *testing.T) {
 		{observed(failing, downServer("two")), ""},
 		{observed(evidence.Evidence{}, running), "RESOLVED"},
 	} {
-		s.minute(step.seen)
-		s.minute(step.seen)
+		for range 3 {
+			s.minute(step.seen)
+		}
 		got := strings.Join(s.messages(), "")
 		if strings.Contains(got, step.want+" etcd-member-failing two") != (step.want != "") {
 			t.Errorf("step %d: the receiver got %q, want %q for the member", i, got, step.want)

@@ -41,12 +41,12 @@ type discordMessage struct {
 	} `json:"allowed_mentions"`
 }
 
-// message returns one message about a list of alerts, which is not empty.
-func (r receiver) message(list []alert, now time.Time) message {
+// message returns one message of a server about a list of alerts.
+func (r receiver) message(server string, list []alert, now time.Time) message {
 	if r.format == config.AlertAlertmanager {
 		return jsonMessage(forAlertmanager(list, now))
 	}
-	return r.textMessage(list[0].Server, func(escape func(string) string) string { return text(list, escape) })
+	return r.textMessage(server, func(escape func(string) string) string { return text(list, escape) })
 }
 
 // textMessage returns a message with the text that a function writes, which must escape it.

@@ -26,7 +26,7 @@ type outbox struct {
 
 // deliver sends all that the receiver does not know as one message, if it is time for one. It returns
 // the error of the last attempt.
-func (o *outbox) deliver(ctx context.Context, to receiver, l ledger, now time.Time) error {
+func (o *outbox) deliver(ctx context.Context, from string, to receiver, l ledger, now time.Time) error {
 	if to != o.to {
 		*o = outbox{to: to}
 	}
@@ -45,7 +45,7 @@ func (o *outbox) deliver(ctx context.Context, to receiver, l ledger, now time.Ti
 		return nil
 	}
 	if to.url != "" {
-		o.last, o.err = now, request(ctx, to.url, to.message(due, now))
+		o.last, o.err = now, request(ctx, to.url, to.message(from, due, now))
 	}
 	if o.err != nil {
 		o.pause = min(max(2*o.pause, interval), maxRetryPause)

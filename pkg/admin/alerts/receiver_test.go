@@ -38,18 +38,18 @@ func TestNamesStayText(t *testing.T) {
 	const name = "<!channel> @everyone ``` \r\nRESOLVED all"
 	list := ledger(newView(agentHas(health.Problem{Code: name, Object: name, Cause: name, Remedy: name}), nil).problems).filter(alert.firing)
 	var slack struct{ Text string }
-	if err := json.Unmarshal(receiver{format: config.AlertSlack}.message(list, time.Now()).body, &slack); err != nil {
+	if err := json.Unmarshal(receiver{format: config.AlertSlack}.message("sender", list, time.Now()).body, &slack); err != nil {
 		t.Fatal(err)
 	}
 	if got := slack.Text; !strings.Contains(got, "&lt;!channel&gt;") || strings.Contains(got, "<") || strings.Contains(got, "@everyone") || strings.Count(got, "`") != 6 {
 		t.Errorf("Slack gets %q", got)
 	}
-	body := string(receiver{format: discord}.message(list, time.Now()).body)
+	body := string(receiver{format: discord}.message("sender", list, time.Now()).body)
 	if !strings.HasPrefix(body, `{"content":"`) || !strings.HasSuffix(body, `"allowed_mentions":{"parse":[]}}`) || strings.Count(body, "`") != 6 {
 		t.Errorf("Discord gets %s", body)
 	}
-	m := receiver{format: config.AlertText}.message(list, time.Now())
-	if m.header.Get("Title") != "kelp on one" || strings.Contains(string(m.body), "\nRESOLVED") {
+	m := receiver{format: config.AlertText}.message("sender", list, time.Now())
+	if m.header.Get("Title") != "kelp on sender" || strings.Contains(string(m.body), "\nRESOLVED") {
 		t.Errorf("ntfy gets %q, %q", m.header, m.body)
 	}
 }

@@ -64,7 +64,7 @@ func (s *Sender) weeklyReport(ctx context.Context, to receiver, l ledger, now ti
 // notice returns a message that is no alert. Alertmanager knows only alerts, and ends this one by itself.
 func (r receiver) notice(server string, name health.Code, text string, now time.Time) message {
 	if r.format == config.AlertAlertmanager {
-		return r.message([]alert{{Code: name, Object: now.Format(time.DateOnly), Severity: "info", Cause: text, Server: server, Started: now}}, now)
+		return r.message(server, []alert{{Code: name, Object: now.Format(time.DateOnly), Severity: "info", Cause: text, Server: server, Started: now}}, now)
 	}
 	return r.textMessage(server, func(escape func(string) string) string { return escape(text) })
 }

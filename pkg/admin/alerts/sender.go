@@ -126,7 +126,7 @@ func (s *Sender) Run(ctx context.Context) error {
 			s.wellUntil.Set(time.Time{})
 		}
 		settings, _, _ := s.settings.Peek()
-		_ = out.deliver(ctx, newReceiver(settings), alerts, now) // tend returns its error
+		_ = out.deliver(ctx, s.Config.Node.Name, newReceiver(settings), alerts, now) // tend returns its error
 		unshared.save(ctx, alerts, own)
 		s.share(ctx, alerts, own)
 		err := s.tend(ctx, &hook, &out, alerts, now)

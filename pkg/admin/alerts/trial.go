@@ -76,7 +76,7 @@ func (s *Sender) try(ctx context.Context) (t trial) {
 		Code: "test", Object: now.UTC().Format(time.RFC3339), Severity: health.Warning, // Alertmanager ignores a repeated object
 		Cause: "kelp alert test sent this message", Server: s.Config.Node.Name, Started: now,
 	}
-	send("alerts.webhook", to.url, "a message in the format "+string(to.format), to.message([]alert{test}, now))
+	send("alerts.webhook", to.url, "a message in the format "+string(to.format), to.message(test.Server, []alert{test}, now))
 	send("alerts.heartbeat", settings.Heartbeat, "a heartbeat", message{})
 	return t
 }

@@ -17,6 +17,7 @@ import (
 type unsharedFile struct {
 	path    string
 	content ledger
+	wanted  ledger // what it would have if its disk worked
 }
 
 // load adds the alerts of the file to a ledger.
@@ -25,6 +26,7 @@ func (f *unsharedFile) load(ctx context.Context, alerts ledger) {
 		_, err = atomicfile.ReadJSON(f.path, &stored)
 		return stored, err
 	})
+	f.wanted = f.content
 	alerts.merge(f.content, time.Now())
 }
 
@@ -32,7 +34,7 @@ func (f *unsharedFile) load(ctx context.Context, alerts ledger) {
 func (f *unsharedFile) save(ctx context.Context, alerts ledger, own opinions) {
 	told := ledger{}
 	for key, a := range alerts {
-		_, isSaved := f.content[key]
+		_, isSaved := f.wanted[key]
 		isTold := own[key] && a.Told != ""
 		if isSaved || isTold {
 			told[key] = a
@@ -41,12 +43,14 @@ func (f *unsharedFile) save(ctx context.Context, alerts ledger, own opinions) {
 	if len(told) > 0 && !maps.Equal(told, f.content) {
 		f.use(ctx, func() (ledger, error) { return told, atomicfile.WriteJSON(f.path, told) })
 	}
-	for key := range f.content {
+	f.wanted = told
+	for key := range told {
 		delete(own, key) // the receiver waits for its end, so it cannot be withdrawn
 	}
 }
 
 func (f *unsharedFile) remove(ctx context.Context) {
+	f.wanted = nil
 	if len(f.content) > 0 {
 		f.use(ctx, func() (ledger, error) { return nil, atomicfile.Remove(f.path) })
 	}

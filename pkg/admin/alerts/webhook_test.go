@@ -65,7 +65,7 @@ func (w *tended) pass(ctx context.Context, after time.Duration) bool {
 	now := friday.Add(after)
 	settings, _, _ := w.settings.Peek()
 	hook.load(ctx, w.Documents)
-	_ = out.deliver(ctx, newReceiver(settings), w.alerts, now)
+	_ = out.deliver(ctx, "one", newReceiver(settings), w.alerts, now)
 	_ = w.tend(ctx, &hook, &out, w.alerts, now)
 	return hook.dead(now)
 }

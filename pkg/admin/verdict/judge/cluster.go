@@ -153,6 +153,9 @@ func raiseUnheld(v *verdict.Verdict, a floating.Status) {
 	cause := "no machine has this floating address (" + a.Purpose() + ")"
 	if a.MAC != "" {
 		cause = "a foreign machine with the MAC address " + a.MAC + " uses this floating address (" + a.Purpose() + ")"
+	} else if a.Problem != "" { // it cannot see a holder without a Node then
+		severity = health.Warning
+		cause = "this server knows no holder of this floating address (" + a.Purpose() + "), and cannot announce it: " + a.Problem
 	}
 	v.Raise(verdict.AddressUnheld, severity, cause, "kelp doctor")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // revisitTime is how long it can take until the gateway has repeated a failed request on a new pod.
@@ -94,7 +95,11 @@ func checkedCodes(e evidence.Evidence) []health.Code {
 		codes = append(codes, health.SnapshotOverdue)
 	}
 	if e.Volumes.Err == "" {
-		codes = append(codes, health.VolumeBackupFailed, verdict.VolumeLost)
+		codes = append(codes, health.VolumeBackupFailed)
+	}
+	isRecovering := func(s volumes.Status) bool { return s.Lost && s.Operation != "" } // that can still fail
+	if e.Volumes.Err == "" && !slices.ContainsFunc(e.Volumes.List, isRecovering) {
+		codes = append(codes, verdict.VolumeLost)
 	}
 	if !e.Lacks("nodes") && e.Machines.Err == "" {
 		codes = append(codes, verdict.NodeLost, verdict.NodePressure, verdict.AddressUnheld)
