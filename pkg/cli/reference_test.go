@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,9 +22,39 @@ configuration file with ` + "`--config FILE`, `-c` or `KELP_CONFIG`" + `.
 Commands with ` + "`[remote]`" + ` also work [without root, and on another machine](remote.md). They use
 your kubeconfig, or ` + "`--kubeconfig FILE` and `--context NAME`" + `.
 
+A line of usage can also have these options:
+
+| option | meaning |
+|---|---|
+` + "| `--namespace NAMESPACE, -n NAMESPACE` | " + namespaceMeaning + ` |
+` + "| `--output FORMAT, -o FORMAT` | One of the listed formats (default: table)" + ` |
+` + "| `--yes, -y` | " + yesMeaning + ` |
+
 | command | summary |
 |---|---|
 `
+
+const (
+	namespaceMeaning = "NAMESPACE of claims that are named without one (default: default)"
+	yesMeaning       = "Do not ask for confirmation on a terminal"
+)
+
+var outputMeaning = regexp.MustCompile(`^Output FORMAT, one of: ([a-z, ]+) \(default: "table"\)$`)
+
+// inUsage returns how the line of usage shows a flag that the preface explains, or "".
+func inUsage(f cli.Flag) string {
+	_, meaning, _ := strings.Cut(f.String(), "\t")
+	if formats := outputMeaning.FindStringSubmatch(meaning); formats != nil {
+		return "[-o " + strings.ReplaceAll(formats[1], ", ", "|") + "] "
+	}
+	switch meaning {
+	case namespaceMeaning:
+		return "[-n NAMESPACE] "
+	case yesMeaning:
+		return "[--yes] "
+	}
+	return ""
+}
 
 func TestCommandReferenceIsCurrent(t *testing.T) {
 	t.Parallel()
@@ -54,6 +85,9 @@ func writeUsage(b *strings.Builder, line string, c *cli.Command) {
 		usage += " [COMMAND]"
 	}
 	usage += " [options] "
+	for _, f := range c.VisibleFlags() {
+		usage += inUsage(f)
+	}
 	if slices.Contains(flagNames(c.Flags), configFlag) {
 		usage += "[settings] "
 	}
@@ -75,6 +109,9 @@ func writeOptions(b *strings.Builder, c *cli.Command) {
 			continue
 		}
 		if strings.Contains(c.Description, remoteHelp) && slices.Contains([]string{"kubeconfig", "context"}, f.Names()[0]) {
+			continue
+		}
+		if inUsage(f) != "" {
 			continue
 		}
 		option, meaning, _ := strings.Cut(strings.ReplaceAll(f.String(), "|", `\|`), "\t")

@@ -39,11 +39,13 @@ func TestEachDifferenceFromUpstreamHasAReason(t *testing.T) {
 		v := all[s.Component]
 		page = fmt.Appendf(page, "\n%s\n\n| setting | upstream | kelp | reason |\n|---|---|---|---|\n", strings.TrimSpace("## "+s.Component+"\n\n"+s.Note))
 		for _, r := range s.Reasons {
+			why := r.Why
 			for key := range strings.FieldsSeq(r.Keys) {
 				if _, differs := v.kelp[key]; !differs || r.Why == "" {
 					t.Errorf("%s: %s of %s does not differ from upstream, or its reason is empty", reasonsFile, key, s.Component)
 				}
-				page = fmt.Appendf(page, "| `%s` | %s | %s | %s |\n", key, cell(v.upstream[key]), cell(v.kelp[key]), r.Why)
+				page = fmt.Appendf(page, "| `%s` | %s | %s | %s |\n", key, cell(v.upstream[key]), cell(v.kelp[key]), why)
+				why = "the same"
 				delete(v.kelp, key)
 			}
 		}
