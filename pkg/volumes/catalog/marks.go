@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -32,7 +33,9 @@ func (c *Catalogs) SyncMarks(ctx context.Context, at repository.Location, name s
 	if err != nil {
 		return err
 	}
-	return repository.AddMarks(ctx, files, repository.MarksOf(r.Backups...))
+	listed := repository.MarksOf(stored.Record.Backups...)
+	unlisted := slices.DeleteFunc(repository.MarksOf(r.Backups...), func(m repository.Mark) bool { return slices.Contains(listed, m) })
+	return repository.AddMarks(ctx, files, unlisted)
 }
 
 // recallMarks gives backups the marks that their repository has, because a snapshot can be from before them.

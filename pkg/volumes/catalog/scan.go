@@ -63,7 +63,16 @@ func (e Entry) Unexpected() bool {
 }
 
 // Scan adds the backups in a location to the cluster state. It changes no file, and is safe to repeat.
-func (c *Catalogs) Scan(ctx context.Context, cluster *volumes.Cluster, at repository.Location) (f Findings, err error) {
+func (c *Catalogs) Scan(ctx context.Context, cluster *volumes.Cluster, at repository.Location) (Findings, error) {
+	return c.scan(ctx, cluster, at, false)
+}
+
+// ScanAfterRestore is Scan for a cluster state that can have forgotten which backups must stay.
+func (c *Catalogs) ScanAfterRestore(ctx context.Context, cluster *volumes.Cluster, at repository.Location) (Findings, error) {
+	return c.scan(ctx, cluster, at, true)
+}
+
+func (c *Catalogs) scan(ctx context.Context, cluster *volumes.Cluster, at repository.Location, restored bool) (f Findings, err error) {
 	entries, err := c.Read(ctx, at)
 	if err != nil || len(entries) == 0 {
 		return f, err
@@ -98,6 +107,9 @@ func (c *Catalogs) Scan(ctx context.Context, cluster *volumes.Cluster, at reposi
 				return f, err
 			}
 			f.add(e.Record, added)
+		}
+		if !restored && len(regained) == 0 && known.Name != "" {
+			continue // the marks can be those of a restored copy of this cluster
 		}
 		if err := c.recallMarks(ctx, e); err != nil {
 			return f, err

@@ -2,7 +2,6 @@ package leader
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -17,7 +16,8 @@ import (
 
 // storeMarks writes into a repository from before a restore which of its backups must stay.
 func (c *controller) storeMarks(ctx context.Context, r repository.Record) error {
-	if len(repository.MarksOf(r.Backups...)) == 0 || catalog.IsForeign(r) {
+	awaitsCheck := r.Missing() && r.Location.InBucket() // requests cost money
+	if len(repository.MarksOf(r.Backups...)) == 0 || catalog.IsForeign(r) || awaitsCheck {
 		return nil
 	}
 	ctx, release, err := c.locks.borrow(ctx, lockKey(r))
@@ -39,7 +39,7 @@ func (c *controller) awaitsMarks(ctx context.Context, r repository.Record) bool 
 		return false
 	}
 	err = c.syncMarks(ctx, r, false)
-	if err == nil || errors.Is(err, job.ErrGone) {
+	if err == nil {
 		return false
 	}
 	log.G(ctx).WithError(err).WithField("path", r.Path()).Debug("failed to read which volume backups must stay")

@@ -17,8 +17,10 @@ func (b Backup) LostMostOf(earlier Backup) bool {
 // LastFull returns the backup from before a volume has lost most of its data, if it has. Its backups
 // are the newest first.
 func LastFull(backups []Stored) (Stored, bool) {
-	for _, b := range slices.Backward(backups) {
-		if b.BeforeLoss && backups[0].LostMostOf(b.Backup) { // a restore can bring back a mark that had ended
+	for i, b := range slices.Backward(backups) {
+		// A restore of the cluster can bring back a mark that had ended.
+		hasData := func(later Stored) bool { return !later.LostMostOf(b.Backup) }
+		if b.BeforeLoss && i > 0 && !slices.ContainsFunc(backups[:i], hasData) {
 			return b, true
 		}
 	}
