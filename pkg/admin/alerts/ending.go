@@ -40,6 +40,8 @@ func (v view) awaitsSuccess(a alert) bool {
 	switch {
 	case isOfSchedule(a.Code):
 		return !v.survey.SnapshotsOff && !v.survey.LastSnapshot.After(a.LastSnapshot)
+	case a.Code == verdict.VolumeLost:
+		return slices.Contains(v.survey.Recovering, a.Object)
 	case a.isOfRequests():
 		newestPod, unvisited := v.survey.Unvisited[a.Object]
 		return unvisited && newestPod.Before(a.Started)

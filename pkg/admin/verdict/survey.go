@@ -22,6 +22,8 @@ type Survey struct {
 	// SnapshotsOff is set if none are scheduled. LastSnapshot is when the newest successful one was created.
 	SnapshotsOff bool
 	LastSnapshot time.Time
+	// Recovering are the claims whose lost volume is being restored.
+	Recovering []string
 	// Unvisited has the sites without a recent request that has worked, by ID, with the time at which
 	// their newest pod became ready. That time is zero if the pod fails too, or is too new to tell.
 	Unvisited map[string]time.Time

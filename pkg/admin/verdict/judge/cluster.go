@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
@@ -135,14 +137,20 @@ func judgeAddresses(e evidence.Evidence) (list verdict.List) {
 		if a.Node == "" || a.MAC != "" {
 			v.State = verdict.Failing
 			v.Summary = "without a holder"
-			raiseUnheld(&v, a)
+			raiseUnheld(&v, a, hasServerWithoutNode(e))
 		}
 		list = append(list, v)
 	}
 	return list
 }
 
-func raiseUnheld(v *verdict.Verdict, a floating.Status) {
+func hasServerWithoutNode(e evidence.Evidence) bool {
+	return slices.ContainsFunc(e.Machines.List, func(m evidence.Machine) bool {
+		return m.Server && !slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == m.Name })
+	})
+}
+
+func raiseUnheld(v *verdict.Verdict, a floating.Status, holderCanLackNode bool) {
 	if a.MAC == "" && len(a.Claimants) > 0 { // this server may only be unable to see the holder
 		return
 	}
@@ -153,7 +161,7 @@ func raiseUnheld(v *verdict.Verdict, a floating.Status) {
 	cause := "no machine has this floating address (" + a.Purpose() + ")"
 	if a.MAC != "" {
 		cause = "a foreign machine with the MAC address " + a.MAC + " uses this floating address (" + a.Purpose() + ")"
-	} else if a.Problem != "" { // it cannot see a holder without a Node then
+	} else if a.Problem != "" && holderCanLackNode { // such a holder is no claimant
 		severity = health.Warning
 		cause = "this server knows no holder of this floating address (" + a.Purpose() + "), and cannot announce it: " + a.Problem
 	}

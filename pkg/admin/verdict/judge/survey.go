@@ -15,7 +15,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // revisitTime is how long it can take until the gateway has repeated a failed request on a new pod.
@@ -28,6 +27,11 @@ func Survey(e evidence.Evidence) verdict.Survey {
 	s.Problems, s.Reported = list.Alerts()
 	for _, v := range list.Of(verdict.Machine) {
 		s.Nodes = append(s.Nodes, v.Name)
+	}
+	for _, v := range e.Volumes.List {
+		if v.Lost && v.Operation != "" {
+			s.Recovering = append(s.Recovering, v.Claim)
+		}
 	}
 	s.Hosts = hostsOf(e.Cluster.Websites)
 	for _, p := range evidence.ReadyGateways(e.Cluster) {
@@ -95,11 +99,7 @@ func checkedCodes(e evidence.Evidence) []health.Code {
 		codes = append(codes, health.SnapshotOverdue)
 	}
 	if e.Volumes.Err == "" {
-		codes = append(codes, health.VolumeBackupFailed)
-	}
-	isRecovering := func(s volumes.Status) bool { return s.Lost && s.Operation != "" } // that can still fail
-	if e.Volumes.Err == "" && !slices.ContainsFunc(e.Volumes.List, isRecovering) {
-		codes = append(codes, verdict.VolumeLost)
+		codes = append(codes, health.VolumeBackupFailed, verdict.VolumeLost)
 	}
 	if !e.Lacks("nodes") && e.Machines.Err == "" {
 		codes = append(codes, verdict.NodeLost, verdict.NodePressure, verdict.AddressUnheld)
