@@ -14,10 +14,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
+// awaitsCheck reports whether only the next check looks for a repository, because requests cost money.
+func awaitsCheck(r repository.Record) bool { return r.Missing() && r.Location.InBucket() }
+
 // storeMarks writes into a repository from before a restore which of its backups must stay.
 func (c *controller) storeMarks(ctx context.Context, r repository.Record) error {
-	awaitsCheck := r.Missing() && r.Location.InBucket() // requests cost money
-	if len(repository.MarksOf(r.Backups...)) == 0 || catalog.IsForeign(r) || awaitsCheck {
+	if len(repository.MarksOf(r.Backups...)) == 0 || catalog.IsForeign(r) || awaitsCheck(r) {
 		return nil
 	}
 	ctx, release, err := c.locks.borrow(ctx, lockKey(r))

@@ -125,3 +125,30 @@ func TestMarksOutlastDiskThatIsMountedLate(t *testing.T) {
 		t.Errorf("a reset has brought the warning back: %s", cause)
 	}
 }
+
+func TestScanRecallsMarksOnlyFromBeforeRestore(t *testing.T) {
+	w := newWorld(t)
+	ctx := t.Context()
+	stop := w.lead(fencing.Epoch{})
+	w.provision("data", "agent", "precious")
+	w.backUp("set", 1)
+	stop()
+	restoreSnapshot := w.snapshot()
+	r := w.onlyRepository()
+	must(t, w.Repositories.MarkLoss(ctx, repository.Stored{Backup: r.Backups[0], Repository: r}, true))
+	must(t, w.catalogs.SyncMarks(ctx, r.Location, r.Name, true))
+	restoreSnapshot()
+	scanMarks := func() bool {
+		_, err := w.catalogs.Scan(ctx, w.Cluster, w.dir)
+		must(t, err)
+		return w.onlyRepository().Backups[0].BeforeLoss
+	}
+
+	if scanMarks() {
+		t.Error("the original cluster has taken the mark of its restored copy")
+	}
+	must(t, w.Repositories.Change(ctx, r, func(now *repository.Record) { now.Epoch = "earlier" }))
+	if !scanMarks() {
+		t.Error("a restored cluster has not taken the mark")
+	}
+}

@@ -16,15 +16,31 @@ func (b Backup) LostMostOf(earlier Backup) bool {
 
 // LastFull returns the backup from before a volume has lost most of its data, if it has. Its backups
 // are the newest first.
-func LastFull(backups []Stored) (Stored, bool) {
+func LastFull(backups []Stored) (full Stored, found bool) {
 	for i, b := range slices.Backward(backups) {
-		// A restore of the cluster can bring back a mark that had ended.
+		if !b.BeforeLoss || !backups[0].LostMostOf(b.Backup) {
+			continue
+		}
+		// A restore of the cluster can bring back a mark that had ended, and a scan can add later backups.
 		hasData := func(later Stored) bool { return !later.LostMostOf(b.Backup) }
-		if b.BeforeLoss && i > 0 && !slices.ContainsFunc(backups[:i], hasData) {
+		if !slices.ContainsFunc(backups[:i], hasData) {
 			return b, true
 		}
+		full = b
+		found = true
 	}
-	return Stored{}, false
+	return full, found
+}
+
+// UnmarkedFull returns the newest backup with the lost data, if it is later than that of LastFull. A scan
+// can add one after the loss.
+func UnmarkedFull(backups []Stored) (Stored, bool) {
+	marked, found := LastFull(backups)
+	if !found {
+		return Stored{}, false
+	}
+	newest := backups[slices.IndexFunc(backups, func(b Stored) bool { return !b.LostMostOf(marked.Backup) })]
+	return newest, !newest.BeforeLoss && !newest.LossEnded && backups[0].LostMostOf(newest.Backup)
 }
 
 // ByVolume returns the backups of each volume, the newest first.
