@@ -53,7 +53,8 @@ func (f *StandbyFigures) table() string {
 	cost("the same with ten times the size", f.TenTimes)
 	cost("the same with ten volumes that change", f.TenVolumes)
 	row("memory of kelp, all servers together", "%+.0f MB, of %.0f", f.OneVolume.Memory-f.Without.Memory, f.Without.Memory)
-	row("highest rate of transactions, as a part of that on the machine's own file system", "%.0f %% with btrfs in a file; %.0f %% with a standby, too", 100*f.OnBtrfs/f.OnDisk, 100*f.WithStandby/f.OnDisk)
+	row("highest rate of transactions with btrfs in a file", "%.0f %% of that on the machine's own file system", 100*f.OnBtrfs/f.OnDisk)
+	row("the same with a standby", "%.0f %%", 100*f.WithStandby/f.OnDisk)
 	return text
 }
 
