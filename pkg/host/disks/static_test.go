@@ -6,9 +6,13 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/tests/need"
 )
 
-const onExt4 = "truncate -s 16M $D.img; mkfs.ext4 -q $D.img; mount -o loop $D.img $D"
+func mountedExt4(t *testing.T) string {
+	need.Programs(t, "mkfs.ext4", "fsfreeze")
+	return mounted(t, "truncate -s 16M $D.img; mkfs.ext4 -q $D.img; mount -o loop $D.img $D")
+}
 
 // whileFrozen runs a function while the file system of a directory is frozen.
 func whileFrozen(t *testing.T, dir string, f func()) {
@@ -18,7 +22,7 @@ func whileFrozen(t *testing.T, dir string, f func()) {
 }
 
 func TestStaticVolumeIsWatchedAndGetsNoFile(t *testing.T) {
-	dir := mounted(t, onExt4)
+	dir := mountedExt4(t)
 	await := watching(t, Dir{Path: dir, Role: Static})
 	await()
 	whileFrozen(t, dir, func() { await("disk-unresponsive " + dir) })
@@ -43,7 +47,7 @@ func TestStaticVolumeIsWatchedForADayWithoutContainers(t *testing.T) {
 }
 
 func TestFrozenDiskStopsOnlyCommandsThatWrite(t *testing.T) {
-	dir := mounted(t, onExt4)
+	dir := mountedExt4(t)
 	dirs := []string{t.TempDir() + "/missing", dir}
 	if err := ReachForWrite(t.Context(), dirs, time.Minute); err != nil {
 		t.Error(err)

@@ -69,6 +69,10 @@ mkdir -m 1777 "$3"`
 	if err != nil {
 		return nil, err
 	}
+	// Each real machine has this device, with which unit tests make a mount that hangs.
+	if _, err := m.host.Run(ctx, "sh", "-c", "[ -e /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229"); err != nil {
+		return nil, err
+	}
 	sources, err = mirrors.addSources(sources)
 	if err != nil {
 		return nil, err
