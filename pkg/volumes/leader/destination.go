@@ -101,10 +101,8 @@ func (b *backupRun) markLoss(ctx context.Context, volume string) error {
 		return err
 	}
 	backups := repository.ByVolume(all)[volume]
-	if full, found := repository.UnmarkedFull(backups); found {
-		if err := b.Repositories.MarkLoss(ctx, full, true); err != nil {
-			return err
-		}
+	if err := b.Repositories.MarkAddedFull(ctx, backups); err != nil {
+		return err
 	}
 	for i, earlier := range backups {
 		if i != 1 && !earlier.BeforeLoss {

@@ -152,3 +152,28 @@ func TestScanRecallsMarksOnlyFromBeforeRestore(t *testing.T) {
 		t.Error("a restored cluster has not taken the mark")
 	}
 }
+
+func TestPruneKeepsFullBackupThatScanAdded(t *testing.T) {
+	w := newWorld(t)
+	ctx := t.Context()
+	stop := w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "outdated")
+	w.backUp("first", 1)
+	w.write(dir, "precious")
+	w.backUp("set", 1)
+	w.write(dir, "")
+	w.backUp("wiped", 1)
+	stop()
+	// The marks are those of a cluster that did not know "set" at the time of the loss.
+	must(t, w.Repositories.Change(ctx, w.onlyRepository(), func(r *repository.Record) {
+		for i, b := range r.Backups {
+			r.Backups[i].BeforeLoss = b.Set == "first"
+		}
+	}))
+	must(t, state.Delete(ctx, w.Documents, volumes.SetsDir+"/set"))
+	must(t, w.upkeep().prune(ctx))
+
+	w.lead(fencing.Epoch{})
+	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
+	w.expect("data", "agent", "precious")
+}

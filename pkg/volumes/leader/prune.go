@@ -33,6 +33,11 @@ func (c *controller) prune(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, backups := range repository.ByVolume(all) {
+		if err := ignoreDeleted(c.Repositories.MarkAddedFull(ctx, backups)); err != nil {
+			return err
+		}
+	}
 	byVolume := map[string][]string{}
 	for name, r := range all {
 		byVolume[r.Volume] = append(byVolume[r.Volume], name)

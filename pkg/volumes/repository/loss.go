@@ -63,6 +63,15 @@ func (s Records) MarkLoss(ctx context.Context, b Stored, beforeLoss bool) error 
 	})
 }
 
+// MarkAddedFull sets BeforeLoss of the backup that UnmarkedFull finds, if any.
+func (s Records) MarkAddedFull(ctx context.Context, backups []Stored) error {
+	full, found := UnmarkedFull(backups)
+	if !found {
+		return nil
+	}
+	return s.MarkLoss(ctx, full, true)
+}
+
 // MarkDiverged sets Diverged of a backup.
 func (s Records) MarkDiverged(ctx context.Context, b Stored, diverged bool) error {
 	if b.Diverged == diverged {
