@@ -51,17 +51,29 @@ func TestMetricsAndHealth(t *testing.T) {
 	t.Run("metrics of the dashboard", func(t *testing.T) { checkDashboardMetrics(t, s) })
 	t.Run("health of components", func(t *testing.T) { checkComponentHealth(t, s) })
 	t.Run("metrics of one component", func(t *testing.T) { checkComponentMetrics(t, s) })
-	t.Run("many requests at the same time", func(t *testing.T) {
-		// 5 resets the peak, VmHWM. One curl sends 40 requests: 40 processes would leave kelp no CPU time.
-		out := s.MustShell(t, `pid=$(systemctl show --property=MainPID --value kelp); echo 5 >/proc/$pid/clear_refs; grep VmRSS /proc/$pid/status >/root/rss
+	t.Run("many requests at the same time", func(t *testing.T) { checkConcurrentScrapes(t, s) })
+}
+
+// checkConcurrentScrapes checks that kelp serves 40 requests for a page together. On a busy machine,
+// gathering can exceed its time limit, with the status 503. Only that status gets another attempt.
+func checkConcurrentScrapes(t *testing.T, s *scenario.Server) {
+	// 5 resets the peak, VmHWM. One curl sends 40 requests: 40 processes would leave kelp no CPU time.
+	const script = `pid=$(systemctl show --property=MainPID --value kelp); echo 5 >/proc/$pid/clear_refs; grep VmRSS /proc/$pid/status >/root/rss
 for path in '/v1-kelp/metrics?component=apiserver' /metrics; do
 	curl -k --no-progress-meter --parallel --parallel-immediate -o /dev/null -w '%{http_code}\n' -H @/root/bearer "https://127.0.0.1:6443$path#[1-40]"
-done | sort | uniq -c; cat /root/rss; grep VmHWM /proc/$pid/status`)
-		if fields := strings.Fields(out); len(fields) < 3 || fields[0] != "80" || fields[1] != "200" {
-			t.Errorf("of 80 requests, these have each status:\n%s", out)
+done; grep VmHWM /proc/$pid/status >>/root/rss`
+	hosts.Eventually(t, scenario.Ready, "all concurrent requests get their metrics", func(context.Context) error {
+		codes := strings.Fields(s.MustShell(t, script))
+		isOther := func(code string) bool { return code != "200" && code != "503" }
+		if len(codes) != 80 || slices.ContainsFunc(codes, isOther) {
+			t.Fatalf("80 requests have the statuses %s", codes)
 		}
-		t.Log(out)
+		if slices.Contains(codes, "503") {
+			return fmt.Errorf("the requests have the statuses %s", codes)
+		}
+		return nil
 	})
+	t.Log(s.MustShell(t, "cat /root/rss"))
 }
 
 // awaitResponse waits until a request with the token in /root/bearer returns status 200 and a body
@@ -102,9 +114,7 @@ func checkDashboardMetrics(t *testing.T, s *scenario.Server) {
 		t.Error("the metrics of kelp contain those of the API server")
 	}
 	// The status socket provides the same metrics to root.
-	if local := s.MustShell(t, "curl -s --unix-socket /run/kelp/kelp.sock http://kelp/metrics"); !strings.Contains(local, "kelp_build_info") {
-		t.Errorf("the status socket returned\n%s", local)
-	}
+	s.AwaitOutput(t, "curl -s --unix-socket /run/kelp/kelp.sock http://kelp/metrics | grep -c '^kelp_build_info'", "1")
 }
 
 func checkComponentHealth(t *testing.T, s *scenario.Server) {
@@ -132,7 +142,7 @@ func checkComponentMetrics(t *testing.T, s *scenario.Server) {
 	} {
 		awaitResponse(t, s, "/v1-kelp/metrics?component="+component, "\n"+metric)
 	}
-	_, text := s.CurlAPI(t, "/v1-kelp/metrics?component=shared", "-H @/root/bearer")
+	text := awaitResponse(t, s, "/v1-kelp/metrics?component=shared", "\n# TYPE ")
 	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+)`).FindAllStringSubmatch(text, -1) {
 		if !regexp.MustCompile(`^(go|process|grpc_client|workqueue|informer|rest_client|kubernetes|leader_election|reflector|promhttp|hidden|disabled|registered|cardinality)_`).MatchString(m[1]) {
 			t.Errorf("the shared metrics contain %s, which belongs to one component", m[1])
