@@ -26,7 +26,8 @@ var notShipped = []string{
 
 var withoutScenario = []string{
 	".ci", ".github", ".gitignore", "docs", "examples/addons", "scripts/advisories", "scripts/conformance",
-	"scripts/fuzz", "scripts/lint", "scripts/steps", "scripts/test-debian13", "scripts/modules/govulncheck",
+	"scripts/fuzz", "scripts/lint", "scripts/lintdriver", "scripts/patches", "scripts/vet",
+	"scripts/steps", "scripts/test-debian13", "scripts/modules/govulncheck",
 	"scripts/modules/kwok", "scripts/modules/staticcheck", "tests/cmd/bench", "tests/cmd/changed",
 	"tests/cmd/conformance", "tests/cmd/lab", "tests/cmd/newmachine", "tests/cmd/picture", "tests/cmd/screenshot", "tests/cmd/soak",
 	"tests/e2e/gatewayconformance", "tests/internal/claims", "tests/internal/results", "tests/hide",
