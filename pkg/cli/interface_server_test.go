@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -181,7 +182,7 @@ func (p promises) schema(at string, s apiextensionsv1.JSONSchemaProps) {
 
 // images adds the packaged images. Only the tag of BusyBox is for the pods of users.
 func (p promises) images() {
-	p.add("image %s", images.BusyBox)
+	p.add("image %s", imageref.BusyBox)
 	for _, ref := range images.Names {
 		name, _, _ := strings.Cut(ref, ":")
 		p.add("image %s", name)

@@ -17,7 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/clusterdns"
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 )
 
 // dnsOperator changes the Deployment of CoreDNS like an operator, and restarts the components of
@@ -114,7 +114,7 @@ func (o *dnsOperator) wantPod(when, want string) {
 	}
 	c := spec.Containers[0]
 	got := strings.Join([]string{list("limits", c.Resources.Limits), list("requests", c.Resources.Requests), fmt.Sprintf("%d tolerations", len(spec.Tolerations))}, ", ")
-	if got != want || c.Image != images.CoreDNS {
+	if got != want || c.Image != imageref.CoreDNS {
 		o.Errorf("%s, a restart of kelp sets %s and the image %s, want %s", when, got, c.Image, want)
 	}
 }

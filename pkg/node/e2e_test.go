@@ -29,6 +29,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/pkg/node/network"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy"
 	"github.com/kelp-project/kelp/pkg/node/payload"
@@ -152,7 +153,7 @@ func TestPodsOutliveContainerd(t *testing.T) {
 	t.Cleanup(func() { clean(t, dir) })
 	stop := start(t, dir)
 	client := connect(t, configOf(dir).Paths().ContainerdSocket)
-	p := &pod{t: t, client: client, image: images.BusyBox}
+	p := &pod{t: t, client: client, image: imageref.BusyBox}
 	p.run()
 	first := p.pids()
 	if ip := p.address(); !strings.HasPrefix(ip, "10.99.0.") {
@@ -304,7 +305,7 @@ func (p *pod) run() {
 	p.t.Helper()
 	ctx := p.context()
 	imported := func(ctx context.Context) error {
-		for _, ref := range []string{images.Pause, p.image} {
+		for _, ref := range []string{imageref.Pause, p.image} {
 			status, err := cri.NewImageServiceClient(p.client).ImageStatus(ctx, &cri.ImageStatusRequest{Image: &cri.ImageSpec{Image: ref}})
 			if err != nil || status.Image == nil {
 				return fmt.Errorf("image %s has not been imported: %w", ref, err)

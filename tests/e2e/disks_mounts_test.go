@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
@@ -28,7 +28,7 @@ kind: Pod
 metadata: {name: photos}
 spec:
   volumes: [{name: photos, persistentVolumeClaim: {claimName: photos}}]
-  containers: [{name: main, image: "` + images.BusyBox + `", command: [sleep, 1d], volumeMounts: [{name: photos, mountPath: /photos}]}]
+  containers: [{name: main, image: "` + imageref.BusyBox + `", command: [sleep, 1d], volumeMounts: [{name: photos, mountPath: /photos}]}]
 EOF`
 
 // deadDirs get mounts whose server never answers.

@@ -5,7 +5,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
@@ -27,7 +27,7 @@ func TestDisksFillAndHang(t *testing.T) {
 	s.MustStartKelp(t)
 
 	s.MustShell(t, staticReader)
-	s.MustKubectl(t, "run", "writer", "--image="+images.BusyBox, "--command", "--", "sh", "-c", "while sleep 1; do date; done")
+	s.MustKubectl(t, "run", "writer", "--image="+imageref.BusyBox, "--command", "--", "sh", "-c", "while sleep 1; do date; done")
 	pod := s.AwaitPodNamed(t, "default", "writer", scenario.PodUp)
 	const inPod = "kelp kubectl exec writer -- sh -c "
 	s.AwaitOutput(t, inPod+"'ulimit -c'", "0")

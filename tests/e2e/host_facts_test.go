@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -53,7 +53,7 @@ apiVersion: v1
 kind: Pod
 metadata: {name: resolver}
 spec:
-  containers: [{name: c, image: "` + images.CoreDNS + `", args: [-conf, /conf/Corefile], volumeMounts: [{name: conf, mountPath: /conf}]}]
+  containers: [{name: c, image: "` + imageref.CoreDNS + `", args: [-conf, /conf/Corefile], volumeMounts: [{name: conf, mountPath: /conf}]}]
   volumes: [{name: conf, configMap: {name: resolver}}]
 `
 

@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -191,7 +191,7 @@ func (c *importTest) oneServer(t *testing.T) {
 		t.Errorf("the pod has the image %s, want %s", pod.Status.ContainerStatuses[0].ImageID, want)
 	}
 	// containerd writes the layout of Docker 25 and later.
-	one.MustShell(t, "kelp ctr images export --local - "+images.BusyBox+" | zstd >/root/tools.tar.zst")
+	one.MustShell(t, "kelp ctr images export --local - "+imageref.BusyBox+" | zstd >/root/tools.tar.zst")
 	one.RunBlock(t, "applications.md", "images-file", nil)
 	one.MustKubectl(t, "create", "secret", "docker-registry", "pull", "--docker-server=example.com", "--docker-username=ali", "--docker-password=unused")
 	one.MustKubectl(t, "run", "tools", "--image=example.com/tools:2", "--image-pull-policy=Always", `--overrides={"spec":{"imagePullSecrets":[{"name":"pull"}]}}`, "--", "sleep", "9999")

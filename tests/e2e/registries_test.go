@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/registry"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -94,7 +94,7 @@ func pullWithSecret(t *testing.T, s *scenario.Server, registry string) {
 
 	s.MustShell(t, hosts.KelpPath+" crictl rmi --all")
 	hosts.Eventually(t, scenario.Ready, "the removed images are back", func(ctx context.Context) error {
-		_, err := s.Run(ctx, hosts.KelpPath, "crictl", "inspecti", images.Pause, scenario.WebImage)
+		_, err := s.Run(ctx, hosts.KelpPath, "crictl", "inspecti", imageref.Pause, scenario.WebImage)
 		return err
 	})
 	s.MustKubectl(t, "run", "restored", "--image="+scenario.WebImage, "--labels=app=restored")

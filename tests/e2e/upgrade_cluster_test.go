@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -132,7 +132,7 @@ spec:
       terminationGracePeriodSeconds: 1
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: movable}}}]
       containers: [{name: c, image: ` + scenario.WebImage + `, imagePullPolicy: Never}]
-      initContainers: [{name: slow, image: ` + images.BusyBox + `, imagePullPolicy: Never, command: [sleep, "3"]}]
+      initContainers: [{name: slow, image: ` + imageref.BusyBox + `, imagePullPolicy: Never, command: [sleep, "3"]}]
 `
 
 // declaredUpgrade upgrades the cluster with an Upgrade object, which is paused at first. Each node

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -27,7 +27,7 @@ spec:
   template:
     metadata: {labels: {app: pages}}
     spec:
-      containers: [{name: web, image: ` + images.BusyBox + `, command: [sh, -c, "head -c 50000 /dev/zero >/index.html; exec httpd -f -h /"]}]
+      containers: [{name: web, image: ` + imageref.BusyBox + `, command: [sh, -c, "head -c 50000 /dev/zero >/index.html; exec httpd -f -h /"]}]
 `
 
 // fetchAllPages prints how many bytes the pods get from each other.

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -43,7 +44,7 @@ func variables(cfg config.Config) (map[string]string, error) {
 		"IP_FAMILY_POLICY": policy,
 		"GATEWAY_ARGS":     gatewayArguments(cfg),
 		"IMAGE_GATEWAY":    images.Gateway,
-		"IMAGE_COREDNS":    images.CoreDNS,
+		"IMAGE_COREDNS":    imageref.CoreDNS,
 		"KUBELET_CA":       fmt.Sprintf("%q", kubeletCA),
 	}, nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
 
@@ -116,7 +116,7 @@ func probePod(owner apis.Upgrade, node, domain string) *corev1.Pod {
 			RestartPolicy: corev1.RestartPolicyNever, TerminationGracePeriodSeconds: new(int64(0)),
 			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			Containers: []corev1.Container{{
-				Name: "probe", Image: images.BusyBox, ImagePullPolicy: corev1.PullNever,
+				Name: "probe", Image: imageref.BusyBox, ImagePullPolicy: corev1.PullNever,
 				Command: []string{"sh", "-c", probeScript, "kubernetes.default.svc." + domain + "."},
 				SecurityContext: &corev1.SecurityContext{
 					RunAsUser: new(int64(65532)), RunAsNonRoot: new(true), AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true),

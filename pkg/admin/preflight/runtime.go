@@ -9,7 +9,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/node/hostruntime"
-	"github.com/kelp-project/kelp/pkg/node/images"
 )
 
 const runtimeCheck = "container runtime"
@@ -40,7 +39,7 @@ func tryHostRuntime(cfg config.Config) []Finding {
 	defer cancel()
 	info, err := hostruntime.Inspect(ctx, cfg)
 	if err == nil {
-		err = images.CheckRuntime(info.Name)
+		err = hostruntime.CheckImport(info.Name)
 	}
 	if err != nil {
 		return []Finding{failure(runtimeCheck, err.Error(), "")}

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	quota "k8s.io/apiserver/pkg/quota/v1"
 	resourcehelper "k8s.io/component-helpers/resource"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	deploymentutil "k8s.io/kubernetes/pkg/controller/deployment/util"
@@ -49,7 +48,7 @@ func (p *placement) add(pod *corev1.Pod) {
 	if podutil.IsPodTerminal(pod) {
 		return
 	}
-	p.requested[pod.Spec.NodeName] = quota.Add(p.requested[pod.Spec.NodeName], requestsOf(pod))
+	p.addRequests(pod)
 	if controllerName(pod, "ReplicaSet") == "" {
 		return
 	}
@@ -99,6 +98,20 @@ func maySpread(pod *corev1.Pod, owners Owners) bool {
 	return pod.Spec.Affinity == nil || pod.Spec.Affinity.PodAffinity == nil
 }
 
+// addRequests adds the requests of a pod to the sum for its node. Upstream's quota.Add does the same, but its
+// package imports the API server's admission.
+func (p *placement) addRequests(pod *corev1.Pod) {
+	node := pod.Spec.NodeName
+	if p.requested[node] == nil {
+		p.requested[node] = corev1.ResourceList{}
+	}
+	for name, quantity := range requestsOf(pod) {
+		sum := p.requested[node][name]
+		sum.Add(quantity)
+		p.requested[node][name] = sum
+	}
+}
+
 // isScratchOnDisk reports whether a volume is one whose data kubectl drain does not discard by default.
 func isScratchOnDisk(v corev1.Volume) bool {
 	return v.EmptyDir != nil && v.EmptyDir.Medium == corev1.StorageMediumDefault
@@ -110,7 +123,10 @@ func (p *placement) fits(pod *corev1.Pod, from, to *corev1.Node) bool {
 	if !couldTake(to, pod) || to.Labels[corev1.LabelArchStable] != from.Labels[corev1.LabelArchStable] {
 		return false
 	}
-	for name, needed := range quota.RemoveZeros(requestsOf(pod)) {
+	for name, needed := range requestsOf(pod) {
+		if needed.IsZero() {
+			continue
+		}
 		needed.Add(p.requested[to.Name][name])
 		if needed.Cmp(to.Status.Allocatable[name]) > 0 {
 			return false

@@ -7,6 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// KubeletPort is the default port of the kubelet. The package with upstream's constant imports the API server.
+const KubeletPort = 10250
+
 // scaleDownTaint marks a node that the cluster autoscaler is about to terminate.
 const scaleDownTaint = "ToBeDeletedByClusterAutoscaler"
 

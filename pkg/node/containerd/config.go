@@ -10,7 +10,7 @@ import (
 	srvconfig "github.com/containerd/containerd/v2/cmd/containerd/server/config"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 )
 
 // The plugins that are configured or switched off here, by their URIs.
@@ -133,7 +133,7 @@ func criServer() map[string]any {
 func criImages(cfg config.Config) map[string]any {
 	return map[string]any{
 		"snapshotter":   string(cfg.Containerd.Snapshotter),
-		"pinned_images": map[string]any{"sandbox": images.Pause},
+		"pinned_images": map[string]any{"sandbox": imageref.Pause},
 		"registry":      map[string]any{"config_path": cfg.Paths().ContainerdHosts},
 	}
 }

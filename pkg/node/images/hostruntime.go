@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os/exec"
 	"slices"
 	"strings"
 
@@ -13,21 +12,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 )
-
-// CheckRuntime returns an error if kelp cannot import images into a runtime of the host. The CRI has
-// no call for that.
-func CheckRuntime(name string) error {
-	switch name {
-	case hostruntime.Containerd:
-		return nil
-	case hostruntime.CRIO:
-		if _, err := exec.LookPath("podman"); err != nil {
-			return fmt.Errorf("kelp imports its images into CRI-O with podman: install podman (%w)", err)
-		}
-		return nil
-	}
-	return fmt.Errorf("kelp cannot import its images into the container runtime %q: use containerd or CRI-O", name)
-}
 
 // open returns the image store of the node's runtime.
 func open(ctx context.Context, cfg config.Config) (store, error) {
@@ -39,7 +23,7 @@ func open(ctx context.Context, cfg config.Config) (store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckRuntime(info.Name); err != nil {
+	if err := hostruntime.CheckImport(info.Name); err != nil {
 		return nil, err
 	}
 	if info.Name == hostruntime.CRIO {

@@ -30,10 +30,3 @@ func TestPodmanImportsThePackagedImages(t *testing.T) {
 		t.Error("an invalid archive was imported")
 	}
 }
-
-func TestUnknownRuntimeIsRefused(t *testing.T) {
-	t.Parallel()
-	if err := CheckRuntime("docker"); err == nil || !strings.Contains(err.Error(), "use containerd or CRI-O") {
-		t.Errorf("got %v", err)
-	}
-}

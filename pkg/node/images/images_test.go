@@ -25,6 +25,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/node/images/archive"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
@@ -150,7 +151,7 @@ func TestEmbeddedImagesAreImportedOnceAndPinned(t *testing.T) {
 		t.Errorf("%d imports in two starts, want %d", s.loads, len(Names))
 	}
 	slices.Sort(s.unpacked)
-	if want := []string{CoreDNS, Pause}; !slices.Equal(s.unpacked, want) {
+	if want := []string{imageref.CoreDNS, imageref.Pause}; !slices.Equal(s.unpacked, want) {
 		t.Errorf("unpacked %v, want %v", s.unpacked, want)
 	}
 	list, err := s.client.ImageService().List(testContext(t))
@@ -201,9 +202,9 @@ func TestRunReportsMissingImage(t *testing.T) {
 		src  fs.FS
 		want string
 	}{
-		"not built":     {without, "image " + CoreDNS + ": not embedded in this binary"},
-		"other version": {renamed, "embedded image is kelp.local/coredns:v0 instead of " + CoreDNS},
-		"other content": {swapped, "import embedded image " + Pause},
+		"not built":     {without, "image " + imageref.CoreDNS + ": not embedded in this binary"},
+		"other version": {renamed, "embedded image is kelp.local/coredns:v0 instead of " + imageref.CoreDNS},
+		"other content": {swapped, "import embedded image " + imageref.Pause},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -240,7 +241,7 @@ func TestEmbeddedImagesMatchNames(t *testing.T) {
 func TestImageVersionsMatchModules(t *testing.T) {
 	t.Parallel()
 	for ref, module := range map[string]string{
-		CoreDNS: "github.com/coredns/coredns",
+		imageref.CoreDNS: "github.com/coredns/coredns",
 	} {
 		name, version, _ := strings.Cut(path.Base(ref), ":")
 		data, err := os.ReadFile(filepath.Join("..", "..", "..", "scripts", "modules", name, "go.mod"))

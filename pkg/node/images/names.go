@@ -1,17 +1,9 @@
 package images
 
-import "encoding/json"
+import (
+	"encoding/json"
 
-// References of the images that are embedded in kelp. They do not depend on the machine that builds
-// it. The host kelp.local does not exist, so these images are never pulled.
-const (
-	// Pause is the image of pod sandboxes.
-	Pause = "kelp.local/pause:v1.0.0"
-	// CoreDNS is the cluster's DNS server. Its tag is the version in scripts/modules/coredns.
-	CoreDNS = "kelp.local/coredns:v1.15.0"
-	// BusyBox contains a shell and a web server, to try out a cluster without a registry. Users'
-	// manifests contain this reference, so it never changes, whichever BusyBox the image contains.
-	BusyBox = "kelp.local/busybox:v1.35.0"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 )
 
 // Gateway serves Ingresses and Gateways. Its program belongs to kelp, and its tag is a hash of the
@@ -19,7 +11,7 @@ const (
 var Gateway = embeddedRef("gateway")
 
 // Names contains the embedded images in the order of their import.
-var Names = []string{Pause, CoreDNS, Gateway, BusyBox}
+var Names = []string{imageref.Pause, imageref.CoreDNS, Gateway, imageref.BusyBox}
 
 // embeddedRef returns the reference of an embedded image whose tag is only known after the build.
 func embeddedRef(name string) string {

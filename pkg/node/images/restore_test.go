@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 )
 
 func removeAll(t *testing.T, s *realStore) {
@@ -84,7 +85,7 @@ func TestImportOfRemovedImagesIsRetried(t *testing.T) {
 	a.store, a.now = s, func() time.Time { return later }
 	a.scan(ctx)
 	i.restoreEmbedded(ctx, s)
-	wantImages(t, s, "example.test/shop:1", Pause)
+	wantImages(t, s, "example.test/shop:1", imageref.Pause)
 	if err := i.Ready(ctx); err != nil {
 		t.Error(err)
 	}

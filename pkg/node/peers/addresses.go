@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/kubernetes/pkg/cluster/ports"
+
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
 // setPeers sets the nodes of the cluster, and returns how many are probed.
@@ -20,7 +21,7 @@ func (p *Prober) setPeers(nodes []*corev1.Node) int {
 			a = cmp.Or(p.addressOf(n, corev1.NodeExternalIP), a)
 		}
 		if a.IsValid() && n.Name != p.opts.Node {
-			port := uint16(cmp.Or(n.Status.DaemonEndpoints.KubeletEndpoint.Port, ports.KubeletPort))
+			port := uint16(cmp.Or(n.Status.DaemonEndpoints.KubeletEndpoint.Port, nodefacts.KubeletPort))
 			places[n.Name] = place{address: netip.AddrPortFrom(a, port), pods: p.podCIDROf(n)}
 		}
 	}

@@ -5,8 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"k8s.io/kubernetes/pkg/cluster/ports"
-
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -21,7 +20,7 @@ func Answers(ctx context.Context, address netip.Addr) (bool, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for range silentAfter {
-		s.send(ctx, probe{address: netip.AddrPortFrom(address, ports.KubeletPort), tcp: true}, rumor{})
+		s.send(ctx, probe{address: netip.AddrPortFrom(address, nodefacts.KubeletPort), tcp: true}, rumor{})
 		poll.Pause(ctx, interval)
 		if slices.ContainsFunc(s.answers(), func(a answer) bool { return a.kind == machineAnswers }) {
 			return true, nil

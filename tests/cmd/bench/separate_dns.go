@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 )
 
@@ -49,7 +49,7 @@ spec:
       serviceAccountName: coredns
       containers:
       - name: coredns
-        image: ` + images.CoreDNS + `
+        image: ` + imageref.CoreDNS + `
         args: [-conf, /etc/coredns/Corefile]
         env: [{name: GOGC, value: "25"}]
         startupProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 1, failureThreshold: 600}

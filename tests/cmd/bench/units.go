@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 )
 
@@ -30,7 +30,7 @@ conf_dir = "/var/lib/kelp/network/agent/cni/net.d"
 runtime_type = "io.containerd.runc.v2"
 [plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
 BinaryName = "/var/lib/kelp/bin/runc"
-`, images.Pause),
+`, imageref.Pause),
 		"kubelet.yaml": `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 authentication: {anonymous: {enabled: false}, webhook: {enabled: true}, x509: {clientCAFile: /etc/upstream/ca.crt}}

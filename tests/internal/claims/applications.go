@@ -29,7 +29,7 @@ var applications = []Claim{
 	},
 	{
 		Name:     "TestImageArchivesAreImportedWhileKelpRuns",
-		Packages: []string{"pkg/node/images", "pkg/node/images/archive", "pkg/internal/watch"},
+		Packages: []string{"pkg/node/images", "pkg/node/images/archive", "pkg/node/images/imageref", "pkg/internal/watch"},
 	},
 	{Name: "TestImportedImages", Packages: []string{"pkg/cluster/imagestore", "pkg/node/images", "pkg/node/containerd/imported"}},
 	{

@@ -30,8 +30,6 @@ const (
 	dialTimeout = reach.Timeout
 	// MaxNodes limits the number of nodes that are tested.
 	MaxNodes = 30
-	// kubeletPort is open on every node.
-	kubeletPort = 10250
 )
 
 // observeDNS resolves a name through the Service of the cluster DNS, like a pod does.
@@ -94,7 +92,9 @@ func observeConnections(ctx context.Context, cfg config.Config, nodes []corev1.N
 	return found
 }
 
-func kubeletAddress(ip string) string { return net.JoinHostPort(ip, strconv.Itoa(kubeletPort)) }
+func kubeletAddress(ip string) string {
+	return net.JoinHostPort(ip, strconv.Itoa(nodefacts.KubeletPort))
+}
 
 // podNetworkIP returns the address of a node's flannel interface, which is the first of its pod
 // CIDR. The backend host-gw has no such interface.

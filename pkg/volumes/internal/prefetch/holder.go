@@ -11,7 +11,7 @@ import (
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/apis"
-	"github.com/kelp-project/kelp/pkg/node/images"
+	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 )
 
 // pullTime is how long a download may take without being a fault.
@@ -26,7 +26,7 @@ type holder struct {
 
 // name changes with all that the pod and its Secrets contain.
 func (h holder) name() string {
-	text := fmt.Sprintln(h.node, h.namespace, images.Pause)
+	text := fmt.Sprintln(h.node, h.namespace, imageref.Pause)
 	for _, image := range h.images {
 		text += fmt.Sprintf("%q %s\n", image.Reference, image.PullPolicy)
 	}
@@ -65,7 +65,7 @@ func holderOf(secret string) string {
 
 func (h holder) pod(owner *corev1.Namespace) *corev1.Pod {
 	container := corev1.Container{
-		Name: "pause", Image: images.Pause, ImagePullPolicy: corev1.PullIfNotPresent,
+		Name: "pause", Image: imageref.Pause, ImagePullPolicy: corev1.PullIfNotPresent,
 		SecurityContext: &corev1.SecurityContext{
 			RunAsNonRoot: new(true), AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true),
 			Capabilities:   &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
