@@ -2,5 +2,5 @@
 // FILE.tar, and FILE.json with the image's reference and digest.
 //
 //	mkimage -out FILE -ref REFERENCE [-arch ARCHITECTURE] [-user UID:GID] [-base] [-certificates]
-//	  [-file FILE:PATH]… [-link PATH:TARGET]… [-cmd] PROGRAM [ARGUMENT…]
+//	  [-file FILE:PATH]… [-busybox FILE:PATH] [-link PATH:TARGET]… [-cmd] PROGRAM [ARGUMENT…]
 package main

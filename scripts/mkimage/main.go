@@ -40,13 +40,14 @@ func run(args []string) error {
 		return err
 	})
 	set.Func("file", "add a program", func(value string) error {
-		from, to, ok := strings.Cut(value, ":")
-		data, err := os.ReadFile(from)
-		if err != nil || !ok {
-			return errors.Join(err, errors.New("want FILE:PATH"))
-		}
-		img.Files = append(img.Files, archive.File{Path: to, Mode: 0o755, Data: data})
-		return nil
+		file, err := readProgram(value)
+		img.Files = append(img.Files, file)
+		return err
+	})
+	set.Func("busybox", "add BusyBox, with a wget that accepts a timeout", func(value string) error {
+		file, err := readBusyBox(value)
+		img.Files = append(img.Files, file)
+		return err
 	})
 	set.Func("link", "add a symbolic link", func(value string) error {
 		path, target, ok := strings.Cut(value, ":")
@@ -68,6 +69,25 @@ func run(args []string) error {
 		img.Entrypoint = set.Args()
 	}
 	return write(*out, img)
+}
+
+// readProgram returns the file for a value of the form FILE:PATH.
+func readProgram(value string) (archive.File, error) {
+	from, to, ok := strings.Cut(value, ":")
+	data, err := os.ReadFile(from)
+	if err != nil || !ok {
+		return archive.File{}, errors.Join(err, errors.New("want FILE:PATH"))
+	}
+	return archive.File{Path: to, Mode: 0o755, Data: data}, nil
+}
+
+func readBusyBox(value string) (archive.File, error) {
+	file, err := readProgram(value)
+	if err != nil {
+		return archive.File{}, err
+	}
+	file.Data, err = acceptWgetTimeout(file.Data)
+	return file, err
 }
 
 func write(out string, img archive.Image) error {

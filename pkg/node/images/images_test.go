@@ -174,6 +174,22 @@ func TestEmbeddedImagesAreImportedOnceAndPinned(t *testing.T) {
 	}
 }
 
+// The tag of BusyBox stays the same in all versions of kelp.
+func TestImageWithTheSameTagGetsNewContent(t *testing.T) {
+	t.Parallel()
+	s := newStore(t)
+	ctx := testContext(t)
+	data, _ := makeArchive(t, BusyBox, "old")
+	if _, err := s.load(ctx, bytes.NewReader(data)); err != nil {
+		t.Fatal(err)
+	}
+	start(t, newImporter(t, s, makeEmbedded(t)))
+	_, want := makeArchive(t, BusyBox, BusyBox)
+	if have, err := s.digests(ctx); err != nil || have[BusyBox] != want {
+		t.Errorf("the image has the digest %s, %v; want %s", have[BusyBox], err, want)
+	}
+}
+
 func TestOutdatedImagesAreUnpinned(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
