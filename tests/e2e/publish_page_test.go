@@ -28,25 +28,6 @@ mkdir -p .build "$CHECKOUT"/.build/{container,sources}
 ln -s "$CHECKOUT"/.build/{container,sources} .build/
 `
 
-// localGH takes the place of gh release create, upload and download, with TAG OPTION… FILE…. Like GitHub,
-// it accepts no directories, and no second release for a tag.
-const localGH = `#!/bin/sh
-set -eu
-case "$1 $2" in
-"release create") mkdir "$PAGE/$3" ;;
-"release upload") [ "$4" = --clobber ] ;;
-"release download") exec cp "$PAGE/$3/$5" "$7/" ;;
-*) exit 2 ;;
-esac
-for word; do
-	case $word in
-	--verify-tag) git rev-parse --verify "refs/tags/$3" ;;
-	dist/*) ln "$word" "$PAGE/$3/" ;;
-	*/releases.json) cp "$word" "$PAGE/$3/" ;;
-	esac
-done
-`
-
 // releasePage is a scratch clone, and a server with its releases at the same paths as on GitHub.
 type releasePage struct {
 	dir  string
@@ -63,15 +44,13 @@ func startReleasePage(t *testing.T) *releasePage {
 			t.Fatal(err)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(p.dir, "bin", "gh"), []byte(localGH), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	files := http.FileServer(http.Dir(filepath.Join(p.dir, "page")))
 	mux := http.NewServeMux()
 	mux.Handle(releasesPath+"/download/", http.StripPrefix(releasesPath+"/download", files))
 	mux.HandleFunc(releasesPath+"/latest/download/{file}", p.redirectToLatest)
 	p.site = scenario.ServeInLab(t, mux)
 	p.mustRun(t, scratchClone)
+	p.mustRun(t, `install "$CHECKOUT/scripts/testdata/gh" ../bin/`)
 	return p
 }
 
