@@ -17,11 +17,16 @@ jobs:
       image: debian:12
       # Test hosts need cgroups, devices, and a directory that is not on an overlay.
       options: --init --privileged --cgroupns=host --volume=/dev:/dev --volume=/var/tmp:/var/tmp
+      # GitHub promises 14 GB, which is too little. The first step deletes tools of the runner.
+      volumes: ["/usr/local:/runner/local", "/usr/share:/runner/share"]
     env:
       GOCACHE: /cache/go-build
       GOMODCACHE: /cache/go-modules
       STATICCHECK_CACHE: /cache/staticcheck
     steps:
+      - name: free disk space
+        run: rm -rf /runner/local/{.ghcup,lib/android} /runner/share/{dotnet,swift} && df -h .
+        shell: bash
       - run: apt-get update && apt-get install --yes ca-certificates git make zstd
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
