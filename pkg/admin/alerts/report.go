@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/weekly"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -16,8 +17,8 @@ const (
 	reportHour = 8
 	// maxReportWaits is how often a report waits maxRetryPause for a current record.
 	maxReportWaits = 2
-	// The most bytes of a report: Discord accepts 2,000 characters, ntfy 4,096 bytes, and the others more.
-	maxDiscordReport, maxTextReport, maxReport = 1950, 4000, 15_000
+	// minNotice is the size in bytes below which a text is not shortened. It fits each receiver.
+	minNotice = 100
 )
 
 // reportDue reports whether its hour has come since the last report. Two days must have passed, so that a
@@ -46,23 +47,27 @@ func (s *Sender) weeklyReport(ctx context.Context, to receiver, l ledger, now ti
 	for _, a := range l.filter(alert.firing) {
 		open = append(open, a.state()+" "+a.subject()+" since "+a.Started.Format(time.DateOnly))
 	}
-	limit := maxReport
-	switch to.format {
-	case discord:
-		limit = maxDiscordReport
-	case config.AlertText:
-		limit = maxTextReport
-	}
+	const name = "weekly-report"
+	server := s.Config.Node.Name
 	for lines := 150; ; lines-- {
-		m := to.notice(s.Config.Node.Name, "weekly-report", weekly.Report(week, open, lines), now)
-		if len(m.body) <= limit || lines == 0 {
-			return m
+		text := weekly.Report(week, open, lines)
+		if lines == 0 || to.accepts(to.wholeNotice(server, name, text, now)) {
+			return to.notice(server, name, text, now)
 		}
 	}
 }
 
-// notice returns a message that is no alert. Alertmanager knows only alerts, and ends this one by itself.
+// notice returns a message that is no alert. It omits the middle of a text that is too long for the receiver.
 func (r receiver) notice(server string, name health.Code, text string, now time.Time) message {
+	m := r.wholeNotice(server, name, text, now)
+	for size := len(text); !r.accepts(m) && size > minNotice; size -= size / 10 {
+		m = r.wholeNotice(server, name, printable.Shorten(text, size), now)
+	}
+	return m
+}
+
+// wholeNotice is notice without a limit. Alertmanager knows only alerts, and ends this one by itself.
+func (r receiver) wholeNotice(server string, name health.Code, text string, now time.Time) message {
 	if r.format == config.AlertAlertmanager {
 		return r.message(server, []alert{{Code: name, Object: now.Format(time.DateOnly), Severity: "info", Cause: text, Server: server, Started: now}}, now)
 	}

@@ -85,16 +85,17 @@ func TestReportIsSentOnceAWeek(t *testing.T) {
 func TestReportFitsEachReceiverAndHasTheWorst(t *testing.T) {
 	s := &Sender{History: manySites}
 	open := ledger{"": {Code: health.DiskLow, Severity: health.Warning}}
-	for format, limit := range map[config.AlertFormat]int{discord: 2000, config.AlertText: 4096, config.AlertSlack: 16_000, config.AlertAlertmanager: 16_000} {
-		body := string(s.weeklyReport(t.Context(), receiver{format: format}, open, friday).body)
+	for address, limit := range receiverLimits {
+		to := newReceiver(config.Alerts{Webhook: address})
+		body := string(s.weeklyReport(t.Context(), to, open, friday).body)
 		for _, part := range []string{"web-119 40.5%", "WARNING disk-low", "no snapshot", "a:/data 50% of 1.0 GiB", "v1.2 on a"} {
 			if !strings.Contains(body, part) || len(body) > limit {
-				t.Errorf("%s: want %q within %d bytes: %s", format, part, limit, body)
+				t.Errorf("%s: want %q within %d bytes: %s", address, part, limit, body)
 			}
 		}
-		hasBlock := format == discord || format == config.AlertSlack
+		hasBlock := to.format == discord || to.format == config.AlertSlack
 		if hasBlock && strings.Count(body, "```") != 2 {
-			t.Errorf("%s: a name ends the code block", format)
+			t.Errorf("%s: a name ends the code block", address)
 		}
 	}
 }
