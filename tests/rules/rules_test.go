@@ -31,8 +31,9 @@ func TestFilesAreReadInOneSitting(t *testing.T) {
 
 // exits lists the files that may end the process, with the reason.
 var exits = map[string]string{
-	"pkg/process/process.go":           "owns the end of the process: klog's exit and the second signal",
-	"tests/internal/hosts/watchdog.go": "is the main function of the watchdog's process",
+	"pkg/process/process.go":             "owns the end of the process: klog's exit and the second signal",
+	"pkg/internal/disk/diskcall/main.go": "is the main function of the child that checks a disk",
+	"tests/internal/hosts/watchdog.go":   "is the main function of the watchdog's process",
 }
 
 func TestOnlyMainEndsTheProcess(t *testing.T) {

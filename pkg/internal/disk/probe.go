@@ -1,15 +1,14 @@
 package disk
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/disk/diskcall"
 )
 
 const (
@@ -20,36 +19,27 @@ const (
 	WritePatience = time.Minute
 )
 
-// The scripts get the path of CheckFile. They run in a child, because a process cannot exit or restart
-// while one of its threads waits for a block device.
-const (
-	writeScript = `umask 077; exec dd if=/dev/zero of="$1" bs=4096 count=1 conv=notrunc,fsync`
-	readScript  = `exec dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct`
-	// The kernel waits for write access before it finds that there is no such directory to remove.
-	accessScript = `rmdir "$1" 2>/dev/null || true`
-)
-
 // CheckWrite writes a block to an existing directory, and syncs it. It returns a *HangError after the
 // limit, or an error with the kernel's text.
 func CheckWrite(ctx context.Context, dir string, limit time.Duration) error {
-	return probe(ctx, Request{Dir: dir, Operation: "write to", Limit: limit}, writeScript)
+	return probe(ctx, Request{Dir: dir, Operation: "write to", Limit: limit}, diskcall.Write)
 }
 
 // CheckRead reads the block of CheckWrite from the device, and waits for write access. It causes no wear.
 // It also fails on a file system that cannot bypass its cache.
 func CheckRead(ctx context.Context, dir string, limit time.Duration) error {
-	return probe(ctx, Request{Dir: dir, Operation: "read from", Limit: limit}, accessScript+"; "+readScript)
+	return probe(ctx, Request{Dir: dir, Operation: "read from", Limit: limit}, diskcall.Read)
 }
 
 // CheckAccess waits for write access to a directory, which a frozen file system withholds. It changes
 // nothing, and lets a disk sleep.
 func CheckAccess(ctx context.Context, dir string, limit time.Duration) error {
-	return probe(ctx, Request{Dir: dir, Operation: "get access to", Limit: limit}, accessScript)
+	return probe(ctx, Request{Dir: dir, Operation: "get access to", Limit: limit}, diskcall.Access)
 }
 
 // CheckSync is CheckAccess, and also syncs the directory. It suits one in which kelp may create no file.
 func CheckSync(ctx context.Context, dir string, limit time.Duration) error {
-	return probe(ctx, Request{Dir: dir, Operation: "sync", Limit: limit}, accessScript+`; exec sync "${1%/*}/"`)
+	return probe(ctx, Request{Dir: dir, Operation: "sync", Limit: limit}, diskcall.Sync)
 }
 
 // AcceptsWrites is Responds for a caller that is about to write. It also finds a file system that still
@@ -58,8 +48,7 @@ func AcceptsWrites(ctx context.Context, dir string) error {
 	if err := Responds(ctx, dir); err != nil {
 		return err
 	}
-	const script = `set -- "$1.brief"; (` + writeScript + `); rm -f "$1"`
-	err := probe(ctx, beforeWrite(dir), script)
+	err := probe(ctx, beforeWrite(dir), diskcall.WriteBriefly)
 	if _, hanging := errors.AsType[*HangError](err); hanging {
 		return err
 	}
@@ -79,17 +68,22 @@ func beforeWrite(dir string) Request {
 	return Request{Dir: dir, Operation: "prepare write to", Limit: WritePatience}
 }
 
-func probe(ctx context.Context, r Request, script string) error {
+func probe(ctx context.Context, r Request, op diskcall.Operation) error {
 	out, err := Ask(ctx, r, func() ([]byte, error) {
-		// The end of the child tells that the disk responds again, so ctx must not end it.
-		cmd := child.Command(context.WithoutCancel(ctx), "sh", "-c", script, "sh", filepath.Join(r.Dir, CheckFile))
-		cmd.Env = []string{"LC_ALL=C", "PATH=" + os.Getenv("PATH")}
-		return cmd.CombinedOutput()
+		return callInChild(ctx, op, filepath.Join(r.Dir, CheckFile))
 	})
 	if err == nil || len(out) == 0 {
 		return err
 	}
-	first, _, _ := bytes.Cut(out, []byte("\n"))
-	reason := first[bytes.LastIndexByte(first, ':')+1:]
-	return fmt.Errorf("%s %s: %s", r.Operation, r.Dir, bytes.ToLower(bytes.TrimSpace(reason)))
+	return fmt.Errorf("%s %s: %s", r.Operation, r.Dir, out)
+}
+
+// callInChild runs an operation in a child, because a process cannot exit or restart while one of its
+// threads waits for a block device. If the operation fails, the output is the kernel's text.
+func callInChild(ctx context.Context, op diskcall.Operation, path string) ([]byte, error) {
+	// The end of the child tells that the disk responds again, so ctx must not end it. The link leads to
+	// the running binary, also after an upgrade has replaced its file.
+	cmd := child.Command(context.WithoutCancel(ctx), "/proc/self/exe", string(op), path)
+	cmd.Args[0] = diskcall.Name
+	return cmd.Output()
 }

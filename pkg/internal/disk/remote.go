@@ -12,7 +12,7 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 
-	"github.com/kelp-project/kelp/pkg/internal/child"
+	"github.com/kelp-project/kelp/pkg/internal/disk/diskcall"
 )
 
 // maxLinks is the number of symbolic links that the kernel follows in one path.
@@ -34,7 +34,7 @@ func awaitServer(ctx context.Context, dir string) {
 	path, err := filepath.Abs(dir)
 	mounts := remoteMounts()
 	if err == nil && len(mounts) > 0 && passesMount(path, mounts, maxLinks) {
-		_ = child.Command(context.WithoutCancel(ctx), "stat", "-f", path).Run() // an error is an answer, too
+		_, _ = callInChild(ctx, diskcall.Reach, path) // an error is an answer, too
 	}
 }
 

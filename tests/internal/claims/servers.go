@@ -14,7 +14,7 @@ var servers = []Claim{
 	{Name: "TestDeletedObjectsCanBeCreatedAgain", Packages: []string{"pkg/datastore/kine"}},
 	{Name: "TestKillLosesNoAcknowledgedWrite", Packages: []string{"pkg/datastore/kine"}},
 	{Name: "TestEtcdctlReadsSQLite", Packages: []string{"pkg/datastore/kine"}},
-	{Name: "TestDiskFull", Packages: []string{"pkg/datastore/kine", "pkg/datastore/maintenance", "pkg/internal/disk"}},
+	{Name: "TestDiskFull", Packages: []string{"pkg/datastore/kine", "pkg/datastore/maintenance", "pkg/internal/disk", "pkg/internal/disk/diskcall"}},
 	{Name: "TestServerOnEtcd", Packages: []string{"pkg/datastore/etcd", "pkg/datastore/etcdfile", "pkg/datastore/maintenance"}},
 	{Name: "TestExternalDatastores", Packages: []string{"pkg/datastore", "pkg/datastore/kine"}},
 	{
