@@ -105,6 +105,11 @@ func TestTunnelNamesTheLogin(t *testing.T) {
 		"one":                    nil,
 		"ann@one":                {"USER": "root", "SUDO_USER": "ann"},
 		"-p 2222 root@192.0.2.1": {"USER": "root", "SSH_CONNECTION": "192.0.2.9 40000 192.0.2.1 2222"},
+		"root@PUBLIC_ADDRESS":    {"USER": "root", "SSH_CONNECTION": "192.0.2.9 40000 172.31.0.5 22"},
+		"ann@PUBLIC_ADDRESS":     {"USER": "ann", "SSH_CONNECTION": "192.0.2.9 40000 100.64.0.5 22"},
+		"bob@PUBLIC_ADDRESS":     {"USER": "bob", "SSH_CONNECTION": "2001:db8::9 40000 fd00::5 22"},
+		"root@10.0.0.5":          {"USER": "root", "SSH_CONNECTION": "192.168.0.9 40000 10.0.0.5 22"},
+		"root@100.64.0.5":        {"USER": "root", "SSH_CONNECTION": "100.64.0.9 40000 100.64.0.5 22"},
 	} {
 		want := "ssh -L " + port + ":127.0.0.1:" + port + " -N " + login
 		if got := s.Tunnel(func(name string) string { return env[name] }, "one"); got != want {
