@@ -72,5 +72,6 @@ var suites = []Claim{
 var readers = []Claim{
 	{Name: "pkg/cli", Files: []string{"pkg", "docs", "manifests"}},
 	{Name: "pkg/internal/annotations", Files: []string{"pkg"}},
+	{Name: "packaging", Files: []string{"docs/updates.md"}},
 	{Name: "pkg/node/images", Files: []string{"scripts/modules/coredns/go.mod"}},
 }
