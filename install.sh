@@ -114,6 +114,13 @@ sum() {
 	{ openssl dgst -sha256 -r "$@" 2>/dev/null || sha256sum "$@"; } | cut -d' ' -f1
 }
 
+# flush PATH writes a file or a directory to its disk. Without -f, the sync of uutils would wait for all
+# file systems, also for an unrelated one that hangs.
+flush() {
+	case $(sync --version 2>/dev/null || true) in *uutils*) set -- -f "$1" ;; esac
+	sync "$@" 2>/dev/null || sync
+}
+
 # read_k3s reads the variables of the installer of k3s, unless those of kelp are set. kelp reads the
 # other K3S_ variables itself.
 read_k3s() {
@@ -322,7 +329,7 @@ get_program() {
 		[ "$got" = "$want" ] || die "$program has the SHA-256 checksum $got, want $want: the file is damaged, or its .sha256 file is from another build"
 		chmod 755 "$kelp"
 		staged="$staged $bin/kelp"
-		sync "$kelp" 2>/dev/null & # slow; install_files waits for it
+		flush "$kelp" & # slow; install_files waits for it
 	fi
 	check_signature
 	mkdir "$work/files"
@@ -544,7 +551,7 @@ upgrade_running() {
 install_files() {
 	wait
 	for target in $staged; do
-		sync "$(next "$target")" 2>/dev/null || sync
+		flush "$(next "$target")"
 	done
 	for target in $staged; do
 		[ ! -e "$target" ] || ln -f "$target" "$(old "$target")" 2>/dev/null || cp -p "$target" "$(old "$target")"
@@ -553,7 +560,7 @@ install_files() {
 	done
 	# After a power cut, the old program must not meet data that the new one has migrated.
 	for target in $staged; do
-		sync "$(dirname "$target")" 2>/dev/null || sync
+		flush "$(dirname "$target")"
 	done
 	for name in kubectl ctr crictl; do
 		if command -v $name >/dev/null || [ -L "$bin/$name" ] || [ -e "$bin/$name" ]; then continue; fi

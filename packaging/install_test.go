@@ -67,6 +67,19 @@ func TestInstallShowsWarningsAndEndsRefusalWithCommand(t *testing.T) {
 	}
 }
 
+func TestInstallSyncsNoUnrelatedFileSystem(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]string{
+		"sync (GNU coreutils) 9.1":       "sync kelp\n",
+		"sync (uutils coreutils) 0.12.0": "sync -f kelp\n",
+	} {
+		fake := `sync() { if [ "$*" = --version ]; then echo "` + version + `"; else echo sync "$@"; fi; }; `
+		if got, err := runInstall(t, fake+"flush kelp"); err != nil || got != want {
+			t.Errorf("with %s, install.sh runs %q, %v; want %q", version, got, err, want)
+		}
+	}
+}
+
 func TestInstallOverPlainHTTPRequiresChecksumOrKey(t *testing.T) {
 	t.Parallel()
 	for settings, allowed := range map[string]bool{
