@@ -53,6 +53,7 @@ settings=$etc/config.yaml.d/00-install.yaml
 token_file=$etc/token
 environment=$etc/kelp.env
 releases_file=$etc/releases-url
+needrestart_rule=/etc/needrestart/conf.d/kelp.conf
 
 info() { echo "install.sh: $*" >&2; }
 die() {
@@ -419,6 +420,13 @@ stage_packaging() {
 	openrc) mode=755 unit=$work/files/kelp.openrc ;;
 	esac
 	stage "$unit" "$(service_file $service)" "$mode"
+}
+
+# stage_needrestart keeps needrestart from restarting kelp. It keeps an existing rule, which the user may
+# have changed. Older versions of kelp lack the file.
+stage_needrestart() {
+	[ -d "${needrestart_rule%/*}" ] && [ -f "$work/files/needrestart.conf" ] || return 0
+	[ -e "$needrestart_rule" ] || stage "$work/files/needrestart.conf" "$needrestart_rule" 644
 }
 
 # stage_releases records the URL of the list. It is not in the settings, which an older kelp would reject.
@@ -825,6 +833,7 @@ install_kelp() {
 	choose_source
 	get_program
 	stage_packaging
+	stage_needrestart
 	stage_releases
 	stage_settings "$@"
 	stage_proxy
@@ -840,7 +849,7 @@ install_kelp() {
 	complete=yes
 	stop_former
 	for target in $staged; do
-		case $target in *.sh | "$releases_file") ;; *) restart=yes ;; esac
+		case $target in *.sh | "$releases_file" | "$needrestart_rule") ;; *) restart=yes ;; esac
 	done
 	deadline=$(($(date +%s) + ${INSTALL_KELP_TIMEOUT:-300}))
 	if [ "${INSTALL_KELP_SKIP_START:-}" = true ]; then

@@ -13,6 +13,7 @@ bin=/usr/local/bin
 kelp=$bin/kelp
 cni_bin=/opt/cni/bin
 cni_conf=/etc/cni/net.d
+needrestart_rule=/etc/needrestart/conf.d/kelp.conf
 ask=yes
 nl='
 '
@@ -262,7 +263,7 @@ remove_program() {
 	for name in kubectl ctr crictl; do
 		if [ "$(readlink $bin/$name || true)" = kelp ]; then rm -f $bin/$name; fi
 	done
-	rm -f "$kelp" "$kelp.previous" "$kelp.next" $bin/kelp-killall.sh $bin/kelp-uninstall.sh
+	rm -f "$kelp" "$kelp.previous" "$kelp.next" $bin/kelp-killall.sh $bin/kelp-uninstall.sh "$needrestart_rule"
 }
 
 main() {

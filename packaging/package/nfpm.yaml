@@ -34,6 +34,17 @@ contents:
     dst: /etc/kelp/config.yaml
     type: config|noreplace
     file_info: {mode: 0o600}
+  # The package owns the directories too, so that they are removed on a machine without needrestart.
+  - dst: /etc/needrestart
+    type: dir
+    file_info: {mode: 0o755}
+  - dst: /etc/needrestart/conf.d
+    type: dir
+    file_info: {mode: 0o755}
+  - src: packaging/needrestart.conf
+    dst: /etc/needrestart/conf.d/kelp.conf
+    type: config|noreplace
+    file_info: {mode: 0o644}
   - dst: /usr/share/doc/kelp
     type: dir
     file_info: {mode: 0o755}

@@ -17,6 +17,7 @@ func TestPackagingFiles(t *testing.T) {
 	}
 	for name, mode := range map[string]fs.FileMode{
 		"kelp.service": 0o644, "kelp-agent.service": 0o644, "kelp.openrc": 0o755, "kelp-killall.sh": 0o755, "kelp-uninstall.sh": 0o755,
+		"needrestart.conf": 0o644,
 	} {
 		want, err := packaging.FS.ReadFile(name)
 		if err != nil {

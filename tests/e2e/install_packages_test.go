@@ -42,6 +42,9 @@ func installPackage(t *testing.T, s *scenario.Server, web *scenario.FileServer, 
 // upgrade does not replace.
 const rpmFiles = `drwxr-xr-x root:root /etc/kelp
 -rw------- root:root /etc/kelp/config.yaml cn
+drwxr-xr-x root:root /etc/needrestart
+drwxr-xr-x root:root /etc/needrestart/conf.d
+-rw-r--r-- root:root /etc/needrestart/conf.d/kelp.conf cn
 -rwxr-xr-x root:root /usr/bin/kelp
 -rwxr-xr-x root:root /usr/bin/kelp-killall.sh
 -rw-r--r-- root:root /usr/lib/systemd/system/kelp-agent.service

@@ -41,7 +41,7 @@ var releases = []Claim{
 		Name: "TestInstallPackages",
 		Files: []string{
 			"packaging/remove.go", "packaging/package", "scripts/dist", "scripts/modules/nfpm", "scripts/sbom",
-			"scripts/debian-urls",
+			"scripts/debian-urls", "packaging/needrestart.conf",
 		},
 	},
 	{
@@ -83,7 +83,7 @@ var releases = []Claim{
 		Packages: []string{"pkg/upgrade/machine"},
 		Files: []string{
 			"install.sh", "packaging/package", "scripts/dist", "scripts/publish", "scripts/public-keys", "scripts/releases",
-			"scripts/sbom", "scripts/mksbom", "scripts/mkvex", "scripts/sources", "scripts/modules/nfpm",
+			"scripts/sbom", "scripts/mksbom", "scripts/mkvex", "scripts/sources", "scripts/modules/nfpm", "scripts/testdata/gh",
 		},
 		Command: "make test-publish",
 	},

@@ -1,0 +1,34 @@
+package installation
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// The packaged rule that keeps needrestart from restarting kelp, and its place.
+const (
+	needrestartName = "needrestart.conf"
+	needrestartRule = "/etc/needrestart/conf.d/kelp.conf"
+)
+
+// lacksNeedrestartRule reports whether kelp must add the rule: needrestart was installed after kelp, or
+// install.sh has installed a version without the rule. It requires the uninstall script of this program,
+// because nothing else would remove the file.
+func (i Installation) lacksNeedrestartRule() bool {
+	bin := filepath.Dir(i.program)
+	uninstall, _ := readRegular(filepath.Join(i.root, bin, "kelp-uninstall.sh"))
+	isFromInstallScript := strings.Contains(uninstall, "\nbin="+bin+"\n")
+	return isFromInstallScript && canCreate(filepath.Join(i.root, needrestartRule))
+}
+
+// canCreate reports whether a path is unused, and its directory exists.
+func canCreate(path string) bool {
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	_, err := os.Stat(filepath.Dir(path))
+	return err == nil
+}
