@@ -91,6 +91,7 @@ PKG ?= ./...
 PACKAGES = $(addprefix ./,$(patsubst ./%,%,$(PKG)))
 
 test-unit: ## run the unit tests and the rules, which need no root, no network and no tools; for some packages: PKG=pkg/config
+	@scripts/toolchain
 	@scripts/progress "download for the tests" go list -deps -test -f "{{/* nothing */}}" $(PACKAGES)
 	go test $(TESTFLAGS) -short -timeout=20m $(PACKAGES)
 

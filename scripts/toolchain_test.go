@@ -80,7 +80,7 @@ func TestToolchainIsDownloadedIfGoIsOld(t *testing.T) {
 		}
 	}
 	write(filepath.Join(dir, "scripts", "toolchain"), string(script))
-	write(filepath.Join(dir, "go.mod"), "module example.test\n\ngo 1.98.2\n\ntoolchain go1.99.1\n")
+	write(filepath.Join(dir, "go.mod"), "module example.test\n\ngo 1.99.1\n")
 	write(filepath.Join(old, "go"), "#!/bin/sh\necho go1.19.8\n")
 	run := func(sum string) (string, error) {
 		write(filepath.Join(dir, "scripts", "toolchain.sum"), "golang.org/toolchain "+version+" "+sum+"\n")
@@ -120,10 +120,10 @@ func TestToolchainHasChecksums(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(mod), "\ntoolchain ")
+	_, rest, _ := strings.Cut(string(mod), "\ngo ")
 	toolchain, _, _ := strings.Cut(rest, "\n")
 	for _, arch := range []string{"amd64", "arm64"} {
-		if want := "golang.org/toolchain v0.0.1-" + toolchain + ".linux-" + arch + " h1:"; !strings.Contains(string(sums), want) {
+		if want := "golang.org/toolchain v0.0.1-go" + toolchain + ".linux-" + arch + " h1:"; !strings.Contains(string(sums), want) {
 			t.Errorf("toolchain.sum lacks %s: see \"Release a version\" in CONTRIBUTING.md", want)
 		}
 	}

@@ -26,13 +26,6 @@
   justification: inline_mitigations_already_exist
   reason: The namespace controller deletes all pods of a namespace before it deletes other objects, so network policies outlast the pods.
 
-- advisory: CVE-2026-10722
-  aliases: [GO-2026-6238, GHSA-xhgw-qwwf-pg32]
-  component: pkg:golang/github.com/cilium/ebpf@v0.17.3
-  status: not_affected
-  justification: vulnerable_code_cannot_be_controlled_by_adversary
-  reason: The library only loads device filters for cgroups, which are built in memory. No type information (BTF) from files of users or containers is parsed.
-
 - advisory: GHSA-gcjh-h69q-9w9g
   aliases: [GO-2026-6094]
   component: pkg:golang/github.com/google/cel-go@v0.29.2

@@ -12,7 +12,9 @@ import (
 
 var required = regexp.MustCompile(`(?m)^(?:require )?\t?([^\s/]+\.[^\s]+) (v\S+)`)
 
-// versions returns the versions of the modules that a go.mod requires.
+var replaced = regexp.MustCompile(`(?m)=> (\S+) (v\S+)`)
+
+// versions returns the versions of the modules that a go.mod requires, or of their replacements.
 func versions(t *testing.T, path string) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -21,6 +23,9 @@ func versions(t *testing.T, path string) map[string]string {
 	}
 	found := map[string]string{}
 	for _, m := range required.FindAllStringSubmatch(string(text), -1) {
+		found[m[1]] = m[2]
+	}
+	for _, m := range replaced.FindAllStringSubmatch(string(text), -1) {
 		found[m[1]] = m[2]
 	}
 	if len(found) < 10 {
@@ -32,8 +37,8 @@ func versions(t *testing.T, path string) map[string]string {
 // embeddedModules are the modules in scripts/modules whose programs are shipped with kelp.
 var embeddedModules = []string{"cni", "coredns", "runc"}
 
-// Go selects the toolchain for each module. Without the line, a program is built with the older Go of
-// the machine, and contains the vulnerabilities of its standard library.
+// Go selects the toolchain for each module. With a lower version, a program may be built with the older Go
+// of the machine, and contain the vulnerabilities of its standard library.
 func TestEmbeddedProgramsUseKelpsToolchain(t *testing.T) {
 	t.Parallel()
 	line := func(dir string) string {
@@ -41,7 +46,7 @@ func TestEmbeddedProgramsUseKelpsToolchain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return string(regexp.MustCompile(`(?m)^toolchain .*`).Find(text))
+		return string(regexp.MustCompile(`(?m)^go .*`).Find(text))
 	}
 	want := line(".")
 	for _, name := range embeddedModules {

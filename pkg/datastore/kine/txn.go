@@ -19,7 +19,7 @@ var errNotWritten = status.Error(codes.Internal, "the database rejected the writ
 // start and accept it immediately afterwards; a full disk rejects every attempt.
 const maxAttempts = 3
 
-// correctTxn corrects kine's response to transactions on an external database (0.17.8). If the
+// correctTxn corrects kine's response to transactions on an external database (0.17.10). If the
 // database skips a row without an error, as MySQL's INSERT IGNORE can, kine reports a conflict,
 // which the API server retries forever. Remove it when kine tells the two apart.
 func correctTxn(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (answer any, err error) {

@@ -1,8 +1,6 @@
 module github.com/kelp-project/kelp/scripts/modules/addons
 
-go 1.26.6
-
-toolchain go1.26.12
+go 1.26.12
 
 require (
 	github.com/blang/semver v3.5.1+incompatible // indirect
