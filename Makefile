@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale lint generate golden clean help
+.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories patches run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -227,6 +227,9 @@ sign-list: deps ## sign the list of releases again; to withdraw a release: WITHD
 
 advisories: build ## list known vulnerabilities in kelp that have no VEX statement
 	@scripts/advisories
+
+patches: build ## list the modules in kelp and its embedded programs that have a newer patch release
+	@go run ./scripts/patches bin/kelp $$(find .build/programs/payload .build/programs/images -type f ! -name pause)
 
 bench: check-hosts deps-e2e deps-bench build ## measure outages, compare kelp with the same components as separate processes, and write the results to the docs; for a part: ONLY=outages; to continue: RESUME=1
 	@go build -o .build/run-bench ./tests/cmd/bench

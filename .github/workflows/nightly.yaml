@@ -21,3 +21,11 @@ jobs:
       arguments: ${{ matrix.tier }} ONLY=${{ matrix.step }}
       cache: ${{ matrix.cache }}
       minutes: 360
+  patches:
+    uses: ./.github/workflows/make.yaml
+    with:
+      name: patches
+      arguments: patches
+      # Its own cache, because a cache that it saved first would lack the packages of the tests.
+      cache: patches
+      minutes: 60
