@@ -7,9 +7,10 @@ SHELL := /bin/bash
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
-# programs a third larger. No program needs debug information, and compiling takes a tenth less time
-# without it. For a debugger, run make with DWARF=true.
-TAGS := netgo,osusergo,sqlite_omit_load_extension,grpcnotrace
+# programs a third larger. They also exclude kustomize's Go plugins: a static binary cannot load any,
+# but the linker keeps all code for them, and needs twice the time. No program needs debug information,
+# and compiling takes a tenth less time without it. For a debugger, run make with DWARF=true.
+TAGS := netgo,osusergo,sqlite_omit_load_extension,grpcnotrace,kustomize_disable_go_plugin_support
 DWARF ?= false
 export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=$(DWARF) -tags=$(TAGS) '-toolexec="$(CURDIR)/scripts/gotool"'
 

@@ -56,7 +56,7 @@ git ls-files -z --cached --others --exclude-standard -- ':!pkg' | xargs --null c
 			t.Fatal(err)
 		}
 	}
-	tags := "netgo,osusergo,sqlite_omit_load_extension,grpcnotrace,e2e"
+	tags := "netgo,osusergo,sqlite_omit_load_extension,grpcnotrace,kustomize_disable_go_plugin_support,e2e"
 	outside(t, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-tags="+tags, "-o", filepath.Join(dir, "e2e.test"), "./tests/e2e")
 	return dir
 }

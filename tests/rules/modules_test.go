@@ -83,6 +83,9 @@ var unreachable = map[string]string{
 func TestKelpContainsOnlyWhatItUses(t *testing.T) {
 	t.Parallel()
 	for path := range linked(t) {
+		if path == "plugin" {
+			t.Error("kelp contains the package plugin, with which the linker keeps unused code: check TAGS in the Makefile")
+		}
 		for prefix, reason := range unreachable {
 			if strings.HasPrefix(path, prefix) {
 				t.Errorf("kelp contains %s, %s", path, reason)
