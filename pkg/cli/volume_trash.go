@@ -30,7 +30,11 @@ var deletedListing = listing[volumes.Deleted]{
 		if d.MayBeLastCopy() && time.Now().After(d.Expires) {
 			left = "pending" // it waits until the claim's volume is within reach
 		}
-		return []string{orDash(d.Claim), d.ID, d.Node, size, orDash(string(d.Reason)), age, left, orDash(d.Directory)}
+		reason := string(d.Reason)
+		if d.IsUnreadable() {
+			reason = "unreadable"
+		}
+		return []string{orDash(d.Claim), d.ID, d.Node, size, reason, age, left, orDash(d.Directory)}
 	},
 	name: func(d volumes.Deleted) string { return d.ID },
 }
@@ -123,7 +127,7 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	return unknown
 }
 
-// spareLostData removes the data of returned nodes from what a purge deletes, unless the user has named its
+// spareLostData removes the data that never expires from what a purge deletes, unless the user has named its
 // claim or its ID. It can have writes that no other copy has. It reports whether there is any.
 func (v volumeCall) spareLostData(trash *volumes.Trash) (spared bool) {
 	if v.cli.NArg() > 0 || v.cli.IsSet("id") {

@@ -32,7 +32,7 @@ func (t Trash) Of(claim string) []Deleted {
 	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return d.Claim != claim })
 }
 
-// Expendable returns the entries without the data that a returned node has kept.
+// Expendable returns the entries without the data that only a person may delete.
 func (t Trash) Expendable() []Deleted {
 	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return !d.Expendable() })
 }

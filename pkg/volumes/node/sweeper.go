@@ -121,7 +121,7 @@ func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 		if err != nil || !short {
 			return errors.Join(append(failed, err)...)
 		}
-		if s.mayDelete(ctx, e, now) && !s.trash.IsKept(e.ID) {
+		if s.mayDelete(ctx, e, now) {
 			failed = append(failed, s.reclaim(ctx, []volumedir.Entry{e}, 0))
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -101,8 +100,8 @@ func (r reclaimer) reclaim(ctx context.Context, entries []volumedir.Entry, need 
 		if err != nil || !short {
 			return errors.Join(append(failed, err)...)
 		}
-		if _, err := os.Lstat(r.trash.Path(e.ID)); err != nil {
-			continue // it has left the trash
+		if r.trash.IsKept(e.ID) {
+			continue
 		}
 		if err := r.trash.Purge(ctx, e.ID); err != nil {
 			failed = append(failed, err)

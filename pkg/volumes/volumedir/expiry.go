@@ -1,11 +1,6 @@
 package volumedir
 
-import (
-	"errors"
-	"path/filepath"
-
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-)
+import "errors"
 
 // ExpiryPath is where a node asks a server whether an entry of its trash may be deleted. It posts the
 // Entry, and gets an Expiry.
@@ -36,12 +31,9 @@ func (t Trash) KeepDiverged(e Entry) error {
 	return t.describe(e)
 }
 
-// IsKept reports whether only a person may delete an entry. That can have changed since it was listed.
-func (t Trash) IsKept(id string) bool {
-	var e Entry
-	_, _ = atomicfile.ReadJSON(filepath.Join(t.dir, id, entryFile), &e) // as in List
-	return !e.Expendable()
-}
+// IsKept reports whether only a person may delete an entry. That may have changed since it was listed. It is
+// also true for an entry that has left the trash.
+func (t Trash) IsKept(id string) bool { return !t.read(id).Expendable() }
 
 // MayBeLastCopy reports whether the entry is in the trash only because another machine had its data. That
 // machine can have died since, so kelp deletes such an entry only after a new look at it.

@@ -6,8 +6,18 @@ import "slices"
 // after the loss of that node.
 const NodeLost Reason = "lost"
 
-// Expendable reports whether kelp may delete the entry when it is old or space is short.
-func (e Entry) Expendable() bool { return e.Reason != NodeLost }
+// Expendable reports whether kelp may delete the entry when it is old or space is short. An entry whose
+// reason is unknown stays.
+func (e Entry) Expendable() bool {
+	switch e.Reason {
+	case ClaimDeleted, DataReplaced, VolumeMoved, Converted, StandbyEnded:
+		return true
+	}
+	return false
+}
+
+// IsUnreadable reports whether the description of the entry is missing or damaged.
+func (e Entry) IsUnreadable() bool { return e.Reason == "" }
 
 // ListExpendable is List without the entries that only a person may delete.
 func (t Trash) ListExpendable() ([]Entry, error) {

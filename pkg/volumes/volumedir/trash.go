@@ -69,7 +69,17 @@ func (t Trash) names() ([]fs.DirEntry, error) {
 	return all, nil
 }
 
-// List returns the entries, the oldest first. One with a damaged description has only an ID and a time.
+// read returns the description of an entry. It contains only the ID if the file is missing or damaged.
+func (t Trash) read(id string) Entry {
+	var e Entry
+	if _, err := atomicfile.ReadJSON(filepath.Join(t.dir, id, entryFile), &e); err != nil {
+		return Entry{ID: id} // e can contain a part of the fields
+	}
+	e.ID = id
+	return e
+}
+
+// List returns the entries, the oldest first. An unreadable entry has only an ID and a time.
 func (t Trash) List() ([]Entry, error) {
 	all, err := t.names()
 	var list []Entry
@@ -79,9 +89,7 @@ func (t Trash) List() ([]Entry, error) {
 		if !ValidID(id) || statErr != nil || !exists(t.Path(id)) {
 			continue
 		}
-		var e Entry
-		_, _ = atomicfile.ReadJSON(filepath.Join(t.dir, id, entryFile), &e) // the data counts
-		e.ID = id
+		e := t.read(id)
 		if e.Deleted.IsZero() {
 			e.Deleted = info.ModTime()
 		}
@@ -118,7 +126,11 @@ func (t Trash) Tidy(ctx context.Context, before time.Time) error {
 		}
 		info, statErr := found.Info()
 		isOld := statErr == nil && info.ModTime().Before(before)
-		if isOld && ValidID(found.Name()) && !exists(t.Path(found.Name())) {
+		if !isOld || !ValidID(found.Name()) {
+			continue
+		}
+		hasData, statErr := present(t.Path(found.Name()))
+		if statErr == nil && !hasData {
 			err = errors.Join(err, atomicfile.Remove(filepath.Join(dir, entryFile)))
 			_ = os.Remove(dir) // fails if something else is in it
 		}

@@ -17,7 +17,8 @@ import (
 // maxUnusedImages keeps a command short enough to read.
 const maxUnusedImages = 20
 
-// CheckUnused names the data that kelp may not delete, and that nothing has used for a month.
+// CheckUnused names the data that kelp may not delete, and that nothing has used for a month. It names
+// unreadable entries of the trash at once.
 func CheckUnused(e evidence.Evidence) []finding.Finding {
 	return slices.Concat(unusedImages(e.Kept.UnusedImages), unusedSnapshots(e), unusedTrash(e))
 }
@@ -51,6 +52,10 @@ func unusedSnapshots(e evidence.Evidence) (list []finding.Finding) {
 
 func unusedTrash(e evidence.Evidence) (list []finding.Finding) {
 	for _, d := range e.Kept.Trash {
+		if d.IsUnreadable() {
+			list = append(list, unreadableEntry(d.Node, d.ID))
+			continue
+		}
 		age := e.Now.Sub(d.Deleted)
 		if d.Expendable() || age < evidence.UnusedAfter {
 			continue
@@ -60,6 +65,13 @@ func unusedTrash(e evidence.Evidence) (list []finding.Finding) {
 			suggest.Deleting("to delete it for good, with those writes", suggest.Command("kelp", "volume", "purge", "--id", d.ID))))
 	}
 	return list
+}
+
+func unreadableEntry(node, id string) finding.Finding {
+	text := fmt.Sprintf("entry %s in the trash of node %s has no readable description", id, node)
+	cause := "kelp keeps its data, which may be the only copy of a volume; to give it to a claim, pass that ID to kelp volume undelete"
+	purge := suggest.Deleting("to delete it for good", suggest.Command("kelp", "volume", "purge", "--id", id))
+	return finding.NewWarning(finding.SubjectVolumes, text, cause, purge)
 }
 
 func days(d time.Duration) int { return int(d.Hours() / 24) }

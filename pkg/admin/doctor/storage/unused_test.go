@@ -44,3 +44,12 @@ func TestOnlyWhatKelpKeepsForEverIsNamedAfterAMonth(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadableEntryOfTrashIsNamedAtOnce(t *testing.T) {
+	e := evidence.Evidence{Now: time.Now()}
+	e.Kept.Trash = []volumes.Deleted{{Entry: volumedir.Entry{ID: "damaged", Deleted: e.Now}, Node: "a"}}
+	got := CheckUnused(e)
+	if len(got) != 1 || !strings.HasSuffix(got[0].Next[0], "kelp volume purge --id damaged") {
+		t.Errorf("got %+v", got)
+	}
+}
