@@ -57,7 +57,7 @@ func standbyEndpoint(s *subsystems) replica.Endpoint {
 // expiryEndpoint returns the pattern and the handler with which nodes ask before they empty their trash.
 func expiryEndpoint(s *subsystems) (string, http.Handler) {
 	connect := func() (*volumes.Cluster, error) { return volumes.Connect(s.documents, s.kubeconfig) }
-	return "POST " + volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: connect, Identify: s.join.NodeFromCertificate}
+	return "POST " + volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: connect, Identify: s.join.NodeFromCertificate, Paths: s.config.Paths()}
 }
 
 func volumeJobs(s *subsystems) []supervisor.Component {

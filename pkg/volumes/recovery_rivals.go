@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -35,10 +36,16 @@ type NodeReview struct {
 
 // checkReviewed returns an error if a restore of the cluster has brought back the deleted claim of an entry,
 // and the recovery or the review has yet to decide about that entry.
-func (c *Cluster) checkReviewed(ctx context.Context, e volumedir.Entry) error {
+func (c *Cluster) checkReviewed(ctx context.Context, epoch fencing.Epoch, e volumedir.Entry) error {
 	r, err := state.Get[Review](ctx, c.Documents, ReviewDocument)
-	if err != nil || r.WantsBackups || !e.Deleted.Before(r.Gap.To) || e.Shape.Node == "" || r.Nodes[e.Shape.Node].Done {
+	if err != nil {
 		return err
+	}
+	if epoch.ID != "" && r.Epoch != epoch.ID { // nodes can ask before the server has stored the review
+		r = Review{Gap: copies.Gap{To: epoch.At}}
+	}
+	if r.WantsBackups || !e.Deleted.Before(r.Gap.To) || r.Nodes[e.Shape.Node].Done {
+		return nil
 	}
 	pv, err := c.successorOf(ctx, e)
 	if err != nil || pv == nil {

@@ -16,12 +16,14 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // CheckExpiry returns an error if an entry of a trash may be the last copy within reach. It returns nil if
-// the node of the claim shows its volume now, or if the owner has deleted both.
-func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
+// the node of the claim shows its volume now, or if the owner has deleted both. The epoch is that of this server.
+func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volumedir.Entry) error {
 	willKeep, err := c.Operations.WillKeep(ctx, e)
 	if err != nil {
 		return err
@@ -33,7 +35,7 @@ func (c *Cluster) CheckExpiry(ctx context.Context, e volumedir.Entry) error {
 		return nil
 	}
 	if e.Reason == volumedir.ClaimDeleted {
-		return c.checkReviewed(ctx, e)
+		return c.checkReviewed(ctx, epoch, e)
 	}
 	pv, err := c.successorOf(ctx, e)
 	if err != nil || pv == nil || !isLocal(pv) {
@@ -148,11 +150,14 @@ type ExpiryEndpoint struct {
 	Connect func() (*Cluster, error)
 	// Identify returns the machine in the client certificate of a request, "" if there is none.
 	Identify func(*http.Request) string
+	// Paths are those of this server, and lead to its epoch.
+	Paths config.Paths
 }
 
 // ServeHTTP implements http.Handler.
 func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if x.Identify(r) == "" {
+	node := x.Identify(r)
+	if node == "" {
 		http.Error(w, "only machines of the cluster can ask, with their certificate", http.StatusUnauthorized)
 		return
 	}
@@ -162,13 +167,25 @@ func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "invalid entry", http.StatusBadRequest)
 		return
 	}
-	cluster, err := x.Connect()
-	if err == nil {
-		err = cluster.CheckExpiry(r.Context(), e)
+	if e.Reason == volumedir.ClaimDeleted && e.Shape.Node == "" { // a leader of format 3 describes no volume
+		e.Shape.Node = node
 	}
+	err = x.check(r.Context(), e)
 	if err != nil {
 		log.G(r.Context()).WithError(err).WithField("name", e.Directory).Debug("refused expiry of volume in the trash")
 	}
 	response := volumedir.Expiry{Allowed: err == nil, Diverged: errors.Is(err, volumedir.ErrDiverged), ClaimIsBack: errors.Is(err, volumedir.ErrClaimIsBack)}
 	_ = json.NewEncoder(w).Encode(response) // without a response, the entry stays
+}
+
+func (x ExpiryEndpoint) check(ctx context.Context, e volumedir.Entry) error {
+	epoch, err := fencing.Current(x.Paths)
+	if err != nil {
+		return err
+	}
+	cluster, err := x.Connect()
+	if err != nil {
+		return err
+	}
+	return cluster.CheckExpiry(ctx, epoch, e)
 }

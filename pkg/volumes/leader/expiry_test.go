@@ -72,7 +72,7 @@ func TestNewDiskAfterMoveToStandbyIsNoDivergence(t *testing.T) {
 	must(t, os.Rename(storage+"/.standby", storage+"/.gone"))
 	entries, err := volumedir.At(w.machines["server"].Paths.LocalStorage).Trash().List()
 	must(t, err)
-	must(t, w.CheckExpiry(t.Context(), entries[0]))
+	must(t, w.CheckExpiry(t.Context(), fencing.Epoch{}, entries[0]))
 }
 
 func TestMovedCopyStaysIfItsTargetGoesBackToEarlierStay(t *testing.T) {
@@ -86,11 +86,11 @@ func TestMovedCopyStaysIfItsTargetGoesBackToEarlierStay(t *testing.T) {
 	must(t, w.Move(t.Context(), "shop/data", "agent", nil).Err)
 	for _, m := range w.machines {
 		entries, err := volumedir.At(m.Paths.LocalStorage).Trash().List()
-		must(t, err, w.CheckExpiry(t.Context(), entries[0]))
+		must(t, err, w.CheckExpiry(t.Context(), fencing.Epoch{}, entries[0]))
 	}
 	goBack()
 	sweeper := w.machines["server"].Sweeper(0)
-	sweeper.CheckExpiry = w.CheckExpiry
+	sweeper.CheckExpiry = w.machines["server"].AskExpiry
 	must(t, sweeper.Sweep(t.Context()))
 	w.expectInTrashOfServer(volumedir.NodeLost, "new")
 }

@@ -226,6 +226,6 @@ func (s *site) expire(ctx context.Context, nodes ...string) effect {
 // sweep makes one pass over the trash of a node, which keeps its entries for some time.
 func (s *site) sweep(ctx context.Context, name string, keep time.Duration) error {
 	sweeper := s.machines[name].Sweeper(keep)
-	sweeper.CheckExpiry = s.CheckExpiry
+	sweeper.CheckExpiry = func(ctx context.Context, e volumedir.Entry) error { return s.CheckExpiry(ctx, s.epoch, e) }
 	return sweeper.Sweep(ctx)
 }

@@ -140,7 +140,7 @@ func TestUndatedCopyIsKeptIfItsNodeDiesDuringRecovery(t *testing.T) {
 	trash := volumedir.At(w.machines["agent"].Paths.LocalStorage).Trash()
 	entries, err := trash.List()
 	must(t, err)
-	expectError(t, w.CheckExpiry(t.Context(), entries[0]), volumedir.ErrClaimIsBack.Error())
+	expectError(t, w.CheckExpiry(t.Context(), fencing.Epoch{}, entries[0]), volumedir.ErrClaimIsBack.Error())
 
 	w.lead(fencing.Epoch{})
 	w.awaitCleanups()
@@ -192,7 +192,7 @@ func TestUndatedCopyIsKeptIfItsNodeCannotWrite(t *testing.T) {
 	entry := filepath.Dir(trash.Path(entries[0].ID))
 	mountReadOnly(t, entry)
 	expectText(t, w.restoreNewest(), "kelp tries again")
-	expectError(t, w.CheckExpiry(t.Context(), entries[0]), volumedir.ErrClaimIsBack.Error())
+	expectError(t, w.CheckExpiry(t.Context(), fencing.Epoch{}, entries[0]), volumedir.ErrClaimIsBack.Error())
 
 	must(t, syscall.Unmount(entry, syscall.MNT_DETACH))
 	w.awaitCleanups()
