@@ -27,8 +27,8 @@ var deletedListing = listing[volumes.Deleted]{
 		if d.Expendable() {
 			left = "in " + human.HumanDuration(max(time.Until(d.Expires), 0))
 		}
-		if d.MayBeLastCopy() && time.Now().After(d.Expires) {
-			left = "pending" // it waits until the claim's volume is within reach
+		if d.Expendable() && time.Now().After(d.Expires) {
+			left = "pending" // it waits for a server's consent, or its node was off for a part of the time
 		}
 		reason := string(d.Reason)
 		if d.IsUnreadable() {

@@ -19,6 +19,7 @@ func TestDataOfLostNodeOutlastsTimeAndFullDisk(t *testing.T) {
 	storage, dir := filepath.Dir(s.trash.Dir()), volumedir.Name("pvc-"+string(uuid.NewUUID()), "shop", "newer")
 	must(t, os.Mkdir(filepath.Join(storage, dir), 0o777), volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{Reason: volumedir.NodeLost}))
 	s.warn, s.short = func(context.Context, string) {}, func(string, int64) (bool, error) { return true, nil }
+	must(t, s.sweep(t.Context(), time.Now()))
 	must(t, s.sweep(t.Context(), time.Now().AddDate(1, 0, 0)))
 	if !slices.Equal(left(), []string{"newer"}) {
 		t.Errorf("%q are left", left())

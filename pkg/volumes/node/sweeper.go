@@ -35,8 +35,9 @@ type Sweeper struct {
 
 	// The other fields are only used by Run.
 	entries          []volumedir.Entry
-	deleted          map[string]time.Time // by ID, with a monotonic reading
+	deleted          map[string]time.Time // when the age was zero, by ID; only the monotonic reading counts
 	listed, modified time.Time
+	recorded         time.Time            // the last call of recordAges that wrote
 	refused          map[string]time.Time // when CheckExpiry has last kept an entry, by ID
 	// back has the entries for which a server has reported volumedir.ErrClaimIsBack.
 	back     map[string]bool
@@ -85,7 +86,8 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	s.timedOut = false
 	var kept []volumedir.Entry
 	for _, e := range s.entries {
-		if !s.expired(e, now) || !s.mayExpire(ctx, e, now) {
+		isOld := s.age(e, now) >= time.Duration(s.keep.Load())
+		if !isOld || !s.mayExpire(ctx, e, now) {
 			kept = append(kept, e)
 			continue
 		}
@@ -99,6 +101,7 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 		log.G(ctx).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Info("deleted expired volume from the trash")
 	}
 	s.entries = kept
+	s.recordAges(ctx, now)
 	return errors.Join(append(failed, s.makeRoom(ctx, now))...)
 }
 
@@ -148,7 +151,7 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 	for _, e := range s.entries {
 		known, found := s.deleted[e.ID]
 		if !found {
-			known = now.Add(-max(now.Sub(e.Deleted), 0))
+			known = now.Add(-s.trash.Age(e))
 		}
 		deleted[e.ID] = known
 	}
@@ -156,10 +159,4 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 	maps.DeleteFunc(s.refused, func(id string, _ time.Time) bool { return deleted[id].IsZero() })
 	maps.DeleteFunc(s.back, func(id string, _ bool) bool { return deleted[id].IsZero() })
 	return s.trash.Tidy(ctx, now.Add(-time.Hour))
-}
-
-// expired reports whether an entry is old enough. Its age follows the monotonic clock from its first
-// listing on, so that a board that learns the time does not empty its trash.
-func (s *Sweeper) expired(e volumedir.Entry, now time.Time) bool {
-	return now.Sub(s.deleted[e.ID]) >= time.Duration(s.keep.Load())
 }

@@ -42,6 +42,7 @@ func TestSourceOfConversionExpiresOnlyIfServerAgrees(t *testing.T) {
 	dir := volumedir.Name("pvc-"+string(uuid.NewUUID()), "shop", "converted")
 	must(t, os.Mkdir(filepath.Join(storage, dir), 0o777))
 	must(t, volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{Reason: volumedir.Converted}))
+	must(t, s.sweep(t.Context(), time.Now()))
 	must(t, s.sweep(t.Context(), time.Now().Add(25*time.Hour)))
 	if !slices.Equal(left(), []string{"converted"}) {
 		t.Fatalf("without a server, the trash has %v", left())

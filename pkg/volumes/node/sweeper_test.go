@@ -47,6 +47,7 @@ func sweeperWith(t *testing.T, names ...string) (*Sweeper, func() []string) {
 func TestTrashKeepsDataForADay(t *testing.T) {
 	t.Parallel()
 	s, left := sweeperWith(t, "a")
+	must(t, s.sweep(t.Context(), time.Now()))
 	must(t, s.sweep(t.Context(), time.Now().Add(23*time.Hour)))
 	if len(left()) != 1 {
 		t.Fatal("the entry was deleted early")

@@ -11,7 +11,7 @@ type Deleted struct {
 	volumedir.Entry
 	Node  string `json:"node"`
 	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
-	// Expires is when the node deletes it, unless space is short earlier.
+	// Expires is the earliest time at which the node deletes it, unless space is short.
 	Expires time.Time `json:"expires,omitzero"`
 	// Subvolume is the UUID of the data, if that is a subvolume of btrfs.
 	Subvolume string `json:"subvolume,omitempty"`
