@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/containerd/log"
 
@@ -100,14 +101,27 @@ func (m *mover) releaseBackups(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	review, err := state.Get[volumes.Review](ctx, m.c.Documents, volumes.ReviewDocument)
+	if err != nil {
+		return err
+	}
 	for _, b := range repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == m.Claim }) {
 		isRestored := b.ID == m.Backup.ID && !m.Kept
-		getsItsSource := m.Backup.ID == "" && !m.Standby && !b.Undated && m.Target == b.Repository.Shape.Node && !m.DataTime.Before(b.Time)
-		if isRestored || getsItsSource {
+		if isRestored || m.getsSourceOf(b, review) {
 			err = errors.Join(err, ignoreDeleted(m.c.Repositories.MarkDiverged(ctx, b, false)))
 		}
 	}
 	return err
+}
+
+// getsSourceOf reports whether the review gives the claim the directory of which a backup was made. The review
+// marked that backup only because the node had not responded yet. For any other transfer, the node and the date
+// prove no descent: the claim may have returned to that node with other data.
+func (m *mover) getsSourceOf(b repository.Stored, review volumes.Review) bool {
+	isOfReview := m.Recovery && m.Optional && m.op.Epoch == review.Epoch
+	wasMarkedByReview := slices.Contains(review.Marked, b.ID) && !b.Undated
+	isSameDirectory := m.Kept && m.Volume == b.Repository.Volume && m.Target == b.Repository.Shape.Node
+	return isOfReview && wasMarkedByReview && isSameDirectory && !m.DataTime.Before(b.Time)
 }
 
 // divergedBackup returns the problem of a backup that a review or a recovery has marked.
