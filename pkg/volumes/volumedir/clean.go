@@ -13,11 +13,12 @@ import (
 )
 
 // Clean removes all staging directories of a volume. It deletes only copies that were not swapped in.
-// Data that a swap has replaced goes to the trash, with the claim and shape of origin. With the reason
-// NodeLost, it stays there until a person deletes it.
+// Data that a swap has replaced goes to the trash, with the claim and shape of origin. It expires only if
+// origin says that it was replaced or converted. Otherwise an earlier operation has left it for an unknown
+// reason, and it may be what a lost node had kept.
 func (s Storage) Clean(ctx context.Context, name string, origin Origin) error {
-	if origin.Reason != NodeLost && origin.Reason != Converted {
-		origin.Reason = DataReplaced
+	if origin.Reason != DataReplaced && origin.Reason != Converted {
+		origin.Reason = NodeLost
 	}
 	origin.MovedTo = ""
 	entries, _ := os.ReadDir(s.dir) // without a storage directory there are none

@@ -144,3 +144,30 @@ func TestSwapIfMissingKeepsVolumeThatCameBack(t *testing.T) {
 		t.Error("the missing volume was not restored")
 	}
 }
+
+func TestReplacedDirectoryOfForgottenOperationDoesNotExpire(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		then    func(Storage) error
+		expires bool
+	}{
+		"its own operation cleans up": {func(s Storage) error { return s.Clean(t.Context(), staged, Origin{Reason: DataReplaced}) }, true},
+		"the claim is deleted":        {func(s Storage) error { return s.Discard(t.Context(), staged, Origin{Reason: ClaimDeleted}) }, false},
+		"another operation begins": {func(s Storage) error {
+			_, _, err := s.Staging(staged, "next").Begin(t.Context(), false)
+			return err
+		}, false},
+	} {
+		s := At(filepath.Join(t.TempDir(), "storage"))
+		g := s.Staging(staged, "id")
+		dir, _, err := g.Begin(t.Context(), false)
+		must(t, err, os.MkdirAll(dir+"/any/new", 0o777), g.Complete(), os.MkdirAll(g.volume()+"/displaced", 0o777), g.Swap())
+		must(t, c.then(s))
+		entries, err := s.Trash().List()
+		must(t, err)
+		i := slices.IndexFunc(entries, func(e Entry) bool { return exists(s.Trash().Path(e.ID) + "/displaced") })
+		if i < 0 || entries[i].Expendable() != c.expires {
+			t.Errorf("%s: the trash has %+v", name, entries)
+		}
+	}
+}
