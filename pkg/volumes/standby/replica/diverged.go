@@ -37,15 +37,20 @@ func (r *replica) keep(ctx context.Context, name string) error {
 	return r.dropOthers(ctx)
 }
 
-// putDiverged gives the trash the copy that counts, as an entry that never expires. Its ID is a hash, so
-// that a repetition finds the entry, and no primary can choose that of another volume.
+// putDiverged gives the trash the copy that counts, as an entry that never expires.
 func (r *replica) putDiverged(ctx context.Context) error {
 	state := r.state()
 	e := state.entry(volumedir.NodeLost)
 	e.Diverged = true
-	hash := sha256.Sum256([]byte(r.id + state.Snapshot))
-	e.ID = strings.ToLower(base32.StdEncoding.EncodeToString(hash[:]))[:len(r.id)]
+	e.ID = entryID(r.id, state.Snapshot)
 	return r.putInTrash(ctx, e)
+}
+
+// entryID returns the ID in the trash for a snapshot of a pair. It is a hash, so that a repetition finds the
+// entry, and no primary can choose that of another volume.
+func entryID(pair, snapshot string) string {
+	hash := sha256.Sum256([]byte(pair + snapshot))
+	return strings.ToLower(base32.StdEncoding.EncodeToString(hash[:]))[:len(pair)]
 }
 
 // descends reports whether the received snapshot of a stream descends from the one that counts. A primary

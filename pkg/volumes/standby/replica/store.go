@@ -112,11 +112,8 @@ func (s *Store) Entries() (entries []volumedir.Entry, _ error) {
 // Retire closes a pair, if this machine has it, and moves its copy to the trash.
 func (s *Store) Retire(ctx context.Context, id string, as volumedir.Origin) error {
 	r, err := s.open(id)
-	if errors.Is(err, errUnknown) {
-		return nil
-	}
 	if err != nil {
-		return err
+		return s.retireUnreadable(ctx, id)
 	}
 	if err := r.close(); err != nil {
 		return err
