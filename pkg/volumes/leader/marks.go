@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -31,7 +32,8 @@ func (c *controller) storeMarks(ctx context.Context, r repository.Record) error 
 }
 
 // awaitsMarks reads the marks of a repository from before a restore, unless a scan has. It reports whether
-// the backups must wait for another attempt. That ends after a time, because the location can be gone for good.
+// the backups must wait for another attempt. That ends after a time only if the location may be gone for good,
+// or is a bucket, in which kelp deletes no such repository.
 func (c *controller) awaitsMarks(ctx context.Context, r repository.Record) bool {
 	if r.Epoch == c.epoch.ID || r.Move != "" || len(r.Backups) == 0 {
 		return false
@@ -45,7 +47,8 @@ func (c *controller) awaitsMarks(ctx context.Context, r repository.Record) bool 
 		return false
 	}
 	log.G(ctx).WithError(err).WithField("path", r.Path()).Debug("failed to read which volume backups must stay")
-	return time.Since(c.epoch.At) < volumes.InheritAfter
+	mayBeGone := errors.Is(err, repository.ErrMissing) || errors.Is(err, job.ErrGone) || r.Location.InBucket()
+	return !mayBeGone || time.Since(c.epoch.At) < volumes.InheritAfter
 }
 
 // syncMarks merges the marks of a repository and of its record. The caller must have the repository's lock.

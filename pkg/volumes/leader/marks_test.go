@@ -177,3 +177,26 @@ func TestPruneKeepsFullBackupThatScanAdded(t *testing.T) {
 	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "set"}, nil).Err)
 	w.expect("data", "agent", "precious")
 }
+
+func TestBackupsWaitForUnreadableMarksUnlessRepositoryIsGone(t *testing.T) {
+	w := newWorld(t)
+	ctx := t.Context()
+	stop := w.lead(fencing.Epoch{})
+	w.provision("data", "agent", "precious")
+	w.backUp("set", 1)
+	w.backUp("next", 1)
+	stop()
+	must(t, state.Delete(ctx, w.Documents, volumes.SetsDir+"/set"))
+	u := w.upkeep()
+	u.epoch = fencing.Epoch{ID: "second", At: time.Now().Add(-2 * volumes.InheritAfter)}
+
+	path := w.onlyRepository().Path()
+	file := filepath.Join(path, catalog.File)
+	must(t, os.Remove(file), os.Mkdir(file, 0o700)) // each read fails
+	must(t, u.prune(ctx))
+	w.expectBackups("data", "next", "set")
+
+	must(t, os.RemoveAll(path))
+	must(t, u.prune(ctx))
+	w.expectBackups("data", "next")
+}
