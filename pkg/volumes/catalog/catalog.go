@@ -142,7 +142,10 @@ func (c *Catalogs) Sync(ctx context.Context, at repository.Location, name string
 		}
 	}
 	r, err := c.records.Get(ctx, name)
-	if err != nil || !write {
+	if err != nil {
+		return err
+	}
+	if disowned, err := c.disownIfAhead(ctx, stored, r); disowned || err != nil || !write {
 		return err
 	}
 	password, err := c.records.Documents.Open(r.Document(), repository.PasswordField, r.Password)

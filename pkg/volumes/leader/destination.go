@@ -46,8 +46,11 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volumes.Volume) (reposit
 			continue
 		}
 		r.Location = b.request.To
-		if err := b.inspect(ctx, &r); err != nil || r.Problem == "" {
+		if err := b.inspect(ctx, &r); err != nil {
 			return r, err
+		}
+		if r.Problem == "" && b.writes(r) {
+			return r, nil
 		}
 	}
 	if err := b.checkDestination(ctx); err != nil {
