@@ -85,7 +85,7 @@ func (b *backupRun) checkDestination(ctx context.Context) error {
 // the catalog lists it.
 func (b *backupRun) finish(ctx context.Context, r repository.Record) error {
 	err := b.retry(ctx, func() error {
-		if err := b.markLoss(ctx, r.Volume); err != nil {
+		if err := b.updateLoss(ctx, r.Volume); err != nil {
 			return err
 		}
 		return b.conclude(ctx, r, !r.Created || r.Inventory != "")
@@ -96,9 +96,28 @@ func (b *backupRun) finish(ctx context.Context, r repository.Record) error {
 	return nil
 }
 
-// markLoss marks the previous backup of a volume if the newest has lost most of its data. A mark ends
-// when the data is back.
-func (b *backupRun) markLoss(ctx context.Context, volume string) error {
+// markLoss marks the newest backup of a volume if the next one has lost most of its data. It must succeed before
+// the next one is recorded, because later backups are no longer compared with the full one.
+func (b *backupRun) markLoss(ctx context.Context, volume string, next repository.Backup) error {
+	all, err := b.recordsOf(ctx, volume)
+	if err != nil {
+		return err
+	}
+	backups := repository.ByVolume(all)[volume]
+	if len(backups) == 0 || backups[0].BeforeLoss || !next.LostMostOf(backups[0].Backup) {
+		return nil
+	}
+	full := backups[0]
+	if err := b.Repositories.MarkLoss(ctx, full, true); err != nil {
+		return err
+	}
+	b.event(ctx, full.Repository.Claim, true, "VolumeShrank", "the volume "+describeLoss(full.Backup, next))
+	return nil
+}
+
+// updateLoss ends the marks of a volume whose newest backup contains the data again. It also marks a full backup
+// that a scan has added.
+func (b *backupRun) updateLoss(ctx context.Context, volume string) error {
 	all, err := b.recordsOf(ctx, volume)
 	if err != nil {
 		return err
@@ -107,16 +126,12 @@ func (b *backupRun) markLoss(ctx context.Context, volume string) error {
 	if err := b.Repositories.MarkAddedFull(ctx, backups); err != nil {
 		return err
 	}
-	for i, earlier := range backups {
-		if i != 1 && !earlier.BeforeLoss {
+	for _, earlier := range backups {
+		if !earlier.BeforeLoss || backups[0].LostMostOf(earlier.Backup) {
 			continue
 		}
-		lost := backups[0].LostMostOf(earlier.Backup)
-		if err := b.Repositories.MarkLoss(ctx, earlier, lost); err != nil {
+		if err := b.Repositories.MarkLoss(ctx, earlier, false); err != nil {
 			return err
-		}
-		if lost && !earlier.BeforeLoss {
-			b.event(ctx, earlier.Repository.Claim, true, "VolumeShrank", "the volume "+describeLoss(earlier.Backup, backups[0].Backup))
 		}
 	}
 	return nil

@@ -122,6 +122,9 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		result.Backup.Set, result.Backup.Time = b.request.Name, started
 		result.Backup.Follows = repository.DatedAfter(b.earlier[v.Identity().Origin], started)
 		result.Backup = result.Backup.MarkedLike(repository.Backup{}) // not for the node to say
+		if copyErr == nil {
+			copyErr = b.markLoss(ctx, v.PV.Name, result.Backup)
+		}
 		if copyErr = b.recordCopy(ctx, repositories[i], result, copyErr); copyErr == nil {
 			copyErr = b.finish(ctx, repositories[i])
 		}
