@@ -31,9 +31,6 @@ func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volume
 	if willKeep {
 		return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrClaimIsBack)
 	}
-	if e.Reason == volumedir.Converted {
-		return nil
-	}
 	if e.Reason == volumedir.ClaimDeleted {
 		return c.checkReviewed(ctx, epoch, e)
 	}

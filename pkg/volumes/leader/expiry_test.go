@@ -3,6 +3,7 @@ package leader
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -93,4 +94,21 @@ func TestMovedCopyStaysIfItsTargetGoesBackToEarlierStay(t *testing.T) {
 	sweeper.CheckExpiry = w.machines["server"].AskExpiry
 	must(t, sweeper.Sweep(t.Context()))
 	w.expectInTrashOfServer(volumedir.NodeLost, "new")
+}
+
+func TestSourceOfConversionStaysWhileVolumeIsMissing(t *testing.T) {
+	w := newWorld(t)
+	dir := w.provision("data", "agent", "data")
+	e := volumedir.Entry{
+		ID:        volumedir.NewID(),
+		Origin:    volumedir.Origin{Claim: "shop/data", Reason: volumedir.Converted},
+		Directory: filepath.Base(dir),
+	}
+	if !w.askAsAgent(e).Allowed {
+		t.Error("the source may not expire although the volume exists")
+	}
+	must(t, os.RemoveAll(dir))
+	if w.askAsAgent(e).Allowed {
+		t.Error("the last copy may expire")
+	}
 }
