@@ -64,6 +64,8 @@ type pairs struct {
 	unattended map[string]time.Time
 	// searched has the servers that have shown their copies to this leader.
 	searched map[string]bool
+	// askedForRoom has the time at which each server was last asked to make room for a copy.
+	askedForRoom map[string]time.Time
 	// resting is set while no claim asks for a copy, and nothing is left of one.
 	resting bool
 }
@@ -78,7 +80,14 @@ type claimMemory struct {
 }
 
 func newPairs(c *controller, f Failover) *pairs {
-	return &pairs{controller: c, failover: f, claims: map[string]*claimMemory{}, unwell: map[string]time.Time{}, searched: map[string]bool{}}
+	return &pairs{
+		controller:   c,
+		failover:     f,
+		claims:       map[string]*claimMemory{},
+		unwell:       map[string]time.Time{},
+		searched:     map[string]bool{},
+		askedForRoom: map[string]time.Time{},
+	}
 }
 
 // run acts until ctx is done. Without annotated claims, it only watches for one.

@@ -31,7 +31,11 @@ func (p *pairs) maintain(ctx context.Context, c *pairedClaim) (acted bool, _ err
 	problem := c.Judge(c.verdict.Since)
 	paired := false
 	for _, r := range c.Records {
-		action := c.Decide(r, p.unwellFor(ctx, c, r))
+		unwell := p.unwellFor(ctx, c, r)
+		if c.AwaitsReplacement(r, unwell) && p.makeRoom(ctx, c, r.Standby) {
+			acted = true
+		}
+		action := c.Decide(r, unwell)
 		if action == standby.Promote && c.triedFailover() && !c.mayRetry() {
 			action = standby.Wait
 		}

@@ -23,6 +23,9 @@ func (p *pairs) provide(ctx context.Context, c *pairedClaim) error {
 	if err != nil {
 		server, err = c.Place("")
 	}
+	if err != nil && p.makeRoom(ctx, c, "") {
+		return nil // the next pass sees the room
+	}
 	if err == nil {
 		err = p.begin(ctx, c, server)
 	}

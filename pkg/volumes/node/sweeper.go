@@ -118,7 +118,7 @@ func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 		return err
 	}
 	defer release()
-	var failed []error
+	failed := []error{s.makeRoomForPairs(ctx, now)}
 	for _, e := range s.entries {
 		short, err := s.short(s.trash.Dir(), 0)
 		if err != nil || !short {

@@ -31,7 +31,7 @@ func (t *task) check() error {
 	if t.isForPair() {
 		return t.Standby.Check()
 	}
-	forWholeNode := slices.Contains([]job.Kind{job.Measure, job.FindHidden, job.ListTrash, job.Purge, job.KeepForgotten, job.Date, job.SurveyStandbys}, t.Kind)
+	forWholeNode := slices.Contains([]job.Kind{job.Measure, job.FindHidden, job.ListTrash, job.Purge, job.KeepForgotten, job.Date, job.SurveyStandbys, job.MakeStandbyRoom}, t.Kind)
 	lacksTarget := !forWholeNode && len(t.Targets) == 0
 	lacksEntry := t.Kind == job.Undelete && len(t.IDs) != 1
 	badOperation := t.Operation != "" && !repository.ValidName.MatchString(t.Operation)
@@ -64,6 +64,8 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		return t.listTrash(ctx, result)
 	case job.SurveyStandbys:
 		return t.surveyStandbys(&result.Standbys)
+	case job.MakeStandbyRoom:
+		return t.makeRoomForStandby(ctx)
 	case job.CreateStandby:
 		return t.Replicas.Create(ctx, t.Standby.Pair, t.Origin.Shape)
 	case job.RetireStandby:

@@ -47,6 +47,22 @@ func (v View) Place(avoid string) (string, error) {
 	return slices.MaxFunc(suited, func(a, b Machine) int { return cmp.Compare(a.Room, b.Room) }).Name, nil
 }
 
+// LackingRoom returns the servers that could get a copy of the claim with more free space, without the one to avoid.
+func (v View) LackingRoom(avoid string) (names []string) {
+	if v.checkVolume() != nil {
+		return nil
+	}
+	for _, m := range v.servers() {
+		if m.Name == v.Node || m.Name == avoid || m.check() != nil {
+			continue
+		}
+		if m.Room <= v.Bytes && !v.misfit(m.Name).Forbidden {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
 // onlyNeedsRepair reports whether a server that cannot have a copy may be meant for one, unlike a witness.
 func (v View) onlyNeedsRepair(m Machine) bool {
 	if !m.writes() {

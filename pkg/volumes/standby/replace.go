@@ -53,6 +53,17 @@ func (v View) Replacement(p Pair) string {
 	return server
 }
 
+// AwaitsReplacement reports whether a pair is due for another standby, but no server suits. Unwell is as for Decide.
+func (v View) AwaitsReplacement(r Record, unwell time.Duration) bool {
+	_, next := PairsOf(v.Records, v.Node, v.Directory)
+	return r.State.Live() && next.ID == "" && v.isDue(r, unwell) && v.Replacement(r.Pair) == ""
+}
+
+// isDue reports whether the standby of a pair has been unwell for long enough to be replaced.
+func (v View) isDue(r Record, unwell time.Duration) bool {
+	return v.Machines[r.Standby].Lost || unwell >= ReplaceAfter
+}
+
 // improves reports whether a server that accepts copies is worth the end of a pair.
 func (v View) improves(server string, old Pair) bool {
 	return !v.receives(old) || v.misfit(server).Fits()
@@ -62,7 +73,7 @@ func (v View) improves(server string, old Pair) bool {
 // the new standby shows a complete copy that is about as recent.
 func (v View) decideReplacement(r Record, unwell time.Duration) Action {
 	serving, next := PairsOf(v.Records, v.Node, v.Directory)
-	isDue := v.Machines[r.Standby].Lost || unwell >= ReplaceAfter
+	isDue := v.isDue(r, unwell)
 	if next.ID == "" {
 		if isDue && v.Replacement(r.Pair) != "" {
 			return Replace

@@ -56,3 +56,25 @@ func TestStandbyIsWherePodsFitIfPossible(t *testing.T) {
 		}
 	}
 }
+
+func TestFullServerIsAskedForRoomOnlyIfStandbyIsDue(t *testing.T) {
+	t.Parallel()
+	full := machine("c", func(m *Machine) { m.Room = 0 })
+	for name, c := range map[string]struct {
+		asks    bool
+		unwell  time.Duration
+		changes []change
+	}{
+		"the standby is due":         {true, ReplaceAfter, []change{down("b"), full}},
+		"it has only just gone down": {false, time.Minute, []change{down("b"), full}},
+		"the other server has room":  {false, ReplaceAfter, []change{down("b")}},
+		"the other server is down":   {false, ReplaceAfter, []change{down("b"), down("c")}},
+		"a replacement has begun":    {false, ReplaceAfter, []change{replacing, down("b"), full}},
+	} {
+		s := sceneWith(c.changes)
+		asks := s.AwaitsReplacement(s.record, c.unwell) && len(s.LackingRoom("b")) > 0
+		if asks != c.asks {
+			t.Errorf("%s: the leader asks for room: %t, want %t", name, asks, c.asks)
+		}
+	}
+}

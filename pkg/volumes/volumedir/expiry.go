@@ -38,3 +38,7 @@ func (t Trash) IsKept(id string) bool { return !t.read(id).Expendable() }
 // MayBeLastCopy reports whether the entry is in the trash only because another machine had its data. That
 // machine can have died since, so kelp deletes such an entry only after a new look at it.
 func (e Entry) MayBeLastCopy() bool { return e.Reason == StandbyEnded || e.Reason == VolumeMoved }
+
+// IsSuperseded reports whether the data of the entry went on in another directory. A server must confirm that
+// this directory still exists before kelp deletes the entry to make room for a standby copy.
+func (e Entry) IsSuperseded() bool { return e.MayBeLastCopy() || e.Reason == Converted }

@@ -54,6 +54,17 @@ func (s Storage) Pairs(side Side) (ids []string, _ error) {
 	return ids, nil
 }
 
+// HasPairs reports whether this node sends or receives a standby copy.
+func (s Storage) HasPairs() (bool, error) {
+	for _, side := range []Side{Sending, Receiving} {
+		ids, err := s.Pairs(side)
+		if err != nil || len(ids) > 0 {
+			return len(ids) > 0, err
+		}
+	}
+	return false, nil
+}
+
 // Snapshots returns the directory with the snapshots of a pair.
 func (s Storage) Snapshots(side Side, id string) string {
 	return filepath.Join(s.PairDir(side, id), "snapshots")

@@ -46,6 +46,10 @@ func ReceiveRoom(space disk.Space) int64 {
 	return max(ResumeRoom(space), Headroom(space)+receiveMargin)
 }
 
+// TrashRoom returns the space beyond the reserve that superseded entries of the trash leave to standby copies.
+// It exceeds ReceiveRoom by what can be written while an entry is being deleted.
+func TrashRoom(space disk.Space) int64 { return ReceiveRoom(space) + Headroom(space)/2 }
+
 // AwaitShortage returns a *disk.FullError when the Headroom of a directory is in use, and nil when ctx is done.
 func AwaitShortage(ctx context.Context, dir string) error {
 	return poll.Loop{Every: time.Second}.RunTimed(ctx, func(context.Context) (time.Duration, error) {

@@ -58,6 +58,8 @@ const (
 	RetireStandby  Kind = "retire-standby" // on the standby: moves the copy to the trash
 	AssignStandby  Kind = "assign-standby" // on the primary
 	Convert        Kind = "convert"        // stages a subvolume with the files of the volume
+	// MakeStandbyRoom deletes superseded entries of the trash until a copy of Room.Bytes fits. Format 6 lacks it.
+	MakeStandbyRoom Kind = "make-standby-room"
 )
 
 // Jobs for a move to the standby.

@@ -1,0 +1,87 @@
+package leader
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// crowdTrash gives the trash of a node a deleted claim, and then the source of a move of the claim shop/other,
+// which is on the agent. That source leaves the reserve free, but no room for standby copies.
+func (w *world) crowdTrash(node string) {
+	storage := w.machines[node].Paths.LocalStorage
+	must(w.t, os.RemoveAll(volumedir.At(storage).Trash().Dir())) // it can contain the source of a conversion
+	w.deleteClaim("gone", w.provision("gone", node, "released"))
+	w.provision("other", "agent", "current")
+	name := volumedir.Name("pvc-00000000-0000-0000-0000-000000000000", "shop", "other")
+	must(w.t, os.Mkdir(filepath.Join(storage, name), 0o777))
+	file, err := os.Create(filepath.Join(storage, name, "file"))
+	must(w.t, err)
+	must(w.t, unix.Syncfs(int(file.Fd())))
+	space, err := disk.Measure(storage)
+	must(w.t, err)
+	err = unix.Fallocate(int(file.Fd()), 0, 0, space.Spare()-btrfs.Headroom(space)/2)
+	must(w.t, err, file.Sync(), file.Close())
+	must(w.t, volumedir.At(storage).Discard(w.t.Context(), name, volumedir.Origin{Claim: "shop/other", Reason: volumedir.VolumeMoved}))
+}
+
+// sweepYoungTrash makes one pass over the trash of a node, in which no entry is old enough to expire.
+func (w *world) sweepYoungTrash(node string) {
+	sweeper := w.machines[node].Sweeper(time.Hour)
+	sweeper.CheckExpiry = w.machines[node].AskExpiry
+	must(w.t, sweeper.Sweep(w.t.Context()))
+}
+
+func (w *world) expectReasonsInTrash(node string, want ...volumedir.Reason) {
+	w.t.Helper()
+	entries, err := volumedir.At(w.machines[node].Paths.LocalStorage).Trash().List()
+	must(w.t, err)
+	var got []volumedir.Reason
+	for _, e := range entries {
+		got = append(got, e.Reason)
+	}
+	if !slices.Equal(got, want) {
+		w.t.Fatalf("the trash of %s contains %v, want %v", node, got, want)
+	}
+}
+
+func TestSupersededEntryMakesRoomForNewStandbyCopy(t *testing.T) {
+	w := newWorld(t)
+	w.mountBtrfs()
+	w.lead(fencing.Epoch{})
+	w.provision("data", "agent", "data")
+	w.crowdTrash("server")
+	w.sweepYoungTrash("server") // no copy needs the space yet
+	w.expectReasonsInTrash("server", volumedir.ClaimDeleted, volumedir.VolumeMoved)
+
+	w.annotate("shop/data", standby.Manual)
+	w.copyToStandby()
+	w.expectReasonsInTrash("server", volumedir.ClaimDeleted)
+}
+
+func TestSupersededEntryGoesBeforeStandbyCopiesPause(t *testing.T) {
+	t.Parallel()
+	for _, node := range []string{"agent", "server"} {
+		t.Run(node, func(t *testing.T) {
+			w, _ := newPairWorld(t, "data")
+			w.crowdTrash(node)
+			w.setDown("agent", true) // no server can confirm the better copy
+			w.sweepYoungTrash(node)
+			w.expectReasonsInTrash(node, volumedir.ClaimDeleted, volumedir.VolumeMoved)
+
+			w.setDown("agent", false)
+			w.sweepYoungTrash(node)
+			w.expectReasonsInTrash(node, volumedir.ClaimDeleted)
+		})
+	}
+}
