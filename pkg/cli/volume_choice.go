@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
+	human "k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -62,7 +63,8 @@ func describeNewer(plans []volumes.Plan, now time.Time) string {
 
 // describeLosses says which data the plans replace, move or delete, and which nodes they do without.
 func describeLosses(plans []volumes.Plan, cfg config.Config) string {
-	fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", cfg.Volumes.KeepDeleted)
+	kept := human.HumanDuration(time.Duration(cfg.Volumes.KeepDeleted))
+	fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", kept)
 	if cfg.Volumes.KeepDeleted == 0 {
 		fate = "The current data is deleted, because volumes.keepDeleted is 0."
 	}

@@ -30,7 +30,7 @@ func Default() Config {
 		Alerts:     Alerts{Format: AlertAuto},
 		Updates:    Updates{Window: "0 3 * * *", Delay: Period(7 * 24 * time.Hour)},
 		S3:         S3{Endpoint: "s3.amazonaws.com", Region: "us-east-1", Retain: 60, Timeout: Duration(10 * time.Minute)},
-		Volumes:    Volumes{KeepDeleted: Period(24 * time.Hour)},
+		Volumes:    Volumes{KeepDeleted: Period(7 * 24 * time.Hour)},
 		Gateway:    Gateway{ACME: ACME{Server: "https://acme-v02.api.letsencrypt.org/directory"}},
 		Kubeconfig: Kubeconfig{Path: "/etc/kelp/kubeconfig.yaml", Mode: 0o600},
 		Kubelet:    Kubelet{ConfigDir: "/etc/kelp/kubelet.conf.d"},

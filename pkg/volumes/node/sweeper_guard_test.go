@@ -22,14 +22,14 @@ func TestSourceOfMoveOutlastsAgeAndFullDiskUntilServerAgrees(t *testing.T) {
 	must(t, volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{Reason: volumedir.VolumeMoved}))
 	s.short = func(string, int64) (bool, error) { return true, nil }
 	s.warn = func(context.Context, string) {}
-	for _, age := range []time.Duration{0, 25 * time.Hour} {
+	for _, age := range []time.Duration{0, week + time.Hour} {
 		must(t, s.sweep(t.Context(), time.Now().Add(age)))
 		if !slices.Equal(left(), []string{"moved"}) {
 			t.Fatalf("after %s, the trash has %v", age, left())
 		}
 	}
 	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
-	must(t, s.sweep(t.Context(), time.Now().Add(26*time.Hour)))
+	must(t, s.sweep(t.Context(), time.Now().Add(week+2*time.Hour)))
 	if len(left()) > 0 {
 		t.Errorf("the trash has %v", left())
 	}
@@ -43,12 +43,12 @@ func TestSourceOfConversionExpiresOnlyIfServerAgrees(t *testing.T) {
 	must(t, os.Mkdir(filepath.Join(storage, dir), 0o777))
 	must(t, volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{Reason: volumedir.Converted}))
 	must(t, s.sweep(t.Context(), time.Now()))
-	must(t, s.sweep(t.Context(), time.Now().Add(25*time.Hour)))
+	must(t, s.sweep(t.Context(), time.Now().Add(week+time.Hour)))
 	if !slices.Equal(left(), []string{"converted"}) {
 		t.Fatalf("without a server, the trash has %v", left())
 	}
 	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
-	must(t, s.sweep(t.Context(), time.Now().Add(26*time.Hour)))
+	must(t, s.sweep(t.Context(), time.Now().Add(week+2*time.Hour)))
 	if len(left()) > 0 {
 		t.Errorf("the trash has %v", left())
 	}

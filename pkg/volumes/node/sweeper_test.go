@@ -44,15 +44,15 @@ func sweeperWith(t *testing.T, names ...string) (*Sweeper, func() []string) {
 	}
 }
 
-func TestTrashKeepsDataForADay(t *testing.T) {
+func TestTrashKeepsDataForAWeek(t *testing.T) {
 	t.Parallel()
 	s, left := sweeperWith(t, "a")
 	must(t, s.sweep(t.Context(), time.Now()))
-	must(t, s.sweep(t.Context(), time.Now().Add(23*time.Hour)))
+	must(t, s.sweep(t.Context(), time.Now().Add(week-time.Hour)))
 	if len(left()) != 1 {
 		t.Fatal("the entry was deleted early")
 	}
-	must(t, s.sweep(t.Context(), time.Now().Add(25*time.Hour)))
+	must(t, s.sweep(t.Context(), time.Now().Add(week+time.Hour)))
 	if len(left()) != 0 {
 		t.Error("the entry was not deleted")
 	}
