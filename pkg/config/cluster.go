@@ -64,7 +64,7 @@ func (c Config) WithClusterSettings(values map[string][]string, origins Origins)
 			problems = append(problems, fmt.Errorf("cluster setting %s: %w", f.Path, err))
 			continue
 		}
-		if origin, set := origins[f.Path]; set && !origin.Computed && !slices.Equal(f.plain(c), texts) {
+		if origin, set := origins[f.Path]; set && !origin.Computed && f.contradicts(f.plain(c), texts) {
 			problems = append(problems, fmt.Errorf("%s: %s differs from the cluster's value %s; remove the setting",
 				origins.location(f.Path), strings.Join(f.plain(c), ","), strings.Join(texts, ",")))
 			continue
@@ -72,6 +72,21 @@ func (c Config) WithClusterSettings(values map[string][]string, origins Origins)
 		f.value(&c).Set(v)
 	}
 	return c, errors.Join(problems...)
+}
+
+// formerDefaults are the defaults that cluster settings had in earlier releases.
+var formerDefaults = map[string][]string{"volumes.keepDeleted": {"24h"}}
+
+// contradicts reports whether the value of a machine is an error in a cluster with another value. A machine
+// may repeat a former default: the upgrade that changes the default must not make its configuration invalid.
+func (f Field) contradicts(own, cluster []string) bool {
+	if slices.Equal(own, cluster) {
+		return false
+	}
+	former, hasChanged := formerDefaults[f.Path]
+	repeatsFormerDefault := hasChanged && slices.Equal(own, former)
+	clusterUsesDefault := slices.Equal(cluster, f.plain(Default()))
+	return !repeatsFormerDefault || !clusterUsesDefault
 }
 
 func (f Field) clusterValue(texts []string) (reflect.Value, error) {

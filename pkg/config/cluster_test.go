@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -72,6 +73,31 @@ func TestOwnValueOfClusterSettingIsRejected(t *testing.T) {
 	wide["network.clusterCIDRs"] = []string{"nonsense"}
 	if _, err := Default().WithClusterSettings(wide, nil); err == nil || !strings.Contains(err.Error(), "network.clusterCIDRs") {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestMachineThatRepeatsFormerDefaultFollowsTheCluster(t *testing.T) {
+	t.Parallel()
+	const day = Period(24 * time.Hour)
+	origins := Origins{"volumes.keepDeleted": {File: "config.yaml", Line: 3}}
+	for _, c := range []struct {
+		own, cluster Period
+		accepted     bool
+	}{
+		{own: day, cluster: 7 * day, accepted: true},
+		{own: day, cluster: 30 * day},
+		{own: 2 * day, cluster: 7 * day},
+	} {
+		own, cluster := Default(), Default()
+		own.Volumes.KeepDeleted = c.own
+		cluster.Volumes.KeepDeleted = c.cluster
+		got, err := own.WithClusterSettings(cluster.ClusterSettings(), origins)
+		if (err == nil) != c.accepted {
+			t.Errorf("%s in a cluster with %s: got the error %v", c.own, c.cluster, err)
+		}
+		if c.accepted && got.Volumes.KeepDeleted != c.cluster {
+			t.Errorf("the machine keeps deleted data for %s, want %s", got.Volumes.KeepDeleted, c.cluster)
+		}
 	}
 }
 
