@@ -29,6 +29,7 @@ const fixturesDir = "../../pkg/upgrade/formats/formatstest/testdata"
 // a server that joined it later and of an agent, and a snapshot. Since format 3, the first server also
 // has the backup of a volume and an imported image. Since format 4, it has a volume in its trash, and
 // fills a bucket. Since format 5, it has an open alert, and the standby copy of a volume of the agent.
+// Since format 6, the second server has alerts that it has sent without a quorum.
 func TestReleaseHasFixtures(t *testing.T) {
 	eachRelease(t, func(t *testing.T, r release) {
 		scenario.NeedHosts(t, 4)
@@ -81,10 +82,22 @@ func writeFixtures(t *testing.T, r release, dir string) {
 	second := r.boot(t, fmt.Sprint("second", r.format), "server", scenario.ServerConfig(s, s.ServerToken(t)))
 	second.MustStartKelp(t)
 	s.AwaitVoters(t, scenario.Soon, 1, 1)
-	second.MustStopKelp(t)
 	agent.MustStopKelp(t)
+	if r.format > 5 {
+		alertWithoutQuorum(t, s, second)
+	}
+	second.MustStopKelp(t)
 	saveFixture(t, agent, filepath.Join(dir, "agent.tar.zst"), agentFiles)
 	saveFixture(t, second, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
+}
+
+// alertWithoutQuorum stops the only voter, and waits until the other server has recorded its alert about that.
+func alertWithoutQuorum(t *testing.T, voter, other *scenario.Server) {
+	t.Helper()
+	const dir = scenario.DataDir + "/server"
+	other.AwaitOutput(t, "grep -q http "+dir+"/db/secret-settings.json && echo known", "known") // the webhook
+	voter.MustStopKelp(t)
+	other.AwaitOutputWithin(t, alertLimit, "grep -q no-quorum "+dir+"/unshared-alerts.json && echo recorded", "recorded")
 }
 
 // fillBucket lets a server save a snapshot with its volume to a new bucket, and stores the objects.

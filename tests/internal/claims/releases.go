@@ -94,6 +94,11 @@ var releases = []Claim{
 		Command:  "make test-upgrades",
 	},
 	{
+		Name:     "TestReleaseHasFixturesOfFaults",
+		Packages: []string{"pkg/upgrade/formats/formatstest"},
+		Command:  "make test-upgrades",
+	},
+	{
 		Name:     "TestReleaseSharesPodsWithThisVersion",
 		Packages: []string{"pkg/node/shim", "pkg/node/network/podlink"},
 		Command:  "make test-upgrades",
