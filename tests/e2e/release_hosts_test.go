@@ -22,7 +22,14 @@ type release struct {
 	commit string
 }
 
-var releases = []release{{1, "8f89735"}, {2, "4218dfd"}, {3, "65a0f96"}, {4, "6e60a73"}, {5, "3cfd3c8"}}
+var releases = []release{
+	{1, "8f89735"},
+	{2, "4218dfd"},
+	{3, "65a0f96"},
+	{4, "6e60a73"},
+	{5, "3cfd3c8"},
+	{6, "25cc76f"},
+}
 
 // eachRelease runs a subtest for each release. Its name is the commit, so -run=TestRelease/COMMIT
 // builds and tests only that release.

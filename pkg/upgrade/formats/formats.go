@@ -37,6 +37,8 @@ var migrations = []migration{
 	{to: 5},
 	// Format 6 only adds records, such as the descent of standby copies.
 	{to: 6},
+	// Format 7 has the records of format 6.
+	{to: 7},
 }
 
 // migrationsFrom returns the migrations that data of a format needs.

@@ -1,6 +1,6 @@
-// Package formatstest has data that earlier releases of kelp wrote, for tests. TestReleaseHasFixtures
-// in tests/e2e describes it, and writes what is missing. Its keys belong to clusters that existed for
-// a minute.
+// Package formatstest has data that earlier releases of kelp wrote, for tests. TestReleaseHasFixtures and
+// TestReleaseHasFixturesOfFaults in tests/e2e describe it, and write what is missing. Its keys belong to
+// clusters that existed for a few minutes.
 package formatstest
 
 import (
@@ -25,7 +25,7 @@ import (
 var fixtures embed.FS
 
 // Formats are the formats of all earlier releases.
-var Formats = []int{1, 2, 3, 4, 5}
+var Formats = []int{1, 2, 3, 4, 5, 6}
 
 // Since returns the formats of the earlier releases from one on.
 func Since(first int) []int { return Formats[slices.Index(Formats, first):] }
