@@ -26,15 +26,26 @@ type Machine struct {
 	Reload func(context.Context)
 }
 
+// waitsSinceFormat is the format of the first release that starts no pods while the volumes are copied.
+const waitsSinceFormat = 6
+
+// checkFormat returns an error if the data directory belongs to a release that would start pods.
+func checkFormat(paths config.Paths) error {
+	format, err := datadir.Format(paths)
+	if err != nil {
+		return err
+	}
+	if format != datadir.Empty && format < waitsSinceFormat {
+		return hint.New("an earlier version of kelp uses "+paths.DataDir+", and would start pods during the copy", "start this version first")
+	}
+	return nil
+}
+
 // MachineOf returns the Machine with a configuration.
 func MachineOf(cfg config.Config) (Machine, error) {
 	paths := cfg.Paths()
-	format, err := datadir.Format(paths)
-	if err != nil {
+	if err := checkFormat(paths); err != nil {
 		return Machine{}, err
-	}
-	if format != datadir.Empty && format < datadir.Current {
-		return Machine{}, hint.New("an earlier version of kelp uses "+paths.DataDir+", and would start pods during the copy", "start this version first")
 	}
 	m := Machine{Storage: paths.LocalStorage, RunDir: paths.RunDir, Fstab: "/etc/fstab", StopPods: node.MachineOf(cfg).StopPods}
 	m.Reload = func(ctx context.Context) {
