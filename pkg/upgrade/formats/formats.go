@@ -37,7 +37,7 @@ var migrations = []migration{
 	{to: 5},
 	// Format 6 only adds records, such as the descent of standby copies.
 	{to: 6},
-	// Format 7 has the records of format 6.
+	// Format 7 records the age of entries in the trash. Existing entries start at zero.
 	{to: 7},
 }
 
