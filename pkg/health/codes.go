@@ -26,6 +26,8 @@ const (
 	DiskMetadataLow     Code = "disk-metadata-low"
 	DiskReadOnly        Code = "disk-read-only"
 	DiskUnresponsive    Code = "disk-unresponsive"
+	EditTemporary       Code = "edit-temporary"
+	ExternalFailing     Code = "external-service-failing"
 	HistoryFailed       Code = "history-failed"
 	HostChanged         Code = "host-changed"
 	InputIgnored        Code = "input-ignored"
@@ -49,6 +51,7 @@ const (
 	StandbyLagging      Code = "standby-lagging"
 	StandbyMissing      Code = "standby-missing"
 	StartFailed         Code = "start-failed"
+	StaticPodLeftover   Code = "static-pod-leftover"
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
 	VolumeCheckFailed   Code = "volume-check-failed"
@@ -75,6 +78,8 @@ var defaults = map[Code]Problem{
 	DiskLow:            {Severity: Warning},
 	DiskMetadataLow:    {Severity: Warning},
 	DiskReadOnly:       {Remedy: "find out why with dmesg, mount it writable, and restart kelp"},
+	EditTemporary:      {Severity: Warning},
+	ExternalFailing:    {Severity: Warning},
 	HistoryFailed:      {Remedy: "fix the cause, or set history.disable; nothing else depends on the history", Severity: Warning},
 	HostChanged:        {Remedy: "restart the service of kelp on that machine; pods keep running", Severity: Warning},
 	InputIgnored:       {Remedy: "correct or remove it", Severity: Warning},
@@ -96,6 +101,7 @@ var defaults = map[Code]Problem{
 	StandbyImages:      {Remedy: "correct the image or its pull secret, or import it with kelp image import; kelp tries again by itself", Severity: Warning},
 	StandbyLagging:     {Severity: Warning},
 	StandbyMissing:     {Severity: Warning},
+	StaticPodLeftover:  {Severity: Warning},
 	VolumeBackupFailed: {Severity: Warning},
 	VolumeEphemeral:    {Severity: Warning},
 	VolumeFailedOver:   {Severity: Warning},
