@@ -179,14 +179,14 @@ func TestImageWithTheSameTagGetsNewContent(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	ctx := testContext(t)
-	data, _ := makeArchive(t, BusyBox, "old")
+	data, _ := makeArchive(t, imageref.BusyBox, "old")
 	if _, err := s.load(ctx, bytes.NewReader(data)); err != nil {
 		t.Fatal(err)
 	}
 	start(t, newImporter(t, s, makeEmbedded(t)))
-	_, want := makeArchive(t, BusyBox, BusyBox)
-	if have, err := s.digests(ctx); err != nil || have[BusyBox] != want {
-		t.Errorf("the image has the digest %s, %v; want %s", have[BusyBox], err, want)
+	_, want := makeArchive(t, imageref.BusyBox, imageref.BusyBox)
+	if have, err := s.digests(ctx); err != nil || have[imageref.BusyBox] != want {
+		t.Errorf("the image has the digest %s, %v; want %s", have[imageref.BusyBox], err, want)
 	}
 }
 
