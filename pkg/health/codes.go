@@ -55,6 +55,8 @@ const (
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
 	VolumeCheckFailed   Code = "volume-check-failed"
+	VolumeDiskDead      Code = "volume-disk-dead"
+	VolumeDiskMissing   Code = "volume-disk-missing"
 	VolumeEphemeral     Code = "volume-ephemeral"
 	VolumeFailedOver    Code = "volume-failed-over"
 	VolumeFrozen        Code = "volume-frozen"
