@@ -62,6 +62,8 @@ const (
 	VolumeFrozen        Code = "volume-frozen"
 	VolumeHidden        Code = "volume-hidden"
 	VolumeLeftBehind    Code = "volume-left-behind"
+	VolumePurgedEarly   Code = "volume-purged-early"
+	VolumeRecreated     Code = "volume-recreated"
 	VolumeShrank        Code = "volume-shrank"
 	WatchFailing        Code = "watch-failing"
 )
@@ -108,6 +110,8 @@ var defaults = map[Code]Problem{
 	VolumeEphemeral:    {Severity: Warning},
 	VolumeFailedOver:   {Severity: Warning},
 	VolumeCheckFailed:  {Severity: Warning},
+	VolumePurgedEarly:  {Severity: Warning},
+	VolumeRecreated:    {Severity: Warning},
 	VolumeShrank:       {Severity: Warning},
 }
 
