@@ -51,6 +51,8 @@ const (
 	StandbyLagging      Code = "standby-lagging"
 	StandbyMissing      Code = "standby-missing"
 	StartFailed         Code = "start-failed"
+	StartFallback       Code = "start-fallback"
+	StartInputInvalid   Code = "start-input-invalid"
 	StaticPodLeftover   Code = "static-pod-leftover"
 	VolumeBackupDamaged Code = "volume-backup-damaged"
 	VolumeBackupFailed  Code = "volume-backup-failed"
@@ -105,6 +107,8 @@ var defaults = map[Code]Problem{
 	StandbyImages:      {Remedy: "correct the image or its pull secret, or import it with kelp image import; kelp tries again by itself", Severity: Warning},
 	StandbyLagging:     {Severity: Warning},
 	StandbyMissing:     {Severity: Warning},
+	StartFallback:      {Remedy: "correct or undo the change; kelp then restarts by itself"},
+	StartInputInvalid:  {Remedy: "correct it before kelp or the machine restarts"},
 	StaticPodLeftover:  {Severity: Warning},
 	VolumeBackupFailed: {Severity: Warning},
 	VolumeEphemeral:    {Severity: Warning},
