@@ -17,7 +17,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/containerd/log"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
@@ -32,8 +31,6 @@ import (
 const (
 	// responseTimeout is how long an object store may take to start its response.
 	responseTimeout = 30 * time.Second
-	// abortTimeout limits the removal of an incomplete upload, which delays a shutdown.
-	abortTimeout = 5 * time.Second
 	// maxAttempts is how often a request is sent after errors such as 503, within a few seconds.
 	maxAttempts = 5
 	// partSize is the size of the parts of a large upload, in bytes.
@@ -135,16 +132,6 @@ func (b *Bucket) key(name string) string { return path.Join(b.cfg.Folder, name) 
 
 // URL returns the URL of a copy.
 func (b *Bucket) URL(name string) string { return "s3://" + b.cfg.Bucket + "/" + b.key(name) }
-
-// removeParts removes the parts of failed uploads. minio-go tries that with the context of the upload,
-// which may have ended.
-func (b *Bucket) removeParts(ctx context.Context, name string) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
-	defer cancel()
-	if err := b.client.RemoveIncompleteUpload(ctx, b.cfg.Bucket, b.key(name)); err != nil {
-		log.G(ctx).WithError(err).WithField("address", b.URL(name)).Warn("failed to remove parts of incomplete upload")
-	}
-}
 
 // List returns the copies, the oldest first according to their names.
 func (b *Bucket) List(ctx context.Context) ([]Copy, error) {

@@ -33,9 +33,6 @@ func (b *Bucket) putCounted(ctx context.Context, name string, content io.Reader,
 	options := putOptions
 	options.Progress = sent
 	if _, err := b.client.PutObject(ctx, b.cfg.Bucket, b.key(name), content, size, options); err != nil {
-		if size >= partSize {
-			b.removeParts(ctx, name)
-		}
 		return fmt.Errorf("upload snapshot to %s: %w", b.URL(name), err)
 	}
 	return nil

@@ -104,8 +104,6 @@ func TestInterruptedUploadLeavesNoParts(t *testing.T) {
 		case query.Has("partNumber"):
 			interrupt()
 			<-r.Context().Done()
-		case query.Has("uploads"):
-			fmt.Fprint(w, "<ListMultipartUploadsResult><Upload><Key>large"+Compressed+"</Key><UploadId>7</UploadId></Upload></ListMultipartUploadsResult>")
 		case r.Method == http.MethodDelete:
 			w.WriteHeader(http.StatusNoContent)
 		}
