@@ -12,6 +12,9 @@ func TestOnlyReleasesThatWouldStartPodsAreRefused(t *testing.T) {
 	for format, want := range map[int]bool{5: true, 6: false, datadir.Current: false} {
 		cfg := config.Default()
 		cfg.DataDir = t.TempDir()
+		if err := atomicfile.MkdirAll(cfg.Paths().TLS, 0o700); err != nil { // without keys, the directory counts as empty
+			t.Fatal(err)
+		}
 		if err := atomicfile.WriteJSON(cfg.Paths().FormatFile, datadir.Number{Format: format}); err != nil {
 			t.Fatal(err)
 		}
