@@ -42,6 +42,7 @@ func (l List) Concerns() string {
 	var faulty, unchecked List
 	for _, v := range l {
 		switch {
+		case v.State == Unchecked && v.Category == Service: // the sockets of some pods can never be seen
 		case v.State == Unchecked:
 			unchecked = append(unchecked, v)
 		case v.State != Ready && v.State != Starting && v.Summary != "":
@@ -87,7 +88,7 @@ func (l List) phrases(suffix func(Verdict) string) string {
 // noun returns the word with which such objects are counted, or "" for those that exist only once.
 func (v Verdict) noun() string {
 	switch {
-	case v.Category == Site, v.Category == Workload:
+	case v.Category == Site, v.Category == Service, v.Category == Workload:
 		return string(v.Category)
 	case v.Category == Claim, v.Category == Backup && v.Namespace != "":
 		return "volume"

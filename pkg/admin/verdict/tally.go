@@ -7,6 +7,7 @@ import (
 // Applications summarizes what users run in the cluster.
 type Applications struct {
 	Sites     Tally `json:"sites"`
+	Services  Tally `json:"services,omitzero"`
 	Workloads Tally `json:"workloads"`
 	Claims    Tally `json:"claims"`
 	// Problems counts the problems and warnings of the doctor about them, by cause.
@@ -62,5 +63,11 @@ func (l List) Applications() *Applications {
 	if l[i].State == Unchecked {
 		return &Applications{Unknown: l[i].Findings[0].Text}
 	}
-	return &Applications{Sites: l.Tally(Site), Workloads: l.Tally(Workload), Claims: l.Tally(Claim), Problems: len(l[i].Findings)}
+	return &Applications{
+		Sites:     l.Tally(Site),
+		Services:  l.Tally(Service),
+		Workloads: l.Tally(Workload),
+		Claims:    l.Tally(Claim),
+		Problems:  len(l[i].Findings),
+	}
 }

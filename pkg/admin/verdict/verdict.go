@@ -25,6 +25,7 @@ type Category string
 // The categories.
 const (
 	Site     Category = "site"
+	Service  Category = "service" // one that clients outside the cluster or a site need
 	Workload Category = "workload"
 	Claim    Category = "claim"
 	Machine  Category = "machine"
@@ -42,6 +43,8 @@ type Verdict struct {
 	// Summary is what the last line of the status says of an object that needs attention, such as "not
 	// ready", or is empty if the line omits it. Of an unchecked object, it is the name in that line.
 	Summary string
+	// Hosts are the host names of a site.
+	Hosts []string
 	// System is set for the workloads in kelp's own namespaces.
 	System bool
 	// Findings say why the object needs attention. Those with a code become alerts, so they quote nothing
@@ -49,7 +52,14 @@ type Verdict struct {
 	Findings []finding.Finding
 	// Silenced is set if the owner of the object wants no alerts about it.
 	Silenced bool
+	// Redundant is set if another verdict already shows the same trouble. Lists of what needs attention omit
+	// such a verdict.
+	Redundant bool
 }
+
+// KindCheck is the kind of a verdict with the problems of a subject that has no verdict of its own, such as
+// the cluster DNS.
+const KindCheck = "Check"
 
 // ID returns the name of the object in metrics and alerts.
 func (v Verdict) ID() string {
@@ -57,6 +67,17 @@ func (v Verdict) ID() string {
 		return v.Name
 	}
 	return v.Kind + "/" + v.Namespace + "/" + v.Name
+}
+
+// Title returns the name by which users know the object. For a site, that is its first host name.
+func (v Verdict) Title() string {
+	switch {
+	case len(v.Hosts) > 0:
+		return v.Hosts[0]
+	case v.Namespace == "":
+		return v.Name
+	}
+	return v.Namespace + "/" + v.Name
 }
 
 // Raise adds a finding that becomes an alert.
