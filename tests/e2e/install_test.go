@@ -137,6 +137,9 @@ func checkFailedInstalls(t *testing.T, s *scenario.Server, web *scenario.FileSer
 	} {
 		s.CheckInstallFails(t, script, want)
 	}
+	// The warning about a web server is printed, too. The holder of the API's port ends the installation early.
+	const holders = "for port in 80 6443; do systemd-run -q --unit=holder-$port socat TCP-LISTEN:$port,reuseaddr,fork EXEC:cat; until ss -ltnH | grep -q \":$port \"; do sleep 0.1; done; done; "
+	s.CheckInstallFails(t, holders+get+"sh -; status=$?; systemctl stop holder-80 holder-6443; exit $status", "uses port 80, so kelp's gateway cannot serve sites")
 	checkUnchanged(t, s, before, "failed installations")
 }
 

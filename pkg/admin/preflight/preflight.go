@@ -100,6 +100,9 @@ func Inspect(cfg config.Config, role Role) Report {
 		add(checkSecurity(observeSecurity("/"))...)
 		add(checkShutdown(observeSystemd())...)
 	}
+	if r.Holder == 0 { // a running kelp knows whether the gateway has got its ports
+		add(checkGatewayPorts(cfg, observeGatewayPorts("/proc"))...)
+	}
 	add(checkSoftware(cfg, observeSoftware("/proc"))...)
 	add(inspectFirewall(cfg)...)
 	add(tryHostRuntime(cfg)...)
