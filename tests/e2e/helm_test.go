@@ -187,7 +187,12 @@ func TestPackagedComponentsCanBePatched(t *testing.T) {
 		await("system-cluster-critical")
 		s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	}()
+	// An edit is reported until the same change is stored as a patch.
+	s.MustKubectl(t, "-n", "kube-system", "patch", "deployment", "coredns", "-p", `{"spec": {"template": {"spec": {"priorityClassName": "system-node-critical"}}}}`)
+	const edited = "Deployment.apps kube-system/coredns has an edit by kubectl-patch that kelp will undo"
+	s.AwaitDiagnosis(t, scenario.Ready, "warning", edited, "spec.template.spec.priorityClassName", "kube-system/packaged-components")
 	s.RunBlock(t, "applications.md", "patch", nil)
+	s.AwaitNoFinding(t, "warning", edited)
 	await("system-node-critical")
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	patch := func(text string) {

@@ -18,18 +18,14 @@ import (
 // contain the API of the Service until they restart, and namespaces could not be deleted when the
 // Service is gone. The error is errDeleting until the aggregator has dropped the old one.
 func (c *client) removeRemote(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured) error {
-	refers := func(o *unstructured.Unstructured) bool {
-		service, _, _ := unstructured.NestedMap(o.Object, "spec", "service")
-		return service != nil
-	}
-	if kind := o.GroupVersionKind(); kind.Kind != "APIService" || kind.Group != "apiregistration.k8s.io" || refers(o) {
+	if !isLocalAPIService(o) {
 		return nil
 	}
 	current, err := r.Get(ctx, o.GetName(), metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err) && c.packaged: // a definition can keep the API of a user in the discovery
 		return checkDropped(c.groups, o.GetName())
-	case apierrors.IsNotFound(err), err == nil && !refers(current):
+	case apierrors.IsNotFound(err), err == nil && !refersToService(current):
 		return nil
 	case err != nil:
 		return fmt.Errorf("get current state: %w", err)
@@ -41,6 +37,17 @@ func (c *client) removeRemote(ctx context.Context, r dynamic.ResourceInterface, 
 	}
 	log.G(ctx).WithField("name", refOf(o)).Info("replacing APIService, because the API server serves the API itself")
 	return errDeleting
+}
+
+// isLocalAPIService reports whether an object is the APIService of an API that the API server serves.
+func isLocalAPIService(o *unstructured.Unstructured) bool {
+	kind := o.GroupVersionKind()
+	return kind.Kind == "APIService" && kind.Group == "apiregistration.k8s.io" && !refersToService(o)
+}
+
+func refersToService(apiService *unstructured.Unstructured) bool {
+	service, _, _ := unstructured.NestedMap(apiService.Object, "spec", "service")
+	return service != nil
 }
 
 // checkDropped returns errDeleting while the discovery has the API of a deleted APIService. The

@@ -58,8 +58,10 @@ type cluster interface {
 	// version returns a text that differs after each change of an object. It is empty if the object
 	// does not exist.
 	version(ctx context.Context, r Ref) (string, error)
-	// missing reports whether an object is known not to exist.
-	missing(ctx context.Context, r Ref) bool
+	// stateOf returns what has happened to a packaged object since it was applied.
+	stateOf(ctx context.Context, r Ref) objectState
+	// editOf returns what applying a packaged object again would undo, or nil.
+	editOf(ctx context.Context, o *unstructured.Unstructured) (*edit, error)
 	// delete deletes an object of an Addon, if it exists. The error is errForeign if it is another
 	// object with that name.
 	delete(ctx context.Context, r Ref, of Addon) error
@@ -88,6 +90,8 @@ type client struct {
 	cache    *addonCache
 	// packaged is set if operators may change some fields of the objects.
 	packaged bool
+	// unedited has the last resource version without an edit of each packaged object, by Ref.
+	unedited sync.Map
 
 	discovery sync.Once // resets the mapper at most once in a pass
 }
@@ -170,6 +174,9 @@ func (c *client) apply(ctx context.Context, o *unstructured.Unstructured) (Ref, 
 	}
 	if err == nil && applied.GetDeletionTimestamp() != nil {
 		err = errDeleting // the changes disappear with the object
+	}
+	if err == nil && c.packaged {
+		c.unedited.Store(refOf(o), applied.GetResourceVersion())
 	}
 	return refOf(o), err
 }

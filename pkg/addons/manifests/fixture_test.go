@@ -26,6 +26,7 @@ type fakeCluster struct {
 	reports  []string          // messages of reportAddon
 	requests []string          // kinds of applied (+) and deleted (-) objects in order
 	errors   map[string]error  // errors of apply and delete, by reference
+	edits    map[string]*edit  // by reference
 	err      error             // error of all methods for Addons
 	largest  int               // maximum number of objects in an Addon, if it is not 0
 	crash    bool              // reportAddon fails
@@ -49,6 +50,7 @@ func (c *fakeCluster) apply(_ context.Context, o *unstructured.Unstructured) (Re
 		return Ref{}, err
 	}
 	c.objects[r.String()] = o.GetLabels()["v"]
+	delete(c.edits, r.String())
 	return r, nil
 }
 
@@ -63,9 +65,22 @@ func (c *fakeCluster) version(_ context.Context, r Ref) (string, error) {
 	return c.objects[r.String()], nil
 }
 
-func (c *fakeCluster) missing(_ context.Context, r Ref) bool {
-	_, exists := c.objects[r.String()]
-	return !exists
+func (c *fakeCluster) stateOf(_ context.Context, r Ref) objectState {
+	if _, exists := c.objects[r.String()]; !exists {
+		return objectMissing
+	}
+	if c.edits[r.String()] != nil {
+		return objectChanged
+	}
+	return objectUnedited
+}
+
+func (c *fakeCluster) editOf(_ context.Context, o *unstructured.Unstructured) (*edit, error) {
+	name := refOf(o).String()
+	if err := c.errors[name]; err != nil {
+		return nil, err
+	}
+	return c.edits[name], nil
 }
 
 func (c *fakeCluster) delete(_ context.Context, r Ref, _ Addon) error {

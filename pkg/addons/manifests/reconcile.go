@@ -59,7 +59,7 @@ func (r *Reconciler) reconcile(ctx context.Context, files []File) (incomplete bo
 		return true, err
 	}
 	r.cluster.startPass()
-	r.forgetIncomplete(ctx, files)
+	r.checkPackaged(ctx, files)
 	tasks, err := r.tasks(ctx, files)
 	if err != nil {
 		return true, err

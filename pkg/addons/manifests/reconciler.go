@@ -65,6 +65,7 @@ type Reconciler struct {
 	rejected   map[string]rejected // by file
 	jobs       map[Ref]string      // hash of the file from which each Job was applied last
 	unparsed   map[string]bool     // files of which not all objects are known
+	edits      map[Ref]*edit       // of packaged objects, as of the last pass
 	ready      readiness.Result
 
 	// State of the current pass.
@@ -120,6 +121,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	r.done = map[string]Addon{} // another server may have applied other manifests since the last run
 	clear(r.rejected)
 	clear(r.jobs)
+	clear(r.edits)
 	c, err := newClient(r.kubeconfig)
 	if err != nil {
 		return err
