@@ -105,12 +105,14 @@ func TestGuide(t *testing.T) {
 	// The host shares the disk of this machine, which may have less free space than the guide wants.
 	const kubelet = "/etc/kelp/kubelet.conf.d/guide.conf"
 	files[kubelet] = strings.NewReplacer(".available: 15%", ".available: 2%", ".available: 10%", ".available: 1%").Replace(files[kubelet])
+	files[scenario.ConfigFile] = strings.Replace(files[scenario.ConfigFile], "  apiserver:\n", "  apiserver:\n  - oidc-client-id=kubernetes\n  - oidc-issuer-url="+absentIssuer+"\n", 1)
 	writeAll(t, s, files)
 	t.Logf("ready after %s", s.MustStartKelp(t).Round(10*time.Millisecond))
 	t.Run("kubelet", func(t *testing.T) { guideKubelet(t, s) })
 	t.Run("control plane", func(t *testing.T) { guideControlPlane(t, s) })
 	t.Run("etcd", func(t *testing.T) { guideEtcd(t, s) })
 	t.Run("audit", func(t *testing.T) { guideAudit(t, s) })
+	t.Run("warnings", func(t *testing.T) { guideWarnings(t, s) })
 	t.Run("objects", func(t *testing.T) { guideObjects(t, s) })
 	s.MustShell(t, "kelp ctr -n k8s.io images tag kelp.local/pause:v1.0.0 "+guidePause)
 	s.MustWriteFile(t, "/etc/kelp/containerd.conf.d/guide.toml", drop)

@@ -56,20 +56,21 @@ func TestOnePackageHandlesEventsOfInformers(t *testing.T) {
 func TestOnePackageCallsOtherMachines(t *testing.T) {
 	t.Parallel()
 	onlyIn(t, "pkg/internal/peer", regexp.MustCompile(`^NewRequest(WithContext)?$`), "it limits responses, and tells an old version from a missing object", map[string]string{
-		"pkg/admin/gate/visit.go":                 "requests the sites of users",
-		"pkg/admin/doctor/pages.go":               "it reads the error page of an application",
-		"pkg/addons/helm/release/registry.go":     "a registry of charts",
-		"pkg/addons/helm/release/source.go":       "a repository of charts",
-		"pkg/admin/alerts/receiver.go":            "a webhook",
-		"pkg/cluster/tunnel/agent.go":             "upgrades its connection",
-		"pkg/controlplane/apiserver/serving.go":   "calls a handler without a connection",
-		"pkg/controlplane/metricsapi/kubelets.go": "upstream's kubelet",
-		"pkg/gateway/certificates/solver.go":      "requests a challenge as a visitor does",
-		"pkg/gateway/proxy/rule/errorpage.go":     "an application",
-		"pkg/gateway/proxy/rule/forwardauth.go":   "an application",
-		"pkg/internal/healthcheck/healthcheck.go": "upstream's components",
-		"pkg/node/containerd/registryendpoint.go": "a registry of images",
-		"pkg/upgrade/machine/fetch.go":            "any web server",
+		"pkg/admin/gate/visit.go":                        "requests the sites of users",
+		"pkg/admin/doctor/pages.go":                      "it reads the error page of an application",
+		"pkg/addons/helm/release/registry.go":            "a registry of charts",
+		"pkg/addons/helm/release/source.go":              "a repository of charts",
+		"pkg/admin/alerts/receiver.go":                   "a webhook",
+		"pkg/cluster/tunnel/agent.go":                    "upgrades its connection",
+		"pkg/controlplane/apiserver/serving.go":          "calls a handler without a connection",
+		"pkg/controlplane/apiserver/external/request.go": "an issuer of OpenID Connect, or a webhook",
+		"pkg/controlplane/metricsapi/kubelets.go":        "upstream's kubelet",
+		"pkg/gateway/certificates/solver.go":             "requests a challenge as a visitor does",
+		"pkg/gateway/proxy/rule/errorpage.go":            "an application",
+		"pkg/gateway/proxy/rule/forwardauth.go":          "an application",
+		"pkg/internal/healthcheck/healthcheck.go":        "upstream's components",
+		"pkg/node/containerd/registryendpoint.go":        "a registry of images",
+		"pkg/upgrade/machine/fetch.go":                   "any web server",
 	})
 }
 

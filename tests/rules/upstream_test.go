@@ -37,6 +37,17 @@ var ties = map[string][]tie{
 		{"apiserver/pkg/server/options/encryptionconfig/metrics/metrics.go", `last_config_info"`, true},
 		{"apiserver/pkg/server/options/encryptionconfig/metrics/metrics.go", `"hash"`, true},
 	},
+	"pkg/controlplane/apiserver/ignored.go": {
+		{"apiserver/pkg/server/options/audit.go", "no events will be recorded for log backend", false},
+		{"apiserver/pkg/server/options/audit.go", "no events will be recorded for webhook backend", false},
+		{"apiserver/pkg/server/options/etcd.go", "Dropping watch-cache-size for", false},
+		{"apiserver/pkg/server/options/etcd.go", "Watch caches are sized automatically. This flag is no-op", false},
+		{"apiserver/pkg/authentication/token/tokenfile/tokenfile.go", `klog.Warningf("empty token has been found`, false},
+		{"apiserver/pkg/authentication/token/tokenfile/tokenfile.go", `klog.Warningf("duplicate token has been found`, false},
+		{"kubernetes/pkg/controlplane/apiserver/server.go", "ServiceAccountIssuerDiscovery endpoints. Endpoints will not be", false},
+		{"kubernetes/pkg/kubeapiserver/options/authentication.go", "Resetting AnonymousAuth to false", false},
+		{"kubernetes/pkg/kubeapiserver/options/authentication.go", "is shorter than the overall cache ttl", false},
+	},
 	"pkg/controlplane/controllermanager/component.go": {
 		{"kubernetes/cmd/kube-controller-manager/app/controllermanager.go", `cache.NewInformerName("kube-controller-manager")`, false},
 	},

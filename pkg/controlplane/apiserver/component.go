@@ -107,6 +107,8 @@ func (a *APIServer) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	stopReports := a.reportFeatures(ctx, opts)
+	defer stopReports()
 	controller.EncryptionConfigFileChangePollDuration = encryptionPollInterval
 	controlplane.IdentityLeaseRenewIntervalPeriod = identityInterval
 
