@@ -31,7 +31,7 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
 
 	s.Apply(t, strings.Replace(db.Manifest(), "mountPath: "+data, "mountPath: /elsewhere", 1))
-	s.AwaitDiagnosis(t, scenario.VolumesBack, "warning", "default/postgres writes data to the VOLUME", data)
+	s.AwaitDiagnosis(t, scenario.VolumesBack, "warning", "default/postgres writes to", data)
 	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
 
 	s.Apply(t, db.Manifest())

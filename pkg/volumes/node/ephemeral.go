@@ -66,7 +66,7 @@ func problemsOfEphemeral(pods []corev1.Pod, containers []imageVolumes) (problems
 			reported[workload] = true
 			problems = append(problems, health.Problem{
 				Code: health.VolumeEphemeral, Object: workload,
-				Cause:  fmt.Sprintf("%s writes data to the VOLUME %q of its image, which is in no backup: %s", workload, path, why),
+				Cause:  fmt.Sprintf("%s writes to %q, which %s", workload, path, why),
 				Remedy: fmt.Sprintf(`save that data first, for example with a dump; then mount a claim at %q. If it may be lost, give the template of the pods the annotation %s: "false"`, path, alertsAnnotation),
 			})
 		}

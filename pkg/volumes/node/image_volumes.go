@@ -110,10 +110,10 @@ func (v imageVolumes) unkept(p *corev1.Pod) (path, why string) {
 		case hasClaimBelow(p, path): // its owner has chosen which part to keep
 			continue
 		case volumeAt(p, source).EmptyDir != nil:
-			why = "it is an emptyDir, which is deleted with the pod"
+			why = "is an emptyDir and will be lost when its pod is replaced"
 			since = v.firstCreated(p)
 		case volumedir.IsImageVolume(source) && !v.hidesLocalVolume(path):
-			why = "the pod mounts nothing there, so it is deleted when the container restarts"
+			why = "is not on a volume and will be lost at its next restart"
 		default:
 			continue
 		}
