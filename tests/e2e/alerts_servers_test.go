@@ -38,7 +38,7 @@ func TestAlertsWithoutQuorum(t *testing.T) {
 	beats := strings.Count(inbox.String(), "heartbeat from")
 	last.MustShell(t, "rm /etc/kelp/config.yaml.d/typo.yaml")
 	second.MustStopKelp(t)
-	inbox.await(t, "ERROR no-quorum tell-3: 2 of 3 servers do not respond", "ERROR api-unavailable", "RESOLVED config-invalid")
+	inbox.await(t, "ERROR no-quorum tell-3", "2 of 3 servers do not respond", "ERROR api-unavailable", "RESOLVED config-invalid")
 	for text, want := range map[string]int{"ERROR config-invalid": 1, "heartbeat from": beats} {
 		if got := strings.Count(inbox.String(), text); got != want {
 			t.Errorf("%q arrived %d times, want %d", text, got, want)

@@ -13,10 +13,12 @@ import (
 
 // Entry is an alert that is open, or has ended in the last hours.
 type Entry struct {
-	Code           health.Code
-	Object, Node   string
-	Severity       health.Severity
-	Cause          string
+	Code         health.Code
+	Object, Node string
+	Severity     health.Severity
+	Cause        string
+	// Text is the sentence that the webhook gets.
+	Text           string
 	Started, Ended time.Time
 }
 
@@ -29,7 +31,7 @@ func (s *Sender) Recent(ctx context.Context) (list []Entry, err error) {
 	defer cancel()
 	stored, err := state.Get[ledger](ctx, s.Documents, document)
 	for _, a := range stored {
-		list = append(list, Entry{a.Code, a.Object, a.Node, a.Severity, a.Cause, a.Started, a.Ended})
+		list = append(list, Entry{a.Code, a.Object, a.Node, a.Severity, a.Cause, a.sentence(), a.Started, a.Ended})
 	}
 	return list, err
 }

@@ -25,7 +25,7 @@ func TestIsolatedServerBlamesNoOther(t *testing.T) {
 	s.minute(alone())
 	s.minute(alone())
 	got := strings.Join(s.messages(), "")
-	if !strings.Contains(got, "ERROR no-quorum one: 2 of 3 servers do not respond") || strings.Contains(got, "node-lost") {
+	if !strings.Contains(got, "ERROR: 2 of 3 servers do not respond") || !strings.Contains(got, "[ERROR no-quorum one]") || strings.Contains(got, "node-lost") {
 		t.Errorf("the receiver got %q", got)
 	}
 }

@@ -97,7 +97,7 @@ func (s *story) play(script string) string {
 	}
 	var words []string
 	for len(s.received) > 0 {
-		words = append(words, strings.Fields(<-s.received)[0])
+		words = append(words, strings.TrimSuffix(strings.Fields(<-s.received)[0], ":"))
 	}
 	return strings.Join(words, " ")
 }
@@ -201,13 +201,13 @@ func TestFailedCheckResolvesNothingAndIsReportedIfItLasts(t *testing.T) {
 	for _, survey := range []verdict.Survey{down, down, blind, blind} {
 		s.minute(observation{survey: survey})
 	}
-	if got := s.messages(); len(got) != 1 || !strings.HasPrefix(got[0], "ERROR site-down") {
+	if got := s.messages(); len(got) != 1 || !strings.Contains(got[0], "ERROR site-down") {
 		t.Errorf("after a short gap: got %q, want only the site", got)
 	}
 	for range 5 {
 		s.minute(observation{survey: blind})
 	}
-	if got := s.messages(); len(got) != 1 || !strings.HasPrefix(got[0], "WARNING check-failed") {
+	if got := s.messages(); len(got) != 1 || !strings.Contains(got[0], "WARNING check-failed") {
 		t.Errorf("after a long gap: got %q, want only the failed check", got)
 	}
 }

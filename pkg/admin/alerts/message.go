@@ -81,7 +81,7 @@ func forAlertmanager(list []alert, now time.Time) (all []postableAlert) {
 	for _, a := range list {
 		p := postableAlert{
 			Labels:      map[string]string{"alertname": string(a.Code), "object": a.Object, "node": a.Node, "severity": string(a.Severity), "server": a.Server},
-			Annotations: map[string]string{"summary": a.subject(), "description": a.Cause, "remedy": a.Remedy},
+			Annotations: map[string]string{"summary": a.title(), "description": a.sentence(), "remedy": a.Remedy},
 			StartsAt:    a.Started, EndsAt: a.Ended,
 		}
 		maps.DeleteFunc(p.Labels, func(_, value string) bool { return value == "" })
@@ -126,29 +126,4 @@ func text(list []alert, escape func(string) string) string {
 		counts.WriteString(escape(line) + "\n")
 	}
 	return details.String() + printable.Shorten(counts.String(), maxCounts)
-}
-
-func (a alert) state() string {
-	if a.firing() {
-		return strings.ToUpper(string(a.Severity))
-	}
-	return "RESOLVED"
-}
-
-func (a alert) kind() string { return a.state() + " " + string(a.Code) }
-
-func (a alert) subject() string {
-	return strings.TrimSuffix(fmt.Sprintf("%s %s on %s", a.Code, a.Object, a.Node), " on ")
-}
-
-// lines has the cause also at the end, because the receiver may have missed the start.
-func (a alert) lines() string {
-	head := a.state() + " " + a.subject()
-	switch {
-	case !a.firing():
-		return fmt.Sprintf("%s after %s, was: %s\n", head, a.Ended.Sub(a.Started).Round(time.Second), a.Cause)
-	case a.Remedy == "":
-		return fmt.Sprintf("%s: %s\n", head, a.Cause)
-	}
-	return fmt.Sprintf("%s: %s\n→ %s\n", head, a.Cause, a.Remedy)
 }

@@ -39,7 +39,7 @@ func (s *Sender) sendNotice(ctx context.Context, w *webhook, to receiver, n upda
 
 func (r receiver) noticeOfUpdate(server string, n updates.Notice, now time.Time) message {
 	if r.format == config.AlertAlertmanager {
-		return r.message(server, []alert{{Code: health.Code(n.Code), Object: n.Subject, Severity: "info", Cause: n.Text, Server: server, Started: now}}, now)
+		return r.message(server, []alert{{Code: health.Code(n.Code), Object: n.Subject, Severity: info, Cause: n.Text, Server: server, Started: now}}, now)
 	}
 	return r.notice(server, health.Code(n.Code), n.Text+"\n", now)
 }

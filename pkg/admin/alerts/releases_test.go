@@ -69,7 +69,7 @@ func checkOldAlertEnds(t *testing.T, old alert) {
 		t.Fatalf("after the problem, the webhook gets %d messages, want 1", len(s.received))
 	}
 	got := <-s.received
-	if !strings.HasPrefix(got, fmt.Sprint("RESOLVED ", old.Code, " ", old.Object)) || !strings.Contains(got, old.Cause) {
+	if !strings.Contains(got, fmt.Sprint("RESOLVED ", old.Code, " ", old.Object)) || !strings.Contains(got, old.Cause) {
 		t.Errorf("after the problem, the webhook gets %q", got)
 	}
 }

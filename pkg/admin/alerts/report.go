@@ -45,7 +45,7 @@ func (s *Sender) weeklyReport(ctx context.Context, to receiver, l ledger, now ti
 	week.To = now
 	var open []string
 	for _, a := range l.filter(alert.firing) {
-		open = append(open, a.state()+" "+a.subject()+" since "+a.Started.Format(time.DateOnly))
+		open = append(open, "since "+a.Started.Format(time.DateOnly)+": "+a.title()+" ["+a.kind()+"]")
 	}
 	const name = "weekly-report"
 	server := s.Config.Node.Name
@@ -69,7 +69,7 @@ func (r receiver) notice(server string, name health.Code, text string, now time.
 // wholeNotice is notice without a limit. Alertmanager knows only alerts, and ends this one by itself.
 func (r receiver) wholeNotice(server string, name health.Code, text string, now time.Time) message {
 	if r.format == config.AlertAlertmanager {
-		return r.message(server, []alert{{Code: name, Object: now.Format(time.DateOnly), Severity: "info", Cause: text, Server: server, Started: now}}, now)
+		return r.message(server, []alert{{Code: name, Object: now.Format(time.DateOnly), Severity: info, Cause: text, Server: server, Started: now}}, now)
 	}
 	return r.textMessage(server, func(escape func(string) string) string { return escape(text) })
 }

@@ -15,6 +15,9 @@ import (
 // trialPath is on the local socket. The running process sends, because its flags and its proxy count.
 const trialPath = "/alerts/test"
 
+// testCode is the code of the message that a trial sends.
+const testCode health.Code = "test"
+
 // trial has a line for each URL.
 type trial struct {
 	Lines  []string `json:"lines"`
@@ -73,8 +76,9 @@ func (s *Sender) try(ctx context.Context) (t trial) {
 	settings, _, _ := s.settings.Peek()
 	to, now := newReceiver(settings), time.Now()
 	test := alert{
-		Code: "test", Object: now.UTC().Format(time.RFC3339), Severity: health.Warning, // Alertmanager ignores a repeated object
-		Cause: "kelp alert test sent this message", Server: s.Config.Node.Name, Started: now,
+		Code: testCode, Object: now.UTC().Format(time.RFC3339), Severity: health.Warning, // Alertmanager ignores a repeated object
+		Cause: "kelp alert test sent this message", Remedy: "nothing is wrong: alerts reach this receiver",
+		Server: s.Config.Node.Name, Started: now,
 	}
 	send("alerts.webhook", to.url, "a message in the format "+string(to.format), to.message(test.Server, []alert{test}, now))
 	send("alerts.heartbeat", settings.Heartbeat, "a heartbeat", message{})

@@ -88,7 +88,7 @@ func TestReportFitsEachReceiverAndHasTheWorst(t *testing.T) {
 	for address, limit := range receiverLimits {
 		to := newReceiver(config.Alerts{Webhook: address})
 		body := string(s.weeklyReport(t.Context(), to, open, friday).body)
-		for _, part := range []string{"web-119 40.5%", "WARNING disk-low", "no snapshot", "a:/data 50% of 1.0 GiB", "v1.2 on a"} {
+		for _, part := range []string{"web-119 40.5%", "WARNING disk-low", "no snapshot", "/data on a: 50% of 1.0 GiB used", "v1.2 on a"} {
 			if !strings.Contains(body, part) || len(body) > limit {
 				t.Errorf("%s: want %q within %d bytes: %s", address, part, limit, body)
 			}
