@@ -24,8 +24,8 @@ func statusCommand() *cli.Command {
 		Name:  "status",
 		Usage: "Show cluster and component status",
 		Description: `Shows your sites, workloads, volumes and backups, then the nodes, and the components of this
-machine that are not ready. The last line says whether the cluster needs attention. As root, it also
-works when the API server is down.
+machine that are not ready. The first and the last line say whether the cluster needs attention.
+As root, it also works when the API server is down.
 Exits with status 0 if all components of this machine are ready, 3 if some are not, and 1 if kelp is
 not running. Sites and workloads change neither the exit status nor --wait.
 A blocked path from pods to the API, DNS, the gateway or other nodes also gives status 3.
@@ -111,7 +111,7 @@ func clusterStatus(c *cli.Context, st localapi.Status) status.Cluster {
 		return status.Cluster{Problem: "invalid configuration: " + err.Error()}
 	}
 	cluster := status.Get(c.Context, cfg, st)
-	cluster.AddSettings(cfg, st.Components, time.Now())
+	cluster.AddSettings(cfg, st.Snapshot, time.Now())
 	cluster.Hostname = newHostname(c)
 	return cluster
 }
@@ -132,6 +132,7 @@ func newHostname(c *cli.Context) string {
 
 func printStatus(w io.Writer, format string, st localapi.Status, cluster status.Cluster) error {
 	return printAs(w, format, statusOutput{st, cluster}, func(w io.Writer) error {
+		fmt.Fprintf(w, "%s\n\n", cluster.Headline())
 		if err := cluster.Print(w, time.Now()); err != nil {
 			return err
 		}

@@ -44,6 +44,9 @@ func TestPrintStatus(t *testing.T) {
 				t.Errorf("%s: %q is missing in\n%s", format, want, out.String())
 			}
 		}
+		if !strings.HasPrefix(out.String(), "All is well\n\n") || !strings.HasSuffix(out.String(), "\nall is well\n") {
+			t.Errorf("%s: the verdict is not in the first and the last line:\n%s", format, out.String())
+		}
 		if strings.Contains(out.String(), "\napiserver  ready") != lists {
 			t.Errorf("%s: got\n%s", format, out.String())
 		}

@@ -79,7 +79,7 @@ func TestOwnerHearsOfBrokenApplications(t *testing.T) {
 	s := scenario.OwnServer(t, scenario.SpecNamed("hears"), scenario.WithGateway+"disable: [helm, metrics-server]\nalerts: {webhook: '"+url+"'}\n")
 	s.MustStartKelp(t)
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp status | tail -n 1", "all is well")
-	expectIn(t, s.MustShell(t, "kelp status"), "set up", "next in", "MEMORY", "% of ")
+	expectIn(t, s.MustShell(t, "kelp status"), "set up", "; next ", "MEMORY", "% of ")
 
 	s.Apply(t, brokenApplications)
 	visit := "curl -s -o /dev/null -w '%{http_code}' -H 'Host: blog.test' http://" + s.Address + "/"

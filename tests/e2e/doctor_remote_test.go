@@ -68,7 +68,7 @@ func TestCommandsWithKubeconfig(t *testing.T) {
 
 	s.MustKubectl(t, "-n", "remote-own", "create", "rolebinding", "alice", "--clusterrole=view", "--user=alice")
 	alice := as("alice", "export KUBECONFIG=/tmp/alice; kelp kubeconfig --user alice >/tmp/alice; kelp kubectl config set-context --current --namespace=remote-own >&2; cat /tmp/alice")
-	seen := alice.expect(t, "doctor", 3, "pod remote-own/web", "cannot list nodes") + alice.expect(t, "status", 1, "0 of 1 ready", "not allowed")
+	seen := alice.expect(t, "doctor", 3, "pod remote-own/web", "cannot list nodes") + alice.expect(t, "status", 1, "1 not ready: ", "not allowed")
 	if strings.Contains(seen, "remote-other") || strings.Contains(seen, "good") {
 		t.Errorf("the viewer of one namespace sees:\n%s", seen)
 	}

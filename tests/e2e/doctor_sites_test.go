@@ -66,7 +66,7 @@ func TestAdviceOfDoctorMendsSite(t *testing.T) {
 	followAdvice(t, s, "problem", "Ingress mistakes/web", "selector app=wbe")
 	s.AwaitOutput(t, visit, "502")
 	s.AwaitOutput(t, "kelp ingress list | grep -cE '^mistakes/web +Ingress +mistakes.test +failing +0/1 .* backend-unreachable'", "1")
-	s.AwaitOutput(t, "kelp status --wait >/tmp/status; grep -c '^sites .* but not ' /tmp/status", "1") // with the exit status 0
+	s.AwaitOutput(t, "kelp status --wait >/tmp/status; grep -c '^sites .* not ready: ' /tmp/status", "1") // with the exit status 0
 	followAdvice(t, s, "problem", "Ingress mistakes/web", "targetPort 81")
 	followAdvice(t, s, "problem", "Ingress mistakes/web", "NetworkPolicy mistakes/closed")
 	s.AwaitOutput(t, visit, "200")

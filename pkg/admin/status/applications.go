@@ -71,13 +71,16 @@ func tallyLine(t verdict.Tally, state, command string) string {
 	if t.Unchecked == t.Total {
 		return fmt.Sprintf("%d could not be checked: see kelp doctor", t.Total)
 	}
-	text := fmt.Sprintf("%d of %d %s", t.Total-len(t.NotReady), t.Total, state)
+	good := fmt.Sprintf("%d of %d %s", t.Total-len(t.NotReady), t.Total, state)
 	if len(t.NotReady) == 0 {
-		return text
+		return good
 	}
-	text += ", but not " + strings.Join(t.NotReady[:min(len(t.NotReady), maxNamed)], ", ")
+	text := fmt.Sprintf("%d not %s: %s", len(t.NotReady), state, strings.Join(t.NotReady[:min(len(t.NotReady), maxNamed)], ", "))
+	if len(t.NotReady) < t.Total {
+		text = good + ", " + text
+	}
 	if more := len(t.NotReady) - maxNamed; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	return text + ": see " + command
+	return text + "; see " + command
 }

@@ -78,6 +78,8 @@ type Node struct {
 
 	milliCPU              uint64
 	cordoned, unreachable bool
+	// sentences has the text for people of each problem, warning and gap that has a code.
+	sentences map[string]string
 }
 
 // Datastore summarizes the datastore.
@@ -110,6 +112,8 @@ type Snapshots struct {
 	Uploaded   time.Time `json:"newestUploaded,omitzero"` // creation of the newest one with a copy
 	Next       time.Time `json:"next,omitzero"`           // of the schedule, without its jitter
 	Read       time.Time `json:"dataChecked,omitzero"`    // each valid file was read since
+
+	lastScheduled time.Time // creation of the newest snapshot that the schedule has saved
 }
 
 // Upgrade is an upgrade of the cluster.

@@ -112,7 +112,7 @@ func TestStatusShowsNextBackupAndMissingAlerts(t *testing.T) {
 	cfg := config.Default()
 	cfg.Snapshots.Schedule = "CRON_TZ=UTC 30 12 * * *"
 	c := Cluster{Datastore: Datastore{Kind: config.DatastoreSQLite}, Volumes: Volumes{Unknown: "timeout"}}
-	c.AddSettings(cfg, []supervisor.Status{{Name: names.Alerts, State: supervisor.Ready, Note: supervisor.DisabledNote}}, noon)
+	c.AddSettings(cfg, supervisor.Snapshot{Components: []supervisor.Status{{Name: names.Alerts, State: supervisor.Ready, Note: supervisor.DisabledNote}}}, noon)
 	var out strings.Builder
 	if err := c.Print(&out, noon); err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -99,6 +100,13 @@ func (c Cluster) Conclusion() string {
 		return "this agent works; for the cluster, run kelp status on a server"
 	}
 	return c.Verdicts.Conclusion()
+}
+
+// Headline returns the first line of the status. It is the conclusion with a capital letter, so that a
+// script that searches for the last line finds it only once.
+func (c Cluster) Headline() string {
+	text := c.Conclusion()
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 // apiProblem returns why the API server of this machine is not available, or "".

@@ -26,7 +26,7 @@ func TestScreenHasEachProblemOnce(t *testing.T) {
 	if err := errors.Join(c.Print(&out, noon), PrintMachine(&out, *e.Status, false, noon)); err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]int{"no space": 2, "b: disk-full": 1, "few inodes": 1, "no answer": 1, "has expired": 1, "more)": 0, "2 with problems": 1} {
+	for text, want := range map[string]int{"no space": 2, "/data on b": 1, "few inodes": 1, "no answer": 1, "has expired": 1, "more)": 0, "2 with problems": 1} {
 		if got := strings.Count(out.String(), text); got != want {
 			t.Errorf("the screen has %q %d times, want %d:\n%s", text, got, want, &out)
 		}

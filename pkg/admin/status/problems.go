@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -42,10 +43,15 @@ func (c *Cluster) addFindings(machines evidence.Machines) {
 func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
 	text, _, _ := strings.Cut(f.Cause, "\n")
 	if f.Reporter != "" && f.Code != "" {
+		sentence := wording.Problem(health.Problem{Code: f.Code, Object: f.Object, Component: f.Component, Cause: text}, n.Name)
 		if f.Object != f.Component && !strings.Contains(text, f.Object) {
 			text = f.Object + ": " + text
 		}
 		text = string(f.Code) + ": " + text
+		if n.sentences == nil {
+			n.sentences = map[string]string{}
+		}
+		n.sentences[text] = sentence + " [" + string(f.Code) + "]"
 	}
 	ofComponent := f.Code == health.ComponentFailed || f.Code == health.ComponentNotReady
 	repeatsPending := len(r.Pending) > 0 && ofComponent
@@ -58,6 +64,17 @@ func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
 	default:
 		n.Problems = append(n.Problems, text)
 	}
+}
+
+// sentence returns an entry of Problems, Warnings or Unchecked as a line of the status.
+func (n Node) sentence(entry string) string {
+	if sentence, hasCode := n.sentences[entry]; hasCode {
+		return sentence
+	}
+	if what, _, _ := strings.Cut(entry, ": "); wording.Mentions(what, n.Name) {
+		return entry
+	}
+	return n.Name + ": " + entry
 }
 
 // printOwnProblems adds a table with the problems of this machine.
@@ -84,7 +101,7 @@ func (c Cluster) printProblems(t printable.Table) {
 			if len(texts) == 0 {
 				continue
 			}
-			text := n.Name + ": " + texts[0]
+			text := n.sentence(texts[0])
 			if more := len(texts) - 1; more > 0 {
 				text += fmt.Sprintf(" (and %d more)", more)
 			}

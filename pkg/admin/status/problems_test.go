@@ -34,7 +34,7 @@ func TestMachineWithProblemsIsNotAllReady(t *testing.T) {
 	for want, m := range map[string]evidence.Machine{
 		"problem b: kubelet starting: retrying after: port 10250 is in use NODE": {Name: "b", Report: components(waiting, retried)},
 		"problem b: node-labels waiting: waiting for kubelet":                    {Name: "b", Report: components(waiting)},
-		"problem b: disk-full: /data: no space (and 1 more)":                     {Name: "b", Report: evidence.Report{Problems: []health.Problem{full, full}}},
+		"problem /data on b: no space [disk-full] (and 1 more)":                  {Name: "b", Report: evidence.Report{Problems: []health.Problem{full, full}}},
 		"problem no-node: kubelet starting":                                      {Name: "no-node", Server: true, Report: components(retried)},
 		"unknown b: it gave no report: timeout":                                  {Name: "b", Err: "timeout"},
 	} {
@@ -50,7 +50,7 @@ func TestWarningOfAnotherMachineIsShown(t *testing.T) {
 	t.Parallel()
 	e := twoServers()
 	e.Machines.List[1].Report.Problems = []health.Problem{{Code: health.VolumeShrank, Object: "shop/data", Cause: "shop/data shrank", Severity: health.Warning}}
-	if text := printed(t, e); !strings.Contains(text, "all ready warning b: volume-shrank: shop/data shrank") {
+	if text := printed(t, e); !strings.Contains(text, "all ready warning shop/data shrank [volume-shrank]") {
 		t.Errorf("got %q", text)
 	}
 }

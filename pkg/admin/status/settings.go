@@ -12,8 +12,8 @@ import (
 )
 
 // AddSettings adds when the next backup is due, and whether alerts are set up. Only a server knows that.
-func (c *Cluster) AddSettings(cfg config.Config, components []supervisor.Status, now time.Time) {
-	for _, component := range components {
+func (c *Cluster) AddSettings(cfg config.Config, process supervisor.Snapshot, now time.Time) {
+	for _, component := range process.Components {
 		if component.Name == names.Alerts && component.State == supervisor.Ready {
 			c.Alerts = new(component.Note != supervisor.DisabledNote)
 			c.alertsNote = component.Note
@@ -23,8 +23,27 @@ func (c *Cluster) AddSettings(cfg config.Config, components []supervisor.Status,
 		return
 	}
 	if schedule, err := cron.ParseStandard(cfg.Snapshots.Schedule); err == nil { // the configuration has no invalid one
-		c.Snapshots.Next = schedule.Next(now)
+		c.Snapshots.Next = c.Snapshots.nextBy(schedule, time.Duration(cfg.Snapshots.Jitter), process.Started, now)
 	}
+}
+
+// savingTime is how long after its random delay a scheduled snapshot may take to appear in the list.
+const savingTime = time.Minute
+
+// nextBy returns the scheduled time of the next snapshot. That time is in the past while the snapshot waits
+// for its random delay.
+func (s Snapshots) nextBy(schedule cron.Schedule, jitter time.Duration, started, now time.Time) time.Time {
+	after := s.lastScheduled
+	if after.IsZero() { // the first snapshot does not make up for a time before the start of kelp
+		after = started
+	}
+	if earliest := now.Add(-jitter - savingTime); after.Before(earliest) {
+		after = earliest
+	}
+	if after.After(now) { // by a wrong clock
+		after = now
+	}
+	return schedule.Next(after.In(now.Location()))
 }
 
 func (c Cluster) printAlerts(t printable.Table) {

@@ -112,6 +112,9 @@ func since(t, now time.Time) string { return duration.HumanDuration(max(0, now.S
 
 // add counts a snapshot. Newest must be set.
 func (s *Snapshots) add(o apis.Snapshot) {
+	if o.Spec.Reason == store.Scheduled && o.Spec.Created.After(s.lastScheduled) {
+		s.lastScheduled = o.Spec.Created
+	}
 	if o.Status.State != apis.SnapshotGood {
 		s.Failed++
 		return

@@ -125,8 +125,12 @@ func (s Snapshots) line(now time.Time) string {
 	if s.Failed > 0 {
 		text += fmt.Sprintf(", %d unusable", s.Failed)
 	}
-	if !s.Next.IsZero() {
+	switch {
+	case s.Next.IsZero():
+	case s.Next.After(now):
 		text += "; next in " + duration.HumanDuration(s.Next.Sub(now))
+	default:
+		text += "; next is due now"
 	}
 	return text
 }
