@@ -58,7 +58,7 @@ func (d dashboardTab) checkBrokenCluster() {
 	d.Prefer("light")
 
 	d.Click("a.row.site[href*=wiki]")
-	d.awaitTitle("wiki/web")
+	d.awaitTitle("wiki.example.com")
 	// The reboot, its rollout and its failure are marked, but not the rollout in another namespace.
 	d.checkCount("[aria-label=availability] .mark", 3)
 	if runs := d.Number(`document.querySelector("[aria-label=availability] .line").getAttribute("d").match(/M/g).length`); runs != 2 {

@@ -28,7 +28,7 @@ kelp kubectl create ingress web --rule='www.example.com/*=web:80'`)
 	tab.checkMadeUpHistories() // meanwhile, the server records
 	s.AwaitOutputWithin(t, 6*time.Minute, "kelp history www.example.com | grep -x 'now ready'", "now ready")
 
-	if out := s.RunBlock(t, "operate.md", "history", nil); !strings.Contains(out, "site default/web: www.example.com") {
+	if out := s.RunBlock(t, "operate.md", "history", nil); !strings.Contains(out, "site www.example.com: Ingress default/web") {
 		t.Errorf("the commands of the manual do not show the site:\n%s", out)
 	}
 	tab.openFile([]byte(s.MustShell(t, "cat /root/cluster.html")))
@@ -43,8 +43,8 @@ kelp kubectl create ingress web --rule='www.example.com/*=web:80'`)
 	s.AwaitOutput(t, "grep -o 'ssh -L [0-9.:]*' /root/printed", "ssh -L 8099:127.0.0.1:8099")
 	tab.Open(forwardedURL(t, s, s.MustShell(t, "grep -o 'http://.*' /root/printed")))
 	tab.Click("a.row.site")
-	tab.awaitTitle("default/web")
-	tab.checkText("div.banner", "www.example.com", "ready")
+	tab.awaitTitle("www.example.com")
+	tab.checkText("div.banner", "Ingress default/web", "ready")
 }
 
 // forwardedURL makes a URL on the loopback address of a host work on this machine, as ssh -L would.

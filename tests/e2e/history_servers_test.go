@@ -73,7 +73,7 @@ func TestHistoryOfThreeServers(t *testing.T) {
 	if math.Abs(recorded-seen) > 1 {
 		t.Error("they differ by more than one point")
 	}
-	third.MustShell(t, "cd /root; kelp dashboard --output page.html; for text in 'failing: ' 'has become the leader' 'will be full'; do grep -q \"$text\" page.html; done")
+	third.MustShell(t, "cd /root; kelp dashboard --output page.html; for text in 'incident.,.end' 'has become the leader' 'will be full'; do grep -q \"$text\" page.html; done")
 }
 
 // startHistoryServers starts three servers, each with a small disk for volumes.

@@ -45,6 +45,10 @@ func TestHistory(t *testing.T) {
 	s.CheckNoFileContains(t, "private-", dir)
 	t.Log(s.MustShell(t, "kelp history; kelp history node history"))
 
+	s.MustKubectl(t, "delete", "deployment/site", "--wait")
+	s.MustKubectl(t, "delete", "pvc", "--all")
+	s.AwaitHistoryEvent(t, began, "was deleted; the trash keeps its data")
+
 	s.MustWriteFile(t, scenario.ConfigFile+".d/alerts.yaml", "alerts: {webhook: 'http://127.0.0.1:9'}\n")
 	s.AwaitOutput(t, "kelp status | grep -o 'but without a [a-z]*' || true", "but without a heartbeat")
 

@@ -60,7 +60,7 @@ func claims(v period.View) (list []Subject) {
 		s.Figures = []Figure{
 			{"size", Bytes.ifRecorded(c.Size, float64(c.SizeBytes))},
 			{"change", change(Line{Values: c.Size}.Recorded())},
-			{"peak lag", lag},
+			{"standby lag", lag},
 			{"last backup", backup},
 		}
 		list = append(list, s)

@@ -19,6 +19,8 @@ type Sheet struct {
 
 	Headline Headline    `json:"headline"`
 	Now      *period.Now `json:"now,omitempty"`
+	// Attention is what needs attention now, errors first.
+	Attention []Statement `json:"attention,omitempty"`
 	// Notes say what the view lacks.
 	Notes []string      `json:"notes,omitempty"`
 	Gaps  []period.Span `json:"gaps,omitempty"`
@@ -30,7 +32,9 @@ type Sheet struct {
 	Backups   []Figure  `json:"backups,omitempty"`
 	Updates   []string  `json:"updates,omitempty"`
 
-	Events []period.Event `json:"events,omitempty"`
+	// Timeline tells each incident once. Events has an entry for each recorded event instead.
+	Timeline []Entry `json:"timeline,omitempty"`
+	Events   []Entry `json:"-"`
 }
 
 // Headline says whether all is well.
@@ -42,30 +46,32 @@ type Headline struct {
 
 // Of returns the sheet of a view.
 func Of(v period.View) Sheet {
+	n := narratorOf(v)
+	attention := n.attention()
 	return Sheet{
 		From: v.From, To: v.To, StepSeconds: v.StepSeconds, Points: v.Points, Server: v.Server,
-		Headline: headline(v), Now: v.Now, Notes: notes(v), Gaps: v.Gaps,
+		Headline: headline(v, attention), Now: v.Now, Attention: attention, Notes: notes(v), Gaps: v.Gaps,
 		Sites: sites(v), Nodes: nodes(v), Workloads: workloads(v), Claims: claims(v),
-		Backups: backups(v), Updates: v.Updates, Events: v.Events,
+		Backups: backups(v), Updates: v.Updates, Timeline: n.timeline(), Events: n.events(v.Events),
 	}
 }
 
-func headline(v period.View) Headline {
+func headline(v period.View, attention []Statement) Headline {
 	switch {
 	case v.Now == nil && v.Off:
 		return Headline{period.Unknown, "The history is turned off", "kelp status shows the present state"}
 	case v.Now == nil:
 		return Headline{period.Unknown, "No current record", "kelp records once a minute; kelp status shows the present state"}
-	case len(v.Now.Attention) == 0 && v.Now.Well:
+	case len(attention) == 0 && v.Now.Well:
 		return Headline{period.Ready, "All is well", outages(v.Sites) + silence(v)}
-	case len(v.Now.Attention) == 0:
-		return Headline{period.Unknown, "Not all is known to be well", v.Now.Conclusion}
+	case len(attention) == 0:
+		return Headline{period.Unknown, "Some things could not be checked", v.Now.Conclusion}
 	}
 	h := Headline{period.Degraded, "1 thing needs attention", "For a diagnosis, run kelp doctor."}
-	if count := len(v.Now.Attention); count > 1 {
+	if count := len(attention); count > 1 {
 		h.Title = fmt.Sprintf("%d things need attention", count)
 	}
-	if v.Now.Attention[0].Severity == period.Error {
+	if attention[0].Severity == period.Error {
 		h.State = period.Failing
 	}
 	return h
@@ -78,7 +84,7 @@ func outages(sites []period.Site) string {
 	case 0:
 		return "Nothing needs attention."
 	case 1:
-		name := subjectOf(period.KindSite, down[0].Thing).Title
+		name := SiteTitles(sites)[down[0].Name]
 		return fmt.Sprintf("Nothing needs attention now. In this period, %s was down for %s.", name, duration(int(down[0].Total.DownSeconds)))
 	}
 	return fmt.Sprintf("Nothing needs attention now. In this period, %d sites were down at times.", len(down))

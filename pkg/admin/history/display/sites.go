@@ -16,10 +16,13 @@ func sites(v period.View) (list []Subject) {
 	sorted := slices.SortedStableFunc(slices.Values(v.Sites), func(a, b period.Site) int {
 		return cmp.Or(trouble(b.Thing)-trouble(a.Thing), cmp.Compare(b.Total.DownSeconds, a.Total.DownSeconds), slowSteps(b)-slowSteps(a))
 	})
+	titles := SiteTitles(v.Sites)
 	for i, site := range sorted {
 		s := subjectOf(period.KindSite, site.Thing)
-		if len(site.Hosts) > 0 {
-			s.Subtitle = strings.Join(site.Hosts, ", ")
+		if host := mainHost(site); host != "" {
+			others := slices.DeleteFunc(slices.Clone(site.Hosts), func(name string) bool { return name == host })
+			s.Title = titles[site.Name]
+			s.Subtitle = strings.TrimSuffix(objectOf(s.Kind, s.Name)+", also "+strings.Join(others, ", "), ", also ")
 		}
 		s.Minor = i >= shortSiteList && trouble(site.Thing) == 0
 		s.Figures = siteFigures(site)

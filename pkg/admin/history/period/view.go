@@ -106,7 +106,9 @@ const (
 	EventBackup   EventType = "backup"
 	EventFailover EventType = "failover" // of a claim, or a change of the leader
 	EventUpgrade  EventType = "upgrade"
-	EventReboot   EventType = "reboot"
+	EventReboot   EventType = "reboot" // of a machine
+	EventStart    EventType = "start"  // of kelp
+	EventData     EventType = "data"   // was deleted, restored, replaced or moved
 )
 
 // Event is an entry of the timeline. Kind is empty if it is about the cluster, and Name may then be, too.

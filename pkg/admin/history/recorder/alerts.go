@@ -18,7 +18,7 @@ func alertFacts(list []alerts.Entry) (facts []timeline.Fact) {
 	for _, a := range list {
 		k := subjectOf(a)
 		e := period.Event{Time: a.Started, Type: period.EventAlert, Kind: k.Kind, Name: k.Name, Severity: period.Severity(a.Severity)}
-		e.Text = fmt.Sprintf("alert %s: %s", a.Code, a.Cause)
+		e.Text = timeline.AlertText(string(a.Code), a.Text)
 		aspect := string(a.Code) + " " + a.Object
 		facts = append(facts, timeline.Fact{Event: e, Aspect: aspect, Value: fmt.Sprint(a.Started.Unix()), Notable: true})
 		if a.Ended.IsZero() {
@@ -26,7 +26,7 @@ func alertFacts(list []alerts.Entry) (facts []timeline.Fact) {
 		}
 		e.Time = a.Ended
 		e.Severity = period.Info
-		e.Text = fmt.Sprintf("alert %s has ended", a.Code)
+		e.Text = timeline.AlertEndText(string(a.Code))
 		facts = append(facts, timeline.Fact{Event: e, Aspect: "end " + aspect, Value: fmt.Sprint(a.Ended.Unix()), Notable: true})
 	}
 	return facts

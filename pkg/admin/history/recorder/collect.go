@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/host/disks"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -163,4 +164,16 @@ func (r *Recorder) measureLags(ctx context.Context, list []volumes.Status) {
 	}
 	defer cluster.Close()
 	cluster.MeasureLags(ctx, list)
+}
+
+// addDataChanges adds the restores of volumes and of the cluster to an input.
+func (r *Recorder) addDataChanges(ctx context.Context, in *sample.Input) (err error) {
+	if r.Documents == nil || in.API.Fault() != "" {
+		return nil
+	}
+	in.Epoch, _ = fencing.Current(r.Config().Paths()) // kelp does not run without it
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	in.DataChanges, err = volumes.DataChanges(ctx, r.Documents)
+	return err
 }

@@ -42,7 +42,7 @@ type Options struct {
 	Alerts  *alerts.Sender
 	Tunnels evidence.Tunnels
 	Meter   *disks.Meter
-	// Documents has the state of updates. It may be nil.
+	// Documents has the state of updates, and the operations on volumes. It may be nil.
 	Documents *state.Store
 }
 
@@ -109,16 +109,17 @@ func (t *term) resume(ctx context.Context) {
 	}
 	extracts, missing := t.readAll(ctx, record.Selection{Resume: true})
 	t.timeline, t.last = timeline.Resume(extracts, len(missing) == 0, time.Now())
-	e := period.Event{Time: t.began, Type: period.EventReboot, Kind: period.KindNode, Name: t.Config().Node.Name, Severity: period.Info, Text: "kelp has started"}
+	e := period.Event{Time: t.began, Type: period.EventStart, Kind: period.KindNode, Name: t.Config().Node.Name, Severity: period.Info, Text: timeline.Started}
 	switch {
 	case t.wasOff.Swap(false): // what has happened meanwhile stays unrecorded
 		t.timeline, _ = timeline.Resume(nil, false, time.Now())
 		t.last = record.MinuteOf(t.began) - 1
-		e.Text = "records the history again"
+		e.Text = timeline.Resumed
 	case len(extracts)+len(missing) > 1:
 		e.Type = period.EventFailover
 		e.Text = "has become the leader"
 	}
+	t.sampler.Resume(t.timeline.Marks(), t.last == 0 && len(missing) == 0)
 	t.unwritten = []period.Event{e}
 	t.resumeWarnings(ctx)
 }
@@ -128,12 +129,14 @@ func (t *term) pass(ctx context.Context) error {
 	minute := record.MinuteOf(time.Now()) - 1
 	in := t.collect(ctx, min(max(t.last+1, minute+1-visits.Kept), minute), minute)
 	in.Slow = t.slow
+	changesErr := t.addDataChanges(ctx, &in)
 	ofAlerts, alertsErr := t.Alerts.Recent(ctx)
 	if ctx.Err() != nil { // its failures say nothing about the cluster
 		return nil
 	}
 	result := t.sampler.Take(in)
-	events := t.timeline.Observe(append(result.Facts, alertFacts(ofAlerts)...), result.Complete && alertsErr == nil, in.Now)
+	isComplete := result.Complete && alertsErr == nil && changesErr == nil
+	events := t.timeline.Observe(append(result.Facts, alertFacts(ofAlerts)...), isComplete, in.Now)
 	t.unwritten = record.LimitEvents(slices.Concat(t.unwritten, events), maxUnwritten)
 	err := t.write(ctx, recordfile.Batch{Samples: result.Samples, Events: t.unwritten, Marks: t.timeline.Marks()})
 	if err == nil {

@@ -9,6 +9,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/host/disks"
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // Input is what the leader has collected. The maps lack the machines that gave no answer.
@@ -20,6 +22,9 @@ type Input struct {
 	Usage  map[string]Summary         // by node
 	Meters map[string][]disks.Reading // by machine
 	Slow   map[string]string          // the causes by site
+	// DataChanges are the recent restores and moves of volumes, and Epoch is the last restore of the cluster.
+	DataChanges []volumes.DataChange
+	Epoch       fencing.Epoch
 	// FewVisits is set if Visits lacks half of the gateways or more.
 	FewVisits bool
 }

@@ -115,6 +115,9 @@ func (p *pass) addUpgrades() {
 			e.Type = period.EventReboot
 			e.Text = strings.ToLower(string(u.Spec.Action)) + " of nodes"
 		}
+		if u.Spec.Action == apis.Restart {
+			e.Type = period.EventStart
+		}
 		e.Text += ": " + strings.ToLower(u.Status.Phase)
 		if u.Status.Phase == apis.Failed {
 			e.Severity = period.Error

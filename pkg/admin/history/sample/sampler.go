@@ -20,6 +20,7 @@ type Sampler struct {
 	cpu      map[string]CPU    // by the UID of a pod or a Node
 	restarts map[string]uint64 // by the UID of a pod
 	few      int               // observations in a row with FewVisits
+	starts   firstStarts
 }
 
 // pass is the work on one Input.
@@ -29,6 +30,10 @@ type pass struct {
 	before, after Sampler
 	cells         record.Cells
 	things        map[record.Key]period.Thing
+	// firstStarts has the sites that had never worked when this minute began, with the time of their appearance.
+	firstStarts map[record.Key]time.Time
+	// firstNewPod has the creation of the first pod since the previous observation, by the name of its workload.
+	firstNewPod map[string]time.Time
 	// pods has each pod by its UID and by the IDs of its containers, which count only on its own node.
 	pods map[onNode]pod
 }
@@ -45,6 +50,8 @@ func (s *Sampler) Take(in Input) Result {
 	p := &pass{Input: in, before: *s, cells: record.Cells{}, things: map[record.Key]period.Thing{}, pods: map[onNode]pod{}}
 	p.after = Sampler{previous: in.Now, cpu: map[string]CPU{}, restarts: map[string]uint64{}}
 	p.Claims = map[string]string{}
+	p.firstNewPod = map[string]time.Time{}
+	p.firstStarts = map[record.Key]time.Time{}
 	list := judge.All(in.Evidence)
 	p.Present.Now = &period.Now{Time: in.Now.UTC(), Conclusion: list.Conclusion(), Well: list.Concerns() == ""}
 	if in.API.Fault() != "" { // a server that is cut off knows nothing about the others
@@ -53,11 +60,14 @@ func (s *Sampler) Take(in Input) Result {
 		return p.Result
 	}
 	p.Complete = len(in.Cluster.Errs) == 0 && in.Volumes.Err == "" && in.Machines.Err == ""
+	p.findFirstStarts(list)
 	p.addVerdicts(list)
 	p.addSites()
 	p.addWorkloads(list)
 	p.addNodes(list)
 	p.addClaims()
+	p.addExistingClaims()
+	p.addDataChanges()
 	p.addRollouts()
 	p.addSnapshots()
 	p.after.backups = p.listedBackups()

@@ -3,6 +3,7 @@ package sample
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -178,16 +179,29 @@ func TestChangesBecomeEventsWithoutTextOfContainers(t *testing.T) {
 		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, Message: "hunter2"}
 		in.Machines.List[0].Report.Problems = []health.Problem{
-			{Code: health.DiskFilling, Object: "b:/data", Cause: "it fills"}, {Code: health.VolumeFailedOver, Object: "shop/data", Cause: "has failed over"},
+			{Code: health.DiskFilling, Object: "b:/data", Cause: "/data on b fills"}, {Code: health.VolumeFailedOver, Object: "shop/data", Cause: "has failed over"},
 		}[:2*minutes]
 		r = s.Take(in)
 		events = append(events, line.Observe(r.Facts, r.Complete, in.Now)...)
 	}
 	text := fmt.Sprint(events, r.Present, *r.Present.Now)
-	for _, want := range []string{"c info has rebooted", "c info now runs 2", "rollout of revision 2", "failover claim shop/data", "node b warning degraded: it fills", web.Name + " error failing"} {
+	for _, want := range []string{"c info has rebooted", "c info now runs 2", "rollout of revision 2", "failover claim shop/data", "node b warning degraded: /data on b fills", web.Name + " error failing"} {
 		if strings.Count(text, want) != 1 || strings.Contains(text, "hunter2") {
 			t.Fatalf("want %q once, and nothing of the container: %s", want, text)
 		}
+	}
+}
+
+func TestRolloutHasTheTimeOfItsFirstPod(t *testing.T) {
+	var s Sampler
+	s.Take(cluster(0))
+	in := cluster(1)
+	created := noon.Add(10 * time.Second)
+	in.Cluster.Pods[0].CreationTimestamp = metav1.NewTime(created)
+	in.Cluster.StatefulSets = []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}}
+	isDated := func(f timeline.Fact) bool { return f.Type == period.EventRollout && f.Time.Equal(created) }
+	if facts := s.Take(in).Facts; !slices.ContainsFunc(facts, isDated) {
+		t.Errorf("got %v", facts)
 	}
 }
 

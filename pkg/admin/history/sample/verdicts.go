@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
+	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
@@ -45,7 +46,7 @@ func (p *pass) addVerdicts(list verdict.List) {
 		}
 		if k.Kind != "" && v.Category != verdict.Backup {
 			p.things[k] = t
-			p.cells.Of(k).Judge(t.State)
+			p.cells.Of(k).Judge(p.recordedState(k, t.State))
 		}
 		if t.Cause != "" {
 			c := period.Concern{Kind: k.Kind, Name: k.Name, Severity: severityOf(t.State), Text: t.Cause, Remedy: "kelp doctor"}
@@ -85,6 +86,8 @@ func causeOf(v verdict.Verdict) string {
 		mayQuote := v.Kind == verdict.KindApplications || ofPod
 		switch {
 		case mayQuote, f.Level == finding.Note:
+		case f.Reporter != "" && f.Code != "":
+			causes = append(causes, describeReport(f, v))
 		case f.Text == "", f.Code == health.DiskFilling:
 			causes = append(causes, f.Cause)
 		default:
@@ -102,6 +105,15 @@ func causeOf(v verdict.Verdict) string {
 	return v.Summary
 }
 
+// describeReport returns the sentence for a problem that a machine has reported.
+func describeReport(f finding.Finding, v verdict.Verdict) string {
+	node := ""
+	if v.Category == verdict.Machine {
+		node = v.Name
+	}
+	return wording.Problem(health.Problem{Code: f.Code, Object: f.Object, Component: f.Component, Cause: f.Cause}, node)
+}
+
 func severityOf(s period.State) period.Severity {
 	switch s {
 	case period.Ready:
@@ -116,10 +128,10 @@ func severityOf(s period.State) period.Severity {
 func (p *pass) factOf(v verdict.Verdict, t period.Thing) timeline.Fact {
 	f := timeline.Fact{Aspect: v.Kind, Notable: t.State != period.Ready}
 	f.Event = period.Event{Type: period.EventVerdict, Kind: thingOf(v).Kind, Name: t.Name, Severity: severityOf(t.State)}
-	f.Text = strings.TrimSuffix(string(t.State)+": "+t.Cause, ": ")
+	f.Text = timeline.StateText(t.State, t.Cause)
 	if v.Category == verdict.Backup {
 		f.Type = period.EventBackup
-		f.Text = cmp.Or(t.Cause, "has no more problems with backups or copies")
+		f.Text = cmp.Or(t.Cause, timeline.BackupsWork)
 	}
 	m, _ := p.Machines.Named(v.Name)
 	patience := evidence.SettleTime
@@ -128,7 +140,7 @@ func (p *pass) factOf(v verdict.Verdict, t period.Thing) timeline.Fact {
 	}
 	justStarted := v.Category == verdict.Machine && m.Report.Uptime > 0 && m.Report.Uptime < patience
 	unchecked := t.State == period.Unknown && v.Kind != "API"
-	if t.State == period.Starting || unchecked || justStarted {
+	if p.recordedState(thingOf(v), t.State) == period.Starting || unchecked || justStarted {
 		return f
 	}
 	codes := []string{string(t.State)}
@@ -138,7 +150,7 @@ func (p *pass) factOf(v verdict.Verdict, t period.Thing) timeline.Fact {
 	slices.Sort(codes)
 	f.Value = strings.Join(slices.Compact(codes), " ")
 	if f.Notable {
-		f.Gone = "no longer needs attention"
+		f.Gone = timeline.Resolved
 	}
 	return f
 }

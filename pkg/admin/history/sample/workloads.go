@@ -51,6 +51,9 @@ func (p *pass) addWorkloads(list verdict.List) {
 
 // addPod makes a pod known, and adds its new restarts.
 func (p *pass) addPod(o pod) {
+	if first, known := p.firstNewPod[o.workload.Name]; p.isNew(o) && (!known || o.CreationTimestamp.Time.Before(first)) {
+		p.firstNewPod[o.workload.Name] = o.CreationTimestamp.Time
+	}
 	uid := string(o.UID)
 	p.pods[onNode{o.Spec.NodeName, uid}] = o
 	if static := o.Annotations[corev1.MirrorPodAnnotationKey]; static != "" { // the kubelet knows it by this UID
@@ -109,6 +112,7 @@ func (p *pass) addRollout(kind string, o metav1.Object, revision string, spec *c
 		images = append(images, spec.Containers[i].Image)
 	}
 	e := period.Event{Type: period.EventRollout, Kind: period.KindWorkload, Name: kind + "/" + o.GetNamespace() + "/" + o.GetName()}
+	e.Time = p.firstNewPod[e.Name] // the observation would put the rollout after the failure that it causes
 	e.Text = "rollout of revision " + revision + " with " + strings.Join(images, ", ")
 	p.Facts = append(p.Facts, timeline.Fact{Event: e, Value: revision, Notable: p.isNew(o)})
 }

@@ -37,7 +37,7 @@ func (s screen) spark(line display.Line, capacity float64) string {
 
 func (s screen) framed(chart string) string { return fmt.Sprintf("|%-*s|", s.sheet.Points, chart) }
 
-// mark returns the character of a verdict.
+// mark returns the character of a state.
 func (s screen) mark(state period.State) string {
 	switch state {
 	case "":

@@ -19,7 +19,7 @@ const minuteLayout = "2006-01-02 15:04"
 // Style says how to print a view.
 type Style struct {
 	Unicode bool
-	// Wide lists all things and events.
+	// Wide lists all things, and each recorded event.
 	Wide bool
 	Zone *time.Location
 }
@@ -98,24 +98,13 @@ func (s screen) present() {
 		return
 	}
 	s.row("now: " + now.Conclusion)
-	for _, c := range now.Attention {
-		s.row("", string(c.Severity), about(c.Kind, c.Name, c.Text))
+	for _, c := range s.sheet.Attention {
+		s.row("", string(c.Severity), c.Text)
 	}
 	s.row(strings.TrimSuffix("backups: "+sentence(s.sheet.Backups)+"; "+now.Backups.Risk, "; "))
 	for _, line := range s.sheet.Updates {
 		s.row("updates: " + line)
 	}
-}
-
-// about returns a text after the thing that it is about, if there is one.
-func about(kind period.Kind, name, text string) string {
-	if name == "" {
-		return text
-	}
-	if kind == period.KindNode || kind == period.KindClaim {
-		name = string(kind) + " " + name
-	}
-	return name + ": " + text
 }
 
 func sentence(figures []display.Figure) string {

@@ -44,7 +44,7 @@ func (s screen) columns(subject display.Subject) []display.Figure {
 	first := subject.Charts[0]
 	chart := display.Figure{Label: first.Title, Value: s.spark(first.Lines[0], first.Capacity)}
 	if subject.Kind == period.KindSite {
-		chart = display.Figure{Label: "verdicts", Value: s.strip(subject.States)}
+		chart = display.Figure{Label: "state over time", Value: s.strip(subject.States)}
 	}
 	name := display.Figure{Label: string(subject.Kind), Value: subject.Title}
 	if s.Wide {
@@ -72,7 +72,7 @@ func (s screen) details(subject display.Subject) {
 			s.row(line.Label, s.spark(line, chart.Capacity), extent)
 		}
 	}
-	s.row("verdicts", s.strip(subject.States))
+	s.row("state", s.strip(subject.States))
 	s.row("", s.axis())
 	s.row("", s.legend(subject))
 	s.disks(subject, true)

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,17 @@ func Host(site, name string) Fact {
 
 // In reports whether some marks know a fact.
 func (f Fact) In(marks record.Marks) bool { return marks[f.key()] != "" }
+
+// HostsIn returns the host names that each site has or once had, by the name of the site.
+func HostsIn(marks record.Marks) map[string][]string {
+	hosts := map[string][]string{}
+	for _, key := range slices.Sorted(maps.Keys(marks)) {
+		if site, name, isHost := hostOf(key); isHost {
+			hosts[site] = append(hosts[site], name)
+		}
+	}
+	return hosts
+}
 
 // hostOf returns the arguments of Host from the key of its fact.
 func hostOf(key string) (site, name string, isHost bool) {

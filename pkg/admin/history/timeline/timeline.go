@@ -18,6 +18,9 @@ const (
 	maxMarks = 2000
 	// goneMark precedes the key of a fact in the mark that has the event for its end.
 	goneMark = "gone "
+	// lossMark is goneMark for a loss. A leader of format 6 observes no such facts. It ignores this prefix, and
+	// would otherwise record them all as ended.
+	lossMark = "loss "
 	// The limits of a name and a text in bytes.
 	maxName = 340
 	maxText = 400
@@ -35,6 +38,8 @@ type Fact struct {
 	Notable bool
 	// Gone is the text of an event for when the fact no longer exists, or "".
 	Gone string
+	// Loss is like Gone, but the event is a warning.
+	Loss string
 }
 
 func (f Fact) key() string {
@@ -44,7 +49,7 @@ func (f Fact) key() string {
 // Timeline remembers the last value of each fact.
 type Timeline struct {
 	marks record.Marks
-	open  map[string]period.Event // for the end of each fact with a text in Gone
+	open  map[string]period.Event // for the end of each fact with a text in Gone or Loss
 }
 
 // Resume returns a timeline that continues from the newest extract, and the last recorded minute. If a
@@ -66,7 +71,8 @@ func Resume(extracts []record.Extract, complete bool, now time.Time) (*Timeline,
 func (t *Timeline) load(marks record.Marks) {
 	for key, value := range marks {
 		var e period.Event
-		if fact, isEnd := strings.CutPrefix(key, goneMark); !isEnd {
+		fact := strings.TrimPrefix(strings.TrimPrefix(key, goneMark), lossMark)
+		if fact == key {
 			t.marks[key] = value
 		} else if json.Unmarshal([]byte(value), &e) == nil {
 			t.open[fact] = e
@@ -96,6 +102,9 @@ func (t *Timeline) Observe(facts []Fact, complete bool, now time.Time) (events [
 		delete(t.open, key)
 		if f.Gone != "" {
 			t.open[key] = period.Event{Type: f.Type, Kind: f.Kind, Name: f.Name, Text: f.Gone}
+		}
+		if f.Loss != "" {
+			t.open[key] = period.Event{Type: f.Type, Kind: f.Kind, Name: f.Name, Severity: period.Warning, Text: f.Loss}
 		}
 	}
 	if complete {
@@ -140,7 +149,11 @@ func (t *Timeline) Marks() record.Marks {
 		kept[key] = t.marks[key]
 		if e, isOpen := t.open[key]; isOpen {
 			text, _ := json.Marshal(e) // only strings and the zero time
-			kept[goneMark+key] = string(text)
+			prefix := goneMark
+			if e.Severity == period.Warning {
+				prefix = lossMark
+			}
+			kept[prefix+key] = string(text)
 		}
 	}
 	return kept
@@ -151,6 +164,6 @@ func Name(name string) string { return printable.Shorten(printable.Line(name), m
 
 // Text is like Name for a message, and also removes what looks like a secret.
 func Text(text string) string {
-	text = strings.ReplaceAll(strings.TrimSpace(printable.Redact(text)), "\n", "; ")
+	text = strings.ReplaceAll(strings.TrimSpace(printable.Redact(text)), "\n", causeSeparator)
 	return printable.Shorten(printable.Line(text), maxText)
 }

@@ -23,7 +23,7 @@ func twoSites(context.Context, record.Selection) ([]record.Extract, []period.Mis
 		Things:  map[uint64]record.Key{'s': shop, 'b': blog},
 		Frames:  []record.Frame{{Start: record.MinuteOf(noon) - 2, Mask: 1, Rows: rows}},
 		Events:  []period.Event{{Time: noon, Kind: period.KindClaim, Name: "shop/data"}, {Time: noon, Kind: period.KindNode, Name: "a"}},
-		Present: &period.View{Now: &period.Now{}, Sites: []period.Site{{Thing: period.Thing{Name: shop.Name}, Hosts: []string{"shop.test"}}}},
+		Present: &period.View{Now: &period.Now{}, Sites: []period.Site{{Thing: period.Thing{Name: shop.Name}, Hosts: []string{"shop.test", "*.shop.test"}}}},
 	}
 	line, _ := timeline.Resume(nil, true, noon)
 	line.Observe([]timeline.Fact{timeline.Host(blog.Name, "blog.test")}, true, noon)
@@ -46,11 +46,18 @@ func TestTimeWithoutRecordsIsNull(t *testing.T) {
 }
 
 func TestNameSelectsThingsAndTheEventsOfTheirNamespaces(t *testing.T) {
-	for name, want := range map[string][2]int{"": {2, 2}, "web": {2, 2}, "ingress/blog/web": {1, 1}, "Shop.test": {1, 2}, "blog.test": {1, 1}, "eb": {0, 1}} {
+	for name, want := range map[string][2]int{"": {2, 2}, "web": {2, 2}, "ingress/blog/web": {1, 1}, "Shop.test": {1, 2}, "blog.test": {1, 1}, "www.shop.test": {1, 2}, "eb": {0, 1}} {
 		v, err := Build(t.Context(), twoSites, period.Query{Name: name}, noon)
 		if got := [2]int{len(v.Sites), len(v.Events)}; got != want {
 			t.Errorf("%q: %v sites and events, want %v: %v", name, got, want, err)
 		}
+	}
+}
+
+func TestDeletedSiteKeepsItsHostName(t *testing.T) {
+	v, err := Build(t.Context(), twoSites, period.Query{Name: "blog/web"}, noon)
+	if err != nil || len(v.Sites) != 1 || strings.Join(v.Sites[0].Hosts, " ") != "blog.test" {
+		t.Errorf("got %+v, %v", v.Sites, err)
 	}
 }
 

@@ -16,23 +16,22 @@ const maxEvents = 1000
 // choice says which things and events a query selects.
 type choice struct {
 	period.Query
-	byHost map[string]bool // the sites with the host name of the query
+	// hosts has the host names of each site. A site that is gone has its former names.
+	hosts map[string][]string
 	// namespaces are those of the things in the view.
 	namespaces map[string]bool
 }
 
 func newChoice(q period.Query, present period.View, extracts []record.Extract) choice {
 	q.Name = strings.ToLower(q.Name)
-	c := choice{Query: q, byHost: map[string]bool{}, namespaces: map[string]bool{}}
+	c := choice{Query: q, hosts: map[string][]string{}, namespaces: map[string]bool{}}
 	for _, e := range extracts {
-		for _, k := range e.Things {
-			if timeline.Host(k.Name, q.Name).In(e.Marks) {
-				c.byHost[k.Name] = true
-			}
+		for site, names := range timeline.HostsIn(e.Marks) {
+			c.hosts[site] = slices.Compact(slices.Sorted(slices.Values(append(c.hosts[site], names...))))
 		}
 	}
 	for _, s := range present.Sites {
-		c.byHost[s.Name] = slices.Contains(s.Hosts, q.Name)
+		c.hosts[s.Name] = s.Hosts
 	}
 	return c
 }
@@ -42,8 +41,14 @@ func (c choice) has(k record.Key) bool {
 		k = record.Key{Kind: period.KindNode, Name: k.Node()}
 	}
 	hasKind := c.Kind == "" || c.Kind == k.Kind
-	hasName := c.Name == "" || c.byHost[k.Name] || strings.HasSuffix("/"+strings.ToLower(k.Name), "/"+c.Name)
+	hasName := c.Name == "" || c.serves(k.Name) || strings.HasSuffix("/"+strings.ToLower(k.Name), "/"+c.Name)
 	return hasKind && hasName && k.Kind != record.KindShare
+}
+
+// serves reports whether the name in the query is a host name of a site, also by a wildcard.
+func (c choice) serves(site string) bool {
+	_, domain, _ := strings.Cut(c.Name, ".")
+	return slices.Contains(c.hosts[site], c.Name) || slices.Contains(c.hosts[site], "*."+domain)
 }
 
 func (c choice) hasEvent(e period.Event) bool {

@@ -18,7 +18,9 @@ func addThings(v *period.View, table record.Table, present period.View, chosen c
 		r := row{k.Name, table.Row(k), totals[k]}
 		switch k.Kind {
 		case period.KindSite:
-			v.Sites = append(v.Sites, r.site(find(present.Sites, func(s period.Site) bool { return s.Name == k.Name })))
+			s := find(present.Sites, func(s period.Site) bool { return s.Name == k.Name })
+			s.Hosts = chosen.hosts[k.Name]
+			v.Sites = append(v.Sites, r.site(s))
 		case period.KindWorkload:
 			v.Workloads = append(v.Workloads, r.workload(find(present.Workloads, func(w period.Workload) bool { return w.Name == k.Name })))
 		case period.KindClaim:

@@ -48,7 +48,7 @@ func Report(v period.View, openAlerts []string, lines int) string {
 func conclusion(v period.View) string {
 	switch {
 	case v.Off:
-		return "history.disable is set"
+		return "the history is turned off by history.disable"
 	case v.Now == nil:
 		return "could not check the cluster"
 	}
@@ -56,11 +56,12 @@ func conclusion(v period.View) string {
 }
 
 func siteLines(v period.View) (list []string) {
+	titles := display.SiteTitles(v.Sites)
 	percent := func(s period.Site) float64 { return *cmp.Or(s.Total.Availability, new(-1.0)) }
 	for _, s := range slices.SortedStableFunc(slices.Values(v.Sites), func(a, b period.Site) int { return cmp.Compare(percent(a), percent(b)) }) {
-		line := fmt.Sprintf("%s %v%%", s.Name, percent(s))
+		line := fmt.Sprintf("%s %v%%", titles[s.Name], percent(s))
 		if s.Total.Availability == nil {
-			line = s.Name + " unknown"
+			line = titles[s.Name] + " unknown"
 		}
 		if s.Total.DownSeconds > 0 {
 			line += ", down for " + duration.HumanDuration(time.Duration(s.Total.DownSeconds)*time.Second)
@@ -105,9 +106,9 @@ func diskLines(v period.View) []string {
 	for _, n := range v.Nodes {
 		for _, d := range n.Disks {
 			percent := 100 * float64(d.UsedBytes) / float64(max(d.SizeBytes, 1))
-			line := fmt.Sprintf("%s:%s %.0f%% of %s", n.Name, d.Dir, percent, printable.Size(d.SizeBytes))
+			line := fmt.Sprintf("%s on %s: %.0f%% of %s used", d.Dir, n.Name, percent, printable.Size(d.SizeBytes))
 			if d.Forecast != nil {
-				line += ", full by " + d.Forecast.Full.Format(time.DateOnly)
+				line += ", may be full by " + d.Forecast.Full.Format(time.DateOnly)
 				percent += 100
 			}
 			urgency[line] = percent

@@ -65,14 +65,14 @@ function spark(sheet, chart) {
   return withTip(sheet, canvas(sheet, "spark", chart.title, shapesOf(chart, top)), x => valuesAt(chart, x));
 }
 
-// strip draws the worst verdict of each step. The part of a step in which a site did not work is red.
+// strip draws the worst state of each step. The part of a step in which a site did not work is red.
 function strip(sheet, subject) {
   const states = Array.from({length: sheet.points}, (_, x) => subject.states?.[x] ?? "");
   const shapes = [...new Set(states)].map(state =>
     path(state ? "bars" : "gap", state, states.map((other, x) => other === state ? bar(x, 0, sheet.points) : "").join("")));
   const availability = subject.charts.find(chart => chart.unit === "percent");
   const down = availability?.lines[0].values.map(value => 100 - (value ?? 100)) ?? [];
-  return withTip(sheet, canvas(sheet, "strip", "verdicts", shapes, bars(down, 100, "error")), x =>
+  return withTip(sheet, canvas(sheet, "strip", "states", shapes, bars(down, 100, "error")), x =>
     [el("p", dot(states[x]), states[x] || "no records"), availability && valuesAt(availability, x)]);
 }
 

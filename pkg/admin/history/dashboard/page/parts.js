@@ -9,7 +9,7 @@ const clipped = (selector, text) => set(el(`${selector}.clip`, text), {title: te
 const nameOf = subject => el("div", clipped("b", subject.title), clipped("span.muted", subject.subtitle));
 
 function statePill(subject) {
-  if (!subject.state) return set(pill("", "no verdict"), {title: "The newest record has none, as after a deletion."});
+  if (!subject.state) return set(pill("", "no state"), {title: "It is not in the newest record. It may have been deleted."});
   return set(pill(subject.state, subject.state), {title: subject.cause ?? ""});
 }
 
@@ -44,10 +44,19 @@ function shortened(name, items, isMinor) {
   return {shown: expanded.has(name) ? items : major, button};
 }
 
-// about returns the text of an event or a concern, after the thing that it is about.
+// about returns the text of a statement, in which the name of its thing is a link.
 function about(item) {
-  if (!item.name) return item.text;
-  return [item.kind ? linkTo(item, el("a.link", item.name)) : item.name, ": ", item.text];
+  const start = item.kind && item.label ? item.text.indexOf(item.label) : -1;
+  if (start < 0) return item.text;
+  return [item.text.slice(0, start), linkTo(item, el("a.link", item.label)), item.text.slice(start + item.label.length)];
+}
+
+// until says when an incident has ended. It returns nothing for another entry of the timeline.
+function until(entry) {
+  if (entry.type !== "incident") return null;
+  if (entry.ongoing) return el("span.muted", " (until now)");
+  if (!entry.end) return el("span.muted", " (its end is unknown)");
+  return el("span.muted", ` (until ${date(entry.end) === date(entry.time) ? clock(entry.end) : dateAndClock(entry.end)})`);
 }
 
 function concerns(list) {
@@ -83,7 +92,7 @@ function disk(sheet, d, limit) {
       content.largest && el("p.muted", content.largest)))));
 }
 
-// timeline lists events and gaps by day. Its short form prefers other events to good backups.
+// timeline lists incidents, events and gaps by day. Its short form prefers other events to good backups.
 function timeline(sheet, events) {
   const gaps = (sheet.gaps ?? []).map(gap => ({time: gap.from, type: "gap", text: `no records until ${dateAndClock(gap.to)}`}));
   const all = [...gaps, ...events].sort((a, b) => Date.parse(a.time) - Date.parse(b.time)).reverse();
@@ -93,7 +102,7 @@ function timeline(sheet, events) {
     const beginsDay = i === 0 || date(event.time) !== date(shown[i - 1].time);
     return [
       beginsDay && el("div.day.muted", longDate(event.time)),
-      el("div.event", el("span.muted", clock(event.time)), pill(event.severity, event.type), el("p", about(event))),
+      el("div.event", el("span.muted", clock(event.time)), pill(event.severity, event.type), el("p", about(event), until(event))),
     ];
   });
   return section("Timeline", "Newest first", el("div.card", rows, button, all.length === 0 && el("p.empty", "No events in this period.")));

@@ -3,8 +3,8 @@
 // overview omits the headline of a stale sheet, because that is a claim about the present.
 function overview(sheet, isStale) {
   const {state, title, text} = sheet.headline;
-  const top = [!isStale && el("div.card", banner(state, title, text), concerns(sheet.now?.attention ?? [])), notes(sheet)];
-  const events = timeline(sheet, sheet.events ?? []);
+  const top = [!isStale && el("div.card", banner(state, title, text), concerns(sheet.attention ?? [])), notes(sheet)];
+  const events = timeline(sheet, sheet.timeline ?? []);
   if (subjectsOf(sheet).length === 0) {
     return [top, el("div.card", el("p.empty", "Sites, nodes, applications and backups appear here when this period has records.")), events];
   }
@@ -58,10 +58,10 @@ const backLink = () => el("p", set(el("a.link.back", "← Overview"), {href: add
 function details(sheet, thing) {
   const subject = subjectsOf(sheet).find(other => isSame(other, thing));
   if (!subject) return [backLink(), el("div.card", banner("", thing.name, "It has no records in this period.")), notes(sheet)];
-  const events = (sheet.events ?? []).filter(event => canAffect(event, subject));
-  const attention = (sheet.now?.attention ?? []).filter(concern => isSame(concern, subject));
+  const events = (sheet.timeline ?? []).filter(event => canAffect(event, subject));
+  const attention = (sheet.attention ?? []).filter(concern => isSame(concern, subject));
   const identity = [capital(subject.kind), subject.subtitle, subject.state].filter(Boolean).join(" · ");
-  const verdicts = el("div", el("b", "Verdict"), el("div.plot", strip(sheet, subject), timeAxis(sheet)));
+  const verdicts = el("div", el("b", "State"), el("div.plot", strip(sheet, subject), timeAxis(sheet)));
   const counted = subject.disks?.find(d => d.counted)?.counted;
   return [
     el("div.stack", backLink(), el("div.card",
