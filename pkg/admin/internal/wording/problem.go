@@ -30,7 +30,7 @@ var leads = map[health.Code]string{
 // Problem returns one sentence for a problem: what is wrong, and then why. The node is the machine that
 // reports the problem, or "". The sentence adds the object and the node only if the cause lacks them.
 func Problem(p health.Problem, node string) string {
-	if isOfVolume(p.Code) { // users know a volume by its claim
+	if isOfClaim(p) { // users know a volume by its claim
 		node = ""
 	}
 	if lead, hasLead := leads[p.Code]; hasLead {
@@ -65,8 +65,9 @@ func needsObject(p health.Problem) bool {
 	return false
 }
 
-func isOfVolume(code health.Code) bool {
-	return strings.HasPrefix(string(code), "volume-") || strings.HasPrefix(string(code), "standby-")
+func isOfClaim(p health.Problem) bool {
+	ofVolumes := strings.HasPrefix(string(p.Code), "volume-") || strings.HasPrefix(string(p.Code), "standby-")
+	return ofVolumes && !strings.HasPrefix(p.Object, "/")
 }
 
 func on(subject, node string) string {
