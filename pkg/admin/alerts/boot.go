@@ -18,7 +18,7 @@ func (v view) bootExplains(a alert) bool {
 		return v.boots(a.Object)
 	case verdict.NodeLost:
 		return a.Object == v.self && v.boots(v.self)
-	case verdict.APIUnavailable, verdict.AddressUnheld, verdict.SiteDown, verdict.WorkloadDown:
+	case verdict.APIUnavailable, verdict.AddressUnheld, verdict.SiteDown, verdict.WorkloadDown, verdict.ServiceDown, verdict.ClusterProblem:
 		return v.boots(v.self)
 	}
 	return false

@@ -40,7 +40,7 @@ func (s *Sender) Recent(ctx context.Context) (list []Entry, err error) {
 func (s *Sender) Collect(ctx context.Context) evidence.Evidence {
 	began := time.Now()
 	all := func(ctx context.Context, _ config.Config) evidence.Machines { return s.askAll(ctx) }
-	e := evidence.CollectSummary(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: all})
+	e := judge.Collect(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: all})
 	h := s.handoff.Load()
 	if h != nil && ctx.Err() == nil {
 		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: judge.Survey(e)}, began)

@@ -148,7 +148,7 @@ func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts 
 	withAgents := func(ctx context.Context, _ config.Config) evidence.Machines {
 		return o.machines.With(evidence.AskAgents(ctx, s.Documents, s.Tunnels, askTimeout))
 	}
-	e := evidence.CollectSummary(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: withAgents})
+	e := judge.Collect(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: withAgents})
 	o.machines = e.Machines
 	o.survey = judge.Survey(e)
 	return newView(o, s.LeaderComponents), true

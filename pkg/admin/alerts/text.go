@@ -30,7 +30,8 @@ func (a alert) sentence() string {
 	switch {
 	case a.Severity == info, a.Code == testCode:
 		return a.Cause
-	case a.Code == verdict.SiteDown, a.Code == verdict.SiteCertificate: // the cause names the host instead of the object
+	case a.Code == verdict.SiteDown, a.Code == verdict.SiteCertificate, a.Code == verdict.ClusterProblem:
+		// The cause names a host name or another object, which users know better.
 		return a.Cause
 	}
 	return wording.Problem(p, a.Node)

@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,12 +12,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// printOwned adds the rows about sites, workloads, volumes and backups.
+// printOwned adds the rows about sites, Services, workloads, volumes and backups.
 func (c Cluster) printOwned(t printable.Table, now time.Time) {
 	a := c.Applications
 	known := a != nil && a.Unknown == ""
 	if known {
-		t.Row("sites", tallyLine(a.Sites, "ready", "kelp ingress list"))
+		t.Row("sites", tallyLine(c.byHostNames(a.Sites), "ready", "kelp ingress list"))
+		c.printServices(t)
 		t.Row("workloads", tallyLine(a.Workloads, "ready", "kelp doctor"))
 		t.Row("volumes", tallyLine(a.Claims, "bound", "kelp kubectl get pvc -A"))
 	}
@@ -43,6 +45,33 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 		t.Row("problems", "sites and workloads were not checked: "+a.Unknown)
 	case a.Problems > 0:
 		t.Row("problems", fmt.Sprintf("%d in applications: run kelp doctor", a.Problems))
+	}
+}
+
+// byHostNames returns a tally of sites in which each site goes by its host name.
+func (c Cluster) byHostNames(sites verdict.Tally) verdict.Tally {
+	sites.NotReady = slices.Clone(sites.NotReady)
+	for _, v := range c.Verdicts.Of(verdict.Site) {
+		if i := slices.Index(sites.NotReady, v.Namespace+"/"+v.Name); i >= 0 && v.State != verdict.Ready {
+			sites.NotReady[i] = v.Title()
+		}
+	}
+	return sites
+}
+
+// printServices adds a row if Services have verdicts. A Service whose sockets cannot be seen may be ready.
+func (c Cluster) printServices(t printable.Table) {
+	all := c.Verdicts.Of(verdict.Service)
+	seen := slices.DeleteFunc(slices.Clone(all), func(v verdict.Verdict) bool { return v.State == verdict.Unchecked })
+	var parts []string
+	if len(seen) > 0 {
+		parts = append(parts, tallyLine(seen.Tally(verdict.Service), "ready", "kelp doctor"))
+	}
+	if unseen := len(all) - len(seen); unseen > 0 {
+		parts = append(parts, fmt.Sprintf("%d could not be checked", unseen))
+	}
+	if len(parts) > 0 {
+		t.Row("services", strings.Join(parts, "; "))
 	}
 }
 

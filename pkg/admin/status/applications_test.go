@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/config"
 )
@@ -36,6 +37,34 @@ func TestTallyCountsWhatIsNotReady(t *testing.T) {
 		if got := tallyLine(tally, "ready", "it"); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestStatusNamesHostsServicesAndPartsOfTheCluster(t *testing.T) {
+	t.Parallel()
+	list := verdict.List{
+		{Category: verdict.Site, Namespace: "git", Name: "web", State: verdict.Failing, Hosts: []string{"git.example.com"}},
+		{Category: verdict.Service, Namespace: "home", Name: "broker", State: verdict.Failing},
+		{Category: verdict.Service, Namespace: "home", Name: "sandboxed", State: verdict.Unchecked},
+		{Kind: verdict.KindCheck, Name: "dns", Findings: []finding.Finding{{Level: finding.Warning, Cause: "the cluster DNS does not answer\nmore"}}},
+		{Kind: verdict.KindApplications},
+	}
+	c := Cluster{Verdicts: list, Applications: list.Applications()}
+	var out strings.Builder
+	if err := c.Print(&out, noon); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"sites      1 not ready: git.example.com; see kelp ingress list\n",
+		"services   1 not ready: home/broker; see kelp doctor; 1 could not be checked\n",
+		"warning    the cluster DNS does not answer\n",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%q is missing in\n%s", want, &out)
+		}
+	}
+	if got := c.Applications.Sites.NotReady[0]; got != "git/web" {
+		t.Errorf("JSON names the site %q", got)
 	}
 }
 

@@ -43,7 +43,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 		running.Go(func() { stored = getStored(limited, cfg) })
 		running.Go(func() { planned = getUpdates(limited, cfg) })
 	}
-	e := evidence.CollectSummary(ctx, cfg, evidence.Scope{Timeout: timeout, NoAPI: noAPI})
+	e := judge.Collect(ctx, cfg, evidence.Scope{Timeout: timeout, NoAPI: noAPI})
 	e.Status = &machine
 	e.Certificates, _ = pki.List(cfg) // the doctor reports the error
 	if !server {                      // a server has asked its own process for these

@@ -92,7 +92,8 @@ func printOwnProblems(t printable.Table, problems []health.Problem, now time.Tim
 	}
 }
 
-// printProblems adds rows with the first problem, the first warning and the first gap of each machine.
+// printProblems adds rows with the first problem, the first warning and the first gap of each machine,
+// and with the first problem of each part of the cluster, such as its DNS.
 func (c Cluster) printProblems(t printable.Table) {
 	var rows [][]string
 	add := func(level finding.Level, of func(Node) []string) {
@@ -109,6 +110,12 @@ func (c Cluster) printProblems(t printable.Table) {
 		}
 	}
 	add(finding.Problem, func(n Node) []string { return n.Problems })
+	for _, v := range c.Verdicts {
+		if v.Kind == verdict.KindCheck && len(v.Findings) > 0 && v.Findings[0].NeedsAttention() {
+			first, _, _ := strings.Cut(strings.TrimPrefix(v.Findings[0].Line(), ": "), "\n")
+			rows = append(rows, []string{string(v.Findings[0].Level), first})
+		}
+	}
 	add(finding.Warning, func(n Node) []string { return n.Warnings })
 	add(finding.Unknown, func(n Node) []string { return n.Unchecked })
 	for _, row := range rows[:min(len(rows), maxProblems)] {
