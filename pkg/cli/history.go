@@ -18,10 +18,11 @@ import (
 func historyCommand() *cli.Command {
 	return &cli.Command{
 		Name: "history", Usage: "Show availability, use of resources and events of the last 35 days",
-		ArgsUsage: "[site|workload|claim|node] [NAME]",
+		ArgsUsage: "[site|service|workload|claim|node] [NAME]",
 		Description: `Shows the cluster, all things of a kind, or the charts of one. NAME is a name, NAMESPACE/NAME,
 or a host name of a site. TIME is an age such as 12h or 7d, a local time such as 22:00 or
 '2027-01-31 22:00', or in the form of RFC 3339. The output is ASCII unless the locale has UTF-8.
+The timeline has one line for each incident. With -o wide, it lists each recorded event instead.
 
 Examples:
   # Show the last day of the cluster

@@ -48,6 +48,7 @@ func (d dashboardTab) checkBrokenCluster() {
 	d.save(madeUpHistory(periodtest.Broken))
 	d.awaitTitle("2 things need attention")
 	d.checkText("main", "90.91%", "full in about 4d", "shop/data 8.0 GiB", "server-3 are missing", "only on server-1", "no records until")
+	d.checkText("#services", "shop/broker", "100%")
 	d.KeepScreenshot("broken")
 	d.checkPhone("phone")
 	d.Prefer("dark")

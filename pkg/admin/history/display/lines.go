@@ -173,9 +173,9 @@ func mainHost(site period.Site) (host string) {
 	return host
 }
 
-// SiteTitles returns the title of each site by its name: its host name, or else its namespace and name.
+// siteTitles returns the title of each site by its name: its host name, or else its namespace and name.
 // Sites with the same host name have both.
-func SiteTitles(sites []period.Site) map[string]string {
+func siteTitles(sites []period.Site) map[string]string {
 	users := map[string]int{}
 	for _, site := range sites {
 		users[mainHost(site)]++

@@ -14,7 +14,7 @@ func TestSitesGoByTheirHostNames(t *testing.T) {
 	site := func(name string, hosts ...string) period.Site {
 		return period.Site{Thing: period.Thing{Name: "Ingress/shop/" + name}, Hosts: hosts}
 	}
-	titles := SiteTitles([]period.Site{site("a", "*.a.test", "a.test"), site("b", "*"), site("c", "c.test"), site("d", "c.test"), site("e", "*", "*.e.test")})
+	titles := siteTitles([]period.Site{site("a", "*.a.test", "a.test"), site("b", "*"), site("c", "c.test"), site("d", "c.test"), site("e", "*", "*.e.test")})
 	want := []string{"*.e.test", "a.test", "c.test (shop/c)", "c.test (shop/d)", "shop/b"}
 	if got := slices.Sorted(maps.Values(titles)); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)

@@ -1,6 +1,7 @@
 package display
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -26,6 +27,7 @@ type Sheet struct {
 	Gaps  []period.Span `json:"gaps,omitempty"`
 
 	Sites     []Subject `json:"sites,omitempty"`
+	Services  []Subject `json:"services,omitempty"`
 	Nodes     []Subject `json:"nodes,omitempty"`
 	Workloads []Subject `json:"workloads,omitempty"`
 	Claims    []Subject `json:"claims,omitempty"`
@@ -51,7 +53,7 @@ func Of(v period.View) Sheet {
 	return Sheet{
 		From: v.From, To: v.To, StepSeconds: v.StepSeconds, Points: v.Points, Server: v.Server,
 		Headline: headline(v, attention), Now: v.Now, Attention: attention, Notes: notes(v), Gaps: v.Gaps,
-		Sites: sites(v), Nodes: nodes(v), Workloads: workloads(v), Claims: claims(v),
+		Sites: sites(v), Services: services(v), Nodes: nodes(v), Workloads: workloads(v), Claims: claims(v),
 		Backups: backups(v), Updates: v.Updates, Timeline: n.timeline(), Events: n.events(v.Events),
 	}
 }
@@ -63,7 +65,7 @@ func headline(v period.View, attention []Statement) Headline {
 	case v.Now == nil:
 		return Headline{period.Unknown, "No current record", "kelp records once a minute; kelp status shows the present state"}
 	case len(attention) == 0 && v.Now.Well:
-		return Headline{period.Ready, "All is well", outages(v.Sites) + silence(v)}
+		return Headline{period.Ready, "All is well", outages(v) + silence(v)}
 	case len(attention) == 0:
 		return Headline{period.Unknown, "Some things could not be checked", v.Now.Conclusion}
 	}
@@ -78,16 +80,17 @@ func headline(v period.View, attention []Statement) Headline {
 }
 
 // outages keeps a good present from hiding a bad night.
-func outages(sites []period.Site) string {
-	down := slices.DeleteFunc(slices.Clone(sites), func(s period.Site) bool { return s.Total.DownSeconds == 0 })
-	switch len(down) {
-	case 0:
+func outages(v period.View) string {
+	down := slices.DeleteFunc(AllServed(v), func(s Served) bool { return s.DownSeconds == 0 })
+	if len(down) == 0 {
 		return "Nothing needs attention."
-	case 1:
-		name := SiteTitles(sites)[down[0].Name]
-		return fmt.Sprintf("Nothing needs attention now. In this period, %s was down for %s.", name, duration(int(down[0].Total.DownSeconds)))
 	}
-	return fmt.Sprintf("Nothing needs attention now. In this period, %d sites were down at times.", len(down))
+	longest := slices.MaxFunc(down, func(a, b Served) int { return cmp.Compare(a.DownSeconds, b.DownSeconds) })
+	text := fmt.Sprintf("Nothing needs attention now. In this period, %s was down for %s", longest.Title, duration(int(longest.DownSeconds)))
+	if len(down) > 1 {
+		text += fmt.Sprintf(", and %d more at times", len(down)-1)
+	}
+	return text + "."
 }
 
 // silence keeps a night in which the only machine was off from looking like a good one. It omits the time

@@ -113,6 +113,18 @@ func TestZoomKeepsTheGap(t *testing.T) {
 	}
 }
 
+func TestHeadlineNamesTheLongestOutage(t *testing.T) {
+	v := periodtest.Healthy(period.Query{}, 2)
+	v.Sites[1].Total.DownSeconds = 60
+	if got := Of(v).Headline.Text; !strings.HasSuffix(got, "blog.example.com was down for 1m.") {
+		t.Errorf("got %q", got)
+	}
+	v.Services[0].Total.DownSeconds = 540
+	if got := Of(v).Headline.Text; !strings.HasSuffix(got, "Service shop/broker was down for 9m, and 1 more at times.") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestSheetVouchesOnlyForWhatIsRecorded(t *testing.T) {
 	v := periodtest.Healthy(period.Query{}, 1)
 	v.Gaps = []period.Span{{From: v.From, To: v.Time(2)}, {From: v.Time(8), To: v.Time(8).Add(5 * time.Hour)}}

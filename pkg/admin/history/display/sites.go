@@ -16,7 +16,7 @@ func sites(v period.View) (list []Subject) {
 	sorted := slices.SortedStableFunc(slices.Values(v.Sites), func(a, b period.Site) int {
 		return cmp.Or(trouble(b.Thing)-trouble(a.Thing), cmp.Compare(b.Total.DownSeconds, a.Total.DownSeconds), slowSteps(b)-slowSteps(a))
 	})
-	titles := SiteTitles(v.Sites)
+	titles := siteTitles(v.Sites)
 	for i, site := range sorted {
 		s := subjectOf(period.KindSite, site.Thing)
 		if host := mainHost(site); host != "" {
@@ -47,18 +47,10 @@ func slowSteps(site period.Site) (count int) {
 
 func siteFigures(site period.Site) []Figure {
 	total := site.Total
-	available := noValue
-	down := noValue
-	if total.Availability != nil {
-		available = Percent.Format(*total.Availability)
-		down = Seconds.Format(float64(total.DownSeconds))
-	}
-	return []Figure{
-		{"available", available},
-		{"down", down},
+	return append(uptimeFigures(total.Uptime()), []Figure{
 		{"requests", Count.ifRecorded(site.Requests, float64(total.Requests))},
 		{"failed", Count.ifRecorded(site.Requests, float64(total.Failures))},
 		{"median", Milliseconds.ifRecorded(site.Median, total.Median)},
 		{"p95", Milliseconds.ifRecorded(site.P95, total.P95)},
-	}
+	}...)
 }

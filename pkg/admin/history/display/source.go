@@ -21,13 +21,13 @@ func CheckFound(q period.Query, v period.View) error {
 	if q.Name == "" || hasThings(v) {
 		return nil
 	}
-	text := fmt.Sprintf("found no records of a %s named %q in this period", cmp.Or(string(q.Kind), "site, workload, claim or node"), q.Name)
+	text := fmt.Sprintf("found no records of a %s named %q in this period", cmp.Or(string(q.Kind), "site, Service, workload, claim or node"), q.Name)
 	text = strings.Join(append([]string{text}, notes(v)...), "; ")
 	return hint.New(printable.Line(text), "kelp history -o wide lists the names")
 }
 
 func hasThings(v period.View) bool {
-	return len(v.Sites)+len(v.Workloads)+len(v.Claims)+len(v.Nodes) > 0
+	return len(v.Sites)+len(v.Services)+len(v.Workloads)+len(v.Claims)+len(v.Nodes) > 0
 }
 
 // shortest is the least time that Zoomed shows.

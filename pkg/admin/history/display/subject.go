@@ -7,7 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 )
 
-// Subject is a site, a node, a workload or a claim.
+// Subject is a site, a Service, a node, a workload or a claim.
 type Subject struct {
 	period.Thing
 	Kind     period.Kind `json:"kind"`

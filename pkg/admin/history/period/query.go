@@ -8,6 +8,7 @@ type Kind string
 // The kinds.
 const (
 	KindSite     Kind = "site"     // named like Ingress/shop/web
+	KindService  Kind = "service"  // named like Service/home/broker
 	KindWorkload Kind = "workload" // named like Deployment/shop/web
 	KindClaim    Kind = "claim"    // named like shop/data
 	KindNode     Kind = "node"

@@ -15,7 +15,7 @@ const (
 	Failing  State = "failing"
 )
 
-// Thing is what sites, workloads, nodes and claims have in common.
+// Thing is what sites, Services, workloads, nodes and claims have in common.
 type Thing struct {
 	Name string `json:"name"`
 	// State and Cause are those at View.Now. They are empty without it, and for a thing that is gone.
@@ -49,6 +49,24 @@ type SiteTotals struct {
 	// Median and P95 are 0 without responses.
 	Median float64 `json:"median,omitempty"`
 	P95    float64 `json:"p95,omitempty"`
+}
+
+// Uptime returns the figures that a site shares with a Service.
+func (t SiteTotals) Uptime() Uptime { return Uptime{t.Availability, t.RecordedSeconds, t.DownSeconds} }
+
+// Uptime says for how much of a period something worked.
+type Uptime struct {
+	// Availability is a percentage of the recorded time, or nil without any.
+	Availability    *float64 `json:"availability"`
+	RecordedSeconds int64    `json:"recordedSeconds"`
+	DownSeconds     int64    `json:"downSeconds"`
+}
+
+// Service is the history of a Service that clients outside the cluster or a site need.
+type Service struct {
+	Thing
+	Total        Uptime `json:"total"`
+	Availability Series `json:"availability,omitempty"` // percent
 }
 
 // Usage is the use of processors in cores, and of memory in bytes. A step has the mean of each.

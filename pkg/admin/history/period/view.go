@@ -28,6 +28,7 @@ type View struct {
 
 	// The lists are sorted by name.
 	Sites     []Site     `json:"sites,omitempty"`
+	Services  []Service  `json:"services,omitempty"`
 	Workloads []Workload `json:"workloads,omitempty"`
 	Nodes     []Node     `json:"nodes,omitempty"`
 	Claims    []Claim    `json:"claims,omitempty"`

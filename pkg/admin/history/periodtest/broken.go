@@ -59,6 +59,9 @@ func addGap(v *period.View, from, to int) {
 	for _, s := range v.Sites {
 		erase(s.Thing, s.Availability, s.Requests, s.Failures, s.Median, s.P95)
 	}
+	for _, s := range v.Services {
+		erase(s.Thing, s.Availability)
+	}
 	for _, w := range v.Workloads {
 		erase(w.Thing, w.CPU, w.Memory, w.Restarts)
 	}
@@ -73,7 +76,7 @@ func addGap(v *period.View, from, to int) {
 // WithText returns a view that has a text wherever a user or a node can write one.
 func WithText(q period.Query, text string) period.View {
 	v := Healthy(q, 1)
-	for _, thing := range []*period.Thing{&v.Sites[0].Thing, &v.Nodes[0].Thing, &v.Workloads[0].Thing, &v.Claims[0].Thing} {
+	for _, thing := range []*period.Thing{&v.Sites[0].Thing, &v.Services[0].Thing, &v.Nodes[0].Thing, &v.Workloads[0].Thing, &v.Claims[0].Thing} {
 		thing.Name = text
 		thing.Cause = text
 	}

@@ -26,7 +26,7 @@ func Empty(q period.Query) period.View {
 }
 
 // Healthy returns a view of three nodes and some sites, each with a workload and a claim. The first is in
-// the namespace shop.
+// the namespace shop, which also has a Service.
 func Healthy(q period.Query, sites int) period.View {
 	v := Empty(q)
 	v.Gaps = nil
@@ -46,6 +46,7 @@ func Healthy(q period.Query, sites int) period.View {
 			Thing: m.thing(namespace + "/data"), Size: m.flat(float64(size)), Lag: m.wave(6), SizeBytes: size, Node: "server-1", LastBackup: backup,
 		})
 	}
+	v.Services = []period.Service{{Thing: m.thing("Service/shop/broker"), Total: period.Uptime{Availability: new(100.0)}, Availability: m.flat(100)}}
 	for i := range 3 {
 		v.Nodes = append(v.Nodes, m.node(fmt.Sprint("server-", i+1), v.To))
 	}

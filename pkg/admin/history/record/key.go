@@ -17,7 +17,7 @@ const (
 
 // Limits says how many things of each kind have series of their own.
 var Limits = map[period.Kind]int{
-	period.KindSite: 120, period.KindWorkload: 150, period.KindClaim: 100, period.KindNode: 50, KindDisk: 100, KindShare: 100,
+	period.KindSite: 120, period.KindService: 50, period.KindWorkload: 150, period.KindClaim: 100, period.KindNode: 50, KindDisk: 100, KindShare: 100,
 }
 
 // Key identifies a thing.
@@ -34,10 +34,10 @@ func (k Key) Compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Kind, other.Kind), cmp.Compare(k.Name, other.Name))
 }
 
-// Namespace returns that of a site, a workload or a claim, or else "".
+// Namespace returns that of a site, a Service, a workload or a claim, or else "".
 func (k Key) Namespace() string {
 	parts := strings.Split(k.Name, "/")
-	beginsWithKind := k.Kind == period.KindSite || k.Kind == period.KindWorkload
+	beginsWithKind := k.Kind == period.KindSite || k.Kind == period.KindService || k.Kind == period.KindWorkload
 	switch {
 	case k.Kind == period.KindClaim && len(parts) > 1:
 		return parts[0]

@@ -44,6 +44,8 @@ func subjectOf(a alerts.Entry) record.Key {
 		k.Name = k.Node()
 	case a.Code == verdict.SiteDown:
 		k.Kind = period.KindSite
+	case a.Code == verdict.ServiceDown:
+		k.Kind = period.KindService
 	case slices.Contains([]health.Code{verdict.WorkloadDown, verdict.WorkloadUnstable, verdict.RolloutStuck, verdict.JobFailed, verdict.CronJobFailing}, a.Code):
 		k.Kind = period.KindWorkload
 	case slashes == 1 && ofVolume:

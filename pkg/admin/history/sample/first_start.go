@@ -8,14 +8,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 )
 
 // startPatience is how long a new site that does not work yet is recorded as starting instead of failing.
 const startPatience = 5 * time.Minute
 
-// firstStarts knows which sites have never worked. Their availability begins when they first work. A site
-// counts as new only on evidence, so that a restart of kelp hides no outage.
+// firstStarts knows which sites and Services have never worked. Their availability begins when they first
+// work. A site counts as new only on evidence, so that a restart of kelp hides no outage.
 type firstStarts struct {
 	worked  map[record.Key]bool
 	waiting map[record.Key]time.Time // since when
@@ -50,14 +49,14 @@ func (f firstStarts) waitingSince(k record.Key, now time.Time) (since time.Time,
 // findFirstStarts notes the sites that had never worked when this minute began.
 func (p *pass) findFirstStarts(list verdict.List) {
 	next := firstStarts{areListed: true, worked: map[record.Key]bool{}, waiting: map[record.Key]time.Time{}}
-	if before := p.before.starts; p.Lacks(sites.Needs...) { // a site that this list lacks is not new in the next list
+	if before := p.before.starts; len(p.Cluster.Errs) > 0 { // a site that this list lacks is not new in the next list
 		next.areListed = before.areListed
 		next.marks = before.marks
 		next.isFirstTerm = before.isFirstTerm
 		maps.Copy(next.worked, before.worked)
 		maps.Copy(next.waiting, before.waiting)
 	}
-	for _, v := range list.Of(verdict.Site) {
+	for _, v := range append(list.Of(verdict.Site), list.Of(verdict.Service)...) {
 		k := thingOf(v)
 		since, isWaiting := p.before.starts.waitingSince(k, p.Now)
 		if isWaiting {
@@ -70,6 +69,12 @@ func (p *pass) findFirstStarts(list verdict.List) {
 		}
 		next.waiting[k] = since
 		p.Facts = append(p.Facts, neverWorked(k))
+	}
+	for i := range p.Cluster.Services { // a Service has no verdict while it has no pods
+		k := keyOf(period.KindService, "Service/"+p.Cluster.Services[i].Namespace+"/"+p.Cluster.Services[i].Name)
+		if p.before.starts.worked[k] {
+			next.worked[k] = true
+		}
 	}
 	p.after.starts = next
 }

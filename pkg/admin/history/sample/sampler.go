@@ -30,7 +30,7 @@ type pass struct {
 	before, after Sampler
 	cells         record.Cells
 	things        map[record.Key]period.Thing
-	// firstStarts has the sites that had never worked when this minute began, with the time of their appearance.
+	// firstStarts has the sites and Services that had never worked when this minute began, with the time of their appearance.
 	firstStarts map[record.Key]time.Time
 	// firstNewPod has the creation of the first pod since the previous observation, by the name of its workload.
 	firstNewPod map[string]time.Time
@@ -63,6 +63,7 @@ func (s *Sampler) Take(in Input) Result {
 	p.findFirstStarts(list)
 	p.addVerdicts(list)
 	p.addSites()
+	p.addServices(list)
 	p.addWorkloads(list)
 	p.addNodes(list)
 	p.addClaims()
@@ -74,6 +75,9 @@ func (s *Sampler) Take(in Input) Result {
 	p.showBackups(p.after.backups)
 	p.addUpgrades()
 	p.Samples = append(p.Samples, record.Sample{Minute: in.Minute, Cells: p.cells})
+	for _, sample := range p.Samples {
+		p.omitFirstStarts(sample.Cells)
+	}
 	*s = p.after
 	return p.Result
 }

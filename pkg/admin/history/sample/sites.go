@@ -49,9 +49,7 @@ func (p *pass) addSites() {
 			}
 		}
 		p.omitUnproven(cells)
-		p.omitFirstStarts(cells)
 	}
-	p.omitFirstStarts(p.cells)
 	p.omitUnproven(p.cells)
 	p.omitUnwatched(firstStart(evidence.ReadyGateways(p.Cluster)))
 }

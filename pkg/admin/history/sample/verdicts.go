@@ -22,6 +22,8 @@ func thingOf(v verdict.Verdict) record.Key {
 	switch {
 	case v.Category == verdict.Site:
 		return keyOf(period.KindSite, v.ID())
+	case v.Category == verdict.Service:
+		return keyOf(period.KindService, v.ID())
 	case v.Category == verdict.Workload:
 		return keyOf(period.KindWorkload, v.ID())
 	case v.Category == verdict.Machine:
@@ -48,7 +50,8 @@ func (p *pass) addVerdicts(list verdict.List) {
 			p.things[k] = t
 			p.cells.Of(k).Judge(p.recordedState(k, t.State))
 		}
-		if t.Cause != "" {
+		isOutOfSight := v.Category == verdict.Service && v.State == verdict.Unchecked // as in a sandbox
+		if t.Cause != "" && !v.Redundant && !isOutOfSight {
 			c := period.Concern{Kind: k.Kind, Name: k.Name, Severity: severityOf(t.State), Text: t.Cause, Remedy: "kelp doctor"}
 			if t.State == period.Slow { // the doctor knows only the present
 				c.Remedy = ""

@@ -35,7 +35,7 @@ type screen struct {
 func Print(w io.Writer, q period.Query, v period.View, style Style) error {
 	s := screen{Style: style, sheet: display.Of(v), out: tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)}
 	s.heading()
-	lists := [][]display.Subject{s.sheet.Sites, s.sheet.Nodes, s.sheet.Workloads, s.sheet.Claims}
+	lists := [][]display.Subject{s.sheet.Sites, s.sheet.Services, s.sheet.Nodes, s.sheet.Workloads, s.sheet.Claims}
 	switch {
 	case q.Name != "":
 		for _, subject := range slices.Concat(lists...) {

@@ -35,6 +35,7 @@ func TestScreens(t *testing.T) {
 	v := periodtest.Broken(q)
 	v.Sites = v.Sites[2:3]
 	v.Workloads = v.Workloads[2:3]
+	v.Services = nil
 	v.Nodes = nil
 	v.Claims = nil
 	golden.Check(t, "site.golden", []byte(printed(t, q, v, Style{Unicode: true})))

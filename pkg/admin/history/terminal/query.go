@@ -13,7 +13,7 @@ import (
 // ParseKind returns the kind that a word such as site or nodes names, or "".
 func ParseKind(word string) period.Kind {
 	switch kind := period.Kind(strings.TrimSuffix(strings.ToLower(word), "s")); kind {
-	case period.KindSite, period.KindWorkload, period.KindClaim, period.KindNode:
+	case period.KindSite, period.KindService, period.KindWorkload, period.KindClaim, period.KindNode:
 		return kind
 	case "volume", "pvc":
 		return period.KindClaim
@@ -30,7 +30,7 @@ func Select(args []string) (q period.Query, err error) {
 		args = args[1:]
 	}
 	if len(args) > 1 {
-		return q, hint.New("kelp history takes a kind, a name or both", "the kinds are site, workload, claim and node: kelp history site shop/web")
+		return q, hint.New("kelp history takes a kind, a name or both", "the kinds are site, service, workload, claim and node: kelp history site shop/web")
 	}
 	q.Name = strings.Join(args, "")
 	return q, nil

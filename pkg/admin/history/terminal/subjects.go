@@ -32,7 +32,7 @@ func (s screen) table(list []display.Subject, all bool) {
 	if len(shown) < len(list) {
 		s.row(fmt.Sprintf("and %d more: kelp history %ss", len(list)-len(shown), kind))
 	}
-	if kind == period.KindSite {
+	if showsStates(kind) {
 		s.row(s.legend(shown...))
 	}
 	for _, subject := range shown {
@@ -40,10 +40,13 @@ func (s screen) table(list []display.Subject, all bool) {
 	}
 }
 
+// showsStates reports whether the table of a kind has the states of the period instead of a chart.
+func showsStates(kind period.Kind) bool { return kind == period.KindSite || kind == period.KindService }
+
 func (s screen) columns(subject display.Subject) []display.Figure {
 	first := subject.Charts[0]
 	chart := display.Figure{Label: first.Title, Value: s.spark(first.Lines[0], first.Capacity)}
-	if subject.Kind == period.KindSite {
+	if showsStates(subject.Kind) {
 		chart = display.Figure{Label: "state over time", Value: s.strip(subject.States)}
 	}
 	name := display.Figure{Label: string(subject.Kind), Value: subject.Title}

@@ -22,7 +22,9 @@ func Fold(events []period.Event) (incidents []*Incident, others []period.Event) 
 		}
 	}
 	others = foldCrashes(others, incidents)
-	return foldCauses(incidents), withoutRepeatedEnds(others)
+	incidents = foldCauses(incidents, period.KindWorkload)
+	incidents = foldCauses(incidents, period.KindService)
+	return incidents, withoutRepeatedEnds(others)
 }
 
 func foldStates(events []period.Event) (incidents []*Incident, others []period.Event) {
@@ -118,12 +120,12 @@ func foldCrashes(events []period.Event, incidents []*Incident) (others []period.
 	return others
 }
 
-// foldCauses omits the incident of a workload if the incident of a site names it as its cause, and covers it.
-func foldCauses(incidents []*Incident) (kept []*Incident) {
+// foldCauses omits the incidents of a kind that another incident names as its cause, and covers.
+func foldCauses(incidents []*Incident, kind period.Kind) (kept []*Incident) {
 	for _, cause := range incidents {
 		isTold := false
 		for _, effect := range incidents {
-			if effect.contains(cause) && Blames(effect.Kind, effect.Cause(), cause.Kind, cause.Name) {
+			if cause.Kind == kind && effect.contains(cause) && Blames(effect.Kind, effect.Cause(), cause.Kind, cause.Name) {
 				effect.addCrashes(cause.Crashes...)
 				isTold = true
 			}
@@ -137,7 +139,8 @@ func foldCauses(incidents []*Incident) (kept []*Incident) {
 
 // Blames reports whether the text about an object names another object that it depends on.
 func Blames(kind period.Kind, text string, otherKind period.Kind, other string) bool {
-	dependsOn := kind == period.KindSite && otherKind == period.KindWorkload
+	layers := []period.Kind{period.KindSite, period.KindService, period.KindWorkload}
+	dependsOn := slices.Contains(layers, kind) && slices.Index(layers, kind) < slices.Index(layers, otherKind)
 	return dependsOn && wording.Mentions(text, wording.Object(other))
 }
 

@@ -51,13 +51,32 @@ func (r row) site(s period.Site) period.Site {
 	s.Median = r.series(quantile(0.5))
 	s.P95 = r.series(quantile(0.95))
 	t := r.total
-	s.Total = period.SiteTotals{RecordedSeconds: int64(t.Seconds), DownSeconds: int64(t.DownMillis+500) / 1000, Requests: int64(t.Requests), Failures: int64(t.Failures)}
+	u := r.uptime()
+	s.Total = period.SiteTotals{
+		Availability:    u.Availability,
+		RecordedSeconds: u.RecordedSeconds,
+		DownSeconds:     u.DownSeconds,
+		Requests:        int64(t.Requests),
+		Failures:        int64(t.Failures),
+	}
 	s.Total.Median, _ = quantile(0.5)(t)
 	s.Total.P95, _ = quantile(0.95)(t)
-	if percent, known := availability(t); known {
-		s.Total.Availability = &percent
-	}
 	return s
+}
+
+func (r row) service(s period.Service) period.Service {
+	s.Thing = r.thing(s.Thing)
+	s.Availability = r.series(availability)
+	s.Total = r.uptime()
+	return s
+}
+
+func (r row) uptime() period.Uptime {
+	u := period.Uptime{RecordedSeconds: int64(r.total.Seconds), DownSeconds: int64(r.total.DownMillis+500) / 1000}
+	if percent, known := availability(r.total); known {
+		u.Availability = &percent
+	}
+	return u
 }
 
 func (r row) workload(w period.Workload) period.Workload {

@@ -21,6 +21,8 @@ func addThings(v *period.View, table record.Table, present period.View, chosen c
 			s := find(present.Sites, func(s period.Site) bool { return s.Name == k.Name })
 			s.Hosts = chosen.hosts[k.Name]
 			v.Sites = append(v.Sites, r.site(s))
+		case period.KindService:
+			v.Services = append(v.Services, r.service(find(present.Services, func(s period.Service) bool { return s.Name == k.Name })))
 		case period.KindWorkload:
 			v.Workloads = append(v.Workloads, r.workload(find(present.Workloads, func(w period.Workload) bool { return w.Name == k.Name })))
 		case period.KindClaim:

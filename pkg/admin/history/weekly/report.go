@@ -36,7 +36,7 @@ func Report(v period.View, openAlerts []string, lines int) string {
 		text.WriteString("open alerts: none\n")
 	}
 	section("open alerts", openAlerts)
-	section("availability", siteLines(v))
+	section("availability", availabilityLines(v))
 	section("backups", backupLines(v))
 	section("disks", diskLines(v))
 	section("versions", versionLines(v))
@@ -55,16 +55,17 @@ func conclusion(v period.View) string {
 	return v.Now.Conclusion
 }
 
-func siteLines(v period.View) (list []string) {
-	titles := display.SiteTitles(v.Sites)
-	percent := func(s period.Site) float64 { return *cmp.Or(s.Total.Availability, new(-1.0)) }
-	for _, s := range slices.SortedStableFunc(slices.Values(v.Sites), func(a, b period.Site) int { return cmp.Compare(percent(a), percent(b)) }) {
-		line := fmt.Sprintf("%s %v%%", titles[s.Name], percent(s))
-		if s.Total.Availability == nil {
-			line = titles[s.Name] + " unknown"
+func availabilityLines(v period.View) (list []string) {
+	percent := func(s display.Served) float64 { return *cmp.Or(s.Availability, new(-1.0)) }
+	all := display.AllServed(v)
+	slices.SortStableFunc(all, func(a, b display.Served) int { return cmp.Compare(percent(a), percent(b)) })
+	for _, s := range all {
+		line := fmt.Sprintf("%s %v%%", s.Title, percent(s))
+		if s.Availability == nil {
+			line = s.Title + " unknown"
 		}
-		if s.Total.DownSeconds > 0 {
-			line += ", down for " + duration.HumanDuration(time.Duration(s.Total.DownSeconds)*time.Second)
+		if s.DownSeconds > 0 {
+			line += ", down for " + duration.HumanDuration(time.Duration(s.DownSeconds)*time.Second)
 		}
 		list = append(list, line)
 	}

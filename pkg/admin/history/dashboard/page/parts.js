@@ -1,6 +1,6 @@
 // This file has the parts that both the overview and the details use.
 
-const subjectsOf = sheet => [sheet.sites, sheet.nodes, sheet.workloads, sheet.claims].flatMap(list => list ?? []);
+const subjectsOf = sheet => [sheet.sites, sheet.services, sheet.nodes, sheet.workloads, sheet.claims].flatMap(list => list ?? []);
 const isSame = (a, b) => a.kind === b.kind && a.name === b.name;
 const linkTo = (thing, anchor) => set(anchor, {href: addressOf({kind: thing.kind, name: thing.name})});
 const notice = text => toned("warning", el("p.notice", text));

@@ -8,11 +8,12 @@ function overview(sheet, isStale) {
   if (subjectsOf(sheet).length === 0) {
     return [top, el("div.card", el("p.empty", "Sites, nodes, applications and backups appear here when this period has records.")), events];
   }
-  const verdicts = legend([["ready", "ready"], ["starting", "starting"], ["slow", "slow or degraded"], ["failing", "failing"]]);
+  const states = legend([["ready", "ready"], ["starting", "starting"], ["slow", "slow or degraded"], ["failing", "failing"]]);
   const nodes = shortened("nodes", sheet.nodes ?? [], node => node.minor);
   return [
     top,
-    section("Sites", sheet.sites && verdicts, el("div.card", table(sheet, "sites", sheet.sites))),
+    section("Sites", sheet.sites && states, el("div.card", table(sheet, "sites", sheet.sites))),
+    sheet.services && section("Services", !sheet.sites && states, el("div.card", table(sheet, "services", sheet.services))),
     sheet.nodes && section("Nodes", "", el("div.cards", nodes.shown.map(node => nodeCard(sheet, node)), nodes.button)),
     section("Applications", "Most memory first", el("div.card", table(sheet, "applications", sheet.workloads))),
     section("Backups and volumes", "", el("div.card", backups(sheet), table(sheet, "volumes", sheet.claims))),
@@ -26,6 +27,7 @@ function table(sheet, name, subjects) {
   if (!subjects) return el("p.empty", `No ${name} were recorded in this period.`);
   const [first] = subjects;
   const isSite = first.kind === "site";
+  const isService = first.kind === "service";
   const columns = subject => subject.figures.filter(figure => !["requests", "failed"].includes(figure.label));
   const span = el("span", isSite ? "Availability" : capital(first.charts[0].title), ` since ${dateAndClock(sheet.from)}`);
   const heading = el(`div.row.heading.muted.${first.kind}`, el("span", "Name"), el("span", "State"), span,
@@ -33,7 +35,8 @@ function table(sheet, name, subjects) {
     el("div.figures", columns(first).map(figure => el("span", capital(figure.label)))));
   const {shown, button} = shortened(name, subjects, subject => subject.minor);
   const rows = shown.map(subject => linkTo(subject, el(`a.row.${subject.kind}`,
-    nameOf(subject), statePill(subject), isSite && strip(sheet, subject), spark(sheet, subject.charts[0]), figures(columns(subject)))));
+    nameOf(subject), statePill(subject), (isSite || isService) && strip(sheet, subject),
+    !isService && spark(sheet, subject.charts[0]), figures(columns(subject)))));
   return [heading, rows, button];
 }
 
@@ -60,7 +63,7 @@ function details(sheet, thing) {
   if (!subject) return [backLink(), el("div.card", banner("", thing.name, "It has no records in this period.")), notes(sheet)];
   const events = (sheet.timeline ?? []).filter(event => canAffect(event, subject));
   const attention = (sheet.attention ?? []).filter(concern => isSame(concern, subject));
-  const identity = [capital(subject.kind), subject.subtitle, subject.state].filter(Boolean).join(" · ");
+  const identity = [...new Set([capital(subject.kind), subject.subtitle, subject.state])].filter(Boolean).join(" · ");
   const verdicts = el("div", el("b", "State"), el("div.plot", strip(sheet, subject), timeAxis(sheet)));
   const counted = subject.disks?.find(d => d.counted)?.counted;
   return [
