@@ -43,13 +43,13 @@ const (
 // narrator writes the sentences about the things of a view.
 type narrator struct {
 	period.View
-	hosts map[string]string // by the name of a site
+	sites map[string]period.Site // by name
 }
 
 func narratorOf(v period.View) narrator {
-	n := narrator{View: v, hosts: map[string]string{}}
+	n := narrator{View: v, sites: map[string]period.Site{}}
 	for _, site := range v.Sites {
-		n.hosts[site.Name] = mainHost(site)
+		n.sites[site.Name] = site
 	}
 	return n
 }
@@ -64,8 +64,8 @@ func objectOf(kind period.Kind, name string) string {
 
 // labelOf is objectOf, but calls a site by its host name.
 func (n narrator) labelOf(kind period.Kind, name string) string {
-	if kind == period.KindSite && n.hosts[name] != "" {
-		return n.hosts[name]
+	if host := mainHost(n.sites[name]); kind == period.KindSite && host != "" {
+		return host
 	}
 	return objectOf(kind, name)
 }
@@ -77,6 +77,11 @@ func (n narrator) describe(kind period.Kind, name string, state period.State, ca
 		s.Text = s.Label + " " + rest
 	}
 	what, _, _ := strings.Cut(s.Text, ": ")
+	for _, host := range n.sites[name].Hosts {
+		if wording.Mentions(what, host) {
+			s.Label = host
+		}
+	}
 	switch {
 	case name == "", wording.Mentions(what, s.Label):
 	case kind != period.KindSite && wording.Mentions(what, name):

@@ -1,0 +1,360 @@
+# An example of each problem, in the form in which its component or the judge reports it. A missing severity
+# or remedy is the default of the code. alerts.golden has the resulting messages.
+- code: address-unheld
+  object: '192.0.2.100'
+  cause: no machine has this floating address (API)
+  remedy: kelp doctor
+- code: api-unavailable
+  object: server-1
+  cause: 'the API server is not ready: etcd has no leader'
+  remedy: 'on server-1: kelp doctor'
+- code: certificate-expiring
+  object: kubelet
+  node: agent-1
+  severity: warning
+  cause: 'certificate kubelet expires in 12 days: kelp has not renewed it'
+  remedy: kelp certificate rotate --name kubelet
+- code: check-failed
+  object: cluster
+  severity: warning
+  cause: 'cannot list the backups of volumes: context deadline exceeded'
+  remedy: 'on server-1: kelp doctor'
+- code: clock-drift
+  object: clocks
+  component: clocks
+  cause: 'the clocks of nodes differ from that of server-1: agent-1 is 42s ahead'
+- code: cluster-problem
+  object: dns
+  severity: warning
+  cause: 'the cluster DNS does not answer: no pod of CoreDNS is ready'
+  remedy: kelp doctor
+- code: component-failed
+  object: kubelet
+  component: kubelet
+  node: agent-1
+  cause: 'listen tcp :10250: bind: address already in use'
+- code: component-not-ready
+  object: apiserver
+  component: apiserver
+  node: server-1
+  cause: etcd is unreachable
+- code: config-invalid
+  object: config-reload
+  component: config-reload
+  node: server-1
+  cause: '/etc/kelp/config.yaml:3: unknown setting snapshots.shedule'
+- code: crashed
+  object: kelp
+  component: kelp
+  node: server-1
+  cause: 'panic: runtime error: index out of range'
+- code: cronjob-failing
+  object: CronJob/gitea/dump
+  severity: warning
+  cause: 'the last run of CronJob gitea/dump has failed: BackoffLimitExceeded'
+  remedy: kelp doctor
+- code: data-mismatch
+  object: kelp
+  component: kelp
+  node: server-1
+  cause: /var/lib/kelp is empty, but this machine belongs to a cluster
+- code: datastore-damaged
+  object: datastore
+  component: datastore
+  node: server-1
+  cause: 'datastore: database disk image is malformed'
+- code: datastore-disk-low
+  object: datastore
+  component: datastore
+  node: server-1
+  cause: only 400 MiB left on the disk of the datastore; free up space before writes fail
+- code: datastore-near-quota
+  object: datastore
+  component: datastore
+  node: server-1
+  cause: database uses 90 % of its quota (1.8 GiB of 2.0 GiB); delete objects before the datastore becomes read-only
+- code: datastore-read-only
+  object: datastore
+  component: datastore
+  node: server-1
+  cause: 'datastore is read-only: only 12 MiB left on its disk; free up space'
+- code: disk-errors
+  object: /var/lib/kelp
+  node: server-1
+  cause: btrfs has counted errors on /dev/sdb (write 0, read 3, flush 0, corruption 1, generation 0)
+  remedy: 'check the disk and its connection, then reset the counters: btrfs device stats --reset /var/lib/kelp'
+- code: disk-failing
+  object: /var/lib/kelp
+  node: server-1
+  cause: 'the disk fails: input/output error'
+  remedy: 'check the disk and its connection: dmesg --level=err,warn | tail'
+- code: disk-filling
+  object: server-1:/var/lib/kelp
+  cause: 'the disk of /var/lib/kelp on server-1 will be full in about 4d: it grows by 5.0 GiB a day, most of all in claim gitea/data'
+- code: disk-full
+  object: /var/lib/kelp
+  node: server-1
+  cause: 'the disk shows free space, but takes no more data: disk quota exceeded'
+  remedy: check its quota, and the storage below it
+- code: disk-low
+  object: /var/lib/kelp
+  node: server-1
+  cause: 'the disk is running out of space: 3.1 GiB of 40 GiB are free; used by volumes (30 GiB), images (5.0 GiB)'
+  remedy: 'free some space: df --output=pcent,ipcent,target /var/lib/kelp'
+- code: disk-metadata-low
+  object: /var/lib/kelp
+  node: server-1
+  cause: 'btrfs is running out of room for metadata: 90 MiB of 1.0 GiB are free, and 1.0 MiB are unallocated'
+  remedy: 'free some space, then run: btrfs balance start -dusage=50 /var/lib/kelp'
+- code: disk-read-only
+  object: /var/lib/kelp
+  node: server-1
+  cause: the file system is read-only
+  remedy: find out why with dmesg, and mount it writable
+- code: disk-unresponsive
+  object: /mnt/backups
+  node: server-1
+  cause: the disk does not respond
+- code: edit-temporary
+  object: Deployment kube-system/coredns
+  cause: 'Deployment kube-system/coredns has an edit by kubectl-edit that kelp will undo, at the latest when it restarts: spec.replicas'
+  remedy: to keep the change, store it as a patch under the key coredns.yaml of the ConfigMap kube-system/kelp-patches; otherwise, take the edit back
+- code: etcd-member-failing
+  object: server-2
+  cause: 'its member of etcd does not work: has no leader'
+  remedy: 'on server-2: kelp doctor'
+- code: external-service-failing
+  object: https://login.example.com
+  node: server-1
+  cause: 'the API server cannot use the OpenID Connect issuer https://login.example.com, so its users cannot log in: connection refused'
+- code: heartbeat-failed
+  object: alerts
+  component: alerts
+  node: server-1
+  severity: warning
+  cause: the receiver responded with 404 Not Found
+  remedy: 'check the URL and its receiver, then run: kelp alert test'
+- code: history-failed
+  object: history
+  component: history
+  cause: 'write to /var/lib/kelp/server/history: permission denied'
+- code: host-changed
+  object: machine ID
+  node: agent-1
+  cause: 'kelp needs a restart: the machine ID has changed'
+- code: input-ignored
+  object: /etc/kelp/config.yml
+  node: server-1
+  cause: '/etc/kelp/config.yml is ignored: kelp reads only config.yaml'
+- code: input-rejected
+  object: /etc/kelp/registries.yaml
+  node: agent-1
+  cause: 'line 4: mapping values are not allowed in this context'
+- code: job-failed
+  object: Job/gitea/migrate
+  severity: warning
+  cause: 'Job gitea/migrate has failed: BackoffLimitExceeded'
+  remedy: kelp doctor
+- code: limits-lost
+  object: gitea/gitea-0/gitea
+  node: agent-1
+  cause: 'container gitea/gitea-0/gitea runs without its limits: its cgroup is gone'
+- code: machine-copied
+  object: agent-1
+  cause: 'two machines use the name agent-1: the registered one at 192.0.2.11, and another one at 192.0.2.12'
+- code: no-quorum
+  object: server-1
+  cause: '2 of 3 servers do not respond to server-1 (server-2, server-3): the cluster has lost its quorum, or this server is cut off'
+  remedy: 'on each server: kelp doctor'
+- code: node-lost
+  object: agent-1
+  cause: 'node agent-1 is unreachable: the machine is down, kelp is not running on it, or the network is interrupted'
+  remedy: 'on agent-1: kelp doctor'
+- code: node-pressure
+  object: agent-1
+  cause: 'node agent-1 has DiskPressure: it evicts pods and accepts no new ones: kubelet has disk pressure'
+  remedy: 'on agent-1: df -h'
+- code: path-blocked
+  object: pod network
+  node: agent-1
+  cause: 'pods cannot reach DNS: timeout'
+  remedy: 'look for other filters and address translations: nft list ruleset; iptables-save; tc qdisc'
+- code: probes-unanswered
+  object: peer-probes
+  component: peer-probes
+  node: server-1
+  cause: no node has ever answered the probes of this machine, so it cannot notice the loss of agent-1
+- code: rollout-stuck
+  object: Deployment/gitea/gitea
+  severity: warning
+  cause: 'the rollout of Deployment gitea/gitea is stuck: a new pod keeps crashing'
+  remedy: kelp doctor
+- code: runtime-unusable
+  object: nvidia
+  node: agent-1
+  cause: 'no pod can start with the default runtime nvidia: exit status 1'
+- code: server-outdated
+  object: server-3
+  node: server-1
+  cause: server server-3 at https://192.0.2.3:6443 runs with older data, as a second cluster
+- code: service-down
+  object: Service/home/mosquitto
+  severity: warning
+  cause: 'Service home/mosquitto refuses connections: its pods listen on the port 1883 only at localhost'
+  remedy: kelp doctor
+- code: shim-unresponsive
+  object: /run/containerd/s/5f1c
+  node: agent-1
+  cause: 'the shim with the process ID 4711 does not respond, so these pods cannot log, run commands or stop: gitea/gitea-0'
+- code: site-certificate
+  object: Secret/gitea/tls
+  severity: warning
+  cause: 'the certificate for git.example.com expires in 9d: kelp does not renew the Secret gitea/tls'
+  remedy: replace the certificate in that Secret
+- code: site-down
+  object: Ingress/gitea/gitea
+  severity: warning
+  cause: 'git.example.com is down (503): Deployment gitea/gitea keeps crashing'
+  remedy: kelp doctor
+- code: snapshot-failed
+  object: snapshot-schedule
+  component: snapshot-schedule
+  cause: 'write /var/lib/kelp/server/snapshots/kelp-1: no space left on device'
+- code: snapshot-incomplete
+  object: snapshot-schedule
+  component: snapshot-schedule
+  cause: snapshot kelp-20270131-060000 lacks the volume of gitea/data
+- code: snapshot-lost
+  object: snapshot-schedule
+  component: snapshot-schedule
+  cause: the directory /mnt/backups is gone
+- code: snapshot-overdue
+  object: snapshot-schedule
+  component: snapshot-schedule
+  cause: kelp finds no successful snapshot since 2027-01-30T18:02:11Z
+- code: snapshot-unchecked
+  object: snapshot-upload
+  component: snapshot-upload
+  cause: 'list the bucket backups: Access Denied'
+- code: snapshot-upload
+  object: snapshot-upload
+  component: snapshot-upload
+  cause: 'upload kelp-20270131-060000: Access Denied'
+- code: spread-failed
+  object: agent-1
+  cause: pod gitea/web-7d9 did not start on node agent-1 (ErrImageNeverPull), so kelp undid its move, and spreads no replica of its Deployment to that node
+- code: standby-diverged
+  object: gitea/data
+  cause: 'since the restore of the cluster, the volume of gitea/data can lack writes that it got in another directory: they stay in the trash of server-2'
+  remedy: 'to continue with that copy: kelp volume undelete gitea/data --id k3x7qzab2c; to compare them, add --to NEW-CLAIM; to delete that copy for good: kelp volume purge --id k3x7qzab2c'
+- code: standby-images
+  object: gitea/data
+  cause: 'the standby of gitea/data on server-2 lacks the image gitea:1.25: not found'
+- code: standby-lagging
+  object: gitea/data
+  cause: 'the standby copy of gitea/data on server-2 is minutes behind: the current copy has not finished'
+  remedy: wait, or check the speed of the network and of both disks
+- code: standby-missing
+  object: gitea/data
+  cause: 'claim gitea/data has no standby copy: no other server has btrfs'
+- code: start-failed
+  object: kelp
+  component: kelp
+  node: server-1
+  cause: 'listen tcp :6443: bind: address already in use'
+- code: start-fallback
+  object: kubelet
+  node: agent-1
+  cause: 'the new settings of kubelet are NOT in force (kubelet.args): it uses its last working inputs, because it cannot start with the new ones: unknown flag --max-pod'
+- code: start-input-invalid
+  object: tokenFile
+  node: agent-1
+  cause: 'the next start would reject this: open /etc/kelp/token: no such file or directory'
+- code: static-pod-leftover
+  object: /etc/kelp/pods/web.yaml.bak
+  node: agent-1
+  cause: the kubelet runs the static pod default/web from /etc/kelp/pods/web.yaml.bak, although the name ends in .bak
+  remedy: to stop the pod, move the file out of the directory, or start its name with a dot; to keep the pod, remove the ending, which restarts it
+- code: updates-blocked
+  object: reboots
+  cause: 'reboots are blocked since 2027-01-17: node agent-1 is not ready'
+- code: upgrade-failed
+  object: to-v1.37.4
+  severity: warning
+  cause: 'upgrade to-v1.37.4 failed: server-2: no space left on device'
+  remedy: 'after you have corrected the cause: kelp kubectl delete upgrade to-v1.37.4'
+- code: volume-backup-damaged
+  object: gitea/data
+  cause: the backups of gitea/data in /mnt/backups/volumes/1 are missing
+  remedy: 'mount the disk on server-1, and kelp finds them within a minute; if they are gone, run: kelp volume backup gitea/data'
+- code: volume-backup-failed
+  object: gitea/data
+  cause: 'the volume of gitea/data has no recent backup: its last backup is from 2027-01-30T18:02:11Z'
+  remedy: 'correct the cause, then run: kelp volume backup gitea/data'
+- code: volume-check-failed
+  object: gitea/data
+  cause: 'the backups of gitea/data in /mnt/backups/volumes/1 were not checked: restic is not installed'
+  remedy: 'correct the cause, then run: kelp snapshot verify'
+- code: volume-disk-dead
+  object: /var/lib/kelp/storage
+  node: agent-1
+  cause: 'the disk of the volumes in /var/lib/kelp/storage is dead: its device has vanished'
+  remedy: 'check the disk and its connection: dmesg --level=crit,err,warn | tail; repair it and reboot the node, or mount a new disk and run kelp volume restore for each claim'
+- code: volume-disk-missing
+  object: /var/lib/kelp/storage
+  node: agent-1
+  cause: 'the disk of the volumes in /var/lib/kelp/storage is not mounted: its volumes get no backups or standby copies, and no container starts with them'
+  remedy: mount /var/lib/kelp/storage; if the disk is lost, run kelp volume restore for each claim
+- code: volume-ephemeral
+  object: gitea/gitea
+  node: server-1
+  cause: gitea/gitea writes to "/etc/gitea", which is not on a volume and will be lost at its next restart
+  remedy: 'save that data first, for example with a dump; then mount a claim at "/etc/gitea". If it may be lost, give the template of the pods the annotation kelp.io/alerts: "false"'
+- code: volume-failed-over
+  object: gitea/data
+  cause: 'claim gitea/data has failed over: the standby copy on node server-2 is now the volume, with all writes until 2027-01-31T05:59:52Z'
+  remedy: 'later writes are in the trash of server-1 once it is back: kelp volume list gitea/data'
+- code: volume-frozen
+  object: gitea/data
+  node: server-1
+  cause: 'the pods of gitea/data are frozen: server-1 reaches neither its standby server-2 nor a server with quorum'
+- code: volume-hidden
+  object: gitea/data
+  node: server-1
+  cause: 'data of claim gitea/data does not reach its volume: the image has the VOLUME "/data/db", which hides that part of the claim at "/data": what the container writes there is in no backup, and is deleted when it restarts'
+  remedy: save that data first, for example with a dump; then set the mountPath of the claim to "/data/db"
+- code: volume-left-behind
+  object: gitea/data
+  cause: 'the volume of gitea/data has not followed the data directory of node agent-1: it is still in /srv/kelp/storage'
+- code: volume-lost
+  object: gitea/data
+  cause: the volume of gitea/data is on node agent-1, which has left the cluster
+  remedy: 'restore it on another node: kelp volume restore --lost'
+- code: volume-purged-early
+  object: gitea/data
+  node: server-1
+  cause: the disk was full, so kelp has deleted the former data of gitea/data from the trash, although that claim was created again without it
+  remedy: free some space; kelp volume list gitea/data shows whether a backup has that data
+- code: volume-recreated
+  object: gitea/data
+  cause: claim gitea/data was deleted and created again, and lacks its former data; that data is in the trash of server-1
+  remedy: kelp volume undelete gitea/data
+- code: volume-shrank
+  object: gitea/data
+  cause: 'the volume of gitea/data lost most of its data: it shrank from 8.0 GiB to 12 MiB, and kelp keeps its backup in kelp-20270131-000000'
+  remedy: 'kelp volume restore gitea/data --snapshot kelp-20270131-000000, or if that was intended: kelp volume accept gitea/data'
+- code: watch-failing
+  object: ingress
+  component: ingress
+  node: server-1
+  cause: 'list ingresses: connection refused'
+- code: workload-down
+  object: Deployment/gitea/gitea
+  severity: warning
+  cause: Deployment gitea/gitea keeps crashing
+  remedy: kelp doctor
+- code: workload-unstable
+  object: Deployment/gitea/gitea
+  severity: warning
+  cause: 'Deployment gitea/gitea keeps losing pods: 3 were evicted within a day'
+  remedy: kelp doctor
