@@ -187,7 +187,7 @@
 - code: rollout-stuck
   object: Deployment/gitea/gitea
   severity: warning
-  cause: 'the rollout of Deployment gitea/gitea is stuck: a new pod keeps crashing'
+  cause: 'the rollout of Deployment gitea/gitea is stuck: a pod keeps crashing'
   remedy: kelp doctor
 - code: runtime-unusable
   object: nvidia
@@ -200,7 +200,7 @@
 - code: service-down
   object: Service/home/mosquitto
   severity: warning
-  cause: 'Service home/mosquitto refuses connections: its pods listen on the port 1883 only at localhost'
+  cause: 'Service home/mosquitto refuses connections: pod mosquitto-0 listens on port 1883, but only on localhost'
   remedy: kelp doctor
 - code: shim-unresponsive
   object: /run/containerd/s/5f1c
@@ -351,7 +351,7 @@
 - code: workload-down
   object: Deployment/gitea/gitea
   severity: warning
-  cause: Deployment gitea/gitea keeps crashing
+  cause: 'Deployment gitea/gitea is down: it keeps crashing'
   remedy: kelp doctor
 - code: workload-unstable
   object: Deployment/gitea/gitea
