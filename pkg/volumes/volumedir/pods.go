@@ -24,29 +24,22 @@ var (
 
 // PodsWith returns the UIDs of the pods that have a volume mounted. It needs neither the API nor the runtime.
 func (s Storage) PodsWith(name string) ([]string, error) {
-	dir, err := filepath.EvalSymlinks(filepath.Join(s.dir, name))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
 	own, err := readMounts("/proc/self")
 	if err != nil {
 		return nil, fmt.Errorf("read mounts: %w", err)
 	}
-	data, err := sourceOf(own, dir)
+	isOfVolume, err := s.matchMounts(own, name)
 	if err != nil {
 		return nil, err
 	}
 	pods := sets.New[string]()
 	for _, m := range own {
 		match := kubeletMount.FindStringSubmatch(m.Mountpoint)
-		if match != nil && data.isMountOf(m) {
+		if match != nil && isOfVolume(m) {
 			pods.Insert(match[1])
 		}
 	}
-	isDirect := func(m *mountinfo.Info) bool { return data.isMountOf(m) && !kubeletMount.MatchString(m.Mountpoint) }
+	isDirect := func(m *mountinfo.Info) bool { return isOfVolume(m) && !kubeletMount.MatchString(m.Mountpoint) }
 	err = eachNamespace("/proc", func(process string, mounts []*mountinfo.Info) bool {
 		if slices.ContainsFunc(mounts, isDirect) { // the kubelet mounts nothing for a host path
 			pods.Insert(podOf(process))
@@ -54,6 +47,20 @@ func (s Storage) PodsWith(name string) ([]string, error) {
 		return true
 	})
 	return sets.List(pods.Delete("")), err
+}
+
+// matchMounts returns a function that recognizes the mounts of a volume. Pods keep their mounts when the disk
+// is unmounted. The path then leads nowhere, and only the name tells these mounts from others.
+func (s Storage) matchMounts(own []*mountinfo.Info, name string) (func(*mountinfo.Info) bool, error) {
+	dir, err := filepath.EvalSymlinks(filepath.Join(s.dir, name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return func(m *mountinfo.Info) bool { return strings.Contains(m.Root+"/", "/"+name+"/") }, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	data, err := sourceOf(own, dir)
+	return data.isMountOf, err
 }
 
 // podOf returns the UID of the pod of a process, or "".
