@@ -12,6 +12,8 @@ import (
 
 // Btrfs is what btrfs knows beyond the free space.
 type Btrfs struct {
+	// UUID identifies the file system, and is the name of its directory in /sys/fs/btrfs.
+	UUID string
 	// Errors has the devices with a counter above 0. The counters stay until a person resets them.
 	Errors []DeviceErrors
 	// MetadataSize and MetadataFree are the bytes that are allocated for metadata, and the part of them
@@ -100,6 +102,8 @@ func ReadBtrfs(path string) (b Btrfs, err error) {
 	if err := ioctl(dir, requestFileSystem, &system); err != nil {
 		return b, err
 	}
+	u := system.UUID
+	b.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 	for id := uint64(1); id <= system.MaxID; id++ {
 		err := b.addDevice(dir, id)
 		if err != nil && !errors.Is(err, unix.ENODEV) { // a removed device leaves a gap

@@ -21,6 +21,27 @@ type Device struct {
 // DevicesOf returns the devices that hold an existing directory, the lowest first. It looks beneath
 // subvolumes, partitions, logical volumes and RAID, but not beneath the file of a loop device.
 func DevicesOf(dir string) []Device {
+	m := mountOf(dir)
+	if m == nil {
+		return nil
+	}
+	return devicesBeneath(linkOf(m))
+}
+
+// DevicesNamed is like DevicesOf for a device with a name of the kernel, such as sda1 or dm-0.
+func DevicesNamed(name string) []Device { return devicesBeneath("/sys/class/block/" + name) }
+
+// MountPointOf returns where the file system of an existing directory is mounted, or "" if that is unknown.
+func MountPointOf(dir string) string {
+	m := mountOf(dir)
+	if m == nil {
+		return ""
+	}
+	return m.Mountpoint
+}
+
+// mountOf returns the mount that holds an existing directory, or nil.
+func mountOf(dir string) *mountinfo.Info {
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return nil
@@ -40,7 +61,7 @@ func DevicesOf(dir string) []Device {
 	if nearest.Mountpoint == "" {
 		return nil
 	}
-	return devicesBeneath(linkOf(nearest))
+	return nearest
 }
 
 // linkOf returns the link in sysfs to the device of a mount. The device number of btrfs is that of no disk.

@@ -117,7 +117,7 @@ func (p *pairs) act(ctx context.Context, c *pairedClaim, r standby.Record, actio
 		if promoted && r.IsParked() {
 			p.event(ctx, c.Claim, true, "NodeNotBack", "node "+r.Primary+" is not back from its reboot with the volume, so the standby copy on "+r.Standby+" takes over")
 		} else if promoted {
-			p.event(ctx, c.Claim, true, "VolumeDiskDead", "the volume disk of node "+r.Primary+" keeps failing with I/O errors, so the standby copy on "+r.Standby+" takes over")
+			p.event(ctx, c.Claim, true, "VolumeDiskDead", "the volume disk of node "+r.Primary+" is dead, so the standby copy on "+r.Standby+" takes over")
 		}
 		return err
 	case standby.Promote:

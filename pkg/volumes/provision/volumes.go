@@ -129,7 +129,8 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var path string
 	switch r.Method {
 	case http.MethodPut:
-		if r.URL.Query().Get(othersQuery) == "true" {
+		err = volumedir.At(v.dir).CheckDevice()
+		if err == nil && r.URL.Query().Get(othersQuery) == "true" {
 			err = volumedir.At(v.dir).CheckDisk()
 		}
 		if err == nil && r.URL.Query().Get(subvolumeQuery) == "true" {

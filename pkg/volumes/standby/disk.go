@@ -7,7 +7,7 @@ import (
 
 // ErrDiskDead is the error of a Machine that has reported the death of its volume disk. It counts as one that
 // does not respond, because it can neither show nor take data.
-var ErrDiskDead = errors.New("its volume disk keeps failing with I/O errors")
+var ErrDiskDead = errors.New("its volume disk is dead")
 
 // hasDeadDisk reports whether the machine runs, but its volume disk has died.
 func (m Machine) hasDeadDisk() bool { return errors.Is(m.Err, ErrDiskDead) }

@@ -51,7 +51,7 @@ type Survey struct {
 	Now time.Time `json:"now"`
 	// Unsuited is why its storage directory cannot have subvolumes, or "".
 	Unsuited string `json:"unsuited,omitempty"`
-	// ReadOnly is set if the storage directory is, as btrfs becomes after an error.
+	// ReadOnly is set if the storage directory is, as btrfs becomes after an error, or if its disk fails.
 	ReadOnly bool `json:"readOnly,omitempty"`
 	// DiskDied is when its disk began to fail, if that is dead. Then the survey has only the Sources.
 	DiskDied time.Time `json:"diskDied,omitzero"`

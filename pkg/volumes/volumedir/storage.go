@@ -115,6 +115,9 @@ func (s Storage) Make() error {
 // CheckDisk returns an error if the disk of the volumes seems not to be mounted. It would hide a new
 // volume later.
 func (s Storage) CheckDisk() error {
+	if err := s.CheckDevice(); err != nil {
+		return err
+	}
 	absent, err := s.Absent()
 	if err == nil && absent {
 		return fmt.Errorf("all volumes in %s are missing: mount its disk, or run kelp doctor for other ways out", s.dir)

@@ -25,13 +25,3 @@ func mayBeFull(ctx context.Context, file string) bool {
 	}
 	return space.Free < fullBelow
 }
-
-// loopFilesBeneath returns the files of the loop devices that hold the file system of a directory.
-func loopFilesBeneath(dir string) (files []string) {
-	for _, device := range disk.DevicesOf(dir) {
-		if device.LoopFile != "" {
-			files = append(files, device.LoopFile)
-		}
-	}
-	return files
-}

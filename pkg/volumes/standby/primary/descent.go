@@ -70,6 +70,9 @@ func (l *link) record(confirmed volumedir.Mark) error {
 	if !h.Covers(confirmed) {
 		return errDiverged // the disk has gone back while kelp ran
 	}
+	if !l.isOnDisk() {
+		return nil // a bare mount point must stay empty
+	}
 	h.Confirm(confirmed)
 	file := l.machine.storage().HistoryFile(l.ID)
 	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -88,6 +91,9 @@ func (s *sender) follow(ctx context.Context, counts volumedir.Mark) error {
 	covered := h.Covers(counts)
 	if covered && counts.Name == s.replaces.Name {
 		return nil
+	}
+	if _, err := s.inspect(); err != nil {
+		return err // an unmounted disk shows no history, which does not make the copy diverged
 	}
 	s.continues = false
 	wasOffered := counts.Name != "" && counts.Name == s.offered

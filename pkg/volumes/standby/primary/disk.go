@@ -5,31 +5,42 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
-// watchDisk looks at the disk of the volumes until ctx is done. Without pairs, it sleeps.
+// idleInterval is the time between looks at the disk of a node without pairs, where no failover depends on it.
+const idleInterval = 10 * time.Second
+
+// watchDisk looks at the disk of the volumes, and reports its problem, until ctx is done.
 func (s *Sources) watchDisk(ctx context.Context) {
 	_ = poll.Loop{Changed: s.started}.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) { // ends with ctx
-		s.mu.Lock()
-		idle := len(s.all) == 0
-		s.mu.Unlock()
-		if idle {
-			s.disk.Reset()
-			return 0, nil
+		pause := s.disk.Look(ctx)
+		health.Report(ctx, health.VolumeDiskDead, s.disk.Problem())
+		if !s.hasPairs() {
+			return idleInterval, nil
 		}
-		return s.disk.Look(ctx), nil
+		return pause, nil
 	})
 }
 
-// DiskDied returns when the disk of the volumes began to fail if it is dead, and otherwise zero.
+func (s *Sources) hasPairs() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.all) > 0
+}
+
+// DiskDied returns when the disk of the volumes began to fail if it is dead and has pairs, and otherwise zero.
 func (s *Sources) DiskDied() time.Time {
-	if state := s.disk.State(); state.Dead() {
+	if state := s.disk.State(); state.Dead() && s.hasPairs() {
 		return state.Failing
 	}
 	return time.Time{}
 }
+
+// DiskFails reports whether the disk of the volumes is dead, or its last write has failed with an I/O error.
+func (s *Sources) DiskFails() bool { return !s.disk.State().Failing.IsZero() }
 
 func (l *link) diskFails() bool { return !l.disk.State().Failing.IsZero() }
 

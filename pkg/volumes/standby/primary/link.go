@@ -45,8 +45,11 @@ func (l *link) file(name string) string {
 // has reports whether a marker exists.
 func (l *link) has(marker string) bool { return atomicfile.Exists(l.file(marker)) }
 
-// Mark implements standby.Link. A failing disk keeps the marker that it has, which is always safe. So the pair
-// can be freed and armed again there.
+// isOnDisk reports whether the directory of the pair can be reached.
+func (l *link) isOnDisk() bool { return l.has(".") }
+
+// Mark implements standby.Link. A disk that fails or is not mounted keeps the marker that it has, which is
+// always safe. So the pair can be freed there, and armed again when the disk turns out to be dead.
 func (l *link) Mark(bound bool) error {
 	if l.marked && l.diskFails() {
 		return nil
@@ -55,6 +58,9 @@ func (l *link) Mark(bound bool) error {
 		err := atomicfile.Write(l.file(boundMarker), nil, 0o600)
 		l.marked = l.marked || err == nil
 		return err
+	}
+	if !l.isOnDisk() {
+		return nil
 	}
 	err := os.Remove(l.file(boundMarker))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -82,7 +82,7 @@ func (s *Sources) list() ([]*source, error) {
 	return slices.Collect(maps.Values(s.all)), errors.Join(failed...)
 }
 
-// Run sends copies and holds leases until ctx is done. Without pairs, it sleeps.
+// Run sends copies and holds leases until ctx is done. Without pairs, it only watches the disk.
 func (s *Sources) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -133,6 +133,9 @@ func (s *Sources) Assign(a standby.Assignment) error {
 
 func (s *Sources) save(a standby.Assignment) error {
 	storage := s.machine.storage()
+	if err := storage.CheckDisk(); err != nil { // a bare mount point must stay empty
+		return err
+	}
 	if err := storage.MakePairDir(volumedir.Sending, a.ID); err != nil {
 		return err
 	}
