@@ -95,7 +95,8 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 		return nil
 	}
 	dir := t.Paths.LocalStorage
-	result.ReadOnly = errors.Is(unix.Access(dir, unix.W_OK), unix.EROFS)
+	// A failing disk still shows its volumes from the cache, which must not count as a reason to delete a copy.
+	result.ReadOnly = errors.Is(unix.Access(dir, unix.W_OK), unix.EROFS) || t.Sources.DiskFails()
 	if err := btrfs.Check(dir); err != nil {
 		result.Unsuited = err.Error()
 	}
