@@ -81,6 +81,7 @@ func tallyPods(e evidence.Evidence, w Workload, down map[string]bool) (t podTall
 	for _, p := range w.pods {
 		f, _ := checkPod(e, p)
 		tooSlow := f.Level == finding.Warning && e.Now.Sub(p.CreationTimestamp.Time) > startPatience
+		deadClaim := claimOnDeadDisk(e, p)
 		switch {
 		case f.Level == finding.Problem:
 			t.obstacle = f
@@ -89,6 +90,8 @@ func tallyPods(e evidence.Evidence, w Workload, down map[string]bool) (t podTall
 			t.hinder(finding.Finding{Level: finding.Problem, Text: evidence.PodName(p) + " is on the unreachable node " + p.Spec.NodeName}.Follows(finding.NodeDown(p.Spec.NodeName)))
 		case p.DeletionTimestamp != nil:
 			t.stopping = true
+		case deadClaim != "":
+			t.hinder(deadDiskObstacle(p, deadClaim))
 		case podutil.IsPodReady(p):
 			t.serving++
 		case tooSlow:
