@@ -61,12 +61,9 @@ func (f *forgetter) forget(ctx context.Context, from Source, local []store.Entry
 	if err != nil || len(sets) == 0 {
 		return false, err
 	}
-	at := places{server: from.Node, seen: f.seen, names: map[string]bool{}, dir: string(from.Dir)}
+	at := f.placesOf(from.Owner, local)
 	if at.servers, err = serverNames(ctx, documents); err != nil {
 		return true, err
-	}
-	for _, e := range local {
-		at.names[store.ObjectName(e.Name)] = true
 	}
 	if from.S3.Enabled() {
 		if err := at.addBucket(ctx, from); err != nil {
@@ -101,9 +98,25 @@ type places struct {
 	server  string
 	servers []string        // of the cluster
 	dir     string          // the server's snapshot directory
+	dirAway bool            // that directory is a bare mount point, or hangs
 	bucket  string          // the URL of the configured folder, "" for none
 	names   map[string]bool // snapshots in the server's directory or in that folder
 	seen    map[string]bool // snapshots that were in one of them before
+}
+
+// placesOf returns what a server knows without the cluster state and the bucket.
+func (f *forgetter) placesOf(owner store.Owner, local []store.Entry) places {
+	at := places{
+		server:  owner.Node,
+		dir:     string(owner.Dir),
+		dirAway: owner.CheckDir() != nil,
+		names:   map[string]bool{},
+		seen:    f.seen,
+	}
+	for _, e := range local {
+		at.names[store.ObjectName(e.Name)] = true
+	}
+	return at
 }
 
 func (p *places) addBucket(ctx context.Context, from Source) error {
@@ -140,7 +153,7 @@ func (p places) unused(set volumes.Set, now time.Time) bool {
 	case set.Standalone || pending || p.names[set.Name]:
 		return false
 	case set.Location.InBucket(): // only the server that saved it knows its directory
-		goneLocally := own && !store.MayHaveFile(p.dir, set.Name)
+		goneLocally := own && !p.dirAway && !store.MayHaveFile(p.dir, set.Name)
 		serverLost := !own && !slices.Contains(p.servers, set.Location.Server)
 		if set.Location.Path != p.bucket {
 			return false

@@ -3,10 +3,12 @@ package save
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -67,5 +69,31 @@ func TestVolumesAreForgottenWhenLastCopyOfRecentSnapshotIsGone(t *testing.T) {
 			t.Errorf("in round %d, unused is %t", i, got)
 		}
 		p.seen = p.written([]volumes.Set{set})
+	}
+}
+
+// The directory can keep a snapshot for longer than the bucket does, and an upload can fail.
+func TestVolumesInBucketStayWhileSnapshotDirectoryIsNotMounted(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "backups")
+	owner := store.Owner{Paths: config.Config{DataDir: t.TempDir()}.Paths(), Node: "one", Dir: store.Dir(dir)}
+	set := volumes.Set{Name: "monthly", Location: volumes.Location{Server: "one", Path: "s3://backups"}, Finished: noon}
+	isUnused := func() bool {
+		at := new(forgetter).placesOf(owner, nil)
+		at.bucket = set.Location.Path
+		return at.unused(set, noon.Add(24*time.Hour))
+	}
+	writeFiles(t, map[string]string{dir + "/monthly" + store.Compressed: ""})
+	if err := errors.Join(owner.AdoptDir(), owner.MarkDir(), os.Rename(dir, dir+"-disk"), os.Mkdir(dir, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if isUnused() {
+		t.Error("the bare mount point shows that the snapshot is gone")
+	}
+	if err := errors.Join(os.Remove(dir), os.Rename(dir+"-disk", dir), owner.Dir.Delete("monthly"+store.Compressed)); err != nil {
+		t.Fatal(err)
+	}
+	if !isUnused() {
+		t.Error("the volumes of a deleted snapshot stay")
 	}
 }
