@@ -109,6 +109,7 @@ require (
 	k8s.io/kubernetes v1.37.3
 	k8s.io/metrics v0.37.3
 	k8s.io/mount-utils v0.0.0
+	k8s.io/pod-security-admission v0.0.0
 	k8s.io/utils v0.0.0-20260626114624-be93311217bd
 	sigs.k8s.io/cri-tools v1.36.0
 	sigs.k8s.io/gateway-api v1.6.3
@@ -373,7 +374,6 @@ require (
 	k8s.io/kms v0.37.3 // indirect
 	k8s.io/kube-controller-manager v0.37.3 // indirect
 	k8s.io/kube-proxy v0.37.3 // indirect
-	k8s.io/pod-security-admission v0.0.0 // indirect
 	k8s.io/sample-apiserver v0.37.3 // indirect
 	k8s.io/streaming v0.37.3 // indirect
 	modernc.org/libc v1.80.2 // indirect

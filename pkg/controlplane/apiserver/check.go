@@ -2,17 +2,15 @@ package apiserver
 
 import (
 	"errors"
-	"os"
+	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	"k8s.io/apiserver/pkg/admission"
-	apiserverapi "k8s.io/apiserver/pkg/apis/apiserver"
-	apiserverv1 "k8s.io/apiserver/pkg/apis/apiserver/v1"
 	"k8s.io/kubernetes/cmd/kube-apiserver/app/options"
 	"k8s.io/kubernetes/pkg/serviceaccount"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
+	"github.com/kelp-project/kelp/pkg/internal/arguments"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // Check returns an error if the API server would reject its arguments when it starts, or a file that
@@ -28,35 +26,32 @@ func (a *APIServer) Check() error {
 	// The start creates the issuer from the keys, which need not exist yet.
 	opts.ServiceAccountIssuer = struct{ serviceaccount.TokenGenerator }{}
 	problems := append(opts.Options.Validate(), flags.CheckValues(set)...)
-	problems = append(problems, checkAdmission(opts), checkAuthentication(opts))
-	return errors.Join(set.Explain(problems...), checkAuditPolicy(set, a.in.Paths))
+	return errors.Join(set.Explain(problems...), checkAdmission(opts, set), checkAuthentication(opts, set, a.in.Paths),
+		checkAuditPolicy(set, a.in.Paths), checkAuditLog(set), checkNamedFiles(opts, set))
 }
 
-// checkAdmission returns an error if the configuration of the admission plugins is invalid.
-func checkAdmission(opts *options.ServerRunOptions) error {
-	file := opts.Admission.GenericAdmission.ConfigFile
-	if _, err := os.Stat(file); err != nil {
-		return nil //nolint:nilerr // there is none, or CheckValues reports it
-	}
-	scheme := runtime.NewScheme()
-	utilruntime.Must(apiserverapi.AddToScheme(scheme))
-	utilruntime.Must(apiserverv1.AddToScheme(scheme))
-	_, err := admission.ReadAdmissionConfiguration(opts.Admission.GenericAdmission.RecommendedPluginOrder, file, scheme)
-	return err
-}
-
-// checkAuthentication returns an error if the API server could not load its authentication
-// configuration. Before the first start, the keys that are part of it do not exist.
-func checkAuthentication(opts *options.ServerRunOptions) error {
+// checkAuthentication returns an error if the API server could not load the user's authentication
+// configuration, or the settings for OpenID Connect.
+func checkAuthentication(opts *options.ServerRunOptions, set *arguments.Set, p config.Paths) error {
 	a := opts.Authentication
-	if _, err := os.Stat(a.AuthenticationConfigFile); err != nil {
-		return nil //nolint:nilerr // there is none, or CheckValues reports it
-	}
-	for _, file := range a.ServiceAccounts.KeyFiles {
-		if _, err := os.Stat(file); err != nil {
-			return nil //nolint:nilerr // see above
+	argument, file := authenticationArg, a.AuthenticationConfigFile
+	switch {
+	case file == "" && a.OIDC.IssuerURL != "":
+		argument = "oidc-issuer-url"
+		if a.OIDC.CAFile != "" && !atomicfile.Exists(a.OIDC.CAFile) {
+			return nil // CheckValues reports it
 		}
+	case file == AuthenticationFile(p) || !atomicfile.Exists(file):
+		return nil // there is none, or CheckValues reports it
 	}
+	// kelp's own certificates and keys do not exist before the first start.
+	a.ClientCert, a.RequestHeader, a.ServiceAccounts.KeyFiles = nil, nil, nil
 	_, err := a.ToAuthenticationConfig()
-	return err
+	if err == nil {
+		return nil
+	}
+	if file == "" && strings.Contains(err.Error(), "issuer.certificateAuthority") {
+		argument = "oidc-ca-file"
+	}
+	return set.Problem(argument, err)
 }
