@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/inputs"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -22,16 +22,6 @@ const (
 	ChartsDir    = "charts"
 	HostDir      = "host" // the configuration files and those that they refer to, by absolute path
 )
-
-// Arguments and keys of YAML files refer to an input if their name matches inputName and not outputName:
-// audit-policy-file, ca_file, kubeConfigFile, the path of an admission plugin, but not audit-log-path.
-var (
-	inputName  = regexp.MustCompile(`(?i)(file|config|path|certificate|certificate-authority|key)$`)
-	outputName = regexp.MustCompile(`(?i)log-?(file|path)$`)
-)
-
-// volatile are the directories whose files belong to a running machine.
-var volatile = []string{"/proc/", "/sys/", "/dev/", "/run/", "/var/run/"}
 
 // references finds files. It reads them below root.
 type references struct {
@@ -74,14 +64,14 @@ func ArgumentLists(cfg *config.Config) map[string]*[]string {
 }
 
 func (r *references) addIfInput(name, value string) {
-	if inputName.MatchString(name) && !outputName.MatchString(name) {
+	if inputs.NamesFile(name) {
 		r.add(value)
 	}
 }
 
 func (r *references) add(file string) {
 	file = filepath.Clean(file)
-	if !filepath.IsAbs(file) || slices.Contains(r.found, file) || slices.ContainsFunc(volatile, func(dir string) bool { return strings.HasPrefix(file, dir) }) {
+	if !filepath.IsAbs(file) || slices.Contains(r.found, file) || inputs.IsVolatile(file) {
 		return
 	}
 	if info, err := os.Stat(filepath.Join(r.root, file)); err != nil || !info.Mode().IsRegular() {

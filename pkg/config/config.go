@@ -44,6 +44,9 @@ type Config struct {
 	// Keep kelp's timers precise. To save CPU time, they are otherwise up to 50 ms late while it is idle.
 	DisableTimerSlack bool `yaml:"disableTimerSlack" flag:"disable-timer-slack" scope:"node" change:"restart"`
 
+	// Let a component that does not start stay down, instead of starting it with its last working inputs.
+	DisableFallback bool `yaml:"disableFallback" flag:"disable-fallback" scope:"node" change:"restart"`
+
 	// Defaults for the cluster: default, or hardened to pass the CIS Kubernetes Benchmark.
 	Profile Profile `yaml:"profile" flag:"profile" scope:"cluster" change:"restart"`
 

@@ -8,6 +8,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 )
 
+// EnvironmentFile contains the environment variables of the service.
+const EnvironmentFile = "/etc/kelp/kelp.env"
+
 // Paths contains the paths of all files and directories. No other code joins paths to the data
 // directory.
 type Paths struct {
@@ -79,6 +82,8 @@ type Paths struct {
 	Floating           string // floating addresses, their candidates and who has them; lost on reboot
 	ClusterFile        string // settings and servers of the cluster; exists after the machine joined
 	LastConfig         string // last valid configuration, with secrets, 0600
+	WorkingInputs      string // last working inputs of each component, with secrets, 0600
+	FallbackInputs     string // copies of those inputs, for the components that use them; lost on reboot
 	LocalStorage       string // volumes of the StorageClass local-path
 	VolumeCache        string // restic's copy of the indexes of volume backups
 	VolumeHooks        string // hooks that must run if kelp ends during a backup
@@ -159,6 +164,8 @@ func (c Config) Paths() Paths {
 		Floating:           run("floating.json"),
 		ClusterFile:        data("agent", "cluster.json"),
 		LastConfig:         data("agent", "last-config.yaml"),
+		WorkingInputs:      data("agent", "working-inputs.json"),
+		FallbackInputs:     run("inputs"),
 		LocalStorage:       data("storage"),
 		VolumeCache:        data("agent", "restic-cache"),
 		VolumeHooks:        run("volume-hooks"),

@@ -44,6 +44,7 @@ var help = map[string]string{
 	"datastore.kind":                "Datastore: sqlite, etcd, external, or auto to use etcd as soon as a second server joins.",
 	"datastore.voterGrace":          "Time after which an unreachable etcd voter is replaced by another server.",
 	"debug":                         "Enable debug logs and profiling endpoints.",
+	"disableFallback":               "Let a component that does not start stay down, instead of starting it with its last working inputs.",
 	"disableTimerSlack":             "Keep kelp's timers precise. To save CPU time, they are otherwise up to 50 ms late while it is idle.",
 	"failover":                      "Reaction to the loss of a node.",
 	"failover.disable":              "Send no probes, spread no replicas, and leave the pods of lost nodes to the timers of Kubernetes.",

@@ -38,6 +38,13 @@ type Source struct {
 	LastOrigins config.Origins
 	// Invalid is why the process started with Last instead of the current configuration, or "".
 	Invalid string
+	// Replaced are the paths of the settings for which the process uses the last working inputs of a
+	// component. Configured contains the user's values for them.
+	Replaced   []string
+	Configured config.Config
+	// LoadNext is like Load with the variables that the next start of the service will get. It reports
+	// false if those are the variables of this process. It can be nil.
+	LoadNext func() (cfg config.Config, origins config.Origins, differs bool, err error)
 }
 
 // Applier applies live settings to a part of kelp.
@@ -94,10 +101,11 @@ func Locate(err error, cfg config.Config, origins config.Origins) error {
 
 // New returns a Reloader for a process that has started with Options.Running.
 func New(opts Options) *Reloader {
+	configured := opts.Running.Merge(opts.Source.Configured, opts.Source.Replaced)
 	r := &Reloader{
 		opts: opts, file: configFile{opts.Source.File}, changed: wakeup.New(), reloaded: wakeup.New(), requests: make(chan func(context.Context)),
-		running: opts.Running, origins: opts.Source.Origins, failed: map[string]string{},
-		accepted: newAccepted(opts.Running, opts.Source.Origins),
+		running: configured, origins: opts.Source.Origins, failed: map[string]string{},
+		accepted: newAccepted(configured, opts.Source.Origins),
 	}
 	_, r.unconfirmed, _ = r.file.pending() // an error is reported by Apply and Confirm
 	r.state.Store(&State{File: opts.Source.File, Problem: opts.Source.Invalid, Restored: opts.Source.Invalid != ""})
@@ -200,7 +208,7 @@ func (r *Reloader) check(ctx context.Context, desired config.Config, changes []c
 	if len(changes) == 0 || r.opts.Check == nil || r.checked != nil && reflect.DeepEqual(*r.checked, desired) {
 		return nil
 	}
-	if err := r.opts.Check(ctx, desired); err != nil {
+	if err := r.opts.Check(ctx, r.withReplaced(desired, changes)); err != nil {
 		return err
 	}
 	r.checked = &desired
