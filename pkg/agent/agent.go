@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/daemon"
+	"github.com/kelp-project/kelp/pkg/daemon/fallback"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/node"
@@ -24,9 +25,12 @@ const startMemory = 96 << 20
 // component requests that. The configuration does not contain the cluster's settings yet. The
 // source is where it comes from. The guard is nil unless this version is on trial.
 func Run(ctx context.Context, loaded config.Config, source reload.Source, guard *bootguard.Guard) error {
+	keeper := fallback.New(fallback.Options{Config: loaded, Paths: loaded.Paths(), Source: source, OnTrial: guard != nil, Checks: InputChecks})
+	loaded, source = keeper.Choose(ctx)
 	s := &start{options{config: loaded, source: source}}
 	return daemon.Run(ctx, loaded, daemon.Role{
-		Name: "agent", StartMemory: startMemory, Identity: Identity(loaded), Check: s.check, Prepare: s.prepare, Plan: s.plan,
+		Name: "agent", StartMemory: startMemory, Identity: Identity(loaded), Inputs: keeper,
+		Check: s.check, Prepare: s.prepare, Plan: s.plan,
 	}, guard)
 }
 

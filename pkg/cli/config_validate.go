@@ -20,7 +20,7 @@ import (
 )
 
 // validateConfig checks a file without the environment and flags. On a machine that belongs to a
-// cluster, it returns an error whenever the next start would reject the file.
+// cluster, it returns an error whenever the next start would reject the file or another input.
 func validateConfig(c *cli.Context) error {
 	file := c.Args().First()
 	if isRegistriesFile(file) {
@@ -47,7 +47,7 @@ func validateConfig(c *cli.Context) error {
 		return err
 	}
 	if missing == nil {
-		if err := checkNodeInputs(c.Context, cfg); err != nil {
+		if err := checkInputs(c, opts, cfg, origins); err != nil {
 			return err
 		}
 	}

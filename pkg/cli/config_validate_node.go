@@ -1,10 +1,7 @@
 package cli
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,7 +9,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
-	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/containerd"
 )
 
@@ -38,25 +34,4 @@ func checkRegistriesFile(file string) error {
 		return fmt.Errorf("read registries file: %w", err)
 	}
 	return containerd.CheckRegistries(file, text)
-}
-
-// checkNodeInputs returns an error for mistakes with which kelp starts, but pods or pulls fail.
-func checkNodeInputs(ctx context.Context, cfg config.Config) error {
-	if cfg.Components.DisableAgent {
-		return nil
-	}
-	n, _ := node.NewDryRun(ctx, cfg) // the packet filter does not matter here
-	err := n.Kubelet.CheckPods()
-	if err != nil || cfg.Containerd.External() {
-		return err
-	}
-	file, err := os.Open(cfg.Containerd.Registries)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return nil // it is optional, and often only root can read it
-	}
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	return checkRegistriesFile(file.Name())
 }

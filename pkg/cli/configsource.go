@@ -3,6 +3,9 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -30,7 +33,41 @@ func configSource(c *cli.Context) (source reload.Source, logReverted func(contex
 	load := func(instead *config.Text) (config.Config, config.Origins, error) {
 		opts := opts
 		opts.Replacement = instead
-		return buildConfig(opts)
+		cfg, origins, err := buildConfig(opts)
+		return cfg, origins, locateVariables(err)
 	}
-	return reload.Source{File: file, Load: load}, logReverted
+	source = reload.Source{File: file, Load: load}
+	if isService() {
+		source.LoadNext = func() (config.Config, config.Origins, bool, error) {
+			return loadForService(opts, config.EnvironmentFile)
+		}
+	}
+	return source, logReverted
+}
+
+// loadForService builds a configuration with the variables in the environment file of the service. It
+// reports false if the file changes no setting of these sources.
+func loadForService(opts config.LoadOptions, file string) (config.Config, config.Origins, bool, error) {
+	text, _ := os.ReadFile(file) // it is optional
+	opts, differs := opts.WithEnvironmentFile(string(text))
+	if !differs {
+		return config.Config{}, nil, false, nil
+	}
+	cfg, origins, err := buildConfig(opts)
+	return cfg, origins, true, err
+}
+
+// locateVariables adds the environment file of the service to an error about a variable in that file.
+func locateVariables(err error) error {
+	if err == nil {
+		return nil
+	}
+	text, _ := os.ReadFile(config.EnvironmentFile) // it is optional
+	inFile, _ := config.LoadOptions{}.WithEnvironmentFile(string(text))
+	for _, pair := range inFile.Env {
+		if name, value, _ := strings.Cut(pair, "="); os.Getenv(name) == value && strings.Contains(err.Error(), name) {
+			return fmt.Errorf("%s: %w", config.EnvironmentFile, err)
+		}
+	}
+	return err
 }

@@ -17,7 +17,7 @@ import (
 
 // serviceOptions returns the sources of the service's configuration, with a drop-in replaced.
 func serviceOptions(unit string, dropIn config.Text) config.LoadOptions {
-	environment, _ := os.ReadFile("/etc/kelp/kelp.env") // all these files are optional
+	environment, _ := os.ReadFile(config.EnvironmentFile) // all these files are optional
 	files, _ := filepath.Glob("/etc/systemd/system/" + unit + ".service.d/*.conf")
 	var overrides []byte
 	for _, file := range files {

@@ -63,7 +63,7 @@ func fallBack(source reload.Source, reason error) (config.Config, reload.Source,
 	if source.Last == nil || source.Invalid != "" {
 		return config.Config{}, source, reason
 	}
-	source.Invalid, source.Origins = reason.Error(), source.LastOrigins
+	source.Invalid, source.Origins = locateVariables(reason).Error(), source.LastOrigins
 	return *source.Last, source, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/daemon/fallback"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
@@ -26,6 +27,8 @@ type Role struct {
 	StartMemory int64
 	// Identity is compared with what the machine remembers, before anything else.
 	Identity identity.Start
+	// Inputs records the inputs of the components, and falls back to them.
+	Inputs *fallback.Keeper
 	// Check validates the configuration and the machine. It changes nothing.
 	Check func(context.Context) (preflight.Report, error)
 	// Prepare gets the data ready for the components, while the data directory is locked.

@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/daemon/fallback"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
@@ -42,7 +43,8 @@ type Plan struct {
 func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.Guard, watchdog *process.Watchdog) (bool, error) {
 	inner, restart := process.NewRestart(ctx)
 	var s *supervisor.Supervisor // set before anything runs that calls Snapshot
-	plan, err := role.Plan(Process{Restart: restart.Request, Starts: starts, Snapshot: func() supervisor.Snapshot { return s.Snapshot() }})
+	snapshot := func() supervisor.Snapshot { return s.Snapshot() }
+	plan, err := role.Plan(Process{Restart: restart.Request, Starts: starts, Snapshot: snapshot})
 	if err != nil {
 		return false, err
 	}
@@ -52,17 +54,28 @@ func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.G
 		}
 		if guard.Confirm(ctx) {
 			plan.confirm(ctx)
+			role.Inputs.EndTrial()
 		}
 		plan.Reloader.Ready(ctx)
 	}}
-	if s, err = supervisor.New(plan.Components, supervisor.Options{Changed: start.update, Restart: restart.Request}); err != nil {
+	components := role.Inputs.Observe(plan.Components, fallback.Process{
+		Restart:  restart.Request,
+		Stopping: func() bool { return inner.Err() != nil },
+		Snapshot: snapshot,
+		Settings: plan.Reloader,
+	})
+	if s, err = supervisor.New(components, supervisor.Options{Changed: start.update, Restart: restart.Request}); err != nil {
 		return false, err
 	}
 	start.alive = s.Alive
 	watchdog.SetCheck(s.Alive)
 	guard.SetPending(func() string { return s.Snapshot().Pending() })
 	process.OnExit(func(component string, err error) bool {
-		return plan.HandleExit != nil && plan.HandleExit(ctx, component, err) || s.Fail(component, err)
+		if plan.HandleExit != nil && plan.HandleExit(ctx, component, err) {
+			return true
+		}
+		role.Inputs.RecordExit(ctx, component, err)
+		return s.Fail(component, err)
 	})
 	socket := localapi.New(plan.Config, plan.APIURL, s.Snapshot)
 	plan.Reloader.Register(socket.Handle)
@@ -73,6 +86,7 @@ func supervise(ctx context.Context, role Role, starts uint64, guard *bootguard.G
 	}
 	defer socket.Close()
 	err = s.Run(inner)
+	role.Inputs.Close(ctx)
 	if (err != nil || process.Cause(ctx) != nil) && plan.RestartHelps != nil && plan.RestartHelps(ctx) {
 		restart.Request()
 	}

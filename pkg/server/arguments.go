@@ -9,6 +9,7 @@ import (
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/apiserver"
 	"github.com/kelp-project/kelp/pkg/controlplane/controllermanager"
@@ -22,7 +23,8 @@ import (
 
 // upstreamComponent is a component that takes arguments.
 type upstreamComponent struct {
-	name string
+	name       string
+	supervised string // its name in kelp status
 	// merge returns kelp's and the user's arguments, or an error if upstream rejects them.
 	merge func() (*arguments.Set, error)
 	// check returns an error if the component would not start with them.
@@ -38,15 +40,17 @@ func upstreamComponents(cfg config.Config, n *node.Node) []upstreamComponent {
 	sched := scheduler.New(cfg, scheduler.Inputs{Paths: paths})
 	member := datastore.EtcdInputs(cfg, paths)
 	list := []upstreamComponent{
-		{"kube-apiserver", api.Merged, api.Check},
-		{"kube-controller-manager", manager.Merged, manager.Check},
-		{"kube-scheduler", sched.Merged, sched.Check},
-		{"etcd", func() (*arguments.Set, error) { return etcd.Merged(member) }, func() error { return etcd.Check(member) }},
+		{"kube-apiserver", names.APIServer, api.Merged, api.Check},
+		{"kube-controller-manager", names.ControllerManager, manager.Merged, manager.Check},
+		{"kube-scheduler", names.Scheduler, sched.Merged, sched.Check},
+		{"etcd", names.Datastore, func() (*arguments.Set, error) { return etcd.Merged(member) }, func() error { return etcd.Check(member) }},
 	}
 	if n == nil {
 		return list
 	}
-	return append(list, upstreamComponent{"kubelet", n.Kubelet.Merged, n.Kubelet.Check}, upstreamComponent{"kube-proxy", n.Proxy.Merged, n.Proxy.Check})
+	return append(list,
+		upstreamComponent{"kubelet", names.Kubelet, n.Kubelet.Merged, n.Kubelet.Check},
+		upstreamComponent{"kube-proxy", names.KubeProxy, n.Proxy.Merged, n.Proxy.Check})
 }
 
 // checkArguments returns an error if a component would reject its arguments or drop-ins.
@@ -62,8 +66,8 @@ func checkArguments(cfg config.Config, n *node.Node) error {
 }
 
 // checkStart is checkArguments, but on a server that has run before it only logs mistakes in the
-// drop-ins of the node. After a reboot the control plane must start. The component fails, and is
-// retried when the mistake is corrected.
+// drop-ins of the node. After a reboot the control plane must start. Without a fallback, the component
+// fails, and is retried when the mistake is corrected.
 func checkStart(ctx context.Context, cfg config.Config, n *node.Node) error {
 	err := checkArguments(cfg, n)
 	if err == nil || n == nil || !datadir.Established(cfg.Paths()) {
@@ -86,11 +90,11 @@ func Arguments(cfg config.Config, n *node.Node, component string) (*arguments.Se
 		return strings.TrimPrefix(c.name, "kube-") == strings.TrimPrefix(component, "kube-")
 	})
 	if i < 0 {
-		var names []string
+		var known []string
 		for _, c := range list {
-			names = append(names, c.name)
+			known = append(known, c.name)
 		}
-		return nil, fmt.Errorf("unknown component %q: must be one of %s", component, strings.Join(names, ", "))
+		return nil, fmt.Errorf("unknown component %q: must be one of %s", component, strings.Join(known, ", "))
 	}
 	return list[i].merge()
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/daemon"
+	"github.com/kelp-project/kelp/pkg/daemon/fallback"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -34,9 +35,12 @@ func Run(ctx context.Context, cfg config.Config, source reload.Source, r Recover
 	if err != nil {
 		return err
 	}
+	keeper := fallback.New(fallback.Options{Config: cfg, Paths: cfg.Paths(), Source: source, OnTrial: guard != nil, Checks: InputChecks})
+	cfg, source = keeper.Choose(ctx)
 	s := &start{options: options{config: cfg, source: source, onTrial: guard != nil}, recovery: r}
 	return daemon.Run(ctx, cfg, daemon.Role{
-		Name: "server", StartMemory: startMemory, Identity: Identity(cfg, r), Check: s.check, Prepare: s.prepare, Plan: s.plan,
+		Name: "server", StartMemory: startMemory, Identity: Identity(cfg, r), Inputs: keeper,
+		Check: s.check, Prepare: s.prepare, Plan: s.plan,
 	}, guard)
 }
 

@@ -50,16 +50,17 @@ func (s *Supervisor) Fail(name string, err error) bool {
 
 // retries reports whether a component runs again after err.
 func (s *Supervisor) retries(p *part, err error) bool {
-	return !p.Essential && p.ctx.Err() == nil && (s.opts.Restart != nil || !needsRestart(err))
+	return !p.Essential && p.ctx.Err() == nil && (s.opts.Restart != nil || !NeedsRestart(err))
 }
 
-func needsRestart(err error) bool { return errors.As(err, new(restartError)) }
+// NeedsRestart reports whether an error was made with RestartRequired.
+func NeedsRestart(err error) bool { return errors.As(err, new(restartError)) }
 
 // pause returns the time until a failed component is retried, given the next pause of its back-off
 // and how long the last run took.
 func (s *Supervisor) pause(p *part, err error, backoff, lasted time.Duration) time.Duration {
 	switch {
-	case !needsRestart(err):
+	case !NeedsRestart(err):
 		return backoff
 	case s.passedProbe(p):
 		// Its configuration is valid. Restart at most once a minute.
@@ -82,7 +83,7 @@ func (s *Supervisor) waitToRetry(p *part, err error, down time.Duration, revisio
 	if p.ctx.Err() != nil {
 		return false
 	}
-	if !needsRestart(err) {
+	if !NeedsRestart(err) {
 		return true
 	}
 	log.G(p.ctx).Warn("restarting kelp to retry the component")

@@ -223,8 +223,10 @@ func swap(ctx context.Context, to Target, next fencing.Epoch, r Record) (_ Recor
 		log.G(ctx).WithField("name", kind).Info("restored snapshot")
 	}
 	// The snapshot can be that of a cluster with other settings.
-	if err := atomicfile.Remove(to.Paths.LastConfig); err != nil {
-		return r, err
+	for _, file := range []string{to.Paths.WorkingInputs, to.Paths.LastConfig} {
+		if err := atomicfile.Remove(file); err != nil {
+			return r, err
+		}
 	}
 	// The version file is about the data that was replaced, which can be that of a newer release.
 	if datadir.Established(to.Paths) {

@@ -27,6 +27,7 @@ func removeServerData(cfg config.Config, p config.Paths, snapshotDir string) err
 		return err != nil || !info.Mode().IsRegular()
 	})
 	files = append(files, p.Kubeconfigs, p.CertificateBackups, p.Encryption, p.Copy, p.VersionFile, p.LastConfig, p.History, p.UnsharedAlerts)
+	files = append(files, p.WorkingInputs, p.FallbackInputs)
 	// Until the datastore is gone, the next attempt may need the keys and the configuration for a snapshot.
 	if err := removeDatastore(p, snapshotDir); err != nil {
 		return fmt.Errorf("delete the datastore of the former server: %w", err)

@@ -16,7 +16,8 @@ func (c *Containerd) reportDropIns(ctx context.Context, running []dropIn) {
 	})
 }
 
-// pendingDropIns returns a problem if the drop-ins have other settings than the running ones.
+// pendingDropIns returns a problem if the drop-ins are valid, and have other settings than the running
+// ones.
 func (c *Containerd) pendingDropIns(running []dropIn) error {
 	dir := c.cfg.Containerd.ConfigDir
 	current, err := readDropIns(dir)
@@ -24,7 +25,7 @@ func (c *Containerd) pendingDropIns(running []dropIn) error {
 		return nil
 	}
 	if err := c.Check(); err != nil {
-		return health.Ignored("a change in "+dir, err.Error(), "correct it, or the node fails at the next start")
+		return nil //nolint:nilerr // the check of the next start reports it
 	}
 	return health.Ignored("a change in "+dir, "containerd reads its drop-ins only when it starts", "restart kelp")
 }

@@ -81,7 +81,7 @@ func TestChangedDropInsAreReported(t *testing.T) {
 	cfg.Kubelet.ConfigDir = t.TempDir()
 	k := New(cfg, inputs())
 	k.dropIns = []DropIn{{Path: filepath.Join(cfg.Kubelet.ConfigDir, "a.conf"), Data: []byte(head + "maxPods: 50\n")}}
-	for text, want := range map[string]string{"maxPods: 50 # fewer\n": "<nil>", "maxPods: 60\n": "only when it starts", "maxPod: 60\n": "a.conf:3"} {
+	for text, want := range map[string]string{"maxPods: 50 # fewer\n": "<nil>", "maxPods: 60\n": "only when it starts", "maxPod: 60\n": "<nil>"} {
 		writeInput(t, k.dropIns[0].Path, head+text)
 		if got := fmt.Sprint(k.pendingDropIns()); !strings.Contains(got, want) {
 			t.Errorf("%q: got %s, want %s", text, got, want)
