@@ -19,11 +19,11 @@ func kubeletDropIn(settings string) string {
 	return "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n" + settings + "\n"
 }
 
-// If the kubelet rejects its configuration, the API server and the datastore keep running in the
-// same process. The kubelet starts when the configuration is corrected.
+// If the kubelet rejects its configuration and has no fallback, the API server and the datastore keep
+// running in the same process. The kubelet starts when the configuration is corrected.
 func TestFailedNodeLeavesTheControlPlaneRunning(t *testing.T) {
 	scenario.NeedHosts(t, 1)
-	s := scenario.OwnServer(t, scenario.SpecNamed("node-fails"), "")
+	s := scenario.OwnServer(t, scenario.SpecNamed("node-fails"), "disableFallback: true\n")
 	s.MustStartKelp(t)
 	s.MustShell(t, "mkdir -p "+kubeletDropIns)
 	t.Run("CPU manager policy changes", func(t *testing.T) { checkCPUPolicyChange(t, s) })

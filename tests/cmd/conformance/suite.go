@@ -65,6 +65,9 @@ func testRuntime(ctx context.Context, s *suite) (report, error) {
 	if err := server.WriteFile(ctx, "/etc/kelp/kubelet.conf.d/invalid.conf", "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\ninvalid: true\n"); err != nil {
 		return report{}, err
 	}
+	if err := server.WriteFile(ctx, "/etc/kelp/config.yaml.d/no-kubelet.yaml", "disableFallback: true\n"); err != nil {
+		return report{}, err
+	}
 	if _, err := server.StopKelp(ctx); err != nil {
 		return report{}, err
 	}
