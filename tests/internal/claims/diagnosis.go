@@ -15,7 +15,7 @@ var diagnosis = []Claim{
 	{Name: "TestSupportBundleContainsNoSecrets", Packages: []string{"pkg/admin/supportbundle", "pkg/admin/logs"}},
 	{
 		Name:     "TestAlerts",
-		Packages: []string{"pkg/admin/alerts", "pkg/admin/metrics", "pkg/health"},
+		Packages: []string{"pkg/admin/alerts", "pkg/admin/internal/wording", "pkg/admin/metrics", "pkg/health"},
 		Files:    []string{"scripts/debs"},
 	},
 	{Name: "TestHistory", Packages: []string{

@@ -26,12 +26,15 @@ var servers = []Claim{
 	},
 	{Name: "TestUnconfirmedConfigurationIsReverted", Packages: []string{"pkg/config/reload"}},
 	{Name: "TestInvalidConfigurationDoesNotStopKelp", Packages: []string{"pkg/config", "pkg/config/reload"}},
+	{Name: "TestMistakesInInputsSurviveARestart", Packages: []string{"pkg/config/inputs", "pkg/daemon/fallback"}},
+	{Name: "TestSameMistakeOnAllServersSurvivesAPowerCut", Packages: []string{"pkg/daemon/fallback"}},
 	{Name: "TestComponentArguments", Packages: []string{"pkg/internal/arguments"}},
 	{
 		Name: "TestGuide",
 		Packages: []string{
 			"pkg/controlplane/apiserver", "pkg/controlplane/controllermanager", "pkg/controlplane/scheduler",
 			"pkg/controlplane/internal/flags", "pkg/node/kubelet", "pkg/internal/arguments", "pkg/internal/document",
+			"pkg/controlplane/apiserver/external",
 		},
 		Files: []string{"tests/guide", "examples/autoscaling"},
 	},

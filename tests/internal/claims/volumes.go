@@ -4,7 +4,7 @@ package claims
 var volumes = []Claim{
 	{
 		Name:     "TestVolumeKeepsDataAfterPodDeletion",
-		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir"},
+		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir", "pkg/volumes/copies"},
 		Files:    []string{"manifests/local-storage.yaml"},
 	},
 	{Name: "TestVolumeIsImportedSharedAndGrown", Packages: []string{"pkg/volumes", "pkg/volumes/provision", "pkg/volumes/node"}},
@@ -33,6 +33,10 @@ var volumes = []Claim{
 	},
 	{
 		Name:     "TestDeadVolumeDiskFailsOver",
+		Packages: []string{"pkg/volumes/internal/diskdeath", "pkg/volumes/standby/primary"},
+	},
+	{
+		Name:     "TestVanishedVolumeDiskFailsOver",
 		Packages: []string{"pkg/volumes/internal/diskdeath", "pkg/volumes/standby/primary"},
 	},
 	{
