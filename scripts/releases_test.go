@@ -10,20 +10,20 @@ import (
 	"github.com/kelp-project/kelp/tests/need"
 )
 
-// fakeGo stands in for go run ./scripts/mkreleases. Its list has a serial number, and a line for each change.
+// fakeGo stands in for go run ./scripts/mkreleases. Its list has a line for each change, and for each signature.
 const fakeGo = `#!/usr/bin/env bash
 [[ $1 == run ]] || exec echo v1.37.3
-for word; do
+published=()
+for word in "${@:3}"; do
 	case $word in
 	-list=*) list=${word#*=} ;;
-	-create) [[ -e $list ]] || echo '"serial": 0' >"$list" ;;
 	-withdraw=unknown) exit 1 ;;
 	-url=?* | -withdraw=?*) change=$word ;;
+	/*) published+=("$word") ;;
 	esac
 done
-read -r _ serial <"$list" || exit 1
-sed -i "1s/ .*/ $((serial + 1))/" "$list"
-[[ ! ${change:-} ]] || grep -qxFe "$change" "$list" || echo "$change" >>"$list"
+printf '%s\n' "signed $EPOCHREALTIME" "${change:-}" >>"$list"
+sort --unique --output="$list" "$list" "${published[@]}"
 `
 
 // faultyGH counts its calls. The calls from FIRST to LAST fail: "before" or "after" their effect, or as a
@@ -50,7 +50,7 @@ const (
 // newPublisher returns a checkout with a built release, and a GitHub without releases.
 func newPublisher(t *testing.T) sandbox {
 	t.Helper()
-	s := newSandbox(t, "publish", "releases", "testdata/gh")
+	s := newSandbox(t, "publish", "releases", "public-keys", "testdata/gh")
 	s.write("bin/go", fakeGo)
 	s.write("bin/gh", faultyGH)
 	s.write("bin/sleep", "#!/bin/sh\n")
@@ -138,6 +138,22 @@ func TestConcurrentRunsKeepBothWithdrawals(t *testing.T) {
 	}
 }
 
+// The copy of the rival is incomplete when the run reads the files, and the rival succeeds before the run
+// uploads the next copy.
+func TestWithdrawalWithASlowUploadIsKept(t *testing.T) {
+	s, restart := withList(t)
+	s.write("bin/gh", `#!/usr/bin/env bash
+if [[ $2 == upload && ! -e finished ]]; then
+	touch finished
+	rm page/updates/releases-3.json
+	SIGNING_KEY_PEM=key WITHDRAW=rival scripts/releases
+fi
+exec scripts/testdata/gh "$@"
+`)
+	s.mustRun(restart + "touch page/updates/releases-3.json; WITHDRAW=bad scripts/releases")
+	s.wantList("a slow upload", firstEntry, "earlier", "bad", "rival")
+}
+
 func TestListThatTheOwnerHasUploadedIsKept(t *testing.T) {
 	s, restart := withList(t)
 	for _, copies := range []string{"", "rm page/updates/releases-*; "} {
@@ -156,6 +172,26 @@ func TestDeletedListIsRestoredOnlyFromAFile(t *testing.T) {
 		s.mustRun(onGitHub + "RESTORE=artifact WITHDRAW=bad scripts/releases; RESTORE=artifact scripts/releases")
 		s.wantList(loss, firstEntry, "earlier", "bad")
 	}
+}
+
+func TestRestoreCompletesAListThatHasStartedAgain(t *testing.T) {
+	s, restart := withList(t)
+	s.mustRun(restart + "cp .build/releases.json artifact; rm -r page/updates; ADD=dist DIST_URL=second scripts/releases")
+	s.mustRun(onGitHub + "RESTORE=artifact scripts/releases")
+	s.wantList("the restore", firstEntry, "earlier", "second")
+}
+
+func TestKeyThatClustersDoNotTrustSignsNoList(t *testing.T) {
+	need.Programs(t, "openssl")
+	s, restart := withList(t)
+	s.mustRun(`for name in trusted other; do openssl ecparam -name prime256v1 -genkey -noout >$name.pem; done
+mkdir packaging; openssl pkey -in trusted.pem -pubout | sed 's/$/\r/' >packaging/release-keys.pem`)
+	out, err := s.run(restart + "SIGNING_KEY=other.pem WITHDRAW=bad scripts/releases")
+	if err == nil || !strings.Contains(out, "lacks the public key") {
+		t.Errorf("%v, want an error about the key:\n%s", err, out)
+	}
+	s.mustRun(onGitHub + "diff -r saved page; SIGNING_KEY=trusted.pem WITHDRAW=bad scripts/releases")
+	s.wantList("the trusted key", firstEntry, "earlier", "bad")
 }
 
 func TestRefusedChangeUploadsNothing(t *testing.T) {

@@ -1,5 +1,5 @@
 // Command mkreleases changes the list of releases in a file, and signs it with the next serial number.
-// scripts/releases runs it.
+// Its arguments are published copies of the list, which it merges into that file. scripts/releases runs it.
 package main
 
 import (
@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +23,7 @@ const validity = 90 * 24 * time.Hour
 
 type options struct {
 	list, key, trusted string
+	published          []string
 	create             bool
 	add, url           string
 	withdraw, manual   string
@@ -40,6 +40,7 @@ func main() {
 	flag.StringVar(&o.withdraw, "withdraw", "", "mark this `version` as withdrawn")
 	flag.StringVar(&o.manual, "manual", "", "mark this `version` as one that needs a person")
 	flag.Parse()
+	o.published = flag.Args()
 	if err := o.run(time.Now().UTC().Truncate(time.Second)); err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(1)
@@ -55,9 +56,13 @@ func (o options) run(now time.Time) error {
 	if !ok {
 		return fmt.Errorf("the key in %s cannot sign", o.key)
 	}
-	list, err := o.read(key.Public())
+	keys, err := o.trustedKeys(key.Public())
 	if err != nil {
-		return fmt.Errorf("read %s: %w", o.list, err)
+		return err
+	}
+	list, err := o.read(keys)
+	if err != nil {
+		return err
 	}
 	if err := o.change(&list, now); err != nil {
 		return err
@@ -80,26 +85,20 @@ func (o options) run(now time.Time) error {
 	return os.Rename(o.list+".new", o.list)
 }
 
-// read verifies the list, because whoever can change the published file must not get it signed.
-func (o options) read(own crypto.PublicKey) (releases.List, error) {
-	text, err := os.ReadFile(o.list)
-	if errors.Is(err, fs.ErrNotExist) && o.create {
-		return releases.List{}, nil
-	}
-	if err != nil {
-		return releases.List{}, err
-	}
+// trustedKeys returns the keys that may have signed the list.
+func (o options) trustedKeys(own crypto.PublicKey) (releases.Keys, error) {
 	keys := releases.Keys{own}
-	if o.trusted != "" {
-		others, err := keyutil.PublicKeysFromFile(o.trusted)
-		if err != nil {
-			return releases.List{}, err
-		}
-		for _, key := range others {
-			keys = append(keys, key)
-		}
+	if o.trusted == "" {
+		return keys, nil
 	}
-	return keys.Open(text)
+	others, err := keyutil.PublicKeysFromFile(o.trusted)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range others {
+		keys = append(keys, key)
+	}
+	return keys, nil
 }
 
 func (o options) change(list *releases.List, now time.Time) error {
@@ -124,19 +123,6 @@ func (o options) change(list *releases.List, now time.Time) error {
 		list.Find(o.manual).Manual = true
 	}
 	return nil
-}
-
-// add keeps the marks of a draft that is built again.
-func add(list *releases.List, r releases.Release) {
-	if old := list.Find(r.Version); old != nil {
-		r.Withdrawn = old.Withdrawn
-		r.Manual = old.Manual
-		*old = r
-		return
-	}
-	list.Releases = append(list.Releases, r)
-	slices.SortFunc(list.Releases, func(a, b releases.Release) int { return releases.Compare(a.Version, b.Version) })
-	list.Releases = list.Releases[max(len(list.Releases)-releases.MaxReleases, 0):]
 }
 
 func describe(dist string) (releases.Release, error) {

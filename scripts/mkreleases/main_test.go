@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/util/keyutil"
+
+	"github.com/kelp-project/kelp/pkg/upgrade/releases"
 )
 
 func must[T any](value T, err error) T {
@@ -42,7 +44,8 @@ func TestListKeepsWithdrawalsAndSignsNoForeignChange(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	list := must(again.read(must(keyutil.PrivateKeyFromFile(again.key)).(crypto.Signer).Public()))
+	key := must(keyutil.PrivateKeyFromFile(again.key)).(crypto.Signer)
+	list := must(again.read(releases.Keys{key.Public()}))
 	if list.Serial != now.Unix()+4 || len(list.Releases) != 2 || list.Releases[0].Withdrawn || !list.Releases[1].Withdrawn {
 		t.Errorf("the list is %+v", list)
 	}
