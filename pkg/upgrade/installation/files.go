@@ -68,7 +68,7 @@ func (a adaptation) undo(text string) string {
 	return strings.NewReplacer(append(reversed, restartSteps, "")...).Replace(text)
 }
 
-// replacement is the change of an installed file. An empty text stands for a file that does not exist.
+// replacement is the change of an installed file.
 type replacement struct {
 	Path string `json:"path"`
 	// Version is the one that has run with Before.
@@ -83,8 +83,8 @@ func sumOf(name, text string) string {
 	return fmt.Sprintf("%s %x", name, sum[:16])
 }
 
-// outdatedFiles returns the installed files that are exactly those of another version, and a missing rule for
-// needrestart. It adds the files of this version to the known ones.
+// outdatedFiles returns the installed files that are exactly those of another version. It adds the files of
+// this version to the known ones.
 func (i Installation) outdatedFiles(r *record) (due []replacement, _ error) {
 	if IsPackaged(i.program) {
 		return nil, nil
@@ -102,10 +102,6 @@ func (i Installation) outdatedFiles(r *record) (due []replacement, _ error) {
 			r.Known = append(r.Known, sum)
 		}
 		path := filepath.Join(i.root, p.path)
-		if p.name == needrestartName && i.lacksNeedrestartRule() {
-			due = append(due, replacement{Path: path, After: string(own)})
-			continue
-		}
 		installed, _ := readRegular(path)
 		a := adaptation{bin: bin, steps: strings.Contains(installed, restartSteps)}
 		packaged := a.undo(installed)
@@ -152,15 +148,7 @@ func (i Installation) RestoreFiles(ctx context.Context, version string) error {
 func (i Installation) replace(ctx context.Context, due []replacement) error {
 	var results []error
 	for _, d := range due {
-		text, mode := readRegular(d.Path)
-		switch {
-		case text != d.Before: // the user has changed the file
-		case d.Before == "" && !canCreate(d.Path): // the user has put an empty file or a link there
-		case d.Before == "":
-			results = append(results, atomicfile.Write(d.Path, []byte(d.After), 0o644))
-		case d.After == "":
-			results = append(results, os.Remove(d.Path))
-		default:
+		if text, mode := readRegular(d.Path); text == d.Before {
 			results = append(results, atomicfile.Write(d.Path, []byte(d.After), mode))
 		}
 	}

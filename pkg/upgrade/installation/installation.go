@@ -123,7 +123,10 @@ func (i Installation) Confirm(ctx context.Context) error {
 	if err := i.write(r); err != nil {
 		return err
 	}
-	return i.replace(ctx, due)
+	if err := i.replace(ctx, due); err != nil {
+		return err
+	}
+	return i.addNeedrestartRule()
 }
 
 // previousVersion also knows a version of format 5, which has written no record.

@@ -2,10 +2,13 @@ package installation
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // The packaged rule that keeps needrestart from restarting kelp, and its place.
@@ -13,6 +16,20 @@ const (
 	needrestartName = "needrestart.conf"
 	needrestartRule = "/etc/needrestart/conf.d/kelp.conf"
 )
+
+// addNeedrestartRule creates the rule if it is missing. The rule suits each version, so it is not recorded as
+// a replacement, and stays after a rollback. A version of format 6 would undo such a record with an empty
+// file, which is how the user turns the rule off.
+func (i Installation) addNeedrestartRule() error {
+	if !i.lacksNeedrestartRule() {
+		return nil
+	}
+	rule, err := fs.ReadFile(i.files, needrestartName)
+	if err != nil {
+		return fmt.Errorf("read packaged file: %w", err)
+	}
+	return atomicfile.Write(filepath.Join(i.root, needrestartRule), rule, 0o644)
+}
 
 // lacksNeedrestartRule reports whether kelp must add the rule: needrestart was installed after kelp, or
 // install.sh has installed a version without the rule. It requires the uninstall script of this program,

@@ -10,23 +10,22 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
-func TestUpgradeAddsRuleForNeedrestartAndRollbackRemovesIt(t *testing.T) {
+func TestUpgradeAddsRuleForNeedrestartThatARollbackKeeps(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	rule := root + needrestartRule
 	old, next := versionAt(t, root, defaultBin, first), versionAt(t, root, defaultBin, second)
 	delete(old.files.(fstest.MapFS), needrestartName)
 	install(t, old, 252)
-	must(t, os.MkdirAll(filepath.Dir(rule), 0o755))
-	for range 2 {
-		must(t, old.Confirm(t.Context()), next.Confirm(t.Context()), next.Confirm(t.Context()))
-		if text, mode := readRegular(rule); !strings.Contains(text, "override_rc") || mode != 0o644 {
-			t.Errorf("after the upgrade, the rule is %q with mode %s", text, mode)
-		}
-		must(t, next.RestoreFiles(t.Context(), first))
-		if atomicfile.Exists(rule) {
-			t.Error("the rule stays with a version whose uninstall script does not remove it")
-		}
+	must(t, old.Confirm(t.Context()), os.MkdirAll(filepath.Dir(rule), 0o755))
+	must(t, old.Adopt(t.Context(), next.files, old.program, first), next.Confirm(t.Context()))
+	added, mode := readRegular(rule)
+	if !strings.Contains(added, "override_rc") || mode != 0o644 {
+		t.Errorf("after the upgrade, the rule is %q with mode %s", added, mode)
+	}
+	must(t, old.RestoreFiles(t.Context(), first))
+	if text, _ := readRegular(rule); text != added {
+		t.Errorf("after the rollback, the rule is %q", text)
 	}
 }
 
