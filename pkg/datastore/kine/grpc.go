@@ -41,8 +41,8 @@ func withLogger(logger *log.Entry) grpc.UnaryServerInterceptor {
 	}
 }
 
-// serializeTxns runs one transaction at a time, so that kine's cached revision includes each
-// acknowledged write.
+// serializeTxns runs one transaction at a time. Otherwise correctTxn could mistake a concurrent
+// deletion by this server for a rejected write.
 func serializeTxns() grpc.UnaryServerInterceptor {
 	turn := make(chan struct{}, 1)
 	return func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -62,7 +62,7 @@ func serializeTxns() grpc.UnaryServerInterceptor {
 // cancelWatches cancels the watches of a stream shortly before kine notices that the client is
 // gone. Otherwise each watch of kine reads from a closed channel in a busy loop until its context
 // ends, which costs a second of CPU time when an API server stops. Remove it when kine's watch loop
-// checks for a closed progress channel (0.17.5 does not).
+// checks for a closed progress channel (0.17.10 does not).
 func cancelWatches(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
