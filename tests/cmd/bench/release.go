@@ -13,7 +13,7 @@ import (
 
 const (
 	// lastRelease is the commit with which this build is compared.
-	lastRelease = "3cfd3c8"
+	lastRelease = "25cc76f"
 	// releaseSystem is that release with SQLite.
 	releaseSystem = "release"
 )
