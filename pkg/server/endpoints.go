@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/host/disks"
+	"github.com/kelp-project/kelp/pkg/node/podsockets"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 )
 
@@ -50,6 +51,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		connect: s.connect, kubelets: metrics.NewPages(maxKubelets),
 	}
 	get := []string{http.MethodGet}
+	sockets := &podsockets.Handler{Runtime: s.config.Paths().ContainerdSocket}
 	list := []endpoint{
 		{statusPrefix + metricsPath, p.status, get},
 		{nodesPath, http.HandlerFunc(p.serveStatus), get},
@@ -64,6 +66,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{remote.Path, remote.NewServer(s.config.Node.Name, s.config.Paths()), []string{http.MethodPost}},
 		{failover.Path, onlyServers(newWitness(s)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
+		{podsockets.ServerPath, p.forServers(podsockets.ServerPath, podsockets.NodePath, sockets), []string{http.MethodPost}},
 	}
 	for _, check := range metrics.HealthPaths {
 		list = append(list, endpoint{statusPrefix + "/" + check, p.status, get}, endpoint{statusPrefix + "/" + check + "/", p.status, get})
