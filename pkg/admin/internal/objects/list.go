@@ -67,6 +67,8 @@ type Cluster struct {
 	GatewayNamespace []corev1.Namespace
 	// Sites lists, by node, the routes with a backend that runs only there.
 	Sites map[string][]string
+	// Keys has the ConfigMaps and Secrets that were read, because pods refer to them.
+	Keys map[Name]Keys
 	// Denied lists required permissions that control plane users lack, by user.
 	Denied map[string][]string
 	// Tunnels contains, by node, why the API server cannot reach the kubelet, or "" if it can.
@@ -147,15 +149,33 @@ func (c Client) List(ctx context.Context, node string, server bool) (Cluster, ti
 		c.listWorkloads(ctx, r, &all)
 		c.listDNS(ctx, r, &all)
 		c.listServed(ctx, r, &all)
-		r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
-		r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
-		r.addUntimed("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
+		c.listAdmission(ctx, r, &all)
 	} else {
 		c.listOwn(ctx, r, &all, node)
 	}
 	r.running.Wait()
 	all.Errs = r.errs
 	return all, r.slowest
+}
+
+// ListAdmission reads what can block requests: webhooks, aggregated APIs and missing permissions.
+func (c Client) ListAdmission(ctx context.Context) Cluster { return listWith(ctx, c.listAdmission) }
+
+// ListDNS reads the Service of the cluster DNS and its endpoints.
+func (c Client) ListDNS(ctx context.Context) Cluster { return listWith(ctx, c.listDNS) }
+
+func listWith(ctx context.Context, start func(context.Context, *requests, *Cluster)) (all Cluster) {
+	r := &requests{errs: map[string]string{}}
+	start(ctx, r, &all)
+	r.running.Wait()
+	all.Errs = r.errs
+	return all
+}
+
+func (c Client) listAdmission(ctx context.Context, r *requests, all *Cluster) {
+	r.addUntimed("webhooks", func() (err error) { all.Webhooks, err = c.webhooks(ctx); return err })
+	r.add("apiservices", func() (err error) { all.APIServices, err = c.aggregated(ctx); return err })
+	r.addUntimed("permissions", func() (err error) { all.Denied, err = c.denied(ctx); return err })
 }
 
 // ListForStatus reads what kelp status shows of the cluster.

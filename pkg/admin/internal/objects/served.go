@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
 	certutil "k8s.io/client-go/util/cert"
 
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -31,11 +30,17 @@ func (c Client) listServed(ctx context.Context, r *requests, all *Cluster) {
 	opts := metav1.ListOptions{}
 	r.add("ingresses", listInto(ctx, &all.Ingresses, c.Kube.NetworkingV1().Ingresses(""), opts))
 	r.add("ingressclasses", listInto(ctx, &all.IngressClasses, c.Kube.NetworkingV1().IngressClasses(), opts))
-	balancers := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.type", "LoadBalancer").String()}
-	r.add("load balancers", listInto(ctx, &all.LoadBalancers, c.Kube.CoreV1().Services(""), balancers))
 	r.add("certificates", func() (err error) { all.Certificates, err = c.certificates(ctx); return err })
 	r.addUntimed("routes", func() error { return c.readRoutes(ctx, all) })
-	r.add("backends", listInto(ctx, &all.Services, c.Kube.CoreV1().Services(""), opts))
+	r.add("backends", func() error {
+		err := listInto(ctx, &all.Services, c.Kube.CoreV1().Services(""), opts)()
+		for i := range all.Services {
+			if all.Services[i].Spec.Type == corev1.ServiceTypeLoadBalancer {
+				all.LoadBalancers = append(all.LoadBalancers, all.Services[i])
+			}
+		}
+		return err
+	})
 	r.add("networkpolicies", listInto(ctx, &all.Policies, c.Kube.NetworkingV1().NetworkPolicies(""), opts))
 	r.add("horizontalpodautoscalers", listInto(ctx, &all.Autoscalers, c.Kube.AutoscalingV2().HorizontalPodAutoscalers(""), opts))
 	r.add("namespaces", func() error {
