@@ -71,7 +71,7 @@ func mendObjects(t *testing.T, s *scenario.Server) {
 	mendWith(t, s, "warning pod default/failed has failed", "delete pod")
 	s.MustKubectl(t, "run", "from-k3s", "--image="+scenario.WebImage, `--overrides={"spec": {"nodeSelector": {"node-role.kubernetes.io/control-plane": "true"}}}`)
 	mendWith(t, s, "problem pod default/from-k3s is Pending", "label nodes")
-	mendWith(t, s, "problem Ingress default/site is not served", "patch ingress", "CLASS", "kelp")
+	mendWith(t, s, "problem advice.test is not served", "patch ingress", "CLASS", "kelp")
 	const issue = "cd /root; openssl req -new -newkey rsa:2048 -nodes -keyout tls.key -subj /CN=advice.test -addext subjectAltName=DNS:advice.test -out csr; " +
 		"openssl x509 -req -in csr -key tls.key -copy_extensions copy -out tls.crt -days "
 	s.MustShell(t, issue+"0; kelp kubectl create secret tls site --cert=tls.crt --key=tls.key; "+issue+"90")

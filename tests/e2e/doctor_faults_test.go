@@ -127,7 +127,7 @@ func TestDoctorReportsNodePressure(t *testing.T) {
 	s.AwaitNoProblem(t, scenario.Soon, "snapshots")
 
 	s.Apply(t, blockingWebhook)
-	s.AwaitDiagnosis(t, scenario.Soon, "problem", "admission: webhook all.guard.test blocks writes of all resources", "the Service guard/guard of the ValidatingWebhookConfiguration guard has no ready endpoints", "kelp kubectl delete validatingwebhookconfiguration guard").Follow(t, "delete")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "admission: webhook all.guard.test blocks writes of all resources", "Service guard/guard does not exist, and the ValidatingWebhookConfiguration guard calls it", "kelp kubectl delete validatingwebhookconfiguration guard").Follow(t, "delete")
 	s.AwaitNoProblem(t, scenario.Ready, "nodes")
 
 	const database = scenario.DataDir + "/server/db/sqlite/state.db"

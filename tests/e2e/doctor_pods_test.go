@@ -5,6 +5,7 @@ package e2e
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -135,23 +136,23 @@ func TestDoctorReportsWhyPodsDoNotRun(t *testing.T) {
 		{"pods: pod doctor/picky is Pending", "1 node excluded by node selector or affinity: disk=ssd", "kelp kubectl get nodes --show-labels"},
 		{"pods: pod doctor/absent: container c cannot start (ErrImageNeverPull)", "is not on the node, and imagePullPolicy is Never", scenario.ImagesDir},
 		{"pods: pod doctor/elsewhere: container c cannot pull its image", "the registry is unreachable", "registries.yaml"},
-		{"pods: pod doctor/unset: container c cannot start", `configmap "nothing" not found`, "kelp kubectl -n doctor describe pod unset"},
+		{"pods: pod doctor/unset: container c cannot start", "ConfigMap nothing does not exist", "kelp kubectl -n doctor describe pod unset"},
 		{"pods: pod doctor/unbound is Pending", `PersistentVolumeClaim data is not bound: StorageClass "fast" does not exist (available: local-path)`, "describe pvc data"},
 		{"pods: replicaset doctor-quota/two-", "cannot create pods", "exceeded quota: small", "describe resourcequota"},
 		{"pods: pod doctor/ending: container c is in a crash loop", "it exited with status 7", "kelp kubectl -n doctor logs ending -c c --previous"},
 		{"pods: pod doctor/greedy: container c is in a crash loop", "it used more memory than its limit", "--previous"},
 		{"pods: pod doctor/misnamed: container c cannot start", `"example.test/No:1" is not a valid image name`, "describe pod misnamed"},
-		{"pods: pod doctor/unmounted is Pending on node ", `secret "nothing" not found`, "describe pod unmounted"},
+		{"pods: pod doctor/unmounted is Pending on node ", "Secret nothing does not exist", "describe pod unmounted"},
 		{"pods: pod doctor/unseen is Pending", `it requests the scheduler "another", which did not process it`, "describe pod unseen"},
 	}...)
 	s.AwaitDiagnosis(t, scenario.Soon, "warning", "pods: pod doctor/gated is Pending", "it has scheduling gates", "describe pod gated")
-	// The doctor limits the number of findings, so the next ones need another run.
 	s.MustKubectl(t, "-n", "doctor", "delete", "pods", "--all", "--grace-period=1", "--wait=false")
 	s.Apply(t, unschedulablePods)
 	s.AwaitDiagnoses(t, scenario.PodUp, "problem",
 		[]string{"pods: pod doctor/lonely is Pending", "1 node excluded by pod affinity", "--show-labels"},
 		[]string{"pods: pod doctor/guest is Pending", "1 node where the host port is in use", "another hostPort"},
 		[]string{"pods: pod doctor/shy is Pending", "1 node excluded by pod anti-affinity", "relax the anti-affinity"})
+	s.MustKubectl(t, "-n", "doctor", "delete", "pods", "lonely", "guest", "shy") // they would share the next findings
 	node := s.Node(t).Name
 	s.MustKubectl(t, "cordon", node)
 	defer s.MustKubectl(t, "uncordon", node)
@@ -161,6 +162,7 @@ func TestDoctorReportsWhyPodsDoNotRun(t *testing.T) {
 	s.Apply(t, strings.NewReplacer("large", "late", `"1000"`, "1m").Replace(pod))
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/late is Pending", "1 node cordoned: "+node, "kelp kubectl uncordon")
 	s.AwaitDiagnosis(t, scenario.Soon, "warning", "nodes: node "+node+" is cordoned", "kelp kubectl uncordon "+node).Follow(t, "uncordon")
+	s.MustKubectl(t, "-n", "doctor", "delete", "pod", "late", "--grace-period=1")
 	s.Apply(t, strings.NewReplacer("large", "tainted", `"1000"`, "1m").Replace(pod))
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod doctor/tainted is Pending", "1 node with untolerated taints: example.test/taint=kept:NoSchedule on "+node, "kelp kubectl taint node").
 		Follow(t, "taint node", "NODE", node, "KEY", "example.test/taint")
@@ -194,4 +196,35 @@ func TestDoctorReportsUnservedObjects(t *testing.T) {
 		[]string{"services: Ingress unserved/web is not served", `IngressClass "unserved" does not exist`},
 		[]string{"services: Service unserved/web of type LoadBalancer has no address", "its loadBalancerClass example.test/unserved belongs to another controller", "describe service web"},
 		[]string{"volumes: PersistentVolumeClaim unserved/data is not bound", `StorageClass "unserved" does not exist`, "describe pvc data"})
+}
+
+// closedBroker listens only on localhost, and has no probe. Later it opens the other port of its Service.
+const closedBroker = `
+apiVersion: v1
+kind: Pod
+metadata: {name: broker, namespace: closed, labels: {app: broker}}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers:
+  - name: c
+    image: ` + scenario.WebImage + `
+    command: [sh, -c, "httpd -p 127.0.0.1:1883; until [ -e /tmp/open ]; do sleep 1; done; exec httpd -f -p 9001"]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: broker, namespace: closed}
+spec: {type: NodePort, selector: {app: broker}, ports: [{name: mqtt, port: 1883}, {name: web, port: 9001}]}
+`
+
+func TestServiceThatRefusesConnectionsNeedsAttention(t *testing.T) {
+	scenario.FullOnly(t)
+	s := scenario.SharedServer(t)
+	s.Namespace(t, "closed")
+	s.Apply(t, closedBroker)
+	const failing = "kelp status | tail -n 1 | grep -c '1 service failing' || true"
+	s.AwaitOutputWithin(t, scenario.PodUp+time.Minute, failing, "1")
+	s.MustShell(t, "kelp status --wait")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "Service closed/broker refuses connections", "listens on port 1883, but only on localhost")
+	s.MustKubectl(t, "-n", "closed", "exec", "broker", "--", "touch", "/tmp/open")
+	s.AwaitOutput(t, failing, "0")
 }

@@ -154,7 +154,7 @@ func serveIngressRoute(t *testing.T, s *scenario.Server, site *scenario.Visitor)
 	s.Apply(t, changedMiddleware)
 	awaitHTTPStatus(t, site, url, http.StatusServiceUnavailable)
 	s.AwaitEvent(t, "gateway", "web", "does not exist")
-	if out := s.MustShell(t, "kelp doctor || true"); !strings.Contains(out, "IngressRoute gateway/web cannot serve") {
+	if out := s.MustShell(t, "kelp doctor || true"); !strings.Contains(out, "route.example.com cannot serve") {
 		t.Errorf("kelp doctor does not report the IngressRoute: %s", out)
 	}
 	s.MustKubectl(t, "-n", "gateway", "create", "secret", "generic", "later", "--from-literal=username=alice", "--from-literal=password=secret")

@@ -19,7 +19,7 @@ import (
 
 // The alerts that are true while a machine is away.
 var (
-	alertsOfReboot = []string{"site-down", "workload-down", "standby-lagging", "snapshot-incomplete", "volume-backup-failed"}
+	alertsOfReboot = []string{"site-down", "workload-down", "cluster-problem", "standby-lagging", "snapshot-incomplete", "volume-backup-failed"}
 	alertsOfLoss   = append([]string{"node-lost", "etcd-member-failing", "check-failed", "standby-missing", "volume-failed-over", "snapshot-overdue"}, alertsOfReboot...)
 )
 

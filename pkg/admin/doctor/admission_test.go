@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +28,13 @@ func webhook(name string, endpoints int, resources ...string) objects.Webhook {
 	}
 }
 
+// setWebhooks also adds the Service that the webhooks call.
+func setWebhooks(e *evidence.Evidence, list ...objects.Webhook) {
+	e.Cluster.Webhooks = list
+	guard := corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "guard", Name: "guard"}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 443}}}}
+	e.Cluster.Services = append(e.Cluster.Services, guard)
+}
+
 const failedCall = `Internal error occurred: failed calling webhook "all.guard.test": failed to call webhook: Post "https://guard.guard.svc:443/": connection refused`
 
 // silence makes the API server reject the heartbeats of five nodes whose kubelets run.
@@ -39,7 +47,7 @@ func silence(e *evidence.Evidence) {
 	for i := range e.Cluster.Nodes {
 		e.Cluster.Nodes[i].Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown, LastHeartbeatTime: ago(time.Minute)}}
 	}
-	e.Cluster.Webhooks = []objects.Webhook{webhook("all.guard.test", 0, "*/*")}
+	setWebhooks(e, webhook("all.guard.test", 0, "*/*"))
 	e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: failedCall}, {What: evidence.Heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: failedCall}}
 }
 
@@ -56,7 +64,7 @@ func TestWebhookIsBlamedInsteadOfKubelets(t *testing.T) {
 			t.Errorf("a kubelet is blamed: %+v", f)
 		}
 	}
-	fault{silence, finding.Problem, []string{"admission: webhook all.guard.test blocks writes of all resources", "the Service guard/guard of the ValidatingWebhookConfiguration policies has no ready endpoints",
+	fault{silence, finding.Problem, []string{"admission: webhook all.guard.test blocks writes of all resources", "Service guard/guard has no ready endpoints, and the ValidatingWebhookConfiguration policies calls it",
 		"kelp kubectl -n guard get pods", "kelp kubectl delete validatingwebhookconfiguration policies"}}.check(t, "the webhook")
 	fault{silence, finding.Problem, []string{"nodes: the API server rejects the heartbeats of nodes", "main, a, b, c, d", "failed calling webhook"}}.check(t, "the nodes")
 }
@@ -74,19 +82,19 @@ func TestAdmissionAndAggregatedAPIs(t *testing.T) {
 		}}
 	}
 	for name, f := range map[string]fault{
-		"webhook without endpoints": {func(e *evidence.Evidence) { e.Cluster.Webhooks = []objects.Webhook{webhook("w", 0, "widgets")} }, finding.Problem, []string{"admission: webhook w blocks writes of widgets", "has no ready endpoints"}},
+		"webhook without endpoints": {func(e *evidence.Evidence) { setWebhooks(e, webhook("w", 0, "widgets")) }, finding.Problem, []string{"admission: webhook w blocks writes of widgets", "has no ready endpoints"}},
 		"webhook that hangs": {func(e *evidence.Evidence) {
-			e.Cluster.Webhooks = []objects.Webhook{webhook("w", 1, "pods"), webhook("other", 1, "secrets")}
+			setWebhooks(e, webhook("w", 1, "pods"), webhook("other", 1, "secrets"))
 			e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: late}}
 		}, finding.Problem, []string{"admission: webhook w delays or blocks writes of pods"}},
 		"webhook for new objects hangs": {func(e *evidence.Evidence) {
 			creations, updates := webhook("creations", 1, "pods"), webhook("updates", 1, "pods")
 			creations.Rules[0].Operations, updates.Rules[0].Operations = []admissionv1.OperationType{admissionv1.Create}, []admissionv1.OperationType{admissionv1.Update}
-			e.Cluster.Webhooks = []objects.Webhook{creations, updates}
+			setWebhooks(e, creations, updates)
 			e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: late}}
 		}, finding.Problem, []string{"admission: webhook creations delays or blocks writes of pods"}},
 		"one of two webhooks hangs": {func(e *evidence.Evidence) {
-			e.Cluster.Webhooks = []objects.Webhook{webhook("v", 1, "pods"), webhook("w", 1, "*")}
+			setWebhooks(e, webhook("v", 1, "pods"), webhook("w", 1, "*"))
 			e.Writes = []evidence.Write{{What: evidence.NewPods, Resource: "pods", Err: late}}
 		}, finding.Problem, []string{"admission: new pods take more than", "one of the webhooks v, w"}},
 		"policy against the leader lease": {func(e *evidence.Evidence) {
@@ -114,7 +122,7 @@ func TestAdmissionAndAggregatedAPIs(t *testing.T) {
 			e.Writes = []evidence.Write{{What: evidence.Heartbeats, Err: late}}
 		},
 		"a slow API server with a webhook": func(e *evidence.Evidence) {
-			e.Cluster.Webhooks = []objects.Webhook{webhook("w", 1, "leases")}
+			setWebhooks(e, webhook("w", 1, "leases"))
 			e.API.Latency = 2 * time.Second
 			e.Writes = []evidence.Write{{What: evidence.Heartbeats, Group: "coordination.k8s.io", Resource: "leases", Err: late}}
 		},
@@ -123,9 +131,9 @@ func TestAdmissionAndAggregatedAPIs(t *testing.T) {
 		},
 	} {
 		e := healthy()
-		e.Cluster.Webhooks = []objects.Webhook{webhook("w", 0, "widgets")}
+		setWebhooks(&e, webhook("w", 0, "widgets"))
 		change(&e)
-		if list := admission.Check(e); len(list) > 0 {
+		if list := admission.Check(e); slices.ContainsFunc(list, finding.Finding.NeedsAttention) {
 			t.Errorf("%s is reported: %+v", name, list)
 		}
 	}

@@ -7,11 +7,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/control"
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/control"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
+	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -110,7 +111,7 @@ func TestWhatOtherProcessesReport(t *testing.T) {
 			e.Machines.List = []evidence.Machine{{Name: "b", Server: true, Report: evidence.Report{Pending: []string{"datastore degraded: the disk is full"}}}}
 		}, finding.Warning, []string{"nodes: b has components that are not ready", "the disk is full", "on b: kelp doctor"}},
 		"a late address": {func(e *evidence.Evidence) {
-			e.Status = nil
+			e.Status, e.StatusErr = nil, localapi.ErrNotRunning.Error()
 			e.Unit.Active = "activating"
 			e.Unit.AwaitedAddress = "this machine has no IPv6 address"
 		}, finding.Problem, []string{"kelp is waiting for an address", "no IPv6 address", "starts by itself"}},

@@ -2,42 +2,33 @@ package doctor
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/control"
-	"github.com/kelp-project/kelp/pkg/admin/doctor/network"
 	"github.com/kelp-project/kelp/pkg/admin/doctor/outage"
-	"github.com/kelp-project/kelp/pkg/admin/doctor/process"
-	"github.com/kelp-project/kelp/pkg/admin/doctor/storage"
+	unused "github.com/kelp-project/kelp/pkg/admin/doctor/storage"
 	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/admission"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/network"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/process"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 )
 
 // check returns the findings about one subject.
 type check func(evidence.Evidence) []finding.Finding
 
+// The doctor's own checks give only warnings and notes. A check that can find a problem belongs to the judge,
+// so that the status and the alerts know it, too.
 var (
-	// machineChecks also work without the API.
-	machineChecks = []check{
-		process.Check, process.CheckBoot, nodes.CheckDisks, nodes.CheckCertificates,
-		control.CheckDatastore, control.CheckAPI, nodes.CheckMachines,
-		network.CheckPaths, network.CheckOpenPorts, network.CheckHiddenListeners, network.CheckFloating,
-	}
-	clusterChecks = []check{
-		admission.Check, control.CheckControllers, nodes.Check,
-		network.Check, network.CheckDNS, network.CheckSearchDomains,
-		storage.Check, storage.CheckImages, backups.CheckVolumeBackups, backups.CheckStandbys,
-	}
-	furtherChecks = []check{
-		outage.Check, storage.CheckLonghorn, storage.CheckUnused, workloads.CheckRoleSelectors,
+	// machineAdvice also works without the API.
+	machineAdvice = []check{process.CheckBoot, network.CheckOpenPorts, network.CheckHiddenListeners}
+	clusterAdvice = []check{
+		network.CheckSearchDomains, unused.CheckStrays, outage.Check, unused.CheckUnused, workloads.CheckRoleSelectors,
 		network.CheckOtherLoadBalancers, sites.CheckClosedServices,
-		backups.CheckSnapshots, backups.CheckPlace, checkUnattended, nodes.CheckUpgradeRequests, evidence.CheckUnchecked,
+		backups.CheckPlace, checkUnattended, nodes.CheckUpgradeRequests, evidence.CheckUnchecked,
 	}
 )
 
@@ -52,18 +43,14 @@ func run(e evidence.Evidence, checks []check) (list []finding.Finding) {
 func Diagnose(e evidence.Evidence) Report {
 	e = e.WithoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now, Concerns: judge.All(e).Concerns()}
-	r.Findings = append(r.Findings, e.Host...)
-	if evidence.RestartsItself(e) { // the ports are its own
-		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return strings.HasPrefix(f.Subject, "port") })
+	list := append(judge.Check(e), run(e, machineAdvice)...)
+	if e.API.Available() {
+		list = withoutContradicted(e, append(list, run(e, clusterAdvice)...))
+	} else {
+		list = append(list, finding.NewUnknown(finding.SubjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
 	}
-	r.Findings = append(r.Findings, run(e, machineChecks)...)
-	if !e.API.Available() {
-		r.Findings = append(r.Findings, finding.NewUnknown(finding.SubjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
-		return r.causesFirst(e)
-	}
-	r.Findings = slices.Concat(r.Findings, run(e, clusterChecks), judge.CheckApplications(e), run(e, furtherChecks))
-	r.Findings = withoutContradicted(e, r.Findings)
-	return r.causesFirst(e)
+	r.Findings = judge.Nest(e, list)
+	return r
 }
 
 // withoutContradicted removes the good results of DNS and of this machine if other checks of them have

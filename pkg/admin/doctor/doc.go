@@ -1,5 +1,5 @@
 // Package doctor explains what is wrong with a cluster, and what to do about it.
 //
-// Diagnose is a pure function from evidence to a Report. It takes the findings behind the verdicts,
-// and adds the causes and the advice that the packages below this one find, each for one subject.
+// Diagnose is a pure function from evidence to a Report. All problems come from the checks of package
+// judge. The doctor adds warnings, notes, and the logs and error pages of applications.
 package doctor

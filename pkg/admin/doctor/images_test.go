@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/storage"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 )
 

@@ -84,7 +84,7 @@ func TestAlertsQuoteNoContainer(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addApplication(&e, "web", 1).stop(0, waitingPod("", "RunContainerError", "exec: hunter2").Status)
-	if got := fmt.Sprint(judge.Survey(e).Problems); !strings.Contains(got, "no ready pod") || strings.Contains(got, "hunter2") {
+	if got := fmt.Sprint(judge.Survey(e).Problems); !strings.Contains(got, "cannot start") || strings.Contains(got, "hunter2") {
 		t.Errorf("the alerts are %s", got)
 	}
 }

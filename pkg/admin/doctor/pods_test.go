@@ -187,7 +187,7 @@ func TestSimilarPodsAreGrouped(t *testing.T) {
 		e.Cluster.Pods = append(e.Cluster.Pods, p, pendingPod(fmt.Sprintf("alone-%d", i), ""))
 	}
 	list := workloads.CheckPods(e)
-	if len(list) != finding.MaxGroups+1 || list[0].Text != "pod shop/web-0: container c is in a crash loop (7 restarts), and 39 more like this" || list[finding.MaxGroups].Text != "and 26 more kinds of problems" {
+	if len(list) != 2 || list[0].Text != "pod shop/web-0: container c is in a crash loop (7 restarts), and 39 more like this" || len(list[1].Affected) != 40 {
 		t.Errorf("%d findings: %+v", len(list), list)
 	}
 }

@@ -10,14 +10,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -36,34 +34,6 @@ func addService(e *evidence.Evidence) *corev1.Service {
 	s := &e.Cluster.Services[0]
 	e.Cluster.Websites, s.Spec.Ports[0].Protocol, s.Spec.Ports[0].Port = nil, corev1.ProtocolTCP, 80
 	return s
-}
-
-func TestServiceIsClosedOnlyIfNoPortCanWork(t *testing.T) {
-	t.Parallel()
-	closed := func(e *evidence.Evidence) {
-		addService(e)
-		e.RefusedBehindServices = map[objects.Endpoint]bool{{Pod: "web", Port: 8080, Ready: true}: true, {Pod: "web", Port: 3306, Ready: true}: true}
-	}
-	fault{closed, finding.Warning, []string{"Service shop/web refuses", "8080", "localhost"}}.check(t, "closed")
-	for name, change := range map[string]func(*evidence.Evidence, *corev1.ServiceSpec){
-		"open": func(e *evidence.Evidence, _ *corev1.ServiceSpec) { e.RefusedBehindServices = nil },
-		"starting": func(e *evidence.Evidence, _ *corev1.ServiceSpec) {
-			e.Cluster.Pods[0].Status.Conditions[0].LastTransitionTime.Time = e.Now
-		},
-		"headless": func(_ *evidence.Evidence, s *corev1.ServiceSpec) { s.ClusterIP = "None" },
-		"UDP":      func(_ *evidence.Evidence, s *corev1.ServiceSpec) { s.Ports[0].Protocol = "UDP" },
-		"MySQL":    func(_ *evidence.Evidence, s *corev1.ServiceSpec) { s.Ports[0].TargetPort.IntVal = 3306 },
-		"another port": func(_ *evidence.Evidence, s *corev1.ServiceSpec) {
-			s.Ports = append(s.Ports, corev1.ServicePort{Protocol: "TCP", TargetPort: intstr.FromInt32(90)})
-		},
-	} {
-		e := healthy()
-		closed(&e)
-		change(&e, &e.Cluster.Services[0].Spec)
-		if found := sites.CheckClosedServices(e); len(found) > 0 {
-			t.Errorf("%s: got %+v", name, found)
-		}
-	}
 }
 
 func TestEgressPoliciesThatForgetDNS(t *testing.T) {

@@ -8,10 +8,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/storage"
+	unused "github.com/kelp-project/kelp/pkg/admin/doctor/storage"
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
+
+func checkStorage(e evidence.Evidence) []finding.Finding {
+	return append(storage.Check(e), unused.CheckStrays(e)...)
+}
 
 func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 	t.Parallel()
@@ -61,7 +67,7 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 			Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound},
 		}}
 		c.change(&e)
-		if found := storage.Check(e); (len(found) == 0) != (c.want == "") || len(found) > 1 || !strings.Contains(fmt.Sprint(found), c.want) {
+		if found := checkStorage(e); (len(found) == 0) != (c.want == "") || len(found) > 1 || !strings.Contains(fmt.Sprint(found), c.want) {
 			t.Errorf("%s: got %v, want %q", name, found, c.want)
 		}
 	}
@@ -99,7 +105,7 @@ func TestDoctorOffersToDeleteOnlyWhatNothingCanMean(t *testing.T) {
 		e := healthy()
 		e.Storage = []evidence.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/new/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
 		c.change(&e)
-		got := fmt.Sprint(storage.Check(e))
+		got := fmt.Sprint(checkStorage(e))
 		if !strings.Contains(got, c.want) || strings.Contains(got, "rm -rf") != (what == "nothing") {
 			t.Errorf("with %s: %s", what, got)
 		}

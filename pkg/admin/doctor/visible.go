@@ -3,6 +3,7 @@ package doctor
 import (
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 )
@@ -23,5 +24,6 @@ func DiagnoseVisible(v evidence.Visible) Report {
 	for _, text := range v.Unchecked() {
 		r.Findings = append(r.Findings, finding.NewUnknown(finding.SubjectCluster, text))
 	}
-	return r.causesFirst(v.Evidence)
+	r.Findings = judge.Nest(v.Evidence, r.Findings)
+	return r
 }

@@ -28,6 +28,8 @@ type Finding struct {
 	Next    []string `json:"next,omitempty"` // commands and instructions
 	// Details are lines that continue the text.
 	Details []string `json:"details,omitempty"`
+	// Affected names all objects with this cause, if there are several.
+	Affected []string `json:"affected,omitempty"`
 	// Logs are set by Report.AddLogs.
 	Logs []Log `json:"logs,omitempty"`
 	// Code and Object are those of the problem that kelp reports, if the finding is about one.

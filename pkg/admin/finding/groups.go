@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Groups merges findings that differ only in the object.
+// Groups merges the findings with the same cause.
 type Groups struct {
 	keys  []string
 	byKey map[string][]Finding
@@ -17,7 +17,7 @@ func (g *Groups) Add(key string, f Finding) {
 	if g.byKey == nil {
 		g.byKey = map[string][]Finding{}
 	}
-	if !slices.Contains(g.keys, key) {
+	if !g.Has(key) {
 		g.keys = append(g.keys, key)
 	}
 	g.byKey[key] = append(g.byKey[key], f)
@@ -26,37 +26,47 @@ func (g *Groups) Add(key string, f Finding) {
 // Has reports whether a finding was added with a key.
 func (g *Groups) Has(key string) bool { return g.byKey[key] != nil }
 
-// MaxGroups limits the findings of one subject.
-const MaxGroups = 15
+// HasName reports whether a finding about an object was added with a key.
+func (g *Groups) HasName(key, name string) bool {
+	return slices.ContainsFunc(g.byKey[key], func(f Finding) bool { return f.Name == name })
+}
 
-// Findings returns the first finding of each group. Problems come first, so that the limit hides warnings.
-func (g *Groups) Findings() []Finding {
-	var list []Finding
-	rank := func(key string) int { return slices.Index([]Level{Warning, Problem}, g.byKey[key][0].Level) }
-	slices.SortStableFunc(g.keys, func(a, b string) int { return rank(b) - rank(a) })
-	for i, key := range g.keys {
-		group := g.byKey[key]
-		if i == MaxGroups {
-			list = append(list, Finding{Level: group[0].Level, Subject: group[0].Subject, Text: fmt.Sprintf("and %d more kinds of problems", len(g.keys)-i)})
-			break
-		}
-		f := group[0]
-		var names []string
-		for _, other := range group[1:] {
-			f.facts = append(f.facts, other.facts...)
-			if other.Name != f.Name && !slices.Contains(names, other.Name) {
-				names = append(names, other.Name)
-			}
-		}
-		if len(names) > 0 {
-			f.Details = append(f.Details, "also "+FirstNames(names))
-		}
-		if others := len(group) - 1; others > 0 {
-			f.Text += fmt.Sprintf(", and %d more like this", others)
-		}
-		list = append(list, f)
+// Findings returns one finding for each group, the problems first.
+func (g *Groups) Findings() (list []Finding) {
+	for _, key := range g.keys {
+		list = append(list, summarize(g.byKey[key]))
 	}
+	slices.SortStableFunc(list, gravestFirst)
 	return list
+}
+
+func gravestFirst(a, b Finding) int {
+	order := []Level{Warning, Problem}
+	return slices.Index(order, b.Level) - slices.Index(order, a.Level)
+}
+
+// summarize returns the gravest finding of a group, with the number and the names of the others.
+func summarize(group []Finding) Finding {
+	group = slices.SortedStableFunc(slices.Values(group), gravestFirst)
+	f := group[0]
+	f.facts = slices.Clone(f.facts)
+	var names []string
+	seen := map[string]bool{"": true, f.Name: true}
+	for _, other := range group[1:] {
+		f.facts = append(f.facts, other.facts...)
+		if !seen[other.Name] {
+			names = append(names, other.Name)
+		}
+		seen[other.Name] = true
+	}
+	if len(names) > 0 {
+		f.Details = slices.Concat(f.Details, []string{"also " + FirstNames(names)})
+		f.Affected = slices.Concat([]string{f.Name}, names)
+	}
+	if others := len(group) - 1; others > 0 {
+		f.Text += fmt.Sprintf(", and %d more like this", others)
+	}
+	return f
 }
 
 // FirstNames joins the first names of a list, and counts the others.

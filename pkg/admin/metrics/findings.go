@@ -19,7 +19,7 @@ func ClusterFindings(current func() config.Config) func() []health.Problem {
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		survey := judge.Survey(evidence.CollectSummary(ctx, current(), evidence.Scope{Timeout: evidence.APITimeout}))
+		survey := judge.Survey(judge.Collect(ctx, current(), evidence.Scope{Timeout: evidence.APITimeout}))
 		last = updated(last, survey)
 		return last, nil
 	})

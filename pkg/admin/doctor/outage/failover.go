@@ -32,7 +32,7 @@ func Check(e evidence.Evidence) []finding.Finding {
 	if e.Failover.Pods == nil {
 		return list
 	}
-	f := FleetOf(e)
+	f := fleetOf(e)
 	list = append(list, firstMachines(checkOutages(e, f), "are down or out of service")...)
 	if e.Cluster.Errs["pods"] != "" || e.Cluster.Errs["replicasets"] != "" {
 		return append(list, finding.NewUnknown(finding.SubjectFailover, "single points of failure were not checked: the list of workloads is incomplete"))

@@ -12,21 +12,14 @@ type fleet struct {
 	Down                   sets.Set[string]
 }
 
-// FleetOf sorts the machines of the evidence by their roles and states.
-func FleetOf(e evidence.Evidence) fleet {
-	f := fleet{nodes: sets.New[string](), servers: sets.New(e.Config.Node.Name), voters: sets.New[string](), Down: sets.New[string]()}
+// fleetOf sorts the machines of the evidence by their roles and states.
+func fleetOf(e evidence.Evidence) fleet {
+	f := fleet{nodes: sets.New[string](), servers: sets.New(e.Config.Node.Name), voters: sets.New[string](), Down: evidence.DownMachines(e)}
 	for i := range e.Cluster.Nodes {
-		n := &e.Cluster.Nodes[i]
-		f.nodes.Insert(n.Name)
-		if evidence.IsDown(e, n) {
-			f.Down.Insert(n.Name)
-		}
+		f.nodes.Insert(e.Cluster.Nodes[i].Name)
 	}
 	for _, c := range e.Servers {
 		f.servers.Insert(c.Node)
-		if !c.Responds() {
-			f.Down.Insert(c.Node)
-		}
 	}
 	for _, m := range e.Datastore.Members {
 		if !m.Learner && m.Name != "" {

@@ -1,3 +1,2 @@
-// Package storage explains faults of the directories of volumes, of imported images and of
-// Longhorn.
+// Package storage names the data that nothing uses, and that only a person may delete.
 package storage

@@ -15,7 +15,19 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// unusedDirectories reports directories of volumes that no PersistentVolume refers to.
+// CheckStrays reports the directories of volumes that no PersistentVolume refers to.
+func CheckStrays(e evidence.Evidence) (list []finding.Finding) {
+	if !e.Server || e.Lacks("persistentvolumes") {
+		return nil
+	}
+	for _, s := range e.Storage {
+		if s.Err == "" {
+			list = append(list, unusedDirectories(e, s)...)
+		}
+	}
+	return list
+}
+
 func unusedDirectories(e evidence.Evidence, s evidence.Storage) []finding.Finding {
 	var list []finding.Finding
 	for _, v := range s.Volumes {

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
 )
 
 const (
@@ -27,6 +29,7 @@ const (
 // Check reports webhooks, admission policies and aggregated APIs that block requests.
 func Check(e evidence.Evidence) []finding.Finding {
 	var list []finding.Finding
+	var unreachable finding.Groups
 	reported := map[string]bool{} // names of webhooks
 	for _, w := range e.Writes {
 		f, webhook := checkWrite(e, w)
@@ -36,11 +39,21 @@ func Check(e evidence.Evidence) []finding.Finding {
 		reported[webhook] = webhook != ""
 	}
 	for _, w := range e.Cluster.Webhooks {
-		if w.Service != nil && w.Endpoints == 0 && !w.Optional && !reported[w.Name] && e.Cluster.Errs["webhooks"] == "" && e.Now.Sub(w.Configuration.CreationTimestamp.Time) > webhookStart {
-			reported[w.Name] = true
-			list = append(list, finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("webhook %s blocks writes of %s", w.Name, w.Scope()), webhookCause(w), webhookNext(w)...))
+		isNew := e.Now.Sub(w.Configuration.CreationTimestamp.Time) <= webhookStart
+		fault := webhookFault(e, w)
+		if fault == "" || isNew || reported[w.Name] {
+			continue
 		}
+		reported[w.Name] = true
+		f := finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("webhook %s blocks writes of %s", w.Name, w.Scope()), fault, webhookNext(w)...)
+		if w.Optional {
+			f.Level = finding.Note
+			f.Text = "webhook " + w.Name + " does not work, so the API server accepts writes without it"
+		}
+		f.Name = w.Name
+		unreachable.Add(fault, f)
 	}
+	list = append(list, unreachable.Findings()...)
 	for _, o := range e.Cluster.APIServices {
 		list = append(list, checkAggregated(e, o)...)
 	}
@@ -68,8 +81,8 @@ func checkWrite(e evidence.Evidence, w evidence.Write) (f finding.Finding, webho
 		}
 		hook := e.Cluster.Webhooks[i]
 		cause := w.Err
-		if called && hook.Service != nil && hook.Endpoints == 0 {
-			cause = webhookCause(hook)
+		if called {
+			cause = cmp.Or(webhookFault(e, hook), cause)
 		}
 		return finding.NewProblem(finding.SubjectAdmission, fmt.Sprintf("webhook %s blocks writes of %s: %s", hook.Name, hook.Scope(), text), cause, webhookNext(hook)...), hook.Name
 	}
@@ -107,9 +120,24 @@ func slowReads(e evidence.Evidence) bool {
 	return max(e.API.Latency, evidence.Slowest(e.Datastore.Reads)) > evidence.SlowAPI
 }
 
-// webhookCause describes a webhook whose Service has no ready endpoints.
-func webhookCause(w objects.Webhook) string {
-	return fmt.Sprintf("the Service %s/%s of the %s %s has no ready endpoints, and its failurePolicy is Fail", w.Service.Namespace, w.Service.Name, w.Kind, w.Configuration.Name)
+// webhookFault returns why the API server cannot reach the Service of a webhook, or "".
+func webhookFault(e evidence.Evidence, w objects.Webhook) string {
+	if w.Service == nil || e.Lacks("webhooks") {
+		return ""
+	}
+	fault := fmt.Sprintf("Service %s/%s has no ready endpoints", w.Service.Namespace, w.Service.Name)
+	breaks := references.Follow(&e.Cluster, references.OfWebhook(w))
+	switch {
+	case len(breaks) > 0:
+		fault = breaks[0].Fault
+	case w.Endpoints > 0:
+		return ""
+	}
+	policy := "Fail"
+	if w.Optional {
+		policy = "Ignore"
+	}
+	return fmt.Sprintf("%s, and the %s %s calls it with the failurePolicy %s", fault, w.Kind, w.Configuration.Name, policy)
 }
 
 // webhookNext returns how to repair or remove a webhook.

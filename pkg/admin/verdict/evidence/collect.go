@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -138,8 +139,10 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
 		running.Go(func() { e.Traffic = observeTraffic(ctx, e.Config, client, found) })
 		running.Go(func() {
-			e.RefusedBehindServices = observeServices(ctx, Evidence{Now: e.Now, Config: e.Config, Cluster: found})
+			listed := Evidence{Config: e.Config, Cluster: found}
+			e.Sockets = ObserveSockets(ctx, listed, client, podsOfAllServices(listed))
 		})
+		running.Go(func() { e.Cluster.Keys = client.ReadKeys(ctx, references.Keyed(&found)) })
 		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
 	running.Wait()

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -57,8 +59,15 @@ type Evidence struct {
 	LacksISCSI  bool // this machine has no iscsiadm
 
 	HiddenListeners []HiddenListener
-	// RefusedBehindServices has the endpoints of Services on whose port nothing listens.
-	RefusedBehindServices map[objects.Endpoint]bool
+	// Sockets has an entry for each pod whose node was asked, by its UID.
+	Sockets map[types.UID]PodSockets
+	// ProbesErr is why the result of a Probe is missing.
+	ProbesErr string
+}
+
+// IsOfServerProcess reports whether kelp itself has collected the evidence, and so has not asked for its status.
+func (e Evidence) IsOfServerProcess() bool {
+	return e.Status == nil && e.StatusErr == "" && e.API.Available()
 }
 
 // Component returns the status of a component of this machine, or an empty one if it is unknown.

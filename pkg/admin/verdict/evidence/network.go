@@ -32,13 +32,14 @@ const (
 	MaxNodes = 30
 )
 
-// observeDNS resolves a name through the Service of the cluster DNS, like a pod does.
-func observeDNS(ctx context.Context, cfg config.Config) DNS {
+// resolveClusterName resolves a name through the Service of the cluster DNS, like a pod does. The resolver
+// is nil unless that has worked.
+func resolveClusterName(ctx context.Context, cfg config.Config) (DNS, *net.Resolver) {
 	if cfg.Components.DisableAgent || cfg.Disabled("coredns") || len(cfg.Network.ClusterDNS) == 0 {
-		return DNS{} // Services work only on nodes
+		return DNS{}, nil // Services work only on nodes
 	}
 	if deadline, limited := ctx.Deadline(); limited && time.Until(deadline) < dialTimeout {
-		return DNS{} // an error would only mean that the API server was slow
+		return DNS{}, nil // an error would only mean that the API server was slow
 	}
 	server := cfg.Network.ClusterDNS[0]
 	d := DNS{Server: server.String(), Name: "kubernetes.default.svc." + cfg.Network.ClusterDomain}
@@ -54,6 +55,15 @@ func observeDNS(ctx context.Context, cfg config.Config) DNS {
 		return err
 	}); err != nil {
 		d.Err = err.Error()
+		return d, nil
+	}
+	return d, resolver
+}
+
+// observeDNS also tries names outside the cluster.
+func observeDNS(ctx context.Context, cfg config.Config) DNS {
+	d, resolver := resolveClusterName(ctx, cfg)
+	if resolver == nil {
 		return d
 	}
 	ofPods, _ := os.ReadFile(filepath.Join(cfg.Paths().RunDir, "resolv.conf")) // missing until the kubelet starts

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -75,6 +76,22 @@ func UsedByPod(e Evidence, c *corev1.PersistentVolumeClaim, matches func(*corev1
 // IsDown reports whether a node has stopped responding, even if Kubernetes has not noticed that yet.
 func IsDown(e Evidence, n *corev1.Node) bool {
 	return nodefacts.Unreachable(n) || e.Failover.Silent[n.Name]
+}
+
+// DownMachines returns the names of the nodes that are down, and of the servers that do not respond.
+func DownMachines(e Evidence) sets.Set[string] {
+	down := sets.New[string]()
+	for i := range e.Cluster.Nodes {
+		if n := &e.Cluster.Nodes[i]; IsDown(e, n) {
+			down.Insert(n.Name)
+		}
+	}
+	for _, c := range e.Servers {
+		if !c.Responds() {
+			down.Insert(c.Node)
+		}
+	}
+	return down
 }
 
 // EnforcesPolicies reports whether kelp does. Another CNI plugin may ignore them, or have more kinds.

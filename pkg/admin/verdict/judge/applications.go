@@ -38,15 +38,20 @@ func Sites(ctx context.Context, cfg config.Config) (list []sites.Site, notes []s
 	return sites.Judge(e), notes, nil
 }
 
-// Applications returns the verdicts about sites, workloads, claims and certificates.
+// Applications returns the verdicts about sites, Services, workloads, claims and certificates.
 func Applications(e evidence.Evidence) (list verdict.List) {
-	list = slices.Concat(judgeSites(e), judgeWorkloads(e), verdict.List(workloads.JudgeClaims(e)))
+	ofWorkloads := judgeWorkloads(e)
+	list = slices.Concat(judgeSites(e), sites.JudgeServices(e, ofWorkloads), ofWorkloads, verdict.List(workloads.JudgeClaims(e)))
 	quiet := silencedIn(e.Cluster)
 	anyFails := false
+	degraded := 0
 	for i := range list {
 		v := &list[i]
 		v.Silenced = v.Silenced || quiet.has(*v)
-		if v.State != verdict.Failing {
+		if v.State == verdict.Degraded {
+			degraded++
+		}
+		if v.State != verdict.Failing || v.Redundant {
 			continue
 		}
 		anyFails = true
@@ -55,7 +60,10 @@ func Applications(e evidence.Evidence) (list verdict.List) {
 			v.Summary = "not bound"
 		}
 	}
-	return slices.Concat(list, judgeGateway(e), verdict.List{judgeTogether(e, anyFails)})
+	together := judgeTogether(e, anyFails)
+	eachHasVerdict := anyFails || len(together.Findings) <= degraded
+	together.Redundant = together.State == verdict.Degraded && eachHasVerdict
+	return slices.Concat(list, judgeGateway(e), verdict.List{together})
 }
 
 // judgeTogether returns the verdict that has all findings about applications. These quote containers, so

@@ -34,7 +34,8 @@ func All(e evidence.Evidence) verdict.List {
 	list := nodes.Judge(e)
 	moveForecasts(e, list)
 	ofBackups := takeBackupFindings(e, list)
-	return slices.Concat(list, Applications(e), backups.Judge(e, ofBackups), judgeAddresses(e), judgeUpgrades(e), judgeEvidence(e))
+	list = slices.Concat(list, Applications(e), backups.Judge(e, ofBackups), judgeAddresses(e), judgeUpgrades(e), judgeEvidence(e))
+	return append(list, judgeChecks(e, list)...)
 }
 
 // takeBackupFindings removes from the verdicts about servers what these report about backups, and
@@ -123,6 +124,9 @@ func judgeEvidence(e evidence.Evidence) (list verdict.List) {
 	}
 	if e.Datastore.Err != "" {
 		add("Datastore", "the datastore", "cannot ask the datastore: "+e.Datastore.Err)
+	}
+	if e.ProbesErr != "" {
+		add("Probes", "webhooks, DNS and nodes", e.ProbesErr)
 	}
 	if e.Volumes.Err != "" {
 		add("Volumes", "the backups of volumes", "cannot list the backups of volumes: "+e.Volumes.Err)

@@ -33,6 +33,7 @@ func Survey(e evidence.Evidence) verdict.Survey {
 			s.Recovering = append(s.Recovering, v.Claim)
 		}
 	}
+	s.Unanswered = sites.UnansweredServices(e)
 	s.Hosts = hostsOf(e.Cluster.Websites)
 	for _, p := range evidence.ReadyGateways(e.Cluster) {
 		s.Gateways = append(s.Gateways, p.Name)
@@ -115,6 +116,12 @@ func checkedCodes(e evidence.Evidence) []health.Code {
 	}
 	if !e.Lacks(workloads.Needs...) && !e.Lacks("nodes", "events", "namespaces") {
 		codes = append(codes, verdict.WorkloadDown, verdict.WorkloadUnstable, verdict.RolloutStuck, verdict.JobFailed, verdict.CronJobFailing)
+	}
+	if !e.Lacks("backends", "pods", "nodes", "routes") {
+		codes = append(codes, verdict.ServiceDown)
+	}
+	if len(e.Cluster.Errs) == 0 && e.ProbesErr == "" {
+		codes = append(codes, verdict.ClusterProblem)
 	}
 	if !e.Lacks("upgrades") {
 		codes = append(codes, verdict.UpgradeFailed)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/admission"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -124,7 +125,7 @@ func checkNode(e evidence.Evidence, n *corev1.Node) []finding.Finding {
 	seemsReady := c == nil || c.Status == corev1.ConditionTrue
 	if err := e.Cluster.Tunnels[n.Name]; err != "" && seemsReady {
 		list = append(list, finding.NewProblem(finding.SubjectNodes, fmt.Sprintf("the API server cannot reach the kubelet of node %s: kubectl logs, exec and top fail", n.Name), err,
-			suggest.On(n.Name, suggest.ComponentStatus(names.Tunnel)), suggest.ComponentLog(e, names.EgressSelector)))
+			suggest.On(n.Name, suggest.ComponentStatus(names.Tunnel)), suggest.ComponentLog(e, names.EgressSelector)).WithCode(verdict.ClusterProblem))
 	}
 	return append(list, checkVersion(e, n)...)
 }

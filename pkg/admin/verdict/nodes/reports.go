@@ -26,6 +26,9 @@ func reported(m evidence.Machine) (list []finding.Finding) {
 		f := finding.FromProblem(p)
 		f.Subject = finding.SubjectNodes
 		f.Text = fmt.Sprintf("%s reports %s for %s", m.Name, p.Code, p.Object)
+		if NamesApplication(p.Object, p.Cause) {
+			f.Text = ""
+		}
 		f.Cause = printable.Redact(f.Cause)
 		f.Reporter = m.Name
 		if p.Code == verdict.CheckFailed {
@@ -34,6 +37,20 @@ func reported(m evidence.Machine) (list []finding.Finding) {
 		list = append(list, f)
 	}
 	return list
+}
+
+// NamesApplication reports whether the cause of a problem is a sentence that begins with its object, and that
+// object is a workload or a claim. Such a cause needs no introduction.
+func NamesApplication(object, cause string) bool {
+	namespace, _, isNamespaced := strings.Cut(object, "/")
+	return isNamespaced && namespace != "" && strings.HasPrefix(cause, object+" ")
+}
+
+// AsSentence returns a finding for which NamesApplication holds with its cause as its text.
+func AsSentence(f finding.Finding, reporter string) finding.Finding {
+	f.Text, f.Cause, _ = strings.Cut(f.Cause, "\n")
+	f.Details = []string{fmt.Sprintf("%s reports this as %s", reporter, f.Code)}
+	return f
 }
 
 // CheckMachines returns the findings behind the verdicts about machines that no other check of the doctor
@@ -76,6 +93,9 @@ func (m *machine) findings(e evidence.Evidence) (list []finding.Finding) {
 			continue
 		}
 		f.Cause, _, _ = strings.Cut(f.Cause, "\n")
+		if f.Text == "" {
+			f = AsSentence(f, m.Name)
+		}
 		f.Next = []string{doctor}
 		list = append(list, f.Follows(finding.NodeDown(m.Name)))
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/policy"
 )
 
-// What clients of a site get. The name of the site precedes these texts.
+// These end the text of a finding about a backend, with the status that visitors get.
 const (
-	answers502 = "answers with the status 502"
-	answers503 = "answers with the status 503"
+	answers502 = "(502)"
+	answers503 = "(503)"
 )
 
 // backends is the evidence with its pods, Services and workloads by namespace.
@@ -29,10 +29,19 @@ type backends struct {
 	workloads map[string][]workloads.Workload
 	gateways  []*corev1.Pod
 	hostPorts []hostPort
+	hosts     hostNames
 }
 
 func backendsOf(e evidence.Evidence) *backends {
-	x := &backends{e, e.PodsByNamespace(), map[string][]*corev1.Service{}, map[string][]workloads.Workload{}, evidence.ReadyGateways(e.Cluster), webHostPorts(e.Cluster)}
+	x := &backends{
+		Evidence:  e,
+		pods:      e.PodsByNamespace(),
+		services:  map[string][]*corev1.Service{},
+		workloads: map[string][]workloads.Workload{},
+		gateways:  evidence.ReadyGateways(e.Cluster),
+		hostPorts: webHostPorts(e.Cluster),
+		hosts:     hostNamesIn(e.Cluster),
+	}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
 		x.services[s.Namespace] = append(x.services[s.Namespace], s)
@@ -94,13 +103,19 @@ func (x *backends) checkPort(s *corev1.Service, portName string, pod *corev1.Pod
 	if to.Port == 0 {
 		f.Text, f.Cause = answers503, cause+"has no port with this name"
 	}
+	f.Next = []string{suggest.Kubectl(pod, "logs", pod.Name), correctTargetPort(s, i, pod, to.Port)}
+	return []finding.Finding{f.WithLogsOf(pod).Follows(workloads.PodsDown(pod))}
+}
+
+// correctTargetPort returns how to change the port of a Service with an index, which is closed on a pod.
+func correctTargetPort(s *corev1.Service, index int, pod *corev1.Pod, closed int32) string {
 	advice, port := "set the port of the application: ", "PORT"
-	if declared := policy.TCPPorts(pod); len(declared) == 1 && declared[0].ContainerPort != to.Port {
+	isTCP := protocolOf(s.Spec.Ports[index].Protocol) == corev1.ProtocolTCP
+	if declared := policy.TCPPorts(pod); isTCP && len(declared) == 1 && declared[0].ContainerPort != closed {
 		advice, port = "use the port that the pod declares: ", fmt.Sprint(declared[0].ContainerPort)
 	}
-	patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/ports/%d/targetPort","value":%s}]`, i, port)
-	f.Next = []string{suggest.Kubectl(pod, "logs", pod.Name), advice + suggest.Kubectl(s, "patch", "service", s.Name, "--type=json", "-p", patch)}
-	return []finding.Finding{f.WithLogsOf(pod).Follows(workloads.PodsDown(pod))}
+	patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/ports/%d/targetPort","value":%s}]`, index, port)
+	return advice + suggest.Kubectl(s, "patch", "service", s.Name, "--type=json", "-p", patch)
 }
 
 func (x *backends) checkPolicies(s *corev1.Service, pod *corev1.Pod, port int32) []finding.Finding {

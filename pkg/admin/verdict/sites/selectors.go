@@ -21,17 +21,16 @@ import (
 // be stopped on purpose, unless the selector looks wrong.
 func (x *backends) withoutEndpoints(s *corev1.Service) finding.Finding {
 	f := finding.NewWarning(finding.SubjectServices, answers503, fmt.Sprintf("the Service %s/%s has no ready pod", s.Namespace, s.Name), suggest.Describe("service", s))
-	for _, p := range x.pods[s.Namespace] {
-		if evidence.Serves(s, p.Labels) && !podutil.IsPodTerminal(p) {
-			return f.Follows(workloads.PodsDown(p))
-		}
+	if p := x.firstPodOf(s); p != nil {
+		f.Cause = x.whyNotReady(s, p)
+		return f.Follows(workloads.PodsDown(p))
 	}
 	for _, w := range x.workloads[s.Namespace] {
 		if !evidence.Serves(s, w.PodLabels) {
 			continue
 		}
 		if w.Wanted == 0 && w.Kind != "DaemonSet" {
-			f.Cause += ": " + w.String() + " is scaled to 0"
+			f.Cause = w.String() + " is scaled to 0"
 			f.Next = []string{suggest.Kubectl(w, "scale", strings.ToLower(w.Kind), w.Name, "--replicas=1")}
 		}
 		return f
@@ -39,7 +38,7 @@ func (x *backends) withoutEndpoints(s *corev1.Service) finding.Finding {
 	if len(s.Spec.Selector) == 0 || x.Cluster.Errs["pods"] != "" {
 		return f
 	}
-	f.Cause += ": its selector " + labels.Set(s.Spec.Selector).String() + " matches no pod"
+	f.Cause = fmt.Sprintf("the Service %s/%s has the selector %s, which matches no pod", s.Namespace, s.Name, labels.Set(s.Spec.Selector))
 	f.Next = []string{suggest.Kubectl(s, "get", "pods", "--show-labels")}
 	likely := x.likelySelectors(s)
 	if len(likely) > 0 {
@@ -49,6 +48,29 @@ func (x *backends) withoutEndpoints(s *corev1.Service) finding.Finding {
 		f.Next = append(f.Next, "if it is for the pods that have no Service: "+suggest.Kubectl(s, "set", "selector", "service", s.Name, likely[0]))
 	}
 	return f
+}
+
+// firstPodOf returns a pod that a Service selects and that has not ended, or nil. It prefers a pod that is
+// not being deleted.
+func (x *backends) firstPodOf(s *corev1.Service) (stopping *corev1.Pod) {
+	for _, p := range x.pods[s.Namespace] {
+		switch {
+		case !evidence.Serves(s, p.Labels) || podutil.IsPodTerminal(p):
+		case p.DeletionTimestamp == nil:
+			return p
+		default:
+			stopping = p
+		}
+	}
+	return stopping
+}
+
+// whyNotReady returns why a Service without a ready pod gets nothing from one of its pods.
+func (x *backends) whyNotReady(s *corev1.Service, p *corev1.Pod) string {
+	if podutil.IsPodReady(p) && p.DeletionTimestamp == nil { // the endpoints are late
+		return fmt.Sprintf("the Service %s/%s has no ready endpoint", s.Namespace, s.Name)
+	}
+	return workloads.Trouble(x.Evidence, p)
 }
 
 // likelySelectors returns the selector of a Service with the values of each running pod that has no Service.
@@ -76,6 +98,9 @@ func (x *backends) checkSelectors(found *finding.Groups) {
 	for i := range x.Cluster.Services {
 		s := &x.Cluster.Services[i]
 		if s.Namespace == metav1.NamespaceSystem || s.Spec.Type == corev1.ServiceTypeExternalName || !evidence.OverdueObject(x.Evidence, s) {
+			continue
+		}
+		if x.firstPodOf(s) != nil {
 			continue
 		}
 		if f := x.withoutEndpoints(s); f.Level == finding.Problem && !found.Has(f.Cause) {

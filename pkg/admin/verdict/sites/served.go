@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
@@ -37,8 +38,10 @@ func CheckServed(e evidence.Evidence) []finding.Finding {
 		if !workloads.IsUnbound(e, o) || workloads.UsedByPendingPod(e, o) {
 			continue
 		}
-		cause, next := workloads.UnboundCause(e, o)
-		claims.Add(cause, finding.NewProblem(finding.SubjectVolumes, fmt.Sprintf("PersistentVolumeClaim %s/%s is not bound", o.Namespace, o.Name), cause, append(next, suggest.Describe("pvc", o))...))
+		if len(references.Follow(&e.Cluster, references.OfClaim(o))) == 0 { // CheckPods reports the others
+			f := workloads.UnboundClaim(e, o)
+			claims.Add(f.Cause, f)
+		}
 	}
 	return append(services.Findings(), claims.Findings()...)
 }

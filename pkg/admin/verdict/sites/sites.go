@@ -26,13 +26,6 @@ func Describe(r routing.Report) string {
 	return suggest.Command("kelp", "kubectl", "-n", r.Namespace, "describe", strings.TrimSuffix(strings.ToLower(r.Kind)+"."+r.Group, "."), r.Name)
 }
 
-// ofSite returns the finding with the name of a site before its text.
-func ofSite(f finding.Finding, r routing.Report) finding.Finding {
-	f.Name = r.Kind + " " + r.Namespace + "/" + r.Name
-	f.Text = f.Name + " " + f.Text
-	return f
-}
-
 // Check reports sites and Services that do not work. Those with the same cause are one finding.
 func Check(e evidence.Evidence) []finding.Finding {
 	var found finding.Groups
@@ -51,24 +44,34 @@ func Check(e evidence.Evidence) []finding.Finding {
 	var notes finding.Groups
 	for _, w := range e.Cluster.Websites {
 		for _, f := range append(x.checkSomeFailures(w), x.checkRejections(w)...) {
-			notes.Add(f.Cause+f.LogsKey(), ofSite(f, w.Report))
+			notes.Add(f.Cause+f.LogsKey(), x.hosts.ofSite(f, w.Report))
 		}
 	}
 	return append(found.Findings(), notes.Findings()...)
 }
 
 // CheckRoute reports an Ingress or a route whose requests the gateway rejects.
-func CheckRoute(p objects.RouteProblem) finding.Finding {
+func CheckRoute(p objects.RouteProblem) finding.Finding { return hostNames{}.checkRoute(p) }
+
+func (all hostNames) checkRoute(p objects.RouteProblem) finding.Finding {
 	r := routing.Report(p)
 	f := finding.NewProblem(finding.SubjectServices, "cannot serve some or all requests", strings.Join(r.Problems, "; "), Describe(r))
-	return ofService(ofSite(f, r), r.Namespace)
+	return ofService(all.ofSite(f, r), r.Namespace)
 }
 
 // checkSite returns why requests of a site fail now, and what else is wrong with it.
 func (x *backends) checkSite(w objects.Website) (outages, flaws []finding.Finding) {
 	recent := x.Traffic.Errors[ID(w.Report)]
+	state := "is down"
 	for _, b := range w.Backends {
-		outages = append(outages, x.check(b, recent[routing.BackendUnreachable] > 0)...)
+		found := x.check(b, recent[routing.BackendUnreachable] > 0)
+		if len(found) == 0 {
+			state = "is partly down"
+		}
+		outages = append(outages, found...)
+	}
+	for i := range outages {
+		outages[i].Text = state + " " + outages[i].Text
 	}
 	if w.Failing {
 		return outages, nil

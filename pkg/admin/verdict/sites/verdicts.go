@@ -29,8 +29,9 @@ type Site struct {
 	Failed   int      `json:"recentFailures,omitempty"`
 	Problems []string `json:"problems,omitempty"`
 
-	outages []finding.Finding // why requests fail now
-	flaws   []finding.Finding // what else is wrong
+	hostNames []string
+	outages   []finding.Finding // why requests fail now
+	flaws     []finding.Finding // what else is wrong
 	// certificates are the faults of its certificates. Sites share them, so they are findings of their own.
 	certificates []string
 }
@@ -44,14 +45,14 @@ func Judge(e evidence.Evidence) (list []Site) {
 	sites := map[string]*Site{}
 	site := func(r routing.Report) *Site {
 		if sites[ID(r)] == nil {
-			sites[ID(r)] = &Site{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
+			sites[ID(r)] = &Site{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name, hostNames: x.hosts[ID(r)]}
 		}
 		return sites[ID(r)]
 	}
 	for _, r := range e.Cluster.Routes {
 		if !r.IsGateway() {
 			s := site(routing.Report(r))
-			s.outages = append(s.outages, CheckRoute(r))
+			s.outages = append(s.outages, x.hosts.checkRoute(r))
 		}
 	}
 	for i := range e.Cluster.Ingresses {
@@ -59,7 +60,7 @@ func Judge(e evidence.Evidence) (list []Site) {
 		r := routing.Report{Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}
 		if cause, next := unservedIngress(e, in); cause != "" {
 			s := site(r)
-			s.outages = append(s.outages, ofSite(finding.NewProblem(finding.SubjectServices, "is not served", cause, next...), r))
+			s.outages = append(s.outages, x.hosts.ofSite(finding.NewProblem(finding.SubjectServices, "is not served", cause, next...), r))
 		}
 		for _, f := range checkTLSHosts(in, e.Cluster.TLSSecrets) {
 			s := site(r)
@@ -106,7 +107,7 @@ func (s *Site) conclude(unchecked bool) {
 
 // Verdict returns the site as an entry of the list of verdicts.
 func (s Site) Verdict() verdict.Verdict {
-	v := verdict.Verdict{Category: verdict.Site, Kind: s.Kind, Namespace: s.Namespace, Name: s.Name, State: s.State}
+	v := verdict.Verdict{Category: verdict.Site, Kind: s.Kind, Namespace: s.Namespace, Name: s.Name, State: s.State, Hosts: s.hostNames}
 	if s.State == verdict.Failing {
 		v.Findings = finding.Merge(verdict.SiteDown, v.ID(), s.outages...)
 	}
@@ -135,10 +136,10 @@ func (x *backends) describe(s *Site, w objects.Website) {
 		outages = append(outages, ofService(f.Follows(finding.GatewayDown, finding.PodsOf(routing.Namespace+"/"+names.Gateway)), routing.Namespace))
 	}
 	for _, f := range outages {
-		s.outages = append(s.outages, ofSite(f, w.Report))
+		s.outages = append(s.outages, x.hosts.ofSite(f, w.Report))
 	}
 	for _, f := range flaws {
-		s.flaws = append(s.flaws, ofSite(f, w.Report))
+		s.flaws = append(s.flaws, x.hosts.ofSite(f, w.Report))
 	}
 	for _, h := range w.Hosts {
 		for _, f := range x.checkHost(h) {

@@ -3,21 +3,17 @@ package workloads
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
 )
 
-const (
-	// defaultStorageClass marks the default StorageClass.
-	defaultStorageClass = "storageclass.kubernetes.io/is-default-class"
-	// noProvisioner is the provisioner of classes whose volumes an administrator creates.
-	noProvisioner = "kubernetes.io/no-provisioner"
-)
+// noProvisioner is the provisioner of classes whose volumes an administrator creates.
+const noProvisioner = "kubernetes.io/no-provisioner"
 
 // waitsForPod reports whether a claim is bound, or gets its volume when a pod uses it.
 func waitsForPod(e evidence.Evidence, c *corev1.PersistentVolumeClaim) bool {
@@ -44,15 +40,11 @@ func storageClass(e evidence.Evidence, c *corev1.PersistentVolumeClaim) *storage
 	return nil
 }
 
-// UnboundCause returns why a claim has no volume, and what to do.
-func UnboundCause(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (cause string, next []string) {
-	var classes []string
-	isDefault := false
-	for _, class := range e.Cluster.Classes {
-		classes = append(classes, class.Name)
-		isDefault = isDefault || class.Annotations[defaultStorageClass] == "true"
+// unboundCause returns why a claim has no volume, and what to do.
+func unboundCause(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (cause string, next []string) {
+	if breaks := references.Follow(&e.Cluster, references.OfClaim(c)); len(breaks) > 0 {
+		return breaks[0].Fault, breaks[0].Advice
 	}
-	available := " (available: " + cmp.Or(strings.Join(classes, ", "), "none") + ")"
 	message := evidence.NewestEvent(e, "PersistentVolumeClaim", c, func(*corev1.Event) bool { return true })
 	class := storageClass(e, c)
 	switch name := c.Spec.StorageClassName; {
@@ -60,13 +52,8 @@ func UnboundCause(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (cause s
 		return "its PersistentVolume " + c.Spec.VolumeName + " is gone, or belongs to another claim", nil
 	case e.Cluster.Errs["storageclasses"] != "":
 		return cmp.Or(message, "unknown: the StorageClasses could not be listed"), nil
-	case name == nil && !isDefault:
-		return "it has no StorageClass, and there is no default one" + available,
-			[]string{`make one the default: kelp kubectl annotate storageclass CLASS ` + defaultStorageClass + `=true --overwrite`}
 	case name != nil && *name == "":
 		return "its StorageClass is empty, and no PersistentVolume matches it", []string{"create a PersistentVolume, or re-create the claim without storageClassName"}
-	case name != nil && class == nil:
-		return fmt.Sprintf("StorageClass %q does not exist%s", *name, available), []string{"create the StorageClass, or re-create the claim with another one"}
 	case message != "":
 		return message, nil
 	case class != nil && class.Provisioner == noProvisioner:

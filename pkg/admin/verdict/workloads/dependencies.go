@@ -48,6 +48,19 @@ func Suspects(e evidence.Evidence, p *corev1.Pod) []finding.Suspect {
 	return list
 }
 
+// NamedServices returns the Services that the variables of a pod may name, as namespace/name.
+func NamedServices(p *corev1.Pod) (list []string) {
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		for _, variable := range c.Env {
+			address, _ := addressIn(variable)
+			if parts := serviceAddress.FindStringSubmatch(address); parts != nil {
+				list = append(list, cmp.Or(parts[2], p.Namespace)+"/"+parts[1])
+			}
+		}
+	}
+	return list
+}
+
 // checkDependency returns why a Service cannot answer a pod, or "". Namespace and port can be empty.
 func checkDependency(e evidence.Evidence, from *corev1.Pod, name, namespace, port string) string {
 	hasSidecar := slices.ContainsFunc(from.Spec.InitContainers, func(c corev1.Container) bool { return c.RestartPolicy != nil })

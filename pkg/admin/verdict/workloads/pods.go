@@ -19,32 +19,54 @@ import (
 // podGracePeriod is the age from which a pod without progress is a problem.
 const podGracePeriod = 10 * time.Second
 
-// CheckPods reports pods that do not start, crash or do not stop, and pods that cannot be created.
+// These begin the kinds of problems whose cause lies outside the workload. The cause follows.
+const (
+	missingKind       = "missing "
+	unschedulableKind = "unschedulable "
+	cannotPullKind    = "pull "
+)
+
+// CheckPods reports pods that do not start, crash or do not stop, pods that cannot be created, and the
+// broken references of pods and claims. Each cause is one finding.
 func CheckPods(e evidence.Evidence) []finding.Finding {
 	var g finding.Groups
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
 		if f, kind := checkPod(e, p); kind != "" {
-			key := cmp.Or(cronJobOf(e, p), owner(p)) + " " + kind
+			key := causeKey(e, p, kind)
 			f.Cause = cmp.Or(milliMemory(p), f.Cause)
+			f.Name = ownerName(e, p)
 			if kind != "stranded" && isOutdated(e, p) {
 				key = owner(p) + " outdated"
 				f = asOutdated(f, p)
-			} else if strings.HasPrefix(kind, "pull ") { // the image is the cause, whatever uses it
-				key = p.Namespace + " " + kind
-				f.Name = owner(p)
 			}
 			g.Add(key, f.Shows(PodsDown(p)).Follows(needsPaths(e, p)...))
 		}
 	}
 	cannotCreate := checkCreation(e, &g)
 	checkWorkloads(e, &g, cannotCreate)
+	checkReferences(e, &g)
 	checkAutoscalers(e, &g)
 	checkRecurring(e, &g)
-	if list := g.Findings(); len(list) > 0 || e.Cluster.Errs["pods"] != "" {
+	list := g.Findings()
+	if e.Lacks("pods") || slices.ContainsFunc(list, finding.Finding.NeedsAttention) {
 		return list
 	}
-	return []finding.Finding{countPods(e)}
+	return append(list, countPods(e))
+}
+
+// causeKey returns the same key for the pods whose problems have the same cause.
+func causeKey(e evidence.Evidence, p *corev1.Pod, kind string) string {
+	controller := cmp.Or(cronJobOf(e, p), owner(p))
+	switch {
+	case strings.HasPrefix(kind, missingKind), strings.HasPrefix(kind, unschedulableKind):
+		return kind
+	case strings.HasPrefix(kind, cannotPullKind): // each namespace has its own credentials
+		return p.Namespace + " " + kind
+	case kind == "crash loop" && slices.Contains(lastEnds(p), oomKilled):
+		return controller + " out of memory"
+	}
+	return controller + " " + kind
 }
 
 // owner returns the controller of a pod, or the pod itself if it has none.
@@ -55,9 +77,14 @@ func owner(p *corev1.Pod) string {
 	return p.Namespace + "/" + p.Name
 }
 
-// checkPod returns the problem of a pod and its kind, which is empty if there is none. Pods of one
-// owner with the same kind of problem are reported together.
-func checkPod(e evidence.Evidence, p *corev1.Pod) (f finding.Finding, kind string) {
+// checkPod returns the problem of a pod and its kind, which is empty if there is none.
+func checkPod(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
+	f, kind := checkState(e, p)
+	return withMissingObject(e, p, f, kind)
+}
+
+// checkState is like checkPod, but knows only what the status and the events of the pod say.
+func checkState(e evidence.Evidence, p *corev1.Pod) (f finding.Finding, kind string) {
 	switch {
 	case p.DeletionTimestamp != nil: // first, because finished pods can be stuck, too
 		return checkTerminating(e, p)

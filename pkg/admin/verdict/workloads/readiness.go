@@ -30,7 +30,7 @@ func checkRunning(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) 
 		}
 		age := e.Now.Sub(s.State.Running.StartedAt.Time)
 		switch {
-		case restartsOften(p, s) && age < evidence.ReadyDelay:
+		case restartsOften(p, s) && age < evidence.ReadyDelay && !s.Ready:
 			return checkCrash(e, p, s, s.LastTerminationState.Terminated)
 		case !s.Ready && age > evidence.ReadyDelay+probeDelays(p, s):
 			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
@@ -52,6 +52,16 @@ func checkRunning(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) 
 		return finding.NewWarning(finding.SubjectPods, evidence.PodName(p)+" is not ready", c.Message, suggest.Describe("pod", p)), "condition"
 	}
 	return checkRestarts(e, p)
+}
+
+// hasJustRecovered reports whether a container that kept crashing has run for too short a time to trust it.
+func hasJustRecovered(e evidence.Evidence, p *corev1.Pod) bool {
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if s.State.Running != nil && restartsOften(p, s) && e.Now.Sub(s.State.Running.StartedAt.Time) < evidence.ReadyDelay {
+			return true
+		}
+	}
+	return false
 }
 
 // restartsOften reports whether the last of several runs was short, and has ended by itself. A power

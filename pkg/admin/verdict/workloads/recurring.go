@@ -112,9 +112,6 @@ func troublesPod(v *corev1.Event, p *corev1.Pod) bool {
 		return false
 	case v.Reason == "Unhealthy":
 		return ready && seriesOf(v).count >= minProbeFailures
-	case v.Reason == "FailedMount": // a ConfigMap or a Secret is gone, so the next pod will not start
-		isMissing := strings.HasSuffix(v.Message, "not found") || strings.Contains(v.Message, "non-existent")
-		return ready && isMissing
 	}
 	return ruleOf[v.Reason].treatment == shown
 }

@@ -37,7 +37,7 @@ func checkUnscheduled(e evidence.Evidence, p *corev1.Pod) (finding.Finding, stri
 		return finding.NewProblem(finding.SubjectPods, text, "the scheduler did not process it", suggest.ComponentStatus(names.Scheduler), suggest.ComponentLog(e, names.Scheduler)), "scheduler"
 	}
 	cause, next := schedulingCause(e, p, p.Status.Conditions[i].Message)
-	return finding.NewProblem(finding.SubjectPods, text, cause, append(next, suggest.Describe("pod", p))...), "unschedulable " + cause
+	return finding.NewProblem(finding.SubjectPods, text, cause, append(next, suggest.Describe("pod", p))...), unschedulableKind + cause
 }
 
 var countAndReason = regexp.MustCompile(`^(\d+) (.+)$`)
@@ -192,14 +192,11 @@ func claimCause(e evidence.Evidence, p *corev1.Pod, reason string) (text, next s
 		}
 		name := v.PersistentVolumeClaim.ClaimName
 		i := slices.IndexFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool { return c.Namespace == p.Namespace && c.Name == name })
-		if i < 0 && e.Cluster.Errs["persistentvolumeclaims"] == "" {
-			return fmt.Sprintf("PersistentVolumeClaim %s does not exist", name), suggest.Kubectl(p, "get", "pvc")
-		}
 		if i < 0 {
-			continue // unknown
+			continue // withMissingObject names it
 		}
 		if c := &e.Cluster.Claims[i]; c.Status.Phase == corev1.ClaimPending {
-			cause, _ := UnboundCause(e, c)
+			cause, _ := unboundCause(e, c)
 			return fmt.Sprintf("PersistentVolumeClaim %s is not bound: %s", name, cause), suggest.Describe("pvc", c)
 		}
 	}

@@ -71,6 +71,8 @@ func downNodes(e evidence.Evidence) map[string]bool {
 type podTally struct {
 	serving  int
 	stopping bool
+	// shaky is set if a pod that serves kept crashing until a moment ago.
+	shaky bool
 	// obstacle is why a pod will not serve by itself, or has an empty level. reported is whether the
 	// doctor has it as a problem of that pod.
 	obstacle finding.Finding
@@ -94,6 +96,7 @@ func tallyPods(e evidence.Evidence, w Workload, down map[string]bool) (t podTall
 			t.hinder(deadDiskObstacle(p, deadClaim))
 		case podutil.IsPodReady(p):
 			t.serving++
+			t.shaky = t.shaky || hasJustRecovered(e, p)
 		case tooSlow:
 			t.hinder(f)
 		}
@@ -140,19 +143,24 @@ func judgeWorkload(e evidence.Evidence, w Workload, pods podTally) Judged {
 		v.State = verdict.Starting
 	case pods.serving == 0:
 		v.State = verdict.Failing
-		v.report(verdict.WorkloadDown, w.String()+" has no ready pod", cause, pods, look)
+		v.Raise(verdict.WorkloadDown, health.Warning, w.String()+" is down: "+plainCause(e, w, cause, "it"), "kelp doctor")
+		v.report(w.String()+" has no ready pod", cause, pods, look)
 	case isStuck || w.overdue != "":
 		v.State = verdict.Degraded
-		v.report(verdict.RolloutStuck, "the rollout of "+w.String()+" is stuck", cause, pods, look)
+		text := "the rollout of " + w.String() + " is stuck"
+		v.Raise(verdict.RolloutStuck, health.Warning, text+": "+plainCause(e, w, cause, "a pod"), "kelp doctor")
+		v.report(text, cause, pods, look)
 	default:
+		v.State = verdict.Degraded
+	}
+	if v.State == verdict.Ready && pods.shaky { // the gate of upgrades must not rely on it
 		v.State = verdict.Degraded
 	}
 	return v
 }
 
-// report raises an alert, and gives the doctor a finding for it unless there is one.
-func (v *Judged) report(code health.Code, text, cause string, pods podTally, next string) {
-	v.Raise(code, health.Warning, text+": "+cause, "kelp doctor")
+// report gives the doctor a finding for an alert, unless there is one.
+func (v *Judged) report(text, cause string, pods podTally, next string) {
 	if pods.reported || v.finding.Level == finding.Problem {
 		return
 	}

@@ -80,6 +80,9 @@ func checkProblem(e evidence.Evidence, p health.Problem) finding.Finding {
 	if p.Severity == health.Warning {
 		f.Level = finding.Warning
 	}
+	if nodes.NamesApplication(p.Object, p.Cause) {
+		return nodes.AsSentence(f.Of(p), "component "+c.Name)
+	}
 	return f.Of(p)
 }
 

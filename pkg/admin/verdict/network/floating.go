@@ -8,8 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/outage"
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
@@ -19,12 +19,12 @@ const stopSuppression = "turn off ARP suppression (neigh_suppress) and port isol
 
 // CheckFloating reports floating addresses that no machine of the cluster has, or several.
 func CheckFloating(e evidence.Evidence) []finding.Finding {
-	if e.Status == nil { // the observations are those of a kelp that has stopped
+	if e.Status == nil && !e.IsOfServerProcess() { // the observations are those of a kelp that has stopped
 		return nil
 	}
 	var list []finding.Finding
 	held := 0
-	down := outage.FleetOf(e).Down
+	down := evidence.DownMachines(e)
 	for _, a := range e.Floating {
 		a.Claimants = slices.DeleteFunc(slices.Clone(a.Claimants), down.Has) // a dead machine cannot take back its claim
 		name := fmt.Sprintf("floating address %s (%s)", a.Address, a.Purpose())
@@ -34,7 +34,7 @@ func CheckFloating(e evidence.Evidence) []finding.Finding {
 				"remove the address from that machine and from the range of your DHCP server, or use another address"))
 		case len(a.Claimants) > 1:
 			list = append(list, finding.NewProblem(finding.SubjectNetwork, fmt.Sprintf("%s has %d holders: %s", name, len(a.Claimants), strings.Join(a.Claimants, ", ")),
-				"they do not receive each other's ARP or NDP packets", stopSuppression))
+				"they do not receive each other's ARP or NDP packets", stopSuppression).WithCode(verdict.ClusterProblem))
 		case slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return n.Name == a.Node && !nodefacts.Ready(&n) }):
 			list = append(list, finding.NewWarning(finding.SubjectNetwork, fmt.Sprintf("%s stays on node %s, which is not ready", name, a.Node),
 				"if that machine is off, a switch or bridge responds in its place", stopSuppression))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -30,7 +31,7 @@ func Check(e evidence.Evidence) []finding.Finding {
 			list = append(list, finding.NewUnknown(finding.SubjectVolumes, fmt.Sprintf("the volumes on node %s were not checked: %s", s.Node, s.Err)))
 		case s.Err != "":
 		case e.Server:
-			list = slices.Concat(list, missingVolumes(e, s, volumes), unusedDirectories(e, s))
+			list = append(list, missingVolumes(e, s, volumes)...)
 		default:
 			list = append(list, missingOnAgent(e, s)...)
 		}
@@ -153,5 +154,6 @@ func missingVolume(e evidence.Evidence, node, claim string, v volumedir.Volume) 
 		namespace, name, _ := strings.Cut(claim, "/")
 		next = append(next, suggest.Deleting("or delete the claim, whose backups then expire with their snapshots", suggest.Command("kelp", "kubectl", "-n", namespace, "delete", "pvc", name)))
 	}
-	return finding.NewProblem(finding.SubjectVolumes, fmt.Sprintf("the volume of PersistentVolumeClaim %s is missing on node %s, so its pods do not start", claim, node), v.Problem(), next...)
+	text := fmt.Sprintf("the volume of PersistentVolumeClaim %s is missing on node %s, so its pods do not start", claim, node)
+	return finding.NewProblem(finding.SubjectVolumes, text, v.Problem(), next...).WithCode(verdict.ClusterProblem)
 }

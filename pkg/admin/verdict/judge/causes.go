@@ -1,10 +1,10 @@
-package doctor
+package judge
 
 import (
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/control"
 	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/control"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 )
 
@@ -15,10 +15,10 @@ var needsOfSubjects = map[string][]finding.Fact{
 	finding.SubjectDNS:         {finding.NoReadyNode},
 }
 
-// causesFirst moves each problem that follows from another one into the effects of that one. Problems
-// with effects come first.
-func (r Report) causesFirst(e evidence.Evidence) Report {
-	list := control.WithoutFalseDiskSpeed(e, slices.Clone(r.Findings))
+// Nest moves each problem that follows from another one into the effects of that one. Problems with effects
+// come first.
+func Nest(e evidence.Evidence, findings []finding.Finding) []finding.Finding {
+	list := control.WithoutFalseDiskSpeed(e, slices.Clone(findings))
 	for i, f := range list {
 		if f.Level == finding.Problem {
 			list[i] = f.Follows(needsOfSubjects[f.Subject]...)
@@ -30,6 +30,5 @@ func (r Report) causesFirst(e evidence.Evidence) Report {
 			list[i] = f.Shows(finding.DiskUnusable)
 		}
 	}
-	r.Findings = finding.Explain(finding.Nest(list))
-	return r
+	return finding.Explain(finding.Nest(list))
 }

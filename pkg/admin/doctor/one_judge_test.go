@@ -1,0 +1,265 @@
+package doctor
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/golden"
+	"github.com/kelp-project/kelp/pkg/node/floating"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+// example is a fault with the code of its alert, which is empty if it has none.
+type example struct {
+	name   string
+	alert  health.Code
+	change func(*evidence.Evidence)
+}
+
+// faultsOfCluster are found by checks that are about no site, workload or backup.
+var faultsOfCluster = []example{
+	{"a webhook has no pods", verdict.ClusterProblem, func(e *evidence.Evidence) { setWebhooks(e, webhook("all.guard.test", 0, "*/*")) }},
+	{"a policy rejects heartbeats", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		e.Writes = []evidence.Write{{What: evidence.Heartbeats, Err: "ValidatingAdmissionPolicy 'labels' denied request", Rejected: true}}
+	}},
+	{"the scheduler has lost its role", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		e.Cluster.Denied = map[string][]string{"system:kube-scheduler": {"list pods"}}
+	}},
+	{"no server renews the leader lease", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		spec := coordinationv1.LeaseSpec{HolderIdentity: new("main"), RenewTime: &metav1.MicroTime{Time: noon.Add(-time.Hour)}, LeaseDurationSeconds: new(int32(15))}
+		e.Cluster.Leases = []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: spec}}
+	}},
+	{"the Service of the cluster DNS was deleted", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		e.DNS.Err = "i/o timeout"
+		e.Cluster.DNS = nil
+	}},
+	{"a tunnel is interrupted", verdict.ClusterProblem, func(e *evidence.Evidence) { e.Cluster.Tunnels["main"] = "no tunnel" }},
+	{"a firewall drops the packets of pods", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		e.Connections = []evidence.Connection{{Node: "far", Address: "10.0.0.2:10250"}, {Node: "far", Address: "10.42.1.0:10250", PodNetwork: true, Err: "i/o timeout"}}
+	}},
+	{"two machines have a floating address", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		a := floating.Status{Claimants: []string{"main", "far"}}
+		a.Address = netip.MustParseAddr("10.0.0.100")
+		a.Node = "main"
+		e.Floating = []floating.Status{a}
+	}},
+	{"the directory of a volume is missing", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		pv := corev1.PersistentVolume{Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound}}
+		pv.Spec.Local = &corev1.LocalVolumeSource{}
+		pv.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: "db"}
+		volumedir.Place(&pv, "main", "/data/storage/pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db")
+		e.Cluster.Volumes = []corev1.PersistentVolume{pv}
+		e.Storage = append(e.Storage, evidence.Storage{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage"}})
+	}},
+	{"an imported image is lost", verdict.ClusterProblem, func(e *evidence.Evidence) {
+		image := imagestore.Status{Missing: []imagestore.Absence{{Server: "main"}}}
+		image.Name = "shop:1"
+		e.Images.List = []imagestore.Status{image}
+	}},
+	{"the disk of volumes is read-only", "", func(e *evidence.Evidence) {
+		disk := volumedir.Inventory{Dir: "/data/storage", ReadOnly: true, Volumes: []volumedir.Volume{{State: volumedir.Present}}}
+		e.Storage = append(e.Storage, evidence.Storage{Node: "far", Inventory: disk})
+	}},
+	{"etcd has reached its quota", "", func(e *evidence.Evidence) { e.Datastore.Alarms = []string{"NOSPACE"} }},
+	{"a kubelet is newer than the server", "", func(e *evidence.Evidence) { e.Cluster.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.38.0+kelp1" }},
+	{"a check of the machine fails", "", func(e *evidence.Evidence) {
+		e.Host = []finding.Finding{finding.NewProblem("cgroups", "the controller memory is missing", "", "enable it, and reboot")}
+	}},
+}
+
+// addGitea adds an application with one pod at git.example.com.
+func addGitea(e *evidence.Evidence) application {
+	a := addApplication(e, "gitea", 1)
+	e.Cluster.Websites[len(e.Cluster.Websites)-1].Hosts = []objects.Host{{Name: "git.example.com"}}
+	a.service().Spec.Ports[0].TargetPort.IntVal = 80
+	return a
+}
+
+// recoverFromCrashes makes a pod ready again, 20 seconds after its fourth crash.
+func (a application) recoverFromCrashes(i int) {
+	s := &a.pod(i).Status.ContainerStatuses[0]
+	s.RestartCount = 4
+	s.State.Running = &corev1.ContainerStateRunning{StartedAt: ago(20 * time.Second)}
+	s.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: ago(time.Minute), FinishedAt: ago(50 * time.Second)}
+}
+
+var faultsOfApplications = []example{
+	{"the pod of a site crashes", verdict.SiteDown, func(e *evidence.Evidence) { addGitea(e).crash(0) }},
+	{"the pod of a site runs out of memory", verdict.WorkloadDown, func(e *evidence.Evidence) {
+		a := addGitea(e)
+		a.crash(0)
+		a.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated.Reason = "OOMKilled"
+	}},
+	{"the image of a site does not exist", verdict.WorkloadDown, func(e *evidence.Evidence) {
+		addGitea(e).stop(0, waitingPod("", "ErrImagePull", "not found").Status)
+	}},
+	{"the pod of a site lacks a key of a Secret", verdict.WorkloadDown, func(e *evidence.Evidence) {
+		a := addGitea(e)
+		a.stop(0, waitingPod("", "CreateContainerConfigError", "couldn't find key pasword in Secret shop/db").Status)
+		key := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}, Key: "pasword"}
+		a.pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{ValueFrom: &corev1.EnvVarSource{SecretKeyRef: key}}}
+		readKeys(e)
+	}},
+	{"a site has the wrong port", verdict.SiteDown, func(e *evidence.Evidence) {
+		to := addGitea(e).endpoints()[0]
+		e.Traffic.Refused[to] = true
+	}},
+	{"one of the two backends of a site with two names crashes", verdict.SiteDown, func(e *evidence.Evidence) {
+		addGitea(e)
+		api := addApplication(e, "api", 1)
+		api.crash(0)
+		site := &e.Cluster.Websites[0]
+		site.Hosts = append(site.Hosts, objects.Host{Name: "code.example.com"})
+		site.Backends = append(site.Backends, e.Cluster.Websites[1].Backends...)
+		api.removeSite()
+	}},
+	{"a site answers with 500", verdict.SiteDown, func(e *evidence.Evidence) { addGitea(e).answer(allFail) }},
+	{"a site has recovered from crashes", "", func(e *evidence.Evidence) { addGitea(e).recoverFromCrashes(0) }},
+	{"a rollout is stuck", verdict.RolloutStuck, func(e *evidence.Evidence) {
+		a := addApplication(e, "web", 2)
+		a.rollOut()
+		a.crash(0)
+	}},
+	{"a broker listens on localhost", verdict.ServiceDown, func(e *evidence.Evidence) { addBroker(e).removeSite() }},
+	{"claims ask for a missing class", verdict.WorkloadDown, func(e *evidence.Evidence) {
+		addPendingApp(e, "db", "db")
+		addPendingApp(e, "files", "files")
+	}},
+	{"a Job has failed", verdict.JobFailed, func(e *evidence.Evidence) {
+		addJob(e, "dump", time.Minute, "Failed", "")
+		e.Cluster.Jobs[0].Status.Conditions[0].Reason = "BackoffLimitExceeded"
+		e.Cluster.Jobs[0].Status.Conditions[0].Message = "Job has reached the specified backoff limit"
+	}},
+	{"a workload writes outside its volumes", "", reports(health.Problem{
+		Code: health.VolumeEphemeral, Object: "shop/gitea", Remedy: "mount a claim there",
+		Cause: `shop/gitea writes to "/etc/gitea", which is not on a volume and will be lost at its next restart`,
+	})},
+}
+
+func TestStatusIsNeverWellWhileDoctorFindsProblem(t *testing.T) {
+	t.Parallel()
+	well := 0
+	for seed := range uint64(2000) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		e := healthy()
+		if r.IntN(2) == 0 {
+			e = randomState(r)
+		}
+		for range r.IntN(3) {
+			faultsOfCluster[r.IntN(len(faultsOfCluster))].change(&e)
+		}
+		report := Diagnose(e)
+		concerns := judge.All(e).Concerns()
+		if concerns == "" {
+			well++
+		}
+		if concerns == "" && report.Count(finding.Problem) > 0 {
+			t.Fatalf("seed %d: the status has no concerns, but the doctor says:\n%s", seed, printed(t, report))
+		}
+		for _, f := range run(e, slices.Concat(machineAdvice, clusterAdvice)) {
+			if f.Level == finding.Problem {
+				t.Fatalf("seed %d: only the doctor finds the problem %q", seed, f.Text)
+			}
+		}
+	}
+	if well < 100 || well > 1900 {
+		t.Errorf("%d of the states were well", well)
+	}
+}
+
+func TestProblemsOfClusterAlertAsWarnings(t *testing.T) {
+	t.Parallel()
+	for _, c := range faultsOfCluster {
+		e := healthy()
+		c.change(&e)
+		if Diagnose(e).Count(finding.Problem) == 0 || judge.All(e).Concerns() == "" {
+			t.Errorf("%s: the doctor or the status misses it", c.name)
+		}
+		e.Status = nil // as for the alerts
+		alerts := judge.Survey(e).Problems
+		isOneWarning := len(alerts) == 1 && alerts[0].Code == c.alert && alerts[0].Severity == health.Warning
+		if isOneWarning != (c.alert != "") || len(alerts) > 1 {
+			t.Errorf("%s: got the alerts %+v", c.name, alerts)
+		}
+	}
+}
+
+func TestEffectsOfLostNodeGetNoAlertOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("far"))
+	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
+	e.Connections = []evidence.Connection{{Node: "far", Address: "10.0.0.2:10250", Err: "i/o timeout"}}
+	checkSurveyed(t, judge.Survey(e).Problems, "node-lost far error")
+}
+
+func TestRecoveredWorkloadIsNeitherDownNorTrusted(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	addGitea(&e).recoverFromCrashes(0)
+	checkSurveyed(t, judge.Survey(e).Problems)
+	list := judge.All(e).Of(verdict.Workload)
+	v := list[slices.IndexFunc(list, func(v verdict.Verdict) bool { return v.Name == "gitea" })]
+	if v.State != verdict.Degraded { // the gate of upgrades relies on each workload that is ready
+		t.Errorf("the workload is %s", v.State)
+	}
+}
+
+func TestStuckRolloutNeedsAttentionOnce(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	a := addApplication(&e, "web", 2)
+	a.rollOut()
+	a.crash(0)
+	isRepeated := func() bool {
+		return slices.ContainsFunc(judge.All(e), func(v verdict.Verdict) bool { return v.Kind == verdict.KindApplications && v.Redundant })
+	}
+	if !isRepeated() || judge.All(e).Concerns() != "needs attention: 1 problem in applications" {
+		t.Errorf("got %+v", judge.All(e))
+	}
+	e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}}
+	if isRepeated() {
+		t.Error("the rollout hides another problem")
+	}
+}
+
+// The golden file lets a reviewer read in one place what users get for common faults.
+func TestMessagesForCommonFaults(t *testing.T) {
+	t.Parallel()
+	var text bytes.Buffer
+	for _, c := range slices.Concat(faultsOfApplications, faultsOfCluster) {
+		e := healthy()
+		c.change(&e)
+		survey := judge.Survey(e)
+		if c.alert != "" && !survey.Has(c.alert) {
+			t.Errorf("%s: there is no alert %s", c.name, c.alert)
+		}
+		fmt.Fprintf(&text, "# %s\n\nstatus: %s\n", c.name, judge.All(e).Conclusion())
+		for _, p := range slices.Concat(survey.Problems, survey.Reported["main"]) {
+			fmt.Fprintf(&text, "alert:  %s %s %s: %s\n", p.Severity, p.Code, p.Object, p.Cause)
+		}
+		r := Diagnose(e)
+		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Level == finding.Good })
+		table, _, _ := strings.Cut(printed(t, r), noon.Format(time.RFC3339))
+		text.WriteString("\n" + table)
+	}
+	golden.Check(t, "messages.golden", text.Bytes())
+}

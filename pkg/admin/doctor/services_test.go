@@ -1,0 +1,179 @@
+package doctor
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/node/podsockets"
+)
+
+func (a application) service() *corev1.Service {
+	list := a.e.Cluster.Services
+	return &list[slices.IndexFunc(list, func(s corev1.Service) bool { return s.Name == a.name })]
+}
+
+// listen sets what the node says about the TCP sockets of a pod.
+func (a application) listen(i int, addresses ...string) {
+	var listening podsockets.Listening
+	for _, address := range addresses {
+		listening.TCP = append(listening.TCP, netip.MustParseAddrPort(address))
+	}
+	a.setSockets(i, evidence.PodSockets{Listening: listening, Seen: true})
+}
+
+func (a application) setSockets(i int, sockets evidence.PodSockets) {
+	if a.e.Sockets == nil {
+		a.e.Sockets = map[types.UID]evidence.PodSockets{}
+	}
+	a.pod(i).UID = types.UID(a.pod(i).Name)
+	a.e.Sockets[a.pod(i).UID] = sockets
+}
+
+func (a application) removeSite() {
+	a.e.Cluster.Websites = slices.DeleteFunc(a.e.Cluster.Websites, func(w objects.Website) bool { return w.Name == a.name })
+}
+
+// addBroker adds a NodePort Service without a site, whose two pods listen only on localhost.
+func addBroker(e *evidence.Evidence) application {
+	a := addApplication(e, "broker", 2)
+	a.service().Spec.Type = corev1.ServiceTypeNodePort
+	a.service().Spec.Ports = []corev1.ServicePort{{Port: 1883, TargetPort: intstr.FromInt32(1883)}}
+	a.listen(0, "127.0.0.1:1883")
+	a.listen(1, "[::1]:1883")
+	return a
+}
+
+func TestServiceFailsOnlyIfNoPortCanWork(t *testing.T) {
+	t.Parallel()
+	const down = "service-down Service/shop/broker warning"
+	udp := evidence.PodSockets{Seen: true, Listening: podsockets.Listening{UDP: []netip.AddrPort{netip.MustParseAddrPort("0.0.0.0:1883")}}}
+	for name, c := range map[string]struct {
+		change func(application)
+		state  verdict.State // empty if there is no verdict
+		alerts []string
+	}{
+		"only localhost":  {func(application) {}, verdict.Failing, []string{down}},
+		"one pod listens": {func(a application) { a.listen(1, "[::]:1883") }, verdict.Ready, nil},
+		"on the pod's IP": {func(a application) { a.listen(0, "10.42.0.5:1883") }, verdict.Ready, nil},
+		"an unused port": {func(a application) {
+			a.service().Spec.Ports = append(a.service().Spec.Ports, corev1.ServicePort{Port: 9001})
+			a.listen(0, "0.0.0.0:9001")
+		}, verdict.Ready, nil},
+		"a named port": {func(a application) {
+			a.service().Spec.Ports[0].TargetPort = intstr.FromString("mqtt")
+			a.pod(0).Spec.Containers[0].Ports = []corev1.ContainerPort{{Name: "mqtt", ContainerPort: 8883}}
+			a.listen(0, "0.0.0.0:8883")
+		}, verdict.Ready, nil},
+		"a misspelled port": {func(a application) { a.service().Spec.Ports[0].TargetPort = intstr.FromString("mqt") }, verdict.Failing, []string{down}},
+		"UDP": {func(a application) {
+			a.service().Spec.Ports[0].Protocol = corev1.ProtocolUDP
+			a.setSockets(0, udp)
+		}, verdict.Ready, nil},
+		"UDP instead of TCP": {func(a application) { a.setSockets(0, udp) }, verdict.Failing, []string{down}},
+		"SCTP":               {func(a application) { a.service().Spec.Ports[0].Protocol = corev1.ProtocolSCTP }, verdict.Unchecked, nil},
+		"a new pod":          {func(a application) { a.pod(1).Status.Conditions[0].LastTransitionTime = ago(time.Second) }, verdict.Starting, nil},
+		"after a reboot": {func(a application) {
+			a.pod(1).Status.ContainerStatuses[0].State.Running = &corev1.ContainerStateRunning{StartedAt: ago(time.Second)}
+		}, verdict.Starting, nil},
+		"a sandbox":      {func(a application) { a.setSockets(0, evidence.PodSockets{}) }, verdict.Unchecked, nil},
+		"an older node":  {func(a application) { a.setSockets(0, evidence.PodSockets{Unanswered: true}) }, verdict.Unchecked, nil},
+		"a RuntimeClass": {func(a application) { a.pod(0).Spec.RuntimeClassName = new("gvisor") }, verdict.Unchecked, nil},
+		"a router": {func(a application) {
+			a.pod(0).Spec.Containers[0].SecurityContext = &corev1.SecurityContext{Capabilities: &corev1.Capabilities{Add: []corev1.Capability{"NET_ADMIN"}}}
+		}, verdict.Unchecked, nil},
+		"silenced":    {func(a application) { a.service().Annotations = map[string]string{objects.AlertsAnnotation: "false"} }, verdict.Failing, nil},
+		"crashing":    {func(a application) { a.crash(0); a.crash(1) }, verdict.Failing, []string{"workload-down Deployment/shop/broker warning"}},
+		"first start": {func(a application) { a.start(0, time.Minute); a.start(1, time.Minute) }, verdict.Starting, nil},
+		"no address": {func(a application) {
+			a.listen(0, "0.0.0.0:1883")
+			a.service().Spec.Type = corev1.ServiceTypeLoadBalancer
+		}, verdict.Failing, []string{down}},
+		"scaled to 0": {func(a application) {
+			a.deployment().Spec.Replicas = new(int32(0))
+			a.e.Cluster.Pods = a.e.Cluster.Pods[:1]
+		}, "", nil},
+		"nobody needs it": {func(a application) { a.service().Spec.Type = corev1.ServiceTypeClusterIP }, "", nil},
+		"a site needs it": {func(a application) {
+			a.service().Spec.Type = corev1.ServiceTypeClusterIP
+			addApplication(a.e, "web", 1).pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{Name: "MQTT_HOST", Value: "broker"}}
+		}, verdict.Failing, []string{down}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := healthy()
+			a := addBroker(&e)
+			c.change(a)
+			a.removeSite()
+			list := judge.All(e)
+			var state verdict.State
+			for _, v := range list.Of(verdict.Service) {
+				state = v.State
+			}
+			if state != c.state || (list.Concerns() != "") != (state == verdict.Failing) {
+				t.Errorf("the Service is %q, want %q; the status says: %s", state, c.state, list.Conclusion())
+			}
+			checkSurveyed(t, judge.Survey(e).Problems, c.alerts...)
+		})
+	}
+}
+
+func TestDoctorSaysWhyServiceIsClosed(t *testing.T) {
+	t.Parallel()
+	for want, addresses := range map[string][]string{
+		"listens on port 1883, but only on localhost": {"127.0.0.1:1883", "0.0.0.0:80"},
+		"listens only on 80, 443":                     {"0.0.0.0:80", "[::]:80", "[::]:443", "127.0.0.1:22"},
+		"does not listen on any TCP port":             nil,
+	} {
+		fault{func(e *evidence.Evidence) {
+			a := addBroker(e)
+			a.service().Spec.Type = corev1.ServiceTypeClusterIP
+			a.listen(0, addresses...)
+			a.removeSite()
+		}, finding.Warning, []string{"Service shop/broker refuses connections", want}}.check(t, want)
+	}
+}
+
+func TestClosedBackendOfSiteIsOneAlert(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	a := addBroker(&e)
+	for _, to := range a.endpoints() {
+		e.Traffic.Refused[to] = true
+	}
+	checkSurveyed(t, judge.Survey(e).Problems, "site-down Ingress/shop/broker error")
+	if r := Diagnose(e); r.Summary() != "1 problem" || r.Concerns != "needs attention: 1 site failing" {
+		t.Errorf("got:\n%s", printed(t, r))
+	}
+}
+
+func TestSocketsAreReadAgainUnlessServicesWork(t *testing.T) {
+	t.Parallel()
+	e := healthy()
+	a := addBroker(&e)
+	if !sites.NeedsSockets(e) {
+		t.Error("a Service is blamed with old evidence")
+	}
+	a.listen(0, "0.0.0.0:1883")
+	if sites.NeedsSockets(e) {
+		t.Error("a Service that works causes requests in each pass")
+	}
+	a.pod(1).UID = "new"
+	if !sites.NeedsSockets(e) {
+		t.Error("the node of a new pod is not asked")
+	}
+	a.setSockets(0, evidence.PodSockets{Unanswered: true})
+	if got := judge.Survey(e).Unanswered; !slices.Equal(got, []string{"Service/shop/broker"}) {
+		t.Errorf("the Services on a silent node are %q", got)
+	}
+}

@@ -1,0 +1,81 @@
+package evidence
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/internal/fanout"
+	"github.com/kelp-project/kelp/pkg/node/podsockets"
+)
+
+// PodSockets is what the node of a pod has said about its sockets.
+type PodSockets struct {
+	podsockets.Listening
+	// Seen is set if the node knows the sockets. Unanswered is set if the node is silent, or has an older
+	// release. Neither is set for a pod in a sandboxed runtime.
+	Seen, Unanswered bool
+}
+
+// HasBackends reports whether a Service forwards its ports to pods that it selects. Headless Services often
+// have a port only because the API once required it.
+func HasBackends(s *corev1.Service) bool {
+	forwards := s.Spec.ClusterIP != corev1.ClusterIPNone && s.Spec.Type != corev1.ServiceTypeExternalName
+	return forwards && len(s.Spec.Selector) > 0 && len(s.Spec.Ports) > 0 && s.DeletionTimestamp == nil
+}
+
+// ReadyPodsOf returns the pods that get the connections of a Service, out of those of its namespace.
+func ReadyPodsOf(s *corev1.Service, pods []*corev1.Pod) (ready []*corev1.Pod) {
+	for _, p := range pods {
+		if Serves(s, p.Labels) && podutil.IsPodReady(p) && p.DeletionTimestamp == nil {
+			ready = append(ready, p)
+		}
+	}
+	return ready
+}
+
+// podsOfAllServices returns the ready pods behind all Services.
+func podsOfAllServices(e Evidence) (list []*corev1.Pod) {
+	pods := e.PodsByNamespace()
+	for i := range e.Cluster.Services {
+		if s := &e.Cluster.Services[i]; HasBackends(s) {
+			list = append(list, ReadyPodsOf(s, pods[s.Namespace])...)
+		}
+	}
+	return list
+}
+
+// ObserveSockets asks the nodes of some pods on which sockets these listen. The result has an entry for each
+// pod. It takes from a node only what it says about its own pods.
+func ObserveSockets(ctx context.Context, e Evidence, client objects.Client, pods []*corev1.Pod) map[types.UID]PodSockets {
+	if len(pods) == 0 {
+		return nil
+	}
+	byNode := map[string][]types.UID{}
+	for _, p := range pods {
+		byNode[p.Spec.NodeName] = append(byNode[p.Spec.NodeName], p.UID)
+	}
+	list, clientErr := client.SocketLister(e.Cluster.Nodes, int(e.Config.API.HTTPSPort))
+	ask := func(ctx context.Context, node string) (map[types.UID]podsockets.Listening, error) {
+		switch {
+		case clientErr != nil:
+			return nil, clientErr
+		case e.Failover.Silent[node]: // there is no need to wait for it
+			return nil, context.DeadlineExceeded
+		}
+		return list(ctx, node, byNode[node])
+	}
+	found := map[types.UID]PodSockets{}
+	for _, a := range fanout.Ask(ctx, slices.Collect(maps.Keys(byNode)), trafficTimeout, ask) {
+		for _, pod := range byNode[a.Machine] {
+			listening, seen := a.Value[pod]
+			found[pod] = PodSockets{Listening: listening, Seen: seen && a.Err == nil, Unanswered: a.Err != nil}
+		}
+	}
+	return found
+}

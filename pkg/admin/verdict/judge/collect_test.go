@@ -1,0 +1,70 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+)
+
+// resolver is a cluster DNS that counts how often it is probed.
+type resolver struct {
+	fault    string
+	probeErr error
+	probed   int
+}
+
+func (r *resolver) probes() []*probe {
+	observe := func(context.Context, evidence.Evidence, objects.Client) (func(*evidence.Evidence), error) {
+		r.probed++
+		dns := evidence.DNS{Server: "10.43.0.10", Err: r.fault}
+		return func(e *evidence.Evidence) { e.DNS = dns }, r.probeErr
+	}
+	return []*probe{{observe: observe, maxAge: probeAge, isBad: func(e evidence.Evidence) bool { return e.DNS.Err != "" }}}
+}
+
+func TestOnlyGoodResultsOfProbesAreUsedAgain(t *testing.T) {
+	t.Parallel()
+	r := &resolver{}
+	list := r.probes()
+	start := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
+	for _, step := range []struct {
+		after       time.Duration
+		fault, seen string
+		probed      int
+	}{
+		{0, "", "", 1},
+		{4 * time.Minute, "timeout", "", 1},
+		{5 * time.Minute, "timeout", "timeout", 2},
+		{5*time.Minute + time.Second, "refused", "refused", 3},
+		{5*time.Minute + 2*time.Second, "", "", 4},
+		{9 * time.Minute, "", "", 4},
+	} {
+		r.fault = step.fault
+		e := withProbes(t.Context(), evidence.Evidence{Now: start.Add(step.after)}, objects.Client{}, list)
+		if e.DNS.Server == "" || e.DNS.Err != step.seen || r.probed != step.probed {
+			t.Errorf("after %s: got %+v from %d probes, want %q from %d", step.after, e.DNS, r.probed, step.seen, step.probed)
+		}
+	}
+}
+
+func TestProbeThatDoesNotFinishProvesNothing(t *testing.T) {
+	t.Parallel()
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for name, c := range map[string]struct {
+		ctx context.Context
+		err error
+	}{"canceled": {canceled, nil}, "failed": {t.Context(), errors.New("cannot list services")}} {
+		r := &resolver{fault: "timeout", probeErr: c.err}
+		e := withProbes(c.ctx, evidence.Evidence{Server: true}, objects.Client{}, r.probes())
+		s := Survey(e)
+		if e.DNS.Err != "" || s.Covers(verdict.ClusterProblem) || !s.Has(verdict.CheckFailed) {
+			t.Errorf("%s: got the error %q, and %+v", name, e.DNS.Err, s)
+		}
+	}
+}
