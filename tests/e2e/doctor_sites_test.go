@@ -63,12 +63,12 @@ func TestAdviceOfDoctorMendsSite(t *testing.T) {
 	s.Apply(t, mistakenSite)
 	visit := "curl -s -m 5 -o /dev/null -w '%{http_code}' -H 'Host: mistakes.test' http://" + s.Node(t).Status.Addresses[0].Address
 	followAdvice(t, s, "problem", "Job mistakes/dump has failed")
-	followAdvice(t, s, "problem", "Ingress mistakes/web", "selector app=wbe")
+	followAdvice(t, s, "problem", "mistakes.test is down", "selector app=wbe")
 	s.AwaitOutput(t, visit, "502")
 	s.AwaitOutput(t, "kelp ingress list | grep -cE '^mistakes/web +Ingress +mistakes.test +failing +0/1 .* backend-unreachable'", "1")
 	s.AwaitOutput(t, "kelp status --wait >/tmp/status; grep -c '^sites .* not ready: ' /tmp/status", "1") // with the exit status 0
-	followAdvice(t, s, "problem", "Ingress mistakes/web", "targetPort 81")
-	followAdvice(t, s, "problem", "Ingress mistakes/web", "NetworkPolicy mistakes/closed")
+	followAdvice(t, s, "problem", "mistakes.test is down", "targetPort 81")
+	followAdvice(t, s, "problem", "mistakes.test is down", "NetworkPolicy mistakes/closed")
 	s.AwaitOutput(t, visit, "200")
 	followAdvice(t, s, "warning", "the gateway reports backend-unreachable")
 	s.MustKubectl(t, "-n", "mistakes", "scale", "deployment", "web", "--replicas=0")

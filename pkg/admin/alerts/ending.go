@@ -42,6 +42,8 @@ func (v view) awaitsSuccess(a alert) bool {
 		return !v.survey.SnapshotsOff && !v.survey.LastSnapshot.After(a.LastSnapshot)
 	case a.Code == verdict.VolumeLost:
 		return slices.Contains(v.survey.Recovering, a.Object)
+	case a.Code == verdict.ServiceDown:
+		return slices.Contains(v.survey.Unanswered, a.Object)
 	case a.isOfRequests():
 		newestPod, unvisited := v.survey.Unvisited[a.Object]
 		return unvisited && newestPod.Before(a.Started)

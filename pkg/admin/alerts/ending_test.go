@@ -28,6 +28,10 @@ func TestAlertEndsOnlyOnEvidence(t *testing.T) {
 	site := func(unvisited map[string]time.Time, problems ...health.Problem) observation {
 		return observation{survey: verdict.Survey{Checked: []health.Code{verdict.SiteDown}, Problems: problems, Unvisited: unvisited}}
 	}
+	service := func(unanswered []string, problems ...health.Problem) observation {
+		return observation{survey: verdict.Survey{Checked: []health.Code{verdict.ServiceDown}, Problems: problems, Unanswered: unanswered}}
+	}
+	refuses := service(nil, health.Problem{Code: verdict.ServiceDown, Object: "broker"})
 	siteFails := site(nil, health.Problem{Code: verdict.SiteDown, Object: "shop", Component: names.Gateway})
 
 	for name, c := range map[string]struct{ broken, blind, mended observation }{
@@ -36,6 +40,7 @@ func TestAlertEndsOnlyOnEvidence(t *testing.T) {
 		"the disk is not checked":   {hangs, late("/mnt", "disks"), late("/other", "disks")},
 		"the survey is late":        {agentHas(health.Problem{Code: verdict.CertificateExpiring}), late("machine", ""), agentHas()},
 		"a failure is forgotten":    {observed(none, leaderWith(health.Problem{Code: health.SnapshotFailed})), observed(none, leaderWith()), observed(saved, leaderWith())},
+		"no sockets are reported":   {refuses, service([]string{"broker"}), service([]string{"other"})},
 		"the visitors have left":    {siteFails, site(map[string]time.Time{"shop": {}}), site(nil)},
 		"only a new pod gives hope": {siteFails, site(map[string]time.Time{"shop": {}}), site(map[string]time.Time{"shop": now.Add(time.Hour)})},
 	} {
