@@ -39,6 +39,7 @@ var forUsers = []annotation{
 var otherKeys = []string{
 	"backup.kelp.io/former-nodes",
 	"backup.kelp.io/origin",
+	"backup.kelp.io/origin-created",
 	"backup.kelp.io/passed-over",
 	"backup.kelp.io/replaced",
 	"backup.kelp.io/undeleted",

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -66,6 +67,13 @@ func (m *mover) bind(ctx context.Context) error {
 // setLineage records where the data of a PersistentVolume comes from, so that its other copies are found.
 func (m *mover) setLineage(pv *corev1.PersistentVolume) {
 	m.setOrigin(pv)
+	if _, isRecorded := volumedir.ShapeOf(pv).Created(); !isRecorded && m.Source == "" {
+		created := m.OriginCreated
+		if m.Origin == "" { // an import, or a copy in another claim
+			created = time.Now()
+		}
+		volumedir.SetCreated(pv, created)
+	}
 	former := cmp.Or(m.Source, m.Shape.Node)
 	if former != "" && former != m.Target && !volumedir.IsStaticName(m.Directory) {
 		volumedir.AddFormerNode(pv, former)
@@ -75,6 +83,9 @@ func (m *mover) setLineage(pv *corev1.PersistentVolume) {
 // setOrigin records which data a PersistentVolume has got.
 func (m *mover) setOrigin(pv *corev1.PersistentVolume) {
 	if m.Origin != "" && !m.Kept {
+		if volumedir.ShapeOf(pv).FirstName(pv.Name) != m.Origin {
+			volumedir.SetCreated(pv, m.OriginCreated)
+		}
 		volumedir.SetOrigin(pv, m.Origin)
 		volumedir.SetLacks(pv, m.Lacks)
 	}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
@@ -59,7 +60,11 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 		p.event(ctx, o.PVC, volumedir.OneNodeReason, notice)
 	}
 	pv, err := volumeOf(o, path)
-	return pv, controller.ProvisioningFinished, err
+	if err != nil {
+		return nil, controller.ProvisioningFinished, err
+	}
+	volumedir.SetCreated(pv, time.Now())
+	return pv, controller.ProvisioningFinished, nil
 }
 
 // Delete moves the data of a PersistentVolume to the trash. It reads the current object, because the

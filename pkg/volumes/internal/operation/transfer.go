@@ -62,6 +62,8 @@ type Transfer struct {
 	// Origin is the volume in which that data began, and DataTime until when it has all writes.
 	Origin   string    `json:"origin,omitempty"`
 	DataTime time.Time `json:"dataTime,omitzero"`
+	// OriginCreated is when that volume was created, or zero if that is not known.
+	OriginCreated time.Time `json:"originCreated,omitzero"`
 	// PassedOver has a sentence for each copy that can have newer data.
 	PassedOver []string `json:"passedOver,omitempty"`
 	// Lacks has the IDs of those in the trash.
@@ -135,6 +137,10 @@ func (t *Transfer) AddNote(note string) {
 func (t *Transfer) Take(choice copies.Choice) {
 	c := choice.Taken
 	t.Origin = c.Origin
+	t.OriginCreated, _ = c.Entry.Shape.Created()
+	if c.Kind == copies.Backup {
+		t.OriginCreated, _ = c.Backup.Repository.Shape.Created()
+	}
 	t.DataTime = c.Date()
 	t.PassedOver = choice.Notes()
 	t.Lacks = choice.PassedEntries()
