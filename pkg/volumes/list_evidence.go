@@ -2,6 +2,7 @@ package volumes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -89,6 +90,9 @@ func (c *Cluster) WithDeleted(ctx context.Context, list []Status) ([]Status, err
 	return list, nil
 }
 
+// ErrNoLoss follows the backups of a claim if AcceptLoss has nothing to do.
+var ErrNoLoss = errors.New("show no loss of data")
+
 // AcceptLoss ends the reports that a claim lacks the data of a backup, and lets these backups expire.
 func (c *Client) AcceptLoss(ctx context.Context, claim string) error {
 	all, err := c.Repositories.List(ctx)
@@ -97,7 +101,7 @@ func (c *Client) AcceptLoss(ctx context.Context, claim string) error {
 	}
 	backups := repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == claim })
 	if !slices.ContainsFunc(backups, func(b repository.Stored) bool { return b.BeforeLoss || b.Diverged }) {
-		return hint.Wrap(fmt.Errorf("the backups of claim %s show no loss of data", claim), "kelp volume list shows the claims")
+		return hint.Wrap(fmt.Errorf("the backups of claim %s %w", claim, ErrNoLoss), "kelp volume list shows the claims")
 	}
 	for _, b := range backups {
 		if err := c.Repositories.MarkDiverged(ctx, b, false); err != nil {

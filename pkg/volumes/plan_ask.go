@@ -18,6 +18,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -81,6 +82,11 @@ func (c *Cluster) askNodes(ctx context.Context, f Found, s Search) (Found, error
 		}
 		f.facts.Homes[p.Claim] = append(slices.Clone(f.facts.Homes[p.Claim]), p.Standby)
 	}
+	letGo, err := state.Get[accepted](ctx, c.Documents, AcceptedDocument)
+	if err != nil {
+		return Found{}, err
+	}
+	f.facts.Accepted = letGo.Volumes
 	f.facts.Now = time.Now()
 	f.byClaim = copies.List(f.facts)
 	return f, ctx.Err()
@@ -118,9 +124,12 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 		ctx, cancel = context.WithTimeout(ctx, askNotReadyTimeout)
 		defer cancel()
 	}
-	trash, err := c.askOnce(ctx, node.Name, job.Job{Kind: job.ListTrash, Claim: s.Claim})
+	trash, err := c.askOnce(ctx, node.Name, job.Job{Kind: job.ListTrash, Claim: s.Claim, Unmeasured: s.OnlyTrash})
 	if err != nil {
 		return copies.Node{}, err
+	}
+	if s.OnlyTrash {
+		return copies.Node{Trash: entriesOf(node.Name, trash.Trash)}, nil
 	}
 	inventory, err := c.inventoryOf(ctx, node.Name)
 	if err != nil {

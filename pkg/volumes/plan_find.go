@@ -26,6 +26,8 @@ type Search struct {
 	Lost []string
 	// Afresh looks again for the repositories that were missing. Each search for a recovery sets it.
 	Afresh bool
+	// OnlyTrash leaves out the directories and all sizes, so that nodes respond at once.
+	OnlyTrash bool
 	// Timeout replaces the time that a node may take.
 	Timeout time.Duration
 }
@@ -95,8 +97,10 @@ func (c *Cluster) findBackups(ctx context.Context) (Found, error) {
 			f.facts.Volumes[pv.Name] = pv
 		}
 	}
-	for _, claim := range claims {
+	f.facts.ClaimsByName = map[string]*corev1.PersistentVolumeClaim{}
+	for i, claim := range claims {
 		f.facts.Claims[claim.UID] = true
+		f.facts.ClaimsByName[claim.Namespace+"/"+claim.Name] = &claims[i]
 	}
 	f.operations, err = c.Operations.List(ctx)
 	if err != nil {

@@ -57,9 +57,15 @@ func (f Found) makeRoom(plans []Plan, spares func(claim string) bool) {
 }
 
 // roomOn returns the room of a node. It also spares each claim whose directory is missing or out of reach,
-// because the trash can have its last copy, and each of which a recovery has promised to keep a copy.
+// because the trash can have its last copy, and each of which a recovery has promised to keep a copy. It spares the
+// former data that kelp keeps for a claim that was created again.
 func (f Found) roomOn(node string, spares func(claim string) bool) *copies.Room {
-	return copies.RoomOn(node, f.facts.Nodes[node], func(claim string) bool {
+	formers := f.FormerVolumes()
+	listed := f.facts.Nodes[node]
+	listed.Trash = slices.DeleteFunc(slices.Clone(listed.Trash), func(d Deleted) bool {
+		return slices.ContainsFunc(formers[d.Claim], func(former copies.Former) bool { return former.Kept && former.Entry.ID == d.ID })
+	})
+	return copies.RoomOn(node, listed, func(claim string) bool {
 		_, exists := f.volumeOf(claim)
 		isAtHand := slices.ContainsFunc(f.Of(claim), func(c copies.Copy) bool { return c.State == copies.InUse })
 		needsCopy := exists && !isAtHand

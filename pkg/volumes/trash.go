@@ -74,19 +74,28 @@ func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, err
 	return trash, ctx.Err()
 }
 
-// Purge deletes exactly these entries, with their data. It continues if a node fails.
+// Purge deletes exactly these entries, with their data. It continues if a node fails. The backups of a deleted
+// claim then expire as usual, also if that claim comes back.
 func (c *Cluster) Purge(ctx context.Context, entries []Deleted) error {
 	ids := map[string][]string{} // by node
 	for _, d := range entries {
 		ids[d.Node] = append(ids[d.Node], d.ID)
 	}
 	var failed []error
+	var purged []Deleted
 	for _, node := range slices.Sorted(maps.Keys(ids)) {
 		for batch := range slices.Chunk(ids[node], purgeBatch) {
 			if _, err := c.Jobs.Run(ctx, node, job.Job{Kind: job.Purge, IDs: batch}, nil); err != nil {
 				failed = append(failed, fmt.Errorf("purge trash of node %s: %w", node, err))
+				continue
+			}
+			for _, d := range entries {
+				if d.Node == node && slices.Contains(batch, d.ID) {
+					purged = append(purged, d)
+				}
 			}
 		}
 	}
+	failed = append(failed, c.acceptPurged(ctx, purged))
 	return errors.Join(failed...)
 }

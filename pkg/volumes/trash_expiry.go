@@ -32,7 +32,10 @@ func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volume
 		return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrClaimIsBack)
 	}
 	if e.Reason == volumedir.ClaimDeleted {
-		return c.checkReviewed(ctx, epoch, e)
+		if err := c.checkReviewed(ctx, epoch, e); err != nil {
+			return err
+		}
+		return c.checkRecreated(ctx, e)
 	}
 	pv, err := c.successorOf(ctx, e)
 	if err != nil || pv == nil || !isLocal(pv) {
@@ -171,7 +174,12 @@ func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		log.G(r.Context()).WithError(err).WithField("name", e.Directory).Debug("refused expiry of volume in the trash")
 	}
-	response := volumedir.Expiry{Allowed: err == nil, Diverged: errors.Is(err, volumedir.ErrDiverged), ClaimIsBack: errors.Is(err, volumedir.ErrClaimIsBack)}
+	response := volumedir.Expiry{
+		Allowed:     err == nil,
+		Diverged:    errors.Is(err, volumedir.ErrDiverged),
+		ClaimIsBack: errors.Is(err, volumedir.ErrClaimIsBack),
+		Recreated:   errors.Is(err, volumedir.ErrRecreated),
+	}
 	_ = json.NewEncoder(w).Encode(response) // without a response, the entry stays
 }
 

@@ -5,5 +5,7 @@
 //	       and trash   │
 //	backups ───────────┘
 //
+// FormerVolumes finds among these copies the data that a claim has lost because it was created again.
+//
 // Its functions are pure. Package volumes collects the Facts, and acts on a Choice.
 package copies

@@ -17,6 +17,10 @@ type Facts struct {
 	// Volumes are the PersistentVolumes that kelp can back up, by name. Claims has the UIDs of all claims.
 	Volumes map[string]*corev1.PersistentVolume
 	Claims  map[types.UID]bool
+	// ClaimsByName has all claims, by namespace/name.
+	ClaimsByName map[string]*corev1.PersistentVolumeClaim
+	// Accepted are the former volumes that a person has let go.
+	Accepted []Acceptance
 
 	Repositories map[string]repository.Record
 	// GoneServers have left the cluster with the repositories on their disks.

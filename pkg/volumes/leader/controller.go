@@ -76,6 +76,7 @@ func Run(ctx context.Context, cfg config.Config, o Options) error {
 		u := &upkeep{controller: c, paths: cfg.Paths(), settings: o.Settings}
 		tasks.Go(func() error { return newPairs(c, o.Failover).run(ctx, watching) })
 		tasks.Go(func() error { return u.run(ctx) })
+		tasks.Go(func() error { return (&recreatedClaims{controller: c}).run(ctx, watching) })
 	}
 	if epoch.Drill == nil && epoch.ID != "" {
 		tasks.Go(func() error { return c.runReview(ctx, o.Nodes) })

@@ -64,6 +64,13 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 	if err != nil {
 		return false, err
 	}
+	var ofFormer string
+	if !wanted && r.HasBackups() {
+		if ofFormer, err = c.keptOfFormer(ctx, *r); err != nil {
+			return false, err
+		}
+		wanted = ofFormer != "" // a claim that comes back suspends the release of its data
+	}
 	n, err := c.readNeeds(ctx)
 	if err != nil {
 		return false, err
@@ -80,7 +87,7 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 	listed := idsOf(r.Backups) // the set of a backup that a scan has added since may not be in n
 	err = c.Repositories.Change(ctx, *r, func(now *repository.Record) {
 		now.Backups = slices.DeleteFunc(now.Backups, func(b repository.Backup) bool {
-			held := wanted && b.BeforeLoss
+			held := wanted && (b.BeforeLoss || b.ID == ofFormer)
 			kept := held || b.Diverged || n.keeps(b) || !slices.Contains(listed, b.ID)
 			expired := now.Move != "" || !kept
 			if expired {

@@ -27,6 +27,9 @@ func (t *task) makeRoom(ctx context.Context, need int64) error {
 	entries = slices.DeleteFunc(entries, func(e volumedir.Entry) bool { return !slices.Contains(t.Room.IDs, e.ID) })
 	// The machine with the better copy can have died since the command has made its plan.
 	entries = slices.DeleteFunc(entries, func(e volumedir.Entry) bool { return e.MayBeLastCopy() && t.AskExpiry(ctx, e) != nil })
+	entries = slices.DeleteFunc(entries, func(e volumedir.Entry) bool { // or a deleted claim can have come back
+		return e.Reason == volumedir.ClaimDeleted && errors.Is(t.AskExpiry(ctx, e), volumedir.ErrRecreated)
+	})
 	space, err := disk.Measure(t.Paths.LocalStorage)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -40,7 +41,11 @@ type Sweeper struct {
 	recorded         time.Time            // the last call of recordAges that wrote
 	refused          map[string]time.Time // when CheckExpiry has last kept an entry, by ID
 	// back has the entries for which a server has reported volumedir.ErrClaimIsBack.
-	back     map[string]bool
+	back map[string]bool
+	// recreated says for each entry whether the last clear answer of a server was volumedir.ErrRecreated.
+	recreated map[string]bool
+	// purges has a problem for each such entry that a full disk has deleted.
+	purges   []health.Problem
 	timedOut bool // CheckExpiry has timed out in this pass
 }
 
@@ -54,7 +59,7 @@ func NewSweeper(cfg config.Config) *Sweeper {
 
 // Sweeper returns a Sweeper of the machine that keeps entries for a time.
 func (m Machine) Sweeper(keep time.Duration) *Sweeper {
-	s := &Sweeper{reclaimer: m.reclaimer(), refused: map[string]time.Time{}, back: map[string]bool{}}
+	s := &Sweeper{reclaimer: m.reclaimer(), refused: map[string]time.Time{}, back: map[string]bool{}, recreated: map[string]bool{}}
 	s.keep.Store(int64(keep))
 	return s
 }
@@ -102,10 +107,13 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	}
 	s.entries = kept
 	s.recordAges(ctx, now)
-	return errors.Join(append(failed, s.makeRoom(ctx, now))...)
+	failed = append(failed, s.makeRoom(ctx, now))
+	s.reportPurges(ctx, now)
+	return errors.Join(failed...)
 }
 
-// makeRoom deletes the oldest entries while space is short, unless a restore or move uses that space.
+// makeRoom deletes the oldest entries while space is short, unless a restore or move uses that space. The former
+// data of claims that were created again goes last.
 func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 	if len(s.entries) == 0 {
 		return nil
@@ -119,15 +127,21 @@ func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 	}
 	defer release()
 	failed := []error{s.makeRoomForPairs(ctx, now)}
+	var last []volumedir.Entry
 	for _, e := range s.entries {
 		short, err := s.short(s.trash.Dir(), 0)
 		if err != nil || !short {
 			return errors.Join(append(failed, err)...)
 		}
-		if s.mayDelete(ctx, e, now) {
+		switch {
+		case !s.mayDelete(ctx, e, now):
+		case s.goesLast(ctx, e, last):
+			last = append(last, e)
+		default:
 			failed = append(failed, s.reclaim(ctx, []volumedir.Entry{e}, 0))
 		}
 	}
+	failed = append(failed, s.reclaimLast(ctx, last, now))
 	return errors.Join(failed...)
 }
 
@@ -158,5 +172,6 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 	s.deleted = deleted
 	maps.DeleteFunc(s.refused, func(id string, _ time.Time) bool { return deleted[id].IsZero() })
 	maps.DeleteFunc(s.back, func(id string, _ bool) bool { return deleted[id].IsZero() })
+	maps.DeleteFunc(s.recreated, func(id string, _ bool) bool { return deleted[id].IsZero() })
 	return s.trash.Tidy(ctx, now.Add(-time.Hour))
 }

@@ -47,7 +47,12 @@ func (s *Sweeper) isAllowed(ctx context.Context, e volumedir.Entry, now time.Tim
 	}
 	err := s.CheckExpiry(ctx, e)
 	if err == nil {
+		s.recreated[e.ID] = false
 		return true
+	}
+	if errors.Is(err, volumedir.ErrRecreated) {
+		s.recreated[e.ID] = true
+		delete(s.back, e.ID)
 	}
 	if errors.Is(err, volumedir.ErrDiverged) {
 		err = errors.Join(err, s.trash.KeepDiverged(e))
@@ -70,7 +75,7 @@ func (s *Sweeper) isAllowed(ctx context.Context, e volumedir.Entry, now time.Tim
 func (m Machine) AskExpiry(ctx context.Context, e volumedir.Entry) error {
 	servers, err := m.Servers()
 	failed := []error{errors.New("no server has confirmed a better copy"), err}
-	e.Shape = volumedir.Shape{Node: e.Shape.Node} // its annotations can be large
+	e.Shape = e.Shape.Brief()
 	for _, server := range servers {
 		response, err := m.askExpiryOf(ctx, server, e)
 		if err != nil {
@@ -85,6 +90,9 @@ func (m Machine) AskExpiry(ctx context.Context, e volumedir.Entry) error {
 		}
 		if response.ClaimIsBack {
 			return volumedir.ErrClaimIsBack
+		}
+		if response.Recreated {
+			return volumedir.ErrRecreated
 		}
 		break
 	}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -31,7 +33,12 @@ func (t *task) listTrash(ctx context.Context, result *job.Report) error {
 		if t.Claim != "" && e.Claim != t.Claim && e.Claim != "" {
 			continue
 		}
-		d := job.Deleted{Entry: e, Bytes: -1}
+		d := job.Deleted{Entry: e, Bytes: -1, AgeSeconds: int64(trash.Age(e).Seconds())}
+		d.Empty = e.Reason == volumedir.ClaimDeleted && isEmpty(limited, trash.Path(e.ID))
+		if t.Unmeasured {
+			result.Trash = append(result.Trash, d)
+			continue
+		}
 		u, err := measure(limited, trash.Path(e.ID))
 		if err == nil {
 			d.Bytes = u.bytes
@@ -45,6 +52,30 @@ func (t *task) listTrash(ctx context.Context, result *job.Report) error {
 		result.Trash = append(result.Trash, d)
 	}
 	return err
+}
+
+// emptyLimit is how many files isEmpty looks at.
+const emptyLimit = 1000
+
+// isEmpty reports whether a directory is known to have no file with any content. Kubernetes creates the
+// directories of subPath mounts, so directories do not count. Unlike walk, it skips nothing that it cannot read.
+func isEmpty(ctx context.Context, path string) bool {
+	seen := 0
+	err := filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil {
+			return err
+		}
+		seen++
+		if seen > emptyLimit || !info.IsDir() && info.Size() > 0 {
+			return unix.ENOTEMPTY
+		}
+		return ctx.Err()
+	})
+	return err == nil
 }
 
 // date reports the size and the last change of each directory that the job names.

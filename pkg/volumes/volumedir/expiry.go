@@ -13,7 +13,12 @@ type Expiry struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// ClaimIsBack is set if that reason is ErrClaimIsBack.
 	ClaimIsBack bool `json:"claimIsBack,omitempty"`
+	// Recreated is set if that reason is ErrRecreated. A node of format 6 sees only the refusal.
+	Recreated bool `json:"recreated,omitempty"`
 }
+
+// ErrRecreated reports the former data of a claim that was created again without it. Only a full disk deletes it.
+var ErrRecreated = errors.New("the claim was created again without this data")
 
 // ErrClaimIsBack reports data about which a restored cluster or a recovery has yet to decide.
 var ErrClaimIsBack = errors.New("a restore has brought the claim back")

@@ -137,6 +137,8 @@ type Job struct {
 	Room Room `json:"room,omitzero"`
 	// Claim limits a listing of the trash, unless the node has format 4.
 	Claim string `json:"claim,omitempty"`
+	// Unmeasured makes a listing of the trash leave out the sizes. Format 6 ignores it.
+	Unmeasured bool `json:"unmeasured,omitempty"`
 	// Standby is the pair of a job for standby copies.
 	Standby standby.Assignment `json:"standby,omitzero"`
 	// Copy is the standby copy to stage.

@@ -17,7 +17,17 @@ type Deleted struct {
 	Subvolume string `json:"subvolume,omitempty"`
 	// Changed is the last change of a file that the node has seen. It is set only for data of a lost node.
 	Changed time.Time `json:"changed,omitzero"`
+	// AgeSeconds is for how long kelp has run on the node since the deletion. Format 6 leaves it out.
+	AgeSeconds int64 `json:"ageSeconds,omitempty"`
+	// Empty is set if no file in the data of a deleted claim has any content. Format 6 leaves it out.
+	Empty bool `json:"empty,omitempty"`
 }
+
+// Age returns AgeSeconds as a duration.
+func (d Deleted) Age() time.Duration { return time.Duration(d.AgeSeconds) * time.Second }
+
+// IsEmpty reports whether the entry is known to contain no data.
+func (d Deleted) IsEmpty() bool { return d.Empty || d.Bytes == 0 }
 
 // DataTime returns until when the entry has all writes. A lost node puts its data into the trash only when
 // it returns, which can be weeks later.

@@ -1,0 +1,61 @@
+package copies
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+)
+
+// Headline says what has happened to the claim, and where its former data is.
+func (f Former) Headline() string {
+	place := "the trash of node " + f.Node
+	switch f.Kind {
+	case Backup:
+		place = "the backup " + f.Backup.Set
+	case Directory:
+		place = "the retained directory " + job.Reason(f.Path) + " on node " + f.Node
+	}
+	return "PersistentVolumeClaim " + f.Claim + " was created again without its former data, which is in " + place
+}
+
+// Details says how old the former data is, and how long it stays.
+func (f Former) Details() string {
+	parts := []string{"that data is from " + f.end().UTC().Format(time.RFC3339)}
+	switch {
+	case f.Kind == Directory:
+	case f.Kept:
+		parts = append(parts, "kelp keeps it until "+f.Until.UTC().Format(time.DateOnly))
+	case f.ShortLived:
+		parts = append(parts, "it expires as usual, because the claim lived less than a day and had no backup")
+	default:
+		parts = append(parts, "it expires as usual")
+	}
+	if f.State == Unconfirmed || f.State == Damaged {
+		parts = append(parts, f.Caveat())
+	}
+	switch {
+	case f.Silent && f.Kind == Backup:
+		parts = append(parts, "node "+f.home()+" does not respond, and its trash may contain newer data")
+	case f.Silent:
+		parts = append(parts, "node "+f.home()+" does not respond")
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Advice returns how to get the former data back, and how to do without it.
+func (f Former) Advice() []string {
+	accept := "to do without it: kelp volume accept " + f.Claim
+	command := fmt.Sprintf("kelp volume undelete %s --id %s", f.Claim, f.Entry.ID)
+	switch {
+	case f.Kind == Directory: // an import does not say where its files come from
+		return []string{"to get it back, " + ImportAdvice(f.Claim), "afterwards, or " + accept}
+	case f.NeedsOtherClaim:
+		return []string{"to get it back in another claim: " + command + " --to recovered-" + f.Entry.ID, accept}
+	case f.Kind == Backup:
+		command = fmt.Sprintf("kelp volume restore %s --snapshot %s", f.Claim, printable.ShellWord(f.Backup.Set))
+	}
+	return []string{"to get it back: " + command, accept}
+}

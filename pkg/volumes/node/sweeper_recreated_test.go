@@ -1,0 +1,71 @@
+package node
+
+import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/uuid"
+
+	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+)
+
+func TestFormerDataOfRecreatedClaimGoesLastWithAlert(t *testing.T) {
+	t.Parallel()
+	s, left := sweeperWith(t, "recreated", "older", "newest")
+	s.warn = func(context.Context, string) {}
+	s.CheckExpiry = func(_ context.Context, e volumedir.Entry) error {
+		if e.Claim == "shop/recreated" {
+			return volumedir.ErrRecreated
+		}
+		return nil
+	}
+	tracker := health.NewTracker("trash")
+	ctx := tracker.Context(t.Context())
+	now := time.Now()
+
+	s.short = func(string, int64) (bool, error) { return len(left()) > 1, nil }
+	must(t, s.sweep(ctx, now))
+	now = now.Add(2 * week)
+	must(t, s.sweep(ctx, now))
+	if !slices.Equal(left(), []string{"recreated"}) || len(tracker.Problems()) > 0 {
+		t.Fatalf("%q are left, with the problems %v", left(), tracker.Problems())
+	}
+
+	s.short = func(string, int64) (bool, error) { return true, nil }
+	must(t, s.sweep(ctx, now))
+	problems := tracker.Problems()
+	if len(left()) > 0 || len(problems) != 1 || problems[0].Code != health.VolumePurgedEarly || problems[0].Object != "shop/recreated" {
+		t.Fatalf("on a full disk, %q are left, with the problems %v", left(), problems)
+	}
+	must(t, s.sweep(ctx, now.Add(25*time.Hour)))
+	if problems := tracker.Problems(); len(problems) > 0 {
+		t.Errorf("after a day, the problems are %v", problems)
+	}
+}
+
+func TestFullDiskWithoutServerRecognizesRecreatedClaim(t *testing.T) {
+	t.Parallel()
+	s, left := sweeperWith(t, "empty", "recreated", "gone")
+	entries, err := s.trash.List()
+	must(t, err, os.Mkdir(s.trash.Path(entries[0].ID)+"/subpath", 0o777))
+	for _, e := range entries[1:] {
+		must(t, os.WriteFile(s.trash.Path(e.ID)+"/file", []byte("data"), 0o600))
+	}
+	for _, name := range []string{"empty", "recreated"} {
+		dir := volumedir.Name("pvc-"+string(uuid.NewUUID()), "shop", name)
+		must(t, os.Mkdir(filepath.Join(filepath.Dir(s.trash.Dir()), dir), 0o777))
+	}
+	s.warn = func(context.Context, string) {}
+	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return io.EOF }
+	s.short = func(string, int64) (bool, error) { return len(left()) > 1, nil }
+	must(t, s.sweep(t.Context(), time.Now()))
+	if !slices.Equal(left(), []string{"recreated"}) {
+		t.Errorf("%q are left", left())
+	}
+}
