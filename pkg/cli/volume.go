@@ -66,12 +66,15 @@ Examples:
 			Flags:  withConfigFlags(&ownFlag{&cli.StringFlag{Name: "token-file", Usage: "Also open backups with the server token in this `FILE`"}}),
 			Action: withVolumes(0, 1, scanVolumes),
 		}, {
-			Name: "accept", Usage: "Confirm that a volume was meant to lose most of its data", ArgsUsage: "CLAIM",
+			Name: "accept", Usage: "Confirm that a claim was meant to lose its data", ArgsUsage: "CLAIM",
 			Description: `Ends the problem volume-shrank. The last full backup then expires with its snapshot, or at once if
 that is gone.
 
+Also ends the problem volume-recreated. The former data of the claim then expires as usual, in the
+trash and in its backups.
+
 Examples:
-  # Confirm a cleanup
+  # Confirm a cleanup, or a new installation
   kelp volume accept shop/data`,
 			Flags: flags(yesFlag()), Action: withVolumes(1, 1, acceptLoss),
 		}, {

@@ -73,21 +73,6 @@ func (v volumeCall) location(ctx context.Context) (volumes.Location, error) {
 	return at, nil
 }
 
-func acceptLoss(ctx context.Context, v volumeCall) error {
-	claim, err := v.claim()
-	if err != nil {
-		return err
-	}
-	if err := confirm(v.cli, "This lets retention delete the last full backup of "+claim+", and any that has diverged from its volume."); err != nil {
-		return err
-	}
-	if err := v.cluster.AcceptLoss(ctx, claim); err != nil {
-		return err
-	}
-	v.printf("The earlier backups of %s expire as usual.", claim)
-	return nil
-}
-
 // noteRecoveries says from which copies the volumes have come after the restore of a snapshot.
 func (v volumeCall) noteRecoveries(list []volumes.Status) {
 	for _, s := range list {

@@ -57,6 +57,7 @@ func (v volumeCall) trash(ctx context.Context) (volumes.Trash, error) {
 		otherID := v.cli.IsSet("id") && d.ID != v.cli.String("id")
 		return otherID || !wanted(d)
 	})
+	v.extendExpiry(ctx, trash.Entries)
 	return trash, explainTimeout(err)
 }
 

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+)
+
+func acceptLoss(ctx context.Context, v volumeCall) error {
+	claim, err := v.claim()
+	if err != nil {
+		return err
+	}
+	found, err := v.cluster.FindCopies(ctx, volumes.Search{Claim: claim, OnlyTrash: true})
+	if err != nil {
+		return explainTimeout(err)
+	}
+	for _, silent := range found.Silent() {
+		v.warn("warning: " + silent.Error())
+	}
+	formers := found.FormerVolumes()[claim]
+	if err := confirm(v.cli, describeAcceptance(claim, formers)); err != nil {
+		return err
+	}
+	if len(formers) > 0 {
+		if err := v.cluster.AcceptFormer(ctx, formers); err != nil {
+			return err
+		}
+		v.printf("The former data of %s expires as usual.", claim)
+	}
+	err = v.cluster.AcceptLoss(ctx, claim)
+	if errors.Is(err, volumes.ErrNoLoss) && len(formers) > 0 {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	v.printf("The earlier backups of %s expire as usual.", claim)
+	return nil
+}
+
+// describeAcceptance says what kelp may delete after kelp volume accept.
+func describeAcceptance(claim string, formers []copies.Former) string {
+	lines := []string{"This lets retention delete the last full backup of " + claim + ", and any that has diverged from its volume."}
+	for _, former := range formers {
+		if former.Kept && former.Kind != copies.Directory {
+			lines = append(lines, "It also lets kelp delete "+former.String()+", at once if that is old enough.")
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// extendExpiry corrects the dates of the entries that stay longer, because their claims were created again.
+func (v volumeCall) extendExpiry(ctx context.Context, entries []volumes.Deleted) {
+	if len(entries) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	found, err := v.cluster.FindCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
+	if err != nil {
+		return // each date remains the earliest one
+	}
+	formers := found.FormerVolumes()
+	for i, d := range entries {
+		for _, former := range formers[d.Claim] {
+			if former.Kept && former.Entry.ID == d.ID && former.Until.After(d.Expires) {
+				entries[i].Expires = former.Until
+			}
+		}
+	}
+}
