@@ -18,9 +18,9 @@ import (
 const maxUnusedImages = 20
 
 // CheckUnused names the data that kelp may not delete, and that nothing has used for a month. It names
-// unreadable entries of the trash at once.
+// unreadable entries of the trash at once, and the former data of claims that were created again.
 func CheckUnused(e evidence.Evidence) []finding.Finding {
-	return slices.Concat(unusedImages(e.Kept.UnusedImages), unusedSnapshots(e), unusedTrash(e))
+	return slices.Concat(recreatedClaims(e), unusedImages(e.Kept.UnusedImages), unusedSnapshots(e), unusedTrash(e))
 }
 
 func unusedImages(names []string) []finding.Finding {

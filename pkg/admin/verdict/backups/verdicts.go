@@ -18,7 +18,7 @@ const KindSnapshots = "Snapshots"
 // ofClaims are the codes of the problems that the leader reports about the backups and copies of a claim.
 var ofClaims = []health.Code{
 	health.VolumeBackupFailed, health.VolumeBackupDamaged, health.VolumeCheckFailed, health.VolumeShrank, health.StandbyMissing, health.StandbyLagging,
-	health.StandbyImages,
+	health.StandbyImages, health.VolumeRecreated,
 }
 
 // IsAbout reports whether a finding that a server has reported is about backups, and not about that server.
@@ -86,6 +86,8 @@ func judgeClaim(s volumes.Status, reported []finding.Finding) verdict.Verdict {
 	case s.Unprotected != "":
 		v.State = verdict.Failing
 		v.Summary = "without a recent backup"
+	case hasCode(v.Findings, health.VolumeRecreated):
+		v.Summary = "created again without the former data"
 	case hasCode(v.Findings, health.StandbyMissing, health.StandbyLagging, health.StandbyImages):
 		v.Summary = "with standby problems"
 	}

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
 // UnusedAfter is how long nothing must have used data before the doctor names it.
@@ -19,6 +21,15 @@ const UnusedAfter = 30 * 24 * time.Hour
 type Kept struct {
 	UnusedImages []string          // the imported ones that nothing has used for UnusedAfter
 	Trash        []volumes.Deleted // all entries
+	// Recreated has the former volumes of each claim that was created again without its data.
+	Recreated [][]copies.Former
+}
+
+// WarnsOfFormerData reports whether Recreated has a claim whose former data is worth a warning.
+func (k Kept) WarnsOfFormerData(claim string) bool {
+	return slices.ContainsFunc(k.Recreated, func(formers []copies.Former) bool {
+		return formers[0].Claim == claim && !formers[0].ShortLived
+	})
 }
 
 func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept) {
@@ -33,6 +44,11 @@ func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept)
 	defer documents.Close()
 	var listing sync.WaitGroup
 	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, now.Add(-UnusedAfter)) })
+	listing.Go(func() {
+		if found, err := cluster.FindCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout}); err == nil {
+			k.Recreated = found.Recreated()
+		}
+	})
 	trash, _ := cluster.ListTrash(ctx, time.Duration(cfg.Volumes.KeepDeleted))
 	listing.Wait()
 	k.Trash = trash.Entries

@@ -104,6 +104,9 @@ func (m *machine) findings(e evidence.Evidence) (list []finding.Finding) {
 
 // OfListedVolume reports whether the doctor finds a problem of a claim in the list of volumes, too.
 func OfListedVolume(e evidence.Evidence, code health.Code, claim string) bool {
+	if code == health.VolumeRecreated {
+		return e.Kept.WarnsOfFormerData(claim)
+	}
 	return slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool {
 		isHidden := code == health.VolumeHidden && s.Hidden != nil
 		hasBadBackup := s.Unprotected != "" || s.FreezeFailed()
