@@ -49,14 +49,26 @@ func checkClaimComesBackAsItWas(t *testing.T, s *scenario.Server) {
 	s.MustShell(t, fmt.Sprintf(apply, "two"))
 }
 
-// checkUndelete deletes a claim. The application creates it again, and gets its data back from the trash.
+// checkUndelete deletes a claim that has existed for a long time. The application creates it again, and kelp reports
+// that with the command that gets the data back from the trash.
 func checkUndelete(t *testing.T, s *scenario.Server) {
+	volume := s.MustKubectl(t, "-n", "keep", "get", "pvc", "disk", "-o", "jsonpath={.spec.volumeName}")
+	s.MustShell(t, "kelp kubectl get pv "+volume+" -o yaml | grep backup.kelp.io/origin-created")
+	s.MustKubectl(t, "annotate", "--overwrite", "pv", volume, "backup.kelp.io/origin-created=2020-01-01T00:00:00Z")
 	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
 	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name | wc -l", "1")
 	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "fifth"))
 	s.AwaitPod(t, "keep", "app=fifth", scenario.PodUp)
-	s.MustShell(t, "kelp volume undelete keep/disk")
+	id := s.MustShell(t, "kelp volume list --deleted -n keep -o name")
+	undelete := "kelp volume undelete keep/disk --id " + id
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "keep/disk was created again without its former data", undelete)
+	s.AwaitOutput(t, `text=$(kelp status) && echo "$text" | grep -q -F '`+undelete+`'`, "")
+	s.MustShell(t, "kelp volume list --deleted keep/disk | grep -E 'in (29|30)d'")
+
+	s.MustShell(t, undelete)
 	s.AwaitPod(t, "keep", "app=fifth", 2*scenario.PodUp)
+	s.AwaitNoFinding(t, "warning", "keep/disk was created again")
+	s.AwaitOutput(t, "kelp status | sed -n /volume-recreated/p", "")
 	if got := s.MustKubectl(t, "-n", "keep", "exec", "fifth", "--", "cat", "/data/file"); got != "precious" {
 		t.Errorf("the pod reads %q from the undeleted volume", got)
 	}
