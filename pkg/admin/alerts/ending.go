@@ -44,6 +44,8 @@ func (v view) awaitsSuccess(a alert) bool {
 		return slices.Contains(v.survey.Recovering, a.Object)
 	case a.Code == verdict.ServiceDown:
 		return slices.Contains(v.survey.Unanswered, a.Object)
+	case a.Code == health.VolumeRecreated: // a new leader cannot see the trash of a silent node
+		return slices.ContainsFunc(v.machines.List, func(m evidence.Machine) bool { return m.Err != "" })
 	case a.isOfRequests():
 		newestPod, unvisited := v.survey.Unvisited[a.Object]
 		return unvisited && newestPod.Before(a.Started)

@@ -41,6 +41,9 @@ func (c *Cluster) addFindings(machines evidence.Machines) {
 }
 
 func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
+	if f.Code == health.VolumeRecreated { // the application writes into the empty volume until somebody acts
+		f.Cause = strings.Join(append([]string{f.Cause}, f.Next...), "; ")
+	}
 	text, _, _ := strings.Cut(f.Cause, "\n")
 	if f.Reporter != "" && f.Code != "" {
 		sentence := wording.Problem(health.Problem{Code: f.Code, Object: f.Object, Component: f.Component, Cause: text}, n.Name)
