@@ -120,7 +120,7 @@ func checkMistake(t *testing.T, s *scenario.Server, m inputMistake, site website
 	if m.fallback {
 		want = append(want, "NOT in force")
 	}
-	awaitStatusWith(t, s, want...)
+	awaitPrintedStatus(t, s, want...)
 	awaitWorkingServer(t, s, m.name)
 	scenario.AwaitServedBy(t, s, s.GatewayTo(site))
 	if now := s.MustShell(t, state); now != written {
@@ -144,8 +144,8 @@ func checkMistake(t *testing.T, s *scenario.Server, m inputMistake, site website
 	})
 }
 
-// awaitStatusWith waits until kelp status prints all texts, with any exit status and any line breaks.
-func awaitStatusWith(t *testing.T, s *scenario.Server, texts ...string) {
+// awaitPrintedStatus waits until kelp status prints all texts, with any exit status and any line breaks.
+func awaitPrintedStatus(t *testing.T, s *scenario.Server, texts ...string) {
 	t.Helper()
 	hosts.Eventually(t, 2*scenario.Ready, fmt.Sprintf("kelp status prints %q", texts), func(ctx context.Context) error {
 		r, err := s.Exec(ctx, "", hosts.KelpPath, "status")
@@ -202,7 +202,7 @@ func TestSameMistakeOnAllServersSurvivesAPowerCut(t *testing.T) {
 	}
 	cut.Wait()
 	for _, s := range servers {
-		awaitStatusWith(t, s, path.Base(mistakenSettings), "the new settings of apiserver are NOT in force")
+		awaitPrintedStatus(t, s, path.Base(mistakenSettings), "the new settings of apiserver are NOT in force")
 	}
 	// A new pod needs a leader whose controllers and scheduler work. Each leader restarts once before that.
 	site := website.Site{Name: "after", Replicas: 1}
