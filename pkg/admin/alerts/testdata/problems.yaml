@@ -1,5 +1,5 @@
-# An example of each problem, in the form in which its component or the judge reports it. A missing severity
-# or remedy is the default of the code. alerts.golden has the resulting messages.
+# An example of each problem. The causes imitate those of the components and the judge, and no test compares
+# the two. A missing severity or remedy is the default of the code. alerts.golden has the resulting messages.
 - code: address-unheld
   object: '192.0.2.100'
   cause: no machine has this floating address (API)
@@ -12,21 +12,21 @@
   object: kubelet
   node: agent-1
   severity: warning
-  cause: 'certificate kubelet expires in 12 days: kelp has not renewed it'
-  remedy: kelp certificate rotate --name kubelet
+  cause: 'certificate kubelet expires in 12 days: certificates are not renewed, because kelp is not ready'
+  remedy: kelp certificate rotate kubelet
 - code: check-failed
   object: cluster
   severity: warning
   cause: 'cannot list the backups of volumes: context deadline exceeded'
   remedy: 'on server-1: kelp doctor'
 - code: clock-drift
-  object: clocks
-  component: clocks
-  cause: 'the clocks of nodes differ from that of server-1: agent-1 is 42s ahead'
+  object: clock-drift
+  component: clock-drift
+  cause: 'clocks differ from that of server-1: agent-1 is 42s ahead'
 - code: cluster-problem
   object: dns
   severity: warning
-  cause: 'the cluster DNS does not answer: no pod of CoreDNS is ready'
+  cause: '10.43.0.10 does not resolve kubernetes.default.svc.cluster.local: no pod of CoreDNS is ready'
   remedy: kelp doctor
 - code: component-failed
   object: kubelet
@@ -51,7 +51,7 @@
 - code: cronjob-failing
   object: CronJob/gitea/dump
   severity: warning
-  cause: 'the last run of CronJob gitea/dump has failed: BackoffLimitExceeded'
+  cause: the last run of CronJob gitea/dump has not succeeded
   remedy: kelp doctor
 - code: data-mismatch
   object: kelp
@@ -132,7 +132,7 @@
   component: alerts
   node: server-1
   severity: warning
-  cause: the receiver responded with 404 Not Found
+  cause: the receiver responded with status 404 Not Found
   remedy: 'check the URL and its receiver, then run: kelp alert test'
 - code: history-failed
   object: history
@@ -168,7 +168,7 @@
   remedy: 'on each server: kelp doctor'
 - code: node-lost
   object: agent-1
-  cause: 'node agent-1 is unreachable: the machine is down, kelp is not running on it, or the network is interrupted'
+  cause: 'node agent-1 is not ready: no heartbeat from its kubelet for over 2m: the machine is down, kelp is not running on it, or the network is interrupted'
   remedy: 'on agent-1: kelp doctor'
 - code: node-pressure
   object: agent-1
@@ -207,10 +207,10 @@
   node: agent-1
   cause: 'the shim with the process ID 4711 does not respond, so these pods cannot log, run commands or stop: gitea/gitea-0'
 - code: site-certificate
-  object: Secret/gitea/tls
+  object: git.example.com
   severity: warning
-  cause: 'the certificate for git.example.com expires in 9d: kelp does not renew the Secret gitea/tls'
-  remedy: replace the certificate in that Secret
+  cause: 'the certificate for git.example.com expires in 9d: its last renewal was 81d ago, and no attempt has ended since'
+  remedy: 'on the leader: kelp status --components | grep gateway-certificates'
 - code: site-down
   object: Ingress/gitea/gitea
   severity: warning
@@ -249,7 +249,7 @@
   remedy: 'to continue with that copy: kelp volume undelete gitea/data --id k3x7qzab2c; to compare them, add --to NEW-CLAIM; to delete that copy for good: kelp volume purge --id k3x7qzab2c'
 - code: standby-images
   object: gitea/data
-  cause: 'the standby of gitea/data on server-2 lacks the image gitea:1.25: not found'
+  cause: 'the images for claim gitea/data are not ready on its standby server-2: pull gitea:1.25: not found'
 - code: standby-lagging
   object: gitea/data
   cause: 'the standby copy of gitea/data on server-2 is minutes behind: the current copy has not finished'
@@ -279,10 +279,10 @@
   object: reboots
   cause: 'reboots are blocked since 2027-01-17: node agent-1 is not ready'
 - code: upgrade-failed
-  object: to-v1.37.4
+  object: upgrade-7k2xq
   severity: warning
-  cause: 'upgrade to-v1.37.4 failed: server-2: no space left on device'
-  remedy: 'after you have corrected the cause: kelp kubectl delete upgrade to-v1.37.4'
+  cause: 'the upgrade to v1.37.4 failed: server-2: no space left on device'
+  remedy: 'try it again, or delete the request: kelp kubectl delete upgrade upgrade-7k2xq'
 - code: volume-backup-damaged
   object: gitea/data
   cause: the backups of gitea/data in /mnt/backups/volumes/1 are missing
@@ -318,6 +318,7 @@
   object: gitea/data
   node: server-1
   cause: 'the pods of gitea/data are frozen: server-1 reaches neither its standby server-2 nor a server with quorum'
+  remedy: 'repair the network or the servers; only if server-2 is off, run on server-1: kelp volume resume gitea/data'
 - code: volume-hidden
   object: gitea/data
   node: server-1
@@ -326,6 +327,7 @@
 - code: volume-left-behind
   object: gitea/data
   cause: 'the volume of gitea/data has not followed the data directory of node agent-1: it is still in /srv/kelp/storage'
+  remedy: keep the old directory; on agent-1, run kelp-killall.sh, copy the volume again with cp -a, and start kelp
 - code: volume-lost
   object: gitea/data
   cause: the volume of gitea/data is on node agent-1, which has left the cluster
@@ -337,8 +339,8 @@
   remedy: free some space; kelp volume list gitea/data shows whether a backup has that data
 - code: volume-recreated
   object: gitea/data
-  cause: claim gitea/data was deleted and created again, and lacks its former data; that data is in the trash of server-1
-  remedy: kelp volume undelete gitea/data
+  cause: PersistentVolumeClaim gitea/data was created again without its former data, which is in the trash of node server-1; that data is from 2027-01-31T05:59:52Z
+  remedy: 'kelp volume undelete gitea/data --id k3x7qzab2c; to do without it: kelp volume accept gitea/data'
 - code: volume-shrank
   object: gitea/data
   cause: 'the volume of gitea/data lost most of its data: it shrank from 8.0 GiB to 12 MiB, and kelp keeps its backup in kelp-20270131-000000'
@@ -356,5 +358,5 @@
 - code: workload-unstable
   object: Deployment/gitea/gitea
   severity: warning
-  cause: 'Deployment gitea/gitea keeps losing pods: 3 were evicted within a day'
+  cause: a container of Deployment gitea/gitea keeps restarting
   remedy: kelp doctor

@@ -30,7 +30,8 @@ var leads = map[health.Code]string{
 // Problem returns one sentence for a problem: what is wrong, and then why. The node is the machine that
 // reports the problem, or "". The sentence adds the object and the node only if the cause lacks them.
 func Problem(p health.Problem, node string) string {
-	if isOfClaim(p) { // users know a volume by its claim
+	// Users know a volume by its claim, and any server can report another server that is outdated.
+	if isOfClaim(p) || p.Code == health.ServerOutdated && p.Object != p.Component {
 		node = ""
 	}
 	if lead, hasLead := leads[p.Code]; hasLead {
