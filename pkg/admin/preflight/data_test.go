@@ -97,8 +97,11 @@ func TestTruncatedDatabaseIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		content []byte
 		change  func(*config.Config)
+		holder  int
 		want    string
 	}{
+		"open in this process": {content: whole[:10000], holder: os.Getpid()},
+
 		"missing":     {},
 		"whole":       {content: whole},
 		"truncated":   {content: whole[:10000], want: "state.db is truncated: it has 10000 of 12288 bytes"},
@@ -118,7 +121,7 @@ func TestTruncatedDatabaseIsRejected(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := texts(checkDatabase(cfg), Error); !strings.Contains(got, c.want) || (c.want == "") != (got == "") {
+		if got := texts(checkDatabase(cfg, c.holder), Error); !strings.Contains(got, c.want) || (c.want == "") != (got == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -140,7 +140,7 @@ func inspect(cfg config.Config, role Role) Report {
 	}
 	add(checkData(cfg)...)
 	if role == Server {
-		add(checkDatabase(cfg)...)
+		add(checkDatabase(cfg, holder)...)
 		add(checkClockSet(time.Now(), version.Made())...)
 		add(checkCertificates(cfg, time.Now())...)
 		if err := token.Check(cfg); err != nil {
@@ -182,9 +182,11 @@ func checkDamaged(dir string) []Finding {
 		"check the disk; to delete this backup of the damaged containers and images: rm -r "+dir)}
 }
 
-// checkDatabase checks the SQLite database, if it is in use.
-func checkDatabase(cfg config.Config) []Finding {
-	if datastore.Kind(cfg) != config.DatastoreSQLite {
+// checkDatabase checks the SQLite database, if it is in use. The holder is the process that has locked
+// the data directory. That process must not open the file: closing it would release SQLite's locks, and
+// another program could then delete the write-ahead log.
+func checkDatabase(cfg config.Config, holder int) []Finding {
+	if datastore.Kind(cfg) != config.DatastoreSQLite || holder == os.Getpid() {
 		return nil
 	}
 	file := cfg.Paths().SQLiteFile
