@@ -95,10 +95,11 @@ func (p *pass) works(k record.Key, v verdict.Verdict) bool {
 	return v.State == verdict.Ready || v.State == verdict.Degraded
 }
 
-// recordedState returns the state of an object for the charts and the timeline.
+// recordedState returns the state of an object for the charts and the timeline. The verdict of a site is
+// failing while its first pod starts. That of a Service tells a start from a failure.
 func (p *pass) recordedState(k record.Key, state period.State) period.State {
 	since, isNew := p.firstStarts[k]
-	if isNew && state == period.Failing && p.Now.Sub(since) < startPatience {
+	if isNew && k.Kind == period.KindSite && state == period.Failing && p.Now.Sub(since) < startPatience {
 		return period.Starting
 	}
 	return state

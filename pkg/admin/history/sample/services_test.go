@@ -53,3 +53,11 @@ func TestServiceIsNotNewAfterAMinuteWithoutPods(t *testing.T) {
 		t.Errorf("new are %v", p.firstStarts)
 	}
 }
+
+func TestNewServiceThatRefusesIsNotStarting(t *testing.T) {
+	broker := record.Key{Kind: period.KindService, Name: "Service/home/broker"}
+	p := pass{Input: cluster(0), firstStarts: map[record.Key]time.Time{broker: noon}}
+	if got := p.recordedState(broker, period.Failing); got != period.Failing {
+		t.Errorf("it is recorded as %s", got)
+	}
+}
