@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -42,7 +43,7 @@ func Convert(ctx context.Context, to Target, file string) (snapshot string, remo
 		return "", nil, hint.New(file+" is a snapshot of etcd, which lacks the cluster's CAs and the key of its Secrets, and this machine does not have them", ownServerHint)
 	}
 	// Lists and uploads ignore a partial file, so the old data is never taken for the newest snapshot.
-	snapshot = to.current.Dir.Path(filepath.Base(file) + ".partial")
+	snapshot = to.current.Dir.Path(filepath.Base(file) + store.Extension + ".partial")
 	remove = func() { _ = os.Remove(snapshot) } // or else the next snapshot removes it
 	if err := convert(ctx, to, file, snapshot); err != nil {
 		remove()

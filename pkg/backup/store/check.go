@@ -115,7 +115,7 @@ func (b *Bucket) checkObject(ctx context.Context, owner Owner, name, sum string)
 	if err := owner.Dir.create(); err != nil {
 		return err
 	}
-	file := owner.Dir.Path(fmt.Sprint("check-", os.Getpid(), partialSuffix))
+	file := owner.Dir.Path(fmt.Sprint("check-", os.Getpid(), Extension, partialSuffix))
 	defer os.Remove(file)
 	if err := write(file, func(f *os.File) error {
 		_, err := io.Copy(f, body)

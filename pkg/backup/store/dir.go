@@ -230,6 +230,19 @@ func RemoveAbandoned(pattern string, now time.Time) error {
 	return nil
 }
 
+// removePartial removes the abandoned files of kelp. Other programs may use the directory, and the same
+// suffix.
+func (d Dir) removePartial(now time.Time) error {
+	for _, name := range []string{"*" + Extension, "*" + Compressed} {
+		for _, suffix := range []string{partialSuffix, progressSuffix} {
+			if err := RemoveAbandoned(d.Path(name+suffix), now); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // abandonedAfter is the time since the last write after which a partial file belongs to no running
 // process. A page takes milliseconds, and a stalled disk a minute.
 const abandonedAfter = 10 * time.Minute
@@ -258,7 +271,7 @@ func (d Dir) Add(ctx context.Context, name, passphrase string, fill func(*os.Fil
 	if err := d.create(); err != nil {
 		return Entry{}, err
 	}
-	if err := RemoveAbandoned(d.Path("*"+partialSuffix), time.Now()); err != nil {
+	if err := d.removePartial(time.Now()); err != nil {
 		return Entry{}, err
 	}
 	path := d.Path(name)

@@ -88,7 +88,7 @@ func TestDir(t *testing.T) {
 	shorter := entry("c", OnDemand, "one", time.Minute)
 	shorter.Size = 100
 	drop(t, d, shorter)
-	for _, name := range []string{"d" + Extension, "e" + Compressed + partialSuffix, "notes.txt"} {
+	for _, name := range []string{"d" + Extension, "e" + Compressed + partialSuffix, "notes.txt", "photos.tar.partial"} {
 		if err := os.WriteFile(d.Path(name), []byte("x"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -112,16 +112,19 @@ func TestDir(t *testing.T) {
 			t.Errorf("Delete accepts %s", name)
 		}
 	}
-	if err := RemoveAbandoned(d.Path("*"+partialSuffix), time.Now()); err != nil {
+	if err := d.removePartial(time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(d.Path("e" + Compressed + partialSuffix)); err != nil {
 		t.Errorf("a file that is being written was removed: %v", err)
 	}
-	if err := RemoveAbandoned(d.Path("*"+partialSuffix), time.Now().Add(time.Hour)); err != nil {
+	if err := d.removePartial(time.Now().Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(d.Path("e" + Compressed + partialSuffix)); !os.IsNotExist(err) {
 		t.Errorf("a file of an interrupted process still exists: %v", err)
+	}
+	if _, err := os.Stat(d.Path("photos.tar.partial")); err != nil {
+		t.Errorf("the file of another program was removed: %v", err)
 	}
 }
