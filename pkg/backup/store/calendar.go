@@ -29,7 +29,7 @@ func (c calendar) keeps(list []Entry) map[string]bool {
 			if all[period] == "" && len(all) < count {
 				all[period] = e.Name
 			}
-			if complete[period] == "" && len(complete) < count && !e.LacksVolumes() {
+			if complete[period] == "" && len(complete) < count && e.isComplete() {
 				complete[period] = e.Name
 			}
 		}

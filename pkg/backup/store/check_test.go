@@ -97,6 +97,27 @@ func TestLossesInTheBucketAreReportedAndRepaired(t *testing.T) {
 	}
 }
 
+func TestTruncatedCopyReplacesNoOlderCopy(t *testing.T) {
+	t.Parallel()
+	s := newBackedUp(t)
+	older := s.save()
+	s.after(0)
+	newer := s.save()
+	s.after(0)
+	surplus := func() []string {
+		names, err := s.uploader.bucket.surplus(t.Context(), "kelp-one-", serverOne, "a", retention{Keep: 1})
+		s.must(err)
+		return names
+	}
+	if got := surplus(); len(got) != 1 || got[0] != older.Name {
+		t.Fatalf("with two intact copies, the surplus is %q", got)
+	}
+	s.locked(func() { s.content[newer.Name] = s.content[newer.Name][1:] })
+	if got := surplus(); len(got) > 0 {
+		t.Errorf("the newer copy is truncated, and the surplus is %q", got)
+	}
+}
+
 func TestDataIsReadOnlyAsOftenAsConfigured(t *testing.T) {
 	t.Parallel()
 	s := newBackedUp(t)

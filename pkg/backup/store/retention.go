@@ -160,7 +160,7 @@ func (r retention) exceeding(list []Entry, now time.Time) (surplus []Entry) {
 	kept, complete := r.keeps(list), 0
 	for i, e := range slices.Backward(list) {
 		newer := len(list) - 1 - i
-		if !e.LacksVolumes() {
+		if e.isComplete() {
 			newer, complete = complete, complete+1
 		}
 		tooMany := r.Keep > 0 && newer >= r.Keep
@@ -212,3 +212,6 @@ func (d Dir) prune(r retention, o origin, now time.Time) ([]Entry, error) {
 	}
 	return surplus, nil
 }
+
+// isComplete reports whether a snapshot can take the place of an older snapshot.
+func (e Entry) isComplete() bool { return e.Problem == "" && !e.LacksVolumes() }

@@ -63,11 +63,11 @@ func (u *Uploader) deleteOldUpdates(ctx context.Context, b *Bucket, owner Owner,
 		if !strings.HasPrefix(c.Name, BeforeUpdate+"-"+owner.Node+"-") {
 			continue
 		}
-		m, err := b.describe(ctx, c.Name)
+		e, err := b.checkedEntry(ctx, c)
 		if err != nil {
 			return err
 		}
-		uploaded = append(uploaded, Entry{Name: c.Name, Metadata: m})
+		uploaded = append(uploaded, e)
 	}
 	names := slices.DeleteFunc(surplusUpdates(uploaded, o, local[len(local)-1].Cluster), func(name string) bool {
 		return slices.ContainsFunc(local, func(e Entry) bool { return e.Name == name })

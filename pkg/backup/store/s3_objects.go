@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
-
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
 // putOptions send a checksum. So the keys need no permission to read, and Object Lock accepts the upload.
@@ -146,13 +144,7 @@ func (b *Bucket) description(ctx context.Context, name string) (d description, e
 	return d, nil
 }
 
-// describe is like description, for the metadata alone.
-func (b *Bucket) describe(ctx context.Context, name string) (snapshotfile.Metadata, error) {
-	d, err := b.description(ctx, name)
-	return d.Metadata, err
-}
-
-// entry is like describe, with the name and the revision.
+// entry is like description, for the name, the metadata and the revision.
 func (b *Bucket) entry(ctx context.Context, name string) (Entry, error) {
 	d, err := b.description(ctx, name)
 	return Entry{Name: name, Metadata: d.Metadata, Summary: d.Summary}, err

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ func (b *Bucket) surplus(ctx context.Context, prefix string, o origin, cluster s
 	entries := make([]Entry, len(list))
 	all := make([]snapshotfile.Metadata, len(list))
 	for i, c := range list {
-		if entries[i], err = b.entry(ctx, c.Name); err != nil {
+		if entries[i], err = b.checkedEntry(ctx, c); err != nil {
 			return nil, err
 		}
 		all[i] = entries[i].Metadata
@@ -34,6 +35,16 @@ func (b *Bucket) surplus(ctx context.Context, prefix string, o origin, cluster s
 		names = append(names, e.Name)
 	}
 	return names, nil
+}
+
+// checkedEntry returns the description of a copy, with a Problem if the copy has another size.
+func (b *Bucket) checkedEntry(ctx context.Context, c Copy) (Entry, error) {
+	d, err := b.description(ctx, c.Name)
+	e := Entry{Name: c.Name, Metadata: d.Metadata, Summary: d.Summary}
+	if d.Size != 0 && d.Size != c.Size {
+		e.Problem = fmt.Sprintf("copy has %d bytes, want %d", c.Size, d.Size)
+	}
+	return e, err
 }
 
 // delete deletes copies, and then their descriptions.
@@ -62,7 +73,7 @@ func (b *Bucket) surplusOfLost(ctx context.Context, s config.Snapshots, o origin
 	}
 	var all, own []Entry
 	for _, c := range list {
-		e, err := b.entry(ctx, c.Name)
+		e, err := b.checkedEntry(ctx, c)
 		if err != nil {
 			return nil, err
 		}
@@ -95,7 +106,7 @@ func replacedCopies(all []Entry, o origin, newest snapshotfile.Metadata, servers
 		}
 		later, complete := 0, old.Volumes == nil
 		for _, d := range all {
-			if d.Node == newest.Node && d.Epoch.ID == newest.Epoch.ID && d.isSurelyAfter(old) && !d.LacksVolumes() {
+			if d.Node == newest.Node && d.Epoch.ID == newest.Epoch.ID && d.isSurelyAfter(old) && d.isComplete() {
 				later, complete = later+1, complete || d.Volumes != nil
 			}
 		}
