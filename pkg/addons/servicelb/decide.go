@@ -46,8 +46,9 @@ type decision struct {
 	unknown   []string // nodes without a report
 	unserved  bool     // the conflict is that its address can be on a node without its pods
 
-	refused []netip.Addr // addresses of the pool that it requests, and does not get because of the conflicts
-	ignored string       // why the pool cannot serve its request, with the fix
+	refused  []netip.Addr // addresses of the pool that it requests, and does not get because of the conflicts
+	reserved []netip.Addr // addresses of the pool that it had before the conflicts, and gets back after them
+	ignored  string       // why the pool cannot serve its request, with the fix
 
 	sharesPorts bool // the conflicts are with Services that have the same value of OwnAddress
 }
@@ -103,6 +104,9 @@ func decide(v view) map[*corev1.Service]decision {
 	}
 	for s, d := range decisions {
 		d.ignored = more.whyIgnored(s)
+		if len(d.addresses) == 0 && len(d.conflicts) > 0 {
+			d.reserved = more.owned(s)
+		}
 		decisions[s] = d
 	}
 	return decisions

@@ -20,6 +20,7 @@
 // At an address of the pool, only the node ports that other Services really have are in use. A request
 // for an address outside the pool sets the condition kelp.io/AddressRequestIgnored and creates an event.
 //
-// A conflict sets the condition LoadBalancerPortsError and creates the event PortTaken. Services
+// A conflict sets the condition LoadBalancerPortsError and creates the event PortTaken. While it lasts,
+// the condition kelp.io/AddressReserved keeps the addresses of the pool that the Service had. Services
 // with a loadBalancerClass other than kelp.io/servicelb are ignored.
 package servicelb

@@ -27,10 +27,12 @@ func (p *pool) hold(s *corev1.Service) {
 	}
 	kept := p.requested(s)
 	if len(kept) == 0 {
-		kept = p.assigned(s)
+		kept = p.owned(s)
+	}
+	for _, a := range p.owned(s) {
+		p.taken[a] = true // also if it requests another address, which it may not get
 	}
 	for _, a := range kept {
-		p.taken[a] = true
 		if key := groupKey(s, familyOf(a)); !p.groups[key].IsValid() {
 			p.groups[key] = a
 		}

@@ -42,12 +42,12 @@ func setIgnoredRequest(status *corev1.ServiceStatus, why string) {
 }
 
 // whyIgnored returns why the pool cannot serve a request of a Service, with the fix, or "". A Service
-// gets one address of each IP family, so further requests for a family do not count.
+// gets one address of each IP family.
 func (p *pool) whyIgnored(s *corev1.Service) string {
 	const orRemove = " and restart kelp on all machines, or remove the request"
-	served := map[corev1.IPFamily]bool{}
+	served := map[corev1.IPFamily]netip.Addr{}
 	for _, a := range p.requested(s) {
-		served[familyOf(a)] = true
+		served[familyOf(a)] = a
 	}
 	for _, text := range Requests(s) {
 		a, err := netip.ParseAddr(text)
@@ -55,7 +55,11 @@ func (p *pool) whyIgnored(s *corev1.Service) string {
 		case err != nil || !a.IsGlobalUnicast() || a.Zone() != "":
 			return fmt.Sprintf("the service requests %.60q, which is not an IP address that clients can reach. "+
 				"Request an address of network.loadBalancerAddresses, or remove the request", text)
-		case served[familyOf(a)] || p.view.isOfNode(a):
+		case served[familyOf(a)] == a:
+		case served[familyOf(a)].IsValid():
+			return fmt.Sprintf("the service requests the addresses %s and %s, but gets only one %s address of network.loadBalancerAddresses. "+
+				"Remove the request for %s, or create a second service for it", served[familyOf(a)], a, familyOf(a), a)
+		case p.view.isOfNode(a):
 		case !slices.Contains(s.Spec.IPFamilies, familyOf(a)):
 			return fmt.Sprintf("the service requests the address %s, but its ipFamilies do not contain %s. "+
 				"Add that family, or request another address of network.loadBalancerAddresses", a, familyOf(a))

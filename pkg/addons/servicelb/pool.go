@@ -27,11 +27,13 @@ type pool struct {
 	taken  map[netip.Addr]bool   // addresses that are never assigned to a Service by itself
 	held   map[netip.Addr]inUse  // ports that the status of Services has, and that they keep
 	nodes  map[netip.Addr]string // node with each address that no Service has yet
+	given  map[netip.Addr]string // key of the group that has each address without a request for it
 }
 
 func newPool(v view) *pool {
 	p := &pool{view: v, ports: map[netip.Addr]inUse{}, groups: map[string]netip.Addr{}, taken: map[netip.Addr]bool{}}
 	p.held, p.nodes = map[netip.Addr]inUse{}, map[netip.Addr]string{}
+	p.given = map[netip.Addr]string{}
 	if len(v.addresses) == 0 {
 		return p
 	}
@@ -48,6 +50,9 @@ func newPool(v view) *pool {
 		}
 		for _, a := range p.assigned(s) {
 			delete(p.nodes, a)
+			if len(p.requested(s)) == 0 {
+				p.given[a] = groupKey(s, familyOf(a))
+			}
 		}
 	}
 	return p
@@ -75,7 +80,7 @@ func (p *pool) place(s *corev1.Service) (d decision, decided bool) {
 	requested := p.requested(s)
 	fixed := len(requested) > 0
 	group := s.Annotations[OwnAddress]
-	current := p.assigned(s)
+	current := p.owned(s)
 	switch {
 	case !fixed && group == "" && len(current) == 0:
 		return decision{}, false
