@@ -1,6 +1,7 @@
 package sites
 
 import (
+	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
@@ -52,8 +54,12 @@ func adviseOtherClass(e evidence.Evidence, s *corev1.Service) []string {
 	if e.Config.Disabled(names.ServiceLB) {
 		advice = append(advice, references.Enable(names.ServiceLB))
 	}
-	if requests := servicelb.Requests(s); len(requests) > 0 {
-		advice = append(advice, "kelp assigns the requested address "+finding.FirstNames(requests)+" only if network.loadBalancerAddresses contains it")
+	isInPool := func(text string) bool {
+		address, _ := netip.ParseAddr(text) // no range contains an invalid address
+		return slices.ContainsFunc(e.Config.Network.LoadBalancerAddresses, func(r config.AddressRange) bool { return r.Contains(address) })
+	}
+	if outside := slices.DeleteFunc(servicelb.Requests(s), isInPool); len(outside) > 0 {
+		advice = append(advice, "kelp assigns the requested address "+finding.FirstNames(outside)+" only if network.loadBalancerAddresses contains it")
 	}
 	return advice
 }

@@ -2,6 +2,7 @@ package sites
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/config"
 )
 
 func TestServicesWithOtherAddressesThanRequestedAreOneFinding(t *testing.T) {
@@ -36,5 +38,17 @@ func TestServicesWithOtherAddressesThanRequestedAreOneFinding(t *testing.T) {
 	e.Config.Components.Disable = []string{"servicelb"}
 	if list := CheckServed(e); len(list) > 0 {
 		t.Errorf("with another load balancer: %+v", list)
+	}
+}
+
+func TestAdviceForOtherClassNamesThePoolOnlyIfItLacksTheAddress(t *testing.T) {
+	t.Parallel()
+	var e evidence.Evidence
+	e.Config.Network.LoadBalancerAddresses = []config.AddressRange{{Prefix: netip.MustParsePrefix("192.0.2.8/31")}}
+	for address, want := range map[string]bool{"192.0.2.9": false, "192.0.2.10": true} {
+		advice := fmt.Sprint(adviseOtherClass(e, &corev1.Service{Spec: corev1.ServiceSpec{LoadBalancerIP: address}}))
+		if strings.Contains(advice, "loadBalancerAddresses") != want {
+			t.Errorf("%s: got %s", address, advice)
+		}
 	}
 }
