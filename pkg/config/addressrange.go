@@ -109,15 +109,17 @@ func lastAddress(p netip.Prefix) netip.Addr {
 // of pods, Services or this node.
 func (k *checker) loadBalancerAddresses() {
 	const path = "network.loadBalancerAddresses"
+	// FIRST-LAST consists of several CIDRs, so each CIDR of the cluster gets only one error.
+	for _, cidr := range slices.Concat(k.cfg.Network.ClusterCIDRs, k.cfg.Network.ServiceCIDRs) {
+		i := slices.IndexFunc(k.cfg.Network.LoadBalancerAddresses, func(r AddressRange) bool { return r.Overlaps(cidr) })
+		if i >= 0 {
+			k.addf(path, "%s overlaps %s, which has the addresses of pods or Services; use another range", k.cfg.Network.LoadBalancerAddresses[i], cidr)
+		}
+	}
 	own := slices.Concat(k.cfg.Node.IPs, k.cfg.Node.ExternalIPs, []netip.Addr{k.cfg.API.AdvertiseAddress})
 	for _, r := range k.cfg.Network.LoadBalancerAddresses {
 		if a := r.Addr(); a.IsLoopback() || a.IsMulticast() || a.IsLinkLocalUnicast() || a.IsUnspecified() {
 			k.addf(path, "%s cannot be routed to the nodes; use another range", r)
-		}
-		for _, cidr := range slices.Concat(k.cfg.Network.ClusterCIDRs, k.cfg.Network.ServiceCIDRs) {
-			if r.Overlaps(cidr) {
-				k.addf(path, "%s overlaps %s, which has the addresses of pods or Services; use another range", r, cidr)
-			}
 		}
 		if i := slices.IndexFunc(own, r.Contains); i >= 0 {
 			k.addf(path, "%s contains %s, the address of this node; use a range without addresses of nodes", r, own[i])

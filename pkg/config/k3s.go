@@ -103,7 +103,7 @@ var k3sDisabled = map[string]struct {
 	"rke2-traefik-crd":    {"", "kelp does not include Traefik"},
 	"gateway-api-crd":     {"", "kelp has its own definitions of the Gateway API; to remove them, disable gateway-api"},
 	"ccm":                 {"", "kelp does not include a cloud controller manager"},
-	"flannel":             {"", "this has no effect, as in k3s; to use another CNI plugin, set flannel-backend: none"},
+	"flannel":             {"", "this has no effect, as in k3s: kelp runs its own pod network unless flannel-backend is none; use that value with another CNI plugin"},
 	"rolebindings":        {"", "kelp does not include this component"},
 }
 
