@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -24,7 +23,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/prefetch"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 const (
@@ -62,7 +60,7 @@ type pairs struct {
 	unwell map[string]time.Time // since when each pair's standby has been
 	// unattended has the time since which each machine has been alive without sending a survey.
 	unattended map[string]time.Time
-	// searched has the servers that have shown their copies to this leader.
+	// searched has the servers that have shown their copies to this leader, and have no copy without a record left.
 	searched map[string]bool
 	// askedForRoom has the time at which each server was last asked to make room for a copy.
 	askedForRoom map[string]time.Time
@@ -179,36 +177,4 @@ func (p *pairs) pass(ctx context.Context, annotated []string) (time.Duration, er
 		return 0, nil
 	}
 	return pause, err
-}
-
-// retireStrays moves the copies without a record to the trash. They stay there, because the restore of an
-// older snapshot may have left no other data of their claims.
-func (p *pairs) retireStrays(ctx context.Context, seen observation, records []standby.Record) error {
-	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
-	defer cancel()
-	var failed []error
-	for _, m := range seen.machines {
-		p.searched[m.Name] = p.searched[m.Name] || m.Responds()
-		for id, found := range m.Replicas {
-			if slices.ContainsFunc(records, func(r standby.Record) bool { return r.ID == id }) {
-				continue
-			}
-			reason := volumedir.NodeLost
-			if seen.machines[found.Primary].Volumes[found.Directory] == found.Subvolume {
-				reason = volumedir.StandbyEnded
-			}
-			found.Standby = m.Name
-			failed = append(failed, p.retire(ctx, seen.machines, found.Pair, reason))
-		}
-	}
-	return errors.Join(failed...)
-}
-
-func (p *pairs) hasSearched(seen observation) bool {
-	for _, m := range seen.machines {
-		if m.Server && !m.Left && !p.searched[m.Name] {
-			return false
-		}
-	}
-	return true
 }

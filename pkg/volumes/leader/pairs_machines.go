@@ -32,7 +32,21 @@ func (p *pairs) askMachines(ctx context.Context, names sets.Set[string], dead st
 			servers.Insert(m.Name)
 		}
 	}
-	answers := fanout.Ask(ctx, sets.List(names.Union(servers)), 0, func(ctx context.Context, name string) (standby.Machine, error) {
+	found, err := p.askEach(ctx, sets.List(names.Union(servers)), dead)
+	if err != nil {
+		return nil, err
+	}
+	for name, m := range found {
+		m.Server = servers.Has(name)
+		found[name] = m
+	}
+	p.noteUnattended(found, time.Now())
+	return found, nil
+}
+
+// askEach describes the machines with these names.
+func (p *pairs) askEach(ctx context.Context, names []string, dead string) (map[string]standby.Machine, error) {
+	answers := fanout.Ask(ctx, names, 0, func(ctx context.Context, name string) (standby.Machine, error) {
 		return p.askMachine(ctx, name, name == dead)
 	})
 	found := map[string]standby.Machine{}
@@ -40,10 +54,8 @@ func (p *pairs) askMachines(ctx context.Context, names sets.Set[string], dead st
 		if a.Err != nil {
 			return nil, a.Err
 		}
-		a.Value.Server = servers.Has(a.Machine)
 		found[a.Machine] = a.Value
 	}
-	p.noteUnattended(found, time.Now())
 	return found, nil
 }
 

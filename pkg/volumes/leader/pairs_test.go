@@ -7,7 +7,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -142,15 +141,6 @@ func TestCopyGoesToTrashWithAnnotationButNotWithTypingError(t *testing.T) {
 	w.maintainPairs(fencing.Epoch{})
 	w.expectInTrashOfServer(volumedir.StandbyEnded, "data")
 	expectFiles(t, w.machines["server"].Paths.LocalStorage+"/.standby/*/*", 0)
-}
-
-func TestCopyThatRestoredClusterDoesNotKnowIsKept(t *testing.T) {
-	w, _ := newPairWorld(t, "data")
-	records, err := w.Standbys.List(t.Context())
-	must(t, err, state.Delete(t.Context(), w.Documents, "volumes/standbys/"+records[0].ID))
-	w.evict("agent")
-	w.maintainPairs(fencing.Epoch{ID: "restored"})
-	w.expectInTrashOfServer(volumedir.NodeLost, "data")
 }
 
 func TestNodeArmsOnlyItsOwnPairsAndPromotesNone(t *testing.T) {
