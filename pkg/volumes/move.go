@@ -11,11 +11,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
-// Move is MoveAsking without questions.
-func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Func) Result {
-	return c.MoveAsking(ctx, claim, node, Questions{}, show)
-}
-
 // MoveAsking moves the volume of a claim to a node. It asks before that node deletes entries of its trash to make
 // room. It leaves the other claims of the same pods where they are, and names them.
 func (c *Cluster) MoveAsking(ctx context.Context, claim, node string, q Questions, show progress.Func) Result {
