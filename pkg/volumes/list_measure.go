@@ -5,8 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"sync"
 
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -24,8 +23,8 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 		}
 	}
 	delete(byNode, "")
-	var lags errgroup.Group
-	c.measureLags(ctx, list, &lags)
+	var lags sync.WaitGroup
+	lags.Go(func() { c.MeasureLags(ctx, list) })
 	answers := fanout.Ask(ctx, slices.Collect(maps.Keys(byNode)), 0, func(ctx context.Context, node string) (job.Report, error) {
 		j := job.Job{Kind: job.Measure}
 		for _, s := range byNode[node] {
@@ -35,7 +34,7 @@ func (c *Cluster) Measure(ctx context.Context, list []Status) map[string]string 
 		}
 		return c.askOnce(ctx, node, j)
 	})
-	_ = lags.Wait() // none fails
+	lags.Wait()
 	problems := map[string]string{}
 	for _, a := range answers {
 		for _, s := range byNode[a.Machine] {

@@ -5,9 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -138,30 +137,24 @@ func (c *Cluster) SurveyStandbys(ctx context.Context, node string, moves ...stri
 
 // MeasureLags is the part of Measure that asks the standbys for the times of their copies.
 func (c *Cluster) MeasureLags(ctx context.Context, list []Status) {
-	var asking errgroup.Group
-	c.measureLags(ctx, list, &asking)
-	_ = asking.Wait() // none fails
-}
-
-// measureLags asks the standbys of the volumes for the times of their copies, in a group.
-func (c *Cluster) measureLags(ctx context.Context, list []Status, asking *errgroup.Group) {
 	byNode := map[string][]*StandbyStatus{}
 	for _, s := range list {
 		if s.Standby != nil && s.Standby.Node != "" {
 			byNode[s.Standby.Node] = append(byNode[s.Standby.Node], s.Standby)
 		}
 	}
+	var asking sync.WaitGroup
 	for node, standbys := range byNode {
-		asking.Go(func() error {
+		asking.Go(func() {
 			survey, err := c.SurveyStandbys(ctx, node)
 			for _, s := range standbys {
 				s.Current = survey.Replicas[s.id].Current
 				s.Empty = err == nil && s.Current.IsZero()
 				s.Armed = s.Armed && !s.Current.IsZero() // this answer is later than the verdict
 			}
-			return nil
 		})
 	}
+	asking.Wait()
 }
 
 // AutoClaims returns the claims on a node that ask for an automatic failover. The error names one that
