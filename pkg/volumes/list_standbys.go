@@ -60,12 +60,6 @@ func (c *Cluster) readPairings(ctx context.Context) (p pairings, err error) {
 	return p, err
 }
 
-// pairOf returns the record of the pair that protects a volume, or zero.
-func pairOf(all []standby.Record, v Volume) standby.Record {
-	serving, _ := standby.PairsOf(all, v.Node(), v.Directory())
-	return serving
-}
-
 func (p pairings) statusOf(v Volume) *StandbyStatus {
 	serving, next := standby.PairsOf(p.records, v.Node(), v.Directory())
 	s := &StandbyStatus{Mode: standby.ModeOf(v.Claim.Annotations), Node: serving.Standby, Next: next.Standby, id: serving.ID}

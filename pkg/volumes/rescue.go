@@ -52,7 +52,8 @@ func (c *Cluster) Rescues(ctx context.Context, down func(node string) bool, s Se
 		if choice.Taken.Kind != "" {
 			err = nil // It gets at least this copy, whatever a silent node has.
 		}
-		r := Rescue{Volume: v, Copy: choice.Taken, Err: err, Pair: pairOf(pairs.records, v), TakesOver: pairs.statusOf(v).Armed}
+		serving, _ := standby.PairsOf(pairs.records, v.Node(), v.Directory())
+		r := Rescue{Volume: v, Copy: choice.Taken, Err: err, Pair: serving, TakesOver: pairs.statusOf(v).Armed}
 		byNode[v.Node()] = append(byNode[v.Node()], r)
 	}
 	return byNode, nil
