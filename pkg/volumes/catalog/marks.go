@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"errors"
 
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -25,8 +24,5 @@ func (c *Catalogs) recallMarks(ctx context.Context, e Entry) error {
 		}
 		e.recallInto(r)
 	})
-	if errors.Is(err, repository.ErrDeleted) {
-		return nil
-	}
-	return err
+	return repository.IgnoreDeleted(err)
 }

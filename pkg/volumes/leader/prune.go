@@ -109,7 +109,7 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 		*r = *now
 	})
 	untidy = r.Untidy || len(r.Backups) == 0
-	return err == nil && untidy, ignoreDeleted(err)
+	return err == nil && untidy, repository.IgnoreDeleted(err)
 }
 
 func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings []string) error {
@@ -162,13 +162,6 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 	return c.conclude(ctx, r, complete)
 }
 
-func ignoreDeleted(err error) error {
-	if errors.Is(err, repository.ErrDeleted) {
-		return nil
-	}
-	return err
-}
-
 func idsOf(backups []repository.Backup) (ids []string) {
 	for _, b := range backups {
 		ids = append(ids, b.ID)
@@ -187,7 +180,7 @@ func (c *controller) destroy(ctx context.Context, r repository.Record, inherited
 			now.Created, now.Grant = false, nil
 		}
 	}); err != nil || inUse {
-		return ignoreDeleted(err)
+		return repository.IgnoreDeleted(err)
 	}
 	if inherited && !r.Location.Same(c.own) {
 		logKept(ctx, r)

@@ -28,7 +28,7 @@ func (r recovery) locateAll(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("find backups of %s: %w", repo.Claim, err)
 		}
-		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Location, now.Grant = at, nil }); ignoreDeleted(err) != nil {
+		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Location, now.Grant = at, nil }); repository.IgnoreDeleted(err) != nil {
 			return err
 		}
 	}

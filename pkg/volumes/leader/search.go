@@ -126,7 +126,7 @@ func (r recovery) markLost(ctx context.Context) error {
 			return err
 		}
 		awaited := op.Active() && op.Transfer.Repository == repo.Name // the user is asked to copy it here
-		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Lost = !found && !awaited }); ignoreDeleted(err) != nil {
+		if err := r.Repositories.Change(ctx, repo, func(now *repository.Record) { now.Lost = !found && !awaited }); repository.IgnoreDeleted(err) != nil {
 			return err
 		}
 	}

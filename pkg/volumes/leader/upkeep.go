@@ -57,7 +57,7 @@ func (u *upkeep) forEach(ctx context.Context, do func(repository.Record) error) 
 		if !r.HasBackups() || skip[r.Location] {
 			continue
 		}
-		failed := ignoreDeleted(do(r))
+		failed := repository.IgnoreDeleted(do(r))
 		gone := errors.Is(failed, job.ErrGone)
 		skip[r.Location] = gone || errors.Is(failed, job.ErrUnreachable)
 		if !gone {

@@ -158,6 +158,14 @@ const PasswordField = "password"
 // ErrDeleted reports a record that no longer exists.
 var ErrDeleted = errors.New("the backup was deleted")
 
+// IgnoreDeleted returns nil for ErrDeleted, and any other error as it is.
+func IgnoreDeleted(err error) error {
+	if errors.Is(err, ErrDeleted) {
+		return nil
+	}
+	return err
+}
+
 // Get returns a record, which is zero if there is none.
 func (s Records) Get(ctx context.Context, name string) (Record, error) {
 	return state.Get[Record](ctx, s.Documents, Record{Name: name}.Document())
@@ -183,10 +191,7 @@ func (s Records) ChangeBackup(ctx context.Context, b Stored, change func(*Backup
 			}
 		}
 	})
-	if errors.Is(err, ErrDeleted) {
-		return nil
-	}
-	return err
+	return IgnoreDeleted(err)
 }
 
 // InSet returns the backup that belongs to a set.
