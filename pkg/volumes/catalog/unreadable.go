@@ -32,10 +32,7 @@ func (c *Catalogs) disownIfAhead(ctx context.Context, stored Entry, r repository
 	if err != nil {
 		return false, err
 	}
-	known := slices.Concat(r.Forgotten, r.Bases())
-	for _, b := range r.Backups {
-		known = append(known, b.ID)
-	}
+	known := slices.Concat(r.Forgotten, r.Bases(), r.BackupIDs())
 	if len(restic.Except(ids, known)) == 0 {
 		return false, nil
 	}

@@ -94,7 +94,7 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 	if err != nil {
 		return false, err
 	}
-	listed := idsOf(r.Backups) // the set of a backup that a scan has added since may not be in n
+	listed := r.BackupIDs() // the set of a backup that a scan has added since may not be in n
 	err = c.Repositories.Change(ctx, *r, func(now *repository.Record) {
 		all[now.Name] = *now
 		mayExpire := expendable(all, gone, wanted)
@@ -150,7 +150,7 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 	if err != nil {
 		return err
 	}
-	_, err = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Prune, Targets: []job.Target{at}, IDs: idsOf(r.Backups), Spare: r.Bases()}, nil)
+	_, err = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Prune, Targets: []job.Target{at}, IDs: r.BackupIDs(), Spare: r.Bases()}, nil)
 	err = c.revoke(ctx, r, err, func(now *repository.Record) {
 		if err == nil {
 			now.Forgotten, now.Untidy = r.Bases(), false
@@ -160,13 +160,6 @@ func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings
 		return err
 	}
 	return c.conclude(ctx, r, complete)
-}
-
-func idsOf(backups []repository.Backup) (ids []string) {
-	for _, b := range backups {
-		ids = append(ids, b.ID)
-	}
-	return ids
 }
 
 // destroy deletes a repository without backups, and its record. The original cluster may still need an

@@ -64,7 +64,7 @@ func (c *controller) checkLocked(ctx context.Context, r *repository.Record, read
 	var result job.Report
 	at, failed := c.grant(ctx, *r, repository.Grant{Access: repository.AccessRead})
 	if failed == nil {
-		result, failed = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Check, Targets: []job.Target{at}, IDs: idsOf(r.Backups), Read: read}, nil)
+		result, failed = c.Jobs.Run(ctx, at.Location.Server, job.Job{Kind: job.Check, Targets: []job.Target{at}, IDs: r.BackupIDs(), Read: read}, nil)
 		failed = c.revoke(ctx, *r, failed, nil)
 	}
 	if result.Damaged { // A disk that goes away during a check looks like lost files.

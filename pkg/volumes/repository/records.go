@@ -105,6 +105,14 @@ func (r Record) Origin() string { return r.Shape.FirstName(r.Volume) }
 // HasBackups reports whether the repository has backups that users can see.
 func (r Record) HasBackups() bool { return r.Move == "" && !r.Lost && len(r.Backups) > 0 }
 
+// BackupIDs returns the IDs of the restic snapshots of the backups.
+func (r Record) BackupIDs() (ids []string) {
+	for _, b := range r.Backups {
+		ids = append(ids, b.ID)
+	}
+	return ids
+}
+
 // Grant allows one machine to use a repository for one job.
 type Grant struct {
 	ID      string `json:"id"`
