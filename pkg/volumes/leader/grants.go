@@ -21,10 +21,7 @@ func (c *controller) create(ctx context.Context, r repository.Record) (_ reposit
 	if r.Password, err = c.Documents.Seal(r.Document(), repository.PasswordField, []byte(rand.Text()+rand.Text())); err != nil {
 		return r, err
 	}
-	return r, state.Update(ctx, c.Documents, r.Document(), func(now *repository.Record) error {
-		*now = r
-		return nil
-	})
+	return r, state.Put(ctx, c.Documents, r.Document(), r)
 }
 
 // reach returns a location with a server that can serve it now.

@@ -14,17 +14,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
-
-// mounts reports whether a pod has a volume from the claim with a name in its namespace.
-func mounts(pod *corev1.Pod, claim string) bool {
-	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
-		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == claim
-	})
-}
 
 // groupOf returns the first volume with those that must be copied with it, because a pod uses them
 // together. It also returns the pods that can write to them.
@@ -33,7 +27,7 @@ func groupOf(list []volumes.Volume, pods []corev1.Pod) (members []volumes.Volume
 	for i := 0; i < len(members); i++ {
 		for j := range pods {
 			pod, v := &pods[j], members[i]
-			if pod.Spec.NodeName != v.Node() || !mounts(pod, v.Claim.Name) || slices.ContainsFunc(plans, func(p hook.Plan) bool { return p.Name == pod.Name }) {
+			if pod.Spec.NodeName != v.Node() || !scheduling.Mounts(pod, v.Name()) || slices.ContainsFunc(plans, func(p hook.Plan) bool { return p.Name == pod.Name }) {
 				continue
 			}
 			plan := hook.PlanOfStarting(pod)
@@ -46,7 +40,7 @@ func groupOf(list []volumes.Volume, pods []corev1.Pod) (members []volumes.Volume
 			}
 			plans = append(plans, plan)
 			for _, other := range list {
-				if other.Claim.Namespace == pod.Namespace && mounts(pod, other.Claim.Name) && !slices.Contains(members, other) {
+				if scheduling.Mounts(pod, other.Name()) && !slices.Contains(members, other) {
 					members = append(members, other)
 				}
 			}

@@ -9,27 +9,25 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
-
-func hasEnded(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-}
 
 // deletePods deletes the pods with the claim on some nodes, and waits until their containers have
 // stopped. It ignores their eviction budgets, and the pods that replace them.
 func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error {
-	namespace, claim, _ := strings.Cut(m.Claim, "/")
+	namespace, _, _ := strings.Cut(m.Claim, "/")
 	api := m.c.Kube.CoreV1().Pods(namespace)
 	all, err := api.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
 	pods := slices.DeleteFunc(all.Items, func(p corev1.Pod) bool {
-		isFinished := hasEnded(&p) && p.DeletionTimestamp == nil // its deletion needs no kubelet
-		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !mounts(&p, claim) || isFinished
+		isFinished := podutil.IsPodTerminal(&p) && p.DeletionTimestamp == nil // its deletion needs no kubelet
+		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !scheduling.Mounts(&p, m.Claim) || isFinished
 	})
 	for _, pod := range pods {
 		if metav1.GetControllerOf(&pod) == nil && pod.DeletionTimestamp == nil && !slices.ContainsFunc(m.Pods, func(p corev1.Pod) bool { return p.Name == pod.Name }) {
@@ -50,7 +48,7 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 				return nil
 			}
 			// Its node can die before it removes the object, for which a StatefulSet would wait for ever.
-			if err == nil && hasEnded(now) {
+			if err == nil && podutil.IsPodTerminal(now) {
 				return m.deletePod(ctx, &pod, new(int64))
 			}
 			if gone, _ := m.hasLeft(ctx, pod.Spec.NodeName); gone || m.cannotHaveStarted(ctx, &pod) {

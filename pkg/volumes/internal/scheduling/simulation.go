@@ -33,7 +33,7 @@ func (c *Cluster) Simulate(ctx context.Context, lost string, moves []Move) *Simu
 	}
 	s.nodes = slices.Collect(maps.Values(nodes))
 	s.pods = without(c.pods, func(pod *corev1.Pod) bool {
-		isOld := slices.ContainsFunc(moves, func(m Move) bool { return mounts(pod, m.Claim) })
+		isOld := slices.ContainsFunc(moves, func(m Move) bool { return Mounts(pod, m.Claim) })
 		return isOld || nodes[pod.Spec.NodeName] == nil
 	})
 	inRounds(moves, func(m Move) bool {
@@ -57,7 +57,7 @@ func (s *Simulation) Check(ctx context.Context, m Move) standby.Misfit {
 		return result
 	}
 	trial := *s
-	trial.pods = without(s.pods, func(pod *corev1.Pod) bool { return mounts(pod, m.Claim) })
+	trial.pods = without(s.pods, func(pod *corev1.Pod) bool { return Mounts(pod, m.Claim) })
 	return trial.move(ctx, m)
 }
 

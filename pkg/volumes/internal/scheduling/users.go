@@ -30,7 +30,7 @@ type User struct {
 func (c *Cluster) UsersOf(claim string) (users []User) {
 	represented := map[*workload]bool{}
 	for _, pod := range c.pods {
-		if !mounts(pod, claim) {
+		if !Mounts(pod, claim) {
 			continue
 		}
 		u := User{Name: "pod " + pod.Name, Pod: pod.DeepCopy(), spare: pod.DeletionTimestamp != nil || pod.Spec.NodeName == ""}
@@ -91,8 +91,8 @@ func (c *Cluster) controllerOf(o metav1.Object) *workload {
 	return w
 }
 
-// mounts reports whether a pod has the claim namespace/name.
-func mounts(pod *corev1.Pod, claim string) bool {
+// Mounts reports whether a pod has the claim namespace/name.
+func Mounts(pod *corev1.Pod, claim string) bool {
 	namespace, name, _ := strings.Cut(claim, "/")
 	return pod.Namespace == namespace && slices.Contains(ClaimsOf(&pod.Spec), name)
 }
