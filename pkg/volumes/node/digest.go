@@ -43,10 +43,10 @@ func (t *task) digest(ctx context.Context, at job.Target) (*job.Sums, error) {
 	return d.read(ctx, maxLinked)
 }
 
-// digestOf returns the digest of the files in a directory whose key has a prefix. It reads the files with
-// several links in batches of about a size, and each of them once.
-func digestOf(ctx context.Context, path string, prefix []byte, batchSize uint64) (*job.Sums, error) {
-	d := digester{root: path, prefix: prefix, reader: newFileReader()}
+// digestOf returns the digest of the files in a directory, except for one path, which may be "". It reads the
+// files with several links in batches of about a size, and each of them once.
+func digestOf(ctx context.Context, path, except string, batchSize uint64) (*job.Sums, error) {
+	d := digester{root: path, except: except, reader: newFileReader()}
 	return d.read(ctx, batchSize)
 }
 

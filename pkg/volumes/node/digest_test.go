@@ -26,7 +26,7 @@ func sampleTree(t *testing.T) string {
 
 func mustDigest(t *testing.T, dir string, batchSize uint64) job.Sums {
 	need.PrivilegesIfRoot(t)
-	d, err := digestOf(t.Context(), dir, nil, batchSize)
+	d, err := digestOf(t.Context(), dir, "", batchSize)
 	must(t, err)
 	return *d
 }

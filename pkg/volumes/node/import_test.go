@@ -79,10 +79,10 @@ func TestImportKeepsFilesAsTheyAre(t *testing.T) {
 		importArchive(t, shellIn(t, from, "find . -depth -print0 | tar --xattrs --zstd -c --no-recursion --null -T -"), copies+"/children-first"))
 
 	const list = `find . -printf '%p %M %U:%G %n %T@ %l\n' | sort; [ "$(du -sm . | cut -f1)" -lt 5 ]`
-	want, err := digestOf(t.Context(), from, nil, maxLinked)
+	want, err := digestOf(t.Context(), from, "", maxLinked)
 	must(t, err)
 	for _, name := range []string{"directory", "gzip", "children-first"} {
-		got, err := digestOf(t.Context(), copies+"/"+name, nil, maxLinked)
+		got, err := digestOf(t.Context(), copies+"/"+name, "", maxLinked)
 		must(t, err)
 		if a, b := shellIn(t, from, list), shellIn(t, copies+"/"+name, list); a != b || *got != *want {
 			t.Errorf("%s: the copy has another digest or list:\n%swant\n%s", name, b, a)

@@ -50,11 +50,11 @@ func (t *task) complete(ctx context.Context, staging volumedir.Staging) error {
 
 func completeAsSubvolume(ctx context.Context, staging volumedir.Staging, dir string) error {
 	return staging.CompleteAsSubvolume(ctx, dir, func(clone string) error {
-		got, err := digestOf(ctx, clone, nil, maxLinked)
+		got, err := digestOf(ctx, clone, "", maxLinked)
 		if err != nil {
 			return err
 		}
-		want, err := digestOf(ctx, dir, nil, maxLinked) // last, so that a write meanwhile is a difference
+		want, err := digestOf(ctx, dir, "", maxLinked) // last, so that a write meanwhile is a difference
 		if err != nil {
 			return err
 		}

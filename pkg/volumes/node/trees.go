@@ -23,8 +23,7 @@ func Compare(ctx context.Context, original, clone, except string) error {
 	reading, ctx := errgroup.WithContext(ctx)
 	for i, dir := range []string{original, clone} {
 		reading.Go(func() (err error) {
-			d := digester{root: dir, except: except, reader: newFileReader()}
-			sums[i], err = d.read(ctx, maxLinked)
+			sums[i], err = digestOf(ctx, dir, except, maxLinked)
 			return err
 		})
 	}
