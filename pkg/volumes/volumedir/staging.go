@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -34,8 +33,7 @@ func (s Storage) Staging(name, id string) Staging {
 }
 
 func stagingPrefix(name string) string {
-	pv, _, _ := strings.Cut(name, "_")
-	return ".staging-" + pv + "."
+	return ".staging-" + VolumeOf(name) + "."
 }
 
 func (g Staging) path(name string) string { return filepath.Join(g.storage.dir, g.base, name) }

@@ -40,8 +40,7 @@ func At(dir string) Storage {
 
 // Marker returns the path of the marker for the directory of a volume.
 func Marker(dir string) string {
-	pv, _, _ := strings.Cut(filepath.Base(dir), "_")
-	return filepath.Join(filepath.Dir(dir), pv+markerSuffix)
+	return filepath.Join(filepath.Dir(dir), VolumeOf(filepath.Base(dir))+markerSuffix)
 }
 
 // NameOf returns the name of the volume that contains a path, or false if there is none.
