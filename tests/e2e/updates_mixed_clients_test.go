@@ -36,17 +36,22 @@ type outsideClient struct {
 }
 
 // run sends a round of requests in each second until the end of the test.
-func (c *outsideClient) run(t *testing.T, servers []*scenario.Server) {
+func (c *outsideClient) run(t *testing.T, cluster *mixedCluster) {
 	var rounds, excused, failed int
 	for ticks := time.Tick(time.Second); ; <-ticks {
 		before := c.mayFail.Load()
-		faults := c.round(t.Context(), servers)
+		faults := c.round(t.Context(), cluster.servers)
 		if t.Context().Err() != nil {
 			break
 		}
 		rounds++
 		isBroken := errors.Is(errors.Join(faults...), errBroken)
-		if !isBroken && len(faults) <= int(max(before, c.mayFail.Load())) {
+		allowed := max(before, c.mayFail.Load())
+		if len(faults) > int(allowed) {
+			// A machine can begin its reboot before the test has read that from the request.
+			allowed = cluster.excusedServers(c, cluster.newestRequest(t.Context()))
+		}
+		if !isBroken && len(faults) <= int(allowed) {
 			excused += len(faults)
 			continue
 		}

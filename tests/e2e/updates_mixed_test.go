@@ -72,7 +72,7 @@ func (c *mixedCluster) startClients(t *testing.T) {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	for _, client := range c.clients {
-		running.Go(func() { client.run(t, c.servers) })
+		running.Go(func() { client.run(t, c) })
 	}
 }
 
@@ -198,20 +198,24 @@ func (c *mixedCluster) awaitOwner(ctx context.Context, t *testing.T) {
 	}
 }
 
-// excuseReboot lets requests to a machine fail from its reboot until the gate has passed it. The broker has a
-// local volume, so it is down everywhere while its own machine reboots.
 func (c *mixedCluster) excuseReboot(u apis.Upgrade) {
-	away := slices.IndexFunc(u.Status.Nodes, func(e apis.UpgradeNode) bool {
-		return u.Spec.Action == apis.Reboot && (e.State == apis.Restarting || e.State == apis.Done) && !e.Checked
-	})
 	for _, client := range c.clients {
-		switch {
-		case away < 0:
-			client.mayFail.Store(0)
-		case client == c.subscriber && u.Status.Nodes[away].Name == c.broker.Spec.NodeName:
-			client.mayFail.Store(int32(len(c.servers)))
-		default:
-			client.mayFail.Store(1)
-		}
+		client.mayFail.Store(c.excusedServers(client, u))
 	}
+}
+
+// excusedServers lets requests to a machine fail from its reboot until the gate has passed it. The broker has a
+// local volume, so it is down everywhere while its own machine reboots.
+func (c *mixedCluster) excusedServers(client *outsideClient, u apis.Upgrade) int32 {
+	away := slices.IndexFunc(u.Status.Nodes, func(e apis.UpgradeNode) bool {
+		hasRestarted := e.State == apis.Restarting || e.State == apis.Done
+		return u.Spec.Action == apis.Reboot && hasRestarted && !e.Checked
+	})
+	switch {
+	case away < 0:
+		return 0
+	case client == c.subscriber && u.Status.Nodes[away].Name == c.broker.Spec.NodeName:
+		return int32(len(c.servers))
+	}
+	return 1
 }
