@@ -31,7 +31,7 @@
       ansible.builtin.debug:
         msg: >-
           Backups of volumes need restic 0.14 or later. Put a release from restic.net into
-          /usr/local/bin. See "Install restic" in docs/operate.md.
+          /usr/local/bin. See "Install restic" in docs/data.md.
       when: (kelp_restic.stdout | default('')).split()[1] | default('0') is version('0.14', '<')
 
     - name: Copy install.sh and the binary

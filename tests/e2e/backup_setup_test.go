@@ -43,7 +43,7 @@ func TestBackupSetup(t *testing.T) {
 	archive := old.MustShell(t, "tar -C /mnt -cz 'my backups' | base64")
 
 	old.WriteSite(t, "bucket")
-	command := strings.TrimSpace(scenario.Block(t, "operate.md", "setup")) + " --s3-ca-file=ca.crt"
+	command := strings.TrimSpace(scenario.Block(t, "data.md", "setup")) + " --s3-ca-file=ca.crt"
 	// The secret key is typed after its question, when the terminal no longer shows input.
 	dialog := old.MustShell(t, fmt.Sprintf(`cd /root
 { printf 's3://backups/clusters/one\nhttps://%s/\n\n%s\n'; timeout 120 sh -c 'until grep -qs "Secret key" screen; do sleep 0.2; done'; echo %s; } |

@@ -57,11 +57,11 @@ func (p *pagesTest) volumes(t *testing.T) {
 	}
 	one.MustKubectl(t, "delete", "deployment/notes", "pvc/notes")
 	one.AwaitOutput(t, "kelp volume list --deleted notes -o name | wc -l", "1")
-	one.RunBlock(t, "applications.md", "volumes-undelete", nil)
-	one.RunBlock(t, "applications.md", "volumes-purge", nil)
+	one.RunBlock(t, "data.md", "volumes-undelete", nil)
+	one.RunBlock(t, "data.md", "volumes-purge", nil)
 	one.MustShell(t, "kelp kubectl apply -f /root/notes.yaml && kelp kubectl rollout status deployment/notes")
 	one.RunBlock(t, "applications.md", "volumes-backup", nil)
-	one.RunBlock(t, "applications.md", "volumes-retain", nil)
+	one.RunBlock(t, "data.md", "volumes-retain", nil)
 	kept := one.MustKubectl(t, "get", "pvc", "notes", "-o", "jsonpath={.spec.volumeName}")
 	one.RunBlock(t, "applications.md", "volumes-restore", nil)
 	if out := one.MustShell(t, "kelp kubectl exec deployment/notes -- cat /data/index.html"); out != "hello" {

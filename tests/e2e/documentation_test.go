@@ -93,7 +93,7 @@ func (p *pagesTest) ingress(t *testing.T) {
 // gatewayAPI creates and inspects the same site with a Gateway.
 func (p *pagesTest) gatewayAPI(t *testing.T) {
 	one := p.one
-	checkSite(t, one.RunBlock(t, "applications.md", "gateway-site", scenario.Placeholders{"10.0.0.1", one.Address}))
+	checkSite(t, one.RunBlock(t, "networking.md", "gateway-site", scenario.Placeholders{"10.0.0.1", one.Address}))
 	if out := p.runLines(t, "reference/gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
 		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
 	}
@@ -126,7 +126,7 @@ func hasImage(ctx context.Context, s *scenario.Server) error {
 func (p *pagesTest) otherPages(t *testing.T) {
 	p.one.MustWriteFile(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
 	for _, b := range []struct{ page, name string }{
-		{"applications.md", "manifests"}, {"applications.md", "packaged"}, {"reference/metrics.md", "metrics"}, {"reference/metrics.md", "top"}, {"operate.md", "look"}, {"secure.md", "keys"}, {"secure.md", "disable-encryption"},
+		{"applications.md", "manifests"}, {"operate.md", "packaged"}, {"reference/metrics.md", "metrics"}, {"reference/metrics.md", "top"}, {"data.md", "look"}, {"secure.md", "keys"}, {"secure.md", "disable-encryption"},
 		{"troubleshoot.md", "first"}, {"troubleshoot.md", "start"}, {"troubleshoot.md", "api"}, {"troubleshoot.md", "nodes"},
 		{"troubleshoot.md", "pods"}, {"troubleshoot.md", "etcd"}, {"troubleshoot.md", "controllers"}, {"troubleshoot.md", "dns"},
 		{"troubleshoot.md", "bundle"}, {"secure.md", "hardened-hosts"}, {"applications.md", "https-debug"},

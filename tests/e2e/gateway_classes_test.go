@@ -40,7 +40,7 @@ func serveOwnClass(t *testing.T, s *scenario.Server, site *scenario.Visitor) {
 	s.AwaitEvent(t, "gateway", "wiki", "kelp ingress serve internal --like nginx")
 	s.AwaitEvent(t, "gateway", "old", "kelp ingress serve internal --like traefik")
 	awaitHTTPStatus(t, site, "http://wiki.example.com/", http.StatusNotFound)
-	s.RunBlock(t, "applications.md", "serve", nil)
+	s.RunBlock(t, "networking.md", "serve", nil)
 	defer s.MustKubectl(t, "delete", "ingressclass", "internal")
 	awaitHTTPStatus(t, site, "http://wiki.example.com/", http.StatusForbidden)
 	awaitHTTPStatus(t, site, "http://old.example.com/", http.StatusForbidden)

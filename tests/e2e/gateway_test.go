@@ -87,7 +87,7 @@ func TestGateway(t *testing.T) {
 	s.AwaitGateway(t)
 	s.Namespace(t, "gateway")
 	// The pods accept connections from the gateway, and no others.
-	s.MustKubectlInput(t, scenario.Block(t, "applications.md", "policy"), "-n", "gateway", "apply", "-f", "-")
+	s.MustKubectlInput(t, scenario.Block(t, "networking.md", "policy"), "-n", "gateway", "apply", "-f", "-")
 	s.MustShell(t, scenario.SecretsOfGatewayApp)
 	s.Apply(t, gatewayApp)
 	site := scenario.NewVisitor(t, s)
@@ -146,7 +146,7 @@ spec: {controller: traefik.io/ingress-controller}
 // serveIngressRoute checks that an IngressRoute follows its Middleware, the Secret of that, and its class.
 func serveIngressRoute(t *testing.T, s *scenario.Server, site *scenario.Visitor) {
 	const url = "https://route.example.com/shop/cart"
-	s.MustKubectlInput(t, scenario.Block(t, "applications.md", "ingressroute"), "-n", "gateway", "apply", "-f", "-")
+	s.MustKubectlInput(t, scenario.Block(t, "networking.md", "ingressroute"), "-n", "gateway", "apply", "-f", "-")
 	defer s.MustKubectl(t, "-n", "gateway", "delete", "ingressroute", "web")
 	if r := awaitHTTPStatus(t, site, url, http.StatusOK); r.Header.Get("Path") != "/cart" {
 		t.Errorf("the application got the path %q, want /cart", r.Header.Get("Path"))

@@ -135,7 +135,7 @@ func rebootIfRequired(t *testing.T, servers []*scenario.Server, agent *scenario.
 		boots[s] = s.Boots() + 1
 		s.MustShell(t, "touch /run/reboot-required")
 	}
-	out := stays.RunBlock(t, "operate.md", "reboot", nil)
+	out := stays.RunBlock(t, "updates.md", "reboot", nil)
 	t.Log(out)
 	if !strings.Contains(out, stays.Name+": skipped") || !strings.HasSuffix(out, "rebooted 3 of 4 nodes") {
 		t.Error("want one server skipped, and the other nodes rebooted")

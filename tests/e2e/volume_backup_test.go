@@ -126,7 +126,7 @@ func (c *volumeCluster) backUp(t *testing.T) {
 	expectIn(t, out, "1 without a recent backup")
 	c.agent.MustShell(t, "mv /root/restic "+scenario.DataDir+"/bin/restic")
 
-	expectIn(t, s.RunBlock(t, "operate.md", "backup", nil), "Backed up 1 of 1 volumes", "s3://backups/one", "hooks+freeze", "larger than requested")
+	expectIn(t, s.RunBlock(t, "data.md", "backup", nil), "Backed up 1 of 1 volumes", "s3://backups/one", "hooks+freeze", "larger than requested")
 	c.agent.MustShell(t, "cd "+shopData+" && test ! -e locked")
 	s.AwaitEvent(t, "shop", "data", "VolumeLargerThanRequested")
 	hosts.Eventually(t, scenario.Ready, "the metrics show the volume", func(ctx context.Context) error {
@@ -303,7 +303,7 @@ func (c *volumeCluster) killDuringMove(t *testing.T) {
 // loseNode moves the volume back to the agent, and evicts that.
 func (c *volumeCluster) loseNode(t *testing.T) {
 	agent := scenario.Placeholders{"worker-2", c.agent.Name}
-	c.server.RunBlock(t, "operate.md", "move", agent)
+	c.server.RunBlock(t, "grow.md", "move", agent)
 	c.expectOn(t, c.agent)
 	c.agent.MustStopKelp(t)
 	c.server.RunBlock(t, "recover.md", "lost", agent)

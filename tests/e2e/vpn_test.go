@@ -55,7 +55,7 @@ func TestServersOverVPN(t *testing.T) {
 		}
 		servers = append(servers, s)
 		up(i)
-		s.RunBlock(t, "grow.md", "vpn", nil)
+		s.RunBlock(t, "networking.md", "vpn", nil)
 		s.MustStartKelp(t)
 		config = fmt.Sprintf("server: https://%s:6443\ntoken: %s\n", address(0), servers[0].ServerToken(t))
 	}

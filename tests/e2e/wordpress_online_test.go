@@ -83,7 +83,7 @@ func TestWordPressStaysOnline(t *testing.T) {
 
 // takeUpdateBack changes the files and the database after a backup, and restores both.
 func takeUpdateBack(t *testing.T, s *scenario.Server, site scenario.WordPress) {
-	saved := regexp.MustCompile(`Backed up 2 of 2 volumes .* as (\S+)\.`).FindStringSubmatch(s.RunBlock(t, "wordpress.md", "update", nil))
+	saved := regexp.MustCompile(`Backed up 2 of 2 volumes .* as (\S+)\.`).FindStringSubmatch(s.RunBlock(t, "applications.md", "update", nil))
 	if saved == nil {
 		t.Fatal("the backup does not have both volumes")
 	}
@@ -93,7 +93,7 @@ func takeUpdateBack(t *testing.T, s *scenario.Server, site scenario.WordPress) {
 	}
 	s.MustShell(t, "kelp volume backup wordpress/files")
 	s.CheckError(t, "it lacks wordpress/data-mariadb-0", "volume", "restore", "--all", "-n", "wordpress")
-	s.RunBlock(t, "wordpress.md", "back", scenario.Placeholders{"NAME", saved[1]})
+	s.RunBlock(t, "applications.md", "back", scenario.Placeholders{"NAME", saved[1]})
 	site.AwaitPosts(t, "Hello world!")
 	s.MustShell(t, inWordPress+"test ! -e updated")
 	if posts, err := site.Posts(t.Context()); err != nil || slices.Contains(posts, "Updated") {

@@ -186,18 +186,18 @@ func TestMetricsPageIsCurrent(t *testing.T) {
 
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/operate.md")
+	text, err := os.ReadFile("../../../docs/prometheus.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	used := regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(string(text), -1)
 	for _, name := range used {
 		if !slices.ContainsFunc(Table, func(m *Metric) bool { return m.Name == name }) && !strings.HasPrefix(name, "kelp_gateway_") { // see package telemetry
-			t.Errorf("docs/operate.md uses %s, which does not exist", name)
+			t.Errorf("docs/prometheus.md uses %s, which does not exist", name)
 		}
 	}
 	if len(used) < 8 {
-		t.Errorf("docs/operate.md has %d uses of metrics: this test cannot read it", len(used))
+		t.Errorf("docs/prometheus.md has %d uses of metrics: this test cannot read it", len(used))
 	}
 }
 
