@@ -4,6 +4,7 @@
 //	                   response has the headers Path and Client: what a proxy in front of it has sent
 //	web site NAME      responds with NAME and the page at $BACKEND, and finishes its requests at SIGTERM.
 //	                   The header Node is $NODE
+//	web peer PORT      responds by TCP and UDP with the address and the port of the client
 //	web get URL        prints the response
 //	web admit NAME     serves a webhook for this DNS name that rejects objects called "bad", and prints
 //	                   its certificate
@@ -41,6 +42,8 @@ func run(args []string) error {
 		return serve(operand)
 	case "site":
 		return serveSite(operand)
+	case "peer":
+		return servePeer(operand)
 	case "get":
 		return get(operand)
 	case "admit":

@@ -6,6 +6,11 @@ var applications = []Claim{
 		Name:     "TestDeployApplicationFromManifestsDirectory",
 		Packages: []string{"pkg/addons/manifests", "pkg/addons/servicelb", "pkg/node/proxy"},
 	},
+	{
+		Name:     "TestEverydayTasks",
+		Packages: []string{"pkg/addons/servicelb", "pkg/gateway/ingress"},
+		Files:    []string{"tests/cmd/web/peer.go", "tests/stand-ins/postgres"},
+	},
 	{Name: "TestRepositoryIsAppliedAndPruned", Packages: []string{"pkg/admin/verdict/addons", "pkg/admin/verdict/references"}},
 	{Name: "TestManifestsConverge", Packages: []string{"pkg/addons/manifests", "pkg/internal/watch"}},
 	{Name: "TestManifestsChangeWhileKelpIsStopped", Packages: []string{"pkg/addons/manifests"}},
