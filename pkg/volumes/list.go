@@ -106,7 +106,7 @@ func (c *Cluster) List(ctx context.Context, cfg config.Snapshots) ([]Status, err
 			h.newest[v.PV.Name] = backups[0]
 		}
 		s := h.statusOf(v)
-		s.Evidence = evidenceOf(v.PV.Name, backups, h.operations[operation.TransferName(s.Claim)], h.now)
+		s.Evidence = evidenceOf(backups, h.operations[operation.TransferName(s.Claim)], h.now)
 		for _, b := range backups {
 			if b.Repository.Problem == "" {
 				s.Backups = append(s.Backups, b.Backup)

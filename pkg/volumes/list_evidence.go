@@ -30,14 +30,12 @@ type Evidence struct {
 }
 
 // evidenceOf returns the evidence for a volume with its backups, the newest first, and its last transfer.
-func evidenceOf(volume string, backups []repository.Stored, op operation.Operation, now time.Time) (e Evidence) {
+func evidenceOf(backups []repository.Stored, op operation.Operation, now time.Time) (e Evidence) {
 	if len(backups) > 0 {
 		checks := backups[0].Repository.Checks
 		e.Checked, e.DataChecked = checks.Structure, checks.Data
 	}
-	// Only the backups of the same PersistentVolume end the mark when the data is back.
-	own := slices.DeleteFunc(slices.Clone(backups), func(b repository.Stored) bool { return b.Repository.Volume != volume })
-	if full, found := repository.LastFull(own); found {
+	if full, found := repository.LastFull(backups); found {
 		e.LastFull = &full.Backup
 	}
 	succeeded := op.Transfer != nil && op.Error == "" && now.Sub(op.Finished) < operation.KeepFinished
@@ -107,7 +105,8 @@ func (c *Client) AcceptLoss(ctx context.Context, claim string) error {
 	}
 	for _, b := range slices.Backward(backups) { // the oldest first, so that an interruption leaves the report
 		leadsTo := func(last repository.Stored) bool {
-			isAncestor := last.Repository.Volume == b.Repository.Volume && descent.IsNewer(last.Descent(), b.Descent())
+			isOfSameData := b.Repository.HasDataOf(claim, last.Repository.Volume, last.Repository.Origin())
+			isAncestor := isOfSameData && descent.IsNewer(last.Descent(), b.Descent())
 			return isAncestor || last.ID == b.ID
 		}
 		if !slices.ContainsFunc(lacked, leadsTo) {

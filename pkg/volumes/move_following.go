@@ -79,7 +79,7 @@ func (c *Cluster) beginFollowing(ctx context.Context, m operation.NextMove, done
 	}
 	t.Room = m.Room
 	t.Follows = true
-	t.PassedOver = evidenceOf(t.Volume, nil, last, time.Now()).Recovered // The move replaces the record of a recovery.
+	t.PassedOver = evidenceOf(nil, last, time.Now()).Recovered // The move replaces the record of a recovery.
 	op := operation.NewTransfer(operation.Move, t)
 	err = c.Operations.SubmitAfter(ctx, op, last)
 	if errors.Is(err, operation.ErrReplaced) {

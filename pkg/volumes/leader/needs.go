@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // needs says which backups retention and the running operations want.
@@ -67,8 +68,8 @@ func (n needs) transferred(claim string) bool {
 	return op.Active() || justMoved
 }
 
-// volumeWanted reports whether the user still wants the volume of a repository: a claim that is not
-// left out of backups refers to it, even if its PersistentVolume is lost, or it is retained without one.
+// volumeWanted reports whether the user still wants the data of a repository: a claim that is not left out of
+// backups has that data, even if its PersistentVolume is lost, or the volume is retained without a claim.
 func (c *controller) volumeWanted(ctx context.Context, r repository.Record) (bool, error) {
 	namespace, name, _ := strings.Cut(r.Claim, "/")
 	retained := false
@@ -91,8 +92,16 @@ func (c *controller) volumeWanted(ctx context.Context, r repository.Record) (boo
 		return false, fmt.Errorf("read PersistentVolumeClaim: %w", err)
 	case claim.Spec.VolumeName == r.Volume:
 		return volumes.Volume{Claim: claim}.Wanted(), nil
+	case retained || claim.Spec.VolumeName == "":
+		return retained, nil
 	}
-	return retained, nil
+	// An undelete or a restore brings the data of a deleted claim back in another PersistentVolume.
+	current, err := c.Kube.CoreV1().PersistentVolumes().Get(ctx, claim.Spec.VolumeName, metav1.GetOptions{})
+	if err != nil && !apierrors.IsNotFound(err) {
+		return false, fmt.Errorf("read PersistentVolume: %w", err)
+	}
+	mayHaveData := err != nil || volumedir.ShapeOf(current).FirstName(current.Name) == r.Origin()
+	return mayHaveData && volumes.Volume{Claim: claim}.Wanted(), nil
 }
 
 // siblingsOf returns the current records of the repositories of a volume, and whether each is gone with its

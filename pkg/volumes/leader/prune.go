@@ -33,9 +33,10 @@ func (c *controller) prune(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	byVolume := map[string][]string{}
+	lineages := repository.LineagesOf(slices.Collect(maps.Values(all)))
+	siblings := map[string][]string{}
 	for name, r := range all {
-		byVolume[r.Volume] = append(byVolume[r.Volume], name)
+		siblings[lineages.Of(r)] = append(siblings[lineages.Of(r)], name)
 	}
 	var failed []error
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -43,7 +44,7 @@ func (c *controller) prune(ctx context.Context) error {
 		if r.Lost || n.tidy(r) {
 			continue
 		}
-		if err := c.pruneOne(ctx, r, byVolume[r.Volume]); err != nil {
+		if err := c.pruneOne(ctx, r, siblings[lineages.Of(r)]); err != nil {
 			failed = append(failed, fmt.Errorf("delete old backups of %s: %w", r.Claim, err))
 		}
 	}
@@ -68,7 +69,7 @@ func (c *controller) awaitsMarks(ctx context.Context, r repository.Record) bool 
 
 // expire removes the backups that are not needed from the record of a repository, and reports whether its
 // files need work. It reads all again, because a prune can wait for hours. siblings are the names of all
-// repositories of the volume. The caller must have the repository's lock.
+// repositories with the same lineage. The caller must have the repository's lock.
 func (c *controller) expire(ctx context.Context, r *repository.Record, siblings []string) (untidy bool, err error) {
 	// The volume comes first: a transfer that has re-created it meanwhile is then among the operations.
 	wanted, err := c.volumeWanted(ctx, *r)
@@ -89,6 +90,11 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 	mayBeBack := r.Move == "" && !wanted && n.transferred(r.Claim)
 	if mayBeBack || n.moving(*r) {
 		return false, nil
+	}
+	if !wanted { // an undelete can have finished since the first look
+		if wanted, err = c.volumeWanted(ctx, *r); err != nil {
+			return false, err
+		}
 	}
 	all, gone, err := c.siblingsOf(ctx, siblings)
 	if err != nil {

@@ -61,7 +61,9 @@ func (b *backupRun) describeDescent(ctx context.Context, v volumes.Volume, next 
 		next.Stamp = inheritedStamp(all, v.Shape()).Advance("", after)
 	}
 	next.Follows = repository.DatedAfter(all, next.Time)
-	own := slices.DeleteFunc(slices.Clone(all), func(other repository.Stored) bool { return other.Repository.Volume != v.PV.Name })
+	own := slices.DeleteFunc(slices.Clone(all), func(other repository.Stored) bool {
+		return !other.Repository.HasDataOf(v.Name(), v.PV.Name, v.Identity().Origin)
+	})
 	full, found := repository.LostBy(*next, own)
 	next.Shrunk = found
 	if found && !full.BeforeLoss {

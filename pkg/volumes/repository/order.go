@@ -12,20 +12,23 @@ import (
 // the order in which they were made, whatever their dates.
 func BackupsOf(all map[string]Record, match func(Record) bool) []Stored {
 	var list []Stored
+	var matching []Record
 	for _, r := range all {
 		if !r.HasBackups() || !match(r) {
 			continue
 		}
+		matching = append(matching, r)
 		for i, b := range r.Backups {
 			list = append(list, Stored{Backup: b, Repository: r, index: i, held: b.Diverged})
 		}
 	}
 	slices.SortFunc(list, func(a, b Stored) int { return cmp.Or(b.date().Compare(a.date()), cmp.Compare(a.ID, b.ID)) })
 	changeGroups(list, func(r Record) string { return r.Claim }, func(own []Stored) { descent.Sort(own, (*Stored).follows) })
+	lineages := LineagesOf(matching)
 	for i := range list {
 		list[i].sequence = len(list) - i
 	}
-	changeGroups(list, func(r Record) string { return r.Volume }, setMarks)
+	changeGroups(list, lineages.Of, setMarks)
 	return list
 }
 
