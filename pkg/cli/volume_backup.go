@@ -72,6 +72,9 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 	return errors.Join(failed...)
 }
 
+// exceptNeeded ends a sentence about the deletion of backups.
+const exceptNeeded = ", except for a backup that no later backup supersedes. kelp volume list CLAIM shows what stays."
+
 func forgetVolumes(ctx context.Context, v volumeCall) error {
 	sets, err := v.cluster.Sets(ctx)
 	if err != nil {
@@ -80,14 +83,14 @@ func forgetVolumes(ctx context.Context, v volumeCall) error {
 	if err := checkForget(sets, v.cli.Args().Slice(), v.cli.Bool("force")); err != nil {
 		return err
 	}
-	if err := confirm(v.cli, "This deletes the volume backups of "+strings.Join(v.cli.Args().Slice(), ", ")+" for good."); err != nil {
+	if err := confirm(v.cli, "This deletes the volume backups of "+strings.Join(v.cli.Args().Slice(), ", ")+" for good"+exceptNeeded); err != nil {
 		return err
 	}
 	for _, name := range v.cli.Args().Slice() {
 		if err := v.cluster.Forget(ctx, name); err != nil {
 			return err
 		}
-		v.printf("Deleted the volume backups of %s.", name)
+		v.printf("Deleted the volume backups of %s%s", name, exceptNeeded)
 	}
 	return nil
 }
