@@ -163,8 +163,9 @@ Examples:
 			Action: withVolumes(2, 2, importVolume),
 		}, {
 			Name: "purge", Usage: "Empty the trash of volumes", ArgsUsage: "[CLAIM]",
-			Description: `Deletes the data that kelp volume list --deleted shows, for good. Data that never expires
-stays, unless you name its claim or its ID. Exits with status 1 if a node does not respond.
+			Description: `Deletes the data that kelp volume list --deleted shows, for good. Data that never expires,
+and copies of a volume that is out of reach, stay unless you name their claim or their ID.
+Exits with status 1 if a node does not respond.
 
 Examples:
   # Empty the trash on all nodes

@@ -100,7 +100,7 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	}
 	unknown := errors.Join(trash.Unknown...)
 	selective := v.cli.NArg() > 0 || v.cli.IsSet("id") || v.cli.IsSet("namespace")
-	spared := v.spareLostData(&trash)
+	spared := v.spareLastCopies(ctx, &trash)
 	switch {
 	case len(trash.Entries) > 0:
 	case unknown != nil, spared:
@@ -128,18 +128,22 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	return unknown
 }
 
-// spareLostData removes the data that never expires from what a purge deletes, unless the user has named its
-// claim or its ID. It can have writes that no other copy has. It reports whether there is any.
-func (v volumeCall) spareLostData(trash *volumes.Trash) (spared bool) {
+// spareLastCopies removes the entries that may have writes that no other copy has from what a purge deletes, unless
+// the user has named their claim or their ID. It reports whether there are any.
+func (v volumeCall) spareLastCopies(ctx context.Context, trash *volumes.Trash) (spared bool) {
 	if v.cli.NArg() > 0 || v.cli.IsSet("id") {
 		return false
 	}
+	var purged []volumes.Deleted
 	for _, d := range trash.Entries {
-		if !d.Expendable() {
-			spared = true
-			v.printf("Keeping %s of %s on node %s, which may contain writes that no other copy has. To delete it for good: kelp volume purge --id %[1]s", d.ID, orDash(d.Claim), d.Node)
+		if d.Expendable() && v.cluster.CheckSpare(ctx, d) == nil {
+			purged = append(purged, d)
+			continue
 		}
+		spared = true
+		v.printf("Keeping %s of %s on node %s, which may contain writes that no other copy has. "+
+			"To delete it for good: kelp volume purge --id %[1]s", d.ID, orDash(d.Claim), d.Node)
 	}
-	trash.Entries = trash.Expendable()
+	trash.Entries = purged
 	return spared
 }

@@ -85,3 +85,19 @@ func (c *Cluster) checkRecreated(ctx context.Context, e volumedir.Entry) error {
 	}
 	return nil
 }
+
+// checkLastOfDeleted returns volumedir.ErrLastOfDeleted if an entry that was a spare copy now has the newest data of
+// a deleted claim. Its age counts from an earlier event, so it would otherwise go with the claim.
+func (c *Cluster) checkLastOfDeleted(ctx context.Context, e volumedir.Entry) error {
+	found, err := c.FindCopies(ctx, Search{Claim: e.Claim, OnlyTrash: true, Timeout: QuickTimeout})
+	if err != nil {
+		return err
+	}
+	if copies.IsLastOfDeleted(found.facts, found.byClaim, e) {
+		return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrLastOfDeleted)
+	}
+	if !slices.ContainsFunc(found.Of(e.Claim), func(other copies.Copy) bool { return other.Entry.ID == e.ID }) {
+		return errors.Join(found.Silent()...) // the node that asks has not listed the entry in time
+	}
+	return nil
+}

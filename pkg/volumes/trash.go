@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -32,9 +33,19 @@ func (t Trash) Of(claim string) []Deleted {
 	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return d.Claim != claim })
 }
 
-// Expendable returns the entries without the data that only a person may delete.
-func (t Trash) Expendable() []Deleted {
-	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return !d.Expendable() })
+// CheckSpare returns an error if an entry is a spare copy of a volume that exists, but no node confirms that this
+// volume has its data. A purge deletes such an entry only if a person names it.
+func (c *Cluster) CheckSpare(ctx context.Context, d Deleted) error {
+	if !d.IsSuperseded() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	err := c.CheckExpiry(ctx, fencing.Epoch{}, d.Entry) // only the data of deleted claims depends on the epoch
+	if errors.Is(err, volumedir.ErrLastOfDeleted) {
+		return nil
+	}
+	return err
 }
 
 // entriesOf returns the entries in the report of a node. Their IDs end up in commands that users paste.

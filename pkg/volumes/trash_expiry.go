@@ -24,7 +24,8 @@ import (
 )
 
 // CheckExpiry returns an error if an entry of a trash may be the last copy within reach. It returns nil if
-// the node of the claim shows its volume now, or if the owner has deleted both. The epoch is that of this server.
+// the node of the claim shows its volume now, or if the owner has deleted the claim and the entry has had its time.
+// The epoch is that of this server.
 func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volumedir.Entry) error {
 	if e.Reason == volumedir.ClaimDeleted {
 		if err := c.checkReviewed(ctx, epoch, e); err != nil {
@@ -33,8 +34,19 @@ func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volume
 		return c.checkRecreated(ctx, e)
 	}
 	pv, err := c.successorOf(ctx, e)
-	if err != nil || pv == nil || !isLocal(pv) {
+	if err != nil {
 		return err
+	}
+	if pv == nil || !isLocal(pv) {
+		return c.checkLastOfDeleted(ctx, e)
+	}
+	volume := volumedir.VolumeOf(e.Directory)
+	hasOtherData := volumedir.ShapeOf(pv).FirstName(pv.Name) != e.Shape.FirstName(volume)
+	isRecreated := pv.Name != volume && hasOtherData
+	if isRecreated {
+		if err := c.checkLastOfDeleted(ctx, e); err != nil {
+			return err
+		}
 	}
 	node := volumedir.NodeOf(pv)
 	survey, err := c.SurveyStandbys(ctx, node, cmp.Or(e.Move, e.ID))
@@ -50,9 +62,7 @@ func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volume
 	}
 	entry := e.Descent()
 	current := descent.Copy{Kind: descent.Directory, Stamp: survey.Stamps[pv.Name]}
-	volume := volumedir.VolumeOf(e.Directory)
-	hasOtherData := volumedir.ShapeOf(pv).FirstName(pv.Name) != e.Shape.FirstName(volume)
-	entry.Released = pv.Name != volume && hasOtherData // the owner has deleted the claim, and created it again
+	entry.Released = isRecreated
 	isExpendable := descent.MayDelete(entry, current)
 	switch {
 	case isExpendable && !e.IsStandby(), slices.Contains(survey.Arrived, true):
@@ -153,10 +163,11 @@ func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		log.G(r.Context()).WithError(err).WithField("name", e.Directory).Debug("refused expiry of volume in the trash")
 	}
 	response := volumedir.Expiry{
-		Allowed:     err == nil,
-		Diverged:    errors.Is(err, volumedir.ErrDiverged),
-		ClaimIsBack: errors.Is(err, volumedir.ErrClaimIsBack),
-		Recreated:   errors.Is(err, volumedir.ErrRecreated),
+		Allowed:       err == nil,
+		Diverged:      errors.Is(err, volumedir.ErrDiverged),
+		ClaimIsBack:   errors.Is(err, volumedir.ErrClaimIsBack),
+		Recreated:     errors.Is(err, volumedir.ErrRecreated),
+		LastOfDeleted: errors.Is(err, volumedir.ErrLastOfDeleted),
 	}
 	_ = json.NewEncoder(w).Encode(response) // without a response, the entry stays
 }

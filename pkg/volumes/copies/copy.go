@@ -41,7 +41,7 @@ const (
 	Released State = "released"
 	// Unreachable is on a node that does not respond, or is lost.
 	Unreachable State = "unreachable"
-	// Gone is a backup on the disk of a server that has left the cluster.
+	// Gone is a backup or a retained directory on the disk of a machine that has left the cluster.
 	Gone State = "gone"
 )
 

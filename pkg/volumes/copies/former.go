@@ -125,7 +125,7 @@ func (f Facts) isAccepted(former Former) bool {
 func (f Facts) describe(claim *corev1.PersistentVolumeClaim, former Former) Former {
 	former.Silent = f.Nodes[former.home()].Err != nil
 	former.NeedsOtherClaim = claim != nil && f.needsOtherClaim(claim)
-	if former.Kind == Trash { // its age does not depend on a clock
+	if former.Entry.Reason == volumedir.ClaimDeleted { // its age does not depend on a clock
 		former.Until = former.Entry.Deleted.Add(KeepFormer)
 		former.isRecent = former.Entry.Age() < KeepFormer
 		if former.isRecent && former.Until.Before(f.Now) {
@@ -133,7 +133,7 @@ func (f Facts) describe(claim *corev1.PersistentVolumeClaim, former Former) Form
 		}
 		return former
 	}
-	// A backup does not show when its claim was deleted. The limit is for a claim that comes back every day.
+	// Other copies do not show when its claim was deleted. The limit is for a claim that comes back every day.
 	returned := former.end().Add(KeepFormer)
 	if claim != nil && claim.CreationTimestamp.Time.Before(returned) {
 		returned = claim.CreationTimestamp.Time
@@ -155,7 +155,10 @@ func keepOldest(list []Former) []Former {
 	}
 	taken := map[place]bool{}
 	for i, former := range list {
-		at := place{former.home(), former.Kind}
+		at := place{former.Node, former.Kind}
+		if former.Kind == Backup {
+			at.node = former.home()
+		}
 		list[i].Kept = former.isRecent && !former.ShortLived && !taken[at]
 		taken[at] = true
 	}

@@ -28,16 +28,22 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 	}
 	for claim, list := range all {
 		for _, c := range list {
-			if c.Kind == Trash && c.Entry.Reason == volumedir.ClaimDeleted && volumedir.ValidName(c.Entry.Directory) {
+			if c.isEntryOfVolume() && c.Entry.Reason == volumedir.ClaimDeleted {
 				add(c, c.Entry.Shape)
 			}
 		}
-		for _, origin := range originsOfBackups(list) {
-			hasNewerCopy := slices.ContainsFunc(deleted[claim], func(other Former) bool {
-				return other.Origin == origin && other.State != Unconfirmed && other.hasData()
+		for _, origin := range originsOf(list) {
+			hasLastData := slices.ContainsFunc(deleted[claim], func(other Former) bool {
+				return other.Origin == origin && other.State != Unconfirmed && other.State != Gone && other.hasData()
 			})
-			if last := f.lastBackupOf(list, origin); last.Kind != "" && !hasNewerCopy {
+			if hasLastData {
+				continue
+			}
+			switch last := f.lastRemainderOf(list, origin); last.Kind {
+			case Backup:
 				add(last, last.Backup.Repository.Shape)
+			case Trash:
+				add(last, last.Entry.Shape)
 			}
 		}
 	}
@@ -49,9 +55,13 @@ func (f Facts) releasedDirectory(pv *corev1.PersistentVolume) Copy {
 	if pv.Status.Phase == corev1.VolumeReleased {
 		released = releaseTime(pv, pv.CreationTimestamp.Time)
 	}
+	state := Released
+	if _, isMember := f.Nodes[volumedir.NodeOf(pv)]; !isMember && len(f.Nodes) > 0 {
+		state = Gone
+	}
 	return Copy{
 		Kind:     Directory,
-		State:    Released,
+		State:    state,
 		Claim:    ClaimOf(pv),
 		Identity: identityOf(pv),
 		Time:     released,
@@ -60,13 +70,56 @@ func (f Facts) releasedDirectory(pv *corev1.PersistentVolume) Copy {
 	}
 }
 
-func originsOfBackups(list []Copy) (origins []string) {
+func (c Copy) isEntryOfVolume() bool {
+	return c.Kind == Trash && volumedir.ValidName(c.Entry.Directory)
+}
+
+func originsOf(list []Copy) (origins []string) {
 	for _, c := range list {
-		if c.Kind == Backup && !slices.Contains(origins, c.Origin) {
+		if !slices.Contains(origins, c.Origin) {
 			origins = append(origins, c.Origin)
 		}
 	}
 	return origins
+}
+
+// lastRemainderOf returns the newest copy of an origin whose directory has not reached the trash, as when its disk
+// had died. That is its last backup, or an entry that a move, a conversion, a standby or a lost node has left.
+func (f Facts) lastRemainderOf(list []Copy, origin string) Copy {
+	backup := f.lastBackupOf(list, origin)
+	hasData := func(c Copy) bool { return c.isEntryOfVolume() && c.Origin == origin && !c.Entry.IsEmpty() }
+	isDeleted := func(c Copy) bool { return hasData(c) && c.Entry.Reason == volumedir.ClaimDeleted }
+	// An entry that only its own node vouches for must not displace another copy.
+	mayBeUnconfirmed := backup.Kind == "" && !slices.ContainsFunc(list, isDeleted)
+	for _, c := range list {
+		if c.same(backup) && backup.State == Usable {
+			break
+		}
+		isOffered := c.State == Usable
+		if c.State == Unconfirmed {
+			isOffered = mayBeUnconfirmed && c.Entry.Reason != volumedir.DataReplaced
+		}
+		if isOffered && hasData(c) && !isDeleted(c) && !f.isInUse(c) {
+			return c
+		}
+	}
+	return backup
+}
+
+// isInUse reports whether a claim, with any name, has the volume of a copy.
+func (f Facts) isInUse(c Copy) bool {
+	for _, pv := range f.Volumes {
+		if f.Claims[pv.Spec.ClaimRef.UID] && c.IsOf(identityOf(pv)) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsLastOfDeleted reports whether an entry of a trash has the newest data of a deleted volume. All is the result of List.
+func IsLastOfDeleted(f Facts, all map[string][]Copy, e volumedir.Entry) bool {
+	deleted := f.deletedVolumes(map[string][]Copy{e.Claim: all[e.Claim]})
+	return slices.ContainsFunc(deleted[e.Claim], func(former Former) bool { return former.Entry.ID == e.ID })
 }
 
 // lastBackupOf returns the newest backup of an origin that has data. A damaged one is the last resort. It returns
@@ -107,8 +160,11 @@ func (f Former) end() time.Time {
 
 // home returns the node that has had the volume last.
 func (f Former) home() string {
-	if f.Kind == Backup {
+	switch {
+	case f.Kind == Backup, f.Entry.IsStandby():
 		return f.shape.Node
+	case f.Entry.MovedTo != "":
+		return f.Entry.MovedTo
 	}
 	return f.Node
 }

@@ -130,6 +130,23 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 			old(p)
 			p.ownedByPod("db-app-0")
 		}, "a trash kept"},
+		"only the source of a move":    {func(p *claimPast) { old(p).Reason = volumedir.VolumeMoved }, "a trash kept"},
+		"only the data of a lost node": {func(p *claimPast) { old(p).Reason = volumedir.NodeLost }, "a trash kept"},
+		"the source of a move, and a later backup": {func(p *claimPast) {
+			old(p).Reason = volumedir.VolumeMoved
+			p.backedUp("a", year, hour+time.Minute)
+		}, "a backup kept"},
+		"the source of a move of the current volume": {func(p *claimPast) {
+			old(p).Reason = volumedir.VolumeMoved
+			p.undeleted("a", year)
+		}, ""},
+		"a retained directory on a node that has left": {func(p *claimPast) {
+			p.Nodes["home"] = Node{}
+			pv := p.formerVolume("a", "evicted", year)
+			pv.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
+			p.Volumes[pv.Name] = pv
+			p.backedUp("a", year, day)
+		}, "a backup kept, a directory kept"},
 		"a pending claim": {func(p *claimPast) {
 			old(p)
 			p.claim().Spec.VolumeName = ""

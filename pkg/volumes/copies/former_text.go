@@ -25,7 +25,12 @@ func (f Former) Headline() string {
 func (f Former) Details() string {
 	parts := []string{"that data is from " + f.end().UTC().Format(time.RFC3339)}
 	switch {
+	case f.Kind == Directory && f.State == Gone:
+		parts = append(parts, "node "+f.Node+" has left the cluster")
 	case f.Kind == Directory:
+		parts = append(parts, "kelp volume list "+f.Claim+" shows whether that directory still exists")
+	case f.Kind == Trash && !f.Entry.Expendable():
+		parts = append(parts, "it never expires")
 	case f.Kept:
 		parts = append(parts, "kelp keeps it until "+f.Until.UTC().Format(time.DateOnly))
 	case f.ShortLived:
@@ -36,8 +41,9 @@ func (f Former) Details() string {
 	if f.State == Unconfirmed || f.State == Damaged {
 		parts = append(parts, f.Caveat())
 	}
+	isElsewhere := f.Kind == Backup || f.home() != f.Node
 	switch {
-	case f.Silent && f.Kind == Backup:
+	case f.Silent && isElsewhere:
 		parts = append(parts, "node "+f.home()+" does not respond, and its trash may contain newer data")
 	case f.Silent:
 		parts = append(parts, "node "+f.home()+" does not respond")

@@ -36,7 +36,7 @@ func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 		}},
 		"claim is being bound": {1, deleteVolume},
 		"volume is retained":   {1, deleteClaim},
-		"both are deleted":     {0, func(w *world, dir string) { deleteClaim(w, dir); deleteVolume(w, dir) }},
+		"both are deleted":     {1, func(w *world, dir string) { deleteClaim(w, dir); deleteVolume(w, dir) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, dir := newPairWorld(t, "data")

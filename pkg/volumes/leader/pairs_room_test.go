@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
@@ -22,8 +23,9 @@ func (w *world) crowdTrash(node string) {
 	storage := w.machines[node].Paths.LocalStorage
 	must(w.t, os.RemoveAll(volumedir.At(storage).Trash().Dir())) // it can contain the source of a conversion
 	w.deleteClaim("gone", w.provision("gone", node, "released"))
-	w.provision("other", "agent", "current")
 	name := volumedir.Name("pvc-00000000-0000-0000-0000-000000000000", "shop", "other")
+	current := w.provision("other", "agent", "current")
+	w.setOrigin(current, volumedir.VolumeOf(name))
 	must(w.t, os.Mkdir(filepath.Join(storage, name), 0o777))
 	file, err := os.Create(filepath.Join(storage, name, "file"))
 	must(w.t, err)
@@ -33,6 +35,16 @@ func (w *world) crowdTrash(node string) {
 	err = unix.Fallocate(int(file.Fd()), 0, 0, space.Spare()-btrfs.Headroom(space)/2)
 	must(w.t, err, file.Sync(), file.Close())
 	must(w.t, volumedir.At(storage).Discard(w.t.Context(), name, volumedir.Origin{Claim: "shop/other", Reason: volumedir.VolumeMoved}))
+}
+
+// setOrigin records that the data in a directory began in another PersistentVolume.
+func (w *world) setOrigin(dir, origin string) {
+	api := w.api.CoreV1().PersistentVolumes()
+	pv, err := api.Get(w.t.Context(), volumedir.VolumeOf(filepath.Base(dir)), metav1.GetOptions{})
+	must(w.t, err)
+	volumedir.SetOrigin(pv, origin)
+	_, err = api.Update(w.t.Context(), pv, metav1.UpdateOptions{})
+	must(w.t, err)
 }
 
 // sweepYoungTrash makes one pass over the trash of a node, in which no entry is old enough to expire.

@@ -202,7 +202,8 @@ var emptyTrash = action{
 		trash, err := s.ListTrash(ctx, 0)
 		must(s.t, err)
 		if next.variant == 1 {
-			must(s.t, s.Purge(ctx, trash.Expendable()))
+			isSpared := func(d volumes.Deleted) bool { return !d.Expendable() || s.CheckSpare(ctx, d) != nil }
+			must(s.t, s.Purge(ctx, slices.DeleteFunc(trash.Entries, isSpared)))
 			return effect{mayDelete: foundCopy.isExpendable}
 		}
 		must(s.t, s.Purge(ctx, trash.Of(next.claim)))

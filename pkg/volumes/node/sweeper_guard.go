@@ -51,6 +51,9 @@ func (s *Sweeper) isAllowed(ctx context.Context, e volumedir.Entry, now time.Tim
 		err = errors.Join(err, s.trash.KeepDiverged(e))
 		s.listed = time.Time{} // the next pass reads the changed entry
 	}
+	if errors.Is(err, volumedir.ErrLastOfDeleted) {
+		err = errors.Join(err, s.keepAsDeleted(e, now))
+	}
 	if errors.Is(err, volumedir.ErrClaimIsBack) {
 		s.back[e.ID] = true
 	}
@@ -62,6 +65,16 @@ func (s *Sweeper) isAllowed(ctx context.Context, e volumedir.Entry, now time.Tim
 		log.G(ctx).WithError(err).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).Warn("keeping volume in the trash, because it may be the last copy")
 	}
 	return false
+}
+
+// keepAsDeleted gives an entry the full time of a deleted claim.
+func (s *Sweeper) keepAsDeleted(e volumedir.Entry, now time.Time) error {
+	if err := s.trash.KeepAsDeleted(e); err != nil {
+		return err
+	}
+	s.deleted[e.ID] = now
+	s.listed = time.Time{} // the next pass reads the changed entry
+	return nil
 }
 
 // AskExpiry returns nil if the first server that responds allows the deletion of an entry of the trash.
@@ -86,6 +99,9 @@ func (m Machine) AskExpiry(ctx context.Context, e volumedir.Entry) error {
 		}
 		if response.Recreated {
 			return volumedir.ErrRecreated
+		}
+		if response.LastOfDeleted {
+			return volumedir.ErrLastOfDeleted
 		}
 		break
 	}

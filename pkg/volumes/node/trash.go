@@ -37,7 +37,7 @@ func (t *task) listTrash(ctx context.Context, result *job.Report) error {
 			continue
 		}
 		d := job.Deleted{Entry: e, Bytes: -1, AgeSeconds: int64(trash.Age(e).Seconds())}
-		d.Empty = e.Reason == volumedir.ClaimDeleted && isEmpty(limited, trash.Path(e.ID))
+		d.Empty = e.Reason != volumedir.DataReplaced && isEmpty(limited, trash.Path(e.ID))
 		if t.Unmeasured {
 			result.Trash = append(result.Trash, d)
 			continue

@@ -3,6 +3,7 @@ package volumedir
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 )
@@ -20,7 +21,13 @@ type Expiry struct {
 	ClaimIsBack bool `json:"claimIsBack,omitempty"`
 	// Recreated is set if that reason is ErrRecreated. A node of format 6 sees only the refusal.
 	Recreated bool `json:"recreated,omitempty"`
+	// LastOfDeleted is set if that reason is ErrLastOfDeleted.
+	LastOfDeleted bool `json:"lastOfDeleted,omitempty"`
 }
+
+// ErrLastOfDeleted reports an entry that has the newest data of a deleted claim, because the volume itself has not
+// reached the trash.
+var ErrLastOfDeleted = errors.New("the claim was deleted, and this copy has its newest data")
 
 // ErrRecreated reports the former data of a claim that was created again without it. Only a full disk deletes it.
 var ErrRecreated = errors.New("the claim was created again without this data")
@@ -38,6 +45,19 @@ func (t Trash) KeepDiverged(e Entry) error {
 	}
 	e.Reason = NodeLost
 	e.Diverged = true
+	return t.describe(e)
+}
+
+// KeepAsDeleted changes an entry, so that it stays for as long as the volume of a claim that is deleted now.
+func (t Trash) KeepAsDeleted(e Entry) error {
+	if !exists(t.Path(e.ID)) {
+		return nil
+	}
+	e.Reason = ClaimDeleted
+	if e.Until.IsZero() {
+		e.Until = e.Deleted
+	}
+	e.Deleted = time.Now()
 	return t.describe(e)
 }
 

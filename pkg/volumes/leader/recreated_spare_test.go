@@ -1,0 +1,53 @@
+package leader
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes"
+)
+
+// newWorldWithLostTarget has a volume that has moved to the server, and has lost its directory there.
+func newWorldWithLostTarget(t *testing.T) *world {
+	w := newWorld(t)
+	w.lead(fencing.Epoch{})
+	w.install("agent", "orders", 9*24*time.Hour)
+	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
+	w.settle()
+	must(t, w.CheckSpare(t.Context(), w.expectTrash("moved on agent: orders").Entries[0]))
+	must(t, os.RemoveAll(w.expect("data", "server", "orders")))
+	return w
+}
+
+func TestPurgeWithoutNameSparesLastCopyOfClaim(t *testing.T) {
+	w := newWorldWithLostTarget(t)
+	expectError(t, w.CheckSpare(t.Context(), w.expectTrash("moved on agent: orders").Entries[0]), "is missing")
+}
+
+func TestLastCopyGetsTheTimeOfItsDeletedClaim(t *testing.T) {
+	w := newWorldWithLostTarget(t)
+	w.removeObjects("data")
+	w.expireTrash()
+	w.expectTrash("deleted on agent: orders")
+	w.expireTrash()
+	w.expectTrash()
+}
+
+func TestClaimThatComesBackEmptyIsReportedWithTheSourceOfItsMove(t *testing.T) {
+	w := newWorldWithLostTarget(t)
+	w.removeObjects("data")
+	w.install("server", "empty installation", 0)
+	remedy := w.expectRecreated(w.newLeaderOfRecreated(), "in the trash of node agent")
+	w.expireTrash()
+	w.expireTrash()
+	entry := w.expectTrash("deleted on agent: orders").Entries[0]
+	if !strings.Contains(remedy, "kelp volume undelete shop/data --id "+entry.ID) {
+		t.Fatalf("the remedy is %q", remedy)
+	}
+	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", ID: entry.ID}, nil).Err)
+	w.expect("data", "agent", "orders")
+	w.expectRecreated(w.newLeaderOfRecreated(), "")
+}
