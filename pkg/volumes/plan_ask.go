@@ -125,7 +125,7 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 		return copies.Node{}, err
 	}
 	if s.OnlyTrash {
-		return copies.Node{Trash: entriesOf(node.Name, trash.Trash)}, nil
+		return copies.Node{Trash: entriesOf(node.Name, trash.Trash), Stamps: trash.Stamps}, nil
 	}
 	inventory, err := c.inventoryOf(ctx, node.Name)
 	if err != nil {

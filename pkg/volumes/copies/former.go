@@ -90,6 +90,10 @@ func (f Facts) isLacking(claim *corev1.PersistentVolumeClaim, former Former, del
 	if pv == nil {
 		return former.created.Before(claim.CreationTimestamp.Time)
 	}
+	// The restore of a snapshot from before an undelete takes back the origin of the volume, but not its data.
+	if f.Nodes[volumedir.NodeOf(pv)].Stamps[pv.Name].Contains(volumedir.RootOf(former.Origin)) {
+		return false
+	}
 	current := identityOf(pv)
 	created, isRecorded := volumedir.ShapeOf(pv).Created()
 	if !isRecorded && current.Origin == pv.Name {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -147,6 +148,10 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 			p.Volumes[pv.Name] = pv
 			p.backedUp("a", year, day)
 		}, "a backup kept, a directory kept"},
+		"an undelete that a restored cluster has forgotten": {func(p *claimPast) {
+			p.backedUp("a", year, day)
+			p.Nodes["home"] = Node{Stamps: map[string]descent.Stamp{testVolume: {volumedir.RootOf(formerName("a"))}}}
+		}, ""},
 		"a pending claim": {func(p *claimPast) {
 			old(p)
 			p.claim().Spec.VolumeName = ""

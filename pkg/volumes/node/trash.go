@@ -25,9 +25,7 @@ import (
 func (t *task) listTrash(ctx context.Context, result *job.Report) error {
 	space, _ := disk.Measure(t.Paths.LocalStorage) // without figures, a stage checks for itself
 	result.Disk = &job.Disk{Total: space.Total, Free: space.Free, Reserve: space.Reserve()}
-	if !t.Unmeasured {
-		result.Stamps = t.storage().Stamps()
-	}
+	result.Stamps = t.storage().Stamps()
 	trash := t.storage().Trash()
 	entries, err := trash.List()
 	limited, cancel := context.WithTimeout(ctx, job.MeasureTrashTimeout)
