@@ -42,12 +42,13 @@ func (f Found) Silent() (silent []error) {
 	return silent
 }
 
-// Remembering returns the result of a search, in which each silent node has its trash and stamps from an earlier search.
+// Remembering returns the result of a search, in which each silent node has its answer from an earlier search.
 func (f Found) Remembering(earlier Found) Found {
 	f.facts.Nodes = maps.Clone(f.facts.Nodes)
 	for name, node := range f.facts.Nodes {
 		if node.Err != nil && !f.facts.Lost[name] {
 			node.Trash = earlier.facts.Nodes[name].Trash
+			node.Volumes = earlier.facts.Nodes[name].Volumes
 			node.Stamps = earlier.facts.Nodes[name].Stamps
 			f.facts.Nodes[name] = node
 		}

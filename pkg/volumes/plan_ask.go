@@ -124,12 +124,12 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 	if err != nil {
 		return copies.Node{}, err
 	}
-	if s.OnlyTrash {
-		return copies.Node{Trash: entriesOf(node.Name, trash.Trash), Stamps: trash.Stamps}, nil
-	}
 	inventory, err := c.inventoryOf(ctx, node.Name)
 	if err != nil {
 		return copies.Node{}, err
+	}
+	if s.OnlyTrash {
+		return copies.Node{Trash: entriesOf(node.Name, trash.Trash), Volumes: inventory.Volumes, Stamps: trash.Stamps}, nil
 	}
 	answer := copies.Node{Trash: entriesOf(node.Name, trash.Trash), Standbys: entriesOf(node.Name, trash.StandbyCopies), Volumes: inventory.Volumes, Disk: trash.Disk}
 	answer.Stamps = trash.Stamps

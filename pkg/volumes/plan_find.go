@@ -26,7 +26,7 @@ type Search struct {
 	Lost []string
 	// Afresh looks again for the repositories that were missing. Each search for a recovery sets it.
 	Afresh bool
-	// OnlyTrash leaves out the directories and all sizes, so that nodes respond at once.
+	// OnlyTrash leaves out the standby copies, all sizes and the dates of directories, so that nodes respond at once.
 	OnlyTrash bool
 	// Timeout replaces the time that a node may take.
 	Timeout time.Duration

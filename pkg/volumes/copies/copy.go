@@ -90,9 +90,12 @@ func (c Copy) IsOf(v Identity) bool {
 
 // hasDiverged reports whether pods have written to the copy while the claim went on elsewhere. It can
 // have writes that even later copies lack.
-func (c Copy) hasDiverged() bool {
-	isStray := c.Kind == Directory && (c.State == Usable || c.State == Unconfirmed)
-	return isStray || c.Entry.Reason == volumedir.NodeLost
+func (c Copy) hasDiverged() bool { return c.isStray() || c.Entry.Reason == volumedir.NodeLost }
+
+// isStray reports whether the copy is a directory to which no PersistentVolume leads.
+func (c Copy) isStray() bool {
+	isOffered := c.State == Usable || c.State == Unconfirmed
+	return c.Kind == Directory && isOffered
 }
 
 // isSetAside reports whether a person or a recovery has chosen other data in place of the copy.

@@ -17,7 +17,7 @@ const KeepFormer = 30 * 24 * time.Hour
 
 // Former is the volume of a deleted claim whose name has come back with other data.
 type Former struct {
-	// Copy has its newest data: an entry of the trash, the directory of a retained PersistentVolume, or a backup.
+	// Copy has its newest data: an entry of the trash, a directory that is retained or has no PersistentVolume, or a backup.
 	Copy
 	// LastBackup has an empty Kind if the volume has no backup with data.
 	LastBackup Copy

@@ -44,6 +44,9 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 				add(last, last.Backup.Repository.Shape)
 			case Trash:
 				add(last, last.Entry.Shape)
+			case Directory: // only a walk through its files could date it
+				last.Time = f.ClaimsByName[claim].CreationTimestamp.Time
+				add(last, volumedir.Shape{})
 			}
 		}
 	}
@@ -85,6 +88,7 @@ func originsOf(list []Copy) (origins []string) {
 
 // lastRemainderOf returns the newest copy of an origin whose directory has not reached the trash, as when its disk
 // had died. That is its last backup, or an entry that a move, a conversion, a standby or a lost node has left.
+// It is the directory itself if its disk was not mounted, or if the restore of a cluster has forgotten the claim.
 func (f Facts) lastRemainderOf(list []Copy, origin string) Copy {
 	backup := f.lastBackupOf(list, origin)
 	hasData := func(c Copy) bool { return c.isEntryOfVolume() && c.Origin == origin && !c.Entry.IsEmpty() }
@@ -99,11 +103,22 @@ func (f Facts) lastRemainderOf(list []Copy, origin string) Copy {
 		if c.State == Unconfirmed {
 			isOffered = mayBeUnconfirmed && c.Entry.Reason != volumedir.DataReplaced
 		}
-		if isOffered && hasData(c) && !isDeleted(c) && !f.isInUse(c) {
+		isLeftOver := hasData(c) && !isDeleted(c)
+		if c.Kind == Directory {
+			isLeftOver = c.Origin == origin && f.precedesClaim(c)
+		}
+		if isOffered && isLeftOver && !f.isInUse(c) {
 			return c
 		}
 	}
 	return backup
+}
+
+// precedesClaim reports whether a directory has the name of a claim that has got another volume. While a claim waits
+// for its PersistentVolume, the directory may be its own.
+func (f Facts) precedesClaim(directory Copy) bool {
+	claim := f.ClaimsByName[directory.Claim]
+	return claim != nil && f.Volumes[claim.Spec.VolumeName] != nil
 }
 
 // isInUse reports whether a claim, with any name, has the volume of a copy.
@@ -145,7 +160,7 @@ func (f Former) hasData() bool {
 	case Trash:
 		return !f.Entry.IsEmpty()
 	case Directory:
-		return f.shape.Policy == corev1.PersistentVolumeReclaimRetain
+		return f.isStray() || f.shape.Policy == corev1.PersistentVolumeReclaimRetain
 	}
 	return true
 }

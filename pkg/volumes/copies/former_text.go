@@ -12,10 +12,12 @@ import (
 // Headline says what has happened to the claim, and where its former data is.
 func (f Former) Headline() string {
 	place := "the trash of node " + f.Node
-	switch f.Kind {
-	case Backup:
+	switch {
+	case f.Kind == Backup:
 		place = "the backup " + f.Backup.Set
-	case Directory:
+	case f.isStray():
+		place = "the directory " + job.Reason(f.Path) + " on node " + f.Node
+	case f.Kind == Directory:
 		place = "the retained directory " + job.Reason(f.Path) + " on node " + f.Node
 	}
 	return "PersistentVolumeClaim " + f.Claim + " was created again without its former data, which is in " + place
@@ -25,6 +27,8 @@ func (f Former) Headline() string {
 func (f Former) Details() string {
 	parts := []string{"that data is from " + f.end().UTC().Format(time.RFC3339)}
 	switch {
+	case f.isStray():
+		parts = []string{"that directory has no PersistentVolume, and never expires"}
 	case f.Kind == Directory && f.State == Gone:
 		parts = append(parts, "node "+f.Node+" has left the cluster")
 	case f.Kind == Directory:

@@ -51,3 +51,30 @@ func TestClaimThatComesBackEmptyIsReportedWithTheSourceOfItsMove(t *testing.T) {
 	w.expect("data", "agent", "orders")
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 }
+
+// A claim that is deleted while its disk is not mounted leaves its directory, and so does the restore of a cluster.
+func TestClaimThatComesBackEmptyIsReportedWithItsFormerDirectory(t *testing.T) {
+	for name, backups := range map[string][]string{"without a backup": nil, "with an older backup": {"older"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.lead(fencing.Epoch{})
+			w.install("agent", "orders", 9*24*time.Hour)
+			for _, backup := range backups {
+				w.backUp(backup, 1)
+			}
+			dir := w.expect("data", "agent", "orders")
+			w.removeObjects("data")
+			w.install("agent", "empty installation", 0)
+			w.expectRecreated(w.newLeaderOfRecreated(), "node agent; that directory has no PersistentVolume")
+
+			found, err := w.FindCopies(t.Context(), volumes.Search{Claim: "shop/data"})
+			must(t, err)
+			formers := found.FormerVolumes()["shop/data"]
+			if len(formers) != 1 || formers[0].Path != dir {
+				t.Fatalf("the former volumes are %v, want %s", formers, dir)
+			}
+			must(t, w.AcceptFormer(t.Context(), formers))
+			w.expectRecreated(w.newLeaderOfRecreated(), "")
+		})
+	}
+}
