@@ -66,9 +66,13 @@ func (b *backupRun) describeDescent(ctx context.Context, v volumes.Volume, next 
 	})
 	full, found := repository.LostBy(*next, own)
 	next.Shrunk = found
-	if found && !full.BeforeLoss {
+	isReported := full.BeforeLoss && !full.LossEnded
+	if found && !isReported {
 		// During an upgrade, the next leader can have format 6. It reads only this mark, and drops the stamps.
-		err := b.Repositories.ChangeBackup(ctx, full, func(now *repository.Backup) { now.BeforeLoss = true })
+		err := b.Repositories.ChangeBackup(ctx, full, func(now *repository.Backup) {
+			now.BeforeLoss = true
+			now.LossEnded = false
+		})
 		if err != nil {
 			return err
 		}
@@ -170,12 +174,15 @@ func (m *mover) compareWith(ctx context.Context, b repository.Stored, isNewest b
 	// An entry may have won against a backup without a stamp only because of a wrong date.
 	isMisdated := m.Entry != "" && b.Time.After(time.Now().Add(time.Minute))
 	isInDoubt := b.Stamp.IsRecorded() || isMisdated
-	mustRecordRestore := b.Released || !b.Stamp.IsRecorded()
+	mustRecordRestore := b.Released || b.BeforeLoss || !b.Stamp.IsRecorded()
 	switch {
 	case isRestored && mustRecordRestore, isIncluded && b.Diverged:
 		return m.c.Repositories.ChangeBackup(ctx, b, func(now *repository.Backup) {
 			now.Released = false
 			now.SetDiverged(false)
+			if isRestored && b.BeforeLoss {
+				now.LossEnded = true
+			}
 		})
 	case isNewest && !isIncluded && isInDoubt && !b.Released:
 		return m.c.keepBackup(ctx, b)

@@ -132,6 +132,7 @@ func TestLastFullBackupOfWipedVolumeStays(t *testing.T) {
 	w.settle()
 	w.expectProblems("warning volume-shrank")
 	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "full"}, nil).Err)
+	w.expectProblems()
 	w.backUp("back", 1)
 	w.expectProblems()
 	expectError(t, w.AcceptLoss(ctx, "shop/data"), "no loss")
@@ -142,4 +143,22 @@ func TestLastFullBackupOfWipedVolumeStays(t *testing.T) {
 	w.settle()
 	w.expectProblems()
 	w.expectBackups("data", "cleaned", "still-wiped")
+}
+
+func TestSecondWipeAfterRestoreOfLastFullBackupIsReported(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	w.lead(fencing.Epoch{})
+	dir := w.provision("data", "agent", "precious")
+	w.backUp("full", 1)
+	w.write(dir, "")
+	w.backUp("wiped", 1)
+	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "full"}, nil).Err)
+	must(t, w.Forget(ctx, "full"))
+	w.settle()
+	w.expectProblems()
+	w.expectBackups("data", "wiped", "full")
+
+	w.write(w.expect("data", "agent", "precious"), "")
+	w.backUp("wiped-again", 1)
+	w.expectProblems("warning volume-shrank")
 }

@@ -27,8 +27,8 @@ type Marks struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// Undated is set together with Diverged if a recovery has taken another copy on the basis of doubtful dates.
 	Undated bool `json:"undated,omitempty"`
-	// LossEnded and DivergenceEnded overrule the files in marksDir. DivergenceEnded also ends the warning of a
-	// backup that the claim has got back, before the next backup can show that.
+	// LossEnded and DivergenceEnded overrule the files in marksDir. They also end the warning of a backup that
+	// the claim has got back, before the next backup can show that.
 	LossEnded       bool `json:"lossEnded,omitempty"`
 	DivergenceEnded bool `json:"divergenceEnded,omitempty"`
 }

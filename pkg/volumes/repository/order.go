@@ -104,11 +104,11 @@ func setMarks(backups []Stored) {
 	}
 }
 
-// LastFull returns the backup from before a volume has lost most of its data, if it has. The list starts with the
-// newest backup.
+// LastFull returns the backup from before a volume has lost most of its data, unless the volume has got that data
+// back. The list starts with the newest backup.
 func LastFull(backups []Stored) (Stored, bool) {
 	for _, b := range slices.Backward(backups) {
-		if b.BeforeLoss {
+		if b.BeforeLoss && !b.LossEnded {
 			return b, true
 		}
 	}
