@@ -78,6 +78,7 @@ type Copy struct {
 	descent    descent.Copy
 	subvolume  string // the UUID, if it is one and is in a storage directory or a trash
 	fromFuture bool   // a wrong clock has dated it
+	silence    error  // why the node of an Unreachable copy has not listed it
 	rank       int    // in a choice; a newer copy has a higher rank
 }
 
@@ -140,7 +141,7 @@ func (c Copy) Caveat() string {
 	case Released:
 		return "it belongs to the released PersistentVolume " + c.Volume
 	case Unreachable:
-		return "node " + c.Node + " does not respond"
+		return "node " + c.Node + " " + describeSilence(c.silence)
 	case Gone:
 		return "server " + c.Node + " has left the cluster"
 	}

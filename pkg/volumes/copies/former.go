@@ -26,8 +26,8 @@ type Former struct {
 	// Kept is set while its entry and its last backup must not expire. Until is the earliest end of that.
 	Kept  bool
 	Until time.Time
-	// Silent is set if the node of the volume has not listed its trash.
-	Silent bool
+	// Silent is why the node of the volume has not listed its trash, or nil.
+	Silent error
 	// NeedsOtherClaim is set if the new claim has a kind of volume that kelp cannot fill.
 	NeedsOtherClaim bool
 
@@ -127,7 +127,7 @@ func (f Facts) isAccepted(former Former) bool {
 
 // describe fills in the fields that depend on the new claim, which can be nil.
 func (f Facts) describe(claim *corev1.PersistentVolumeClaim, former Former) Former {
-	former.Silent = f.Nodes[former.home()].Err != nil
+	former.Silent = f.Nodes[former.home()].Err
 	former.NeedsOtherClaim = claim != nil && f.needsOtherClaim(claim)
 	if former.Entry.Reason == volumedir.ClaimDeleted { // its age does not depend on a clock
 		former.Until = former.Entry.Deleted.Add(KeepFormer)

@@ -47,10 +47,10 @@ func (f Former) Details() string {
 	}
 	isElsewhere := f.Kind == Backup || f.home() != f.Node
 	switch {
-	case f.Silent && isElsewhere:
-		parts = append(parts, "node "+f.home()+" does not respond, and its trash may contain newer data")
-	case f.Silent:
-		parts = append(parts, "node "+f.home()+" does not respond")
+	case f.Silent != nil && isElsewhere:
+		parts = append(parts, "node "+f.home()+" "+describeSilence(f.Silent)+", and its trash may contain newer data")
+	case f.Silent != nil:
+		parts = append(parts, "node "+f.home()+" "+describeSilence(f.Silent))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -166,7 +166,7 @@ func (f Facts) continuedVolume(claim string, stamp descent.Stamp) *corev1.Persis
 func (f Facts) unreachableDirectories() (list []Copy) {
 	for _, pv := range f.Volumes {
 		if node := volumedir.NodeOf(pv); f.Nodes[node].Err != nil {
-			list = append(list, Copy{Kind: Directory, State: Unreachable, Claim: ClaimOf(pv), Identity: identityOf(pv), Time: f.Now, Bytes: -1, Node: node})
+			list = append(list, f.unreachableDirectory(node, ClaimOf(pv), identityOf(pv)))
 		}
 	}
 	return list
@@ -180,5 +180,9 @@ func (f Facts) unreachableTargets(list []Copy) []Copy {
 	if f.Nodes[target].Err == nil {
 		return nil
 	}
-	return []Copy{{Kind: Directory, State: Unreachable, Claim: last.Claim, Identity: last.Identity, Time: f.Now, Bytes: -1, Node: target}}
+	return []Copy{f.unreachableDirectory(target, last.Claim, last.Identity)}
+}
+
+func (f Facts) unreachableDirectory(node, claim string, v Identity) Copy {
+	return Copy{Kind: Directory, State: Unreachable, Claim: claim, Identity: v, Time: f.Now, Bytes: -1, Node: node, silence: f.Nodes[node].Err}
 }

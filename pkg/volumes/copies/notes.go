@@ -39,7 +39,7 @@ func (c Choice) noteOf(other Copy) string {
 	case other.State == InUse:
 		return fmt.Sprintf("replaced %s: to get it back from the trash, run kelp volume undelete %s", other, other.Claim)
 	case other.Kind == Directory && other.State == Unreachable:
-		return fmt.Sprintf("%s can have newer data, but the node does not respond", other)
+		return fmt.Sprintf("%s can have newer data, but the node %s", other, describeSilence(other.silence))
 	case !other.IsOf(c.Taken.Identity):
 		text = "passed over another volume that the claim has had: "
 	case other.IsUndatedAgainst(c.Taken):

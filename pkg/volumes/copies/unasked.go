@@ -24,6 +24,14 @@ func (u Unasked) Error() string {
 	return fmt.Sprintf("node %s can have a copy: %s", u.Node, job.Reason(u.Cause.Error()))
 }
 
+// describeSilence completes a sentence about a node that has not listed its copies. A node with a dead disk responds.
+func describeSilence(cause error) string {
+	if job.IsFailure(cause) {
+		return "cannot read its volumes"
+	}
+	return "does not respond"
+}
+
 // Unasked returns the silent nodes that can have more copies of a claim than those in the list.
 func (f Facts) Unasked(claim string, list []Copy) (silent []Unasked) {
 	homes := f.homesOf(claim, list)
