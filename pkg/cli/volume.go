@@ -165,7 +165,8 @@ Examples:
 			Name: "purge", Usage: "Empty the trash of volumes", ArgsUsage: "[CLAIM]",
 			Description: `Deletes the data that kelp volume list --deleted shows, for good. Data that never expires,
 and copies of a volume that is out of reach, stay unless you name their claim or their ID.
-Exits with status 1 if a node does not respond.
+The backups of a deleted claim whose data is purged then expire with their snapshots, even if
+the claim was created again. Exits with status 1 if a node does not respond.
 
 Examples:
   # Empty the trash on all nodes

@@ -116,7 +116,8 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	if err := deletedListing.print(&table, "table", trash.Entries); err != nil {
 		return err
 	}
-	if err := confirm(v.cli, table.String()+"This deletes the data above for good."); err != nil {
+	question := "This deletes the data above for good. It also lets the backups of deleted claims in this list expire with their snapshots."
+	if err := confirm(v.cli, table.String()+question); err != nil {
 		return err
 	}
 	if err := v.cluster.Purge(ctx, trash.Entries); err != nil {
