@@ -64,7 +64,8 @@ type Gate struct {
 	// Check is nil unless the gate is looking.
 	Check *GateCheck `json:"check,omitempty"`
 	Trial Trial      `json:"trial,omitempty"`
-	// Exposed is set if a check has failed while a protected site answered without a login.
+	// Exposed is set if a check has failed while a protected site answered without a login, unless that site
+	// is also open after the way back.
 	Exposed bool `json:"exposed,omitempty"`
 	// Outages are the latest times in which the gate's requests failed on the way that visitors take.
 	Outages []Outage `json:"outages,omitempty"`

@@ -46,8 +46,8 @@ func TestGateComparesStatuses(t *testing.T) {
 	for before, results := range map[int]string{
 		200: "pass fail fail fail fail pass",
 		302: "fail pass fail fail fail pass",
-		401: "open fail pass fail fail pass",
-		403: "open fail fail pass fail pass",
+		401: "open open pass fail fail pass",
+		403: "open open fail pass fail pass",
 		400: "pass pass fail fail pass pass",
 		429: "pass pass pass pass pass pass",
 	} {
@@ -93,6 +93,36 @@ func TestOnlyTheOwnerMayRemoveALogin(t *testing.T) {
 		}
 	}
 	w.expect("s1 -s1", "answered without a login, and now limits the rate of requests")
+}
+
+func TestRedirectOfTheApplicationIsNoLogin(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, gatedUpgrade)
+	w.disturb = func(w *world, l *Look) {
+		statusChange(302, 302)(w, l)
+		l.Applications[request].ToLogin = !w.runs("s1", "v2")
+	}
+	w.expect("s1 -s1", "asked for a login, and now answers 302 with a redirect that leads to no login")
+	if !w.Status.Gate.Exposed {
+		t.Error("the patch would get a second attempt")
+	}
+}
+
+func TestSiteThatIsOpenWithBothVersionsDoesNotCondemnThePatch(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, gatedUpgrade)
+	isOpen := false
+	w.disturb = func(w *world, l *Look) {
+		isOpen = isOpen || w.runs("s1", "v2")
+		l.Applications[request].Status = 401
+		if isOpen {
+			l.Applications[request].Status = 200
+		}
+	}
+	w.expect("s1 -s1", "taken back, but afterwards")
+	if w.Status.Gate.Exposed {
+		t.Error("the patch would get no second attempt")
+	}
 }
 
 func TestGateIsGentle(t *testing.T) {

@@ -64,15 +64,30 @@ func (s Seen) worseThan(was apis.Application) (text string, isExposed bool) {
 		return "", false
 	case s.Fault != "":
 		return s.Fault, false
-	case s.wasChangedSince(was), keepsStatus(was.Status, s.Status):
+	case s.wasChangedSince(was), s.respondsAs(was):
 		return "", false
 	}
 	text = fmt.Sprintf("%s answers %d instead of %d", s.URL, s.Status, was.Status)
-	wasProtected := was.ToLogin || deniesAccess(was.Status)
-	if wasProtected && isSuccess(s.Status) {
+	switch {
+	case !s.hasLostLogin(was):
+		return text, false
+	case isSuccess(s.Status):
 		return text + ", so it is open to visitors without a login", true
 	}
-	return text, false
+	return fmt.Sprintf("%s asked for a login, and now answers %d with a redirect that leads to no login", s.URL, s.Status), true
+}
+
+// respondsAs reports whether a visitor gets the same kind of response as before, or a better response.
+func (s Seen) respondsAs(was apis.Application) bool {
+	return keepsStatus(was.Status, s.Status) && !s.hasLostLogin(was)
+}
+
+// hasLostLogin reports whether a site that asked for a login lets the visitor in. Many applications then answer with
+// a redirect of their own.
+func (s Seen) hasLostLogin(was apis.Application) bool {
+	wasProtected := was.ToLogin || deniesAccess(was.Status)
+	admits := s.Status >= http.StatusOK && s.Status < http.StatusBadRequest && !s.ToLogin
+	return wasProtected && admits
 }
 
 // hidesExposure reports whether a site that was open at the previous look rejects the repeated request. That

@@ -208,7 +208,7 @@ func (l Look) confirm(recorded []apis.Application) (confirmed []apis.Application
 			now = Seen{Application: a, Unsteady: site.Unsteady}
 			found = true
 		}
-		if found && now.Fault == "" && !now.Unsteady && keepsStatus(a.Status, now.Status) {
+		if found && now.Fault == "" && !now.Unsteady && now.respondsAs(a) {
 			confirmed = append(confirmed, a)
 		}
 	}

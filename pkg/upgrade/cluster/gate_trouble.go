@@ -91,7 +91,12 @@ func (v View) judgeTrouble(g *apis.Gate, found trouble) outcome {
 	if !v.Now.After(c.Deadline.Time) {
 		return looking
 	}
-	g.Exposed = g.Exposed || isExposed
+	switch {
+	case v.Status.TakeBack == nil:
+		g.Exposed = isExposed
+	case isExposed: // the site is open with the old version, too
+		g.Exposed = false
+	}
 	return failing
 }
 
