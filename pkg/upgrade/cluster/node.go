@@ -173,7 +173,14 @@ func (m *NodeUpgrader) upgrade(ctx context.Context, c clients, u apis.Upgrade, t
 	if err != nil {
 		return err
 	}
-	r.Confirm = func(ctx context.Context) error { return checkNotRestored(ctx, c, u) }
+	r.Confirm = func(ctx context.Context) error {
+		if task == u.UID { // the way back never waits
+			if err := m.restarts.awaitSafety(ctx, u); err != nil {
+				return err
+			}
+		}
+		return checkNotRestored(ctx, c, u)
+	}
 	entry.WithField("address", r.Source).Info("starting node upgrade")
 	record, err := upgrade.Prepare(ctx, r)
 	if err != nil {

@@ -131,7 +131,7 @@ func (r *restarter) act(ctx context.Context, u apis.Upgrade) error {
 }
 
 // awaitSafety returns an error if an unattended request must not stop this machine. The report on which the
-// leader has relied is older than the drain.
+// leader has relied is older than the drain, the download and the rehearsal.
 func (r *restarter) awaitSafety(ctx context.Context, u apis.Upgrade) error {
 	if !u.Spec.Unattended {
 		return nil
