@@ -44,7 +44,7 @@ type Decision struct {
 	Delete *apis.Upgrade
 }
 
-// Plan advances the state, and decides. Each window gets one request.
+// Plan advances the state, and decides. Each window gets one request, or a second after a failed reboot.
 func Plan(s *State, f Facts) Decision {
 	s.followClock(f.Now)
 	concluded := s.Concluded
@@ -70,14 +70,24 @@ func Plan(s *State, f Facts) Decision {
 			s.Installing = "" // so that the deletion does not count as a cancellation
 			return Decision{Delete: u}
 		}
+		if !hasBegun(*u) && s.hasBetterTime(u.Spec.Version, w, f.Now) {
+			s.Installing = ""
+			s.Busy = time.Time{} // the same window gets the request again
+			return Decision{Delete: u}
+		}
 		return Decision{Update: amended}
 	}
-	if !w.hasRoom(f.Now) || !w.opened.After(s.Busy) || f.Leading < settleTime {
+	isSpent := !w.opened.After(s.Busy)
+	// A second attempt cannot begin with the window, so a reboot that keeps failing would take every window.
+	isSecondAttempt := due != nil && s.LastFailure.Version == due.Version
+	followsFailedReboot := isSecondAttempt && !s.Upgraded && len(reboots) > 0
+	isOpen := !isSpent || followsFailedReboot
+	if !w.hasRoom(f.Now) || !isOpen || f.Leading < settleTime {
 		return Decision{}
 	}
 	isDue := due != nil && s.isTimeToTry(due.Version, f.Now)
 	mayInstall := isDue && f.hasFreshList() && s.Summary.Install.passes(f.whyNoUpgrade(*due), f.Now)
-	mayReboot := len(reboots) > 0 && s.Summary.Reboot.passes(f.whyNoReboot(), f.Now)
+	mayReboot := !isSpent && len(reboots) > 0 && s.Summary.Reboot.passes(f.whyNoReboot(), f.Now)
 	spec := apis.UpgradeSpec{Unattended: true, CheckApplications: true, StartBefore: new(metav1.NewTime(w.end()))}
 	rebootsGoFirst := mayReboot && s.Upgraded // they take turns, so that one that fails starves no other
 	switch {

@@ -73,7 +73,7 @@ func (s *State) concludeUpgrade(u apis.Upgrade, now time.Time) {
 	}
 	if u.Status.Reason == apis.ReasonApplications {
 		s.FailedOnce = with(s.FailedOnce, version)
-		s.LastFailure = Attempt{Version: version, Began: u.CreationTimestamp.UTC()}
+		s.LastFailure = Attempt{Version: version, Began: timeOfFailure(u).UTC()}
 	}
 	switch {
 	case !u.Spec.Unattended:
@@ -110,6 +110,34 @@ func (s *State) isTimeToTry(version string, now time.Time) bool {
 	first := sameOnWall(s.LastFailure.Began.In(now.Location()), time.UTC)
 	apart := sameOnWall(now, time.UTC).Sub(first).Abs() % fullDay
 	return min(apart, fullDay-apart) >= retryDistance
+}
+
+// hasBetterTime reports whether a second attempt has waited until the time of day of the first attempt, and can
+// begin later in the window. The same nightly Job can hold both attempts until the same minute.
+func (s *State) hasBetterTime(version string, w window, now time.Time) bool {
+	if version == "" || s.isTimeToTry(version, now) {
+		return false
+	}
+	for later := now; w.hasRoom(later); later = later.Add(time.Minute) {
+		if s.isTimeToTry(version, later) {
+			return w.hasRoom(later.Add(settleTime))
+		}
+	}
+	return false
+}
+
+// timeOfFailure returns when the way back of a request has begun. A request can wait for hours after its creation.
+func timeOfFailure(u apis.Upgrade) time.Time {
+	var starts []time.Time
+	for _, n := range u.Status.Nodes {
+		if n.Started != nil {
+			starts = append(starts, n.Started.Time)
+		}
+	}
+	if len(starts) == 0 {
+		return u.CreationTimestamp.Time
+	}
+	return slices.MinFunc(starts, time.Time.Compare)
 }
 
 // secondAttempts returns a line for each available release that failed once, and that kelp will try again.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -65,5 +66,60 @@ func TestSummaryAnnouncesTheSecondAttempt(t *testing.T) {
 	_, summary := attemptsInAWeek(start.Add(6*day), func(*apis.UpgradeStatus, *restartreport.Left) {})
 	if !strings.Contains(summary, "kelp tries it once more") {
 		t.Errorf("the summary is:\n%s", summary)
+	}
+}
+
+// afterFirstAttempt returns the morning after a patch was taken back at a time of day.
+func afterFirstAttempt(failure time.Duration) (State, Facts) {
+	f := withDuePatch()
+	var s State
+	u := apis.Upgrade{Spec: *Plan(&s, f).Create}
+	u.UID = "first"
+	u.CreationTimestamp.Time = start
+	u.Status = apis.UpgradeStatus{Phase: apis.Failed, Reason: apis.ReasonApplications, TakeBack: &apis.TakeBack{Result: apis.Cured}}
+	u.Status.Nodes = []apis.UpgradeNode{{Name: "one", Started: new(metav1.NewTime(start.Add(failure)))}}
+	f.Upgrades = []apis.Upgrade{u}
+	f.Now = start.Add(failure)
+	Plan(&s, f)
+	f.Now = start.Add(day)
+	return s, f
+}
+
+func TestSecondAttemptThatWaitsUntilTheTimeOfTheFailureBeginsLater(t *testing.T) {
+	t.Parallel()
+	s, f := afterFirstAttempt(time.Hour)
+	var steps []string
+	for ; f.Now.Before(start.Add(day + 2*time.Hour)); f.Now = f.Now.Add(5 * time.Minute) {
+		f.Catalog.Tried = f.Now
+		switch d := Plan(&s, f); {
+		case d.Create != nil: // a Job holds it
+			steps = append(steps, f.Now.Format("create 15:04"))
+			f.Upgrades = append(f.Upgrades, apis.Upgrade{Spec: *d.Create})
+		case d.Delete != nil:
+			steps = append(steps, f.Now.Format("delete 15:04"))
+			f.Upgrades = f.Upgrades[:1]
+		}
+	}
+	if got := strings.Join(steps, ", "); got != "create 03:00, delete 03:20, create 04:45" {
+		t.Errorf("the steps are: %s", got)
+	}
+}
+
+func TestRebootThatKeepsFailingDoesNotStarveTheSecondAttempt(t *testing.T) {
+	t.Parallel()
+	s, f := afterFirstAttempt(0)
+	f.Nodes[0].Report.NeedsReboot = true
+	var requests []string
+	for ; f.Now.Before(start.Add(day + 3*time.Hour)); f.Now = f.Now.Add(5 * time.Minute) {
+		f.Catalog.Tried = f.Now
+		if spec := Plan(&s, f).Create; spec != nil {
+			requests = append(requests, f.Now.Format("15:04 ")+string(spec.Action)+spec.Version)
+			u := apis.Upgrade{Spec: *spec, Status: apis.UpgradeStatus{Phase: apis.Failed}}
+			u.UID = types.UID(f.Now.String())
+			f.Upgrades = append(f.Upgrades, u)
+		}
+	}
+	if got := strings.Join(requests, ", "); got != "03:00 "+string(apis.Reboot)+", 03:45 v1.37.3+kelp2" {
+		t.Errorf("the requests are: %s", got)
 	}
 }
