@@ -103,11 +103,14 @@ var k3sDisabled = map[string]struct {
 	"rke2-traefik-crd":    {"", "kelp does not include Traefik"},
 	"gateway-api-crd":     {"", "kelp has its own definitions of the Gateway API; to remove them, disable gateway-api"},
 	"ccm":                 {"", "kelp does not include a cloud controller manager"},
-	"flannel":             {"", "this has no effect, as in k3s: kelp runs its own pod network unless flannel-backend is none; use that value with another CNI plugin"},
+	"flannel":             {"", flannelStays},
 	"rolebindings":        {"", "kelp does not include this component"},
 }
 
-const readAsGateway = "read as gateway, which serves Ingresses in kelp"
+const (
+	readAsGateway = "read as gateway, which serves Ingresses in kelp"
+	flannelStays  = "this has no effect, as in k3s: kelp runs its own pod network unless flannel-backend is none; use that value with another CNI plugin"
+)
 
 // K3sFlags returns the names of the settings of k3s that kelp server accepts although it does not
 // have them, and whether each is a switch.
