@@ -103,9 +103,15 @@ func (a Application) IsConnection() bool {
 	return strings.HasPrefix(a.URL, TCPScheme) || strings.HasPrefix(a.URL, TLSScheme)
 }
 
-// Key identifies an application, whatever its state. A site has one request for each scheme.
+// FurtherPath ends the URL of a request for another path of a site.
+const FurtherPath = "#path"
+
+// Address returns the URL as a visitor would type it.
+func (a Application) Address() string { return strings.TrimSuffix(a.URL, FurtherPath) }
+
+// Key identifies an application, whatever its state. A site has one request for each scheme, and for each further path.
 func (a Application) Key() string {
-	if strings.HasPrefix(a.URL, TCPScheme) {
+	if strings.HasPrefix(a.URL, TCPScheme) || strings.HasSuffix(a.URL, FurtherPath) {
 		return a.ID + " " + a.URL
 	}
 	scheme, _, _ := strings.Cut(a.URL, ":")

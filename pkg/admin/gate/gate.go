@@ -69,7 +69,7 @@ func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.
 		look.Rollout = "the packaged components are not applied: " + unapplied.Error()
 	}
 	look.Applications = append(look.Applications, unserved(revisions, verdicts)...)
-	visits = slices.DeleteFunc(visits, func(v visit) bool { return !opts.Wanted(v.Application) })
+	visits = slices.DeleteFunc(visits, func(v visit) bool { return !v.isWanted(opts) })
 	for i := range visits {
 		visits[i].Revision = revisions[visits[i].ID]
 	}

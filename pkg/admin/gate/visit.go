@@ -30,12 +30,16 @@ const (
 	// visitTimeout limits one request, and visitsTimeout those of a look.
 	visitTimeout, visitsTimeout = 15 * time.Second, 2 * time.Minute
 	parallelVisits              = 8
+	// maxProtectedPaths is how many protected paths of an open site are recorded.
+	maxProtectedPaths = 3
 )
 
 // visit is a request for a site, at a port of the gateway's pods.
 type visit struct {
 	cluster.Seen
 	port uint16
+	// onlyIfRecorded is set for a further path without a login. A new version may have dropped that login.
+	onlyIfRecorded bool
 }
 
 func visitsOf(site cluster.Seen, w objects.Website) (list []visit) {
@@ -54,7 +58,36 @@ func visitsOf(site cluster.Seen, w objects.Website) (list []visit) {
 			list = append(list, visit{Seen: lost})
 		}
 	}
+	if toMySQL {
+		return list
+	}
+	return append(list, visitsOfOtherPaths(site, w)...)
+}
+
+// visitsOfOtherPaths returns the requests for the other rules of a site. The record gets the first paths with a
+// login, such as /admin, unless the entrance of the site already shows whether logins work.
+func visitsOfOtherPaths(site cluster.Seen, w objects.Website) (list []visit) {
+	known := map[string]bool{}
+	protected := 0
+	for _, e := range w.OtherPaths {
+		if known[e.URL] || e.URL == w.Entrances[0].URL {
+			continue
+		}
+		known[e.URL] = true
+		isRecorded := e.Protected && !w.Entrances[0].Protected && protected < maxProtectedPaths
+		if isRecorded {
+			protected++
+		}
+		seen := cluster.Seen{Application: apis.Application{ID: site.ID, URL: e.URL + apis.FurtherPath}, Unsteady: site.Unsteady}
+		list = append(list, visit{Seen: seen, port: uint16(e.Port), onlyIfRecorded: !isRecorded})
+	}
 	return list
+}
+
+// isWanted reports whether a look sends the request.
+func (v visit) isWanted(opts cluster.LookOptions) bool {
+	mayBeSent := opts.HasRecord || !v.onlyIfRecorded
+	return mayBeSent && opts.Wanted(v.Application)
 }
 
 type gatewayPod struct {
@@ -125,14 +158,14 @@ func (g Gate) visit(ctx context.Context, v visit, gateways []gatewayPod) (cluste
 		if err != nil {
 			return v.Seen, fmt.Errorf("connect to the gateway on %s: %w", at.node, err)
 		}
-		got, err := request(ctx, conn, v.URL)
+		got, err := request(ctx, conn, v.Address())
 		switch {
 		case ctx.Err() != nil:
 			return v.Seen, errors.New("the requests for the sites have not ended in time")
 		case err != nil:
-			v.Fault = fmt.Sprintf("%s fails on %s: %v", v.URL, at.node, err)
+			v.Fault = fmt.Sprintf("%s fails on %s: %v", v.Address(), at.node, err)
 		case got.status >= http.StatusInternalServerError:
-			v.Fault = fmt.Sprintf("%s answers %d on %s", v.URL, got.status, at.node)
+			v.Fault = fmt.Sprintf("%s answers %d on %s", v.Address(), got.status, at.node)
 		case got.status == http.StatusTooManyRequests && v.Status != 0: // the earlier response says more
 		case got.status > v.Status:
 			v.Status = got.status

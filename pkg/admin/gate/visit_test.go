@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,6 +19,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
 
@@ -122,5 +124,31 @@ func TestSitesAreVisitedAtThePodOfTheChangedNode(t *testing.T) {
 		if strings.Join(got, " ") != want {
 			t.Errorf("after the node %q, the gate visits %v, want %s", node, got, want)
 		}
+	}
+}
+
+func TestProtectedPathOfAnOpenSiteIsVisitedAlsoWhenItHasLostItsLogin(t *testing.T) {
+	t.Parallel()
+	const admin = "https://shop.invalid/admin"
+	site := objects.Website{
+		Entrances:  []objects.Entrance{{URL: "https://shop.invalid/"}},
+		OtherPaths: []objects.Entrance{{URL: "https://shop.invalid/api"}, {URL: admin, Protected: true}},
+	}
+	sent := func(opts cluster.LookOptions) (keys []string) {
+		for _, v := range visitsOf(cluster.Seen{}, site) {
+			if v.Fault == "" && v.isWanted(opts) {
+				keys = append(keys, v.Key())
+			}
+		}
+		return keys
+	}
+	recorded := sent(cluster.LookOptions{Wanted: func(apis.Application) bool { return true }})
+	if len(recorded) != 2 || !strings.Contains(recorded[1], admin) {
+		t.Fatalf("the record has %q", recorded)
+	}
+	site.OtherPaths[1].Protected = false
+	later := sent(cluster.LookOptions{HasRecord: true, Wanted: func(a apis.Application) bool { return slices.Contains(recorded, a.Key()) }})
+	if !slices.Equal(later, recorded) {
+		t.Errorf("a later look sends %q, want %q", later, recorded)
 	}
 }

@@ -125,6 +125,18 @@ func TestSiteThatIsOpenWithBothVersionsDoesNotCondemnThePatch(t *testing.T) {
 	}
 }
 
+func TestSiteWhoseRequestFailsIsNotRecordedAsWorking(t *testing.T) {
+	t.Parallel()
+	look := Look{Applications: []Seen{
+		{Application: apis.Application{ID: "Ingress/shop/broken"}},
+		{Application: apis.Application{ID: "Ingress/shop/broken", URL: "https://broken/"}, Fault: "answers 500", IsDown: true},
+		{Application: apis.Application{ID: "Ingress/shop/web"}},
+	}}
+	if recorded := look.steady(); len(recorded) != 1 || recorded[0].ID != "Ingress/shop/web" {
+		t.Errorf("the record is %+v", recorded)
+	}
+}
+
 func TestGateIsGentle(t *testing.T) {
 	t.Parallel()
 	const checks = 5 // the record, one after each of three servers, and the check of the rollout

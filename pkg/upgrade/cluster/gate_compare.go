@@ -27,7 +27,7 @@ func (l Look) compare(recorded []apis.Application, earlier []apis.GateFault) (fo
 		}
 		text, isExposed := now.worseThan(was)
 		if text == "" && now.hidesExposure(earlier) {
-			text = now.URL + " answered without a login, and now limits the rate of requests"
+			text = now.Address() + " answered without a login, and now limits the rate of requests"
 			isExposed = true
 		}
 		if text != "" {
@@ -67,14 +67,14 @@ func (s Seen) worseThan(was apis.Application) (text string, isExposed bool) {
 	case s.wasChangedSince(was), s.respondsAs(was):
 		return "", false
 	}
-	text = fmt.Sprintf("%s answers %d instead of %d", s.URL, s.Status, was.Status)
+	text = fmt.Sprintf("%s answers %d instead of %d", s.Address(), s.Status, was.Status)
 	switch {
 	case !s.hasLostLogin(was):
 		return text, false
 	case isSuccess(s.Status):
 		return text + ", so it is open to visitors without a login", true
 	}
-	return fmt.Sprintf("%s asked for a login, and now answers %d with a redirect that leads to no login", s.URL, s.Status), true
+	return fmt.Sprintf("%s asked for a login, and now answers %d with a redirect that leads to no login", s.Address(), s.Status), true
 }
 
 // respondsAs reports whether a visitor gets the same kind of response as before, or a better response.

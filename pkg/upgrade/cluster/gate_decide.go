@@ -191,7 +191,19 @@ func (l Look) steady() (list []apis.Application) {
 			list = append(list, seen.Application)
 		}
 	}
-	return list
+	return l.withoutBrokenSites(list)
+}
+
+// withoutBrokenSites removes the verdict of each site for which a request of this look has failed. That verdict
+// needs several failed requests, so a broken site without visitors seems to work until some arrive.
+func (l Look) withoutBrokenSites(list []apis.Application) []apis.Application {
+	broken := map[string]bool{}
+	for _, seen := range l.Applications {
+		if seen.IsDown {
+			broken[seen.ID] = true
+		}
+	}
+	return slices.DeleteFunc(list, func(a apis.Application) bool { return a.URL == "" && broken[a.ID] })
 }
 
 // confirm returns the recorded applications that this look finds steady, too, with the same kind of response.
@@ -212,7 +224,7 @@ func (l Look) confirm(recorded []apis.Application) (confirmed []apis.Application
 			confirmed = append(confirmed, a)
 		}
 	}
-	return confirmed
+	return l.withoutBrokenSites(confirmed)
 }
 
 func describeRecord(list []apis.Application) string {

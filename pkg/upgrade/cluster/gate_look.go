@@ -30,6 +30,8 @@ type Gate interface {
 // LookOptions say which requests a look sends, and where.
 type LookOptions struct {
 	Wanted func(apis.Application) bool
+	// HasRecord is set if Wanted selects only requests that an earlier look has recorded.
+	HasRecord bool
 	// Node is the node whose gateway pod gets the requests. Without a node, several pods get them.
 	Node string
 	// TrialOf is set if the requests are for the new gateway of an upgrade. The look starts a pod for them.
@@ -93,17 +95,20 @@ func (l *Controller) look(ctx context.Context, u apis.Upgrade) *Look {
 // optionsOfLook returns the options for the next look of a check that is in progress.
 func optionsOfLook(u apis.Upgrade) LookOptions {
 	opts := LookOptions{Wanted: wantedRequests(*u.Status.Gate), Node: lastChanged(u.Status).Name}
+	opts.HasRecord = hasRecord(*u.Status.Gate)
 	if awaitsTrial(u.Spec, u.Status) {
 		opts.TrialOf = &u
 	}
 	return opts
 }
 
+func hasRecord(g apis.Gate) bool { return g.Recorded || g.Check.WellSince != nil }
+
 // wantedRequests selects the requests of the next look. Requests that failed before the start are not
 // repeated, because they would make their site look broken.
 func wantedRequests(g apis.Gate) func(apis.Application) bool {
 	visit := g.Check.Visit
-	isFirst := !g.Recorded && g.Check.WellSince == nil
+	isFirst := !hasRecord(g)
 	failing := sets.New[string]()
 	for _, f := range g.Check.Faults {
 		failing.Insert(f.ID)

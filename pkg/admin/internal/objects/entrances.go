@@ -23,12 +23,15 @@ const (
 type Entrance struct {
 	URL  string
 	Port int32
+	// Protected is set if the gateway asks for a login there, or admits only some clients.
+	Protected bool
 }
 
-// addEntrances gives each site its shortest URL for each scheme. The scheme of a TLSRoute is tls.
+// addEntrances gives each site its shortest URL for each scheme, and the URLs of its other rules. The scheme of a
+// TLSRoute is tls.
 func addEntrances(sites []Website, listeners []*routing.Listener, routes map[string]*routing.Route) {
 	type key struct{ kind, namespace, name, scheme string }
-	best := map[key]Entrance{}
+	found := map[key][]Entrance{}
 	for _, name := range slices.Sorted(maps.Keys(routes)) {
 		r := routes[name]
 		for _, a := range r.Attachments {
@@ -43,25 +46,32 @@ func addEntrances(sites []Website, listeners []*routing.Listener, routes map[str
 			if listeners[i].TLSMode != "" {
 				k.scheme = "tls"
 			}
-			for _, u := range urlsOf(r, a, k.scheme) {
-				if len(u) < cmp.Or(len(best[k].URL), maxEntrance) {
-					best[k] = Entrance{URL: u, Port: listeners[i].Port}
+			for _, e := range entrancesOf(r, a, k.scheme) {
+				e.Port = listeners[i].Port
+				if len(e.URL) < maxEntrance {
+					found[k] = append(found[k], e)
 				}
 			}
 		}
 	}
 	for i, w := range sites {
 		for _, scheme := range []string{"https", "http", "tls"} {
-			if e, found := best[key{w.Kind, w.Namespace, w.Name, scheme}]; found {
-				sites[i].Entrances = append(sites[i].Entrances, e)
+			list := found[key{w.Kind, w.Namespace, w.Name, scheme}]
+			if len(list) == 0 {
+				continue
 			}
+			slices.SortStableFunc(list, func(a, b Entrance) int { return cmp.Compare(len(a.URL), len(b.URL)) })
+			if len(sites[i].Entrances) == 0 {
+				sites[i].OtherPaths = list[1:]
+			}
+			sites[i].Entrances = append(sites[i].Entrances, list[0])
 		}
 	}
 }
 
-// urlsOf returns a URL for each match that needs only a path. Rules without backends count only if the route
-// has no others.
-func urlsOf(r *routing.Route, a routing.Attachment, scheme string) (list []string) {
+// entrancesOf returns an entrance for each match that needs only a path. Rules without backends count only if the
+// route has no others.
+func entrancesOf(r *routing.Route, a routing.Attachment, scheme string) (list []Entrance) {
 	hasBackends := func(rule routing.Rule) bool { return len(rule.Backends) > 0 }
 	anyHasBackends := slices.ContainsFunc(r.Rules, hasBackends)
 	for _, rule := range r.Rules {
@@ -74,11 +84,19 @@ func urlsOf(r *routing.Route, a routing.Attachment, scheme string) (list []strin
 		}
 		for _, m := range rule.Matches {
 			if cmp.Or(m.Method, http.MethodGet) == http.MethodGet && len(m.Headers)+len(m.Query) == 0 {
-				list = append(list, (&url.URL{Scheme: scheme, Host: host, Path: pathOf(m.Path)}).String())
+				address := url.URL{Scheme: scheme, Host: host, Path: pathOf(m.Path)}
+				list = append(list, Entrance{URL: address.String(), Protected: isProtected(rule)})
 			}
 		}
 	}
 	return list
+}
+
+func isProtected(rule routing.Rule) bool {
+	protects := func(s routing.Step) bool {
+		return s.BasicAuth != nil || s.ForwardAuth != nil || s.ClientCertificate != nil || len(s.AllowedSources) > 0
+	}
+	return rule.BasicAuth != nil || len(rule.AllowedSources) > 0 || slices.ContainsFunc(rule.Steps, protects)
 }
 
 // pathOf returns a path that fits. Of a regular expression, that is a guess: the text with which it starts.

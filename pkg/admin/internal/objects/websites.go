@@ -25,6 +25,8 @@ type Website struct {
 	Shadows []table.Shadow
 	// Entrances are the requests with which the gate of upgrades tries it.
 	Entrances []Entrance
+	// OtherPaths are the entrances of its other rules, with the scheme of the first entrance.
+	OtherPaths []Entrance
 	// NoListener is set if the gateway has none of the listeners that it asks for.
 	NoListener bool
 }
