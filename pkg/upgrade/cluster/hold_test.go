@@ -124,6 +124,27 @@ func TestNodeChecksAgainBeforeUnattendedReboot(t *testing.T) {
 	}
 }
 
+func TestNodeWaitsForWorkThatHasBegunDuringItsTurn(t *testing.T) {
+	t.Parallel()
+	for name, reads := range map[string]int{"the restore ends": 3, "the restore lasts": 1 << 30} {
+		synctest.Test(t, func(t *testing.T) {
+			u := apis.Upgrade{Spec: apis.UpgradeSpec{Unattended: true}}
+			left := reads
+			r := &restarter{node: "a", host: &fakeHost{}}
+			r.reread = func(context.Context, string) (now apis.Upgrade) {
+				left--
+				if left > 0 {
+					now.Status.Nodes = []apis.UpgradeNode{{Name: "a", Hold: "the restore of claim shop/data is running"}}
+				}
+				return now
+			}
+			if err := r.awaitSafety(t.Context(), u); err != nil || reads-left < 3 {
+				t.Errorf("%s: the node has read the request %d times: %v", name, reads-left, err)
+			}
+		})
+	}
+}
+
 func TestLeaderFindsJobsAndVolumeWork(t *testing.T) {
 	t.Parallel()
 	job := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "a1"}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}

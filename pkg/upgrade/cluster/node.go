@@ -58,6 +58,10 @@ func (m *NodeUpgrader) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m.restarts.reread = func(ctx context.Context, name string) apis.Upgrade {
+		u, _ := get(ctx, c, name) // without the API, no backup or restore makes progress
+		return u
+	}
 	concerns := func(o *metav1.PartialObjectMetadata) bool { return isNotified(o, m.cfg.Node.Name) }
 	var reporting sync.WaitGroup
 	defer reporting.Wait()

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -55,7 +56,9 @@ type restarter struct {
 	host     host
 	config   Configuration
 	standbys Standbys
-	acted    types.UID // the request for which this process has begun a restart or a reboot
+	// reread returns the current state of a request, or zero after an error. It may be nil.
+	reread func(context.Context, string) apis.Upgrade
+	acted  types.UID // the request for which this process has begun a restart or a reboot
 
 	mu        sync.Mutex
 	answer    restartreport.Answer // only follow changes it
@@ -141,10 +144,26 @@ func (r *restarter) awaitSafety(ctx context.Context, u apis.Upgrade) error {
 		reason = nil
 		if hold := r.host.Hold(ctx); hold != "" {
 			reason = fmt.Errorf("the %s is called off: %s", noun(u.Spec), hold)
+			return reason
 		}
-		return reason
+		return r.checkWork(ctx, u.Name)
 	})
 	return reason
+}
+
+// checkWork returns an error while the leader sees a backup, a restore or a Job that a stop of this machine would
+// interrupt. Such work begins again or continues afterwards, so it only delays a turn that has begun.
+func (r *restarter) checkWork(ctx context.Context, name string) error {
+	if r.reread == nil {
+		return nil
+	}
+	hold := r.reread(ctx, name).Status.Node(r.node).Hold
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if hold == "" || hold == r.hold { // the leader repeats the last report of this node
+		return nil
+	}
+	return errors.New(hold)
 }
 
 func (r *restarter) reboot(ctx context.Context, u apis.Upgrade) error {
