@@ -28,13 +28,15 @@ const (
 
 // Node is the state of a node.
 type Node struct {
-	Name        string
-	Server      bool
-	Leader      bool // has the leader lease
-	Ready       bool
-	Version     string
-	Failure     string // why its upgrade failed, as reported by the node
-	BackFailure string // the same for its way back
+	Name    string
+	Server  bool
+	Leader  bool // has the leader lease
+	Ready   bool
+	Version string
+	// Architecture is set only for the planning of updates.
+	Architecture string
+	Failure      string // why its upgrade failed, as reported by the node
+	BackFailure  string // the same for its way back
 
 	Report      restartreport.Report // without an answer to another request
 	JoinedLater bool                 // than the request was created

@@ -57,7 +57,14 @@ func factsOf(nodes []*corev1.Node, servers []registry.Machine, self string) Fact
 	rank[self] = -1
 	for _, n := range nodes {
 		report, _ := restartreport.Of(n)
-		f.Nodes = append(f.Nodes, Node{Name: n.Name, Server: rank[n.Name] < 0, Ready: nodefacts.Ready(n), Version: n.Status.NodeInfo.KubeletVersion, Report: report})
+		f.Nodes = append(f.Nodes, Node{
+			Name:         n.Name,
+			Server:       rank[n.Name] < 0,
+			Ready:        nodefacts.Ready(n),
+			Version:      n.Status.NodeInfo.KubeletVersion,
+			Architecture: n.Status.NodeInfo.Architecture,
+			Report:       report,
+		})
 	}
 	slices.SortFunc(f.Nodes, func(a, b Node) int { return cmp.Or(rank[a.Name]-rank[b.Name], cmp.Compare(a.Name, b.Name)) })
 	return f

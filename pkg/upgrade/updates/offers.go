@@ -90,7 +90,7 @@ func (s *State) offer(f Facts, r releases.Release) Offer {
 func (f Facts) manualUpTo(r releases.Release) string {
 	oldest := f.versions()[0]
 	for _, other := range f.Catalog.List.Releases {
-		if other.Manual && !slices.Contains(f.Catalog.Drafts, other.Version) && releases.Compare(other.Version, oldest) > 0 && releases.Compare(other.Version, r.Version) <= 0 {
+		if other.Manual && releases.Compare(other.Version, oldest) > 0 && releases.Compare(other.Version, r.Version) <= 0 {
 			return other.Version
 		}
 	}
@@ -104,7 +104,7 @@ func (s *State) choose(f Facts) (offers []Offer, due *releases.Release) {
 	}
 	var hasPatch, hasOther bool
 	for _, r := range slices.Backward(f.newer()) {
-		if !f.Catalog.offers(r) || f.minorsAhead(r.Version) > 1 {
+		if !f.isInstallable(r) || f.minorsAhead(r.Version) > 1 {
 			continue
 		}
 		o := s.offer(f, r)

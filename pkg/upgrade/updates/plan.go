@@ -65,8 +65,11 @@ func Plan(s *State, f Facts) Decision {
 		s.Busy = f.Now.UTC()
 		amended := f.amend(*u, w)
 		isAborted := amended != nil && amended.Spec.Abort != ""
+		isKnown := f.hasFreshList() || f.Settings.URL == config.NoUpdatesURL
+		isNoLongerDue := u.Spec.Action == "" && due == nil && isKnown
+		isObsolete := isAborted || isNoLongerDue || f.hasMissedWindow(*u)
 		// With nothing to take back, a failure would only be a false alarm.
-		if !hasBegun(*u) && (isAborted || f.hasMissedWindow(*u)) {
+		if !hasBegun(*u) && isObsolete {
 			s.Installing = "" // so that the deletion does not count as a cancellation
 			return Decision{Delete: u}
 		}
@@ -152,9 +155,10 @@ func (f Facts) amend(u apis.Upgrade, w window) *apis.Upgrade {
 	listed := f.Catalog.List.Find(u.Spec.Version)
 	isLate := !f.Now.Before(u.Spec.StartBefore.Time)
 	hasNodesLeft := slices.ContainsFunc(u.Status.Nodes, func(n apis.UpgradeNode) bool { return n.State == "" })
+	isWindowMoved := w.opened.IsZero() && !isLate
 	isWithdrawn := listed == nil || !f.Catalog.offers(*listed) || listed.Manual
 	switch {
-	case u.Spec.Action != "" && !f.Settings.Reboot && !isLate:
+	case u.Spec.Action != "" && !f.Settings.Reboot && !isLate, isWindowMoved:
 		u.Spec.StartBefore = new(metav1.NewTime(f.Now))
 	case u.Spec.Action != "", u.Spec.Abort != "":
 		return nil

@@ -64,6 +64,12 @@ func TestPlannerSaysWhyItDoesNothing(t *testing.T) {
 			r.Manual = true
 			f.Catalog.List.Releases = append(f.Catalog.List.Releases, patch(3, r.Date))
 		},
+		"it has no binary for arm64": func(f *Facts, _ *releases.Release) { f.Nodes[0].Architecture = "arm64" },
+		"kelp2 needs a person: read": func(f *Facts, r *releases.Release) { // a mirror has deleted its files
+			r.Manual = true
+			f.Catalog.Drafts = []string{r.Version}
+			f.Catalog.List.Releases = append(f.Catalog.List.Releases, patch(3, r.Date))
+		},
 		"does not try it again": func(f *Facts, r *releases.Release) { // a restore has lost the state
 			f.Nodes[0].Report.Left = []restartreport.Left{{Version: r.Version, ByUpgrade: true}}
 		},
@@ -118,6 +124,27 @@ func TestPausedUpgradeContinuesUnlessWithdrawn(t *testing.T) {
 	f.Catalog.List.Releases[0].Withdrawn = true
 	if d := Plan(&s, f); d.Update == nil || d.Update.Spec.Abort == "" {
 		t.Errorf("after a withdrawal, the decision is %+v", d)
+	}
+}
+
+func TestWaitingRequestFollowsTheSettings(t *testing.T) {
+	t.Parallel()
+	waiting := func() (*State, Facts) {
+		f := withDuePatch()
+		s := &State{}
+		f.Upgrades = []apis.Upgrade{{Spec: *Plan(s, f).Create}}
+		f.Now = start.Add(time.Minute)
+		return s, f
+	}
+	s, f := waiting()
+	f.Settings.Window = "0 12 * * *"
+	if d := Plan(s, f); d.Update == nil || d.Update.Spec.StartBefore.After(f.Now) {
+		t.Errorf("after a move of the window, the decision is %+v", d)
+	}
+	s, f = waiting()
+	f.Settings.Delay = config.Period(30 * day)
+	if d := Plan(s, f); d.Delete == nil {
+		t.Errorf("with a longer delay, the decision is %+v", d)
 	}
 }
 

@@ -4,8 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/upgrade/releases"
 )
+
+// maxArchitecture limits a text that a node reports about itself.
+const maxArchitecture = 20
 
 // unusable is a newer release in the list that the cluster cannot install.
 type unusable struct {
@@ -28,6 +32,8 @@ func (f Facts) unusableReleases() (list []unusable) {
 			text = "cannot be installed, because its signature could not be downloaded from " + directoryOf(r)
 		case slices.Contains(f.Catalog.Drafts, r.Version):
 			text = "cannot be installed, because its signature is missing at " + directoryOf(r) + "; it may not be published yet"
+		case f.missingArchitecture(r) != "":
+			text = "cannot be installed, because it has no binary for " + f.missingArchitecture(r)
 		case isOutOfReach && i == len(listed)-1:
 			text = "cannot be installed, because an upgrade must not skip a minor release of Kubernetes, " +
 				"and the list of releases lacks the next minor release"
@@ -37,6 +43,20 @@ func (f Facts) unusableReleases() (list []unusable) {
 		list = append(list, unusable{r, "kelp " + r.Version + " " + text})
 	}
 	return list
+}
+
+func (f Facts) isInstallable(r releases.Release) bool {
+	return f.Catalog.offers(r) && f.missingArchitecture(r) == ""
+}
+
+// missingArchitecture returns the architecture of a node for which a release has no binary, or "".
+func (f Facts) missingArchitecture(r releases.Release) string {
+	for _, n := range f.Nodes {
+		if n.Architecture != "" && r.Checksums[n.Architecture] == "" {
+			return printable.Line(printable.Shorten(n.Architecture, maxArchitecture))
+		}
+	}
+	return ""
 }
 
 // whyPatchesStop names a release that is past its delay and unusable, or returns "". A later release that
@@ -58,7 +78,7 @@ func (f Facts) whyPatchesStop() string {
 func (f Facts) hasUsableSuccessor(r releases.Release) bool {
 	for _, other := range f.newer() {
 		isSuccessor := other.Kubernetes() == r.Kubernetes() && releases.Compare(other.Version, r.Version) > 0
-		if isSuccessor && f.Catalog.offers(other) {
+		if isSuccessor && f.isInstallable(other) {
 			return true
 		}
 	}
