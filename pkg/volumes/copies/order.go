@@ -17,6 +17,7 @@ const clockSkew = time.Minute
 func (f Facts) order(list []Copy) {
 	for i, c := range list {
 		list[i].fromFuture = c.Time.After(f.Now.Add(clockSkew))
+		list[i].abandoned = abandonedBy(c, list)
 	}
 	slices.SortFunc(list, func(a, b Copy) int {
 		return cmp.Or(b.proposedTime().Compare(a.proposedTime()), cmp.Compare(a.Backup.ID, b.Backup.ID),
@@ -44,6 +45,9 @@ func (c Copy) isCurrent() bool {
 func (c *Copy) follows(other *Copy) bool {
 	if c.Kind == Backup && other.Kind == Backup {
 		return c.descent.Sequence > other.descent.Sequence
+	}
+	if c.isPastBranchOf(*other) || other.isPastBranchOf(*c) {
+		return c.isPastBranchOf(*other)
 	}
 	isTrusted := c.State != Unconfirmed // any node can list any stamp
 	descends := isTrusted && descent.IsNewer(c.descent, other.descent)

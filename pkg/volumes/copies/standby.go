@@ -3,6 +3,7 @@ package copies
 import (
 	"slices"
 
+	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -48,4 +49,25 @@ func (r Rule) withoutRedundant(all []Copy) []Copy {
 		isAtHand := r.mayTake(all[source]) || all[source].isSetAside()
 		return !isAtHand
 	})
+}
+
+// abandonedBy returns the last events of the diverged copies that a standby has set aside for its current copy. The
+// disk of the volume has gone back, so the current copy has an earlier stamp until the next event, but later writes.
+func abandonedBy(standby Copy, list []Copy) (events []descent.Position) {
+	if standby.Kind != Standby {
+		return nil
+	}
+	for _, c := range list {
+		isOfPair := c.Node == standby.Node && c.Entry.CopyOf == standby.Entry.CopyOf
+		if isOfPair && c.Entry.Diverged && !standby.Stamp().Contains(c.Stamp().Last()) {
+			events = append(events, c.Stamp().Last())
+		}
+	}
+	return events
+}
+
+// isPastBranchOf reports whether a standby copy was sent after its volume had lost the history of another copy.
+func (c Copy) isPastBranchOf(other Copy) bool {
+	isTrusted := c.State != Unconfirmed
+	return isTrusted && other.Kind != Directory && slices.ContainsFunc(c.abandoned, other.Stamp().Contains)
 }

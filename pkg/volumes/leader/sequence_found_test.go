@@ -54,6 +54,9 @@ var foundSequences = map[string][]step{
 	},
 	"node is lost after its disk has gone back and was written to": withAuto("other",
 		step{action: write}, step{action: saveDisks}, step{action: revertDisk, variant: 1}, step{action: evict}),
+	"node is lost after its disk has gone back behind a backup": withAuto("other",
+		step{action: write}, step{action: saveDisks}, step{action: backUp}, step{action: sendCopies}, step{action: revertDisk},
+		step{action: write}, step{action: sendCopies}, step{action: evict}),
 	"quorum has no spare server": withAuto("other",
 		step{action: cutOff}, step{action: cutOff}),
 	"cluster is restored without the target of a move": {
