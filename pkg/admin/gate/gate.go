@@ -117,9 +117,11 @@ func lookAt(e evidence.Evidence, all []verdict.Verdict) (look cluster.Look, visi
 	for _, w := range e.Cluster.Websites {
 		websites[sites.ID(w.Report)] = w
 	}
+	parked := parkedServices(e)
+	isParked := func(b objects.Backend) bool { return parked[b.Namespace+"/"+b.Service] }
 	for _, s := range sites.Judge(e) {
 		id := s.Verdict().ID()
-		if _, counts := verdicts[id]; !counts {
+		if _, counts := verdicts[id]; !counts || slices.ContainsFunc(websites[id].Backends, isParked) {
 			continue
 		}
 		seen := cluster.Seen{Application: apis.Application{ID: id}, Unsteady: usesAny(websites[id], unsteady)}

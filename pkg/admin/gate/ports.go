@@ -51,6 +51,7 @@ func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
 	}
 	unsteady := unsteadyPods(e, verdicts)
 	pods := e.PodsByNamespace()
+	parked := parkedServices(e)
 	gateway := port{Seen: cluster.Seen{Application: frontDoor}}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
@@ -59,7 +60,8 @@ func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
 			gateway.addresses = addressesOf(s, tcpPortsOf(s, nil)...)
 		}
 		ready := evidence.ReadyPodsOf(s, pods[s.Namespace])
-		if s.Spec.Type != corev1.ServiceTypeLoadBalancer || !counts[id] || selectsClients(s, ready, e.Cluster.Policies) {
+		isLeftOut := !counts[id] || parked[s.Namespace+"/"+s.Name]
+		if s.Spec.Type != corev1.ServiceTypeLoadBalancer || isLeftOut || selectsClients(s, ready, e.Cluster.Policies) {
 			continue
 		}
 		isUnsteady := slices.ContainsFunc(ready, func(p *corev1.Pod) bool { return unsteady[p.Namespace+"/"+p.Name] })

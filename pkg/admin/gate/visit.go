@@ -38,6 +38,8 @@ const (
 type visit struct {
 	cluster.Seen
 	port uint16
+	// protected is set if the gateway is configured to ask for a login there.
+	protected bool
 	// onlyIfRecorded is set for a further path without a login. A new version may have dropped that login.
 	onlyIfRecorded bool
 }
@@ -49,7 +51,7 @@ func visitsOf(site cluster.Seen, w objects.Website) (list []visit) {
 	for _, e := range w.Entrances {
 		seen := cluster.Seen{Application: apis.Application{ID: site.ID, URL: e.URL}, Unsteady: site.Unsteady}
 		if !toMySQL {
-			list = append(list, visit{Seen: seen, port: uint16(e.Port)})
+			list = append(list, visit{Seen: seen, port: uint16(e.Port), protected: e.Protected})
 		}
 	}
 	for _, scheme := range []string{"https://", "http://", apis.TLSScheme} {
@@ -79,7 +81,7 @@ func visitsOfOtherPaths(site cluster.Seen, w objects.Website) (list []visit) {
 			protected++
 		}
 		seen := cluster.Seen{Application: apis.Application{ID: site.ID, URL: e.URL + apis.FurtherPath}, Unsteady: site.Unsteady}
-		list = append(list, visit{Seen: seen, port: uint16(e.Port), onlyIfRecorded: !isRecorded})
+		list = append(list, visit{Seen: seen, port: uint16(e.Port), protected: e.Protected, onlyIfRecorded: !isRecorded})
 	}
 	return list
 }
@@ -169,7 +171,8 @@ func (g Gate) visit(ctx context.Context, v visit, gateways []gatewayPod) (cluste
 		case got.status == http.StatusTooManyRequests && v.Status != 0: // the earlier response says more
 		case got.status > v.Status:
 			v.Status = got.status
-			v.ToLogin = got.toLogin
+			isSentToService := v.protected && got.leavesSite
+			v.ToLogin = got.toLogin || isSentToService
 		}
 		if v.Fault != "" {
 			v.IsDown = true
@@ -192,10 +195,12 @@ func (g Gate) connect(ctx context.Context, to gatewayPod, port uint16) (net.Conn
 type response struct {
 	status  int
 	toLogin bool
+	// leavesSite is set for a redirect to another host.
+	leavesSite bool
 }
 
 // loginPage matches the usual targets of a redirect to a login or to single sign-on.
-var loginPage = regexp.MustCompile(`(?i)log[-_]?(in|on)\b|sign[-_]?in\b|\b(o?auth2?|authorize|sso|saml)\b`)
+var loginPage = regexp.MustCompile(`(?i)log[-_]?(in|on)\b|sign[-_]?in\b|\b(o?auth2?|authorize|sso|saml)\b|authelia|authentik`)
 
 // request uses one connection, and closes it. So it resolves no name, uses no proxy and follows no redirect.
 func request(ctx context.Context, conn net.Conn, url string) (response, error) {
@@ -224,5 +229,7 @@ func request(ctx context.Context, conn net.Conn, url string) (response, error) {
 	}
 	_ = got.Body.Close()                                                      // a stream would never end
 	target := strings.Replace(got.Header.Get("Location"), "//"+r.Host, "", 1) // the site's own name says nothing
-	return response{status: got.StatusCode, toLogin: loginPage.MatchString(target)}, nil
+	location, err := got.Location()
+	leavesSite := err == nil && location.Hostname() != r.URL.Hostname()
+	return response{status: got.StatusCode, toLogin: loginPage.MatchString(target), leavesSite: leavesSite}, nil
 }

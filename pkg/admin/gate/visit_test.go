@@ -152,3 +152,20 @@ func TestProtectedPathOfAnOpenSiteIsVisitedAlsoWhenItHasLostItsLogin(t *testing.
 		t.Errorf("a later look sends %q, want %q", later, recorded)
 	}
 }
+
+func TestRedirectOfAProtectedSiteToAnotherHostIsALogin(t *testing.T) {
+	t.Parallel()
+	for target, toLogin := range map[string]bool{"https://id.invalid/?rd=shop": true, "https://shop.invalid/": false, "/web/": false} {
+		server := httptest.NewServer(http.RedirectHandler(target, http.StatusFound))
+		at := netip.MustParseAddrPort(server.Listener.Addr().String())
+		g := Gate{Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}}
+		site := objects.Website{Entrances: []objects.Entrance{{URL: "http://shop.invalid/", Port: int32(at.Port()), Protected: true}}}
+		seen, err := g.visit(t.Context(), visitsOf(cluster.Seen{}, site)[0], []gatewayPod{{node: "one", address: at.Addr()}})
+		if err != nil || seen.ToLogin != toLogin {
+			t.Errorf("for %s, the gate sees %+v, %v", target, seen, err)
+		}
+		server.Close()
+	}
+}

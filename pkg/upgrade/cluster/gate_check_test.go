@@ -137,6 +137,18 @@ func TestSiteWhoseRequestFailsIsNotRecordedAsWorking(t *testing.T) {
 	}
 }
 
+func TestExposureComesFirstInTheMessage(t *testing.T) {
+	t.Parallel()
+	recorded := []apis.Application{{ID: "down", URL: "https://down/", Status: 200}, {ID: "open", URL: "https://open/", Status: 401}}
+	look := Look{Applications: []Seen{
+		{Application: recorded[0], Fault: "answers 503"},
+		{Application: apis.Application{ID: "open", URL: "https://open/", Status: 200}},
+	}}
+	if message := look.compare(recorded, nil).message; !strings.Contains(message, "without a login (and 1 more)") {
+		t.Errorf("the message is %q", message)
+	}
+}
+
 func TestGateIsGentle(t *testing.T) {
 	t.Parallel()
 	const checks = 5 // the record, one after each of three servers, and the check of the rollout

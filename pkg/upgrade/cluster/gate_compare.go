@@ -43,7 +43,8 @@ func (l Look) compare(recorded []apis.Application, earlier []apis.GateFault) (fo
 
 // add adds a fault. A site has one fault for its verdict and all its requests.
 func (f *trouble) add(s Seen, text string, isExposed bool) {
-	if f.message == "" {
+	isFirstExposure := isExposed && !slices.ContainsFunc(f.faults, func(other apis.GateFault) bool { return other.Exposed })
+	if f.message == "" || isFirstExposure {
 		f.message = s.ID + " does not work: " + text
 	}
 	i := indexOfFault(f.faults, s.ID)

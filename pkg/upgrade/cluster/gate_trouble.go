@@ -28,7 +28,7 @@ const (
 
 // trouble is what a look has found wrong.
 type trouble struct {
-	message string // about the first fault; empty if there is no fault
+	message string // about the first exposure, or else the first fault; empty if there is no fault
 	faults  []apis.GateFault
 	// down contains the IDs of the sites and Services whose requests have failed.
 	down []string
