@@ -46,8 +46,28 @@ func (g Gate) tryNewGateway(ctx context.Context, e evidence.Evidence, owner apis
 		return look, nil
 	}
 	answers, err := g.visitAll(ctx, visits, []gatewayPod{gatewayIn(last, e.Config.Network)})
+	if err == nil {
+		g.repeatFailed(ctx, visits, answers, serving)
+	}
 	look.Applications = slices.Concat(answers, look.Applications)
 	return look, err
+}
+
+// repeatFailed sends the requests that have failed in a trial to the gateway that serves the visitors, so that the
+// history counts the outages that they notice.
+func (g Gate) repeatFailed(ctx context.Context, visits []visit, answers []cluster.Seen, serving []gatewayPod) {
+	var failed []visit
+	var places []int
+	for i, answer := range answers {
+		if answer.IsDown {
+			failed = append(failed, visits[i])
+			places = append(places, i)
+		}
+	}
+	repeated, _ := g.visitAll(ctx, failed, serving) // a request that was not sent shows no outage
+	for i, answer := range repeated {
+		answers[places[i]].FailsForVisitors = answer.IsDown
+	}
 }
 
 // heldGateway returns the template of the gateway's pods, and whether its rollout is waiting.

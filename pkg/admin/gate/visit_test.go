@@ -169,3 +169,26 @@ func TestRedirectOfAProtectedSiteToAnotherHostIsALogin(t *testing.T) {
 		server.Close()
 	}
 }
+
+func TestRequestThatFailsInATrialIsRepeatedAtTheServingGateway(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Host == "down.invalid" {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	}))
+	defer server.Close()
+	at := netip.MustParseAddrPort(server.Listener.Addr().String())
+	g := Gate{Dial: func(ctx context.Context, address string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}}
+	site := objects.Website{Entrances: []objects.Entrance{
+		{URL: "http://works.invalid/", Port: int32(at.Port())},
+		{URL: "http://down.invalid/", Port: int32(at.Port())},
+	}}
+	answers := []cluster.Seen{{IsDown: true}, {IsDown: true}}
+	g.repeatFailed(t.Context(), visitsOf(cluster.Seen{}, site), answers, []gatewayPod{{node: "one", address: at.Addr()}})
+	if answers[0].FailsForVisitors || !answers[1].FailsForVisitors {
+		t.Errorf("the answers are %+v", answers)
+	}
+}

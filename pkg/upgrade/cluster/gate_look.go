@@ -61,6 +61,8 @@ type Seen struct {
 	Unsteady bool
 	// IsDown is set if the fault is a request that got no response, or a server error.
 	IsDown bool
+	// FailsForVisitors is set in a trial if the request also fails at the old gateway.
+	FailsForVisitors bool
 	// StartTime is how long the probes of a workload let its pods take.
 	StartTime time.Duration
 }

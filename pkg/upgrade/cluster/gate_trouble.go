@@ -48,7 +48,9 @@ func (v View) findTrouble(g *apis.Gate, at stage) trouble {
 	found := v.Look.compare(g.Applications, g.Check.Faults)
 	if v.Look.IsTrial && found.message != "" {
 		found.message += "; the new gateway got only the gate's requests, and has replaced no pod"
-		found.down = nil
+		found.down = slices.DeleteFunc(found.down, func(id string) bool {
+			return !slices.ContainsFunc(v.Look.Applications, func(s Seen) bool { return s.ID == id && s.FailsForVisitors })
+		})
 	}
 	if v.Look.Rollout == "" {
 		return found
