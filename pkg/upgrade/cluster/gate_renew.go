@@ -8,14 +8,22 @@ import (
 )
 
 // recordLife is for how long after its last confirmation the record shows what worked before a node.
-const recordLife = 10 * time.Minute
+const recordLife = time.Minute
 
-// needsNewRecord reports whether a node is about to begin after a long wait. An application that has failed
+// waitingRecordLife replaces recordLife while the request waits for a node that is not ready, or for etcd. That
+// wait has a limit, which a new record would begin again.
+const waitingRecordLife = 10 * time.Minute
+
+// needsNewRecord reports whether a node is about to begin after a wait. An application that has failed
 // during the wait would otherwise count against that node. An upgrade that has changed a node keeps its record,
 // because the new version may be the cause, and the way back is still open.
 func (v View) needsNewRecord(s apis.UpgradeStatus) bool {
 	g := s.Gate
-	if g == nil || !g.Recorded || g.LastWell == nil || v.Now.Sub(g.LastWell.Time) <= recordLife {
+	life := recordLife
+	if v.Status.WaitingSince != nil {
+		life = waitingRecordLife
+	}
+	if g == nil || !g.Recorded || g.LastWell == nil || v.Now.Sub(g.LastWell.Time) <= life {
 		return false
 	}
 	if anyBusy(s) || allOver(s) || v.pause() != "" {

@@ -19,6 +19,16 @@ func TestFailureDuringAHoldCountsAgainstNoNode(t *testing.T) {
 	}
 }
 
+func TestFailureDuringAShortHoldCountsAgainstNoNode(t *testing.T) {
+	t.Parallel()
+	w := inWindow(t, "")
+	w.Nodes[0].Report.Hold = aptLock
+	w.disturb = between(time.Minute, 9*time.Hour, breakSite)
+	w.stepUntil(3 * time.Minute)
+	w.Nodes[0].Report.Hold = ""
+	w.expect("s1 s2 s3 a1", "Done")
+}
+
 func TestNewRecordStillProtectsWhatWorks(t *testing.T) {
 	t.Parallel()
 	w := inWindow(t, "")
