@@ -73,7 +73,7 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 }
 
 // exceptNeeded ends a sentence about the deletion of backups.
-const exceptNeeded = ", except for a backup that no later backup supersedes. kelp volume list CLAIM shows what stays."
+const exceptNeeded = ", except for backups that kelp must keep, such as the newest backup of an existing claim. kelp volume list CLAIM shows what stays."
 
 func forgetVolumes(ctx context.Context, v volumeCall) error {
 	sets, err := v.cluster.Sets(ctx)
