@@ -46,7 +46,7 @@ func (f Facts) Unasked(claim string, list []Copy) (silent []Unasked) {
 }
 
 // ErrAwaitsNode reports a choice that depends on the answer of a node. It never comes with ErrNoCopy.
-var ErrAwaitsNode = errors.New("can have the newest data, and does not respond")
+var ErrAwaitsNode = errors.New("can have the newest data")
 
 // Choose chooses among the copies of a claim, and takes the silent nodes into account. It returns
 // ErrAwaitsNode if the answer of a node that has had the volume could change the result. The choice is then
@@ -56,7 +56,8 @@ func (f Facts) Choose(claim string, all []Copy, r Rule) (Choice, error) {
 	choice.Unasked = slices.DeleteFunc(f.Unasked(claim, all), func(u Unasked) bool { return u.Node == r.Without })
 	for _, u := range choice.Unasked {
 		if u.HadVolume && !u.Lost && r.dependsOnNodes(all, choice.Taken) {
-			return choice, fmt.Errorf("node %s %w: bring it back, or if it is lost, run kelp node lost %[1]s", u.Node, ErrAwaitsNode)
+			return choice, fmt.Errorf("node %s %w, and %s: bring it back, or if it is lost, run kelp node lost %[1]s",
+				u.Node, ErrAwaitsNode, describeSilence(u.Cause))
 		}
 	}
 	if err == nil {
