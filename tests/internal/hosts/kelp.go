@@ -35,18 +35,27 @@ func packagedUnit(command string) string {
 	return strings.ReplaceAll(string(text), "Conflicts=", "#Conflicts=")
 }
 
+// checkout returns the root of the repository that contains the working directory.
+func checkout() (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", fmt.Errorf("find checkout: %w", err)
+	}
+	for ; dir != "/"; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	return dir, nil
+}
+
 // Binary returns the path of the binary under test: $KELP_BIN, or bin/kelp in the checkout.
 func Binary() (string, error) {
 	path := os.Getenv("KELP_BIN")
 	if path == "" {
-		dir, err := os.Getwd()
+		dir, err := checkout()
 		if err != nil {
-			return "", fmt.Errorf("find checkout: %w", err)
-		}
-		for ; dir != "/"; dir = filepath.Dir(dir) {
-			if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-				break
-			}
+			return "", err
 		}
 		path = filepath.Join(dir, "bin", "kelp")
 	}
