@@ -18,6 +18,8 @@ const (
 // Files of a bundle.
 const (
 	specFile = "config.json"
+	// rootDir is where the files of the container are mounted.
+	rootDir = "rootfs"
 	// logFile is a pipe, which containerd copies to its log.
 	logFile = "log"
 	// deletedFile exists when the runtime has deleted the container, and its files are unmounted.

@@ -10,6 +10,7 @@ import (
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/manager"
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/runc"
 	upstream "github.com/containerd/containerd/v2/pkg/shim"
+	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
@@ -93,6 +94,7 @@ func (c commands) startShared(ctx context.Context, b *bundle, params *bootapi.Bo
 // Stop removes what a dead shim has left of a container. containerd also runs it after each deletion.
 func (c commands) Stop(ctx context.Context, id string) (upstream.StopStatus, error) {
 	if _, err := os.Stat(deletedFile); err != nil {
+		killOrphans(ctx)
 		return c.Shim.Stop(ctx, id)
 	}
 	exit, err := runc.ReadExitStatus(".")
@@ -100,4 +102,20 @@ func (c commands) Stop(ctx context.Context, id string) (upstream.StopStatus, err
 		return c.Shim.Stop(ctx, id)
 	}
 	return upstream.StopStatus{Pid: exit.Pid, ExitStatus: exit.Status, ExitedAt: exit.Timestamp}, nil
+}
+
+// killOrphans kills a container of a dead shim without its runtime, which may be gone. Upstream reports the
+// container as ended also if the runtime fails, and the kubelet would start a second copy on the same volumes.
+func killOrphans(ctx context.Context) {
+	opts, err := runc.ReadOptions(".")
+	if err != nil || !isRemovable(opts) {
+		return
+	}
+	dir, err := os.Getwd()
+	if err == nil {
+		err = killProcesses(ctx, dir)
+	}
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("failed to kill container of dead shim")
+	}
 }

@@ -8,5 +8,8 @@
 // shim ends when it could remove that directory. The kernel removes only an empty one, and creates no
 // link in a removed one, so no pod joins a shim that is ending.
 //
+// The host can remove or break crun under its containers. So the shim signals, kills and deletes containers
+// without their runtime, and creates a container with runc if kelp has chosen a runtime that fails.
+//
 // This package has few dependencies, because the program starts three times for each pod.
 package shim

@@ -33,8 +33,10 @@ const sharedGCPercent = 150
 // service is upstream's service for containers.
 type service struct {
 	task.TTRPCTaskService
-	bundles string // the directory with those of all containers
-	group   group  // "" if the shim is not shared
+	bundles    string // the directory with those of all containers
+	group      group  // "" if the shim is not shared
+	containers containers
+	exit       shutdown.Service
 }
 
 func registerService() {
@@ -59,7 +61,7 @@ func newService(ic *plugin.InitContext) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &service{TTRPCTaskService: tasks, bundles: filepath.Dir(first), group: group(os.Getenv(groupVariable))}
+	s := &service{TTRPCTaskService: tasks, bundles: filepath.Dir(first), group: group(os.Getenv(groupVariable)), exit: exit}
 	if s.group != "" {
 		debug.SetGCPercent(sharedGCPercent)
 		exit.RegisterCallback(func(context.Context) error {
@@ -95,15 +97,6 @@ func (s *service) Exec(ctx context.Context, r *task.ExecProcessRequest) (*emptyp
 	return s.TTRPCTaskService.Exec(ctx, r)
 }
 
-// Delete deletes a container or one of its processes.
-func (s *service) Delete(ctx context.Context, r *task.DeleteRequest) (*task.DeleteResponse, error) {
-	response, err := s.TTRPCTaskService.Delete(ctx, r)
-	if err == nil && r.ExecID == "" {
-		_ = os.WriteFile(filepath.Join(s.bundles, r.ID, deletedFile), nil, 0o600) // without it, Stop deletes again
-	}
-	return response, err
-}
-
 // Pids lists the processes of a container. A container that runs always has its first process, even if
 // another program has moved that out of its cgroup.
 //
@@ -129,13 +122,21 @@ func (s *service) Pids(ctx context.Context, r *task.PidsRequest) (*task.PidsResp
 // while it creates that of a new pod.
 func (s *service) Shutdown(ctx context.Context, r *task.ShutdownRequest) (*emptypb.Empty, error) {
 	if s.group == "" {
-		return s.TTRPCTaskService.Shutdown(ctx, r)
+		return s.endIfUnused(ctx, r)
 	}
 	if s.group.leave(r.ID) {
 		s.moveLog()
 	}
 	if !s.group.endIfEmpty() {
 		return &emptypb.Empty{}, nil
+	}
+	return s.endIfUnused(ctx, r)
+}
+
+// endIfUnused ends the shim unless it has a container.
+func (s *service) endIfUnused(ctx context.Context, r *task.ShutdownRequest) (*emptypb.Empty, error) {
+	if s.containers.onlyStranded() {
+		s.exit.Shutdown()
 	}
 	return s.TTRPCTaskService.Shutdown(ctx, r)
 }
@@ -160,7 +161,7 @@ func (s *service) moveLog() {
 func (s *service) endWhenAbandoned(ctx context.Context) {
 	time.AfterFunc(abandonedCheck, func() {
 		if s.group.endIfEmpty() {
-			_, _ = s.TTRPCTaskService.Shutdown(ctx, &task.ShutdownRequest{}) // it has no errors
+			_, _ = s.endIfUnused(ctx, &task.ShutdownRequest{}) // it has no errors
 		}
 		s.endWhenAbandoned(ctx)
 	})

@@ -1,0 +1,69 @@
+package shim
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	task "github.com/containerd/containerd/api/runtime/task/v3"
+	"github.com/containerd/containerd/api/types/runc/options"
+	tasktypes "github.com/containerd/containerd/api/types/task"
+	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/process"
+	"github.com/containerd/containerd/v2/core/mount"
+)
+
+// Delete deletes a container or one of its processes.
+func (s *service) Delete(ctx context.Context, r *task.DeleteRequest) (*task.DeleteResponse, error) {
+	if r.ExecID != "" {
+		return s.TTRPCTaskService.Delete(ctx, r)
+	}
+	response, err := s.deleteContainer(ctx, r)
+	if err == nil {
+		s.containers.remove(r.ID)
+		_ = os.WriteFile(filepath.Join(s.bundles, r.ID, deletedFile), nil, 0o600) // without it, Stop deletes again
+	}
+	return response, err
+}
+
+// deleteContainer also deletes a container whose runtime is gone. containerd reports the exit of a container
+// only after its deletion, so the kubelet could neither restart it nor end its pod.
+func (s *service) deleteContainer(ctx context.Context, r *task.DeleteRequest) (*task.DeleteResponse, error) {
+	c := s.containers.get(r.ID)
+	if c == nil || !isRemovable(c.options) {
+		return s.TTRPCTaskService.Delete(ctx, r)
+	}
+	state, err := s.State(ctx, &task.StateRequest{ID: r.ID})
+	if err != nil || state.Status != tasktypes.Status_STOPPED {
+		return s.TTRPCTaskService.Delete(ctx, r)
+	}
+	if !c.deleteFailed.Load() {
+		response, err := s.TTRPCTaskService.Delete(ctx, r)
+		if err == nil {
+			return response, nil
+		}
+		c.deleteFailed.Store(true)
+	}
+	// A runtime that hangs has used all the time of this request. containerd repeats the request.
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if err := removeWithoutRuntime(ctx, c.bundle, c.options); err != nil {
+		return nil, err
+	}
+	return &task.DeleteResponse{Pid: state.Pid, ExitStatus: state.ExitStatus, ExitedAt: state.ExitedAt}, nil
+}
+
+// removeWithoutRuntime kills the processes of a container, unmounts its files, and removes the runtime's record of
+// it. The kubelet removes its cgroups with those of the pod.
+func removeWithoutRuntime(ctx context.Context, bundle string, opts *options.Options) error {
+	if err := killProcesses(ctx, bundle); err != nil {
+		return err
+	}
+	if err := mount.UnmountRecursive(filepath.Join(bundle, rootDir), 0); err != nil {
+		return fmt.Errorf("unmount files of the container: %w", err)
+	}
+	namespace := filepath.Base(filepath.Dir(bundle))
+	return os.RemoveAll(filepath.Join(cmp.Or(opts.Root, process.RuncRoot), namespace, filepath.Base(bundle)))
+}

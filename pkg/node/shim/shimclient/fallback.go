@@ -1,0 +1,17 @@
+package shimclient
+
+import "path/filepath"
+
+// Fallback tells all shims of a node to create a container with runc if another runtime cannot create it.
+// kelp writes it to FallbackFile if kelp has chosen that runtime, and no user has asked for it.
+type Fallback struct {
+	// Runtime is the name of the program that kelp has chosen, without its directory.
+	Runtime string `json:"runtime"`
+	// Unusable is set while that program fails its trial. Shims then do not try it first.
+	Unusable bool `json:"unusable"`
+	// Runc is the path of the embedded runc.
+	Runc string `json:"runc"`
+}
+
+// FallbackFile returns the path of the Fallback, below the directory of containerd's state.
+func FallbackFile(state string) string { return filepath.Join(state, "runtime-fallback.json") }
