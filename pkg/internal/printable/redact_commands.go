@@ -10,6 +10,10 @@ var commandPatterns = []pattern{
 		regexp.MustCompile(`\bexec: (\\*")(?:-[^-]|([^\s"\\=,;]*)(?:[\s=,;]|\\+[nrt])).*?: (executable file not found|no such file or directory|file name too long|not a directory)`),
 		"exec: ${1}${2}" + Redacted + "${1}: ${3}",
 	},
+	{
+		regexp.MustCompile("\\b(executable file|exec failed: open) `(?:-[^-]|([^\\s`=,;\\\\]*)(?:[\\s=,;]|\\\\+[nrt]))(?s:.*?)`( not found|: [A-Z])"),
+		"${1} `${2}" + Redacted + "`${3}",
+	},
 	{regexp.MustCompile(`command timed out: \\*".*?" timed out after`), "command timed out after"},
 	{regexp.MustCompile(`\bcommand '.*?' exited with`), "command " + Redacted + " exited with"},
 	{regexp.MustCompile(`lifecycle hook \(.*?\) for Container`), "lifecycle hook " + Redacted + " for Container"},

@@ -12,8 +12,12 @@ import (
 // combinedEvents begins the message of an event that stands for many events with different messages.
 const combinedEvents = "(combined from similar events): "
 
-// execError matches how runc reports a program that it cannot run.
-var execError = regexp.MustCompile(`\bexec: ".*": .*(executable file not found|no such file or directory|permission denied|is a directory)`)
+// missingProgram and unusableProgram match how runc, and then how crun, report a program that they cannot run.
+var (
+	missingProgram  = regexp.MustCompile(`\bexec: ".*": .*(executable file not found|no such file or directory)|` + "\\bexecutable file `(?s:.*)` not found")
+	unusableProgram = regexp.MustCompile(`\bexec: ".*": .*(permission denied|is a directory)|` +
+		"\\bthe path `.*` is not a regular file|\\bexec failed: open (executable|`.*`): (Permission denied|Operation not permitted)")
+)
 
 // NotExecutable is the result of ExecFault for a file that exists.
 const NotExecutable = "is not executable"
@@ -76,14 +80,13 @@ func probeExecFault(message string) string {
 // ExecFault says what is wrong with a program that the runtime could not run, or returns "" for other
 // errors. It does not quote the error, which repeats a part of the command.
 func ExecFault(message string) string {
-	match := execError.FindStringSubmatch(message)
 	switch {
-	case match == nil:
-		return ""
-	case match[1] == "permission denied", match[1] == "is a directory":
+	case unusableProgram.MatchString(message):
 		return NotExecutable
+	case missingProgram.MatchString(message):
+		return "does not exist in the container"
 	}
-	return "does not exist in the container"
+	return ""
 }
 
 // ProgramName returns the first item of a command without the arguments that it contains by mistake. These can
