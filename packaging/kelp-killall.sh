@@ -170,13 +170,14 @@ socket_links() {
 runtime_state() {
 	shared=/run/containerd
 	[ -d "$shared" ] || return 0
-	for state in "$shared"/runc/k8s.io/*/state.json; do
+	for state in "$shared"/runc/k8s.io/*/state.json "$shared"/runc/k8s.io/*/status; do # of runc and of crun
 		if [ -f "$state" ] && grep -qF "\"$run/" "$state"; then rm -rf "${state%/*}"; fi
 	done
 	for file in "$shared"/s/*; do
 		if [ -S "$file" ] && ! grep -q " $file$" /proc/net/unix; then rm -f "$file"; fi
 	done
 	[ ! -S "$shared/containerd.sock" ] || return 0 # another containerd needs its directories
+	rm -rf "$shared/runc/k8s.io/.cache" # the seccomp filters that crun has compiled
 	find "$shared" -xdev -depth -type d -empty -delete 2>/dev/null || true # keep mount points
 }
 

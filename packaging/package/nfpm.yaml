@@ -60,8 +60,10 @@ scripts:
 overrides:
   deb:
     depends: [iproute2, kmod, mount, nftables]
+    recommends: ["crun (>= 1.14.3)"]
   rpm:
     depends: [iproute, kmod, util-linux, nftables]
+    recommends: ["crun >= 1.14.3"]
 deb:
   compression: zstd
 rpm:
