@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories patches run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale bench-doctor lint generate golden clean help
+.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories patches run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-crun test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale bench-doctor lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -59,7 +59,7 @@ run: build ## start a cluster on this machine
 TEST_STEPS := test-unit test-main
 FULL_STEPS := lint test-unit-all test-hosts test-e2e
 NIGHT_STEPS := test-vm test-race test-fuzz
-RELEASE_STEPS := test-year year-calendar test-publish test-upgrades test-addons test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
+RELEASE_STEPS := test-year year-calendar test-publish test-upgrades test-addons test-crun test-debian13 test-cgroup2 test-arm64 gateway-conformance critest conformance conformance-etcd
 
 # In a tier, a unit test that lacks a tool fails instead of skipping.
 TIER := KELP_TEST_STRICT=1 scripts/steps
@@ -177,6 +177,9 @@ test-publish: check-hosts deps-e2e build ## publish the last commit as two signe
 
 test-addons: check-hosts deps-e2e build ## run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=1h -run=TestRealAddons
+
+test-crun: check-hosts deps-e2e build ## upgrade crun under a database, and reboot its host twenty times; needs micromamba
+	@$(SUITE) -tags=$(TAGS),e2e,release -limit=30m -run='TestCrunIsUpgraded|TestRebootsLeakNothing'
 
 test-debian13: check-hosts deps-test deps-image ## run the commands of the README and make dist on a new Debian 13, with the last commit or COMMIT; to debug: KEEP=1
 	@scripts/test-debian13 -commit='$(or $(COMMIT),HEAD)' $(if $(KEEP),-keep)

@@ -72,6 +72,7 @@ type Paths struct {
 	ContainerdState    string // runtime state of containerd, on a tmpfs
 	ContainerdSocket   string // CRI socket of the embedded containerd (0600), or of the runtime of the host
 	ContainerdHosts    string // hosts.toml per registry, generated from registries.yaml
+	RuntimeChoice      string // the default runtime that kelp has chosen at the first start
 	NRISocket          string // socket for NRI plugins, only for root
 	NRI                string // directory for NRI plugins, always empty
 	KubeletRoot        string // root directory of the kubelet; CSI drivers expect /var/lib/kubelet
@@ -154,6 +155,7 @@ func (c Config) Paths() Paths {
 		ContainerdState:    run("containerd"),
 		ContainerdSocket:   cmp.Or(c.Containerd.Socket(), run("containerd", "containerd.sock")),
 		ContainerdHosts:    data("agent", "containerd-hosts"),
+		RuntimeChoice:      data("agent", "runtime.json"),
 		NRISocket:          run("containerd", "nri.sock"),
 		NRI:                data("agent", "nri"),
 		KubeletRoot:        "/var/lib/kubelet",

@@ -19,7 +19,7 @@ import (
 func (n *Node) runtimeComponent(cfg config.Config, usual *links.Links, source containerd.ImageSource) supervisor.Component {
 	c := supervisor.Component{
 		Name: names.Containerd, After: []string{names.Binaries},
-		Ready: n.Containerd.Ready, Revision: n.Containerd.Revision, AbandonStartAfter: supervisor.StartGrace,
+		Ready: n.Containerd.Ready, Message: n.Containerd.Message, Revision: n.Containerd.Revision, AbandonStartAfter: supervisor.StartGrace,
 	}
 	run := func(ctx context.Context) error {
 		return n.limitsKeeper(cfg).During(ctx, func(ctx context.Context) error { return n.Containerd.Run(ctx, source) })

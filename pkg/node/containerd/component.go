@@ -44,6 +44,8 @@ type Containerd struct {
 	hosts  *registryHosts
 	logger atomic.Pointer[logrus.Logger]   // set while it runs
 	conn   atomic.Pointer[grpc.ClientConn] // set while it serves requests
+
+	runtimes atomic.Pointer[runtimeWatch] // set when it has started
 }
 
 // New returns a Containerd that is not running. Call it after setting up the log and before
@@ -93,15 +95,20 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	inner, cancel := context.WithCancel(quiet(context.WithoutCancel(ctx)))
 	defer cancel()
 	c.logger.Store(log.G(inner).Logger)
-	dropIns, _ := readDropIns(c.cfg.Containerd.ConfigDir) // Effective returns the error
-	conf, err := c.Effective()
+	dropIns, err := readDropIns(c.cfg.Containerd.ConfigDir)
 	if err != nil {
 		return err
 	}
-	trial := c.runtimeTrial()
-	trial.removeUnusable(ctx, conf, c.in.Runtimes)
+	conf, runtimes, err := c.prepareRuntimes(ctx, c.runtimeTrial(), dropIns)
+	if err != nil {
+		return err
+	}
+	c.runtimes.Store(runtimes)
 	if err := server.CreateTopLevelDirectories(conf); err != nil {
 		return fmt.Errorf("create directories of containerd: %w", err)
+	}
+	if err := runtimes.tellShims(runtimes.handler == crun); err != nil {
+		return err
 	}
 	killHangingShims(ctx, conf)
 	restore := klogVerbosity()
@@ -138,11 +145,20 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { layers.Repair(ctx, p.ContainerdSocket, string(c.cfg.Containerd.Snapshotter)) })
-	wg.Go(func() { trial.reportDefault(ctx, conf) })
+	wg.Go(func() { runtimes.run(ctx) })
 	wg.Go(func() { c.reportDropIns(ctx, dropIns) })
 	wg.Go(func() { reportShims(ctx, p.ContainerdState) })
 	c.hosts.watch(ctx)
 	return nil
+}
+
+// Message names the runtime with which new pods start.
+func (c *Containerd) Message() string {
+	runtimes := c.runtimes.Load()
+	if runtimes == nil {
+		return ""
+	}
+	return runtimes.message()
 }
 
 // Ready returns nil if the CRI reports that pods can run.

@@ -10,13 +10,23 @@ import (
 // Unlike New it may be called while another one runs.
 func NewDryRun(cfg config.Config, in Inputs) *Containerd { return &Containerd{cfg: cfg, in: in} }
 
-// Effective returns the configuration with the user's drop-ins merged into it.
+// Effective returns the configuration with the user's drop-ins merged into it, and with the default runtime
+// that kelp has chosen.
 func (c *Containerd) Effective() (*srvconfig.Config, error) {
-	conf := Config(c.cfg, c.in)
 	dropIns, err := readDropIns(c.cfg.Containerd.ConfigDir)
 	if err != nil {
 		return nil, err
 	}
+	conf, err := c.configured(dropIns)
+	if err == nil && prefersCrun(c.cfg, dropIns) {
+		preferCrun(conf)
+	}
+	return conf, err
+}
+
+// configured returns the configuration as the settings and the drop-ins give it.
+func (c *Containerd) configured(dropIns []dropIn) (*srvconfig.Config, error) {
+	conf := Config(c.cfg, c.in)
 	if err := apply(conf, c.cfg, dropIns); err != nil {
 		return conf, err
 	}

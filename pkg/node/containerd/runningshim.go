@@ -49,23 +49,40 @@ func (s runningShim) problem() error {
 	if pid := s.process(); pid != 0 {
 		process = "with process ID " + strconv.Itoa(pid)
 	}
+	return health.Problem{
+		Code: health.ShimUnresponsive, Object: s.socket,
+		Cause: fmt.Sprintf("the shim %s does not respond, so these pods cannot log, run commands or stop: %s", process, strings.Join(podsOf(s.bundles), ", ")),
+	}
+}
+
+// annotations are those that the CRI plugin gives each container.
+type annotations struct {
+	Namespace string `json:"io.kubernetes.cri.sandbox-namespace"`
+	Pod       string `json:"io.kubernetes.cri.sandbox-name"`
+	Type      string `json:"io.kubernetes.cri.container-type"`
+}
+
+func readAnnotations(bundle string) (a annotations, found bool) {
+	var spec struct{ Annotations annotations }
+	found = readBundleFile(bundle, "config.json", &spec)
+	return spec.Annotations, found
+}
+
+func isSandbox(bundle string) bool {
+	a, _ := readAnnotations(bundle)
+	return a.Type == "sandbox"
+}
+
+// podsOf returns the sorted names of the pods to which bundles belong.
+func podsOf(bundles []string) []string {
 	var pods []string
-	for _, bundle := range s.bundles {
-		var spec struct {
-			Annotations struct {
-				Namespace string `json:"io.kubernetes.cri.sandbox-namespace"`
-				Name      string `json:"io.kubernetes.cri.sandbox-name"`
-			}
-		}
-		if readBundleFile(bundle, "config.json", &spec) {
-			pods = append(pods, spec.Annotations.Namespace+"/"+spec.Annotations.Name)
+	for _, bundle := range bundles {
+		if a, found := readAnnotations(bundle); found {
+			pods = append(pods, a.Namespace+"/"+a.Pod)
 		}
 	}
 	slices.Sort(pods)
-	return health.Problem{
-		Code: health.ShimUnresponsive, Object: s.socket,
-		Cause: fmt.Sprintf("the shim %s does not respond, so these pods cannot log, run commands or stop: %s", process, strings.Join(slices.Compact(pods), ", ")),
-	}
+	return slices.Compact(pods)
 }
 
 // process returns the ID of the shim, or 0. The ID of an ended container can belong to another shim's

@@ -4,20 +4,30 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/containerd/containerd/v2/contrib/seccomp"
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// trialTimeout limits the life of a trial's container.
-const trialTimeout = 30 * time.Second
+const (
+	// trialTimeout limits the life of a trial's container.
+	trialTimeout = 30 * time.Second
+	// trialErrno is the answer of the seccomp filter to the removal of a file. The kernel never gives it for that.
+	trialErrno = syscall.EDOM
+	// The limits of that container. They suffice for runc on a machine with many processors.
+	trialMemory, trialProcesses, trialQuota, trialPeriod = 128 << 20, 256, 100_000, 100_000
+)
 
 // runtimeTrial starts a container with runtimes that are compatible with runc's command line.
 type runtimeTrial struct {
@@ -29,8 +39,6 @@ type runtimeTrial struct {
 // check returns an error if a runtime fails to start a container that the embedded runc starts. If both
 // fail, or the machine is too slow, the trial tells nothing about the runtime.
 func (t runtimeTrial) check(ctx context.Context, binary string) error {
-	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
-	defer cancel()
 	err := t.run(ctx, binary)
 	if err == nil {
 		return nil
@@ -41,7 +49,10 @@ func (t runtimeTrial) check(ctx context.Context, binary string) error {
 	return fmt.Errorf("%s cannot start a container: %w", binary, err)
 }
 
+// run returns nil only if the runtime has run a container with limits and a seccomp filter.
 func (t runtimeTrial) run(ctx context.Context, binary string) error {
+	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
+	defer cancel()
 	id := "kelp-trial-" + strings.ToLower(rand.Text())
 	bundle := filepath.Join(t.dir, id)
 	defer os.RemoveAll(bundle)
@@ -61,8 +72,19 @@ func (t runtimeTrial) run(ctx context.Context, binary string) error {
 	}
 	args = append(args, "run", "--bundle", bundle, id)
 	output, err := child.Command(ctx, binary, args...).CombinedOutput()
-	if err != nil && len(output) > 0 {
-		return fmt.Errorf("%s (%w)", printable.Shorten(printable.Line(string(output)), 500), err)
+	return judgeTrial(string(output), err)
+}
+
+// judgeTrial reads the output of a trial. A runtime that was built without seccomp ignores the filter in silence,
+// so the program in the container must have reported the error of the filter.
+func judgeTrial(output string, err error) error {
+	switch {
+	case strings.Contains(output, trialErrno.Error()):
+		return nil
+	case err == nil:
+		return errors.New("it has not run the container, or has ignored its seccomp filter")
+	case output != "":
+		return fmt.Errorf("%s (%w)", printable.Shorten(printable.Line(output), 500), err)
 	}
 	return err
 }
@@ -73,10 +95,14 @@ func (t runtimeTrial) spec(id string) specs.Spec {
 	if t.systemd {
 		cgroup = "system.slice:kelp:" + id
 	}
-	return specs.Spec{
+	spec := specs.Spec{
 		Version: specs.Version,
 		Root:    &specs.Root{Path: "rootfs"},
-		Process: &specs.Process{Args: []string{"/runc", "--version"}, Cwd: "/", Env: []string{"PATH=/"}},
+		Process: &specs.Process{
+			// For a container that does not exist, runc tries to remove its directory, and prints the error.
+			Args: []string{"/runc", "--root", "/dev", "delete", "--force", "missing"},
+			Cwd:  "/", Env: []string{"PATH=/"}, NoNewPrivileges: true, Capabilities: &specs.LinuxCapabilities{},
+		},
 		Mounts: []specs.Mount{
 			{Destination: "/proc", Type: "proc", Source: "proc"},
 			{Destination: "/dev", Type: "tmpfs", Source: "tmpfs"},
@@ -85,6 +111,25 @@ func (t runtimeTrial) spec(id string) specs.Spec {
 		Linux: &specs.Linux{
 			CgroupsPath: cgroup,
 			Namespaces:  []specs.LinuxNamespace{{Type: specs.MountNamespace}, {Type: specs.PIDNamespace}},
+			Resources: &specs.LinuxResources{
+				Memory: &specs.LinuxMemory{Limit: new(int64(trialMemory))},
+				CPU:    &specs.LinuxCPU{Quota: new(int64(trialQuota)), Period: new(uint64(trialPeriod))},
+				Pids:   &specs.LinuxPids{Limit: new(int64(trialProcesses))},
+			},
 		},
 	}
+	spec.Linux.Seccomp = trialFilter(&spec)
+	return spec
+}
+
+// trialFilter returns the default seccomp filter of pods, which also refuses to remove files.
+func trialFilter(spec *specs.Spec) *specs.LinuxSeccomp {
+	const removal = "unlinkat"
+	filter := seccomp.DefaultProfile(spec)
+	for i, rule := range filter.Syscalls {
+		filter.Syscalls[i].Names = slices.DeleteFunc(rule.Names, func(name string) bool { return name == removal })
+	}
+	refusal := specs.LinuxSyscall{Names: []string{removal}, Action: specs.ActErrno, ErrnoRet: new(uint(trialErrno))}
+	filter.Syscalls = append(filter.Syscalls, refusal)
+	return filter
 }

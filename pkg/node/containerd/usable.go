@@ -2,24 +2,16 @@ package containerd
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	srvconfig "github.com/containerd/containerd/v2/cmd/containerd/server/config"
 	"github.com/containerd/log"
-
-	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
-
-// trialInterval is the time between two trials of a default runtime that starts no container.
-const trialInterval = time.Minute
 
 // selfContained are the runtimes that need only their program. The others can fail for a while after a
 // boot, for example until a driver is loaded, so they stay configured.
-var selfContained = []string{"crun", "youki"}
+var selfContained = []string{crun, "youki"}
 
 func (c *Containerd) runtimeTrial() runtimeTrial {
 	p := c.cfg.Paths()
@@ -56,34 +48,22 @@ func (t runtimeTrial) removeUnusable(ctx context.Context, conf *srvconfig.Config
 	}
 }
 
-// checkDefault returns a problem if the default runtime starts no container.
-func (t runtimeTrial) checkDefault(ctx context.Context, conf *srvconfig.Config) error {
-	handler := defaultHandler(conf)
-	binary := binaryOf(conf, handler)
-	if binary == "" || binary == t.runc {
-		return nil
+// prepareRuntimes returns the configuration with the runtimes that work now, and their watch.
+func (c *Containerd) prepareRuntimes(ctx context.Context, t runtimeTrial, dropIns []dropIn) (*srvconfig.Config, *runtimeWatch, error) {
+	if err := t.choose(ctx, c.cfg.Paths(), c.in.Runtimes); err != nil {
+		return nil, nil, err
 	}
-	err := t.check(ctx, binary)
-	if err == nil {
-		return nil
+	conf, err := c.configured(dropIns)
+	if err != nil {
+		return nil, nil, err
 	}
-	return health.Problem{
-		Code: health.RuntimeUnusable, Object: handler,
-		Cause: fmt.Sprintf("no pod can start with the default runtime %s: %v", handler, err),
+	t.removeUnusable(ctx, conf, c.in.Runtimes)
+	fallsBack := prefersCrun(c.cfg, dropIns)
+	if fallsBack {
+		preferCrun(conf)
 	}
-}
-
-// reportDefault reports the problem of the default runtime until it starts a container, or ctx ends.
-func (t runtimeTrial) reportDefault(ctx context.Context, conf *srvconfig.Config) {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	loop := poll.Loop{Every: trialInterval, Warning: "default runtime does not work"}
-	_ = loop.Run(ctx, func(ctx context.Context) error { // no error is permanent
-		err := t.checkDefault(ctx, conf)
-		health.Report(ctx, health.RuntimeUnusable, err)
-		if err == nil {
-			stop()
-		}
-		return err
-	})
+	if fallsBack && defaultHandler(conf) != crun {
+		log.G(ctx).Warn("crun is missing or does not work, starting pods with runc")
+	}
+	return conf, t.newWatch(conf, fallsBack), nil
 }

@@ -7,47 +7,196 @@ import (
 	"strings"
 	"testing"
 
+	srvconfig "github.com/containerd/containerd/v2/cmd/containerd/server/config"
+
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
 
-// It is not parallel: a child of another test could keep a new script open for writing.
-func TestRuntimeIsAvailableOnlyIfItStartsContainer(t *testing.T) {
+// Scripts that take the place of a runtime. The scenario TestNewInstallationUsesCrun has the real programs.
+const (
+	works     = `[ "$1" = --version ] || { grep -q '"errnoRet":33' "$5/config.json" && echo numerical argument out of domain; }`
+	fails     = "echo unknown version specified >&2; exit 1"
+	noSeccomp = "exit 0"
+)
+
+// runtimeHost is a machine with runc, and optionally crun. The tests that use it are not parallel: a child of
+// another test could keep a new script open for writing.
+type runtimeHost struct {
+	t    *testing.T
+	cfg  config.Config
+	crun string // its path
+	runc string
+}
+
+func newRuntimeHost(t *testing.T) *runtimeHost {
 	dir := t.TempDir()
-	script := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text+"\n"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		return path
+	h := &runtimeHost{t: t, cfg: config.Default(), crun: filepath.Join(dir, "crun"), runc: filepath.Join(dir, "bin", "runc")}
+	h.cfg.DataDir = dir
+	h.cfg.Containerd.ConfigDir = dir
+	h.install(h.runc, works)
+	h.write(filepath.Join(dir, "agent", "other"), "")
+	return h
+}
+
+func (h *runtimeHost) write(path, text string) {
+	h.t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		h.t.Fatal(err)
 	}
-	works := script("works", `grep -q ociVersion "$5/config.json"`)
-	fails := script("fails", "echo unknown version specified >&2; exit 1")
+	if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func (h *runtimeHost) install(path, script string) { h.write(path, "#!/bin/sh\n"+script+"\n") }
+
+// start does what a start of containerd does about runtimes.
+func (h *runtimeHost) start() (*srvconfig.Config, *runtimeWatch) {
+	h.t.Helper()
+	var in Inputs
+	if atomicfile.Exists(h.crun) {
+		in.Runtimes = []Runtime{{Handler: crun, Type: runcShim, Binary: h.crun}}
+	}
+	dropIns, err := readDropIns(h.cfg.Containerd.ConfigDir)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	conf, watch, err := NewDryRun(h.cfg, in).prepareRuntimes(h.t.Context(), runtimeTrial{runc: h.runc, dir: h.cfg.DataDir}, dropIns)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	watch.state = h.cfg.DataDir
+	return conf, watch
+}
+
+func (h *runtimeHost) checkStartsWith(want string) {
+	h.t.Helper()
+	if conf, _ := h.start(); defaultHandler(conf) != want {
+		h.t.Errorf("the default runtime is %s, want %s", defaultHandler(conf), want)
+	}
+}
+
+func TestRuntimeIsAvailableOnlyIfItStartsContainer(t *testing.T) {
 	for name, c := range map[string]struct {
 		runc, crun, standard string
 		available            bool
 		problem              string
 	}{
-		"works":                {runc: works, crun: works, standard: "crun", available: true, problem: "<nil>"},
+		"works":                {runc: works, crun: works, standard: crun, available: true, problem: "<nil>"},
 		"fails":                {runc: works, crun: fails, problem: "<nil>"},
-		"fails as the default": {runc: works, crun: fails, standard: "crun", available: true, problem: "default runtime crun: " + fails + " cannot start a container: unknown version specified"},
+		"ignores the filter":   {runc: works, crun: noSeccomp, problem: "<nil>"},
+		"fails as the default": {runc: works, crun: fails, standard: crun, available: true, problem: "cannot start a container: unknown version specified"},
 		"fails like runc":      {runc: fails, crun: fails, available: true, problem: "<nil>"},
 	} {
-		cfg := config.Default()
-		cfg.DataDir = dir
-		cfg.Containerd.ConfigDir = dir
-		cfg.Containerd.DefaultRuntime = c.standard
-		in := Inputs{Runtimes: []Runtime{{Handler: runc, Type: runcShim, Binary: c.runc}, {Handler: "crun", Type: runcShim, Binary: c.crun}}}
-		conf, err := NewDryRun(cfg, in).Effective()
-		if err != nil {
-			t.Fatal(err)
-		}
-		trial := runtimeTrial{runc: c.runc, dir: dir}
-		trial.removeUnusable(t.Context(), conf, in.Runtimes)
-		if available := binaryOf(conf, "crun") != ""; available != c.available {
+		h := newRuntimeHost(t)
+		h.install(h.runc, c.runc)
+		h.install(h.crun, c.crun)
+		h.cfg.Containerd.DefaultRuntime = c.standard
+		conf, watch := h.start()
+		if available := binaryOf(conf, crun) != ""; available != c.available {
 			t.Errorf("%s: available is %v", name, available)
 		}
-		if got := fmt.Sprint(trial.checkDefault(t.Context(), conf)); !strings.Contains(got, c.problem) {
+		if got := fmt.Sprint(watch.check(t.Context())); !strings.Contains(got, c.problem) {
 			t.Errorf("%s: got %s, want %s", name, got, c.problem)
 		}
 	}
+}
+
+func TestOnlyFirstStartChoosesCrun(t *testing.T) {
+	for name, c := range map[string]struct {
+		runc, crun string
+		hasRun     bool
+		want       string
+	}{
+		"new node":            {runc: works, crun: works, want: crun},
+		"existing node":       {runc: works, crun: works, hasRun: true, want: runc},
+		"installed later":     {runc: works, want: runc},
+		"too old":             {runc: works, crun: fails, want: runc},
+		"without seccomp":     {runc: works, crun: noSeccomp, want: runc},
+		"trial tells nothing": {runc: fails, crun: fails, want: runc},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newRuntimeHost(t)
+			h.install(h.runc, c.runc)
+			if c.crun != "" {
+				h.install(h.crun, c.crun)
+			}
+			if c.hasRun {
+				h.write(filepath.Join(h.cfg.Paths().ContainerdRoot, "io.containerd.metadata.v1.bolt", "meta.db"), "")
+			}
+			h.checkStartsWith(c.want)
+			h.install(h.crun, works)
+			h.checkStartsWith(c.want)
+			h.install(h.crun, fails)
+			h.install(h.runc, works)
+			h.checkStartsWith(runc)
+			h.install(h.crun, works)
+			h.checkStartsWith(c.want)
+		})
+	}
+}
+
+func TestUserDecidesAboutDefaultRuntime(t *testing.T) {
+	const table = "version = 3\n[plugins.'io.containerd.cri.v1.runtime'.containerd]\n"
+	for name, c := range map[string]struct {
+		setting, dropIn, want string
+		fallsBack             bool
+	}{
+		"setting runc":     {setting: runc, want: runc},
+		"setting crun":     {setting: crun, want: crun},
+		"drop-in runc":     {dropIn: table + "default_runtime_name = 'runc'", want: runc},
+		"drop-in crun":     {dropIn: table + "default_runtime_name = 'crun'", want: crun},
+		"options for runc": {dropIn: table + "runtimes.runc.options.SystemdCgroup = true", want: runc},
+		"other drop-in":    {dropIn: table + "ignore_rdt_not_enabled_errors = true", want: crun, fallsBack: true},
+	} {
+		h := newRuntimeHost(t)
+		h.install(h.crun, works)
+		h.checkStartsWith(crun)
+		h.cfg.Containerd.DefaultRuntime = c.setting
+		if c.dropIn != "" {
+			h.write(filepath.Join(h.cfg.Containerd.ConfigDir, "own.toml"), c.dropIn)
+		}
+		if conf, watch := h.start(); defaultHandler(conf) != c.want || watch.fallsBack != c.fallsBack {
+			t.Errorf("%s: the default is %s, and fallsBack is %v", name, defaultHandler(conf), watch.fallsBack)
+		}
+	}
+}
+
+func TestBrokenCrunNamesItsPods(t *testing.T) {
+	h := newRuntimeHost(t)
+	h.install(h.crun, works)
+	_, watch := h.start()
+	check := func(problem string, unusable bool) {
+		t.Helper()
+		if got := fmt.Sprint(watch.check(t.Context())); !strings.HasSuffix(got, problem) {
+			t.Errorf("got %s, want %s", got, problem)
+		}
+		var fallback shimclient.Fallback
+		if _, err := atomicfile.ReadJSON(shimclient.FallbackFile(watch.state), &fallback); err != nil || fallback.Unusable != unusable {
+			t.Errorf("the shims get %+v, %v", fallback, err)
+		}
+	}
+	addContainer := func(pod, kind, program string) {
+		const spec = `{"annotations": {"io.kubernetes.cri.sandbox-namespace": "shop", "io.kubernetes.cri.sandbox-name": %q,
+			"io.kubernetes.cri.container-type": %q}}`
+		h.write(filepath.Join(Bundles(watch.state), pod+kind, "config.json"), fmt.Sprintf(spec, pod, kind))
+		h.write(filepath.Join(Bundles(watch.state), pod+kind, "runtime"), program)
+	}
+	check("<nil>", false)
+	h.install(h.crun, fails)
+	addContainer("restarted", "sandbox", h.crun)
+	addContainer("restarted", "container", h.runc)
+	check("<nil>", true)
+	addContainer("db", "container", h.crun)
+	check("kubectl exec: shop/db", true)
+	h.install(h.crun, works)
+	check("<nil>", false)
+	if err := os.Remove(h.crun); err != nil {
+		t.Fatal(err)
+	}
+	check("kubectl exec: shop/db", true)
+	_, watch = h.start()
+	check("kubectl exec: shop/db", true)
 }

@@ -16,6 +16,7 @@ var nodes = []Claim{
 			"cmd/kelp-shim",
 		},
 	},
+	{Name: "TestNewInstallationUsesCrun", Packages: []string{"pkg/node/shim", "pkg/node/shim/shimclient", "pkg/node/containerd"}},
 	{Name: "TestContainerOutsideItsCgroupRunsOnce", Packages: []string{"pkg/node/shim"}},
 	{Name: "TestRuntimeLosesItsFiles", Packages: []string{"pkg/node/containerd", "pkg/node/images/layers"}},
 	{Name: "TestContainersGetTheirLimitsBack", Packages: []string{"pkg/node/limits"}},

@@ -109,6 +109,9 @@ var releases = []Claim{
 		Packages: []string{"pkg/node/shim", "pkg/node/network/podlink"},
 		Command:  "make test-upgrades",
 	},
+	{Name: "TestReleaseKeepsPodsOfCrun", Packages: []string{"pkg/node/shim"}, Command: "make test-upgrades"},
+	{Name: "TestCrunIsUpgradedUnderDatabase", Packages: []string{"pkg/node/shim"}, Command: "make test-crun"},
+	{Name: "TestRebootsLeakNothing", Packages: []string{"pkg/node/shutdown"}, Command: "make test-crun"},
 	{
 		Name:     "TestReleaseWithSQLiteIsUpgraded",
 		Packages: []string{"pkg/upgrade/formats", "pkg/pki/format1", "pkg/host/datadir", "pkg/datastore/snapshotfile"},

@@ -54,6 +54,17 @@ func (h *Host) InstallCrun(ctx context.Context) error {
 	return err
 }
 
+// allHaveCrun reports whether each host gets crun before kelp starts, so that a suite runs with crun as the default.
+func allHaveCrun() bool { return os.Getenv("KELP_TEST_CRUN") != "" }
+
+// checkChoseCrun returns an error if a run with crun would test runc. A host without a kubelet has no record.
+func (h *Host) checkChoseCrun(ctx context.Context) error {
+	if _, err := h.Shell(ctx, "! grep -s runc /var/lib/kelp/agent/runtime.json"); err != nil {
+		return fmt.Errorf("KELP_TEST_CRUN is set, but kelp has not chosen crun: %w", err)
+	}
+	return nil
+}
+
 // Containers are the numbers of a host's containers by runtime, including the pause containers.
 type Containers struct{ Runc, Crun int }
 

@@ -79,7 +79,11 @@ func (l *Lab) Boot(ctx context.Context, spec Spec) (*Host, error) {
 	l.hosts = append(l.hosts, h)
 	l.mu.Unlock()
 
-	if err := h.boot(ctx); err != nil {
+	err := h.boot(ctx)
+	if err == nil && allHaveCrun() {
+		err = h.InstallCrun(ctx)
+	}
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("boot host %s: %w", spec.Name, err), h.Stop(ctx))
 	}
 	return h, nil

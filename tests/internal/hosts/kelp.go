@@ -127,7 +127,11 @@ func (h *Host) install(ctx context.Context, unit, config string) error {
 
 // StartKelp starts the unit and waits until kelp is ready. It returns how long that took.
 func (h *Host) StartKelp(ctx context.Context) (time.Duration, error) {
-	return h.systemctl(ctx, "start")
+	took, err := h.systemctl(ctx, "start")
+	if err == nil && allHaveCrun() {
+		err = h.checkChoseCrun(ctx)
+	}
+	return took, err
 }
 
 // StopKelp stops the unit and returns how long that took.
