@@ -45,6 +45,10 @@ var backups = []Claim{
 		},
 	},
 	{
+		Name:  "TestWordPressCheck",
+		Files: []string{"examples/wordpress-check.sh", "examples/wordpress.yaml", "tests/stand-ins/wordpress", "tests/stand-ins/mariadb"},
+	},
+	{
 		Name:     "TestWordPressIsRecoveredFromBucket",
 		Packages: []string{"pkg/volumes/internal/hook"},
 		Files: []string{
