@@ -61,6 +61,9 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 		Node: cfg.Node.Name, ContainerdSocket: cfg.Paths().ContainerdSocket, HandOver: opts.Announcer.Leave, Restart: opts.Restart,
 		ClusterDNS: cfg.Network.ClusterDNS, ClusterDomain: cfg.Network.ClusterDomain, AwaitImages: n.Images.AwaitPackaged,
 	}
+	if !cfg.Containerd.External() && cfg.Network.Backend != config.BackendNone {
+		stop.KeepSandboxes = n.Containerd.KeepSandboxes
+	}
 	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume, stop) }
 	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
 	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Waits: kubelet, Run: n.Proxy.Run, Ready: n.Proxy.Ready}

@@ -40,6 +40,29 @@ test "$(created ps gateway running)" -lt "$first"`)
 	}
 }
 
+// The only node leaves its sandboxes to the shutdown. If that is canceled, its pods run again, with their host ports.
+func TestOnlyNodeRecoversFromCanceledShutdown(t *testing.T) {
+	scenario.NeedHosts(t, 1)
+	const networks = "ls /run/netns | wc -l; ip -o link show type veth | grep -c ': kelp'"
+	s := scenario.OwnServer(t, scenario.SpecNamed("stop-alone"), "")
+	s.MustStartKelp(t)
+	s.Apply(t, fmt.Sprintf(recordingPod, "bare", ""))
+	s.Apply(t, fmt.Sprintf(recordingPod, "once", "restartPolicy: Never"))
+	port := s.StartPortPod(t, "port", 8101)
+	awaitRecord(t, s, "bare", "start,")
+	awaitRecord(t, s, "once", "start,")
+	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
+	s.AwaitOutput(t, networks, "4\n4")
+
+	s.MustWriteFile(t, "/run/systemd/system/poweroff.target.d/refuse.conf", "[Unit]\nRefuseManualStart=yes\n")
+	s.MustShell(t, "systemctl daemon-reload; systemctl poweroff")
+	awaitRecord(t, s, "bare", "start,hook,start,")
+	port.Check(t)
+	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl exec bare -- nslookup kubernetes.default.svc.cluster.local. >/dev/null && echo resolved", "resolved")
+	s.AwaitOutput(t, "kelp kubectl get pod once -o jsonpath={.status.phase}", "Failed")
+	s.AwaitOutputWithin(t, scenario.Ready, networks, "3\n3") // without that of the pod that has ended
+}
+
 func TestLoneServerIsQuiet(t *testing.T) {
 	s := scenario.SharedServer(t)
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)

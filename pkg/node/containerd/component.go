@@ -45,7 +45,8 @@ type Containerd struct {
 	logger atomic.Pointer[logrus.Logger]   // set while it runs
 	conn   atomic.Pointer[grpc.ClientConn] // set while it serves requests
 
-	runtimes atomic.Pointer[runtimeWatch] // set when it has started
+	runtimes       atomic.Pointer[runtimeWatch] // set when it has started
+	keepsSandboxes atomic.Bool
 }
 
 // New returns a Containerd that is not running. Call it after setting up the log and before
@@ -111,6 +112,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 		return err
 	}
 	killHangingShims(ctx, conf)
+	inner = context.WithValue(inner, keepSandboxesKey{}, &c.keepsSandboxes)
 	restore := klogVerbosity()
 	srv, err := server.New(c.withClusterImages(inner, source), conf)
 	restore()

@@ -33,6 +33,9 @@ type Options struct {
 	AwaitImages func(context.Context)
 	// HandOver returns when other machines have the floating addresses of Services, or cannot take them.
 	HandOver func(context.Context)
+	// KeepSandboxes makes the runtime skip the removal of sandboxes until its context ends. It is nil if another
+	// program runs the containers or the pod network, which may keep state on the disk or elsewhere.
+	KeepSandboxes func(context.Context)
 	// Restart restarts the process.
 	Restart func()
 }
@@ -57,13 +60,16 @@ func (c *Coordinator) Run(ctx context.Context) {
 }
 
 // begin returns when the kubelet may stop the pods.
-func (c *Coordinator) begin(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+func (c *Coordinator) begin(ofKubelet context.Context) {
+	ctx, cancel := context.WithTimeout(ofKubelet, leaveTimeout)
 	defer cancel()
 	log.G(ctx).Info("machine is shutting down")
 	c.plan.Store(&plan{})
 	err := poll.Until(ctx, apiTimeout, c.makePlan)
 	if c.plan.Load().alone {
+		if c.opts.KeepSandboxes != nil { // No other node sends packets to the addresses of these pods.
+			c.opts.KeepSandboxes(ofKubelet)
+		}
 		return
 	}
 	// The addresses come first: with externalTrafficPolicy Local, a node without ready pods drops packets.

@@ -4,6 +4,7 @@ package claims
 var nodes = []Claim{
 	{Name: "TestPodsKeepRunningWhileKelpIsStopped", Packages: []string{"pkg/daemon", "pkg/node/containerd", "pkg/node/shim"}},
 	{Name: "TestPodsRestartAfterReboot", Packages: []string{"pkg/node/shutdown"}},
+	{Name: "TestOnlyNodeRecoversFromCanceledShutdown", Packages: []string{"pkg/node/shutdown"}, Files: []string{"pkg/node/containerd/sandboxes.go"}},
 	{Name: "TestShutdownStopsPodsInOrder", Packages: []string{"pkg/node/shutdown"}},
 	{
 		Name:     "TestFailedNodeLeavesTheControlPlaneRunning",
