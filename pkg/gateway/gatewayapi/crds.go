@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,6 +30,9 @@ const tlsRoutes = "tlsroutes"
 
 // establishTime limits the wait until the API server serves new kinds.
 const establishTime = 30 * time.Second
+
+// podsHeadStart limits how long the installation of definitions waits for pods that are starting.
+const podsHeadStart = 4 * time.Second
 
 // definition is a CustomResourceDefinition of this version of kelp.
 type definition struct {
@@ -93,6 +97,9 @@ func (c clients) install(ctx context.Context) error {
 		installed[i] = &list.Items[i]
 	}
 	missing := outdated(installed, packaged)
+	if len(missing) > 0 {
+		c.awaitStartingPods(ctx)
+	}
 	for _, d := range missing {
 		process.ExpectLastingData() // the API server compiles its rules
 		if _, err := crds.Patch(ctx, d.Name, types.ApplyPatchType, d.text, metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)}); err != nil {
@@ -114,6 +121,18 @@ func (c clients) install(ctx context.Context) error {
 			}
 		}
 		return err
+	})
+}
+
+// awaitStartingPods leaves the CPU to the first pods of a cluster, such as CoreDNS. The API server needs more
+// CPU time for the definitions than these pods need for their start.
+func (c clients) awaitStartingPods(ctx context.Context) {
+	_ = poll.Until(ctx, podsHeadStart, func(ctx context.Context) error { // a pod can stay pending for ever
+		pending, err := c.kube.CoreV1().Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "status.phase=Pending", Limit: 1})
+		if err == nil && len(pending.Items) > 0 {
+			return errors.New("pods are starting")
+		}
+		return nil
 	})
 }
 
