@@ -22,7 +22,6 @@ claims='data-mariadb-0 files'
 label=kelp.io/wordpress-check
 start_limit=3600 # seconds for the pods to start, with slow downloads and a slow disk
 limit=900        # seconds for each other wait
-restored_at=$(date +%s)
 namespace='' backup='' work='' step='' reason='' times='' images='' facts=''
 
 refuse() {
@@ -101,6 +100,7 @@ print_facts() {
 	fact 'file system' "$(df -PhT "$storage" | awk 'NR == 2 { print $2 ", " $5 " free of " $3 }')"
 	fact kelp "$(kelp version | head -n 1)"
 	fact runtime "$(kubectl get nodes --output=jsonpath="$runtimes" | sort | uniq -c | awk '{ printf "%s on %d node(s) ", $2, $1 }')"
+	fact containers "$(kelp status --components 2>/dev/null | sed -n 's/^containerd .*\(pods start with .*\)/\1/p')"
 	fact restic "$("$restic" version)"
 }
 
@@ -242,7 +242,6 @@ restore_volumes() {
 	for claim in $claims; do
 		kelp volume restore --yes --snapshot="$backup" "$namespace/$claim" || fail "kelp volume restore has failed for the claim $claim"
 	done
-	restored_at=$(date +%s)
 }
 
 verify_site() {
@@ -272,15 +271,11 @@ backup_deleted() {
 	! grep -qx "$backup" "$work/backups"
 }
 
-# kelp keeps the data of a backup that is forgotten within a minute after a restore, until it next deletes backups.
-restore_is_old() { [ $(($(date +%s) - restored_at)) -gt 65 ]; }
-
 # remove_all deletes only the backup of the check. Other backups of its claims can contain other volumes, too.
 remove_all() {
 	delete_site
 	if [ -n "$backup" ] && ! backup_deleted; then
 		grep -qx "$backup" "$work/backups" || fail "kelp volume list has failed"
-		await "$limit" restore_is_old
 		kelp volume forget --yes "$backup"
 		await "$limit" backup_deleted || fail "kelp has not deleted the backup $backup"
 	fi

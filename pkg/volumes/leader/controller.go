@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -100,6 +101,8 @@ type controller struct {
 	cleanupsChanged wakeup.Signal
 	// reviewChanged is sent when an operation has ended, or a node has become ready.
 	reviewChanged wakeup.Signal
+	// prunePostponed is set when a prune has spared backups because their claim may be coming back.
+	prunePostponed atomic.Bool
 
 	mu     sync.Mutex
 	orders map[string]*orders // of the operations that run, by ID

@@ -51,6 +51,19 @@ func (c *controller) prune(ctx context.Context) error {
 	return errors.Join(failed[:min(len(failed), 10)]...)
 }
 
+// repeatPostponedPrune asks for a prune if the last prune has spared backups because of a restore or a move.
+// Otherwise backups that a user has forgotten would stay until the next scheduled snapshot.
+func (c *controller) repeatPostponedPrune(ctx context.Context) error {
+	if !c.prunePostponed.Swap(false) {
+		return nil
+	}
+	err := c.Operations.Submit(ctx, operation.New(operation.Prune))
+	if err != nil {
+		c.prunePostponed.Store(true)
+	}
+	return err
+}
+
 // awaitsMarks reports whether a repository from before a restore has backups without stamps, and no scan has read
 // which of them must stay. That wait ends after a time only if the location may be gone for good, or is a bucket, in
 // which kelp deletes no such repository.
@@ -88,6 +101,9 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 		return false, err
 	}
 	mayBeBack := r.Move == "" && !wanted && n.transferred(r.Claim)
+	if mayBeBack {
+		c.prunePostponed.Store(true)
+	}
 	if mayBeBack || n.moving(*r) {
 		return false, nil
 	}

@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -75,6 +77,31 @@ func TestPruneKeepsLastBackupOfClaimWithoutVolume(t *testing.T) {
 	p.expectKept("last")
 	must(t, p.api.CoreV1().PersistentVolumeClaims("shop").Delete(t.Context(), "data", metav1.DeleteOptions{}))
 	p.expectKept()
+}
+
+func TestPruneIsRepeatedAfterARestoreHasPostponedIt(t *testing.T) {
+	p := newPruning(t)
+	expectRequests := func(want int) {
+		t.Helper()
+		must(t, p.c.repeatPostponedPrune(t.Context()))
+		all, err := p.Operations.List(t.Context())
+		maps.DeleteFunc(all, func(_ string, op operation.Operation) bool { return op.Kind != operation.Prune })
+		if err != nil || len(all) != want {
+			t.Errorf("%d prunes were requested, want %d: %v", len(all), want, err)
+		}
+	}
+	p.add("forgotten", time.Hour, intact)
+	must(t, p.api.CoreV1().PersistentVolumes().Delete(t.Context(), p.volume, metav1.DeleteOptions{}))
+	must(t, p.api.CoreV1().PersistentVolumeClaims("shop").Delete(t.Context(), "data", metav1.DeleteOptions{}))
+	restore := operation.Operation{Name: operation.TransferName("shop/data"), ID: "1", Kind: operation.Restore, Transfer: &operation.Transfer{}}
+	must(t, p.Operations.Submit(t.Context(), restore))
+	expectRequests(0)
+	p.expectKept("forgotten")
+	expectRequests(1)
+
+	must(t, state.Delete(t.Context(), p.Documents, operation.Document(restore.Name)))
+	p.expectKept()
+	expectRequests(1)
 }
 
 func TestPruneKeepsLastBackupOfRetainedVolume(t *testing.T) {

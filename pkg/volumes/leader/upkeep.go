@@ -45,6 +45,7 @@ func (u *upkeep) run(ctx context.Context) error {
 		return poll.Loop{Every: upkeepEvery, Warning: "failed to move volumes after their recovery"}.Run(ctx, follow)
 	})
 	loops.Go(func() error { return poll.Loop{Every: upkeepEvery}.Run(ctx, u.findMissing) })
+	loops.Go(func() error { return poll.Loop{Every: upkeepEvery}.Run(ctx, u.repeatPostponedPrune) })
 	return loops.Wait()
 }
 
