@@ -23,7 +23,7 @@ func volumeSetupCommand() *cli.Command {
 pods, copies the rest, compares all data, and mounts the copy through /etc/fstab. The old directory
 stays until you delete it. After an interruption, run it again. A script must pass --yes.
 
-In a file, a database ran at half the rate, and wrote ten times as much to the disk.
+In a file, a database runs at a much lower rate, and writes many times as much to the disk.
 
 Examples:
   # Erase a spare disk, and use it

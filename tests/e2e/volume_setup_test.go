@@ -63,7 +63,7 @@ func TestVolumeSetup(t *testing.T) {
 	checkRows(t, s)
 	s.MustShell(t, "cd "+setupStorage+"/*_rows; head -c 20M /dev/urandom | split -b 100K; sha256sum x* >/root/sums")
 
-	expectIn(t, s.MustShell(t, "kelp volume setup --size 500Mi --dry-run"), "(now 1)", "ten times as much", "Nothing was changed")
+	expectIn(t, s.MustShell(t, "kelp volume setup --size 500Mi --dry-run"), "(now 1)", "many times as much", "Nothing was changed")
 	expectIn(t, s.MustShell(t, "kelp volume setup --size 500Mi 2>&1 || echo refused; test ! -e "+setupStorage+".img"), "pass --yes", "refused")
 	t.Log(s.MustShell(t, setupCommand+" 2>&1"))
 	checkRows(t, s)

@@ -38,7 +38,7 @@ func (p Plan) Describe() []string {
 		lines = append(lines, "A pod with restartPolicy Never does not start again, so let Jobs finish first.")
 	}
 	if p.Disk == "" {
-		lines = append(lines, "btrfs in a file has a cost: in a test, a database ran at half the rate, and wrote ten times as much to the disk.")
+		lines = append(lines, "btrfs in a file has a cost: a database runs at a much lower rate, and writes many times as much to the disk.")
 	}
 	return append(lines, "Give it three times the size of the volumes and standby copies that it will have.")
 }
