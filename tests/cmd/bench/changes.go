@@ -38,9 +38,9 @@ func (b *bench) changes(ctx context.Context, o options, report *Report) error {
 	for i, kind := range changeKinds {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", kind.name)
 		few, f := max(o.changes/kind.fewer, 1), ChangeFigures{Change: kind.name}
-		if err := b.on(ctx, hosts.Spec{Name: fmt.Sprint("changes-", i)}, kelp{"sqlite", kind.config}, func(m *subject) (err error) {
+		if err := b.on(ctx, hosts.Spec{Name: fmt.Sprint("changes-", i)}, kind.config, func(m *subject) (err error) {
 			// Work that a server does once, in its first minute, must not count as its idle load.
-			if err := m.start(ctx, &Figures{}, m.settle); err != nil {
+			if err := m.start(ctx, m.settle); err != nil {
 				return err
 			}
 			c := &changer{subject: m, changeKind: kind}

@@ -1,11 +1,10 @@
-// Command bench compares kelp with an earlier release, and with the same upstream components as
-// separate processes. It measures all in one run on new test hosts, so that the ratios are comparable
-// on any machine.
+// Command bench measures kelp on new test hosts, and writes the results into the documentation.
 //
-//	make bench                    all systems: prints a table, and writes .build/bench.json
-//	make bench ONLY=outages       only what visitors see when a server dies or reboots
-//	make bench ONLY=reboot,idle   only these parts
-//	go run ./tests/cmd/bench -only kelp-sqlite,separate -quick
+//	make bench                    all parts: prints their tables, and writes .build/bench.json
+//	make bench ONLY=targets       only the comparison with an earlier release
+//	make bench ONLY=outages,judge only these parts
+//	make bench-scale              one server with many fake nodes
+//	go run ./tests/cmd/bench -only history-file -quick
 //
 // docs/internals/benchmarks.md lists the parts and their methods.
 package main

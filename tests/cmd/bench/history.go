@@ -9,9 +9,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
-	"github.com/kelp-project/kelp/tests/internal/results"
 	"github.com/kelp-project/kelp/tests/internal/website"
 )
+
+// ownLogsOnly keeps a test host from logging the kernel messages of the machine and of all other hosts.
+const ownLogsOnly = `printf '[Journal]\nReadKMsg=no\n' >/etc/systemd/journald.conf.d/bench.conf; systemctl restart systemd-journald`
 
 // HistoryFigures are the differences between a server with the history and one without.
 type HistoryFigures struct {
@@ -27,7 +29,7 @@ func (b *bench) history(ctx context.Context, report *Report) error {
 	for disabled, f := range map[bool]*HistoryFigures{false: &with, true: &without} {
 		spec := hosts.Spec{Name: fmt.Sprint("record-", !disabled), LoopDisk: true}
 		both.Go(func() error {
-			return b.on(running, spec, kelp{datastore: "sqlite"}, func(m *subject) error { return m.measureHistory(running, disabled, f) })
+			return b.on(running, spec, "", func(m *subject) error { return m.measureHistory(running, disabled, f) })
 		})
 	}
 	if err := both.Wait(); err != nil {
@@ -41,21 +43,12 @@ func (b *bench) history(ctx context.Context, report *Report) error {
 	}))
 }
 
-// publish prints the table of a part, and writes it into its section of the page of benchmarks.
-func (r Report) publish(part, table string) error {
-	fmt.Println(table)
-	if r.Quick {
-		return nil
-	}
-	return results.WriteSection(benchmarksPage, "make bench ONLY="+part, r.header()+table)
-}
-
 func (m *subject) measureHistory(ctx context.Context, disabled bool, f *HistoryFigures) error {
 	setting := fmt.Sprintf("mkdir -p /etc/kelp/config.yaml.d; echo 'history: {disable: %v}' >/etc/kelp/config.yaml.d/history.yaml; ", disabled)
 	if _, err := m.host.Shell(ctx, setting+ownLogsOnly); err != nil {
 		return err
 	}
-	if err := m.start(ctx, &Figures{}, m.settle/2); err != nil {
+	if err := m.start(ctx, m.settle/2); err != nil {
 		return err
 	}
 	var list []website.Site
@@ -93,6 +86,5 @@ func (m *subject) flushedBytes(ctx context.Context) (int64, error) {
 	if _, err := m.host.Shell(ctx, flushDisk); err != nil {
 		return 0, err
 	}
-	written, _, err := m.host.Written(ctx)
-	return written, err
+	return m.host.Written(ctx)
 }

@@ -3,16 +3,15 @@ package main
 import (
 	"context"
 	"fmt"
-	"os/exec"
-	"runtime"
-	"sync"
-	"syscall"
+	"strconv"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // IdleUsage is what the processes of an idle host use.
 type IdleUsage struct {
-	Daemons Usage `json:"daemons,omitzero"` // the process, or the separate processes
+	Daemons Usage `json:"daemons,omitzero"` // the processes of kelp's unit, without the shims
 	Shims   Usage `json:"shims,omitzero"`   // containerd shims
 	Pods    Usage `json:"pods,omitzero"`    // containers
 }
@@ -44,43 +43,31 @@ func (m *subject) watchIdle(ctx context.Context) (u IdleUsage, err error) {
 	return u, nil
 }
 
-// loopsPerCore leaves an idle server little more than the share of a core that it needs.
-const loopsPerCore = 6
-
-// measureBusy measures the memory of an idle server while other programs want all cores.
-func (m *subject) measureBusy(ctx context.Context, f *Figures) error {
-	if f.System != "kelp-sqlite" && f.System != releaseSystem {
-		return nil
+// measureIdle returns the usage of kelp during the idle time, and its writes to the datastore per second.
+func (m *subject) measureIdle(ctx context.Context) (daemon Usage, writes float64, err error) {
+	revision, err := m.revision(ctx)
+	if err != nil {
+		return daemon, 0, err
 	}
-	var loops sync.WaitGroup
-	defer loops.Wait()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	for range loopsPerCore * runtime.NumCPU() {
-		loop := exec.CommandContext(ctx, "sh", "-c", "while :; do :; done")
-		loop.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the kernel shares the cores among sessions
-		if err := loop.Start(); err != nil {
-			return fmt.Errorf("start a busy program: %w", err)
-		}
-		loops.Go(func() { _ = loop.Wait() }) // it is killed
+	began := time.Now()
+	used, err := m.watchIdle(ctx)
+	if err != nil {
+		return daemon, 0, err
 	}
-	u, err := m.watchIdle(ctx)
-	f.BesideBusy = u.Daemons.Anonymous
-	return err
+	took := time.Since(began).Seconds()
+	later, err := m.revision(ctx)
+	return used.Daemons, float64(later-revision) / took, err
 }
 
-// measurePods measures the start of 40 pods, and then the idle system with them.
-func (m *subject) measurePods(ctx context.Context, f *Figures) error {
-	err := m.startPods(ctx, f)
+// revision returns the revision of the datastore, which each write increments.
+func (m *subject) revision(ctx context.Context) (int64, error) {
+	list, err := m.client.CoreV1().Namespaces().List(ctx, metav1.ListOptions{Limit: 1})
 	if err != nil {
-		return err
+		return 0, fmt.Errorf("read revision of the datastore: %w", err)
 	}
-	if f.System == crunSystem {
-		return nil // it only runs while containers start or stop
+	revision, err := strconv.ParseInt(list.ResourceVersion, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("parse revision of the datastore: %w", err)
 	}
-	if err := pause(ctx, m.settle/2); err != nil {
-		return err
-	}
-	f.WithPods, err = m.watchIdle(ctx)
-	return err
+	return revision, nil
 }

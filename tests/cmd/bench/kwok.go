@@ -79,7 +79,7 @@ func (m *subject) startKwok(ctx context.Context) error {
 		return err
 	}
 	_, err = m.host.Run(ctx, "systemd-run", "--quiet", "--unit=kwok", "--property=Restart=on-failure", "--property=RestartSec=1", "--setenv=HOME=/root",
-		kwokDir+"/kwok", "--v=WARN", "--config="+kwokDir+"/stages.yaml", "--kubeconfig="+m.system.kubeconfig(),
+		kwokDir+"/kwok", "--v=WARN", "--config="+kwokDir+"/stages.yaml", "--kubeconfig="+kubeconfigPath,
 		"--manage-nodes-with-label-selector="+fakeLabel, "--node-lease-duration-seconds=40")
 	return err
 }

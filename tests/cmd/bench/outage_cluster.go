@@ -13,6 +13,9 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/website"
 )
 
+// floatingSite is an address of the lab's network that no host gets.
+const floatingSite = "10.88.0.4"
+
 var (
 	front  = website.Site{Name: "front", Backend: "back", Address: "10.88.0.5"}
 	back   = website.Site{Name: "back"}

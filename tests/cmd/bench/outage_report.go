@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/kelp-project/kelp/tests/internal/faults"
+	"github.com/kelp-project/kelp/tests/internal/results"
 	"github.com/kelp-project/kelp/tests/internal/website"
 )
 
@@ -38,4 +40,14 @@ func (f *OutageFigures) table() string {
 		text += fmt.Sprintf("| %s | %s | %s |\n", row, f.Follower[row], f.Leader[row])
 	}
 	return text
+}
+
+// outages measures and prints the table of outages, which has a page of its own.
+func (b *bench) outages(ctx context.Context, report *Report) (err error) {
+	report.Outages, err = b.measureOutages(ctx, "", outageCluster.events)
+	fmt.Println(report.Outages.table())
+	if err != nil || report.Quick {
+		return err
+	}
+	return results.WriteSection(outagesPage, "make bench", report.Outages.table()+"\n"+report.header())
 }

@@ -135,6 +135,9 @@ func (c outageCluster) measure(ctx context.Context, e event, choose func(context
 	return nil
 }
 
+// step is something that happens to a host.
+type step func(*hosts.Host, context.Context) error
+
 // run runs a step, which can be nil.
 func (s step) run(ctx context.Context, h *hosts.Host) error {
 	if s == nil {

@@ -8,12 +8,13 @@ import (
 
 func TestOnlyTheSameMeasurementIsResumed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "bench.json")
-	same := Report{Machine: "small", Steps: allSteps, Release: &Report{Commit: lastRelease}}
+	same := Report{Machine: "small", Build: "new", Release: lastRelease}
 	if _, err := resumed(path, same); err == nil {
 		t.Error("a run without results was resumed")
 	}
 	last := same
-	last.Finished, last.Single.Shutdown = []string{"reboot"}, 3
+	last.Finished = []string{"history"}
+	last.History = &HistoryFigures{CPU: 3}
 	if err := last.write(path); err != nil {
 		t.Fatal(err)
 	}
@@ -21,10 +22,10 @@ func TestOnlyTheSameMeasurementIsResumed(t *testing.T) {
 		t.Errorf("got %+v and %v, want %+v", got, err, last)
 	}
 	for _, other := range []Report{
-		{Machine: "large", Steps: allSteps},
-		{Machine: "small", Steps: "idle"},
-		{Machine: "small", Steps: allSteps, Release: &Report{Commit: "65a0f96"}},
-		{Machine: "small", Steps: allSteps, Quick: true},
+		{Machine: "large", Build: "new", Release: lastRelease},
+		{Machine: "small", Build: "newer", Release: lastRelease},
+		{Machine: "small", Build: "new", Release: "65a0f96"},
+		{Machine: "small", Build: "new", Release: lastRelease, Quick: true},
 	} {
 		if _, err := resumed(path, other); err == nil {
 			t.Errorf("%+v was mixed with the last run", other)

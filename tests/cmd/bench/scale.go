@@ -48,7 +48,7 @@ const (
 // nodes, which is measured first if it is zero.
 func (b *bench) measureScale(ctx context.Context, nodes int, empty Usage) (ScaleFigures, error) {
 	f := ScaleFigures{Nodes: nodes, Pods: nodes * podsOnNode, Empty: empty}
-	err := b.on(ctx, hosts.Spec{Name: fmt.Sprintf("scale-%d", nodes)}, kelp{"sqlite", scaleConfig}, func(m *subject) error {
+	err := b.on(ctx, hosts.Spec{Name: fmt.Sprintf("scale-%d", nodes)}, scaleConfig, func(m *subject) error {
 		return m.measureScale(ctx, &f)
 	})
 	return f, err
@@ -56,20 +56,18 @@ func (b *bench) measureScale(ctx context.Context, nodes int, empty Usage) (Scale
 
 // startEmpty starts the server, and measures its usage without nodes unless that is known.
 func (m *subject) startEmpty(ctx context.Context, f *ScaleFigures) error {
-	var empty Figures
 	if f.Empty != (Usage{}) {
-		return m.start(ctx, &empty, 0)
+		return m.start(ctx, 0)
 	}
-	if err := m.start(ctx, &empty, m.settle); err != nil {
+	if err := m.start(ctx, m.settle); err != nil {
 		return err
 	}
-	err := m.measureIdle(ctx, &empty)
-	f.Empty = empty.Daemons
+	var err error
+	f.Empty, _, err = m.measureIdle(ctx)
 	return err
 }
 
 func (m *subject) measureScale(ctx context.Context, f *ScaleFigures) error {
-	var idle Figures
 	if err := m.startEmpty(ctx, f); err != nil {
 		return err
 	}
@@ -89,7 +87,7 @@ func (m *subject) measureScale(ctx context.Context, f *ScaleFigures) error {
 	if err := pause(ctx, m.settle); err != nil {
 		return err
 	}
-	if err := m.measureIdle(ctx, &idle); err != nil {
+	if f.Idle, f.DatastoreWrites, err = m.measureIdle(ctx); err != nil {
 		return err
 	}
 	if f.IdleAddress, err = m.measureAddress(ctx, "idle", 8802); err != nil {
@@ -99,7 +97,6 @@ func (m *subject) measureScale(ctx context.Context, f *ScaleFigures) error {
 	if err != nil {
 		return err
 	}
-	f.Idle, f.DatastoreWrites = idle.Daemons, idle.DatastoreWrites
 	f.ObjectP99, f.ListP99 = after.since(before).worst(oneObject), after.since(before).worst(manyObjects)
 	f.Steady, err = m.measureSteady(ctx)
 	return err
@@ -181,28 +178,3 @@ func progress(ctx context.Context, what string, want int, count func(context.Con
 	}
 }
 
-// on boots a host, installs a system there, and calls do. Then it stops the host. After an error it
-// prints the state of the system.
-func (b *bench) on(ctx context.Context, spec hosts.Spec, s system, do func(*subject) error) (err error) {
-	spec.Bind = map[string]string{hosts.KelpPath: b.kelp}
-	h, err := b.lab.Boot(ctx, spec)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepLimit) // volumes leave many files
-		defer cancel()
-		if err != nil && !errors.Is(err, context.Canceled) {
-			h.Dump(ctx, os.Stderr)
-			for _, u := range append(s.units(), "kwok") {
-				out, _ := h.Run(ctx, "journalctl", "-n", "20", "--no-pager", "-u", u)
-				fmt.Fprintln(os.Stderr, out)
-			}
-		}
-		err = errors.Join(err, h.Stop(ctx))
-	}()
-	if err := s.install(ctx, b, h); err != nil {
-		return err
-	}
-	return do(&subject{bench: b, system: s, host: h})
-}

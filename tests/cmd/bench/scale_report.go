@@ -1,10 +1,57 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"os"
+	"strconv"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/kelp-project/kelp/tests/internal/results"
 )
+
+// scale measures a server with different numbers of nodes, and then with those of other objects.
+func (b *bench) scale(ctx context.Context, o options, report *Report) error {
+	var empty Usage
+	for _, text := range strings.FieldsFunc(o.nodes, func(r rune) bool { return r == ',' }) {
+		nodes, err := strconv.Atoi(text)
+		if err != nil || nodes < 1 {
+			return fmt.Errorf("-nodes=%s: want numbers, such as %s", o.nodes, scaleNodes)
+		}
+		fmt.Fprintf(os.Stderr, "measuring a server with %d nodes\n", nodes)
+		f, err := b.measureScale(ctx, nodes, empty)
+		if err != nil {
+			return fmt.Errorf("measure a server with %d nodes: %w", nodes, err)
+		}
+		report.Scale, empty = append(report.Scale, f), f.Empty
+		if err := report.write(o.output); err != nil {
+			return err
+		}
+	}
+	if o.changes > 0 {
+		if err := b.changes(ctx, o, report); err != nil {
+			return err
+		}
+	}
+	tables := report.scaleTables()
+	fmt.Print(tables)
+	if o.quick || o.nodes != scaleNodes || o.changes != scaleChanges {
+		return nil
+	}
+	return results.WriteSection(benchmarksPage, "make bench-scale", tables)
+}
+
+func (r Report) scaleTables() string {
+	text := r.header()
+	if len(r.Scale) > 0 {
+		text += scaleTable(r.Scale) + "\n"
+	}
+	if len(r.Changes) > 0 {
+		text += changesTable(r.Changes)
+	}
+	return text
+}
 
 // scaleRows are the rows of the table for many nodes. The limits are upstream's service level
 // objectives.

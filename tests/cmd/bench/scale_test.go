@@ -49,7 +49,7 @@ func TestScaleTableHasUsageForEachNode(t *testing.T) {
 	table := Report{Scale: []ScaleFigures{
 		{Nodes: 100, Empty: Usage{Anonymous: 200, CPU: 3}, Idle: Usage{Anonymous: 300, CPU: 8}},
 		{Nodes: 1000, Pods: 10000, Empty: Usage{Anonymous: 200}, Idle: Usage{Anonymous: 1200}},
-	}}.Table()
+	}}.scaleTables()
 	table = regexp.MustCompile(` +`).ReplaceAllString(table, " ")
 	for _, want := range []string{
 		"| one server, ten pods per node | 100 nodes | 1000 nodes |", "| pods | – | 10000 |",

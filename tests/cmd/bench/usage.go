@@ -53,15 +53,15 @@ func (m *subject) processes(ctx context.Context) (map[string]process, error) {
 				return nil, fmt.Errorf("parse process %q: %w", line, err)
 			}
 		}
-		if group := m.group(fields[1], fields[6]); group != "" {
+		if group := groupOf(fields[1], fields[6]); group != "" {
 			found[fields[0]] = process{group: group, ticks: numbers[0], pss: numbers[1] / 1024, anon: numbers[2] / 1024, sleeps: numbers[3]}
 		}
 	}
 	return found, nil
 }
 
-// group returns the group of a process: daemons, shims, pods, kwok, or "" for others.
-func (m *subject) group(name, cgroup string) string {
+// groupOf returns the group of a process: daemons, shims, pods, kwok, or "" for others.
+func groupOf(name, cgroup string) string {
 	switch {
 	case strings.Contains(cgroup, "kubepods"):
 		return "pods"
@@ -69,11 +69,8 @@ func (m *subject) group(name, cgroup string) string {
 		return "shims"
 	case name == "kwok":
 		return "kwok"
-	}
-	for _, unit := range m.system.units() {
-		if strings.Contains(cgroup, "/"+unit+".service") {
-			return "daemons"
-		}
+	case strings.Contains(cgroup, "/kelp.service"):
+		return "daemons"
 	}
 	return ""
 }

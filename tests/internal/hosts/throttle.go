@@ -10,22 +10,19 @@ import (
 
 // Throttle limits the rate at which the host writes to a block device, MAJOR:MINOR, in bytes per
 // second. With 0 it removes the limit.
-func (h *Host) Throttle(device string, bytes int) error { return h.throttle(device, "bps", bytes) }
-
-// throttle limits writes in the unit bps or iops.
-func (h *Host) throttle(device, unit string, rate int) error {
+func (h *Host) Throttle(device string, bytes int) error {
 	if unified() {
 		limit := "max"
-		if rate > 0 {
-			limit = fmt.Sprint(rate)
+		if bytes > 0 {
+			limit = fmt.Sprint(bytes)
 		}
-		return setLimit(filepath.Join(h.cgroups[0], "io.max"), device+" w"+unit+"="+limit)
+		return setLimit(filepath.Join(h.cgroups[0], "io.max"), device+" wbps="+limit)
 	}
 	// In version 1, limits do not apply to child cgroups.
 	root := filepath.Join(cgroupRoot, "blkio", h.lab.Name, h.Name)
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() {
-			err = setLimit(filepath.Join(path, "blkio.throttle.write_"+unit+"_device"), fmt.Sprintf("%s %d", device, rate))
+			err = setLimit(filepath.Join(path, "blkio.throttle.write_bps_device"), fmt.Sprintf("%s %d", device, bytes))
 		}
 		if errors.Is(err, fs.ErrNotExist) && path != root {
 			return nil // the cgroup was just removed
