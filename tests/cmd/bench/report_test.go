@@ -24,4 +24,3 @@ func TestUsageIgnoresCPUTimeOfNewProcesses(t *testing.T) {
 		t.Errorf("daemons %+v, shims %+v, pods %+v", daemons, shims, pods)
 	}
 }
-

@@ -153,4 +153,3 @@ func (m *subject) packagedReady(ctx context.Context) error {
 	}
 	return err
 }
-
