@@ -26,6 +26,7 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 			add(f.releasedDirectory(pv), volumedir.ShapeOf(pv))
 		}
 	}
+	claimed := f.claimedVolumes()
 	for claim, list := range all {
 		for _, c := range list {
 			if c.isEntryOfVolume() && c.Entry.Reason == volumedir.ClaimDeleted {
@@ -39,7 +40,7 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 			if hasLastData {
 				continue
 			}
-			switch last := f.lastRemainderOf(list, origin); last.Kind {
+			switch last := f.lastRemainderOf(list, origin, claimed); last.Kind {
 			case Backup:
 				add(last, last.Backup.Repository.Shape)
 			case Trash:
@@ -89,7 +90,7 @@ func originsOf(list []Copy) (origins []string) {
 // lastRemainderOf returns the newest copy of an origin whose directory has not reached the trash, as when its disk
 // had died. That is its last backup, or an entry that a move, a conversion, a standby or a lost node has left.
 // It is the directory itself if its disk was not mounted, or if the restore of a cluster has forgotten the claim.
-func (f Facts) lastRemainderOf(list []Copy, origin string) Copy {
+func (f Facts) lastRemainderOf(list []Copy, origin string, claimed claimedVolumes) Copy {
 	backup := f.lastBackupOf(list, origin)
 	hasData := func(c Copy) bool { return c.isEntryOfVolume() && c.Origin == origin && !c.Entry.IsEmpty() }
 	isDeleted := func(c Copy) bool { return hasData(c) && c.Entry.Reason == volumedir.ClaimDeleted }
@@ -107,7 +108,7 @@ func (f Facts) lastRemainderOf(list []Copy, origin string) Copy {
 		if c.Kind == Directory {
 			isLeftOver = c.Origin == origin && f.precedesClaim(c)
 		}
-		if isOffered && isLeftOver && !f.isInUse(c) {
+		if isOffered && isLeftOver && !claimed.has(c) {
 			return c
 		}
 	}
@@ -121,14 +122,31 @@ func (f Facts) precedesClaim(directory Copy) bool {
 	return claim != nil && f.Volumes[claim.Spec.VolumeName] != nil
 }
 
-// isInUse reports whether a claim, with any name, has the volume of a copy.
-func (f Facts) isInUse(c Copy) bool {
+// claimedVolumes are the identities of the volumes whose claims exist.
+type claimedVolumes struct {
+	byVolume map[string]Identity
+	origins  map[string]bool
+}
+
+func (f Facts) claimedVolumes() claimedVolumes {
+	claimed := claimedVolumes{byVolume: map[string]Identity{}, origins: map[string]bool{}}
 	for _, pv := range f.Volumes {
-		if f.Claims[pv.Spec.ClaimRef.UID] && c.IsOf(identityOf(pv)) {
-			return true
+		if f.Claims[pv.Spec.ClaimRef.UID] {
+			v := identityOf(pv)
+			claimed.byVolume[v.Volume] = v
+			claimed.origins[v.Origin] = true
 		}
 	}
-	return false
+	return claimed
+}
+
+// has reports whether a claim, with any name, has the volume of a copy.
+func (v claimedVolumes) has(c Copy) bool {
+	if v.origins[c.Origin] {
+		return true
+	}
+	sameVolume, found := v.byVolume[c.Volume]
+	return found && c.IsOf(sameVolume)
 }
 
 // IsLastOfDeleted reports whether an entry of a trash has the newest data of a deleted volume. All is the result of List.
