@@ -59,9 +59,10 @@ func (f Finding) About(machine string) Finding { return f.Follows(MachineDown(ma
 // effects come first.
 func Nest(list []Finding) (roots []Finding) {
 	list = slices.Clone(list)
+	showing := problemsByFact(list)
 	causes := make([]int, len(list))
 	for i := range list {
-		causes[i] = rootCause(list, i)
+		causes[i] = rootCause(list, showing, i)
 	}
 	for i, cause := range causes {
 		if cause != i {
@@ -77,15 +78,31 @@ func Nest(list []Finding) (roots []Finding) {
 	return roots
 }
 
+// problemsByFact returns the indexes of the problems that show each fact, in ascending order.
+func problemsByFact(list []Finding) map[Fact][]int {
+	showing := map[Fact][]int{}
+	for i := range list {
+		if list[i].Level != Problem {
+			continue
+		}
+		for _, fact := range list[i].facts {
+			showing[fact] = append(showing[fact], i)
+		}
+	}
+	return showing
+}
+
 // rootCause returns the index of the problem at the start of the chain that leads to a finding, which can
 // be the finding itself. Findings that explain each other all stay.
-func rootCause(list []Finding, of int) int {
+func rootCause(list []Finding, showing map[Fact][]int, of int) int {
 	at := of
 	for range list {
 		next := -1
-		for i, f := range list {
-			if i != at && next < 0 && f.Level == Problem && slices.ContainsFunc(f.facts, func(x Fact) bool { return slices.Contains(list[at].Needs, x) }) {
-				next = i
+		for _, need := range list[at].Needs {
+			problems := showing[need]
+			other := slices.IndexFunc(problems, func(i int) bool { return i != at })
+			if other >= 0 && (next < 0 || problems[other] < next) {
+				next = problems[other]
 			}
 		}
 		if next < 0 {

@@ -18,14 +18,12 @@ func parkedServices(e evidence.Evidence) map[string]bool {
 			wanted[w.Namespace] = append(wanted[w.Namespace], w)
 		}
 	}
-	pods := e.PodsByNamespace()
+	pods := e.IndexPods()
 	parked := map[string]bool{}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
 		hasWorkload := slices.ContainsFunc(wanted[s.Namespace], func(w workloads.Workload) bool { return evidence.Serves(s, w.PodLabels) })
-		hasPod := slices.ContainsFunc(pods[s.Namespace], func(p *corev1.Pod) bool {
-			return p.DeletionTimestamp == nil && evidence.Serves(s, p.Labels)
-		})
+		hasPod := slices.ContainsFunc(pods.SelectedBy(s), func(p *corev1.Pod) bool { return p.DeletionTimestamp == nil })
 		parked[s.Namespace+"/"+s.Name] = len(s.Spec.Selector) > 0 && !hasWorkload && !hasPod
 	}
 	return parked

@@ -50,7 +50,7 @@ func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
 		counts[v.ID()] = !v.Silenced
 	}
 	unsteady := unsteadyPods(e, verdicts)
-	pods := e.PodsByNamespace()
+	pods := e.IndexPods()
 	parked := parkedServices(e)
 	gateway := port{Seen: cluster.Seen{Application: frontDoor}}
 	for i := range e.Cluster.Services {
@@ -59,7 +59,7 @@ func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
 		if id == frontDoor.ID {
 			gateway.addresses = addressesOf(s, tcpPortsOf(s, nil)...)
 		}
-		ready := evidence.ReadyPodsOf(s, pods[s.Namespace])
+		ready := pods.ReadyPodsOf(s)
 		isLeftOut := !counts[id] || parked[s.Namespace+"/"+s.Name]
 		if s.Spec.Type != corev1.ServiceTypeLoadBalancer || isLeftOut || selectsClients(s, ready, e.Cluster.Policies) {
 			continue

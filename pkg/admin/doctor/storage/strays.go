@@ -29,10 +29,11 @@ func CheckStrays(e evidence.Evidence) (list []finding.Finding) {
 }
 
 func unusedDirectories(e evidence.Evidence, s evidence.Storage) []finding.Finding {
+	referenced := referencedDirectories(e, s.Node)
 	var list []finding.Finding
 	for _, v := range s.Volumes {
 		name := filepath.Base(v.Path)
-		if v.State == volumedir.Missing || !volumedir.ValidName(name) || filepath.Clean(v.Path) != v.Path || hasVolume(e, s.Node, v.Path) || isProvisioning(e, name) {
+		if v.State == volumedir.Missing || !volumedir.ValidName(name) || filepath.Clean(v.Path) != v.Path || referenced[v.Path] || isProvisioning(e, name) {
 			continue
 		}
 		i := slices.IndexFunc(e.Cluster.Volumes, func(pv corev1.PersistentVolume) bool { return pv.Name == volumedir.VolumeOf(name) })
@@ -80,12 +81,20 @@ func isHostPath(e evidence.Evidence, node, dir string) bool {
 	})
 }
 
-// hasVolume reports whether a PersistentVolume can refer to a directory of a node, or to a part of it.
-func hasVolume(e evidence.Evidence, node, dir string) bool {
-	return slices.ContainsFunc(e.Cluster.Volumes, func(pv corev1.PersistentVolume) bool {
-		on := volumedir.NodeOf(&pv)
-		return strings.HasPrefix(volumedir.PathOf(&pv)+"/", dir+"/") && (on == "" || on == node)
-	})
+// referencedDirectories returns the directories of a node to which, or to a part of which, a PersistentVolume can refer.
+func referencedDirectories(e evidence.Evidence, node string) map[string]bool {
+	referenced := map[string]bool{}
+	for i := range e.Cluster.Volumes {
+		pv := &e.Cluster.Volumes[i]
+		if on := volumedir.NodeOf(pv); on != "" && on != node {
+			continue
+		}
+		path := volumedir.PathOf(pv)
+		for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
+			referenced[path[:end]] = true
+		}
+	}
+	return referenced
 }
 
 // isProvisioning reports whether a directory belongs to a claim whose PersistentVolume is about to be

@@ -41,6 +41,7 @@ type siteCertificates struct {
 	now        time.Time
 	ofListener map[[2]string][]SiteCertificate // by parent and name, for those that terminate TLS
 	automatic  []SiteCertificate
+	byName     map[string][]SiteCertificate // the automatic ones, by each of their names
 	provided   map[string][]SiteCertificate // by the name of their document
 	naming     map[string][]*routing.Route  // by each of their NamedHosts
 }
@@ -50,6 +51,7 @@ func certificatesOf(all []corev1.Secret, now time.Time) siteCertificates {
 	own := map[string][]SiteCertificate{}
 	found.provided = own
 	found.naming = routesByHost(all)
+	found.byName = map[string][]SiteCertificate{}
 	for _, s := range all {
 		chain, err := pki.ParseChain(s.Data[corev1.TLSCertKey])
 		if err != nil || len(chain) == 0 {
@@ -64,6 +66,9 @@ func certificatesOf(all []corev1.Secret, now time.Time) siteCertificates {
 				c.Source = "internal"
 			}
 			found.automatic = append(found.automatic, c)
+			for _, name := range c.Names {
+				found.byName[name] = append(found.byName[name], c)
+			}
 		} else {
 			own[s.Name] = []SiteCertificate{c}
 		}
@@ -100,6 +105,9 @@ func routesByHost(all []corev1.Secret) map[string][]*routing.Route {
 // that has not expired, that of the host's own Ingress, and an exact name.
 func (s siteCertificates) find(a routing.Attachment, host string) SiteCertificate {
 	own, encrypted := s.ofListener[[2]string{a.Parent, a.Listener}]
+	if !encrypted {
+		return SiteCertificate{}
+	}
 	covers := func(c SiteCertificate) bool { return c.Covers(host) }
 	valid := func(c SiteCertificate) bool { return c.Covers(host) && s.now.Before(c.NotAfter) }
 	exact := func(c SiteCertificate) bool { return slices.Contains(c.Names, host) && valid(c) }
@@ -115,9 +123,9 @@ func (s siteCertificates) find(a routing.Attachment, host string) SiteCertificat
 		}
 		choices = append(choices, choice{named, exact}, choice{named, valid})
 	}
-	choices = append(choices, []choice{{own, exact}, {own, valid}, {s.automatic, exact}, {s.automatic, covers}, {own, covers}}...)
+	choices = append(choices, []choice{{own, exact}, {own, valid}, {s.byName[host], exact}, {s.automatic, covers}, {own, covers}}...)
 	for _, choice := range choices {
-		if i := slices.IndexFunc(choice.list, choice.fits); encrypted && i >= 0 {
+		if i := slices.IndexFunc(choice.list, choice.fits); i >= 0 {
 			return choice.list[i]
 		}
 	}

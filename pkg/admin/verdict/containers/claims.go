@@ -70,30 +70,44 @@ func (x cluster) compareUsersOfClaims(p *corev1.Pod) []difference {
 
 // mayHaveMode reports whether a claim has an access mode, or is unknown.
 func (x cluster) mayHaveMode(namespace, name string, mode corev1.PersistentVolumeAccessMode) bool {
-	for i := range x.Cluster.Claims {
-		if c := &x.Cluster.Claims[i]; c.Namespace == namespace && c.Name == name {
-			return slices.Contains(c.Spec.AccessModes, mode)
+	c := x.claims[namespace+"/"+name]
+	return c == nil || slices.Contains(c.Spec.AccessModes, mode)
+}
+
+// writer is a running container that can write to a claim.
+type writer struct {
+	use
+	pod      *corev1.Pod
+	workload string
+}
+
+// writersOf returns the writers of each claim, by its namespace/name. It omits pods that are being deleted.
+func writersOf(pods []corev1.Pod) map[string][]writer {
+	writers := map[string][]writer{}
+	for i := range pods {
+		p := &pods[i]
+		for _, u := range usesOf(p) {
+			isRunning := func(s corev1.ContainerStatus) bool { return s.Name == u.container && s.State.Running != nil }
+			if p.DeletionTimestamp == nil && slices.ContainsFunc(p.Status.ContainerStatuses, isRunning) {
+				claim := p.Namespace + "/" + u.claim
+				writers[claim] = append(writers[claim], writer{use: u, pod: p, workload: workloads.IDOfPod(p)})
+			}
 		}
 	}
-	return true
+	return writers
 }
 
 // otherWriter returns a pod with a running container that can write to the same files, or nil. It prefers a
 // pod of the same workload.
 func (x cluster) otherWriter(p *corev1.Pod, own use) (found *corev1.Pod, sameImage bool) {
-	for _, other := range x.pods[p.Namespace] {
-		if other == p || other.DeletionTimestamp != nil {
+	workload := workloads.IDOfPod(p)
+	for _, other := range x.writers[p.Namespace+"/"+own.claim] {
+		if other.pod == p || !other.overlaps(own) {
 			continue
 		}
-		for _, u := range usesOf(other) {
-			isRunning := func(s corev1.ContainerStatus) bool { return s.Name == u.container && s.State.Running != nil }
-			if !u.overlaps(own) || !slices.ContainsFunc(other.Status.ContainerStatuses, isRunning) {
-				continue
-			}
-			if found == nil || workloads.IDOfPod(other) == workloads.IDOfPod(p) {
-				found = other
-				sameImage = u.image == own.image
-			}
+		if found == nil || other.workload == workload {
+			found = other.pod
+			sameImage = other.image == own.image
 		}
 	}
 	return found, sameImage
@@ -103,21 +117,19 @@ func (x cluster) otherWriter(p *corev1.Pod, own use) (found *corev1.Pod, sameIma
 // stops the old pod.
 func (x cluster) surgingDeployment(p *corev1.Pod) *appsv1.Deployment {
 	w := workloads.OfPod(p)
-	for i := range x.Cluster.Deployments {
-		d := &x.Cluster.Deployments[i]
-		if w.Kind != "Deployment" || d.Namespace != w.Namespace || d.Name != w.Name {
-			continue
-		}
-		update := d.Spec.Strategy.RollingUpdate
-		if update == nil || ptr.Deref(d.Spec.Replicas, 1) != 1 {
-			return nil
-		}
-		surge, err := intstr.GetScaledValueFromIntOrPercent(update.MaxSurge, 1, true)
-		if err == nil && surge > 0 {
-			return d
-		}
+	d := x.deployments[w.Namespace+"/"+w.Name]
+	if w.Kind != "Deployment" || d == nil {
+		return nil
 	}
-	return nil
+	update := d.Spec.Strategy.RollingUpdate
+	if update == nil || ptr.Deref(d.Spec.Replicas, 1) != 1 {
+		return nil
+	}
+	surge, err := intstr.GetScaledValueFromIntOrPercent(update.MaxSurge, 1, true)
+	if err != nil || surge <= 0 {
+		return nil
+	}
+	return d
 }
 
 // setRecreate puts the patch first. Server-side apply, as by Helm or the manifests directory, keeps the

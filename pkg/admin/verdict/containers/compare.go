@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
 )
 
@@ -33,12 +32,6 @@ type difference struct {
 	advice    []string
 	// container is empty if the difference is about the whole pod.
 	container string
-}
-
-// cluster is the evidence with its pods by namespace.
-type cluster struct {
-	evidence.Evidence
-	pods map[string][]*corev1.Pod
 }
 
 // container is one container as its pod declares it, with all that was observed about it.

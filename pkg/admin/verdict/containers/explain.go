@@ -19,7 +19,7 @@ const maxPossible = 4
 // Explain returns the findings with the causes that the comparison proves, and with notes for the other
 // differences. A finding is about the pod whose log it shows. The findings must not be nested yet.
 func Explain(e evidence.Evidence, findings []finding.Finding) []finding.Finding {
-	x := cluster{Evidence: e, pods: e.PodsByNamespace()}
+	x := clusterOf(e)
 	list := slices.Clone(findings)
 	n := notes{shown: map[string]bool{}}
 	for i, f := range list {
@@ -81,12 +81,7 @@ func (x cluster) podOf(f finding.Finding) *corev1.Pod {
 	if len(f.LogSources) == 0 {
 		return nil
 	}
-	for _, p := range x.pods[f.LogSources[0].Namespace] {
-		if p.Name == f.LogSources[0].Pod {
-			return p
-		}
-	}
-	return nil
+	return x.pods.Named(f.LogSources[0].Namespace, f.LogSources[0].Pod)
 }
 
 // relatedTo returns the differences that explain a finding, or else those that may. A site has no proven

@@ -18,14 +18,9 @@ func (x cluster) compareServices(p *corev1.Pod) (list []difference) {
 	if !x.hasSettled(p) {
 		return nil
 	}
-	var services []*corev1.Service
+	services := x.services[p]
 	var served []string
-	for i := range x.Cluster.Services {
-		s := &x.Cluster.Services[i]
-		if s.Namespace != p.Namespace || !evidence.HasBackends(s) || !evidence.Serves(s, p.Labels) {
-			continue
-		}
-		services = append(services, s)
+	for _, s := range services {
 		for _, port := range s.Spec.Ports {
 			served = append(served, strconv.Itoa(int(evidence.TargetOf(s, port, p).Port)))
 		}

@@ -29,23 +29,13 @@ func HasBackends(s *corev1.Service) bool {
 	return selectsPods && len(s.Spec.Ports) > 0 && s.DeletionTimestamp == nil
 }
 
-// ReadyPodsOf returns the pods that get the connections of a Service, out of those of its namespace.
-func ReadyPodsOf(s *corev1.Service, pods []*corev1.Pod) (ready []*corev1.Pod) {
-	for _, p := range pods {
-		if Serves(s, p.Labels) && podutil.IsPodReady(p) && p.DeletionTimestamp == nil {
-			ready = append(ready, p)
-		}
-	}
-	return ready
-}
-
 // podsWithClients returns the ready pods behind all Services, and the running pods with a host port or with a
 // probe that may be failing.
 func podsWithClients(e Evidence) (list []*corev1.Pod) {
-	pods := e.PodsByNamespace()
+	pods := e.IndexPods()
 	for i := range e.Cluster.Services {
 		if s := &e.Cluster.Services[i]; HasBackends(s) {
-			list = append(list, ReadyPodsOf(s, pods[s.Namespace])...)
+			list = append(list, pods.ReadyPodsOf(s)...)
 		}
 	}
 	unhealthy := map[types.UID]bool{}

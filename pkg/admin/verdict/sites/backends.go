@@ -22,32 +22,38 @@ const (
 	answers503 = "(503)"
 )
 
-// backends is the evidence with its pods, Services and workloads by namespace.
+// backends is the evidence with indexes of its objects.
 type backends struct {
 	evidence.Evidence
-	pods      map[string][]*corev1.Pod
-	services  map[string][]*corev1.Service
-	workloads map[string][]workloads.Workload
+	pods      *evidence.PodIndex
+	services  map[string]*corev1.Service             // by namespace/name
+	workloads map[string][]workloads.Workload        // by namespace
 	slices    map[string][]discoveryv1.EndpointSlice // only custom ones, by namespace/service
 	gateways  []*corev1.Pod
 	hostPorts []hostPort
 	hosts     hostNames
+	// certificates are the automatic certificates, by host name.
+	certificates map[string][]objects.Certificate
 }
 
 func backendsOf(e evidence.Evidence) *backends {
 	x := &backends{
-		Evidence:  e,
-		pods:      e.PodsByNamespace(),
-		services:  map[string][]*corev1.Service{},
-		workloads: map[string][]workloads.Workload{},
-		slices:    map[string][]discoveryv1.EndpointSlice{},
-		gateways:  evidence.ReadyGateways(e.Cluster),
-		hostPorts: webHostPorts(e.Cluster),
-		hosts:     hostNamesIn(e.Cluster),
+		Evidence:     e,
+		pods:         e.IndexPods(),
+		services:     map[string]*corev1.Service{},
+		workloads:    map[string][]workloads.Workload{},
+		slices:       map[string][]discoveryv1.EndpointSlice{},
+		gateways:     evidence.ReadyGateways(e.Cluster),
+		hostPorts:    webHostPorts(e.Cluster),
+		hosts:        hostNamesIn(e.Cluster),
+		certificates: map[string][]objects.Certificate{},
+	}
+	for _, c := range e.Cluster.Certificates {
+		x.certificates[c.Host] = append(x.certificates[c.Host], c)
 	}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
-		x.services[s.Namespace] = append(x.services[s.Namespace], s)
+		x.services[s.Namespace+"/"+s.Name] = s
 	}
 	for _, s := range e.Cluster.CustomSlices {
 		service := s.Namespace + "/" + s.Labels[discoveryv1.LabelServiceName]
@@ -59,18 +65,10 @@ func backendsOf(e evidence.Evidence) *backends {
 	return x
 }
 
-// named returns the object with a name, or nil.
-func named[T interface{ GetName() string }](list []T, name string) (found T) {
-	if i := slices.IndexFunc(list, func(o T) bool { return o.GetName() == name }); i >= 0 {
-		return list[i]
-	}
-	return found
-}
-
 // check returns why a backend cannot serve, if none of its endpoints can. The gateway avoids single
 // ones. unreachable is whether the gateway has failed to connect.
 func (x *backends) check(b objects.Backend, unreachable bool) (found []finding.Finding) {
-	s := named(x.services[b.Namespace], b.Service)
+	s := x.services[b.Namespace+"/"+b.Service]
 	if s == nil { // the report of the route says so
 		return nil
 	}
@@ -79,7 +77,7 @@ func (x *backends) check(b objects.Backend, unreachable bool) (found []finding.F
 		if !to.Ready || lacksPort {
 			continue
 		}
-		pod := named(x.pods[b.Namespace], to.Pod)
+		pod := x.pods.Named(b.Namespace, to.Pod)
 		if pod == nil {
 			return nil
 		}

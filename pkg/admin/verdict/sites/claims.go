@@ -17,12 +17,13 @@ import (
 // checkClaims says why claims have no volume, unless the finding about a pod or a broken reference says so.
 func checkClaims(e evidence.Evidence) []finding.Finding {
 	var found finding.Groups
+	reserved := reservedVolumes(e)
 	for i := range e.Cluster.Claims {
 		c := &e.Cluster.Claims[i]
 		if !evidence.OverdueObject(e, c) {
 			continue
 		}
-		for _, f := range checkReservedVolumes(e, c) {
+		for _, f := range checkReservedVolumes(c, reserved[c.Namespace+"/"+c.Name]) {
 			found.Add(f.Cause, f)
 		}
 		if c.Status.Phase == corev1.ClaimBound || len(references.Follow(&e.Cluster, references.OfClaim(c))) > 0 {
@@ -86,16 +87,23 @@ func describeAwaiting(c *corev1.PersistentVolumeClaim, p *corev1.Pod) finding.Fi
 	return f.Follows(workloads.PodsDown(p))
 }
 
-// checkReservedVolumes reports the free volumes whose claimRef names a claim that they cannot satisfy.
-// Kubernetes skips them without an event, and may give the claim a new, empty volume.
-func checkReservedVolumes(e evidence.Evidence, c *corev1.PersistentVolumeClaim) (list []finding.Finding) {
+// reservedVolumes returns the free volumes whose claimRef names a claim, by its namespace/name.
+func reservedVolumes(e evidence.Evidence) map[string][]*corev1.PersistentVolume {
+	reserved := map[string][]*corev1.PersistentVolume{}
 	for i := range e.Cluster.Volumes {
 		v := &e.Cluster.Volumes[i]
-		ref := v.Spec.ClaimRef
-		isReserved := ref != nil && ref.UID == "" && ref.Namespace == c.Namespace && ref.Name == c.Name
-		if !isReserved || v.Status.Phase != corev1.VolumeAvailable {
-			continue
+		if ref := v.Spec.ClaimRef; ref != nil && ref.UID == "" && v.Status.Phase == corev1.VolumeAvailable {
+			claim := ref.Namespace + "/" + ref.Name
+			reserved[claim] = append(reserved[claim], v)
 		}
+	}
+	return reserved
+}
+
+// checkReservedVolumes reports the volumes that are reserved for a claim, and cannot satisfy it.
+// Kubernetes skips them without an event, and may give the claim a new, empty volume.
+func checkReservedVolumes(c *corev1.PersistentVolumeClaim, reserved []*corev1.PersistentVolume) (list []finding.Finding) {
+	for _, v := range reserved {
 		if why := mismatch(v, c); why != "" {
 			f := finding.NewWarning(finding.SubjectVolumes, claimName(c)+" does not get the volume that is reserved for it",
 				references.Volume+" "+v.Name+" "+why, suggest.Command("kelp", "kubectl", "describe", "pv", v.Name))

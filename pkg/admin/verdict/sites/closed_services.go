@@ -29,7 +29,7 @@ func CheckClosedServices(e evidence.Evidence) (list []finding.Finding) {
 		if !evidence.HasBackends(s) || mayBeUnused {
 			continue
 		}
-		ready := evidence.ReadyPodsOf(s, x.pods[s.Namespace])
+		ready := x.pods.ReadyPodsOf(s)
 		if len(ready) > 0 && x.stateOfPorts(s, ready) == verdict.Failing && !x.failsSite(s) {
 			list = append(list, x.describeClosed(s, ready[0]))
 		}

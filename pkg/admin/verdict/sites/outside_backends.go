@@ -20,7 +20,7 @@ func (x *backends) withOutsideBackends(f finding.Finding, w objects.Website) fin
 				addresses = append(addresses, net.JoinHostPort(to.IP, strconv.Itoa(int(to.Port))))
 			}
 		}
-		s := named(x.services[b.Namespace], b.Service)
+		s := x.services[b.Namespace+"/"+b.Service]
 		if len(addresses) == 0 || s == nil {
 			continue
 		}

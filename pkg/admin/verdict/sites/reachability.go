@@ -31,7 +31,7 @@ func (x *backends) checkReachability(w objects.Website) (outages, flaws []findin
 	}
 
 	// A Gateway of the Gateway API can have a Service of its own, and reports about that in its status.
-	service := named(x.services[routing.Namespace], names.Gateway)
+	service := x.services[routing.Namespace+"/"+names.Gateway]
 	usesService := w.Kind == "Ingress" || w.Kind == "IngressRoute"
 	if service == nil || !usesService {
 		return outages, flaws

@@ -61,9 +61,9 @@ func (x *backends) withoutEndpoints(s *corev1.Service) finding.Finding {
 // firstPodOf returns a pod that a Service selects and that has not ended, or nil. It prefers a pod that is
 // not being deleted.
 func (x *backends) firstPodOf(s *corev1.Service) (stopping *corev1.Pod) {
-	for _, p := range x.pods[s.Namespace] {
+	for _, p := range x.pods.SelectedBy(s) {
 		switch {
-		case !evidence.Serves(s, p.Labels) || podutil.IsPodTerminal(p):
+		case podutil.IsPodTerminal(p):
 		case p.DeletionTimestamp == nil:
 			return p
 		default:
@@ -84,9 +84,15 @@ func (x *backends) whyNotReady(s *corev1.Service, p *corev1.Pod) string {
 // likelySelectors returns the selector of a Service with the values of each running pod that has no Service.
 func (x *backends) likelySelectors(s *corev1.Service) []string {
 	found := sets.New[string]()
-	for _, p := range x.pods[s.Namespace] {
-		taken := func(other *corev1.Service) bool { return evidence.Serves(other, p.Labels) }
-		if p.Status.Phase != corev1.PodRunning || evidence.ControllerOf(p).Kind == "Job" || slices.ContainsFunc(x.services[s.Namespace], taken) {
+	taken := sets.New[*corev1.Pod]()
+	for i := range x.Cluster.Services {
+		if other := &x.Cluster.Services[i]; other.Namespace == s.Namespace {
+			taken.Insert(x.pods.SelectedBy(other)...)
+		}
+	}
+	for i := range x.Cluster.Pods {
+		p := &x.Cluster.Pods[i]
+		if p.Namespace != s.Namespace || p.Status.Phase != corev1.PodRunning || evidence.ControllerOf(p).Kind == "Job" || taken.Has(p) {
 			continue
 		}
 		values := labels.Set{}
@@ -108,10 +114,8 @@ func (x *backends) selectsNothing(s *corev1.Service) bool {
 	if !hasSelector || s.Namespace == metav1.NamespaceSystem || x.Lacks(workloads.Needs...) || !evidence.OverdueObject(x.Evidence, s) {
 		return false
 	}
-	for _, p := range x.pods[s.Namespace] {
-		if evidence.Serves(s, p.Labels) {
-			return false
-		}
+	if len(x.pods.SelectedBy(s)) > 0 {
+		return false
 	}
 	for _, w := range x.workloads[s.Namespace] {
 		if evidence.Serves(s, w.PodLabels) {

@@ -26,7 +26,7 @@ func (x *backends) judgedServices() (list []*corev1.Service) {
 			if len(b.Endpoints) == 0 {
 				continue
 			}
-			if p := named(x.pods[b.Namespace], b.Endpoints[0].Pod); p != nil {
+			if p := x.pods.Named(b.Namespace, b.Endpoints[0].Pod); p != nil {
 				needed.Insert(workloads.NamedServices(p)...)
 			}
 		}
@@ -46,7 +46,7 @@ func (x *backends) judgedServices() (list []*corev1.Service) {
 func PodsOfJudgedServices(e evidence.Evidence) (list []*corev1.Pod) {
 	x := backendsOf(e)
 	for _, s := range x.judgedServices() {
-		list = append(list, evidence.ReadyPodsOf(s, x.pods[s.Namespace])...)
+		list = append(list, x.pods.ReadyPodsOf(s)...)
 	}
 	return list
 }
@@ -56,7 +56,7 @@ func PodsOfJudgedServices(e evidence.Evidence) (list []*corev1.Pod) {
 func NeedsSockets(e evidence.Evidence) bool {
 	x := backendsOf(e)
 	for _, s := range x.judgedServices() {
-		ready := evidence.ReadyPodsOf(s, x.pods[s.Namespace])
+		ready := x.pods.ReadyPodsOf(s)
 		for _, p := range ready {
 			if _, wasAsked := e.Sockets[p.UID]; !wasAsked {
 				return true
@@ -80,7 +80,7 @@ func UnansweredServices(e evidence.Evidence, verdicts verdict.List) (ids []strin
 	}
 	x := backendsOf(e)
 	for _, s := range x.judgedServices() {
-		ready := evidence.ReadyPodsOf(s, x.pods[s.Namespace])
+		ready := x.pods.ReadyPodsOf(s)
 		isUnanswered := slices.ContainsFunc(ready, func(p *corev1.Pod) bool { return e.Sockets[p.UID].Unanswered })
 		if isUnanswered && x.stateOfPorts(s, ready) != verdict.Ready {
 			ids = append(ids, newServiceVerdict(s).ID())
@@ -99,8 +99,8 @@ func JudgeServices(e evidence.Evidence, ofWorkloads verdict.List) (list verdict.
 	x := backendsOf(e)
 	for _, s := range x.judgedServices() {
 		var pods []*corev1.Pod
-		for _, p := range x.pods[s.Namespace] {
-			if evidence.Serves(s, p.Labels) && !podutil.IsPodTerminal(p) {
+		for _, p := range x.pods.SelectedBy(s) {
+			if !podutil.IsPodTerminal(p) {
 				pods = append(pods, p)
 			}
 		}
@@ -135,7 +135,7 @@ func (x *backends) judgeService(s *corev1.Service, pods []*corev1.Pod, ofWorkloa
 		v.Silenced = v.Silenced || objects.Silenced(p) || ofWorkloads[workloads.IDOfPod(p)].Silenced
 	}
 	name := fmt.Sprintf("Service %s/%s", s.Namespace, s.Name)
-	ready := evidence.ReadyPodsOf(s, pods)
+	ready := x.pods.ReadyPodsOf(s)
 	broken := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return ofWorkloads[workloads.IDOfPod(p)].State == verdict.Failing })
 	isolating := x.isolatingPolicies(s, ready)
 	lacksAddress := s.Spec.Type == corev1.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress) == 0

@@ -187,10 +187,9 @@ func (x *backends) checkHost(h objects.Host) (list []finding.Finding) {
 			list = append(list, CheckExpiry(c, x.Now)...)
 		}
 	}
-	for i, c := range x.Cluster.Certificates {
-		if c.Host == h.Name {
-			list = append(list, CheckWebsites(evidence.Evidence{Cluster: objects.Cluster{Certificates: x.Cluster.Certificates[i : i+1]}})...)
-		}
+	certificates := x.certificates[h.Name]
+	for i := range certificates {
+		list = append(list, CheckWebsites(evidence.Evidence{Cluster: objects.Cluster{Certificates: certificates[i : i+1]}})...)
 	}
 	return list
 }

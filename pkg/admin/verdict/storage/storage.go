@@ -85,19 +85,23 @@ func volumesOn(e evidence.Evidence, node string) []*corev1.PersistentVolume {
 
 // missingVolumes reports PersistentVolumes whose directory pods cannot use.
 func missingVolumes(e evidence.Evidence, s evidence.Storage, pvs []*corev1.PersistentVolume) []finding.Finding {
+	byName := map[string]volumedir.Volume{}
+	for _, found := range slices.Backward(s.Volumes) {
+		byName[filepath.Base(found.Path)] = found
+	}
 	var list []finding.Finding
 	for _, pv := range pvs {
 		v := volumedir.Volume{Path: volumedir.PathOf(pv), State: volumedir.Missing}
-		i := slices.IndexFunc(s.Volumes, func(found volumedir.Volume) bool { return filepath.Base(found.Path) == filepath.Base(v.Path) })
+		found, isListed := byName[filepath.Base(v.Path)]
 		claim := pv.Spec.ClaimRef
 		if filepath.Dir(v.Path) != s.Dir {
-			if i >= 0 && !isReported(e, health.VolumeLeftBehind, claim.Namespace+"/"+claim.Name) { // otherwise it is of another provisioner
-				list = append(list, leftBehind(s.Node, claim, v.Path, s.Volumes[i].Path))
+			if isListed && !isReported(e, health.VolumeLeftBehind, claim.Namespace+"/"+claim.Name) { // otherwise it is of another provisioner
+				list = append(list, leftBehind(s.Node, claim, v.Path, found.Path))
 			}
 			continue
 		}
-		if i >= 0 {
-			v = s.Volumes[i]
+		if isListed {
+			v = found
 		}
 		if v.State != volumedir.Present {
 			list = append(list, missingVolume(e, s, claim.Namespace+"/"+claim.Name, v))
