@@ -235,7 +235,7 @@ advisories: build ## list known vulnerabilities in kelp that have no VEX stateme
 patches: build ## list the modules in kelp and its embedded programs that have a newer patch release
 	@go run ./scripts/patches bin/kelp $$(find .build/programs/payload .build/programs/images -type f ! -name pause)
 
-bench: check-hosts deps-e2e build ## measure outages, standby copies and the history, compare kelp with a release, and write the results to the docs; for a part: ONLY=targets; to continue: RESUME=1
+bench: check-hosts deps-e2e build ## measure outages, standby copies, the history and the verdicts, compare kelp with a release, and write the results to the docs; for a part: ONLY=targets; to continue: RESUME=1
 	@go build -o .build/run-bench ./tests/cmd/bench
 	@exec .build/run-bench $(if $(ONLY),-only=$(ONLY)) $(if $(RELEASE),-release=$(RELEASE)) $(if $(RESUME),-resume)
 

@@ -84,13 +84,13 @@ func (m *subject) startKwok(ctx context.Context) error {
 	return err
 }
 
-// createNodes creates fake nodes and waits until they are ready.
-func (m *subject) createNodes(ctx context.Context, count int) error {
+// createNodes creates fake nodes and waits until they are ready. The port of their kubelets can be 0.
+func (m *subject) createNodes(ctx context.Context, count int, kubeletPort int32) error {
 	creating, inner := errgroup.WithContext(ctx)
 	creating.SetLimit(parallelCreates)
 	for i := range count {
 		creating.Go(func() error {
-			_, err := m.client.CoreV1().Nodes().Create(inner, fakeNode(i), metav1.CreateOptions{})
+			_, err := m.client.CoreV1().Nodes().Create(inner, fakeNode(i, kubeletPort), metav1.CreateOptions{})
 			return err
 		})
 	}
@@ -112,10 +112,13 @@ func (m *subject) createNodes(ctx context.Context, count int) error {
 	})
 }
 
+func fakeName(number int) string    { return fmt.Sprintf("fake-%04d", number) }
+func fakeAddress(number int) string { return fmt.Sprintf("10.99.%d.%d", number/250, 1+number%250) }
+
 // fakeNode returns a Node as a kubelet registers it, with a list of images. Only pods of this
 // benchmark tolerate its taint.
-func fakeNode(number int) *corev1.Node {
-	name := fmt.Sprintf("fake-%04d", number)
+func fakeNode(number int, kubeletPort int32) *corev1.Node {
+	name := fakeName(number)
 	capacity := corev1.ResourceList{
 		corev1.ResourceCPU: resource.MustParse("32"), corev1.ResourceMemory: resource.MustParse("256Gi"),
 		corev1.ResourceEphemeralStorage: resource.MustParse("1Ti"), corev1.ResourcePods: resource.MustParse("110"),
@@ -127,8 +130,9 @@ func fakeNode(number int) *corev1.Node {
 		Spec: corev1.NodeSpec{Taints: []corev1.Taint{{Key: fakeLabel, Effect: corev1.TaintEffectNoSchedule}}},
 		Status: corev1.NodeStatus{
 			Capacity: capacity, Allocatable: capacity,
+			DaemonEndpoints: corev1.NodeDaemonEndpoints{KubeletEndpoint: corev1.DaemonEndpoint{Port: kubeletPort}},
 			Addresses: []corev1.NodeAddress{
-				{Type: corev1.NodeInternalIP, Address: fmt.Sprintf("10.99.%d.%d", number/250, 1+number%250)}, {Type: corev1.NodeHostName, Address: name},
+				{Type: corev1.NodeInternalIP, Address: fakeAddress(number)}, {Type: corev1.NodeHostName, Address: name},
 			},
 		},
 	}

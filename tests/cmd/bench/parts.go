@@ -20,6 +20,7 @@ var parts = []part{
 	{"standby", (*bench).standby},
 	{"history", (*bench).history},
 	{"history-file", func(_ *bench, ctx context.Context, r *Report) error { return historyFile(ctx, r) }},
+	{"judge", (*bench).judge},
 	{"target-reboot", (*bench).targetReboot},
 	{"target-idle", (*bench).targetIdle},
 }

@@ -35,6 +35,7 @@ type Report struct {
 	Standby       *StandbyFigures `json:"standby,omitempty"`
 	History       *HistoryFigures `json:"history,omitempty"`
 	Months        []MonthFigures  `json:"months,omitempty"`
+	Judge         []JudgeFigures  `json:"judge,omitempty"`
 	Scale         []ScaleFigures  `json:"scale,omitempty"`
 	Changes       []ChangeFigures `json:"changes,omitempty"`
 }

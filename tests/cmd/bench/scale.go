@@ -78,7 +78,7 @@ func (m *subject) measureScale(ctx context.Context, f *ScaleFigures) error {
 	if err != nil {
 		return err
 	}
-	if err := m.createNodes(ctx, f.Nodes); err != nil {
+	if err := m.createNodes(ctx, f.Nodes, 0); err != nil {
 		return err
 	}
 	if err := m.measureStart(ctx, f); err != nil {
@@ -177,4 +177,3 @@ func progress(ctx context.Context, what string, want int, count func(context.Con
 		}
 	}
 }
-

@@ -26,6 +26,13 @@ func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, err
 	})
 }
 
+// Listen listens on an address of the host, for a server in the test.
+func (h *Host) Listen(ctx context.Context, network, address string) (net.Listener, error) {
+	return within(h.network(), func() (net.Listener, error) {
+		return new(net.ListenConfig).Listen(ctx, network, address)
+	})
+}
+
 // network returns the path of the host's network namespace.
 func (h *Host) network() string {
 	h.mu.Lock()
