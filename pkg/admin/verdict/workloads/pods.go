@@ -80,6 +80,9 @@ func owner(p *corev1.Pod) string {
 // checkPod returns the problem of a pod and its kind, which is empty if there is none.
 func checkPod(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
 	f, kind := checkState(e, p)
+	if kind == "" { // the call would copy the evidence to the heap for each healthy pod
+		return f, kind
+	}
 	return withMissingObject(e, p, f, kind)
 }
 
