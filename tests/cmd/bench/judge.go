@@ -53,8 +53,8 @@ func (m *subject) measureJudge(ctx context.Context, f *JudgeFigures) error {
 	if err := hosts.Until(ctx, stepLimit, c.checkWell); err != nil {
 		return fmt.Errorf("wait until all verdicts are good: %w", err)
 	}
-	if err := pause(ctx, m.settle/3); err != nil {
-		return err
+	if err := hosts.Until(ctx, stepLimit, c.checkQuiet); err != nil {
+		return fmt.Errorf("wait until the cluster is idle: %w", err)
 	}
 	if f.Idle, err = c.measureIdleShares(ctx); err != nil {
 		return err
@@ -66,6 +66,24 @@ func (m *subject) measureJudge(ctx context.Context, f *JudgeFigures) error {
 		return err
 	}
 	return c.visitAll(ctx)
+}
+
+// checkQuiet returns nil if the datastore gets hardly more writes than the leases of the nodes cause. The
+// controllers continue to write events for some time after the last pod is ready.
+func (c *judgedCluster) checkQuiet(ctx context.Context) error {
+	const leaseInterval, otherWrites = 10 * time.Second, 10
+	before, err := c.revision(ctx)
+	if err != nil {
+		return err
+	}
+	if err := pause(ctx, leaseInterval); err != nil {
+		return err
+	}
+	after, err := c.revision(ctx)
+	if err == nil && after-before > int64(2*c.nodes()+otherWrites) {
+		return fmt.Errorf("the datastore got %d writes in %s", after-before, leaseInterval)
+	}
+	return err
 }
 
 // measureIdleShares profiles whole minutes, so that the profile contains the same number of passes of the history
