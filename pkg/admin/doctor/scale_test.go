@@ -71,9 +71,10 @@ func addSiteWithPods(c *objects.Cluster, meta metav1.ObjectMeta) {
 		Spec:       appsv1.DeploymentSpec{Replicas: new(int32(replicas))},
 		Status:     appsv1.DeploymentStatus{Replicas: replicas, UpdatedReplicas: replicas, AvailableReplicas: replicas},
 	})
+	port := corev1.ServicePort{Port: 80, TargetPort: intstr.FromInt32(80)}
 	c.Services = append(c.Services, corev1.Service{
 		ObjectMeta: meta,
-		Spec:       corev1.ServiceSpec{Selector: map[string]string{"site": meta.Name}, Ports: []corev1.ServicePort{{Port: 80, TargetPort: intstr.FromInt32(80)}}},
+		Spec:       corev1.ServiceSpec{Selector: map[string]string{"site": meta.Name}, Ports: []corev1.ServicePort{port}},
 	})
 	ingress := networkingv1.Ingress{ObjectMeta: meta}
 	ingress.Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "192.0.2.1"}}
