@@ -19,10 +19,7 @@ type IdleUsage struct {
 func (u IdleUsage) all() Usage { return u.Daemons.plus(u.Shims).plus(u.Pods) }
 
 func (u Usage) plus(other Usage) Usage {
-	return Usage{
-		Processes: u.Processes + other.Processes, PSS: u.PSS + other.PSS, Anonymous: u.Anonymous + other.Anonymous,
-		CPU: u.CPU + other.CPU, WakeUps: u.WakeUps + other.WakeUps,
-	}
+	return Usage{Processes: u.Processes + other.Processes, Anonymous: u.Anonymous + other.Anonymous, CPU: u.CPU + other.CPU}
 }
 
 // watchIdle returns the usage during the idle time.

@@ -10,28 +10,24 @@ import (
 // Usage is the resource usage of a group of processes.
 type Usage struct {
 	Processes int     `json:"processes"`
-	PSS       float64 `json:"pssMegabytes"`
 	Anonymous float64 `json:"anonymousMegabytes"`
 	CPU       float64 `json:"cpuPercentOfOneCore"`
-	WakeUps   float64 `json:"wakeUpsPerSecond"`
 }
 
 // process is the state of a process at one time.
 type process struct {
-	group     string
-	pss, anon float64 // megabytes
-	ticks     float64 // of 1/100 s, user and system
-	sleeps    float64 // voluntary context switches of all threads
+	group string
+	anon  float64 // megabytes
+	ticks float64 // of 1/100 s, user and system
 }
 
-// listing prints for each process: ID, name, CPU ticks, PSS and anonymous memory in KiB, voluntary
-// context switches, and cgroup.
+// listing prints for each process: ID, name, CPU ticks, anonymous memory in KiB, and cgroup.
 const listing = `for p in /proc/[0-9]*; do
 	read -r stat 2>/dev/null <$p/stat || continue
 	rest=${stat##*) }
 	set -- $rest
 	cpu=$((${12} + ${13}))
-	mem=$(awk '/^Pss:/ {p=$2} /^Anonymous:/ {a=$2} /^voluntary_ctxt/ {s+=$2} END {print p+0, a+0, s+0}' $p/task/*/status $p/smaps_rollup 2>/dev/null) || continue
+	mem=$(awk '/^Anonymous:/ {a=$2} END {print a+0}' $p/smaps_rollup 2>/dev/null) || continue
 	echo "${p#/proc/} $(tr ' ' _ <$p/comm) $cpu $mem $(grep -m1 -e name=systemd -e '^0::' $p/cgroup)"
 done; true`
 
@@ -44,17 +40,17 @@ func (m *subject) processes(ctx context.Context) (map[string]process, error) {
 	found := map[string]process{}
 	for _, line := range strings.Split(out, "\n") {
 		fields := strings.Fields(line)
-		if len(fields) < 7 {
+		if len(fields) < 5 {
 			continue
 		}
-		var numbers [4]float64
+		var numbers [2]float64
 		for i := range numbers {
 			if numbers[i], err = strconv.ParseFloat(fields[2+i], 64); err != nil {
 				return nil, fmt.Errorf("parse process %q: %w", line, err)
 			}
 		}
-		if group := groupOf(fields[1], fields[6]); group != "" {
-			found[fields[0]] = process{group: group, ticks: numbers[0], pss: numbers[1] / 1024, anon: numbers[2] / 1024, sleeps: numbers[3]}
+		if group := groupOf(fields[1], fields[4]); group != "" {
+			found[fields[0]] = process{group: group, ticks: numbers[0], anon: numbers[1] / 1024}
 		}
 	}
 	return found, nil
@@ -82,11 +78,9 @@ func usage(before, after map[string]process, seconds float64) (daemons, shims, p
 	for pid, p := range after {
 		u := groups[p.group]
 		u.Processes++
-		u.PSS += p.pss
 		u.Anonymous += p.anon
 		if earlier, ok := before[pid]; ok {
 			u.CPU += p.ticks - earlier.ticks // a tick is a hundredth of a second
-			u.WakeUps += (p.sleeps - earlier.sleeps) / seconds
 		}
 	}
 	for _, u := range groups {
