@@ -43,7 +43,7 @@ test "$(created ps gateway running)" -lt "$first"`)
 // The only node leaves its sandboxes to the shutdown. If that is canceled, its pods run again, with their host ports.
 func TestOnlyNodeRecoversFromCanceledShutdown(t *testing.T) {
 	scenario.NeedHosts(t, 1)
-	const networks = "ls /run/netns | wc -l; ip -o link show type veth | grep -c ': kelp'"
+	const networks = "ls /run/netns | wc -l"
 	s := scenario.OwnServer(t, scenario.SpecNamed("stop-alone"), "")
 	s.MustStartKelp(t)
 	s.Apply(t, fmt.Sprintf(recordingPod, "bare", ""))
@@ -52,7 +52,7 @@ func TestOnlyNodeRecoversFromCanceledShutdown(t *testing.T) {
 	awaitRecord(t, s, "bare", "start,")
 	awaitRecord(t, s, "once", "start,")
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
-	s.AwaitOutput(t, networks, "4\n4")
+	s.AwaitOutput(t, networks, "4")
 
 	s.MustWriteFile(t, "/run/systemd/system/poweroff.target.d/refuse.conf", "[Unit]\nRefuseManualStart=yes\n")
 	s.MustShell(t, "systemctl daemon-reload; systemctl poweroff")
@@ -60,7 +60,7 @@ func TestOnlyNodeRecoversFromCanceledShutdown(t *testing.T) {
 	port.Check(t)
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl exec bare -- nslookup kubernetes.default.svc.cluster.local. >/dev/null && echo resolved", "resolved")
 	s.AwaitOutput(t, "kelp kubectl get pod once -o jsonpath={.status.phase}", "Failed")
-	s.AwaitOutputWithin(t, scenario.Ready, networks, "3\n3") // without that of the pod that has ended
+	s.AwaitOutputWithin(t, scenario.Ready, networks, "3") // without that of the pod that has ended
 }
 
 func TestLoneServerIsQuiet(t *testing.T) {

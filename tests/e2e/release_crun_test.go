@@ -63,13 +63,13 @@ func checkRollbackWithCrun(t *testing.T, r release) {
 	s.MustWriteFile(t, record, `{"default": "crun"}`)
 	s.MustShell(t, "systemctl restart kelp")
 	pod := s.StartPortPod(t, "kept", 8101)
-	awaitRuntime(t, s, "kept", "crun")
+	awaitRuntime(t, s, "web", "crun")
 	before := s.MustShell(t, "pgrep -x httpd")
 
-	s.MustShell(t, "kelp upgrade --rollback; cmp "+oldKelp+" "+hosts.KelpPath)
+	s.MustShell(t, "kelp upgrade --rollback; cmp "+oldKelp+" /proc/$(systemctl show --value -p MainPID kelp)/exe")
 	pod.Check(t)
 	s.AwaitOutput(t, "kelp kubectl exec kept -- true; pgrep -x httpd", before)
 	pod.Delete(t)
 	s.StartPortPod(t, "later", 8101)
-	awaitRuntime(t, s, "later", "runc")
+	awaitRuntime(t, s, "web", "runc")
 }

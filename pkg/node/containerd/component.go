@@ -46,7 +46,7 @@ type Containerd struct {
 	conn   atomic.Pointer[grpc.ClientConn] // set while it serves requests
 
 	runtimes       atomic.Pointer[runtimeWatch] // set when it has started
-	keepsSandboxes atomic.Bool
+	keepsSandboxes atomic.Pointer[keptSandboxes]
 }
 
 // New returns a Containerd that is not running. Call it after setting up the log and before

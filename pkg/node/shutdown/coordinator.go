@@ -9,6 +9,8 @@ import (
 
 	"github.com/containerd/log"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -35,7 +37,7 @@ type Options struct {
 	HandOver func(context.Context)
 	// KeepSandboxes makes the runtime skip the removal of sandboxes until its context ends. It is nil if another
 	// program runs the containers or the pod network, which may keep state on the disk or elsewhere.
-	KeepSandboxes func(context.Context)
+	KeepSandboxes func(ctx context.Context, exceptOfPods sets.Set[types.UID])
 	// Restart restarts the process.
 	Restart func()
 }
@@ -66,9 +68,9 @@ func (c *Coordinator) begin(ofKubelet context.Context) {
 	log.G(ctx).Info("machine is shutting down")
 	c.plan.Store(&plan{})
 	err := poll.Until(ctx, apiTimeout, c.makePlan)
-	if c.plan.Load().alone {
+	if p := c.plan.Load(); p.alone {
 		if c.opts.KeepSandboxes != nil { // No other node sends packets to the addresses of these pods.
-			c.opts.KeepSandboxes(ofKubelet)
+			c.opts.KeepSandboxes(ofKubelet, p.ending)
 		}
 		return
 	}
