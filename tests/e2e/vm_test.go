@@ -11,7 +11,7 @@ import (
 )
 
 // vmPods are a pod that stays within its memory limit and records how it is stopped, one that exceeds
-// its limit, and one that Debian's crun runs.
+// its limit, and one that asks for runc. Debian's crun runs the others.
 const vmPods = `
 apiVersion: v1
 kind: Pod
@@ -37,11 +37,13 @@ spec:
     command: [dd, if=/dev/zero, of=/dev/null, bs=200M, count=1]
     resources: {limits: {memory: 64Mi}}
 ---
+{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: runc}, handler: runc}
+---
 apiVersion: v1
 kind: Pod
-metadata: {name: crun}
+metadata: {name: runc}
 spec:
-  runtimeClassName: crun
+  runtimeClassName: runc
   terminationGracePeriodSeconds: 1
   containers:
   - name: main
@@ -65,7 +67,7 @@ func TestVirtualMachineWithCgroupV2(t *testing.T) {
 	m.apply(vmPods)
 	m.awaitExample("https", 443)
 	m.checkKernelFeatures()
-	m.checkCrun()
+	m.checkRuntimes()
 	m.checkReboot()
 	m.checkPowerFailure()
 	m.checkClockJumpsForward()
@@ -92,15 +94,19 @@ func (m *machine) checkConfined(pod string) {
 	}
 }
 
-// checkCrun checks that crun runs the two containers of its pod, below a shim that has no others.
-func (m *machine) checkCrun() {
-	m.checkConfined("crun")
-	const bundles = `$(grep -l /crun /run/kelp/containerd/*.task/k8s.io/*/runtime | xargs dirname)`
+// checkRuntimes checks that runc runs only the two containers of its pod, below a shim that has no others. crun puts
+// its containers into a cgroup below their scope, where the kubelet must still find their statistics.
+func (m *machine) checkRuntimes() {
+	m.checkConfined("runc")
+	m.check("kelp status --components | grep -c 'pods start with crun'", "1")
+	const summary = `kelp kubectl get --raw /api/v1/nodes/$(hostname)/proxy/metrics/resource`
+	m.check(summary+` | grep -c '^container_memory_working_set_bytes{.*pod="fits"} [1-9]'`, "1")
+	const bundles = `$(grep -l '/runc$' /run/kelp/containerd/*.task/k8s.io/*/runtime | xargs dirname)`
 	m.check(`for b in `+bundles+`; do
 	shim=$(grep PPid /proc/$(cat $b/init.pid)/status)
 	grep -sx "$shim" /proc/[0-9]*/status | wc -l || true
 done`, "2\n2")
-	m.kubectl("delete", "pod/crun")
+	m.kubectl("delete", "pod/runc")
 	m.passed(m.run("crun --version | grep 'crun version'"))
 }
 
