@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
+
+	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/process"
 )
 
 const (
@@ -27,32 +31,49 @@ func killProcesses(ctx context.Context, bundle string) error {
 	defer cancel()
 	ticker := time.NewTicker(killInterval)
 	defer ticker.Stop()
+	members := membersOf(bundle)
 	for {
-		found, err := processesOf(bundle)
-		if err != nil || len(found) == 0 {
+		alive, err := members.kill()
+		if err != nil || len(alive) == 0 {
 			return err
-		}
-		for _, pid := range found {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // It fails if the process has ended.
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("kill container: processes %v have not ended: %w", found, ctx.Err())
+			return fmt.Errorf("kill container: processes %v have not ended: %w", alive, ctx.Err())
 		case <-ticker.C:
 		}
 	}
 }
 
-// processesOf returns the processes that are in the cgroup of a container, or have its root directory. systemd can
-// move a process out of its cgroup, and a process can change its root.
-func processesOf(bundle string) ([]int, error) {
+// members recognizes the processes of a container. They are in its cgroup, or systemd has moved them out of that
+// cgroup, and they have its root directory.
+type members struct {
+	id    string
+	root  os.FileInfo // nil if it is missing
+	first string      // the ID of the first process
+	// mayLeave is set for a container that can move processes itself. Storage drivers do that with their daemons, so
+	// that these outlive the container.
+	mayLeave bool
+}
+
+func membersOf(dir string) members {
+	m := members{id: filepath.Base(dir)}
+	// Each file is missing if the container was never created completely.
+	m.root, _ = os.Stat(filepath.Join(dir, rootDir))
+	first, _ := os.ReadFile(filepath.Join(dir, process.InitPidFile))
+	m.first = strings.TrimSpace(string(first))
+	if b, err := readBundle(dir); err == nil && b.spec.Process != nil && b.spec.Process.Capabilities != nil {
+		m.mayLeave = slices.Contains(b.spec.Process.Capabilities.Bounding, "CAP_SYS_ADMIN")
+	}
+	return m
+}
+
+// kill sends SIGKILL to all members, and returns those that had not ended. A zombie has no root directory.
+func (m members) kill() (alive []int, _ error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, fmt.Errorf("list processes: %w", err)
 	}
-	id := filepath.Base(bundle)
-	root, _ := os.Stat(filepath.Join(bundle, rootDir)) // A missing directory is the root of no process.
-	var found []int
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
 		if err != nil {
@@ -60,11 +81,16 @@ func processesOf(bundle string) ([]int, error) {
 		}
 		// Both reads fail for a process that has ended.
 		cgroups, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "cgroup"))
-		ownRoot, _ := os.Stat(filepath.Join("/proc", e.Name(), "root"))
-		inCgroup := len(id) == idLength && bytes.Contains(cgroups, []byte(id))
-		if inCgroup || os.SameFile(root, ownRoot) {
-			found = append(found, pid)
+		root, _ := os.Stat(filepath.Join("/proc", e.Name(), "root"))
+		inCgroup := len(m.id) == idLength && bytes.Contains(cgroups, []byte(m.id))
+		wasMoved := os.SameFile(m.root, root) && (!m.mayLeave || e.Name() == m.first)
+		if !inCgroup && !wasMoved {
+			continue
+		}
+		_ = syscall.Kill(pid, syscall.SIGKILL) // It fails if the process has ended.
+		if root != nil {
+			alive = append(alive, pid)
 		}
 	}
-	return found, nil
+	return alive, nil
 }
