@@ -26,12 +26,35 @@ spec:
     %[3]s
 `
 
+// storageDriver moves a daemon out of its cgroups, so that the daemon outlives the pod.
+const storageDriver = `---
+apiVersion: v1
+kind: Pod
+metadata: {name: driver, namespace: default}
+spec:
+  terminationGracePeriodSeconds: 1
+  hostPID: true
+  volumes: [{name: cgroups, hostPath: {path: /sys/fs/cgroup}}]
+  containers:
+  - name: driver
+    image: kelp.local/busybox:v1.35.0
+    securityContext: {privileged: true}
+    volumeMounts: [{name: cgroups, mountPath: /cgroups}]
+    command: [sh, -c]
+    args:
+    - |
+      sh -c 'for file in /cgroups/*/cgroup.procs; do echo $$$$ >$file; done; exec sleep 66666d' >/dev/null 2>&1 &
+      exec sleep 55555d
+`
+
 // runcClass is the RuntimeClass of the manual.
 const runcClass = "{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: runc}, handler: runc}\n"
 
 const (
 	// postmasters prints the first processes of PostgreSQL, also a process that has lost its shim.
 	postmasters = "pgrep -f '^[^ ]*postgres -c shared_buffers'"
+	// daemons prints how many daemons of storageDriver run.
+	daemons = "pgrep -f '^sleep 66666d' | wc -l"
 	// crunProblems prints how many problems of crun name the database.
 	crunProblems = "kelp status | grep '^runtime-unusable *crun .*default/db-0' | wc -l"
 )
@@ -107,6 +130,14 @@ func checkPodFeaturesWithCrun(t *testing.T, s *scenario.Server) {
 func checkRemovalOfCrun(t *testing.T, s *scenario.Server, db scenario.Postgres) {
 	t.Helper()
 	s.Apply(t, fmt.Sprintf(recordingPod, "graceful", "")+fmt.Sprintf(sleepingPod, "shared", "shareProcessNamespace: true", ""))
+	s.Apply(t, fmt.Sprintf(sleepingPod, "named", "runtimeClassName: crun", "")+storageDriver)
+	awaitRuntime(t, s, "named", "crun")
+	named := s.MustShell(t, "kelp crictl ps -q --name=named")
+	awaitRuntime(t, s, "driver", "crun")
+	s.AwaitOutput(t, daemons, "1")
+	s.MustKubectl(t, "delete", "pod", "driver", "--timeout=2m")
+	s.AwaitOutput(t, daemons, "1")
+	s.MustShell(t, "pkill -f '^sleep 66666d'")
 	awaitRuntime(t, s, "graceful", "crun")
 	awaitRuntime(t, s, "shared", "crun")
 	transactions := db.AwaitTransactions(t, s, 0, "true")
@@ -119,12 +150,13 @@ func checkRemovalOfCrun(t *testing.T, s *scenario.Server, db scenario.Postgres) 
 	s.MustShell(t, "systemctl restart kelp")
 	s.AwaitOutputWithin(t, scenario.Ready, crunProblems, "1")
 	s.AwaitOutput(t, postmasters, first)
+	s.AwaitOutput(t, "kelp crictl ps -q --name=named", named)
 
 	// Its trap exits with 1. The kubelet starts the container again in the same sandbox.
 	s.MustShell(t, "kelp crictl stop --timeout=60 $(kelp crictl ps -q --name=graceful)")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl get pod graceful -o jsonpath={..lastState.terminated.exitCode}", "1")
 	awaitRuntime(t, s, "graceful", "runc")
-	s.MustKubectl(t, "delete", "pods", "graceful", "shared", "later", "--timeout=2m")
+	s.MustKubectl(t, "delete", "pods", "graceful", "shared", "named", "later", "--timeout=2m")
 	s.AwaitOutput(t, "pgrep -f '^sleep 77777d' | wc -l", "0")
 
 	s.MustShell(t, "kill -KILL $(ps -o ppid= -p "+first+")")

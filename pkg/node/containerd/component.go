@@ -108,7 +108,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	if err := server.CreateTopLevelDirectories(conf); err != nil {
 		return fmt.Errorf("create directories of containerd: %w", err)
 	}
-	if err := runtimes.tellShims(runtimes.handler == crun); err != nil {
+	if err := runtimes.tellShims(); err != nil {
 		return err
 	}
 	killHangingShims(ctx, conf)

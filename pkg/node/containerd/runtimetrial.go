@@ -33,20 +33,21 @@ const (
 type runtimeTrial struct {
 	runc    string // the embedded one; it is static, so it is also the program in the container
 	dir     string // for bundles
+	state   string // the directory of containerd's state
 	systemd bool   // manages the cgroups
 }
 
 // check returns an error if a runtime fails to start a container that the embedded runc starts. If both
-// fail, or the machine is too slow, the trial tells nothing about the runtime.
-func (t runtimeTrial) check(ctx context.Context, binary string) error {
+// fail, as on a machine that is too slow, the runtime has neither passed nor failed.
+func (t runtimeTrial) check(ctx context.Context, binary string) (passed bool, _ error) {
 	err := t.run(ctx, binary)
 	if err == nil {
-		return nil
+		return true, nil
 	}
 	if controlErr := t.run(ctx, t.runc); controlErr != nil {
-		return nil
+		return false, nil
 	}
-	return fmt.Errorf("%s cannot start a container: %w", binary, err)
+	return false, fmt.Errorf("%s cannot start a container: %w", binary, err)
 }
 
 // run returns nil only if the runtime has run a container with limits and a seccomp filter.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -32,21 +33,23 @@ const (
 // runtimeWatch notices when the default runtime, or the runtime of a running container, stops working.
 type runtimeWatch struct {
 	trial runtimeTrial
-	state string // the directory of containerd's state
 	// handler and program are those of the default runtime. The program is "" for a runtime with its own shim.
 	handler, program string
-	// fallsBack is set if kelp has chosen crun. The default runtime is then crun, or runc if crun failed at the start.
-	fallsBack bool
+	// prefersCrun is set if kelp has chosen crun. The default runtime is then crun, or runc if crun failed at the start.
+	prefersCrun bool
 	// passed has the identity of each program at its last trial, if it has passed that trial.
 	passed map[string]string
-	// replaced is set while the shims replace crun by runc.
-	replaced atomic.Bool
+	// crunFails is set while crun fails its trial.
+	crunFails atomic.Bool
 }
 
-func (t runtimeTrial) newWatch(conf *srvconfig.Config, fallsBack bool) *runtimeWatch {
+func (t runtimeTrial) newWatch(conf *srvconfig.Config, prefersCrun bool) *runtimeWatch {
 	handler := defaultHandler(conf)
-	return &runtimeWatch{trial: t, state: conf.State, handler: handler, program: binaryOf(conf, handler), fallsBack: fallsBack, passed: map[string]string{}}
+	return &runtimeWatch{trial: t, handler: handler, program: binaryOf(conf, handler), prefersCrun: prefersCrun, passed: map[string]string{}}
 }
+
+// fallsBack reports whether runc takes the place of a crun that fails. It does unless a user has made crun the default.
+func (w *runtimeWatch) fallsBack() bool { return w.prefersCrun || w.handler != crun }
 
 // run reports the problems of runtimes until ctx ends.
 func (w *runtimeWatch) run(ctx context.Context) {
@@ -60,23 +63,22 @@ func (w *runtimeWatch) run(ctx context.Context) {
 
 // check returns a problem for each runtime that does not work, and that pods need.
 func (w *runtimeWatch) check(ctx context.Context) error {
-	bundles := bundlesByRuntime(Bundles(w.state))
+	bundles := bundlesByRuntime(Bundles(w.trial.state))
 	programs := sets.KeySet(bundles).Insert(w.program).Delete("", w.trial.runc)
 	var problems []error
-	crunWorks := false
+	crunFails := false
 	for _, program := range sets.List(programs) {
-		err := w.checkProgram(ctx, program)
-		if err != nil {
+		if err := w.checkProgram(ctx, program); err != nil {
 			affected := slices.DeleteFunc(bundles[program], isSandbox) // A sandbox runs no commands.
 			problems = append(problems, w.problem(program, podsOf(affected), err))
-		} else if program == w.program {
-			crunWorks = true
+			crunFails = crunFails || filepath.Base(program) == crun
 		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return errors.Join(errors.Join(problems...), w.tellShims(crunWorks))
+	w.crunFails.Store(crunFails)
+	return errors.Join(errors.Join(problems...), w.tellShims())
 }
 
 // checkProgram repeats the trial only for a program that has changed or failed. A trial costs as much as a container.
@@ -86,19 +88,23 @@ func (w *runtimeWatch) checkProgram(ctx context.Context, program string) error {
 		return nil
 	}
 	delete(w.passed, program)
-	if errors.Is(err, os.ErrNotExist) {
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("%s is missing", program)
 	}
-	if err := w.trial.check(ctx, program); err != nil {
-		return err
+	passed, err := w.trial.check(ctx, program)
+	if passed {
+		w.passed[program] = identity
 	}
-	w.passed[program] = identity
-	return nil
+	return err
 }
 
 // identify returns a text that changes when a program is replaced. The text also changes if a library is missing.
 func identify(ctx context.Context, program string) (string, error) {
-	info, err := os.Stat(program)
+	path, err := exec.LookPath(program)
+	if err != nil {
+		return "", err
+	}
+	info, err := os.Stat(path)
 	if err != nil {
 		return "", err
 	}
@@ -115,7 +121,7 @@ func (w *runtimeWatch) problem(program string, pods []string, err error) error {
 		name = w.handler
 	}
 	p := health.Problem{Code: health.RuntimeUnusable, Object: name, Cause: fmt.Sprintf("the runtime %s does not work: %v", name, err)}
-	isReplaced := w.fallsBack && name == crun
+	isReplaced := w.fallsBack() && name == crun
 	switch {
 	case len(pods) == 0 && (isReplaced || program != w.program):
 		return nil
@@ -139,22 +145,21 @@ func (w *runtimeWatch) problem(program string, pods []string, err error) error {
 // message says with which runtime new pods start.
 func (w *runtimeWatch) message() string {
 	switch {
-	case w.fallsBack && w.handler == runc:
+	case w.prefersCrun && w.handler == runc:
 		return "pods start with runc, because crun did not work when kelp started"
-	case w.replaced.Load():
+	case w.prefersCrun && w.crunFails.Load():
 		return "pods start with runc, because crun does not work"
 	}
 	return "pods start with " + w.handler
 }
 
 // tellShims writes or removes the file that lets shims replace crun by runc.
-func (w *runtimeWatch) tellShims(crunWorks bool) error {
-	path := shimclient.FallbackFile(w.state)
-	if !w.fallsBack {
+func (w *runtimeWatch) tellShims() error {
+	path := shimclient.FallbackFile(w.trial.state)
+	if !w.fallsBack() {
 		return atomicfile.Remove(path)
 	}
-	w.replaced.Store(!crunWorks)
-	text, err := json.Marshal(shimclient.Fallback{Runtime: crun, Unusable: !crunWorks, Runc: w.trial.runc})
+	text, err := json.Marshal(shimclient.Fallback{Runtime: crun, Unusable: w.crunFails.Load(), Runc: w.trial.runc})
 	if err == nil {
 		_, err = atomicfile.WriteIfChanged(path, text, 0o600)
 	}

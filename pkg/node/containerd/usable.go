@@ -2,6 +2,7 @@ package containerd
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -15,13 +16,20 @@ var selfContained = []string{crun, "youki"}
 
 func (c *Containerd) runtimeTrial() runtimeTrial {
 	p := c.cfg.Paths()
-	return runtimeTrial{runc: filepath.Join(p.Bin, runc), dir: p.RunDir, systemd: c.in.SystemdCgroup}
+	return runtimeTrial{runc: filepath.Join(p.Bin, runc), dir: p.RunDir, state: p.ContainerdState, systemd: c.in.SystemdCgroup}
 }
 
 func defaultHandler(conf *srvconfig.Config) string {
 	value, _ := valueAt(conf.Plugins, []string{pluginCRIRuntime, "containerd", "default_runtime_name"})
 	handler, _ := value.(string)
 	return handler
+}
+
+// runtimesOf returns the table of runtimes, by their handlers.
+func runtimesOf(conf *srvconfig.Config) map[string]any {
+	value, _ := valueAt(conf.Plugins, []string{pluginCRIRuntime, "containerd", "runtimes"})
+	table, _ := value.(map[string]any) // Config creates it.
+	return table
 }
 
 // binaryOf returns the program of a runtime that is compatible with runc's command line, or "".
@@ -34,16 +42,14 @@ func binaryOf(conf *srvconfig.Config, handler string) string {
 // removeUnusable removes the runtimes that kelp has found on the host, and that start no container. That
 // is no problem of kelp: they can be there for another program, such as Podman.
 func (t runtimeTrial) removeUnusable(ctx context.Context, conf *srvconfig.Config, found []Runtime) {
-	value, _ := valueAt(conf.Plugins, []string{pluginCRIRuntime, "containerd", "runtimes"})
-	table, _ := value.(map[string]any)
 	for _, r := range found {
 		chosenByUser := r.Handler == defaultHandler(conf) || r.Binary != binaryOf(conf, r.Handler)
 		if chosenByUser || !slices.Contains(selfContained, r.Handler) {
 			continue
 		}
-		if err := t.check(ctx, r.Binary); err != nil {
+		if _, err := t.check(ctx, r.Binary); err != nil {
 			log.G(ctx).WithError(err).WithField("name", r.Handler).Warn("runtime is installed, but not available to pods")
-			delete(table, r.Handler)
+			delete(runtimesOf(conf), r.Handler)
 		}
 	}
 }
@@ -58,12 +64,28 @@ func (c *Containerd) prepareRuntimes(ctx context.Context, t runtimeTrial, dropIn
 		return nil, nil, err
 	}
 	t.removeUnusable(ctx, conf, c.in.Runtimes)
-	fallsBack := prefersCrun(c.cfg, dropIns)
-	if fallsBack {
+	preferred := prefersCrun(c.cfg, dropIns)
+	if preferred {
 		preferCrun(conf)
 	}
-	if fallsBack && defaultHandler(conf) != crun {
+	if preferred && defaultHandler(conf) != crun {
 		log.G(ctx).Warn("crun is missing or does not work, starting pods with runc")
 	}
-	return conf, t.newWatch(conf, fallsBack), nil
+	c.keepHandlers(conf, slices.Collect(maps.Keys(bundlesByRuntime(Bundles(t.state)))))
+	if preferred {
+		c.keepHandlers(conf, []string{crun})
+	}
+	return conf, t.newWatch(conf, preferred), nil
+}
+
+// keepHandlers adds the handlers of programs that are gone or broken, but that pods may name. At its start,
+// containerd fails to load the containers of a pod whose handler it lacks.
+func (c *Containerd) keepHandlers(conf *srvconfig.Config, programs []string) {
+	for _, program := range programs {
+		handler := filepath.Base(program)
+		if runtimesOf(conf)[handler] == nil {
+			in := Inputs{SystemdCgroup: c.CgroupDriver() == "systemd", Runtimes: []Runtime{{Handler: handler, Type: runcShim, Binary: program}}}
+			runtimesOf(conf)[handler] = runtimeTable(c.cfg.Paths(), in)[handler]
+		}
+	}
 }

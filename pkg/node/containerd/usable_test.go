@@ -63,11 +63,10 @@ func (h *runtimeHost) start() (*srvconfig.Config, *runtimeWatch) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	conf, watch, err := NewDryRun(h.cfg, in).prepareRuntimes(h.t.Context(), runtimeTrial{runc: h.runc, dir: h.cfg.DataDir}, dropIns)
+	conf, watch, err := NewDryRun(h.cfg, in).prepareRuntimes(h.t.Context(), runtimeTrial{runc: h.runc, dir: h.cfg.DataDir, state: h.cfg.DataDir}, dropIns)
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	watch.state = h.cfg.DataDir
 	return conf, watch
 }
 
@@ -144,11 +143,11 @@ func TestUserDecidesAboutDefaultRuntime(t *testing.T) {
 		setting, dropIn, want string
 		fallsBack             bool
 	}{
-		"setting runc":     {setting: runc, want: runc},
+		"setting runc":     {setting: runc, want: runc, fallsBack: true},
 		"setting crun":     {setting: crun, want: crun},
-		"drop-in runc":     {dropIn: table + "default_runtime_name = 'runc'", want: runc},
+		"drop-in runc":     {dropIn: table + "default_runtime_name = 'runc'", want: runc, fallsBack: true},
 		"drop-in crun":     {dropIn: table + "default_runtime_name = 'crun'", want: crun},
-		"options for runc": {dropIn: table + "runtimes.runc.options.SystemdCgroup = true", want: runc},
+		"options for runc": {dropIn: table + "runtimes.runc.options.SystemdCgroup = true", want: runc, fallsBack: true},
 		"other drop-in":    {dropIn: table + "ignore_rdt_not_enabled_errors = true", want: crun, fallsBack: true},
 	} {
 		h := newRuntimeHost(t)
@@ -158,8 +157,8 @@ func TestUserDecidesAboutDefaultRuntime(t *testing.T) {
 		if c.dropIn != "" {
 			h.write(filepath.Join(h.cfg.Containerd.ConfigDir, "own.toml"), c.dropIn)
 		}
-		if conf, watch := h.start(); defaultHandler(conf) != c.want || watch.fallsBack != c.fallsBack {
-			t.Errorf("%s: the default is %s, and fallsBack is %v", name, defaultHandler(conf), watch.fallsBack)
+		if conf, watch := h.start(); defaultHandler(conf) != c.want || watch.fallsBack() != c.fallsBack {
+			t.Errorf("%s: the default is %s, and fallsBack is %v", name, defaultHandler(conf), watch.fallsBack())
 		}
 	}
 }
@@ -174,15 +173,15 @@ func TestBrokenCrunNamesItsPods(t *testing.T) {
 			t.Errorf("got %s, want %s", got, problem)
 		}
 		var fallback shimclient.Fallback
-		if _, err := atomicfile.ReadJSON(shimclient.FallbackFile(watch.state), &fallback); err != nil || fallback.Unusable != unusable {
+		if _, err := atomicfile.ReadJSON(shimclient.FallbackFile(h.cfg.DataDir), &fallback); err != nil || fallback.Unusable != unusable {
 			t.Errorf("the shims get %+v, %v", fallback, err)
 		}
 	}
 	addContainer := func(pod, kind, program string) {
 		const spec = `{"annotations": {"io.kubernetes.cri.sandbox-namespace": "shop", "io.kubernetes.cri.sandbox-name": %q,
 			"io.kubernetes.cri.container-type": %q}}`
-		h.write(filepath.Join(Bundles(watch.state), pod+kind, "config.json"), fmt.Sprintf(spec, pod, kind))
-		h.write(filepath.Join(Bundles(watch.state), pod+kind, "runtime"), program)
+		h.write(filepath.Join(Bundles(h.cfg.DataDir), pod+kind, "config.json"), fmt.Sprintf(spec, pod, kind))
+		h.write(filepath.Join(Bundles(h.cfg.DataDir), pod+kind, "runtime"), program)
 	}
 	check("<nil>", false)
 	h.install(h.crun, fails)
@@ -197,6 +196,10 @@ func TestBrokenCrunNamesItsPods(t *testing.T) {
 		t.Fatal(err)
 	}
 	check("kubectl exec: shop/db", true)
-	_, watch = h.start()
+	h.cfg.Containerd.DefaultRuntime = runc
+	conf, watch := h.start()
 	check("kubectl exec: shop/db", true)
+	if binaryOf(conf, crun) != h.crun {
+		t.Errorf("the handler of running containers has the program %q", binaryOf(conf, crun))
+	}
 }

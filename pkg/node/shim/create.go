@@ -20,7 +20,7 @@ import (
 // two minutes.
 const attemptTimeout = 30 * time.Second
 
-// Create creates a container. If kelp has chosen its runtime, runc creates the containers that this runtime
+// Create creates a container. If its runtime has a fallback, runc creates the containers that this runtime
 // cannot create. The containers of a pod can have different runtimes, because they join its namespaces by path.
 func (s *service) Create(ctx context.Context, r *task.CreateTaskRequest) (*task.CreateTaskResponse, error) {
 	opts := &options.Options{}
@@ -46,7 +46,7 @@ func (s *service) Create(ctx context.Context, r *task.CreateTaskRequest) (*task.
 	// If the mistake is in the pod, runc fails, too, and its error is the result.
 	response, err := s.createWith(ctx, r, opts, fallback.Runc)
 	if err == nil {
-		log.G(ctx).WithError(attemptErr).WithField("id", r.ID).Warn("default runtime failed to create container, created it with runc")
+		log.G(ctx).WithError(attemptErr).WithField("id", r.ID).Warn("runtime failed to create container, created it with runc")
 	}
 	return response, err
 }

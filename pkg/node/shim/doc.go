@@ -9,7 +9,7 @@
 // link in a removed one, so no pod joins a shim that is ending.
 //
 // The host can remove or break crun under its containers. So the shim signals, kills and deletes containers
-// without their runtime, and creates a container with runc if kelp has chosen a runtime that fails.
+// without their runtime, and creates a container with runc if crun fails, unless a user insists on crun.
 //
 // This package has few dependencies, because the program starts three times for each pod.
 package shim

@@ -3,9 +3,9 @@ package shimclient
 import "path/filepath"
 
 // Fallback tells all shims of a node to create a container with runc if another runtime cannot create it.
-// kelp writes it to FallbackFile if kelp has chosen that runtime, and no user has asked for it.
+// kelp writes it to FallbackFile unless a user has made that runtime the default.
 type Fallback struct {
-	// Runtime is the name of the program that kelp has chosen, without its directory.
+	// Runtime is the name of that program, without its directory.
 	Runtime string `json:"runtime"`
 	// Unusable is set while that program fails its trial. Shims then do not try it first.
 	Unusable bool `json:"unusable"`
