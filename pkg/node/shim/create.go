@@ -46,7 +46,7 @@ func (s *service) Create(ctx context.Context, r *task.CreateTaskRequest) (*task.
 	// If the mistake is in the pod, runc fails, too, and its error is the result.
 	response, err := s.createWith(ctx, r, opts, fallback.Runc)
 	if err == nil {
-		log.G(ctx).WithError(attemptErr).WithField("id", r.ID).Warn("runtime failed to create container, created it with runc")
+		log.G(ctx).WithError(attemptErr).WithField("name", r.ID).Warn("runtime failed to create container, created it with runc")
 	}
 	return response, err
 }

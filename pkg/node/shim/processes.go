@@ -13,36 +13,29 @@ import (
 	"time"
 
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/process"
+
+	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
 const (
 	// killTimeout is how long killed processes may take to end. A process that waits for a disk takes longer,
 	// but it runs none of its own code again.
 	killTimeout = 5 * time.Second
-	// killInterval is the time between two searches, which also find the processes that were forked meanwhile.
-	killInterval = 20 * time.Millisecond
 	// idLength is the length of the IDs that containerd generates. A shorter ID could be a part of any cgroup's name.
 	idLength = 64
 )
 
-// killProcesses kills all processes of a container without its runtime, and waits until they have ended.
+// killProcesses kills all processes of a container without its runtime, and waits until they have ended. Each search
+// also finds the processes that were forked meanwhile.
 func killProcesses(ctx context.Context, bundle string) error {
-	ctx, cancel := context.WithTimeout(ctx, killTimeout)
-	defer cancel()
-	ticker := time.NewTicker(killInterval)
-	defer ticker.Stop()
 	members := membersOf(bundle)
-	for {
+	return poll.Until(ctx, killTimeout, func(context.Context) error {
 		alive, err := members.kill()
-		if err != nil || len(alive) == 0 {
-			return err
+		if len(alive) > 0 {
+			return fmt.Errorf("kill container: processes %v have not ended", alive)
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("kill container: processes %v have not ended: %w", alive, ctx.Err())
-		case <-ticker.C:
-		}
-	}
+		return err
+	})
 }
 
 // members recognizes the processes of a container. They are in its cgroup, or systemd has moved them out of that

@@ -59,7 +59,7 @@ func allHaveCrun() bool { return os.Getenv("KELP_TEST_CRUN") != "" }
 
 // checkChoseCrun returns an error if a run with crun would test runc. A host without a kubelet has no record.
 func (h *Host) checkChoseCrun(ctx context.Context) error {
-	if _, err := h.Shell(ctx, "! grep -s runc /var/lib/kelp/agent/runtime.json"); err != nil {
+	if _, err := h.Shell(ctx, `cd /var/lib/kelp/agent; test ! -e runtime.json || grep -q '"crun"' runtime.json`); err != nil {
 		return fmt.Errorf("KELP_TEST_CRUN is set, but kelp has not chosen crun: %w", err)
 	}
 	return nil

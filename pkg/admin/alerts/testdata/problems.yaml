@@ -234,6 +234,11 @@
   object: nvidia
   node: agent-1
   cause: 'no pod can start with the default runtime <nvidia>: exit status 1'
+- code: runtime-unusable
+  object: crun
+  node: agent-1
+  cause: 'the runtime <crun> does not work: <crun is missing>; new containers start with runc; these pods keep running, but cannot run commands for probes, hooks or kubectl exec: <shop/db-0>'
+  remedy: install crun again, or replace these pods, so that they run with runc
 - code: server-outdated
   object: server-3
   node: server-1
