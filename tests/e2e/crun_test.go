@@ -53,6 +53,8 @@ const runcClass = "{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {n
 const (
 	// postmasters prints the first processes of PostgreSQL, also a process that has lost its shim.
 	postmasters = "pgrep -f '^[^ ]*postgres -c shared_buffers'"
+	// sleepers prints how many children of sleepingPods run.
+	sleepers = "pgrep -f '^sleep 77777d' | wc -l"
 	// daemons prints how many daemons of storageDriver run.
 	daemons = "pgrep -f '^sleep 66666d' | wc -l"
 	// crunProblems prints how many problems of crun name the database.
@@ -71,6 +73,7 @@ func TestNewInstallationUsesCrun(t *testing.T) {
 	s.MustShell(t, "mv /root/crun "+hosts.CrunPath)
 	s.AwaitOutputWithin(t, 2*scenario.Ready, "kelp status -o json | grep runtime-unusable | wc -l", "0")
 	awaitRuntime(t, s, "explicit", "crun")
+	checkSharedProcessesEndWithoutCrun(t, s)
 	s.MustWriteFile(t, "/root/killall.sh", textOf(t, "../../packaging/kelp-killall.sh"))
 	s.AwaitOutput(t, "sh /root/killall.sh; find /run/containerd -type f 2>/dev/null | wc -l", "0")
 }
@@ -130,19 +133,15 @@ func checkPodFeaturesWithCrun(t *testing.T, s *scenario.Server) {
 func checkRemovalOfCrun(t *testing.T, s *scenario.Server, db scenario.Postgres) {
 	t.Helper()
 	s.Apply(t, fmt.Sprintf(recordingPod, "graceful", "")+fmt.Sprintf(sleepingPod, "shared", "shareProcessNamespace: true", ""))
-	s.Apply(t, fmt.Sprintf(sleepingPod, "named", "runtimeClassName: crun", "")+storageDriver)
+	s.Apply(t, fmt.Sprintf(sleepingPod, "named", "runtimeClassName: crun", ""))
 	awaitRuntime(t, s, "named", "crun")
 	named := s.MustShell(t, "kelp crictl ps -q --name=named")
-	awaitRuntime(t, s, "driver", "crun")
-	s.AwaitOutput(t, daemons, "1")
-	s.MustKubectl(t, "delete", "pod", "driver", "--timeout=2m")
-	s.AwaitOutput(t, daemons, "1")
-	s.MustShell(t, "pkill -f '^sleep 66666d'")
 	awaitRuntime(t, s, "graceful", "crun")
-	awaitRuntime(t, s, "shared", "crun")
+	awaitRuntime(t, s, "shared", "runc")
 	transactions := db.AwaitTransactions(t, s, 0, "true")
 	first := s.MustShell(t, postmasters)
 
+	s.MustWriteFile(t, "/root/hanging", "#!/bin/sh\nexec sleep 44444d\n")
 	s.MustShell(t, "mv "+hosts.CrunPath+" /root/crun")
 	s.Apply(t, fmt.Sprintf(sleepingPod, "later", "", ""))
 	awaitRuntime(t, s, "later", "runc")
@@ -156,8 +155,10 @@ func checkRemovalOfCrun(t *testing.T, s *scenario.Server, db scenario.Postgres) 
 	s.MustShell(t, "kelp crictl stop --timeout=60 $(kelp crictl ps -q --name=graceful)")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl get pod graceful -o jsonpath={..lastState.terminated.exitCode}", "1")
 	awaitRuntime(t, s, "graceful", "runc")
+	s.MustShell(t, "install /root/hanging "+hosts.CrunPath)
 	s.MustKubectl(t, "delete", "pods", "graceful", "shared", "named", "later", "--timeout=2m")
-	s.AwaitOutput(t, "pgrep -f '^sleep 77777d' | wc -l", "0")
+	s.AwaitOutput(t, sleepers, "0")
+	s.MustShell(t, "rm "+hosts.CrunPath)
 
 	s.MustShell(t, "kill -KILL $(ps -o ppid= -p "+first+")")
 	awaitRuntime(t, s, "postgres", "runc")
@@ -179,4 +180,17 @@ func checkExplicitCrunNeverFallsBack(t *testing.T, s *scenario.Server) {
 	s.AwaitEvent(t, "default", "explicit", "OCI runtime create failed")
 	s.AwaitOutputWithin(t, scenario.Ready, "kelp status -o json | grep -q 'no pod can start with the default runtime crun' && echo reported", "reported")
 	s.AwaitOutput(t, "kelp crictl ps -q --name=explicit | wc -l", "0")
+}
+
+// checkSharedProcessesEndWithoutCrun needs crun as the explicit default. Otherwise runc runs such containers.
+func checkSharedProcessesEndWithoutCrun(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	s.Apply(t, fmt.Sprintf(sleepingPod, "host-pid", "hostPID: true", "")+storageDriver)
+	awaitRuntime(t, s, "host-pid", "crun")
+	awaitRuntime(t, s, "driver", "crun")
+	s.AwaitOutput(t, sleepers+"; "+daemons, "2\n1")
+	s.MustShell(t, "rm "+hosts.CrunPath)
+	s.MustKubectl(t, "delete", "pods", "host-pid", "driver", "--timeout=2m")
+	s.AwaitOutput(t, sleepers+"; "+daemons, "1\n1")
+	s.MustShell(t, "pkill -f '^sleep 66666d'")
 }

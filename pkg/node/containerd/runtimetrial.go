@@ -73,6 +73,9 @@ func (t runtimeTrial) run(ctx context.Context, binary string) error {
 	}
 	args = append(args, "run", "--bundle", bundle, id)
 	output, err := child.Command(ctx, binary, args...).CombinedOutput()
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("it has not responded within %s", trialTimeout)
+	}
 	return judgeTrial(string(output), err)
 }
 

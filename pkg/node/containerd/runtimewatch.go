@@ -159,7 +159,7 @@ func (w *runtimeWatch) tellShims() error {
 	if !w.fallsBack() {
 		return atomicfile.Remove(path)
 	}
-	text, err := json.Marshal(shimclient.Fallback{Runtime: crun, Unusable: w.crunFails.Load(), Runc: w.trial.runc})
+	text, err := json.Marshal(shimclient.Fallback{Runtime: crun, Chosen: w.prefersCrun, Unusable: w.crunFails.Load(), Runc: w.trial.runc})
 	if err == nil {
 		_, err = atomicfile.WriteIfChanged(path, text, 0o600)
 	}

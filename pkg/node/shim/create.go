@@ -10,6 +10,7 @@ import (
 
 	task "github.com/containerd/containerd/api/runtime/task/v3"
 	"github.com/containerd/containerd/api/types/runc/options"
+	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/runc"
 	"github.com/containerd/log"
 	"google.golang.org/protobuf/proto"
 
@@ -31,7 +32,11 @@ func (s *service) Create(ctx context.Context, r *task.CreateTaskRequest) (*task.
 	if !found || filepath.Base(opts.BinaryName) != fallback.Runtime {
 		return s.create(ctx, r, opts)
 	}
-	if fallback.Unusable {
+	// Upstream (containerd 2.4): when a container without its own PID namespace ends, it runs the runtime without a
+	// time limit, and handles no other exit meanwhile. A runtime that hangs would block all pods of the shim for ever.
+	// Remove this when that call has a limit.
+	couldBlockShim := fallback.Chosen && runc.ShouldKillAllOnExit(ctx, r.Bundle)
+	if fallback.Unusable || couldBlockShim {
 		return s.createWith(ctx, r, opts, fallback.Runc)
 	}
 	attempt, cancel := context.WithTimeout(ctx, attemptTimeout)

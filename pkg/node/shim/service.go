@@ -26,6 +26,9 @@ import (
 // crash of containerd.
 const abandonedCheck = time.Minute
 
+// listTimeout is how long a runtime of the host may take to list the processes of a container.
+const listTimeout = 2 * time.Second
+
 // sharedGCPercent replaces upstream's 40, which suits a shim for each pod. Upstream still returns all
 // garbage to the system twice a minute.
 const sharedGCPercent = 150
@@ -104,7 +107,7 @@ func (s *service) Exec(ctx context.Context, r *task.ExecProcessRequest) (*emptyp
 // starts a second copy. Remove it when containerd asks for the state instead.
 // TestContainerOutsideItsCgroupRunsOnce fails without it.
 func (s *service) Pids(ctx context.Context, r *task.PidsRequest) (*task.PidsResponse, error) {
-	listed, err := s.TTRPCTaskService.Pids(ctx, r)
+	listed, err := s.askRuntimeForPids(ctx, r)
 	if err != nil || len(listed.Processes) > 0 {
 		return listed, err
 	}
@@ -116,6 +119,20 @@ func (s *service) Pids(ctx context.Context, r *task.PidsRequest) (*task.PidsResp
 		listed.Processes = []*tasktypes.ProcessInfo{{Pid: state.Pid}}
 	}
 	return listed, nil
+}
+
+// askRuntimeForPids returns an empty list if a runtime of the host fails. The start of containerd would wait for a
+// runtime that hangs, once for each container.
+func (s *service) askRuntimeForPids(ctx context.Context, r *task.PidsRequest) (*task.PidsResponse, error) {
+	if c := s.containers.get(r.ID); c == nil || !isRemovable(c.options) {
+		return s.TTRPCTaskService.Pids(ctx, r)
+	}
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	if listed, err := s.TTRPCTaskService.Pids(ctx, r); err == nil {
+		return listed, nil
+	}
+	return &task.PidsResponse{}, nil
 }
 
 // Shutdown follows the deletion of each container. Upstream ends the shim if it has none left, also

@@ -7,6 +7,8 @@ import "path/filepath"
 type Fallback struct {
 	// Runtime is the name of that program, without its directory.
 	Runtime string `json:"runtime"`
+	// Chosen is set if that runtime is the default because kelp has chosen it.
+	Chosen bool `json:"chosen"`
 	// Unusable is set while that program fails its trial. Shims then do not try it first.
 	Unusable bool `json:"unusable"`
 	// Runc is the path of the embedded runc.
