@@ -11,7 +11,7 @@ import (
 )
 
 // vmPods are a pod that stays within its memory limit and records how it is stopped, one that exceeds
-// its limit, and one that asks for runc. Debian's crun runs the others.
+// its limit, and one that asks for runc. Debian's crun runs the first two.
 const vmPods = `
 apiVersion: v1
 kind: Pod
@@ -94,14 +94,16 @@ func (m *machine) checkConfined(pod string) {
 	}
 }
 
-// checkRuntimes checks that runc runs only the two containers of its pod, below a shim that has no others. crun puts
+// checkRuntimes checks that runc runs the two containers of its pod, below a shim that has no others. crun puts
 // its containers into a cgroup below their scope, where the kubelet must still find their statistics.
 func (m *machine) checkRuntimes() {
 	m.checkConfined("runc")
 	m.check("kelp status --components | grep -c 'pods start with crun'", "1")
 	const summary = `kelp kubectl get --raw /api/v1/nodes/$(hostname)/proxy/metrics/resource`
 	m.check(summary+` | grep -c '^container_memory_working_set_bytes{.*pod="fits"} [1-9]'`, "1")
-	const bundles = `$(grep -l '/runc$' /run/kelp/containerd/*.task/k8s.io/*/runtime | xargs dirname)`
+	const bundles = `$(grep -l 'sandbox-name":"runc"' /run/kelp/containerd/*.task/k8s.io/*/config.json | xargs dirname)`
+	m.check(`for b in `+bundles+`; do basename $(cat $b/runtime); done`, "runc\nrunc")
+	m.check(`basename $(cat /run/kelp/containerd/*.task/k8s.io/$(kelp crictl ps -q --label=io.kubernetes.pod.name=fits)/runtime)`, "crun")
 	m.check(`for b in `+bundles+`; do
 	shim=$(grep PPid /proc/$(cat $b/init.pid)/status)
 	grep -sx "$shim" /proc/[0-9]*/status | wc -l || true

@@ -10,7 +10,6 @@ import (
 
 	task "github.com/containerd/containerd/api/runtime/task/v3"
 	"github.com/containerd/containerd/api/types/runc/options"
-	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/runc"
 	"github.com/containerd/log"
 	"google.golang.org/protobuf/proto"
 
@@ -32,11 +31,12 @@ func (s *service) Create(ctx context.Context, r *task.CreateTaskRequest) (*task.
 	if !found || filepath.Base(opts.BinaryName) != fallback.Runtime {
 		return s.create(ctx, r, opts)
 	}
-	// Upstream (containerd 2.4): when a container without its own PID namespace ends, it runs the runtime without a
-	// time limit, and handles no other exit meanwhile. A runtime that hangs would block all pods of the shim for ever.
-	// Remove this when that call has a limit.
-	couldBlockShim := fallback.Chosen && runc.ShouldKillAllOnExit(ctx, r.Bundle)
-	if fallback.Unusable || couldBlockShim {
+	b, err := readBundle(r.Bundle)
+	if err != nil {
+		return nil, err
+	}
+	isUnsuitable := fallback.Chosen && needsRunc(b.spec)
+	if fallback.Unusable || isUnsuitable {
 		return s.createWith(ctx, r, opts, fallback.Runc)
 	}
 	attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
@@ -49,7 +49,7 @@ func (s *service) Create(ctx context.Context, r *task.CreateTaskRequest) (*task.
 		return nil, fmt.Errorf("clean up after %s failed to create the container: %w", fallback.Runtime, err)
 	}
 	// If the mistake is in the pod, runc fails, too, and its error is the result.
-	response, err := s.createWith(ctx, r, opts, fallback.Runc)
+	response, err = s.createWith(ctx, r, opts, fallback.Runc)
 	if err == nil {
 		log.G(ctx).WithError(attemptErr).WithField("name", r.ID).Warn("runtime failed to create container, created it with runc")
 	}
