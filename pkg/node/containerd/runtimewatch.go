@@ -137,7 +137,7 @@ func (w *runtimeWatch) problem(program string, pods []string, err error) error {
 		pods = append(pods[:namedPods], fmt.Sprintf("and %d more", len(pods)-namedPods))
 	}
 	if len(pods) > 0 {
-		p.Cause += "; these pods keep running, but cannot run commands for probes, hooks or kubectl exec: " + strings.Join(pods, ", ")
+		p.Cause += "; these pods keep running, but may be unable to run commands for probes, hooks or kubectl exec: " + strings.Join(pods, ", ")
 	}
 	return p
 }

@@ -2,7 +2,6 @@ package containerd
 
 import (
 	"context"
-	"maps"
 	"path/filepath"
 	"slices"
 
@@ -71,21 +70,28 @@ func (c *Containerd) prepareRuntimes(ctx context.Context, t runtimeTrial, dropIn
 	if preferred && defaultHandler(conf) != crun {
 		log.G(ctx).Warn("crun is missing or does not work, starting pods with runc")
 	}
-	c.keepHandlers(conf, slices.Collect(maps.Keys(bundlesByRuntime(Bundles(t.state)))))
-	if preferred {
-		c.keepHandlers(conf, []string{crun})
+	watch := t.newWatch(conf, preferred)
+	watch.crunFails.Store(binaryOf(conf, crun) == "")
+	for program := range bundlesByRuntime(Bundles(t.state)) {
+		c.keepHandler(conf, program)
 	}
-	return conf, t.newWatch(conf, preferred), nil
+	if preferred {
+		c.keepHandler(conf, crun)
+	}
+	return conf, watch, nil
 }
 
-// keepHandlers adds the handlers of programs that are gone or broken, but that pods may name. At its start,
-// containerd fails to load the containers of a pod whose handler it lacks.
-func (c *Containerd) keepHandlers(conf *srvconfig.Config, programs []string) {
-	for _, program := range programs {
-		handler := filepath.Base(program)
-		if runtimesOf(conf)[handler] == nil {
-			in := Inputs{SystemdCgroup: c.CgroupDriver() == "systemd", Runtimes: []Runtime{{Handler: handler, Type: runcShim, Binary: program}}}
-			runtimesOf(conf)[handler] = runtimeTable(c.cfg.Paths(), in)[handler]
-		}
+// keepHandler adds the handler of a program that is gone or broken, but that pods may name. At its start, containerd
+// fails to load the containers of a pod whose handler it lacks. These containers keep their own program.
+func (c *Containerd) keepHandler(conf *srvconfig.Config, program string) {
+	table := runtimesOf(conf)
+	handler := filepath.Base(program)
+	switch {
+	case table[handler] != nil:
+	case handler == crun:
+		table[handler] = table[runc]
+	default:
+		in := Inputs{SystemdCgroup: c.in.SystemdCgroup, Runtimes: []Runtime{{Handler: handler, Type: runcShim, Binary: program}}}
+		table[handler] = runtimeTable(c.cfg.Paths(), in)[handler]
 	}
 }

@@ -199,7 +199,7 @@ func TestBrokenCrunNamesItsPods(t *testing.T) {
 	h.cfg.Containerd.DefaultRuntime = runc
 	conf, watch := h.start()
 	check("kubectl exec: shop/db", true)
-	if binaryOf(conf, crun) != h.crun {
+	if binaryOf(conf, crun) != h.runc {
 		t.Errorf("the handler of running containers has the program %q", binaryOf(conf, crun))
 	}
 }

@@ -3,10 +3,12 @@ package shim
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 
 	bootapi "github.com/containerd/containerd/api/runtime/bootstrap/v1"
+	"github.com/containerd/containerd/api/types"
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/manager"
 	"github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2/runc"
 	upstream "github.com/containerd/containerd/v2/pkg/shim"
@@ -89,6 +91,13 @@ func (c commands) startShared(ctx context.Context, b *bundle, params *bootapi.Bo
 		return nil, err
 	}
 	return c.Shim.Start(ctx, params)
+}
+
+// Info describes a runtime. At its start, containerd waits for that without a time limit, also if the runtime hangs.
+func (c commands) Info(ctx context.Context, options io.Reader) (*types.RuntimeInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	return c.Shim.Info(ctx, options)
 }
 
 // Stop removes what a dead shim has left of a container. containerd also runs it after each deletion.

@@ -16,8 +16,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/node/shim/shimclient"
 )
 
-// attemptTimeout is how long a runtime with a fallback may take to create a container. The kubelet waits
-// two minutes.
+// attemptTimeout is how long a runtime that may hang can take to create a container, or to describe itself. The
+// kubelet waits two minutes.
 const attemptTimeout = 30 * time.Second
 
 // Create creates a container. If its runtime has a fallback, runc creates the containers that this runtime

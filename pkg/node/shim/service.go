@@ -127,6 +127,9 @@ func (s *service) askRuntimeForPids(ctx context.Context, r *task.PidsRequest) (*
 	if c := s.containers.get(r.ID); c == nil || !isRemovable(c.options) {
 		return s.TTRPCTaskService.Pids(ctx, r)
 	}
+	if fallback, _ := s.readFallback(); fallback.Unusable {
+		return &task.PidsResponse{}, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	if listed, err := s.TTRPCTaskService.Pids(ctx, r); err == nil {

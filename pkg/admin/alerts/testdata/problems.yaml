@@ -237,7 +237,7 @@
 - code: runtime-unusable
   object: crun
   node: agent-1
-  cause: 'the runtime <crun> does not work: <crun is missing>; new containers start with runc; these pods keep running, but cannot run commands for probes, hooks or kubectl exec: <shop/db-0>'
+  cause: 'the runtime <crun> does not work: <crun is missing>; new containers start with runc; these pods keep running, but may be unable to run commands for probes, hooks or kubectl exec: <shop/db-0>'
   remedy: install crun again, or replace these pods, so that they run with runc
 - code: server-outdated
   object: server-3
