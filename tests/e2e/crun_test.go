@@ -159,11 +159,13 @@ func checkRemovalOfCrun(t *testing.T, s *scenario.Server, db scenario.Postgres) 
 	s.AwaitOutput(t, sleepers, "0")
 	s.MustShell(t, "rm "+hosts.CrunPath)
 
+	database := s.MustShell(t, "kelp crictl ps -q --name=postgres")
 	s.MustShell(t, "kill -KILL $(ps -o ppid= -p "+first+")")
 	awaitRuntime(t, s, "postgres", "runc")
 	if _, err := s.Shell(t.Context(), "test ! -e /proc/"+first); err != nil {
 		t.Fatalf("a second copy of the database runs beside process %s", first)
 	}
+	s.AwaitOutput(t, "find /sys/fs/cgroup -type d -name '*"+database+"*' | wc -l", "0")
 	db.AwaitTransactions(t, s, transactions, "true")
 	db.CheckFiles(t, s)
 	s.AwaitOutputWithin(t, 2*scenario.Ready, crunProblems, "0")

@@ -103,7 +103,7 @@ func (c commands) Info(ctx context.Context, options io.Reader) (*types.RuntimeIn
 // Stop removes what a dead shim has left of a container. containerd also runs it after each deletion.
 func (c commands) Stop(ctx context.Context, id string) (upstream.StopStatus, error) {
 	if _, err := os.Stat(deletedFile); err != nil {
-		killOrphans(ctx)
+		removeOrphan(ctx)
 		return c.Shim.Stop(ctx, id)
 	}
 	exit, err := runc.ReadExitStatus(".")
@@ -113,18 +113,18 @@ func (c commands) Stop(ctx context.Context, id string) (upstream.StopStatus, err
 	return upstream.StopStatus{Pid: exit.Pid, ExitStatus: exit.Status, ExitedAt: exit.Timestamp}, nil
 }
 
-// killOrphans kills a container of a dead shim without its runtime, which may be gone. Upstream reports the
+// removeOrphan kills and removes a container of a dead shim without its runtime, which may be gone. Upstream reports the
 // container as ended also if the runtime fails, and the kubelet would start a second copy on the same volumes.
-func killOrphans(ctx context.Context) {
+func removeOrphan(ctx context.Context) {
 	opts, err := runc.ReadOptions(".")
 	if err != nil || !isRemovable(opts) {
 		return
 	}
 	dir, err := os.Getwd()
 	if err == nil {
-		err = killProcesses(ctx, dir)
+		err = removeWithoutRuntime(ctx, dir, opts)
 	}
 	if err != nil {
-		log.G(ctx).WithError(err).Warn("failed to kill container of dead shim")
+		log.G(ctx).WithError(err).Warn("failed to remove container of dead shim")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	task "github.com/containerd/containerd/api/runtime/task/v3"
 	"github.com/containerd/containerd/api/types/runc/options"
@@ -55,8 +56,8 @@ func (s *service) deleteContainer(ctx context.Context, r *task.DeleteRequest) (*
 	return &task.DeleteResponse{Pid: state.Pid, ExitStatus: state.ExitStatus, ExitedAt: state.ExitedAt}, nil
 }
 
-// removeWithoutRuntime kills the processes of a container, unmounts its files, and removes the runtime's record of
-// it. The kubelet removes its cgroups with those of the pod.
+// removeWithoutRuntime kills the processes of a container, unmounts its files, and removes its cgroups and the
+// runtime's record of it.
 func removeWithoutRuntime(ctx context.Context, bundle string, opts *options.Options) error {
 	if err := killProcesses(ctx, bundle); err != nil {
 		return err
@@ -64,6 +65,21 @@ func removeWithoutRuntime(ctx context.Context, bundle string, opts *options.Opti
 	if err := mount.UnmountRecursive(filepath.Join(bundle, rootDir), 0); err != nil {
 		return fmt.Errorf("unmount files of the container: %w", err)
 	}
+	removeCgroups(bundle)
 	namespace := filepath.Base(filepath.Dir(bundle))
 	return os.RemoveAll(filepath.Join(cmp.Or(opts.Root, process.RuncRoot), namespace, filepath.Base(bundle)))
+}
+
+// removeCgroups removes the empty cgroups of a container. At each start of the kubelet, cAdvisor would wait seconds for
+// the container of each cgroup. systemd removes the empty scopes of its driver, whose paths are not absolute.
+func removeCgroups(dir string) {
+	b, err := readBundle(dir)
+	if err != nil || b.spec.Linux == nil || !filepath.IsAbs(b.spec.Linux.CgroupsPath) {
+		return
+	}
+	const root = "/sys/fs/cgroup"
+	hierarchies, _ := filepath.Glob(root + "/*") // The pattern is valid.
+	for _, hierarchy := range append(hierarchies, root) {
+		_ = syscall.Rmdir(filepath.Join(hierarchy, b.spec.Linux.CgroupsPath)) // Otherwise it goes with the cgroup of the pod.
+	}
 }
