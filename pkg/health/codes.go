@@ -93,7 +93,7 @@ var defaults = map[Code]Problem{
 	LimitsLost:         {Remedy: "find the program that changes cgroups on that machine, and then replace the pod", Severity: Warning},
 	MachineCopied:      {Remedy: "on the other one: kelp doctor"},
 	ProbesUnanswered:   {Remedy: "allow ICMP echo or 10250/tcp between the machines, or set failover.disable", Severity: Warning},
-	RuntimeUnusable:    {Remedy: "install a newer version of it, or remove the setting default-runtime and restart kelp"},
+	RuntimeUnusable:    {Remedy: "install a working version of it, or remove the setting default-runtime and restart kelp"},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
 	ShimUnresponsive:   {Remedy: "send SIGKILL to that process; its pods then restart"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},

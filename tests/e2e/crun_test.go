@@ -190,7 +190,7 @@ func checkSharedProcessesEndWithoutCrun(t *testing.T, s *scenario.Server) {
 	awaitRuntime(t, s, "host-pid", "crun")
 	awaitRuntime(t, s, "driver", "crun")
 	s.AwaitOutput(t, sleepers+"; "+daemons, "2\n1")
-	s.MustShell(t, "rm "+hosts.CrunPath)
+	s.MustShell(t, "rm "+hosts.CrunPath+"; systemctl restart kelp")
 	s.MustKubectl(t, "delete", "pods", "host-pid", "driver", "--timeout=2m")
 	s.AwaitOutput(t, sleepers+"; "+daemons, "1\n1")
 	s.MustShell(t, "pkill -f '^sleep 66666d'")

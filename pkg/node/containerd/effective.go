@@ -26,7 +26,9 @@ func (c *Containerd) Effective() (*srvconfig.Config, error) {
 
 // configured returns the configuration as the settings and the drop-ins give it.
 func (c *Containerd) configured(dropIns []dropIn) (*srvconfig.Config, error) {
-	conf := Config(c.cfg, c.in)
+	in := c.in
+	in.Runtimes = withRemovedDefault(c.cfg, in.Runtimes)
+	conf := Config(c.cfg, in)
 	if err := apply(conf, c.cfg, dropIns); err != nil {
 		return conf, err
 	}

@@ -19,15 +19,43 @@ const crun = "crun"
 // runtimeChoice is the record of the default runtime that kelp has chosen at the first start of a node.
 type runtimeChoice struct {
 	Default string `json:"default"`
+	// Setting and Program are the last value of containerd.defaultRuntime whose program was installed, and its path.
+	Setting string `json:"setting,omitempty"`
+	Program string `json:"program,omitempty"`
 }
 
-// readChoice returns the recorded runtime. Without a readable record it is runc, which works everywhere.
-func readChoice(p config.Paths) string {
+// readChoice returns the record. Without a readable record, the default is runc, which works everywhere.
+func readChoice(p config.Paths) runtimeChoice {
 	var choice runtimeChoice
-	if _, err := atomicfile.ReadJSON(p.RuntimeChoice, &choice); err != nil || choice.Default != crun {
-		return runc
+	if found, err := atomicfile.ReadJSON(p.RuntimeChoice, &choice); err != nil || !found {
+		return runtimeChoice{Default: runc}
 	}
-	return crun
+	return choice
+}
+
+// rememberSetting records the program of the runtime that containerd.defaultRuntime names, if it is installed.
+func rememberSetting(cfg config.Config, found []Runtime) error {
+	at := slices.IndexFunc(found, func(r Runtime) bool { return r.Handler == cfg.Containerd.DefaultRuntime && r.Binary != "" })
+	if at < 0 {
+		return nil
+	}
+	choice := readChoice(cfg.Paths())
+	choice.Setting, choice.Program = found[at].Handler, found[at].Binary
+	return atomicfile.WriteJSON(cfg.Paths().RuntimeChoice, choice)
+}
+
+// withRemovedDefault adds the runtime of containerd.defaultRuntime if the node has used it, and its program is gone.
+// That is a problem of the machine and no mistake in the settings, so kelp must start, and keep the running pods.
+func withRemovedDefault(cfg config.Config, found []Runtime) []Runtime {
+	setting := cfg.Containerd.DefaultRuntime
+	if setting == "" || slices.ContainsFunc(found, func(r Runtime) bool { return r.Handler == setting }) {
+		return found
+	}
+	choice := readChoice(cfg.Paths())
+	if choice.Setting != setting {
+		return found
+	}
+	return append(slices.Clone(found), Runtime{Handler: setting, Type: runcShim, Binary: choice.Program})
 }
 
 // choose records the default runtime, unless the node has a record. A node that has run containerd before keeps runc.
@@ -67,7 +95,7 @@ func prefersCrun(cfg config.Config, dropIns []dropIn) bool {
 	if cfg.Containerd.DefaultRuntime != "" || slices.ContainsFunc(dropIns, decides) {
 		return false
 	}
-	return readChoice(cfg.Paths()) == crun
+	return readChoice(cfg.Paths()).Default == crun
 }
 
 // hasKey reports whether a TOML table has a key at any depth. The versions of the configuration differ in its path.

@@ -58,6 +58,9 @@ func (c *Containerd) prepareRuntimes(ctx context.Context, t runtimeTrial, dropIn
 	if err := t.choose(ctx, c.cfg.Paths(), c.in.Runtimes); err != nil {
 		return nil, nil, err
 	}
+	if err := rememberSetting(c.cfg, c.in.Runtimes); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to record program of default runtime")
+	}
 	conf, err := c.configured(dropIns)
 	if err != nil {
 		return nil, nil, err

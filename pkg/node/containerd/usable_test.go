@@ -163,6 +163,24 @@ func TestUserDecidesAboutDefaultRuntime(t *testing.T) {
 	}
 }
 
+func TestNodeStartsAfterItsExplicitRuntimeWasRemoved(t *testing.T) {
+	h := newRuntimeHost(t)
+	h.cfg.Containerd.DefaultRuntime = crun
+	if err := NewDryRun(h.cfg, Inputs{}).Check(); err == nil {
+		t.Error("a runtime that was never installed is accepted")
+	}
+	h.install(h.crun, works)
+	h.start()
+	if err := os.Remove(h.crun); err != nil {
+		t.Fatal(err)
+	}
+	conf, watch := h.start()
+	problem := fmt.Sprint(watch.check(t.Context()))
+	if defaultHandler(conf) != crun || watch.fallsBack() || !strings.Contains(problem, "no pod can start with the default runtime crun") {
+		t.Errorf("the default is %s, fallsBack is %v, and the problem is %s", defaultHandler(conf), watch.fallsBack(), problem)
+	}
+}
+
 func TestBrokenCrunNamesItsPods(t *testing.T) {
 	h := newRuntimeHost(t)
 	h.install(h.crun, works)
