@@ -27,7 +27,7 @@ type container struct {
 	options *options.Options
 	// first is a handle of its first process. It never refers to a later process with the same ID.
 	first *os.Process
-	// deleteFailed is set when the runtime has failed to delete the container.
+	// deleteFailed is set when the runtime has failed to delete the container, or cannot delete it.
 	deleteFailed atomic.Bool
 }
 

@@ -66,6 +66,12 @@ func (s *service) readFallback() (fallback shimclient.Fallback, found bool) {
 	return fallback, err == nil
 }
 
+// hasUnusableRuntime reports whether kelp has found that the runtime of a container fails. That runtime may hang.
+func (s *service) hasUnusableRuntime(c *container) bool {
+	fallback, _ := s.readFallback()
+	return fallback.Unusable && filepath.Base(c.options.BinaryName) == fallback.Runtime
+}
+
 // createWith creates a container with another program than the request names.
 func (s *service) createWith(ctx context.Context, r *task.CreateTaskRequest, opts *options.Options, program string) (*task.CreateTaskResponse, error) {
 	opts.BinaryName = program

@@ -39,6 +39,9 @@ func (s *service) deleteContainer(ctx context.Context, r *task.DeleteRequest) (*
 	if err != nil || state.Status != tasktypes.Status_STOPPED {
 		return s.TTRPCTaskService.Delete(ctx, r)
 	}
+	if s.hasUnusableRuntime(c) {
+		c.deleteFailed.Store(true)
+	}
 	if !c.deleteFailed.Load() {
 		response, err := s.TTRPCTaskService.Delete(ctx, r)
 		if err == nil {

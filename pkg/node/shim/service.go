@@ -124,10 +124,11 @@ func (s *service) Pids(ctx context.Context, r *task.PidsRequest) (*task.PidsResp
 // askRuntimeForPids returns an empty list if a runtime of the host fails. The start of containerd would wait for a
 // runtime that hangs, once for each container.
 func (s *service) askRuntimeForPids(ctx context.Context, r *task.PidsRequest) (*task.PidsResponse, error) {
-	if c := s.containers.get(r.ID); c == nil || !isRemovable(c.options) {
+	c := s.containers.get(r.ID)
+	if c == nil || !isRemovable(c.options) {
 		return s.TTRPCTaskService.Pids(ctx, r)
 	}
-	if fallback, _ := s.readFallback(); fallback.Unusable {
+	if s.hasUnusableRuntime(c) {
 		return &task.PidsResponse{}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
