@@ -278,7 +278,7 @@ type Containerd struct {
 	// Snapshotter of containerd: overlayfs or native.
 	Snapshotter Snapshotter `yaml:"snapshotter" flag:"snapshotter" scope:"node" change:"never"`
 
-	// Runtime of pods without a runtimeClassName, such as nvidia or runc (default: crun if it worked at the first start, else runc).
+	// Runtime of pods without a runtimeClassName (default: crun if it worked at first start, else runc).
 	DefaultRuntime string `yaml:"defaultRuntime" flag:"default-runtime" scope:"node" change:"restart"`
 
 	// Most pods that share a shim, and restart together if it is killed. With 1, each new pod has its own.

@@ -28,7 +28,7 @@ var help = map[string]string{
 	"components.disableAgent":           "Run no kubelet and no pods on this server.",
 	"containerd":                        "Configuration of the embedded containerd.",
 	"containerd.configDir":              "Directory of containerd configuration drop-ins (*.toml).",
-	"containerd.defaultRuntime":         "Runtime of pods without a runtimeClassName, such as nvidia or runc (default: crun if it worked at the first start, else runc).",
+	"containerd.defaultRuntime":         "Runtime of pods without a runtimeClassName (default: crun if it worked at first start, else runc).",
 	"containerd.disableDefaultEndpoint": "Do not fall back to a registry itself if it has mirrors in registries.yaml.",
 	"containerd.endpoint":               "Socket of the host's containerd or CRI-O, which then replaces the embedded containerd.",
 	"containerd.imageEndpoint":          "Socket of a separate image service (default: that of the container runtime).",
