@@ -34,7 +34,8 @@ rm -rf "$dir"`
 const unpackCrun = `mkdir -p /opt/crun
 tar -xC /opt/crun
 install /opt/crun/crun ` + CrunPath + `
-crun --version`
+crun --version
+rm -rf /run/crun # that command has created it, and a reboot would change the host`
 
 // InstallCrun puts a working crun at CrunPath, where it stays after a reboot. The first call in a
 // checkout downloads the package. It does not touch the data directory of kelp.
