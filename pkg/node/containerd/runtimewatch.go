@@ -122,8 +122,9 @@ func (w *runtimeWatch) problem(program string, pods []string, err error) error {
 	}
 	p := health.Problem{Code: health.RuntimeUnusable, Object: name, Cause: fmt.Sprintf("the runtime %s does not work: %v", name, err)}
 	isReplaced := w.fallsBack() && name == crun
+	newPodsStart := isReplaced || program != w.program
 	switch {
-	case len(pods) == 0 && (isReplaced || program != w.program):
+	case len(pods) == 0 && newPodsStart:
 		return nil
 	case isReplaced:
 		p.Cause += "; new containers start with runc"

@@ -76,7 +76,8 @@ func (m members) kill() (alive []int, _ error) {
 		cgroups, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "cgroup"))
 		root, _ := os.Stat(filepath.Join("/proc", e.Name(), "root"))
 		inCgroup := len(m.id) == idLength && bytes.Contains(cgroups, []byte(m.id))
-		wasMoved := os.SameFile(m.root, root) && (!m.mayLeave || e.Name() == m.first)
+		mustStay := !m.mayLeave || e.Name() == m.first
+		wasMoved := mustStay && os.SameFile(m.root, root)
 		if !inCgroup && !wasMoved {
 			continue
 		}

@@ -21,6 +21,7 @@ func needsRunc(spec specs.Spec) bool {
 	// combination, so the processes of a database cannot signal each other. In a user namespace, some versions of crun
 	// apply no profile at all. Remove this when both are corrected. TestVirtualMachineWithCgroupV2 fails without it.
 	hasUserNamespace := slices.ContainsFunc(spec.Linux.Namespaces, func(n specs.LinuxNamespace) bool { return n.Type == specs.UserNamespace })
-	getsWrongProfile := spec.Process.ApparmorProfile != "" && (spec.Process.NoNewPrivileges || hasUserNamespace)
+	isRestricted := spec.Process.NoNewPrivileges || hasUserNamespace
+	getsWrongProfile := spec.Process.ApparmorProfile != "" && isRestricted
 	return !hasOwnPIDs || getsWrongProfile
 }
