@@ -3,14 +3,10 @@ package containerd
 import (
 	"context"
 	"errors"
-	"fmt"
-	"reflect"
 	"strings"
 	"time"
 
-	"github.com/containerd/containerd/v2/plugins"
 	"github.com/containerd/log"
-	"github.com/containerd/plugin"
 	"github.com/distribution/reference"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
@@ -29,32 +25,15 @@ const (
 	importTimeout = 90 * time.Second
 )
 
-// Upstream (containerd 2.4): the CRI plugin has no hook for pulls, so its image service is replaced
-// in its exported field. Remove when containerd has one. If the field is gone, the plugin fails, and
-// so does every scenario.
+// Upstream (containerd 2.4): the CRI plugin has no hook for pulls. Remove when containerd has one.
 func init() {
-	replaceInit(plugins.GRPCPlugin, "cri", func(upstream initFunc) initFunc {
-		return func(ic *plugin.InitContext) (any, error) {
-			service, err := upstream(ic)
-			if err != nil {
-				return nil, err
-			}
-			cluster, _ := ic.Context.Value(clusterImagesKey{}).(*clusterImages) // Run sets it
-			return service, wrapImageService(service, cluster)
+	wrapCRIService("ImageServiceServer", func(ctx context.Context, images imageService) (imageService, error) {
+		cluster, ok := ctx.Value(clusterImagesKey{}).(*clusterImages) // Run sets it
+		if !ok {
+			return nil, errors.New("the context of the CRI plugin lacks the images of the cluster")
 		}
+		return puller{images, cluster}, cluster.hosts.access.readPlugin(images)
 	})
-}
-
-func wrapImageService(service any, cluster *clusterImages) error {
-	if s := reflect.Indirect(reflect.ValueOf(service)); s.Kind() == reflect.Struct {
-		if field := s.FieldByName("ImageServiceServer"); field.CanSet() {
-			if images, ok := field.Interface().(imageService); ok && cluster != nil {
-				field.Set(reflect.ValueOf(puller{images, cluster}))
-				return cluster.hosts.access.readPlugin(images)
-			}
-		}
-	}
-	return fmt.Errorf("find the image service of the CRI plugin in %T", service)
 }
 
 // puller is containerd's image service with kelp's rules for pulls.

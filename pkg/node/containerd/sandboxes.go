@@ -2,12 +2,9 @@ package containerd
 
 import (
 	"context"
-	"fmt"
-	"reflect"
+	"errors"
 	"sync/atomic"
 
-	"github.com/containerd/containerd/v2/plugins"
-	"github.com/containerd/plugin"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
@@ -16,32 +13,16 @@ import (
 // keepSandboxesKey is the key of Containerd.keepsSandboxes in the context of containerd's plugins.
 type keepSandboxesKey struct{}
 
-// Upstream (containerd 2.4): the CRI plugin has no hook for the stop of a sandbox, so its runtime service is
-// replaced in its exported field. Remove when the kubelet leaves sandboxes to a shutdown. If the field is gone,
-// the plugin fails, and so does every scenario.
+// Upstream (containerd 2.4): the CRI plugin has no hook for the stop of a sandbox. Remove when the kubelet leaves
+// sandboxes to a shutdown.
 func init() {
-	replaceInit(plugins.GRPCPlugin, "cri", func(upstream initFunc) initFunc {
-		return func(ic *plugin.InitContext) (any, error) {
-			service, err := upstream(ic)
-			if err != nil {
-				return nil, err
-			}
-			keeps, _ := ic.Context.Value(keepSandboxesKey{}).(*atomic.Pointer[keptSandboxes]) // Run sets it
-			return service, wrapRuntimeService(service, keeps)
+	wrapCRIService("RuntimeServiceServer", func(ctx context.Context, runtime cri.RuntimeServiceServer) (cri.RuntimeServiceServer, error) {
+		keeps, ok := ctx.Value(keepSandboxesKey{}).(*atomic.Pointer[keptSandboxes]) // Run sets it
+		if !ok {
+			return nil, errors.New("the context of the CRI plugin lacks the kept sandboxes")
 		}
+		return sandboxKeeper{runtime, keeps}, nil
 	})
-}
-
-func wrapRuntimeService(service any, keeps *atomic.Pointer[keptSandboxes]) error {
-	if s := reflect.Indirect(reflect.ValueOf(service)); s.Kind() == reflect.Struct {
-		if field := s.FieldByName("RuntimeServiceServer"); field.CanSet() {
-			if runtime, ok := field.Interface().(cri.RuntimeServiceServer); ok && keeps != nil {
-				field.Set(reflect.ValueOf(sandboxKeeper{runtime, keeps}))
-				return nil
-			}
-		}
-	}
-	return fmt.Errorf("find the runtime service of the CRI plugin in %T", service)
 }
 
 // keptSandboxes are the sandboxes of all pods but some.
