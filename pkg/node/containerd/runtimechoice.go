@@ -59,10 +59,12 @@ func withRemovedDefault(cfg config.Config, found []Runtime) []Runtime {
 }
 
 // choose records the default runtime, unless the node has a record. A node that has run containerd before keeps runc.
-// It must precede the start of containerd, so that the next start repeats a choice that was interrupted.
+// It must precede the start of containerd, so that the next start repeats a choice that was interrupted. After an
+// error, the node has no readable record, and so uses runc.
 func (t runtimeTrial) choose(ctx context.Context, p config.Paths, found []Runtime) error {
-	if atomicfile.Exists(p.RuntimeChoice) {
-		return nil
+	isRecorded, err := atomicfile.ReadJSON(p.RuntimeChoice, &runtimeChoice{})
+	if err != nil || isRecorded {
+		return err
 	}
 	choice := runtimeChoice{Default: runc}
 	at := slices.IndexFunc(found, func(r Runtime) bool { return r.Handler == crun })

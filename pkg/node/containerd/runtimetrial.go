@@ -21,6 +21,8 @@ import (
 )
 
 const (
+	// trialPrefix begins the ID of a trial's container, and the name of its bundle.
+	trialPrefix = "kelp-trial-"
 	// trialTimeout limits the life of a trial's container.
 	trialTimeout = 30 * time.Second
 	// trialErrno is the answer of the seccomp filter to the removal of a file. The kernel never gives it for that.
@@ -54,7 +56,7 @@ func (t runtimeTrial) check(ctx context.Context, binary string) (passed bool, _ 
 func (t runtimeTrial) run(ctx context.Context, binary string) error {
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
-	id := "kelp-trial-" + strings.ToLower(rand.Text())
+	id := trialPrefix + strings.ToLower(rand.Text())
 	bundle := filepath.Join(t.dir, id)
 	defer os.RemoveAll(bundle)
 	if err := os.MkdirAll(filepath.Join(bundle, "rootfs"), 0o700); err != nil {
@@ -77,6 +79,16 @@ func (t runtimeTrial) run(ctx context.Context, binary string) error {
 		return fmt.Errorf("it has not responded within %s", trialTimeout)
 	}
 	return judgeTrial(string(output), err)
+}
+
+// removeBundles removes the bundles that remain if kelp was killed during a trial. No trial may run meanwhile.
+func (t runtimeTrial) removeBundles() {
+	entries, _ := os.ReadDir(t.dir) // It can be missing before the first trial.
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), trialPrefix) {
+			_ = os.RemoveAll(filepath.Join(t.dir, entry.Name())) // A bundle that stays harms nothing.
+		}
+	}
 }
 
 // judgeTrial reads the output of a trial. A runtime that was built without seccomp ignores the filter in silence,

@@ -55,8 +55,13 @@ func (t runtimeTrial) removeUnusable(ctx context.Context, conf *srvconfig.Config
 
 // prepareRuntimes returns the configuration with the runtimes that work now, and their watch.
 func (c *Containerd) prepareRuntimes(ctx context.Context, t runtimeTrial, dropIns []dropIn) (*srvconfig.Config, *runtimeWatch, error) {
-	if err := t.choose(ctx, c.cfg.Paths(), c.in.Runtimes); err != nil {
-		return nil, nil, err
+	t.removeBundles()
+	err := t.choose(ctx, c.cfg.Paths(), c.in.Runtimes)
+	if ctx.Err() != nil {
+		return nil, nil, ctx.Err()
+	}
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("choice of default runtime is not available, using runc unless a setting names a runtime")
 	}
 	if err := rememberSetting(c.cfg, c.in.Runtimes); err != nil {
 		log.G(ctx).WithError(err).Warn("failed to record program of default runtime")

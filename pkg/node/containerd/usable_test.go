@@ -137,6 +137,53 @@ func TestOnlyFirstStartChoosesCrun(t *testing.T) {
 	}
 }
 
+func TestNodeStartsWithRuncIfItsChoiceIsNotAvailable(t *testing.T) {
+	t.Run("cannot be written", func(t *testing.T) {
+		h := newRuntimeHost(t)
+		h.install(h.crun, works)
+		dir := filepath.Dir(h.cfg.Paths().RuntimeChoice)
+		if err := os.RemoveAll(dir); err != nil {
+			t.Fatal(err)
+		}
+		h.write(dir, "a file in place of the directory")
+		h.checkStartsWith(runc)
+	})
+	t.Run("is damaged", func(t *testing.T) {
+		h := newRuntimeHost(t)
+		h.install(h.crun, works)
+		h.write(h.cfg.Paths().RuntimeChoice, `{"default": "cr`)
+		h.checkStartsWith(runc)
+		if err := (runtimeTrial{}).choose(t.Context(), h.cfg.Paths(), nil); err == nil {
+			t.Error("the damage is not reported")
+		}
+	})
+}
+
+func TestStartRemovesBundleOfKilledTrial(t *testing.T) {
+	h := newRuntimeHost(t)
+	bundle := filepath.Join(h.cfg.DataDir, trialPrefix+"killed")
+	h.write(filepath.Join(bundle, "config.json"), "{}")
+	h.start()
+	if atomicfile.Exists(bundle) || !atomicfile.Exists(h.runc) {
+		t.Errorf("the bundle exists: %v; the file beside it exists: %v", atomicfile.Exists(bundle), atomicfile.Exists(h.runc))
+	}
+}
+
+func TestInconclusiveTrialIsRepeated(t *testing.T) {
+	h := newRuntimeHost(t)
+	h.install(h.crun, works)
+	_, watch := h.start()
+	h.install(h.crun, fails)
+	h.install(h.runc, fails)
+	if err := watch.check(t.Context()); err != nil || watch.crunFails.Load() {
+		t.Errorf("while runc fails, too, the problem is %v, and crunFails is %v", err, watch.crunFails.Load())
+	}
+	h.install(h.runc, works)
+	if err := watch.check(t.Context()); err != nil || !watch.crunFails.Load() {
+		t.Errorf("when runc works again, the problem is %v, and crunFails is %v", err, watch.crunFails.Load())
+	}
+}
+
 func TestUserDecidesAboutDefaultRuntime(t *testing.T) {
 	const table = "version = 3\n[plugins.'io.containerd.cri.v1.runtime'.containerd]\n"
 	for name, c := range map[string]struct {
