@@ -101,7 +101,10 @@ func rootCause(list []Finding, showing map[Fact][]int, of int) int {
 		for _, need := range list[at].Needs {
 			problems := showing[need]
 			other := slices.IndexFunc(problems, func(i int) bool { return i != at })
-			if other >= 0 && (next < 0 || problems[other] < next) {
+			if other < 0 {
+				continue
+			}
+			if next < 0 || problems[other] < next {
 				next = problems[other]
 			}
 		}

@@ -86,7 +86,8 @@ func referencedDirectories(e evidence.Evidence, node string) map[string]bool {
 	referenced := map[string]bool{}
 	for i := range e.Cluster.Volumes {
 		pv := &e.Cluster.Volumes[i]
-		if on := volumedir.NodeOf(pv); on != "" && on != node {
+		on := volumedir.NodeOf(pv)
+		if on != "" && on != node {
 			continue
 		}
 		path := volumedir.PathOf(pv)

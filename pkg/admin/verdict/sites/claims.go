@@ -92,7 +92,9 @@ func reservedVolumes(e evidence.Evidence) map[string][]*corev1.PersistentVolume 
 	reserved := map[string][]*corev1.PersistentVolume{}
 	for i := range e.Cluster.Volumes {
 		v := &e.Cluster.Volumes[i]
-		if ref := v.Spec.ClaimRef; ref != nil && ref.UID == "" && v.Status.Phase == corev1.VolumeAvailable {
+		ref := v.Spec.ClaimRef
+		isReserved := ref != nil && ref.UID == ""
+		if isReserved && v.Status.Phase == corev1.VolumeAvailable {
 			claim := ref.Namespace + "/" + ref.Name
 			reserved[claim] = append(reserved[claim], v)
 		}
