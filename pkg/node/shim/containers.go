@@ -60,7 +60,8 @@ func (all *containers) get(id string) *container {
 func (all *containers) remove(id string) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if c := all.byID[id]; c != nil && c.deleteFailed.Load() {
+	c := all.byID[id]
+	if c != nil && c.deleteFailed.Load() {
 		all.stranded = true
 	}
 	delete(all.byID, id)

@@ -55,7 +55,8 @@ func membersOf(dir string) members {
 	m.root, _ = os.Stat(filepath.Join(dir, rootDir))
 	first, _ := os.ReadFile(filepath.Join(dir, process.InitPidFile))
 	m.first = strings.TrimSpace(string(first))
-	if b, err := readBundle(dir); err == nil && b.spec.Process != nil && b.spec.Process.Capabilities != nil {
+	b, err := readBundle(dir)
+	if err == nil && b.spec.Process != nil && b.spec.Process.Capabilities != nil {
 		m.mayLeave = slices.Contains(b.spec.Process.Capabilities.Bounding, "CAP_SYS_ADMIN")
 	}
 	return m
