@@ -30,7 +30,7 @@ func checkRunning(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) 
 		}
 		age := e.Now.Sub(s.State.Running.StartedAt.Time)
 		switch {
-		case restartsOften(p, s) && age < evidence.ReadyDelay && !s.Ready:
+		case hasCrashedLast(p, s) && age < evidence.ReadyDelay && !s.Ready: // as between its runs
 			return checkCrash(e, p, s, s.LastTerminationState.Terminated)
 		case !s.Ready && age > evidence.ReadyDelay+probeDelays(p, s):
 			cause := cmp.Or(failedProbe(e, p, "Readiness", "Startup"), "its readiness probe fails")
@@ -64,11 +64,16 @@ func hasJustRecovered(e evidence.Evidence, p *corev1.Pod) bool {
 	return false
 }
 
-// restartsOften reports whether the last of several runs was short, and has ended by itself. A power
-// failure has the reason Unknown. After a reboot or the end of a shim, the sandbox is newer than the run.
+// restartsOften reports whether the last of several runs was a crash.
 func restartsOften(p *corev1.Pod, s corev1.ContainerStatus) bool {
+	return s.RestartCount >= 3 && hasCrashedLast(p, s)
+}
+
+// hasCrashedLast reports whether the previous run was short, and has ended by itself. A power failure
+// has the reason Unknown. After a reboot or the end of a shim, the sandbox is newer than the run.
+func hasCrashedLast(p *corev1.Pod, s corev1.ContainerStatus) bool {
 	last := s.LastTerminationState.Terminated
-	if s.RestartCount < 3 || last == nil || last.Reason == "Unknown" {
+	if last == nil || last.Reason == "Unknown" {
 		return false
 	}
 	for _, c := range p.Status.Conditions {

@@ -35,3 +35,20 @@ func TestStartupProbeExcusesOnlyTheStart(t *testing.T) {
 		}
 	}
 }
+
+func TestCrashIsReportedAlikeDuringAndBetweenRuns(t *testing.T) {
+	t.Parallel()
+	e := evidence.Evidence{Now: ago(0).Time}
+	crash := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: ago(time.Minute), FinishedAt: ago(20 * time.Second)}}
+	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: ago(10 * time.Second)}}
+	waiting := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
+	for restarts, want := range map[int32]string{1: "crash", 2: "crash loop", 3: "crash loop"} {
+		for _, state := range []corev1.ContainerState{running, waiting} {
+			p := corev1.Pod{Spec: corev1.PodSpec{NodeName: "a"}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "web", RestartCount: restarts, State: state, LastTerminationState: crash}}
+			if _, got := checkState(e, &p); got != want {
+				t.Errorf("after %d restarts, in the state %v: got %q, want %q", restarts, &state, got, want)
+			}
+		}
+	}
+}
