@@ -23,6 +23,7 @@ func checkWaiting(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus) 
 	switch w.Reason {
 	case "ErrImagePull", "ImagePullBackOff":
 		cause, next := pullCause(e, p, s)
+		next = append(adviseImportedTags(e, s.Image), next...)
 		return finding.NewProblem(finding.SubjectPods, fmt.Sprintf("%s: container %s cannot pull its image", evidence.PodName(p), s.Name), cause, next...), cannotPullKind + s.Image
 	case "ErrImageNeverPull":
 		return finding.NewProblem(finding.SubjectPods, text, fmt.Sprintf("image %s is not on the node, and imagePullPolicy is Never", s.Image), importImage(e, p)), w.Reason

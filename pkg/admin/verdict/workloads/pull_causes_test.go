@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 )
 
 func TestRefusalOfAProxyIsNotBlamedOnTheRegistry(t *testing.T) {
@@ -42,6 +43,22 @@ func TestImageThatOnlyTheMirrorsLackIsNotCalledMissingInTheRegistry(t *testing.T
 	got := causeOf("shop:1: not found; only the mirrors of example.test were asked, because of containerd.disableDefaultEndpoint")
 	if !strings.Contains(got, "does not exist in the mirrors") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestMistypedTagOfAnImportedImageNamesTheOtherTags(t *testing.T) {
+	t.Parallel()
+	var e evidence.Evidence
+	e.Images.List = []imagestore.Status{{Name: "docker.io/library/shop:1.4"}, {Name: "docker.io/library/shop:1.5"}, {Name: "docker.io/library/wiki:2"}}
+	for image, want := range map[string]string{
+		"shop:1.55":   "check the tag: this image was not imported, unlike shop:1.4, shop:1.5",
+		"shop:1.5":    "",
+		"shopping:1":  "",
+		"Not A Name!": "",
+	} {
+		if got := strings.Join(adviseImportedTags(e, image), "\n"); got != want {
+			t.Errorf("%s: got %q, want %q", image, got, want)
+		}
 	}
 }
 

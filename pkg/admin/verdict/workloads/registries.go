@@ -12,6 +12,7 @@ import (
 	"github.com/distribution/reference"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 )
 
@@ -59,4 +60,28 @@ func loopbackNodePort(e evidence.Evidence, endpoint string) string {
 		}
 	}
 	return ""
+}
+
+// adviseImportedTags names the imported images that differ from an image only in their tag. Without a registry,
+// a mistyped tag looks like a fault of the network.
+func adviseImportedTags(e evidence.Evidence, image string) []string {
+	wanted, err := reference.ParseDockerRef(image)
+	if err != nil {
+		return nil
+	}
+	var others []string
+	for _, imported := range e.Images.List {
+		name, err := reference.ParseDockerRef(imported.Name)
+		if err != nil || name.Name() != wanted.Name() {
+			continue
+		}
+		if name.String() == wanted.String() {
+			return nil
+		}
+		others = append(others, reference.FamiliarString(name))
+	}
+	if len(others) == 0 {
+		return nil
+	}
+	return []string{"check the tag: this image was not imported, unlike " + finding.FirstNames(others)}
 }
