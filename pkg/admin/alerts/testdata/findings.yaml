@@ -1802,7 +1802,7 @@
   - kelp kubectl -n kelp-gateway logs -l app.kubernetes.io/name=gateway --tail=50
 - level: warning
   subject: services
-  text: shop.example.com fails many requests, but has paths that work
+  text: shop.example.com fails many requests, but other paths have worked
   cause: 20 of its last 30 requests failed with the status 500
   details:
   - Ingress shop/web

@@ -23,7 +23,7 @@ import (
 func All(e evidence.Evidence) verdict.List {
 	e = e.WithoutLeaving()
 	if !e.Server && (e.API.Err != "" || e.Lacks("nodes")) {
-		return append(nodes.Judge(e), unchecked("API", "the Node of this agent"))
+		return append(nodes.Judge(e), unchecked("API", "the Node of this machine"))
 	}
 	if !e.Server {
 		return nodes.Judge(e)

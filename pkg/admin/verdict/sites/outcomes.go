@@ -27,7 +27,7 @@ func (x *backends) checkOutcomes(w objects.Website) finding.Finding {
 	f := describeFailures(seen)
 	if !seen.SiteFails() {
 		f.Level = finding.Warning
-		f.Text = "fails many requests, but has paths that work"
+		f.Text = "fails many requests, but other paths have worked"
 	}
 	if routing.IsRedirect(seen.Status) { // neither a log nor a database explains that
 		return f

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -15,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -25,16 +27,38 @@ import (
 // controller serves. Objects with the same reason are one finding.
 func CheckServed(e evidence.Evidence) []finding.Finding {
 	var services finding.Groups
+	backendsOnce := sync.OnceValue(func() *backends { return backendsOf(e) })
 	for i := range e.Cluster.LoadBalancers {
 		o := &e.Cluster.LoadBalancers[i]
 		if len(references.Follow(&e.Cluster, references.OfLoadBalancer(o))) > 0 {
 			continue // addons.CheckAbsent reports it
 		}
-		if cause, next := unservedService(e, o); cause != "" {
-			services.Add(cause, ofService(finding.NewProblem(finding.SubjectServices, fmt.Sprintf("Service %s/%s of type LoadBalancer has no address", o.Namespace, o.Name), cause, next...), o.Namespace))
+		cause, next := unservedService(e, o)
+		if cause == "" {
+			continue
 		}
+		f := finding.NewProblem(finding.SubjectServices, fmt.Sprintf("Service %s/%s of type LoadBalancer has no address", o.Namespace, o.Name), cause, next...)
+		if cause == noLocalPod {
+			f = asEffectOfPods(f, backendsOnce(), o)
+		}
+		services.Add(f.Cause, ofService(f, o.Namespace))
 	}
 	return slices.Concat(services.Findings(), checkAddressRequests(e), checkClaims(e))
+}
+
+// noLocalPod is why a Service lacks an address if only nodes with its ready pods may give it their address.
+const noLocalPod = "its externalTrafficPolicy is Local, and no node with a free port has a ready pod of the Service"
+
+// asEffectOfPods returns the finding about a Service without an address as an effect of its pods, if none of
+// them is ready. Their own finding says whether that is a problem.
+func asEffectOfPods(f finding.Finding, x *backends, s *corev1.Service) finding.Finding {
+	p := x.firstPodOf(s)
+	if p == nil || len(x.pods.ReadyPodsOf(s)) > 0 {
+		return f
+	}
+	f.Level = finding.Warning
+	f.Cause = "its externalTrafficPolicy is Local, and " + x.whyNotReady(s, p)
+	return f.Follows(workloads.PodsDown(p))
 }
 
 // unservedIngress returns why no controller serves an Ingress, or "". An address in its status shows
@@ -148,7 +172,7 @@ func unservedService(e evidence.Evidence, s *corev1.Service) (cause string, next
 	case e.Cluster.Errs["nodes"] == "" && !slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool { return nodefacts.ServesLoadBalancers(&n) }):
 		return "no node is ready and without the label " + corev1.LabelNodeExcludeBalancers, []string{"kelp kubectl get nodes --show-labels"}
 	case s.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal:
-		return "its externalTrafficPolicy is Local, and no node with a free port has a ready pod of the Service", []string{suggest.Kubectl(s, "get", "endpointslices", "-l", "kubernetes.io/service-name="+s.Name), look}
+		return noLocalPod, []string{suggest.Kubectl(s, "get", "endpointslices", "-l", "kubernetes.io/service-name="+s.Name), look}
 	}
 	return "unknown: servicelb has assigned no address and reports no conflict", []string{suggest.ComponentStatus(names.ServiceLB), suggest.ComponentLog(e, names.ServiceLB), look}
 }
