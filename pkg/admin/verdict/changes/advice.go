@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -115,8 +116,16 @@ func (g *graph) wayFurtherBack(c change) string {
 	if !found || len(newUpdate(older, from).differences) == 0 || len(newUpdate(older, c.update.to).differences) == 0 {
 		return ""
 	}
-	const format = "revision %d was in use only since %s; if it did not work either: %s"
-	return fmt.Sprintf(format, from.number, g.clockTime(from.began, inDoctor), undoCommand(w, older))
+	condition := "if it did not work either"
+	if g.hasClaims(w) && slices.ContainsFunc(newUpdate(older, from).differences, difference.isImage) {
+		condition += fmt.Sprintf(", and the image of revision %d can read the data that later images have written", older.number)
+	}
+	return fmt.Sprintf("revision %d was in use only since %s; %s: %s", from.number, g.clockTime(from.began, inDoctor), condition, undoCommand(w, older))
+}
+
+// hasClaims reports whether a workload, or something that it depends on, keeps data in a claim.
+func (g *graph) hasClaims(w *node) bool {
+	return slices.ContainsFunc(g.application(w), func(n *node) bool { return n.name.Kind == claim })
 }
 
 // showEarlier returns how to print an object from the last snapshot before its change, or "".
@@ -167,7 +176,7 @@ func (g *graph) backupsBefore(c change) (list []backup) {
 			}
 		}
 	}
-	return list[:min(len(list), mostClaims)]
+	return list
 }
 
 // hasRunSince reports whether a pod that a workload has created after a time has started a container.
@@ -185,10 +194,39 @@ func hasRunSince(w *node, since time.Time) bool {
 
 // waysToData returns how to get the data from before an update back.
 func (g *graph) waysToData(c change) (advice []string) {
-	for _, b := range g.backupsBefore(c) {
+	restore := func(data string, b backup, selection ...string) string {
 		what := fmt.Sprintf("if the new version has changed the data of %s, the last backup before it is from %s; to replace all later data with it",
-			b.claim, g.clockTime(b.Time, inDoctor))
-		advice = append(advice, suggest.Deleting(what, suggest.Command("kelp", "volume", "restore", b.claim, "--snapshot", b.Set)))
+			data, g.clockTime(b.Time, inDoctor))
+		return suggest.Deleting(what, suggest.Command(slices.Concat([]string{"kelp", "volume", "restore"}, selection, []string{"--snapshot", b.Set})...))
+	}
+	backups := g.backupsBefore(c)
+	namespace := c.object.name.Namespace
+	if g.coverNamespace(backups, namespace) { // a restore of one claim after the other would run the pods with a mix
+		return []string{restore("its claims", backups[0], "--all", "--namespace", namespace)}
+	}
+	for _, b := range backups[:min(len(backups), mostClaims)] {
+		advice = append(advice, restore(b.claim, b, b.claim))
 	}
 	return advice
+}
+
+// coverNamespace reports whether several backups were made together, and are those of exactly the volumes of a namespace.
+func (g *graph) coverNamespace(backups []backup, namespace string) bool {
+	if len(backups) < 2 {
+		return false
+	}
+	claims := sets.New[string]()
+	for _, b := range backups {
+		if b.Set != backups[0].Set {
+			return false
+		}
+		claims.Insert(b.claim)
+	}
+	ofNamespace := sets.New[string]()
+	for _, v := range g.Volumes.List {
+		if strings.HasPrefix(v.Claim, namespace+"/") {
+			ofNamespace.Insert(v.Claim)
+		}
+	}
+	return claims.Equal(ofNamespace)
 }

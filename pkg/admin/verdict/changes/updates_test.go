@@ -220,6 +220,37 @@ func TestBackupBeforeTheUpdateIsOfferedOnlyIfTheNewVersionHasRun(t *testing.T) {
 	s.expect(t, web, "since: "+imageUpdate+undo)
 }
 
+func TestClaimsOfOneBackupAreRestoredTogetherIfTheNamespaceHasNoOthers(t *testing.T) {
+	s := newShop()
+	s.addBackups()
+	source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "logs"}}
+	spec := &s.deployment("db").Spec.Template.Spec
+	spec.Volumes = append(spec.Volumes, corev1.Volume{Name: "logs", VolumeSource: source})
+	s.Cluster.Claims = append(s.Cluster.Claims, corev1.PersistentVolumeClaim{ObjectMeta: installed("logs")})
+	s.Volumes.List = append(s.Volumes.List, volumes.Status{Claim: "shop/logs", Backups: s.Volumes.List[0].Backups})
+	s.update("web", "kubectl-set", 4*time.Minute, newImage)
+	s.deletePod("web-1")
+	if got := s.diagnose(web); !strings.HasSuffix(got, "kelp volume restore --all --namespace shop --snapshot before") {
+		t.Errorf("got %s", got)
+	}
+	s.Volumes.List = append(s.Volumes.List, volumes.Status{Claim: "shop/other", Backups: s.Volumes.List[0].Backups})
+	if got := s.diagnose(web); strings.Contains(got, "--all") || strings.Count(got, "kelp volume restore") != 2 {
+		t.Errorf("beside the claim of another application: got %s", got)
+	}
+}
+
+func TestWayToAnOlderImageWarnsAboutTheData(t *testing.T) {
+	s := newShop()
+	s.addBackups()
+	s.update("web", "kubectl-set", 4*time.Minute, newImage)
+	s.update("web", "kubectl-edit", time.Minute, func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].WorkingDir = "/srv" })
+	s.deletePod("web-1")
+	s.deletePod("web-2")
+	if got := s.diagnose(web); !strings.Contains(got, "either, and the image of revision 1 can read the data that later images have written: ") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestFailureAfterAnUndoLeadsToTheDataFromBeforeTheUpdate(t *testing.T) {
 	s := newShop()
 	s.addBackups()
