@@ -81,7 +81,7 @@ func (f withComponent) Format(e *logrus.Entry) ([]byte, error) {
 		lastexit.Record(exitProblem(caller(), errors.Join(errors.New(e.Message), reason)))
 	}
 	stopped := strings.HasSuffix(e.Message, context.Canceled.Error()) ||
-		strings.HasSuffix(e.Message, "broadcaster: sql: database is closed")
+		strings.HasSuffix(e.Message, "sql: database is closed")
 	if stopped && !e.Logger.IsLevelEnabled(logrus.DebugLevel) {
 		return nil, nil
 	}

@@ -36,6 +36,7 @@ func TestLibraryThatWasStoppedLogsNoError(t *testing.T) {
 	_, out := capture(t, config.Log{Level: config.LogInfo, Format: config.LogText})
 	logrus.Error("Failed to subscribe to broadcaster: context canceled")
 	logrus.Error("Failed to subscribe to broadcaster: sql: database is closed")
+	logrus.Warn("TTL initial list failed, retrying in 250ms: sql: database is closed")
 	logrus.Error("Failed to subscribe to broadcaster: disk I/O error")
 	if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "disk I/O error") {
 		t.Errorf("got %q", got)
