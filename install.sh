@@ -575,10 +575,15 @@ install_files() {
 		flush "$(dirname "$target")"
 	done
 	for name in kubectl ctr crictl; do
-		if command -v $name >/dev/null || [ -L "$bin/$name" ] || [ -e "$bin/$name" ]; then continue; fi
+		if [ -L "$bin/$name" ]; then continue; fi
+		if command -v $name >/dev/null || [ -e "$bin/$name" ]; then
+			[ $first = no ] || info "keeping the $name that is installed; for this cluster, run kelp $name"
+			continue
+		fi
 		placed="$placed $bin/$name"
 		ln -s kelp "$bin/$name"
 	done
+	make_dir $etc # also without settings, because users put files there before the first start
 	if [ $init = systemd ]; then systemctl daemon-reload; fi
 }
 
