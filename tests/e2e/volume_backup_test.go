@@ -290,7 +290,8 @@ func (c *volumeCluster) killDuringMove(t *testing.T) {
 	succeed()
 	c.expectOn(t, c.server)
 	c.server.MustShell(t, "cd "+shopData+" && test -e after-backup && test -z \"$(ls "+scenario.DataDir+"/server/snapshots/volumes)\"")
-	c.agent.MustShell(t, "cd "+scenario.DataDir+"/storage && test -z \"$(ls)\" && test -e .trash/*/data/after-backup")
+	// If the agent has not reconnected when the move ends, the leader cleans it up later.
+	c.agent.AwaitOutput(t, "cd "+scenario.DataDir+"/storage; ls; ls .trash/*/data | grep -x after-backup", "after-backup")
 
 	await, succeed = c.inBackground(t, "restore shop/data")
 	await("waiting for pod")
