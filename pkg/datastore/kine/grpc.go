@@ -22,7 +22,7 @@ func newServer(ctx context.Context, o Options) *grpc.Server {
 	}
 	return grpc.NewServer(
 		grpc.ChainUnaryInterceptor(interceptors...),
-		grpc.StreamInterceptor(cancelWatches),
+		grpc.ChainStreamInterceptor(cancelWatches, withholdProgress),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{
 			Time:    embed.DefaultGRPCKeepAliveInterval,
