@@ -51,10 +51,12 @@ func TestMistypedTagOfAnImportedImageNamesTheOtherTags(t *testing.T) {
 	var e evidence.Evidence
 	e.Images.List = []imagestore.Status{{Name: "docker.io/library/shop:1.4"}, {Name: "docker.io/library/shop:1.5"}, {Name: "docker.io/library/wiki:2"}}
 	for image, want := range map[string]string{
-		"shop:1.55":   "check the tag: this image was not imported, unlike shop:1.4, shop:1.5",
+		"shop:1.55":   "check the tag: kelp image list lacks this tag, but has shop:1.4, shop:1.5",
 		"shop:1.5":    "",
 		"shopping:1":  "",
 		"Not A Name!": "",
+
+		"shop@sha256:" + strings.Repeat("a", 64): "",
 	} {
 		if got := strings.Join(adviseImportedTags(e, image), "\n"); got != want {
 			t.Errorf("%s: got %q, want %q", image, got, want)

@@ -69,6 +69,9 @@ func adviseImportedTags(e evidence.Evidence, image string) []string {
 	if err != nil {
 		return nil
 	}
+	if _, hasDigest := wanted.(reference.Digested); hasDigest { // the list of names cannot show that it is missing
+		return nil
+	}
 	var others []string
 	for _, imported := range e.Images.List {
 		name, err := reference.ParseDockerRef(imported.Name)
@@ -83,5 +86,5 @@ func adviseImportedTags(e evidence.Evidence, image string) []string {
 	if len(others) == 0 {
 		return nil
 	}
-	return []string{"check the tag: this image was not imported, unlike " + finding.FirstNames(others)}
+	return []string{"check the tag: kelp image list lacks this tag, but has " + finding.FirstNames(others)}
 }
