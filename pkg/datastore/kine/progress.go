@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// dropTimeout ends the wait for a client to drop a canceled watch. It never asks to cancel a watch that it has
-// abandoned before the watch was created.
+// dropTimeout ends the wait for a client to drop a canceled watch. If the client has abandoned a watch before
+// its creation, and that watch gets no event, the client never asks to cancel it.
 const dropTimeout = 30 * time.Second
 
 // withholdProgress drops the progress reports for all watches of a stream while its client may still list a watch
