@@ -31,6 +31,9 @@ const (
 	scaleChanges = 200
 	// changeInterval is the time between two changes, in which all components are done with the first.
 	changeInterval = time.Second
+	// withoutHistory turns off the history, which judges the whole cluster once a minute. That pass would
+	// fall either into the idle seconds or among the changes, and can cost more than all changes together.
+	withoutHistory = "history: {disable: true}\n"
 )
 
 // changes measures each kind of change on a new server.
@@ -38,7 +41,7 @@ func (b *bench) changes(ctx context.Context, o options, report *Report) error {
 	for i, kind := range changeKinds {
 		fmt.Fprintf(os.Stderr, "measuring %s\n", kind.name)
 		few, f := max(o.changes/kind.fewer, 1), ChangeFigures{Change: kind.name}
-		if err := b.on(ctx, hosts.Spec{Name: fmt.Sprint("changes-", i)}, kind.config, func(m *subject) (err error) {
+		if err := b.on(ctx, hosts.Spec{Name: fmt.Sprint("changes-", i)}, withoutHistory+kind.config, func(m *subject) (err error) {
 			// Work that a server does once, in its first minute, must not count as its idle load.
 			if err := m.start(ctx, m.settle); err != nil {
 				return err

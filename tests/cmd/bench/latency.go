@@ -101,8 +101,7 @@ func (l latencies) since(before latencies) latencies {
 	return difference
 }
 
-func oneObject(k requestKind) bool   { return k.scope == "resource" }
-func manyObjects(k requestKind) bool { return k.scope == "namespace" || k.scope == "cluster" }
+func oneObject(k requestKind) bool { return k.scope == "resource" }
 
 // worst returns the highest 99th percentile of all kinds of requests that want selects, in
 // milliseconds. Upstream's service level objectives apply to each kind.

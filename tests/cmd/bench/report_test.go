@@ -7,7 +7,7 @@ import (
 
 func TestMissingFigureIsNotShownAsZero(t *testing.T) {
 	t.Parallel()
-	tables := Report{Scale: []ScaleFigures{{Nodes: 1}}}.scaleTables() + new(OutageFigures).table()
+	tables := scaleTable([]ScaleFigures{{Nodes: 1}}) + new(OutageFigures).table()
 	if strings.Contains(tables, "| 0") || strings.Contains(tables, "NaN") || strings.Count(tables, "| not measured") != 30 {
 		t.Errorf("the tables without figures are\n%s", tables)
 	}

@@ -27,7 +27,6 @@ type ScaleFigures struct {
 	PodCPU          float64 `json:"cpuMillisecondsPerPodStarted"`
 
 	ObjectP99 float64 `json:"apiOneObjectP99Milliseconds"`
-	ListP99   float64 `json:"apiListP99Milliseconds"`
 
 	BusyAddress float64 `json:"loadBalancerAddressWhilePodsStart"`
 	IdleAddress float64 `json:"loadBalancerAddressIdle"`
@@ -97,7 +96,7 @@ func (m *subject) measureScale(ctx context.Context, f *ScaleFigures) error {
 	if err != nil {
 		return err
 	}
-	f.ObjectP99, f.ListP99 = after.since(before).worst(oneObject), after.since(before).worst(manyObjects)
+	f.ObjectP99 = after.since(before).worst(oneObject)
 	f.Steady, err = m.measureSteady(ctx)
 	return err
 }

@@ -29,28 +29,29 @@ func (b *bench) scale(ctx context.Context, o options, report *Report) error {
 			return err
 		}
 	}
-	if o.changes > 0 {
-		if err := b.changes(ctx, o, report); err != nil {
+	if len(report.Scale) > 0 {
+		if err := report.publishScale("make bench-scale", scaleTable(report.Scale), o.nodes == scaleNodes); err != nil {
 			return err
 		}
 	}
-	tables := report.scaleTables()
-	fmt.Print(tables)
-	if o.quick || o.nodes != scaleNodes || o.changes != scaleChanges {
+	if o.changes <= 0 {
 		return nil
 	}
-	return results.WriteSection(benchmarksPage, "make bench-scale", tables)
+	if err := b.changes(ctx, o, report); err != nil {
+		return err
+	}
+	return report.publishScale("make bench-scale NODES= CHANGES=200", changesTable(report.Changes), o.changes == scaleChanges)
 }
 
-func (r Report) scaleTables() string {
-	text := r.header()
-	if len(r.Scale) > 0 {
-		text += scaleTable(r.Scale) + "\n"
+// publishScale prints a table. If the run had the published sizes, it also writes the table to the section
+// of the command.
+func (r Report) publishScale(command, table string, publishedSizes bool) error {
+	text := r.header() + table
+	fmt.Println(text)
+	if r.Quick || !publishedSizes {
+		return nil
 	}
-	if len(r.Changes) > 0 {
-		text += changesTable(r.Changes)
-	}
-	return text
+	return results.WriteSection(benchmarksPage, command, text)
 }
 
 // scaleRows are the rows of the table for many nodes. The limits are upstream's service level
@@ -68,7 +69,6 @@ var scaleRows = []struct {
 	{"while pods start: API requests wait in queues, % of their time", "%.0f", func(f ScaleFigures) float64 { return f.Burst.Queue }},
 	{"while pods start: API requests wait for SQLite, % of their time", "%.0f", func(f ScaleFigures) float64 { return f.Burst.Datastore }},
 	{"API requests for one object: p99, ms (limit: 1000)", "%.0f", func(f ScaleFigures) float64 { return f.ObjectP99 }},
-	{"API requests for lists: p99, ms (limit: 30000)", "%.0f", func(f ScaleFigures) float64 { return f.ListP99 }},
 	{"new LoadBalancer Service to its address, while pods start, s", "%.2f", func(f ScaleFigures) float64 { return f.BusyAddress }},
 	{"new LoadBalancer Service to its address, idle, s", "%.2f", func(f ScaleFigures) float64 { return f.IdleAddress }},
 	{"steady load: CPU of kelp, % of a core", "%.0f", func(f ScaleFigures) float64 { return f.Steady.Daemon }},

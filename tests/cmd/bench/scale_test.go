@@ -39,17 +39,18 @@ func TestLatencyIsThatOfTheSlowestKindOfRequests(t *testing.T) {
 			t.Errorf("%s: the 99th percentile is %.1f ms, want %.1f", name, got, c.want)
 		}
 	}
-	if got := after.worst(manyObjects); got != 0 {
+	isList := func(k requestKind) bool { return k.scope == "namespace" || k.scope == "cluster" }
+	if got := after.worst(isList); got != 0 {
 		t.Errorf("the 99th percentile of lists is %.1f ms, but there are none", got)
 	}
 }
 
 func TestScaleTableHasUsageForEachNode(t *testing.T) {
 	t.Parallel()
-	table := Report{Scale: []ScaleFigures{
+	table := scaleTable([]ScaleFigures{
 		{Nodes: 100, Empty: Usage{Anonymous: 200, CPU: 3}, Idle: Usage{Anonymous: 300, CPU: 8}},
 		{Nodes: 1000, Pods: 10000, Empty: Usage{Anonymous: 200}, Idle: Usage{Anonymous: 1200}},
-	}}.scaleTables()
+	})
 	table = regexp.MustCompile(` +`).ReplaceAllString(table, " ")
 	for _, want := range []string{
 		"| one server, ten pods per node | 100 nodes | 1000 nodes |", "| pods | – | 10000 |",

@@ -22,13 +22,14 @@ func TestResultsReplaceTheirSection(t *testing.T) {
 func TestPagesHaveSectionsForResults(t *testing.T) {
 	t.Parallel()
 	for command, path := range map[string]string{
-		"make bench":                        "docs/grow.md",
-		"make bench ONLY=judge":             "docs/internals/benchmarks.md",
-		"make bench ONLY=targets":           "docs/internals/benchmarks.md",
-		"make bench-scale":                  "docs/internals/benchmarks.md",
-		"make conformance DATASTORE=sqlite": "docs/internals/conformance.md",
-		"make conformance DATASTORE=etcd":   "docs/internals/conformance.md",
-		"make critest":                      "docs/internals/conformance.md",
+		"make bench":                          "docs/grow.md",
+		"make bench ONLY=judge":               "docs/internals/benchmarks.md",
+		"make bench ONLY=targets":             "docs/internals/benchmarks.md",
+		"make bench-scale":                    "docs/internals/benchmarks.md",
+		"make bench-scale NODES= CHANGES=200": "docs/internals/benchmarks.md",
+		"make conformance DATASTORE=sqlite":   "docs/internals/conformance.md",
+		"make conformance DATASTORE=etcd":     "docs/internals/conformance.md",
+		"make critest":                        "docs/internals/conformance.md",
 	} {
 		page, err := os.ReadFile("../../../" + path)
 		if err != nil {
