@@ -51,8 +51,9 @@ func boot(ctx context.Context, lab *hosts.Lab, commit string, mirrors *relay, so
 	m := &machine{clone: filepath.Join(lab.Dir, "clone")}
 	// The disks of its own test hosts cannot be on the overlay of this one.
 	temporary := filepath.Join(lab.Dir, "var-tmp")
+	// The host cannot read the repositories from which this checkout borrows objects, so --dissociate copies the objects.
 	const script = `commit=$(git rev-parse --verify "$1^{commit}")
-git clone --quiet --no-hardlinks --no-checkout . "$2"
+git clone --quiet --no-hardlinks --dissociate --no-checkout . "$2"
 git -C "$2" checkout --quiet --detach "$commit"
 mkdir -m 1777 "$3"`
 	if out, err := exec.CommandContext(ctx, "sh", "-euc", script, "sh", commit, m.clone, temporary).CombinedOutput(); err != nil {
