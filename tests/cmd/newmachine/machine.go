@@ -21,6 +21,18 @@ const profile = `export PATH=/usr/local/go/bin:$PATH GOTOOLCHAIN=local GOPROXY=%
 cd /root/kelp
 `
 
+// addKernelFiles adds the files that each real machine has, and that systemd-nspawn leaves out. Unit tests
+// make a mount that hangs with /dev/fuse, and kelp finds the devices of a btrfs in /sys/fs/btrfs. That
+// directory is a link here, because the kernel may load the module for btrfs only at the first mount.
+const addKernelFiles = `[ -e /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229
+if [ "$(stat -fc %T /sys)" = tmpfs ]; then
+	mkdir /run/sysfs
+	mount -t sysfs -o ro sysfs /run/sysfs
+	mount -o remount,bind,rw /sys
+	ln -s /run/sysfs/fs/btrfs /sys/fs/btrfs
+	mount -o remount,bind,ro /sys
+fi`
+
 // machine is the test host with its clone.
 type machine struct {
 	host  *hosts.Host
@@ -70,8 +82,7 @@ mkdir -m 1777 "$3"`
 	if err != nil {
 		return nil, err
 	}
-	// Each real machine has this device, with which unit tests make a mount that hangs.
-	if _, err := m.host.Run(ctx, "sh", "-c", "[ -e /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229"); err != nil {
+	if _, err := m.host.Run(ctx, "sh", "-euc", addKernelFiles); err != nil {
 		return nil, err
 	}
 	sources, err = mirrors.addSources(sources)
