@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -68,9 +69,10 @@ func (x *fixture) newReloader() *Reloader {
 	})
 }
 
+// write replaces the file in one step, because a running Reloader would apply an empty file.
 func (x *fixture) write(text string) {
 	x.t.Helper()
-	if err := os.WriteFile(x.path, []byte(text), 0o600); err != nil {
+	if err := atomicfile.Write(x.path, []byte(text), 0o600); err != nil {
 		x.t.Fatal(err)
 	}
 }
@@ -131,7 +133,7 @@ func TestLiveSettingsAreAppliedAndOthersReported(t *testing.T) {
 	if err := os.MkdirAll(x.path+".d", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(x.path+".d/a.yaml", []byte("log-level: error\n"), 0o600); err != nil {
+	if err := atomicfile.Write(x.path+".d/a.yaml", []byte("log-level: error\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	x.eventually("the drop-in is applied", func(s State) bool { return len(s.Applied) == 1 && s.Applied[0].New == "error" })
@@ -266,7 +268,8 @@ func (x *fixture) expire() {
 	if err != nil {
 		x.t.Fatal(err)
 	}
-	if err := os.WriteFile(x.file.pendingPath(), fmt.Appendf(nil, `{"until":%q,"before":%v}`, time.Now().Format(time.RFC3339Nano), p.Before), 0o600); err != nil {
+	p.Until = time.Now()
+	if err := atomicfile.WriteJSON(x.file.pendingPath(), p); err != nil {
 		x.t.Fatal(err)
 	}
 	x.changed.Send()
