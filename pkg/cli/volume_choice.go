@@ -96,7 +96,7 @@ func (v volumeCall) printRecovered(r volumes.Result) {
 	case r.From == copies.Standby:
 		v.printf("Restored %s on node %s from its standby copy, with all writes until %s.", r.Claim, r.Node, r.DataTime.UTC().Format(time.RFC3339))
 	case r.From == copies.Trash:
-		v.printf("Restored %s on node %s from the trash, with all writes until %s.", r.Claim, r.Node, r.DataTime.UTC().Format(time.RFC3339))
+		v.printf("Restored %s on node %s from the trash, as it was at %s.", r.Claim, r.Node, r.DataTime.UTC().Format(time.RFC3339))
 	default:
 		v.printf("Restored %s on node %s from a directory that was left on a node.", r.Claim, r.Node)
 	}

@@ -181,13 +181,16 @@ func (r Rule) passedOver(all []Copy, volume Identity, taken Copy) (list []Copy) 
 		if c.same(taken) || c.State == Gone || isRepresented {
 			continue
 		}
+		takesLastEntry := r.Wants == Trash && r.Entry == ""
 		// After a reinstall, the last deletion of a name can be that of an empty volume.
-		isEarlierClaim := r.Wants == Trash && r.Entry == "" && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
+		isEarlierClaim := takesLastEntry && !c.IsOf(volume) && c.Entry.Reason == volumedir.ClaimDeleted
+		// After several restores, the last entry is an old backup, and an earlier entry has the original data.
+		isEarlierReplacement := takesLastEntry && taken.State == Replaced && c.State == Replaced
 		// The directory in use has the writes of all copies, except for those of a claim that was deleted before.
 		isLeftOver := c.Entry.Reason == volumedir.ClaimDeleted || !isInUse
 		mayHaveMore := isLeftOver && c.mayHaveMoreThan(taken)
 		mayBeNewer := c.rank > taken.rank || c.IsUndatedAgainst(taken) || mayHaveMore
-		if mayBeNewer || c.hasDiverged() || isEarlierClaim {
+		if mayBeNewer || c.hasDiverged() || isEarlierClaim || isEarlierReplacement {
 			list = append(list, c)
 		}
 		if c.Kind == Backup {

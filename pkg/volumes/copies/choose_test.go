@@ -101,6 +101,7 @@ func TestChoose(t *testing.T) {
 		"the beginning of two names":             {copies: "b1 b2", rule: Rule{Wants: Backup, Snapshot: "set"}, err: "only the beginning"},
 		"an undelete meets a newer backup":       {copies: "m1 b2", rule: undelete, taken: "m1", newer: "b2", passedOver: "b2"},
 		"an undelete names the earlier claim":    {copies: "t1/old t2", rule: undelete, taken: "t2", passedOver: "t1"},
+		"an undelete names all replaced data":    {copies: "t1:replaced t2:replaced d9:in-use", rule: undelete, taken: "t2", passedOver: "d9 t1"},
 		"an undelete takes an undisputed entry":  {copies: "m1@a t2:unconfirmed@b", rule: undelete, taken: "t2"},
 		"an undelete trusts no disputed entry":   {copies: "t1@a t2:unconfirmed@b", rule: undelete, err: "--id t1"},
 		"an undelete takes the entry of an ID":   {copies: "t1@a t2:unconfirmed@b", rule: Rule{Wants: Trash, Entry: "t1"}, taken: "t1", passedOver: "t2"},
