@@ -11,7 +11,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
-	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -20,9 +19,8 @@ import (
 // catalogTimeout limits the search for the report. The first start searches without a limit.
 const catalogTimeout = 30 * time.Second
 
-// newestBackups describes the newest backup of each volume next to the snapshot. It also returns the claims
-// whose newest backup was made after the snapshot.
-func (m *setup) newestBackups(ctx context.Context, at repository.Location) (lines, ahead []string) {
+// newestBackups describes the newest backup of each volume next to the snapshot.
+func (m *setup) newestBackups(ctx context.Context, at repository.Location) (lines []string) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
@@ -32,7 +30,7 @@ func (m *setup) newestBackups(ctx context.Context, at repository.Location) (line
 	})
 	entries, err := catalog.New(m.cfg.Paths(), nil, stores).Read(ctx, at)
 	if err != nil {
-		return []string{"unknown until the start: " + err.Error()}, nil
+		return []string{"unknown until the start: " + err.Error()}
 	}
 	all := map[string]repository.Record{}
 	for _, e := range entries {
@@ -45,17 +43,7 @@ func (m *setup) newestBackups(ctx context.Context, at repository.Location) (line
 	for _, backups := range repository.ByVolume(all) {
 		b := backups[0]
 		lines = append(lines, fmt.Sprintf("%s: %s in %s, backed up at %s", b.Repository.Claim, printable.Size(b.Bytes), b.Set, b.Time.UTC().Format(time.RFC3339)))
-		if isAfter(m.snapshot.Metadata, b.Set, b.Time) {
-			ahead = append(ahead, b.Repository.Claim)
-		}
 	}
 	slices.Sort(lines)
-	slices.Sort(ahead)
-	return lines, slices.Compact(ahead)
-}
-
-// isAfter reports whether a backup was made after a snapshot, and is no part of that snapshot.
-func isAfter(snapshot snapshotfile.Metadata, set string, made time.Time) bool {
-	isPart := snapshot.Volumes != nil && snapshot.Volumes.Name == set
-	return !isPart && made.Truncate(time.Second).After(snapshot.Created)
+	return lines
 }

@@ -22,7 +22,7 @@ type Report struct {
 	LeftOut     []string // settings and files, each with the reason
 	Missing     []string // what the snapshot lacks
 	Newest      []string // the backup of each volume next to the snapshot
-	Ahead       []string // claims whose newest backup was made after the snapshot
+	NewerData   bool     // volumes can have data that is newer than the snapshot
 	Volumes     *snapshotfile.Volumes
 	Images      []string       // imported ones, if this machine is new and so lacks them
 	LacksImages []string       // those of them that the bucket does not have in full
@@ -78,9 +78,9 @@ func (r Report) String() string {
 	}
 	b.WriteString(r.volumes())
 	list("The newest backups next to the snapshot (for a claim that it lacks, run kelp volume restore CLAIM after the start)", r.Newest)
-	if !r.RollBack {
-		list("These claims have data that is newer than the snapshot. If you have updated their applications since the snapshot, "+
-			"the older versions will start with that data, so repeat these updates right after the start", r.Ahead)
+	if r.NewerData {
+		b.WriteString("\nVolumes can have data that is newer than the snapshot. If you have updated an application since the snapshot, " +
+			"its older version will start with that data, so repeat the update right after the start.\n")
 	}
 	if r.Drill != nil {
 		list("These workloads are tied to nodes of the original. The drill ignores that, but a recovery does not", r.Tied)
