@@ -46,7 +46,9 @@ func selectItems(namespace string, all []objects.Object) ([]*item, index, error)
 	root := x.byRef[objects.Ref{Resource: namespaces, Name: namespace}]
 	switch {
 	case root == nil:
-		return nil, x, hint.Wrap(fmt.Errorf("the snapshot has no namespace %q", namespace), "kelp snapshot show NAME namespaces lists those that it has")
+		advice := "kelp snapshot show NAME namespaces lists the namespaces of a snapshot; if no snapshot has the namespace, " +
+			"kelp volume list --deleted shows the volumes that kelp volume undelete can still bring back"
+		return nil, x, hint.Wrap(fmt.Errorf("the snapshot has no namespace %q", namespace), advice)
 	case root.Err != nil:
 		return nil, x, fmt.Errorf("read namespace %s: %w", namespace, root.Err)
 	case root.GetDeletionTimestamp() != nil:
