@@ -88,7 +88,7 @@ Examples:
 			Flags:  withConfigFlags(yesFlag(), &cli.BoolFlag{Name: "force", Usage: "Also delete the volumes of a snapshot", DisableDefaultText: true}),
 			Action: withVolumes(1, -1, forgetVolumes),
 		}, {
-			Name: "restore", Usage: "Replace the data of a volume with a backup", ArgsUsage: "[CLAIM]",
+			Name: "restore", Usage: "Replace the data of a volume with a backup", ArgsUsage: "[CLAIM...]",
 			Description: `Builds the new directory, deletes the pods that use the claim, swaps the directories and moves
 the old one to the trash. Pods without a controller are created again, and so is a claim that was
 deleted. The restore continues if you interrupt the command.
@@ -96,14 +96,18 @@ deleted. The restore continues if you interrupt the command.
 If the volume has a newer copy, as in the trash, a terminal proposes that. A script gets the backup
 and a note. The volume of a lost node gets its newest copy, unless you name a snapshot.
 
-With --all, the volumes of a namespace come from one snapshot, which must have all of them. Their
-pods stay stopped until the last one is in place. If one fails, all keep their data.
+Several claims, or with --all the claims of a namespace, are restored together from one snapshot,
+which must have all of them. Their pods stay stopped until the last volume is in place. If one
+volume fails, all keep their data.
 
 Examples:
   # Go back to the newest backup
   kelp volume restore shop/data
 
-  # Take a whole application back
+  # Take both volumes of an application back
+  kelp volume restore shop/data shop/files
+
+  # Take all volumes of a namespace back
   kelp volume restore --all --namespace shop
 
   # Restore an older backup into a new claim
@@ -119,7 +123,7 @@ Examples:
 				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
 				&cli.BoolFlag{Name: "all", Usage: "Restore all volumes of the namespace together, from one snapshot", DisableDefaultText: true},
 				&cli.BoolFlag{Name: "lost", Usage: "Restore all volumes of nodes that have left the cluster", DisableDefaultText: true}),
-			Action: withVolumes(0, 1, restoreVolume),
+			Action: withVolumes(0, -1, restoreVolume),
 		}, {
 			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
 			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, compares the copy

@@ -23,7 +23,9 @@ func restoreVolume(ctx context.Context, v volumeCall) error {
 	case v.cli.Bool("all"):
 		return v.restoreAll(ctx, r)
 	case lost == (v.cli.NArg() > 0), lost && (r.To != "" || v.cli.IsSet("namespace")):
-		return hint.New("kelp volume restore takes either a claim, or --all, or --lost without --to and --namespace", "kelp volume list shows the claims")
+		return hint.New("kelp volume restore takes either claims, or --all, or --lost without --to and --namespace", "kelp volume list shows the claims")
+	case v.cli.NArg() > 1:
+		return v.restoreTogether(ctx, r)
 	case lost:
 		return v.restoreLost(ctx, volumes.RescueRequest{Snapshot: r.Snapshot, Node: r.Node, Prefer: prefer, Questions: r.Questions})
 	}
@@ -47,6 +49,26 @@ func (v volumeCall) restoreAll(ctx context.Context, r volumes.RestoreRequest) er
 	results, err := v.cluster.RestoreAll(ctx, all, progressTo(v.cli.App.ErrWriter))
 	if err != nil {
 		return fmt.Errorf("restore the volumes of namespace %q: %w", namespace, err)
+	}
+	return v.printRestored(results)
+}
+
+// restoreTogether restores the claims in the arguments, with the flags in a request that has no claim.
+func (v volumeCall) restoreTogether(ctx context.Context, r volumes.RestoreRequest) error {
+	if r.To != "" || r.Prefer == copies.PreferNewest {
+		return hint.New("a restore of several claims takes neither --to nor --prefer newest", "restore one claim at a time")
+	}
+	together := volumes.RestoreAllRequest{Snapshot: r.Snapshot, Node: r.Node, Questions: r.Questions}
+	for _, text := range v.cli.Args().Slice() {
+		claim, err := claimName(text, v.cli.String("namespace"))
+		if err != nil {
+			return err
+		}
+		together.Claims = append(together.Claims, claim)
+	}
+	results, err := v.cluster.RestoreAll(ctx, together, progressTo(v.cli.App.ErrWriter))
+	if err != nil {
+		return fmt.Errorf("restore %s: %w", strings.Join(together.Claims, ", "), err)
 	}
 	return v.printRestored(results)
 }

@@ -14,15 +14,19 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
-// RestoreAllRequest describes the restore of all volumes of a namespace from one snapshot.
+// RestoreAllRequest describes the restore of several volumes from one snapshot.
 type RestoreAllRequest struct {
+	Claims    []string // namespace/name; nil for all claims of Namespace
 	Namespace string
-	Snapshot  string // "" for the newest one with a volume of the namespace
+	Snapshot  string // "" for the newest snapshot with one of the volumes
 	Node      string // "" for the node of each volume, or any if that is gone
 	Questions
 }
 
 func (r RestoreAllRequest) covers(claim string) bool {
+	if r.Claims != nil {
+		return slices.Contains(r.Claims, claim)
+	}
 	return strings.HasPrefix(claim, r.Namespace+"/")
 }
 

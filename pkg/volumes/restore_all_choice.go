@@ -12,7 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// application is the claims of a namespace, and their backups.
+// application is the claims of a request, and their backups.
 type application struct {
 	RestoreAllRequest
 	found   Found
@@ -45,8 +45,9 @@ func (a application) resume() (plans []Plan) {
 		snapshot, _ := a.snapshot() // choose reports a wrong name
 		sameSnapshot := a.Snapshot == "" || snapshot == t.Backup.Set
 		sameNode := a.Node == "" || a.Node == t.Target
+		sameRequest := sameSnapshot && sameNode && a.hasClaimsOf(*t.Batch, t.Backup.Set)
 		for _, claim := range t.Batch.Claims {
-			if member := a.found.operations[operation.TransferName(claim)]; sameSnapshot && sameNode && t.Batch.Has(member) {
+			if member := a.found.operations[operation.TransferName(claim)]; sameRequest && t.Batch.Has(member) {
 				plans = append(plans, resume(member))
 			}
 		}
@@ -55,8 +56,19 @@ func (a application) resume() (plans []Plan) {
 	return plans
 }
 
+// hasClaimsOf reports whether the request is for the claims that a batch restores from a snapshot.
+func (a application) hasClaimsOf(batch operation.Batch, snapshot string) bool {
+	wanted := slices.Concat(a.Claims, a.claimsIn(snapshot))
+	wantsMore := slices.ContainsFunc(wanted, func(claim string) bool { return !slices.Contains(batch.Claims, claim) })
+	wantsLess := slices.ContainsFunc(batch.Claims, func(claim string) bool { return !a.covers(claim) })
+	return !wantsMore && !wantsLess
+}
+
 // snapshot returns the full name of the requested snapshot.
 func (a application) snapshot() (string, error) {
+	if len(a.backups) == 0 && a.Claims != nil {
+		return "", hint.New("none of these claims has a backup", "kelp volume list shows the claims")
+	}
 	if len(a.backups) == 0 {
 		return "", hint.New("no volume of the namespace has a backup", "kelp volume list shows the claims, and --namespace selects theirs")
 	}
@@ -93,18 +105,18 @@ func (a application) choose() (snapshot string, claims []string, err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	const exclude = "to leave a claim as it is, annotate it with " + excludeAnnotation + "=true"
+	const fewer = "to leave a claim as it is, name only the other claims: kelp volume restore CLAIM CLAIM... --snapshot NAME"
 	if err := a.checkComplete(snapshot); err != nil {
-		advice := exclude
+		advice := fewer
 		if i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return a.checkComplete(c.Backup.Set) == nil }); i >= 0 {
-			advice = "--snapshot " + a.backups[i].Backup.Set + " is the newest complete one; " + exclude
+			advice = "--snapshot " + a.backups[i].Backup.Set + " is the newest complete one; " + fewer
 		}
 		return "", nil, hint.New(fmt.Sprintf("snapshot %s is incomplete: %v", snapshot, err), advice)
 	}
 	claims = a.claimsIn(snapshot)
 	for _, claim := range claims {
 		if v, exists := a.found.volumeOf(claim); exists && volumedir.IsStatic(v.PV) {
-			return "", nil, hint.New("claim "+claim+" has a static volume, whose restore cannot be undone", exclude)
+			return "", nil, hint.New("claim "+claim+" has a static volume, whose restore cannot be undone", fewer)
 		}
 	}
 	if len(claims) == 0 {
@@ -126,12 +138,13 @@ func (a application) claimsIn(snapshot string) (claims []string) {
 
 func (a application) leavesOut(claim string) bool {
 	v, exists := a.found.volumeOf(claim)
-	return !a.covers(claim) || (exists && !v.Wanted())
+	isExcluded := exists && !v.Wanted() && !slices.Contains(a.Claims, claim)
+	return !a.covers(claim) || isExcluded
 }
 
-// checkComplete returns an error if a snapshot lacks a claim that the namespace has, or had at its time.
+// checkComplete returns an error if a snapshot lacks a named claim, or a claim that the namespace has, or had at its time.
 func (a application) checkComplete(snapshot string) error {
-	var needed []string
+	needed := slices.Clone(a.Claims)
 	for _, v := range a.found.volumes() {
 		needed = append(needed, v.Name())
 	}

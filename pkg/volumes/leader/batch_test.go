@@ -122,6 +122,33 @@ func TestRestoreOfAllStopsNoPodWithoutAllBackups(t *testing.T) {
 	}
 }
 
+func TestRestoreOfNamedClaimsLeavesOtherApplicationsAlone(t *testing.T) {
+	w := newWorld(t)
+	w.lead(fencing.Epoch{})
+	data := w.provision("data", "agent", "")
+	w.addFiles(data)
+	other := w.provision("other", "server", "saved")
+	w.write(data, "later")
+	w.backUp("three", 3)
+	w.write(other, "current")
+	restore := func(snapshot string, claims ...string) error {
+		results, err := w.RestoreAll(t.Context(), volumes.RestoreAllRequest{Claims: claims, Snapshot: snapshot}, nil)
+		for _, r := range results {
+			must(t, r.Err)
+		}
+		return err
+	}
+	expectError(t, restore("both", "shop/data", "shop/typo"), "it lacks shop/typo")
+	expectError(t, restore("both", "shop/data", "shop/other"), "it lacks shop/other")
+	must(t, restore("both", "shop/data", "shop/files"))
+	w.expect("data", "agent", "saved")
+	w.expect("files", "server", "saved")
+	must(t, restore("three", "shop/data", "shop/files"))
+	w.expect("data", "agent", "later")
+	w.expect("files", "server", "current")
+	w.expect("other", "server", "current")
+}
+
 func TestBatchIsEitherCommittedOrAborted(t *testing.T) {
 	w := newWorld(t)
 	for _, swapsFirst := range []bool{true, false} {
