@@ -8,7 +8,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -200,9 +199,8 @@ func (g *graph) waysToData(c change) (advice []string) {
 		return suggest.Deleting(what, suggest.Command(slices.Concat([]string{"kelp", "volume", "restore"}, selection, []string{"--snapshot", b.Set})...))
 	}
 	backups := g.backupsBefore(c)
-	namespace := c.object.name.Namespace
-	if g.coverNamespace(backups, namespace) { // a restore of one claim after the other would run the pods with a mix
-		return []string{restore("its claims", backups[0], "--all", "--namespace", namespace)}
+	if claims := claimsOfOneSet(backups); len(claims) > 1 { // a restore of one claim after the other would run the pods with a mix
+		return []string{restore("its claims", backups[0], claims...)}
 	}
 	for _, b := range backups[:min(len(backups), mostClaims)] {
 		advice = append(advice, restore(b.claim, b, b.claim))
@@ -210,23 +208,13 @@ func (g *graph) waysToData(c change) (advice []string) {
 	return advice
 }
 
-// coverNamespace reports whether several backups were made together, and are those of exactly the volumes of a namespace.
-func (g *graph) coverNamespace(backups []backup, namespace string) bool {
-	if len(backups) < 2 {
-		return false
-	}
-	claims := sets.New[string]()
+// claimsOfOneSet returns the claims of backups that were made together, or nil for other backups.
+func claimsOfOneSet(backups []backup) (claims []string) {
 	for _, b := range backups {
 		if b.Set != backups[0].Set {
-			return false
+			return nil
 		}
-		claims.Insert(b.claim)
+		claims = append(claims, b.claim)
 	}
-	ofNamespace := sets.New[string]()
-	for _, v := range g.Volumes.List {
-		if strings.HasPrefix(v.Claim, namespace+"/") {
-			ofNamespace.Insert(v.Claim)
-		}
-	}
-	return claims.Equal(ofNamespace)
+	return claims
 }

@@ -104,10 +104,27 @@ func (g *graph) withStory(f finding.Finding, s story) finding.Finding {
 	}
 	f.Relation = s.relation
 	f.Since = strings.Join(texts, "; and ")
+	if len(s.changes) > 0 {
+		f.Since += g.describeLaterUpdate(s.changes[0])
+	}
 	if s.relation == finding.Because {
 		f.Since += fmt.Sprintf("; revision %d still works", s.changes[0].update.from.number)
 	}
 	return f
+}
+
+// describeLaterUpdate returns the end of a sentence about what a workload runs now, if it was updated again after
+// a change. The pods that fail now have that template.
+func (g *graph) describeLaterUpdate(c change) string {
+	if c.action != updated {
+		return ""
+	}
+	current := c.object.revisions[len(c.object.revisions)-1]
+	later := newUpdate(c.update.to, current)
+	if len(later.differences) == 0 {
+		return ""
+	}
+	return "; it still fails after a later update, which " + describeDifferences(later.differences, inDoctor)
 }
 
 // forAlert returns a story as the end of a sentence.

@@ -25,9 +25,10 @@ type revision struct {
 	number   int64
 	name     string // of the ReplicaSet, the ControllerRevision or the Job
 	template *corev1.PodTemplateSpec
-	// began is when the workload last got this template.
-	began time.Time
-	pods  []*corev1.Pod
+	// created is when the object was created, and began is when the workload last got this template.
+	created time.Time
+	began   time.Time
+	pods    []*corev1.Pod
 	// isReused is set for a revision to which its workload has returned. ended is when a ReplicaSet was
 	// scaled to 0, or zero.
 	isReused bool
@@ -77,12 +78,14 @@ func (g *graph) addRevisions(c *objects.Cluster) {
 	for i := range c.Jobs {
 		job := &c.Jobs[i]
 		if w := g.controllerOf(job); w != nil {
-			w.addRevision(revision{number: job.CreationTimestamp.Unix(), name: job.Name, template: &job.Spec.Template, began: job.CreationTimestamp.Time})
+			created := job.CreationTimestamp.Time
+			w.addRevision(revision{number: created.Unix(), name: job.Name, template: &job.Spec.Template, created: created, began: created})
 		}
 	}
 	for _, list := range g.workloads {
 		for _, w := range list {
 			slices.SortFunc(w.revisions, func(a, b revision) int { return cmp.Compare(a.number, b.number) })
+			w.dropRestoredRevisions()
 			for i := 1; i < len(w.revisions); i++ {
 				w.revisions[i].followEndOf(w.revisions[i-1])
 			}
@@ -116,7 +119,7 @@ func (n *node) addRevision(r revision) {
 }
 
 func ofReplicaSet(w *node, o *appsv1.ReplicaSet) revision {
-	r := revision{name: o.Name, template: &o.Spec.Template, began: o.CreationTimestamp.Time}
+	r := revision{name: o.Name, template: &o.Spec.Template, created: o.CreationTimestamp.Time, began: o.CreationTimestamp.Time}
 	r.number, _ = strconv.ParseInt(o.Annotations["deployment.kubernetes.io/revision"], 10, 64) // else it is 0
 	for _, p := range w.pods {
 		if evidence.ControllerOf(p).Name == o.Name {
@@ -147,7 +150,7 @@ func ofControllerRevision(w *node, o *appsv1.ControllerRevision) revision {
 	if err := json.Unmarshal(o.Data.Raw, &patch); err != nil {
 		return revision{}
 	}
-	r := revision{number: o.Revision, name: o.Name, template: &patch.Spec.Template, began: lastWrite(o, false)}
+	r := revision{number: o.Revision, name: o.Name, template: &patch.Spec.Template, created: o.CreationTimestamp.Time, began: lastWrite(o, false)}
 	r.isReused = r.began.After(o.CreationTimestamp.Add(slack))
 	for _, p := range w.pods {
 		hash := p.Labels[appsv1.ControllerRevisionHashLabelKey]

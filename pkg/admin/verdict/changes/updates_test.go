@@ -20,6 +20,7 @@ import (
 
 const (
 	imageUpdate = "the update of Deployment shop/web at 11:56 by kubectl-set, which changed spec.containers[web].image from web:1 to web:2"
+	laterUpdate = "; it still fails after a later update, which added spec.containers[web].workingDir"
 	undo        = " → go back: kelp kubectl -n shop rollout undo deployment/web --to-revision=1"
 )
 
@@ -220,7 +221,7 @@ func TestBackupBeforeTheUpdateIsOfferedOnlyIfTheNewVersionHasRun(t *testing.T) {
 	s.expect(t, web, "since: "+imageUpdate+undo)
 }
 
-func TestClaimsOfOneBackupAreRestoredTogetherIfTheNamespaceHasNoOthers(t *testing.T) {
+func TestClaimsOfOneBackupAreRestoredTogetherWithoutOtherApplications(t *testing.T) {
 	s := newShop()
 	s.addBackups()
 	source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "logs"}}
@@ -230,12 +231,9 @@ func TestClaimsOfOneBackupAreRestoredTogetherIfTheNamespaceHasNoOthers(t *testin
 	s.Volumes.List = append(s.Volumes.List, volumes.Status{Claim: "shop/logs", Backups: s.Volumes.List[0].Backups})
 	s.update("web", "kubectl-set", 4*time.Minute, newImage)
 	s.deletePod("web-1")
-	if got := s.diagnose(web); !strings.HasSuffix(got, "kelp volume restore --all --namespace shop --snapshot before") {
-		t.Errorf("got %s", got)
-	}
 	s.Volumes.List = append(s.Volumes.List, volumes.Status{Claim: "shop/other", Backups: s.Volumes.List[0].Backups})
-	if got := s.diagnose(web); strings.Contains(got, "--all") || strings.Count(got, "kelp volume restore") != 2 {
-		t.Errorf("beside the claim of another application: got %s", got)
+	if got := s.diagnose(web); !strings.HasSuffix(got, "kelp volume restore shop/data shop/logs --snapshot before") {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -274,7 +272,7 @@ func TestAttemptToRepairDoesNotHideTheUpdateThatBeganTheFailure(t *testing.T) {
 	s.deployment("web").Status.Conditions = []appsv1.DeploymentCondition{
 		{Type: appsv1.DeploymentAvailable, Status: corev1.ConditionFalse, LastTransitionTime: ago(4 * time.Minute)},
 	}
-	s.expect(t, web, "since: "+imageUpdate+undo)
+	s.expect(t, web, "since: "+imageUpdate+laterUpdate+undo)
 }
 
 func TestUpdateWithRecreateBeginsWhenItStopsTheOldPods(t *testing.T) {
@@ -291,7 +289,7 @@ func TestUpdateWithRecreateBeginsWhenItStopsTheOldPods(t *testing.T) {
 	s.update("web", "kubectl-set", time.Minute, func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].WorkingDir = "/srv" })
 	s.deletePod("web-1")
 	s.deletePod("web-2")
-	s.expect(t, web, "since: the update of Deployment shop/web at 11:56, which changed spec.containers[web].image from web:1 to web:2"+undo)
+	s.expect(t, web, "since: the update of Deployment shop/web at 11:56, which changed spec.containers[web].image from web:1 to web:2"+laterUpdate+undo)
 }
 
 func TestShortLivedRevisionIsNotTheOnlyWayBack(t *testing.T) {
