@@ -271,16 +271,47 @@ backup_deleted() {
 	! grep -qx "$backup" "$work/backups"
 }
 
+# other_claims BACKUP prints the claims outside the namespace that the backup contains. Unlike the list of
+# names, the table also has the deleted claims.
+other_claims() {
+	kelp volume list >"$work/claims" || return
+	while read -r other _; do
+		case $other in CLAIM | "$namespace"/*) continue ;; esac
+		kelp volume list "$other" --output=name </dev/null >"$work/other" || return
+		if grep -qx "$1" "$work/other"; then
+			echo "$other"
+		fi
+	done <"$work/claims"
+}
+
+# report_backups names the backups that remain. An interrupted check has not learned the name of its own backup.
+report_backups() {
+	list_backups >"$work/backups" || fail "kelp volume list has failed"
+	remaining=$(sort -u "$work/backups")
+	for name in $remaining; do
+		if [ "${name#volumes-}" != "$name" ] && prints_nothing other_claims "$name"; then
+			echo "The backup $name stays. It contains only volumes of the check. To delete it, run: kelp volume forget $name"
+		else
+			echo "The backup $name stays, because it belongs to a snapshot or contains other volumes, too."
+		fi
+	done
+}
+
 # remove_all deletes only the backup of the check. Other backups of its claims can contain other volumes, too.
 remove_all() {
 	delete_site
 	if [ -n "$backup" ] && ! backup_deleted; then
 		grep -qx "$backup" "$work/backups" || fail "kelp volume list has failed"
+		foreign=$(other_claims "$backup") || fail "kelp volume list has failed"
+		if [ -n "$foreign" ]; then
+			named=$backup
+			backup=''
+			fail "the backup $named was not made by this script, so it stays: it contains $(echo "$foreign" | head -n 1)"
+		fi
 		kelp volume forget --yes "$backup"
 		await "$limit" backup_deleted || fail "kelp has not deleted the backup $backup"
 	fi
-	others=$(list_backups)
-	[ -z "$others" ] || echo "These backups also contain the volumes of the check, and stay: $(echo "$others" | sort -u | tr '\n' ' ')"
+	report_backups
 }
 
 print_verdict() {
@@ -359,7 +390,7 @@ run_removal() {
 	check_server
 	namespace=$1
 	backup=${2:-}
-	success="Removed the namespace $namespace and its data."
+	success="Removed the namespace $namespace, its volumes and their data in the trash."
 	report_at_exit
 	begin 'clean up'
 	remove_all

@@ -90,6 +90,7 @@ func TestWordPressCheck(t *testing.T) {
 		out := runCheck(t, s, "chmod +x /root/faulty/kelp; PATH=/root/faulty:$PATH "+check, 1)
 		expectIn(t, out, `FAILED in the step "verify": the uploaded file is missing`)
 		checkNoPassword(t, out+s.MustShell(t, "cat /root/arguments"))
+		keepsBackupOfOwner(t, s, out)
 		removeAsPrinted(t, s, out)
 		s.AwaitOutputWithin(t, scenario.PodUp, stateOutsideCheck, before)
 	})
@@ -118,6 +119,20 @@ func removeAsPrinted(t *testing.T, s *scenario.Server, out string) {
 	t.Helper()
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	expectIn(t, runCheck(t, s, lines[len(lines)-1], 0), "Removed the namespace")
+}
+
+// keepsBackupOfOwner gives the removal of a failed check a backup that also contains a volume of the owner.
+func keepsBackupOfOwner(t *testing.T, s *scenario.Server, out string) {
+	t.Helper()
+	removal := regexp.MustCompile(`(sh \S+ --remove \S+) (volumes-\w+)`).FindStringSubmatch(out)
+	owners := regexp.MustCompile(`volumes-\w+`).FindString(s.MustShell(t, "kelp volume backup"))
+	if removal == nil || owners == "" {
+		t.Fatalf("the removal is %q, and the backup of the owner is %q", removal, owners)
+	}
+	expectIn(t, runCheck(t, s, removal[1]+" "+owners, 1), "was not made by this script", "wordpress/files")
+	expectIn(t, runCheck(t, s, removal[1], 0), "kelp volume forget "+removal[2], owners+" stays, because")
+	expectIn(t, s.MustShell(t, "kelp volume list wordpress/files -o name"), owners)
+	s.MustShell(t, "kelp volume forget "+owners)
 }
 
 // checkNoPassword fails the test if the text contains a word like the script's passwords, which have 36 hex digits.
