@@ -61,12 +61,12 @@ func (p *pagesTest) volumes(t *testing.T) {
 	one.RunBlock(t, "data.md", "volumes-purge", nil)
 	one.MustShell(t, "kelp kubectl apply -f /root/notes.yaml && kelp kubectl rollout status deployment/notes")
 	one.RunBlock(t, "applications.md", "volumes-backup", nil)
+	one.MustShell(t, "kelp kubectl exec deployment/notes -- sh -c 'echo changed >/data/index.html'")
+	one.RunBlock(t, "applications.md", "volumes-restore", nil)
+	one.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl exec deployment/notes -- cat /data/index.html", "hello")
 	one.RunBlock(t, "data.md", "volumes-retain", nil)
 	kept := one.MustKubectl(t, "get", "pvc", "notes", "-o", "jsonpath={.spec.volumeName}")
-	one.RunBlock(t, "applications.md", "volumes-restore", nil)
-	if out := one.MustShell(t, "kelp kubectl exec deployment/notes -- cat /data/index.html"); out != "hello" {
-		t.Errorf("the restored volume contains %q", out)
-	}
+	one.MustKubectl(t, "delete", "deployment/notes", "pvc/notes")
 	hosts.Eventually(t, scenario.Soon, "the old volume is released and kept", func(ctx context.Context) error {
 		out, err := one.Kubectl(ctx, "get", "pv", kept, "-o", "jsonpath={.status.phase}")
 		if err == nil && out != "Released" {
@@ -84,5 +84,5 @@ func (p *pagesTest) volumes(t *testing.T) {
 		}
 		return err
 	})
-	one.MustShell(t, "kelp kubectl delete pvc/notes deployment/notes storageclass/replicated pv/"+kept)
+	one.MustShell(t, "kelp kubectl delete storageclass/replicated pv/"+kept)
 }
