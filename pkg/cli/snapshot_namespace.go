@@ -94,6 +94,10 @@ func printRestored(w io.Writer, r namespace.Request, results []namespace.Result)
 			counts, failed = append(counts, fmt.Sprintf("%s: %d", outcome, count)), outcome == namespace.Failed
 		}
 	}
+	if r.Namespace != "" && slices.ContainsFunc(results, func(result namespace.Result) bool { return result.OutlastsSnapshot }) {
+		fmt.Fprintln(w, "The volumes can have data that is newer than the snapshot. If you have updated the application since the snapshot, "+
+			"its older version starts with that data, so repeat the update right after the restore.")
+	}
 	fmt.Fprintf(w, "%s (%s)\n", subject, strings.Join(counts, ", "))
 	if r.DryRun && slices.ContainsFunc(results, func(result namespace.Result) bool { return result.HasNewerData }) {
 		fmt.Fprintln(w, "Some claims have newer data than they would get. With --prefer newest, they get that.")

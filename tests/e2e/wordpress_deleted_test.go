@@ -43,7 +43,8 @@ func TestDeletedWordPressLosesNoPost(t *testing.T) {
 	expectIn(t, s.MustShell(t, "kelp volume list wordpress/data-mariadb-0"), "trash", "backup")
 	const dryRun = "kelp snapshot restore monday --namespace wordpress --dry-run"
 	expectIn(t, s.MustShell(t, dryRun), "the trash has newer data", "--prefer newest")
-	expectIn(t, s.MustShell(t, "echo | script -qec '"+dryRun+"' /dev/null"), "Take the newer data? [Y/n]", "data from the trash of node "+s.Name+", with all writes")
+	expectIn(t, s.MustShell(t, "echo | script -qec '"+dryRun+"' /dev/null"), "Take the newer data? [Y/n]", "data from the trash of node "+s.Name+", with all writes",
+		"repeat the update")
 
 	t.Log(s.RunBlock(t, "recover.md", "namespace", scenario.Placeholders{"$SNAPSHOT", "monday", "shop", "wordpress"}))
 	site.AwaitPosts(t, confirmed...)

@@ -29,6 +29,8 @@ type Result struct {
 	Notes   []string
 	// HasNewerData is set for a claim that gets older data than --prefer newest would give it.
 	HasNewerData bool
+	// OutlastsSnapshot is set for a claim that gets other data than its backup in the snapshot.
+	OutlastsSnapshot bool
 }
 
 // item is an object of the snapshot during a restore.

@@ -155,8 +155,12 @@ func (r *run) results() (list []Result) {
 			it.end(Failed, "its pods wait: %v", it.volume.Err)
 		}
 		if i == 0 || it.migrated || it.Namespace == r.Namespace || it.outcome != Unchanged {
-			hasNewerData := it.volume != nil && it.volume.plan.Newer != nil
-			list = append(list, Result{Entry: it.Entry(), Outcome: cmp.Or(it.outcome, Created), Notes: it.notes, HasNewerData: hasNewerData})
+			result := Result{Entry: it.Entry(), Outcome: cmp.Or(it.outcome, Created), Notes: it.notes}
+			if v := it.volume; v != nil {
+				result.HasNewerData = v.plan.Newer != nil
+				result.OutlastsSnapshot = r.outlastsSnapshot(v)
+			}
+			list = append(list, result)
 		}
 	}
 	return list
