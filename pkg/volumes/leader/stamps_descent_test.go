@@ -121,7 +121,7 @@ func TestRemovedServerReleasesOnlyItsOwnBackups(t *testing.T) {
 			goBack := w.saveDirectory(dir)
 			w.write(dir, "tuesday")
 			w.backUp("tuesday", 1)
-			w.backUpElsewhere("wednesday", func(r *repository.Record) { r.Location.Server = "removed" })
+			w.backUpElsewhere("wednesday", func(r *repository.Record) { r.Location = repository.Location{Server: "removed", Path: t.TempDir()} })
 			if goesBack {
 				goBack()
 				must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
