@@ -91,7 +91,7 @@ leave() {
 	[ -d "$data/server/db/etcd" ] || return 0
 	reason=$("$kelp" server leave 2>&1) && return
 	case $reason in
-	*"only server of its cluster"* | *"is not an etcd member"*) return ;;
+	*"only server of its cluster"* | *"is not an etcd member"*) return 0 ;;
 	esac
 	if [ "${KELP_UNINSTALL_FORCE:-}" != true ] && [ -S /run/kelp/kelp.sock ]; then
 		say "failed to remove this server from its cluster: $reason"

@@ -171,3 +171,11 @@ func TestUninstallDeletesOnlyItsSettingsBehindALink(t *testing.T) {
 	m.run("kelp-uninstall.sh", `ln -s disk etc; kept=''; wipe_settings "$PWD/etc"`)
 	m.wantFiles("disk/notes")
 }
+
+func TestUninstallContinuesOnTheOnlyServerOfEtcd(t *testing.T) {
+	m := newMachine(t, "data/server/db/etcd/member")
+	m.write("kelp", "#!/bin/sh\necho 'error: this is the only server of its cluster' >&2\nexit 1\n")
+	if out := m.run("kelp-uninstall.sh", "leave\necho continued"); out != "continued\n" {
+		t.Errorf("got %q", out)
+	}
+}
