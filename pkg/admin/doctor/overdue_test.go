@@ -88,6 +88,19 @@ func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
 	}
 }
 
+func TestServerWithoutTheBackupDirectoryOfOtherServersIsAWarning(t *testing.T) {
+	t.Parallel()
+	joined := evidence.Machine{Name: "b", Server: true, Report: evidence.Report{BackupRisk: store.SameDisk}}
+	for problem, warns := range map[string]bool{"": true, "no report": false} {
+		e := healthy()
+		e.Machines.List = []evidence.Machine{{Name: "a", Server: true, Err: problem}, joined}
+		text := printed(t, Diagnose(e))
+		if inOrder(text, []string{"warning", "the backups on b", "kelp snapshot setup DIRECTORY"}) != warns {
+			t.Errorf("with the error %q of the other server: got\n%s", problem, text)
+		}
+	}
+}
+
 func TestHangingBackupDiskIsOneProblemWithItsMissedSnapshots(t *testing.T) {
 	t.Parallel()
 	e := healthy()

@@ -112,6 +112,9 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		return errors.Join(checkSettings(m.cfg, m.snapshot), err)
 	}
 	m.report.Settings, m.report.LeftOut = p.toWrite(), p.leftOut
+	if m.drill == nil && m.cfg.Snapshots.Dir == "" && !m.cfg.S3.Enabled() {
+		m.report.FormerDir = p.old.Snapshots.Dir
+	}
 	return nil
 }
 

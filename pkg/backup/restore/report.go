@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -20,6 +21,7 @@ type Report struct {
 	Files       int      // installed manifests, chart archives and files that settings refer to
 	FilesDir    string   // has the files of all servers, "" if the snapshot has none
 	LeftOut     []string // settings and files, each with the reason
+	FormerDir   string   // where the old server saved its backups, if this machine saves them on its own disk
 	Missing     []string // what the snapshot lacks
 	Newest      []string // the backup of each volume next to the snapshot
 	NewerData   bool     // volumes can have data that is newer than the snapshot
@@ -65,6 +67,10 @@ func (r Report) String() string {
 		fmt.Fprintf(&b, "\nInstalled manifests, chart archives and files that the settings refer to: %d\n", r.Files)
 	}
 	list("Left out", r.LeftOut)
+	if r.FormerDir != "" {
+		fmt.Fprintf(&b, "\nNew backups go to the disk of this machine. To save them in the former directory again, mount it, and run after the start:\n"+
+			"  kelp snapshot setup %s\n", printable.ShellWord(r.FormerDir))
+	}
 	list("The snapshot lacks", r.Missing)
 	inBucket := slices.DeleteFunc(slices.Clone(r.Images), func(name string) bool { return slices.Contains(r.LacksImages, name) })
 	list("The bucket lacks these imported images, so run kelp image import for them after the start", r.LacksImages)

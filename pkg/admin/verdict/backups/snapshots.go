@@ -127,15 +127,19 @@ func ownProblems(e evidence.Evidence) (list []finding.Finding) {
 	return list
 }
 
-// CheckPlace reports backups that would be lost with the data. Only memory is a warning, because each new
-// cluster has its snapshots on the disk of its data.
+// CheckPlace reports backups that would be lost with the data. The disk of the data is only a note, because
+// each new cluster has its snapshots there. It is a warning if other servers save elsewhere, because a server
+// that joins does not get their directory.
 func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
 	if e.Datastore.External() {
 		return nil
 	}
 	servers := map[store.Risk][]string{}
 	for _, m := range e.Machines.Servers() {
-		servers[m.Report.BackupRisk] = append(servers[m.Report.BackupRisk], m.Name)
+		hasReported := m.Err == "" && !m.Old && !m.Joining && !m.Unreachable
+		if hasReported {
+			servers[m.Report.BackupRisk] = append(servers[m.Report.BackupRisk], m.Name)
+		}
 	}
 	add := func(risk store.Risk, level finding.Level) {
 		if len(servers[risk]) == 0 {
@@ -146,6 +150,13 @@ func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
 		list = append(list, finding.Finding{Level: level, Subject: finding.SubjectSnapshots, Text: text, Next: []string{"set snapshots.dir to a directory on another disk, or configure a bucket"}})
 	}
 	add(store.InMemory, finding.Warning)
-	add(store.SameDisk, finding.Note)
-	return list
+	elsewhere := slices.Sorted(slices.Values(servers[""]))
+	behind := slices.Sorted(slices.Values(servers[store.SameDisk]))
+	if len(elsewhere) == 0 || len(behind) == 0 || e.Config.S3.Enabled() {
+		add(store.SameDisk, finding.Note)
+		return list
+	}
+	text := "the backups on " + finding.FirstNames(behind) + " are " + store.SameDisk.Describe() + ", unlike those on " + finding.FirstNames(elsewhere)
+	return append(list, finding.NewWarning(finding.SubjectSnapshots, text, "each server has its own setting snapshots.dir, and the leader saves the backups",
+		"mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY"))
 }
