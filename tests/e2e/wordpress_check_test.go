@@ -90,7 +90,8 @@ func TestWordPressCheck(t *testing.T) {
 		out := runCheck(t, s, "chmod +x /root/faulty/kelp; PATH=/root/faulty:$PATH "+check, 1)
 		expectIn(t, out, `FAILED in the step "verify": the uploaded file is missing`)
 		checkNoPassword(t, out+s.MustShell(t, "cat /root/arguments"))
-		keepsBackupOfOwner(t, s, out)
+		newest := keepsBackupOfOwner(t, s, out)
+		before = strings.Replace(before, "\nvolumes-", "\n"+newest+"\nvolumes-", 1)
 		removeAsPrinted(t, s, out)
 		s.AwaitOutputWithin(t, scenario.PodUp, stateOutsideCheck, before)
 	})
@@ -122,7 +123,8 @@ func removeAsPrinted(t *testing.T, s *scenario.Server, out string) {
 }
 
 // keepsBackupOfOwner gives the removal of a failed check a backup that also contains a volume of the owner.
-func keepsBackupOfOwner(t *testing.T, s *scenario.Server, out string) {
+// It returns the name of that backup, which kelp keeps as the newest backup of the owner's claim.
+func keepsBackupOfOwner(t *testing.T, s *scenario.Server, out string) string {
 	t.Helper()
 	removal := regexp.MustCompile(`(sh \S+ --remove \S+) (volumes-\w+)`).FindStringSubmatch(out)
 	owners := regexp.MustCompile(`volumes-\w+`).FindString(s.MustShell(t, "kelp volume backup"))
@@ -133,6 +135,7 @@ func keepsBackupOfOwner(t *testing.T, s *scenario.Server, out string) {
 	expectIn(t, runCheck(t, s, removal[1], 0), "kelp volume forget "+removal[2], owners+" stays, because")
 	expectIn(t, s.MustShell(t, "kelp volume list wordpress/files -o name"), owners)
 	s.MustShell(t, "kelp volume forget "+owners)
+	return owners
 }
 
 // checkNoPassword fails the test if the text contains a word like the script's passwords, which have 36 hex digits.
