@@ -74,7 +74,7 @@ func backupAges(e evidence.Evidence, node string) []string {
 			unsaved.add("volumes whose standby is "+r.Pair.Standby, r.Name())
 		}
 		if r.Err != nil {
-			unsaved.add("volumes with no backup outside this machine", r.Name())
+			unsaved.add("volumes with no known backup outside this machine", r.Name())
 			continue
 		}
 		source := "backup"
