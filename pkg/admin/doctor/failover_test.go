@@ -104,7 +104,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		"if worker fails|the cluster DNS":      {pod(func(p *corev1.Pod) { p.Namespace, p.Labels = "kube-system", map[string]string{"k8s-app": "kube-dns"} })},
 		"if worker fails|the gateway":          {pod(func(p *corev1.Pod) { p.Namespace, p.OwnerReferences[0].Kind = "kelp-gateway", "DaemonSet" })},
 		"node lost|shop/data (backup 5h old)":  {volume(nil)},
-		"no backup outside|shop/data":          {volume(errors.New("none"))},
+		"no known backup outside|shop/data":    {volume(errors.New("none"))},
 		"loses quorum|until worker returns":    {servers("worker")},
 		"alone: main, third|about 30s":         {servers("worker", "third")}, // the third has no kubelet
 		"if main fails|loses quorum":           {servers("worker", "third"), dead},
