@@ -44,7 +44,9 @@ func (m Machine) report(ctx context.Context) evidence.Report {
 	r.Problems = slices.Concat(m.Findings(), r.Problems)
 	r.Leads = m.Leads != nil && m.Leads()
 	if m.Backups != nil { // a hanging disk delays only the first report, if that waits until the hang is known
-		r.BackupRisk = store.RiskOf(context.WithoutCancel(ctx), m.Backups())
+		cfg := m.Backups()
+		r.BackupRisk = store.RiskOf(context.WithoutCancel(ctx), cfg)
+		r.HasBackupDir = cfg.Snapshots.Dir != "" && !cfg.S3.Enabled()
 	}
 	return r
 }

@@ -91,12 +91,12 @@ func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
 func TestServerWithoutTheBackupDirectoryOfOtherServersIsAWarning(t *testing.T) {
 	t.Parallel()
 	joined := evidence.Machine{Name: "b", Server: true, Report: evidence.Report{BackupRisk: store.SameDisk}}
-	for problem, warns := range map[string]bool{"": true, "no report": false} {
+	for _, hasDir := range []bool{true, false} { // an older release or a failed check of the disk also reports no risk
 		e := healthy()
-		e.Machines.List = []evidence.Machine{{Name: "a", Server: true, Err: problem}, joined}
+		e.Machines.List = []evidence.Machine{{Name: "a", Server: true, Report: evidence.Report{HasBackupDir: hasDir}}, joined}
 		text := printed(t, Diagnose(e))
-		if inOrder(text, []string{"warning", "the backups on b", "kelp snapshot setup DIRECTORY"}) != warns {
-			t.Errorf("with the error %q of the other server: got\n%s", problem, text)
+		if inOrder(text, []string{"warning", "the backups on b", "kelp snapshot setup DIRECTORY"}) != hasDir {
+			t.Errorf("with HasBackupDir %t on the other server: got\n%s", hasDir, text)
 		}
 	}
 }

@@ -2048,7 +2048,7 @@
   - 'to delete the file, and its backups of volumes unless a bucket has a copy of it: on server-1: kelp snapshot delete scheduled-1.snapshot.zst'
 - level: warning
   subject: snapshots
-  text: the backups on server-2 are on the same disk as the data, and would be lost with it, unlike those on server-1
+  text: the backups on server-2 are on the same disk as the data, and would be lost with it, unlike the backups on server-1
   cause: each server has its own setting snapshots.dir, and the leader saves the backups
   next:
   - 'mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY'

@@ -135,10 +135,14 @@ func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
 		return nil
 	}
 	servers := map[store.Risk][]string{}
+	var withDir, withoutDir []string
 	for _, m := range e.Machines.Servers() {
-		hasReported := m.Err == "" && !m.Old && !m.Joining && !m.Unreachable
-		if hasReported {
-			servers[m.Report.BackupRisk] = append(servers[m.Report.BackupRisk], m.Name)
+		servers[m.Report.BackupRisk] = append(servers[m.Report.BackupRisk], m.Name)
+		switch {
+		case m.Report.HasBackupDir && m.Report.BackupRisk == "":
+			withDir = append(withDir, m.Name)
+		case m.Report.BackupRisk == store.SameDisk:
+			withoutDir = append(withoutDir, m.Name)
 		}
 	}
 	add := func(risk store.Risk, level finding.Level) {
@@ -150,13 +154,14 @@ func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
 		list = append(list, finding.Finding{Level: level, Subject: finding.SubjectSnapshots, Text: text, Next: []string{"set snapshots.dir to a directory on another disk, or configure a bucket"}})
 	}
 	add(store.InMemory, finding.Warning)
-	elsewhere := slices.Sorted(slices.Values(servers[""]))
-	behind := slices.Sorted(slices.Values(servers[store.SameDisk]))
-	if len(elsewhere) == 0 || len(behind) == 0 || e.Config.S3.Enabled() {
+	if len(withDir) == 0 || len(withoutDir) == 0 {
 		add(store.SameDisk, finding.Note)
 		return list
 	}
-	text := "the backups on " + finding.FirstNames(behind) + " are " + store.SameDisk.Describe() + ", unlike those on " + finding.FirstNames(elsewhere)
+	slices.Sort(withDir)
+	slices.Sort(withoutDir)
+	text := "the backups on " + finding.FirstNames(withoutDir) + " are " + store.SameDisk.Describe() +
+		", unlike the backups on " + finding.FirstNames(withDir)
 	return append(list, finding.NewWarning(finding.SubjectSnapshots, text, "each server has its own setting snapshots.dir, and the leader saves the backups",
 		"mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY"))
 }

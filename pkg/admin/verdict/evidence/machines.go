@@ -79,6 +79,7 @@ func (e Evidence) AllMachines() Machines {
 	asked, _ := e.Machines.Named(own.Name)
 	own.Report.Leads = asked.Report.Leads
 	own.Report.BackupRisk = asked.Report.BackupRisk
+	own.Report.HasBackupDir = asked.Report.HasBackupDir
 	surveyed := slices.DeleteFunc(slices.Clone(asked.Report.Problems), func(p health.Problem) bool { return p.Component != "" })
 	if e.Host != nil { // the command has checked the host more recently
 		surveyed = slices.DeleteFunc(surveyed, func(p health.Problem) bool { return p.Code == verdict.MachineProblem })

@@ -41,6 +41,8 @@ type Report struct {
 	Booting bool `json:"booting,omitempty"`
 	// BackupRisk says why the directory of a server's backups does not protect the data.
 	BackupRisk store.Risk `json:"backupRisk,omitempty"`
+	// HasBackupDir is set for a server with the setting snapshots.dir and without a bucket.
+	HasBackupDir bool `json:"hasBackupDir,omitempty"`
 	// NoSchedule is set on a server that would save no scheduled snapshots as the leader, as in a drill.
 	NoSchedule bool `json:"noSchedule,omitempty"`
 }
