@@ -41,8 +41,9 @@ func (c *Cluster) FindMissing(ctx context.Context, wanted func(repository.Record
 	})
 	find := func(ctx context.Context, r repository.Record) (string, error) {
 		own := []string{r.Location.Server}
+		wasMissing := r.Missing() || r.Lost
 		switch {
-		case isStranded(r) && (r.Missing() || r.Lost): // its own server may only be starting
+		case isStranded(r) && wasMissing: // its own server may only be starting
 			return c.serverWithAllBackups(ctx, r, slices.Concat(servers, own))
 		case isStranded(r):
 			return c.serverWithAllBackups(ctx, r, servers)

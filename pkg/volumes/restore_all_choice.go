@@ -47,7 +47,8 @@ func (a application) resume() (plans []Plan) {
 		sameNode := a.Node == "" || a.Node == t.Target
 		sameRequest := sameSnapshot && sameNode && a.hasClaimsOf(*t.Batch, t.Backup.Set)
 		for _, claim := range t.Batch.Claims {
-			if member := a.found.operations[operation.TransferName(claim)]; sameRequest && t.Batch.Has(member) {
+			member := a.found.operations[operation.TransferName(claim)]
+			if sameRequest && t.Batch.Has(member) {
 				plans = append(plans, resume(member))
 			}
 		}
@@ -109,7 +110,7 @@ func (a application) choose() (snapshot string, claims []string, err error) {
 	if err := a.checkComplete(snapshot); err != nil {
 		advice := fewer
 		if i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return a.checkComplete(c.Backup.Set) == nil }); i >= 0 {
-			advice = "--snapshot " + a.backups[i].Backup.Set + " is the newest complete one; " + fewer
+			advice = "--snapshot " + a.backups[i].Backup.Set + " is the newest complete snapshot; " + fewer
 		}
 		return "", nil, hint.New(fmt.Sprintf("snapshot %s is incomplete: %v", snapshot, err), advice)
 	}

@@ -82,7 +82,8 @@ func (v Volume) Problem() string {
 // Err returns the problem of a volume with the ways out, or nil.
 func (v Volume) Err() error {
 	if v.Pinned {
-		return fmt.Errorf("volume %s waits for the other volumes of kelp volume restore: if that has ended, repeat it; kelp volume cancel releases the volume as it is", v.Path)
+		return fmt.Errorf("volume %s waits for the other volumes of kelp volume restore: if that has ended, repeat it; "+
+			"kelp volume cancel releases the volume as it is", v.Path)
 	}
 	if v.Held {
 		return fmt.Errorf("volume %s is being imported, restored or moved: kelp volume list shows the progress, and kelp volume cancel releases it", v.Path)
