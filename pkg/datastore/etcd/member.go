@@ -18,6 +18,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
+	"github.com/kelp-project/kelp/pkg/datastore/watchguard"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -57,7 +58,8 @@ func (m *Member) serve(ctx context.Context, in Inputs) error {
 	}
 	servers := &grpcServers{}
 	cfg.ServiceRegister = servers.add
-	cfg.GRPCAdditionalServerOptions = append(cfg.GRPCAdditionalServerOptions, grpc.ChainUnaryInterceptor(recoverRemoved))
+	cfg.GRPCAdditionalServerOptions = append(cfg.GRPCAdditionalServerOptions,
+		grpc.ChainUnaryInterceptor(recoverRemoved), grpc.ChainStreamInterceptor(watchguard.Intercept))
 	etcd, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return startError(in.Dir, err)

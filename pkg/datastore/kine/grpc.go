@@ -10,6 +10,8 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
+
+	"github.com/kelp-project/kelp/pkg/datastore/watchguard"
 )
 
 // newServer returns a gRPC server with the options of kine's own, and with interceptors. Unlike
@@ -22,7 +24,7 @@ func newServer(ctx context.Context, o Options) *grpc.Server {
 	}
 	return grpc.NewServer(
 		grpc.ChainUnaryInterceptor(interceptors...),
-		grpc.ChainStreamInterceptor(cancelWatches, withholdProgress),
+		grpc.ChainStreamInterceptor(cancelWatches, watchguard.Intercept),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{
 			Time:    embed.DefaultGRPCKeepAliveInterval,

@@ -24,6 +24,7 @@ func Run(t *testing.T, client func(t *testing.T) *clientv3.Client) {
 		"read old revision":  readOldRevision,
 		"watch":              watch,
 		"watch old revision": watchOldRevision,
+		"cancel watch":       cancelWatch,
 		"lease":              lease,
 		"compaction":         compaction,
 		"compact like API":   compactLikeAPI,

@@ -1,14 +1,15 @@
-package kine
+package watchguard
 
 import (
 	"net"
-	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 )
 
 // The revisions of the progress reports before and after the client has dropped a canceled watch.
@@ -46,16 +47,15 @@ func (cancelingServer) Watch(stream etcdserverpb.Watch_WatchServer) error {
 
 func TestClientGetsProgressOnlyAfterItHasDroppedCanceledWatch(t *testing.T) {
 	t.Parallel()
-	socket := filepath.Join(shortDir(t), "kine.sock")
-	listener, err := net.Listen("unix", socket)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := newServer(t.Context(), Options{})
+	server := grpc.NewServer(grpc.StreamInterceptor(Intercept))
 	etcdserverpb.RegisterWatchServer(server, cancelingServer{})
 	go func() { _ = server.Serve(listener) }() // the watches fail if it does
 	defer server.Stop()
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{"unix://" + socket}, Logger: zap.NewNop()})
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{listener.Addr().String()}, Logger: zap.NewNop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,8 +76,35 @@ func TestClientGetsProgressOnlyAfterItHasDroppedCanceledWatch(t *testing.T) {
 
 func TestAbandonedWatchDoesNotWithholdProgressForever(t *testing.T) {
 	t.Parallel()
-	s := progressStream{canceledAt: map[int64]time.Time{1: time.Now().Add(-dropTimeout)}}
+	s := guardedStream{canceledAt: map[int64]time.Time{1: time.Now().Add(-dropTimeout)}}
 	if !s.admit(&etcdserverpb.WatchResponse{WatchId: clientv3.InvalidWatchID}) {
 		t.Error("the progress report is withheld")
+	}
+}
+
+// recordingStream keeps the responses that reach the client.
+type recordingStream struct {
+	grpc.ServerStream
+	sent []*etcdserverpb.WatchResponse
+}
+
+func (s *recordingStream) SendMsg(message any) error {
+	s.sent = append(s.sent, message.(*etcdserverpb.WatchResponse))
+	return nil
+}
+
+func TestDelayedConfirmationArrivesOnce(t *testing.T) {
+	t.Parallel()
+	confirmed := &etcdserverpb.WatchResponse{WatchId: 1, Canceled: true}
+	event := &etcdserverpb.WatchResponse{WatchId: 2}
+	client := &recordingStream{}
+	s := guardedStream{ServerStream: client, delayed: []confirmation{{response: confirmed, at: time.Now().Add(-dropTimeout)}}}
+	for range 2 {
+		if err := s.SendMsg(event); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := []*etcdserverpb.WatchResponse{confirmed, event, event}; !slices.Equal(client.sent, want) {
+		t.Errorf("the client got %v, want %v", client.sent, want)
 	}
 }
