@@ -13,7 +13,7 @@ import (
 // writes the number 1, too, and reads no other one. So a file with that number has format 2 if it
 // has a MAC. Format 3 is encrypted, and has files. Later formats have the same layout. Their numbers
 // stop an earlier release before it replaces its data with a cluster state that it cannot start on.
-const Format = 7
+const Format = 8
 
 // encryptedSince is the first format with encrypted content.
 const encryptedSince = 3

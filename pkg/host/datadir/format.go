@@ -12,7 +12,7 @@ import (
 )
 
 // Current is the format of the data directory and the cluster state that this version writes.
-const Current = 7
+const Current = 8
 
 // Empty is the format of a data directory or datastore that kelp has not used yet.
 const Empty = 0

@@ -39,6 +39,8 @@ var migrations = []migration{
 	{to: 6},
 	// Format 7 records the age of entries in the trash. Existing entries start at zero.
 	{to: 7},
+	// Format 8 needs no step: its readers adapt the records of earlier formats.
+	{to: 8},
 }
 
 // migrationsFrom returns the migrations that data of a format needs.
