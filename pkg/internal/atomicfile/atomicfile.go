@@ -8,35 +8,25 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/google/renameio/v2"
 )
 
 // Write replaces the file at path. The directory must exist. Write removes its temporary file if it
 // fails.
-func Write(path string, data []byte, mode fs.FileMode) (err error) {
+func Write(path string, data []byte, mode fs.FileMode) error {
 	dir := filepath.Dir(path)
-	tmp, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
+	// renameio.WriteFile would keep the mode of the old file, even if that lets others read a secret.
+	tmp, err := renameio.NewPendingFile(path, renameio.WithTempDir(dir), renameio.WithStaticPermissions(mode))
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(fmt.Errorf("write %s: %w", path, err), ignoreClosed(tmp.Close()), ignoreMissing(os.Remove(tmp.Name())))
-		}
-	}()
-	if err := tmp.Chmod(mode); err != nil {
-		return err
+	_, err = tmp.Write(data)
+	if err == nil {
+		err = tmp.CloseAtomicallyReplace()
 	}
-	if _, err := tmp.Write(data); err != nil {
-		return err
-	}
-	if err := tmp.Sync(); err != nil {
-		return err
-	}
-	if err := tmp.Close(); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp.Name(), path); err != nil {
-		return err
+	if err != nil {
+		return errors.Join(fmt.Errorf("write %s: %w", path, err), ignoreMissing(tmp.Cleanup()))
 	}
 	return SyncDir(dir)
 }
@@ -78,13 +68,6 @@ func WithLock(dir string, do func() error) error {
 		return fmt.Errorf("lock directory %s: %w", dir, err)
 	}
 	return do()
-}
-
-func ignoreClosed(err error) error {
-	if errors.Is(err, os.ErrClosed) {
-		return nil
-	}
-	return err
 }
 
 func ignoreMissing(err error) error {

@@ -23,6 +23,19 @@ func TestWriteReplacesWholeFile(t *testing.T) {
 	}
 }
 
+func TestWriteSetsModeWhateverTheOldFileAndTheUmask(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "key")
+	for _, mode := range []os.FileMode{0o666, 0o600} {
+		if err := Write(path, nil, mode); err != nil {
+			t.Fatal(err)
+		}
+		if info, _ := os.Stat(path); info.Mode() != mode {
+			t.Errorf("mode %o, want %o", info.Mode(), mode)
+		}
+	}
+}
+
 func TestFailedWriteLeavesNoFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
