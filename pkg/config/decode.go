@@ -30,10 +30,6 @@ type decoder struct {
 func decode(file string, text []byte, cfg *Config, origins Origins) error {
 	d := &decoder{file: file, cfg: cfg, origins: origins, lines: map[string]int{}}
 	text = textfile.Decode(text)
-	if m := textfile.FindInYAML(text); m != nil {
-		d.findDataDir(text)
-		return fmt.Errorf("%s:%d: %s", file, m.Line, m.Text)
-	}
 	stream := yaml.NewDecoder(bytes.NewReader(text))
 	var doc yaml.Node
 	if err := stream.Decode(&doc); errors.Is(err, io.EOF) {
@@ -183,6 +179,13 @@ func (d *decoder) setting(f Field, key, value *yaml.Node, extend bool) {
 	d.lines[f.Path] = key.Line
 	if f.List && isNull(value) {
 		return // a template had no items, or all are commented out
+	}
+	for _, n := range append([]*yaml.Node{value}, value.Content...) {
+		// In straight quotes, a value can contain anything.
+		if err := textfile.CheckPasted(n.Value); err != nil && n.Style == 0 {
+			d.fail(n, "%s: %v", f.Path, err)
+			return
+		}
 	}
 	texts, ok := d.texts(f, value)
 	if !ok {

@@ -35,11 +35,13 @@ func TestFilesOfTemplatesAndEditors(t *testing.T) {
 // The last valid configuration is written by kelp, and must be accepted again.
 func TestQuotedValuesCanContainAnything(t *testing.T) {
 	t.Parallel()
-	text, err := loadText(t, "token: '“a”'\n").ExplicitYAML(Origins{"token": {Flag: "token"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := loadText(t, string(text)).Token; got != "“a”" {
-		t.Errorf("got %q", got)
+	for _, want := range []string{"“a”", "“a", "a\u00a0b"} {
+		text, err := loadText(t, "token: '"+want+"'\n").ExplicitYAML(Origins{"token": {Flag: "token"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := loadText(t, string(text)).Token; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
 // content is the result of parsing a part.
@@ -101,26 +100,15 @@ func (p part) parse() (*unstructured.Unstructured, error) {
 	if err := yaml.UnmarshalStrict(text, &fields); err != nil {
 		return nil, p.explain(err)
 	}
-	// As for kubectl, a value can contain anything.
-	if m := textfile.FindInYAML(text); m != nil && !m.InValue {
-		return nil, p.mistake(m)
-	}
 	return &unstructured.Unstructured{Object: fields}, nil
 }
 
-// explain returns an error of the YAML parser with its likely cause, and with the lines of the file.
+// explain returns an error of the YAML parser with the lines of the file.
 func (p part) explain(err error) error {
-	if m := textfile.FindInYAML(p.text); m != nil {
-		return p.mistake(m)
-	}
 	if strings.Contains(err.Error(), "into Go value of type map[string]interface {}") {
 		return errors.New("not a Kubernetes object with apiVersion, kind and metadata")
 	}
 	return shiftLines(err, p.line-1)
-}
-
-func (p part) mistake(m *textfile.Mistake) error {
-	return fmt.Errorf("line %d: %s", m.Line+p.line-1, m.Text)
 }
 
 // checkObject returns an error for objects that cannot be applied repeatedly.

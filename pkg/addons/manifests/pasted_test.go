@@ -5,14 +5,13 @@ import (
 	"testing"
 )
 
-func TestParseNamesMistakesOfPastedManifests(t *testing.T) {
+func TestParseRejectsOrReadsPastedManifests(t *testing.T) {
 	t.Parallel()
 	const head = "# a comment\napiVersion: v1\nkind: ConfigMap\nmetadata:\n"
 	for text, want := range map[string]string{
-		head + "\tname: a\n":                           "line 5: found a tab",
-		head + "\u00a0\u00a0name: a\n":                 "line 5: found a no-break space",
-		head + "  name: a\ndata:\n  \u00a0key: b\n":    "line 7: found a no-break space",
-		"```yaml\n" + head + "  name: a\n```\n":        "line 1: found a Markdown code fence",
+		head + "\tname: a\n":                           "line 5: found character that cannot start any token",
+		head + "\u00a0\u00a0name: a\n":                 "missing metadata.name",
+		"```yaml\n" + head + "  name: a\n```\n":        "found character that cannot start any token",
 		head + "  name: a\ndata:\n  text: “quoted”\n":  "",
 		head + "  name: a\ndata:\n  md: |\n    ```\n":  "",
 		"\xff\xfe" + utf16LE(head+"  name: a\r\n\r\n"): "",

@@ -18,7 +18,7 @@ import (
 )
 
 // csvHeader matches a first line with the column of the secret key after another one.
-var csvHeader = regexp.MustCompile(`(?i)^[^\n=:#;][^\n=:#]*[,;\t][ "]*secret access key`)
+var csvHeader = regexp.MustCompile(`(?i)^[^\n=:#;][^\n=:#]*,"?secret access key`)
 
 // parse recognizes the format of a file, and returns its keys. Section is "" for the default.
 func parse(data []byte, section string) (Keys, error) {
@@ -26,12 +26,9 @@ func parse(data []byte, section string) (Keys, error) {
 		return Keys{}, errors.New("it is too large for a credentials file")
 	}
 	text := strings.TrimSpace(string(textfile.Decode(data)))
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	var p profile
 	var err error
 	switch {
-	case strings.ContainsRune(text, 0), strings.HasPrefix(text, `{\rtf`):
-		err = errors.New("it is not plain text: save it as UTF-8")
 	case strings.HasPrefix(text, "{"):
 		err = p.readJSON([]byte(text))
 	case csvHeader.MatchString(text):
@@ -66,15 +63,12 @@ func (p *profile) readJSON(text []byte) error {
 	return nil
 }
 
-// readCSV reads a download of the AWS console, also after a spreadsheet has saved it.
+// readCSV reads a download of the AWS console.
 func (p *profile) readCSV(text string) error {
-	reader := csv.NewReader(strings.NewReader(text))
-	reader.Comma = rune(text[strings.IndexAny(text, ",;\t")])
-	rows, err := reader.ReadAll()
+	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil {
 		return fmt.Errorf("it is not valid CSV: %w", err)
 	}
-	rows = slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row, "") == "" })
 	if len(rows) != 2 {
 		return fmt.Errorf("it has %d rows below its header, want one", len(rows)-1)
 	}

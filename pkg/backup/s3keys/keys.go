@@ -55,7 +55,7 @@ func (k Keys) Check() error {
 		return errors.New("the secret key (aws_secret_access_key) is missing")
 	case strings.ContainsAny(all, "“”„‘’"):
 		return errors.New("a key has typographic quotes: remove them")
-	case textfile.Invisible(all) != "", strings.ContainsFunc(all, unicode.IsControl):
+	case textfile.CheckPasted(all) != nil, strings.ContainsFunc(all, unicode.IsControl):
 		return errors.New("a key has an invisible character: type it again")
 	}
 	return nil
@@ -68,14 +68,12 @@ type profile struct {
 }
 
 // separators are ignored in the names of values.
-var separators = strings.NewReplacer("_", "", "-", "", " ", "", "\u00a0", "")
+var separators = strings.NewReplacer("_", "", " ", "")
 
 // set records a value if its name is one that some program uses for a key.
 func (p *profile) set(name, value string) {
 	name = separators.Replace(strings.ToLower(name))
-	for _, prefix := range []string{"export", "aws", "kelp", "etcd", "s3"} {
-		name = strings.TrimPrefix(name, prefix)
-	}
+	name = strings.TrimPrefix(strings.TrimPrefix(name, "export"), "aws")
 	value = strings.TrimSpace(value)
 	switch name {
 	case "accesskeyid", "accesskey":

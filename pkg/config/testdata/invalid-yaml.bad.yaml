@@ -1,3 +1,3 @@
-# want: invalid-yaml.bad.yaml:3: found a tab; indent with spaces
+# want: invalid-yaml.bad.yaml:3: invalid YAML: found character that cannot start any token
 node:
 	name: a

@@ -1,4 +1,4 @@
-# want: markdown-fence.bad.yaml:2: found a Markdown code fence; remove this line and the one that closes it
+# want: markdown-fence.bad.yaml:2: invalid YAML: found character that cannot start any token
 ```yaml
 debug: true
 ```

@@ -1,2 +1,2 @@
-# want: no-break-space.bad.yaml:2: found a no-break space (U+00A0); replace it with a normal space
+# want: no-break-space.bad.yaml:2: dataDir: found an invisible character (U+00A0); remove it
 data-dir: /mnt/ssd/kelp 

@@ -1,2 +1,2 @@
-# want: typographic-quotes.bad.yaml:2: found typographic quotes; replace them with straight ones (")
+# want: typographic-quotes.bad.yaml:2: token: found typographic quotes; remove them
 token: “secret”

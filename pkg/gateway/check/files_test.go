@@ -51,8 +51,8 @@ func TestFilesAreReadAsPeopleSaveThem(t *testing.T) {
 	for _, text := range []string{"\ufeff" + two, strings.ReplaceAll(two, "\n", "\r"), route("") + "--- " + line, line + strings.Replace(line, `"m"`, `"n"`, 1)} {
 		expect(t, files{"a.YAML": text}, "Works:2 | NotChecked:0")
 	}
-	expect(t, files{"a.yaml": "```yaml\n" + two + "```\n"}, "Invalid:true | line 1: found a Markdown code fence")
-	expect(t, files{"a.yaml": strings.ReplaceAll(two, "kind: ", "kind:\u00a0")}, "Invalid:true | no-break space")
+	expect(t, files{"a.yaml": "```yaml\n" + two + "```\n"}, "Invalid:true | cannot start any token")
+	expect(t, files{"a.yaml": strings.ReplaceAll(two, "kind: ", "kind:\u00a0")}, "Invalid:true")
 	expect(t, files{"a.yaml": object("networking.k8s.io/v1", "Ingress", "web", `defaultBackend: {service: {name: a, port: {number: "80"}}}`)}, "Invalid:true | service.port.number has the type string")
 }
 

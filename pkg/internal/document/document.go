@@ -33,9 +33,6 @@ func Read(path string) (*Document, error) {
 // Parse reads the document in data; the path is for errors.
 func Parse(path string, data []byte) (*Document, error) {
 	data = textfile.Decode(data)
-	if m := textfile.FindInYAML(data); m != nil && !m.InValue {
-		return nil, fmt.Errorf("%s:%d: %s", path, m.Line, m.Text)
-	}
 	d := &Document{Path: path, data: data, root: &yaml.Node{}}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(data, &doc); err != nil {

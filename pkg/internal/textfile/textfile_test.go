@@ -20,50 +20,27 @@ func TestDecodeReadsFilesOfWindows(t *testing.T) {
 	}
 }
 
-func TestFindInYAMLNamesWhatIsInvisible(t *testing.T) {
+func TestDecodeKeepsBytesThatAreNotUTF8(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{
-		"a:\n\tb: c\n":                     "2: found a tab",
-		"a:\n  -\tb\n":                     "2: found a tab",
-		"```yaml\na: b\n```\n":             "1: found a Markdown code fence",
-		"a: b\n```\n":                      "2: found a Markdown code fence",
-		"a: b\nc:\u00a0d\n":                "2: found a no-break space",
-		"a:\u00a0b\n":                      "1: found a no-break space",
-		"a:\n\u00a0\u00a0b: c\n":           "2: found a no-break space",
-		"a:\n  -\u00a0b\n":                 "2: found a no-break space",
-		"a: /mnt/ssd\u00a0\n":              "1: found a no-break space",
-		"a: \"b\"\u00a0\n":                 "1: found a no-break space",
-		"a: b\u00a0# why\n":                "1: found a no-break space",
-		"a: b\n\u200bc: d\n":               "2: found an invisible character (U+200B)",
-		"a: b\nc: “secret”\n":              "2: found typographic quotes",
-		"a: \"b”\n":                        "1: found typographic quotes",
-		"a:\n  – b\n":                      "2: found a typographic dash",
-		"a: b\n# caf\xe9\n":                "2: found a character that is not UTF-8",
-		"a: |\n  ```\n  \tx\nb:\n\tc: d\n": "5: found a tab",
-
-		"a:\tb\n": "",
-		"# 10\u00a0GB\na: \"\u00a0\"\nb: 10\u00a0GB\n": "",
-		"a: |\n  ```\n  \u00a0“x”\n  \ty\n":            "",
-		"{\n\t\"a\": 1\n}\n":                           "",
-		"{\n\t\"a\": [1\n}\n":                          "",
-		"a: |\n  \tx\nb: [\n":                          "",
-	} {
-		got := ""
-		if m := FindInYAML([]byte(text)); m != nil {
-			got = fmt.Sprintf("%d: %s", m.Line, m.Text)
-		}
-		if !strings.HasPrefix(got, want) || want == "" && got != "" {
-			t.Errorf("%q: got %q, want %q", text, got, want)
+	long := strings.Repeat("caf\xe9\r\n", 1000)
+	for data, want := range map[string]string{"": "", "\xff": "\xff", "\ufeff": "", long: long, "\ufeff" + long: long} {
+		if got := string(Decode([]byte(data))); got != want {
+			t.Errorf("%.20q: got %d bytes, %.20q", data, len(got), got)
 		}
 	}
 }
 
-func TestMistakeInKeyPrecedesOneInValue(t *testing.T) {
+func TestCheckPastedNamesTheCharacterAndNotTheValue(t *testing.T) {
 	t.Parallel()
-	if m := FindInYAML([]byte("a: “b”\n")); m == nil || !m.InValue {
-		t.Errorf("a value: got %+v", m)
-	}
-	if m := FindInYAML([]byte("a: “b”\n\u00a0c: d\n")); m == nil || m.InValue || m.Line != 2 {
-		t.Errorf("a value and a key: got %+v", m)
+	for value, want := range map[string]string{
+		"“secret”":      "found typographic quotes; remove them",
+		"‘secret’":      "found typographic quotes; remove them",
+		"secret\u00a0":  "found an invisible character (U+00A0); remove it",
+		"sec\u200bret":  "found an invisible character (U+200B); remove it",
+		"it’s a sécret": "<nil>",
+	} {
+		if got := fmt.Sprint(CheckPasted(value)); got != want {
+			t.Errorf("%q: got %q, want %q", value, got, want)
+		}
 	}
 }

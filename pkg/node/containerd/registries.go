@@ -33,9 +33,6 @@ var anyLine = regexp.MustCompile(`line (\d+): (.*)`)
 func ParseRegistries(file string, data []byte) (registries.Registry, error) {
 	var reg registries.Registry
 	data = textfile.Decode(data)
-	if m := textfile.FindInYAML(data); m != nil {
-		return reg, fmt.Errorf("%s:%d: %s", file, m.Line, m.Text)
-	}
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	dec.KnownFields(true)
 	if err := dec.Decode(&reg); err != nil && !errors.Is(err, io.EOF) {

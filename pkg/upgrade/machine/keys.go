@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
@@ -22,9 +21,6 @@ var builtinKeys string
 
 // publicKeyType is the type of the PEM blocks that openssl pkey -pubout writes.
 const publicKeyType = "PUBLIC KEY"
-
-// indentation matches what a key gains when it is copied from a page or from YAML.
-var indentation = regexp.MustCompile(`(?m)^[ \t]+`)
 
 // BuiltinKeys returns the public keys with which this binary verifies upgrades, as PEM. It returns an
 // error for an unsigned build.
@@ -56,7 +52,7 @@ func TrustedKeys(file string) ([]crypto.PublicKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read public key: %w", err)
 	}
-	keys, err := parseKeys(indentation.ReplaceAll(textfile.Decode(text), nil))
+	keys, err := parseKeys(textfile.Decode(text))
 	if err != nil {
 		return nil, fmt.Errorf("read public key %s: %w", file, err)
 	}

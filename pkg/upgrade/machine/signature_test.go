@@ -76,7 +76,7 @@ func TestSignedBuildVerifiesByDefault(t *testing.T) {
 		"other key":            {signature: other.signature, want: "not signed with a key of this build"},
 		"given key":            {signature: other.signature, key: other.pem, want: verified},
 		"second given key":     {signature: other.signature, key: next.pem + other.pem, want: verified},
-		"key saved on Windows": {signature: other.signature, key: "\ufeff" + strings.ReplaceAll(other.pem, "\n", " \r\n  "), want: verified},
+		"key saved on Windows": {signature: other.signature, key: "\ufeff" + strings.ReplaceAll(other.pem, "\n", " \r\n"), want: verified},
 		"replaced key":         {signature: current.signature, key: other.pem, want: "not signed with the key in"},
 		"no key in the file":   {signature: current.signature, key: "<html>", want: "key.pub: not a PEM file"},
 		"given checksum":       {sum: someSum, want: verified},
