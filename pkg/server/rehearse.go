@@ -13,6 +13,9 @@ import (
 // configuration and the arguments of all components, and starts a datastore with a copy of the data
 // in a snapshot.
 func Rehearse(ctx context.Context, cfg config.Config, snapshot string) error {
+	if err := checkBucketKeys(cfg); err != nil {
+		return err
+	}
 	if _, _, err := check(ctx, cfg, nil, inspection{
 		host: func(cfg config.Config) (preflight.Report, error) {
 			return preflight.Report{}, preflight.CheckRestart(cfg, preflight.Server)
