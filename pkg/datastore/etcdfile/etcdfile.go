@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/bzip2"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -12,7 +11,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/klauspost/compress/zstd"
+	"github.com/containerd/containerd/v2/pkg/archive/compression"
 )
 
 // A database of bbolt has this number after the header of its first page.
@@ -64,23 +63,13 @@ func read(file string, use func(io.Reader) error) error {
 	}
 	defer f.Close()
 	r := bufio.NewReader(f)
-	head, _ := r.Peek(4) // use gets the error again
-	switch {
-	case bytes.HasPrefix(head, []byte("BZh")):
+	if head, _ := r.Peek(3); string(head) == "BZh" { // containerd knows only gzip and zstd
 		return use(bzip2.NewReader(r))
-	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
-		z, err := gzip.NewReader(r)
-		if err != nil {
-			return err
-		}
-		return use(z)
-	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")):
-		z, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1))
-		if err != nil {
-			return err
-		}
-		defer z.Close()
-		return use(z)
 	}
-	return use(r)
+	plain, err := compression.DecompressStream(r)
+	if err != nil {
+		return err
+	}
+	defer plain.Close()
+	return use(plain)
 }
