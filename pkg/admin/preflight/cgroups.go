@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -18,13 +19,14 @@ type Cgroups struct {
 }
 
 // observeCgroups reads the controllers below root, the usual mount point.
-func observeCgroups(proc, root string) Cgroups {
+func observeCgroups(root string) Cgroups {
 	var st unix.Statfs_t
 	if unix.Statfs(root, &st) == nil && st.Type == unix.CGROUP2_SUPER_MAGIC {
 		controllers := strings.Fields(readText(root, "cgroup.controllers")) // none on an error
 		return Cgroups{Unified: true, Controllers: controllers, ReadOnly: st.Flags&unix.ST_RDONLY != 0, BootFile: findBootFile()}
 	}
-	return Cgroups{Controllers: mountedControllers(readText(proc, "self", "mountinfo")), BootFile: findBootFile()}
+	mounts, _ := mountinfo.GetMounts(nil) // none on an error
+	return Cgroups{Controllers: mountedControllers(mounts), BootFile: findBootFile()}
 }
 
 // findBootFile prefers the newer path, because the file at the older one then has only a note.
@@ -47,18 +49,13 @@ func (c Cgroups) memoryRemedy() string {
 }
 
 // mountedControllers returns the mounted controllers of version 1, which are options of their file
-// systems:
-//
-//	35 24 0:31 / /sys/fs/cgroup/cpu,cpuacct rw,nosuid - cgroup cgroup rw,cpu,cpuacct
-func mountedControllers(mountinfo string) []string {
+// systems.
+func mountedControllers(mounts []*mountinfo.Info) []string {
 	var found []string
-	for line := range strings.Lines(mountinfo) {
-		_, after, ok := strings.Cut(line, " - ")
-		f := strings.Fields(after)
-		if !ok || len(f) < 3 || f[0] != "cgroup" {
-			continue
+	for _, m := range mounts {
+		if m.FSType == "cgroup" {
+			found = append(found, strings.Split(m.VFSOptions, ",")...)
 		}
-		found = append(found, strings.Split(f[2], ",")...)
 	}
 	return found
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moby/sys/mountinfo"
 	semver "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
@@ -97,24 +98,31 @@ func TestCheckCgroups(t *testing.T) {
 28 25 0:25 / /sys/fs/cgroup/pids rw - cgroup cgroup rw,pids
 29 25 0:26 / /sys/fs/cgroup/cpuset rw - cgroup cgroup rw,cpuset
 `
+	controllersIn := func(table string) []string {
+		mounts, err := mountinfo.GetMountsFromReader(strings.NewReader(table), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return mountedControllers(mounts)
+	}
 	for name, c := range map[string]struct {
 		seen  Cgroups
 		level finding.Level
 		want  string
 	}{
 		"v2":              {Cgroups{Unified: true, Controllers: strings.Fields("cpuset cpu io memory hugetlb pids")}, Good, "cgroup v2 with cpu, cpuset, memory, pids"},
-		"v1":              {Cgroups{Controllers: mountedControllers(v1)}, Warning, "cgroup v1 is deprecated"},
+		"v1":              {Cgroups{Controllers: controllersIn(v1)}, Warning, "cgroup v1 is deprecated"},
 		"Raspberry Pi":    {Cgroups{Unified: true, BootFile: "/boot/firmware/cmdline.txt"}, Error, "cgroup_memory=1/' /boot/firmware/cmdline.txt"},
 		"no memory":       {Cgroups{Unified: true, Controllers: strings.Fields("cpuset cpu pids")}, Error, "missing cgroup controllers: memory: add cgroup_enable=memory"},
 		"none":            {Cgroups{}, Error, "missing cgroup controllers: cpu, cpuset, memory, pids"},
-		"v1, one missing": {Cgroups{Controllers: mountedControllers(strings.ReplaceAll(v1, "rw,cpuset", "rw,blkio"))}, Error, "missing cgroup controllers: cpuset: mount /sys/fs/cgroup"},
+		"v1, one missing": {Cgroups{Controllers: controllersIn(strings.ReplaceAll(v1, "rw,cpuset", "rw,blkio"))}, Error, "missing cgroup controllers: cpuset: mount /sys/fs/cgroup"},
 	} {
 		found := checkCgroups(c.seen)
 		if got := texts(found, c.level); !strings.Contains(got, c.want) || len(found) != 1 {
 			t.Errorf("%s: got %+v, want %s: %s", name, found, c.level, c.want)
 		}
 	}
-	if seen := observeCgroups("/proc", "/sys/fs/cgroup"); len(seen.Controllers) == 0 {
+	if seen := observeCgroups("/sys/fs/cgroup"); len(seen.Controllers) == 0 {
 		t.Errorf("this machine has no controllers: %+v", seen)
 	}
 }

@@ -1,11 +1,9 @@
 package preflight
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/kelp-project/kelp/pkg/internal/sockets"
 )
@@ -34,24 +32,23 @@ func observeListeners(proc string, matches func(Listener) bool) ([]Listener, err
 
 // findOwners sets the processes of the sockets.
 func findOwners(proc string, sockets []Listener) {
-	links, err := filepath.Glob(filepath.Join(proc, "[0-9]*", "fd", "*"))
+	for _, p := range processes(proc) {
+		open, _ := p.FileDescriptorTargets() // the process may have exited
+		for i, s := range sockets {
+			if s.PID == 0 && slices.Contains(open, "socket:["+s.Inode+"]") {
+				sockets[i].PID = p.PID
+				sockets[i].Command, _ = p.Comm()
+			}
+		}
+	}
+}
+
+// processes returns the visible processes, or none if they cannot be listed.
+func processes(proc string) procfs.Procs {
+	files, err := procfs.NewFS(proc)
 	if err != nil {
-		return // impossible: the pattern is constant
+		return nil
 	}
-	for _, link := range links {
-		target, err := os.Readlink(link)
-		if err != nil || !strings.HasPrefix(target, "socket:[") {
-			continue
-		}
-		inode := strings.TrimSuffix(strings.TrimPrefix(target, "socket:["), "]")
-		i := slices.IndexFunc(sockets, func(l Listener) bool { return l.Inode == inode && l.PID == 0 })
-		if i < 0 {
-			continue
-		}
-		dir := filepath.Dir(filepath.Dir(link))
-		if pid, err := strconv.Atoi(filepath.Base(dir)); err == nil {
-			sockets[i].PID = pid
-			sockets[i].Command = readText(dir, "comm") // the process may have exited
-		}
-	}
+	all, _ := files.AllProcs()
+	return all
 }

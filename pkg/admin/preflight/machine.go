@@ -10,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/host/inotify"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -30,8 +32,10 @@ type Machine struct {
 
 func observeMachine(proc string) Machine {
 	m := Machine{CPUs: runtime.NumCPU(), Instances: number(proc, "sys/fs/inotify/max_user_instances"), Watches: number(proc, "sys/fs/inotify/max_user_watches")}
-	text := readText(proc, "meminfo") // 0 on an error
-	m.Memory, m.Swap = memory(text, "MemTotal"), memory(text, "SwapTotal")
+	if files, err := procfs.NewFS(proc); err == nil {
+		info, _ := files.Meminfo() // 0 on an error
+		m.Memory, m.Swap = ptr.Deref(info.MemTotalBytes, 0), ptr.Deref(info.SwapTotalBytes, 0)
+	}
 	var t unix.Timex // without a mode, Adjtimex only reads
 	state, err := unix.Adjtimex(&t)
 	m.Synced, m.ClockErr = state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0, err
@@ -48,16 +52,6 @@ func readText(path ...string) string {
 func number(proc, name string) uint64 {
 	n, _ := strconv.ParseUint(readText(proc, name), 10, 64)
 	return n
-}
-
-// memory returns a value of /proc/meminfo in bytes.
-func memory(meminfo, name string) uint64 {
-	_, rest, _ := strings.Cut(meminfo, name+":")
-	if f := strings.Fields(rest); len(f) > 0 {
-		n, _ := strconv.ParseUint(f[0], 10, 64)
-		return n << 10
-	}
-	return 0
 }
 
 // minMemory is the recommended memory in bytes. On a server, it is enough for a small site.

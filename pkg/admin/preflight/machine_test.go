@@ -55,9 +55,6 @@ func TestObserveMachine(t *testing.T) {
 	if m.CPUs < 1 || m.Memory < 64<<20 || m.Instances == 0 || m.Watches == 0 {
 		t.Errorf("this machine has %+v", m)
 	}
-	if got := memory("MemTotal:       24567 kB\nSwapTotal:   12 kB\n", "SwapTotal"); got != 12<<10 {
-		t.Errorf("got %d", got)
-	}
 }
 
 func TestCheckSecurity(t *testing.T) {

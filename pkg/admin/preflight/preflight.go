@@ -209,7 +209,7 @@ func (in inspection) checkStart(cfg config.Config, role Role) Report {
 		add(checkDamaged(cfg.Paths().ContainerdDamaged)...)
 		add(checkKernel(cfg, observeKernel(cfg.Network.Backend))...)
 		add(checkKernelLog("/dev/kmsg", readText("/proc/self/uid_map"))...)
-		add(checkCgroups(observeCgroups("/proc", "/sys/fs/cgroup"))...)
+		add(checkCgroups(observeCgroups("/sys/fs/cgroup"))...)
 		for i := range r.Findings[before:] {
 			r.Findings[before+i].OnlyNode = true
 		}

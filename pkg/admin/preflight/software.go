@@ -43,21 +43,13 @@ var distributions = map[string]struct{ product, fix string }{
 func observeSoftware(proc string) Software {
 	var s Software
 	own, _ := os.Readlink(filepath.Join(proc, "self", "ns", "net"))
-	names, err := filepath.Glob(filepath.Join(proc, "[0-9]*", "comm"))
-	if err != nil {
-		return s // impossible: the pattern is constant
-	}
-	for _, path := range names {
-		name := readText(path) // the process may have exited
+	for _, p := range processes(proc) {
+		name, _ := p.Comm() // the process may have exited
 		if _, known := distributions[name]; !known {
 			continue
 		}
-		dir := filepath.Dir(path)
-		if net, err := os.Readlink(filepath.Join(dir, "ns", "net")); err != nil || net != own {
-			continue
-		}
-		if pid, err := strconv.Atoi(filepath.Base(dir)); err == nil {
-			s.Processes = append(s.Processes, Process{pid, name})
+		if net, err := os.Readlink(filepath.Join(proc, strconv.Itoa(p.PID), "ns", "net")); err == nil && net == own {
+			s.Processes = append(s.Processes, Process{p.PID, name})
 		}
 	}
 	return s

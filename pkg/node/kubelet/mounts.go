@@ -3,10 +3,9 @@ package kubelet
 import (
 	"context"
 	"fmt"
-	"os"
-	"slices"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/host/changes"
@@ -15,11 +14,11 @@ import (
 // shareMounts makes the mounts of the host visible in containers that ask for it, and the other way
 // round, as CSI drivers need it. systemd does so at boot, other init systems do not.
 func shareMounts() error {
-	text, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := mountinfo.GetMounts(nil)
 	if err != nil {
 		return fmt.Errorf("read mounts: %w", err)
 	}
-	if rootShared(string(text)) {
+	if rootShared(mounts) {
 		return nil
 	}
 	if err := unix.Mount("", "/", "", unix.MS_SHARED|unix.MS_REC, ""); err != nil {
@@ -32,10 +31,10 @@ func shareMounts() error {
 func MountPropagation() changes.Fact {
 	wasShared := false
 	return changes.Fact{Name: "mount propagation", Change: func(context.Context) string {
-		text, err := os.ReadFile("/proc/self/mountinfo")
+		mounts, err := mountinfo.GetMounts(nil)
 		switch {
 		case err != nil:
-		case rootShared(string(text)):
+		case rootShared(mounts):
 			wasShared = true
 		case wasShared:
 			return "the mount of / is no longer shared, so containers with mountPropagation may not start"
@@ -44,18 +43,13 @@ func MountPropagation() changes.Fact {
 	}}
 }
 
-// rootShared reports whether new mounts of the host are visible in containers. The optional fields
-// of mountinfo start at the seventh and end with a dash.
-func rootShared(mountinfo string) bool {
+// rootShared reports whether new mounts of the host are visible in containers.
+func rootShared(mounts []*mountinfo.Info) bool {
 	shared := false
-	for line := range strings.Lines(mountinfo) {
-		f := strings.Fields(line)
-		if len(f) < 7 || f[4] != "/" {
-			continue
+	for _, m := range mounts {
+		if m.Mountpoint == "/" {
+			shared = strings.Contains(m.Optional, "shared:")
 		}
-		options := f[6:]
-		options = options[:max(slices.Index(options, "-"), 0)]
-		shared = slices.ContainsFunc(options, func(o string) bool { return strings.HasPrefix(o, "shared:") })
 	}
 	return shared // of the last one, which covers the others
 }

@@ -1,6 +1,11 @@
 package kubelet
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/moby/sys/mountinfo"
+)
 
 func TestRootShared(t *testing.T) {
 	t.Parallel()
@@ -15,7 +20,11 @@ func TestRootShared(t *testing.T) {
 		"covered by more": {"1 1 0:1 / / rw shared:1 - rootfs rootfs rw\n22 1 8:1 / / rw - ext4 /dev/sda1 rw\n", false},
 		"nothing":         {"", false},
 	} {
-		if got := rootShared(c.mountinfo); got != c.want {
+		mounts, err := mountinfo.GetMountsFromReader(strings.NewReader(c.mountinfo), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := rootShared(mounts); got != c.want {
 			t.Errorf("%s: shared is %t", name, got)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/procfs"
+
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/child"
@@ -38,21 +40,16 @@ func (l Local) Installation() restartreport.Installation {
 // BootID returns a text that changes with each boot. A container can have the boot ID of its host,
 // so the text also has the start time of process 1.
 func (Local) BootID() (string, error) {
+	first, err := procfs.NewProc(1)
+	if err != nil {
+		return "", fmt.Errorf("read boot ID: %w", err)
+	}
 	id, idErr := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	stat, statErr := os.ReadFile("/proc/1/stat")
+	stat, statErr := first.Stat()
 	if err := errors.Join(idErr, statErr); err != nil {
 		return "", fmt.Errorf("read boot ID: %w", err)
 	}
-	return bootID(string(id), string(stat))
-}
-
-func bootID(kernel, stat string) (string, error) {
-	const startTime = 19 // field 22 in proc_pid_stat(5); the name before field 3 can contain anything
-	fields := strings.Fields(stat[strings.LastIndex(stat, ")")+1:])
-	if len(fields) <= startTime {
-		return "", fmt.Errorf("read boot ID: no start time in %q", stat)
-	}
-	return strings.TrimSpace(kernel) + "/" + fields[startTime], nil
+	return fmt.Sprintf("%s/%d", strings.TrimSpace(string(id)), stat.Starttime), nil
 }
 
 // CheckRestart returns an error if kelp might not start again.

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -28,14 +29,16 @@ func TestOnlyEnabledServicesReboot(t *testing.T) {
 	}
 }
 
+// An ID in another form would look like a reboot after an upgrade.
 func TestBootIDHasStartTimeOfInit(t *testing.T) {
 	t.Parallel()
-	const stat = "1 (an) init) S 0 1 1 0 -1 4194560 9 8 7 6 5 4 3 2 20 0 1 0 4711 170000 3000\n"
-	if id, err := bootID("abc\n", stat); id != "abc/4711" || err != nil {
-		t.Errorf("got %q, %v", id, err)
+	// The start time is field 22 in proc_pid_stat(5), and the 20th after the name.
+	want, err := exec.Command("sh", "-c", `printf %s/%s $(cat /proc/sys/kernel/random/boot_id) $(sed 's/.*) //' /proc/1/stat | cut -d' ' -f20)`).Output()
+	if err != nil {
+		t.Fatal(err)
 	}
-	if id, err := bootID("abc\n", "1 (init) S"); err == nil {
-		t.Errorf("got %q without a start time", id)
+	if got, err := (Local{}).BootID(); got != string(want) || err != nil {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
 
