@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +9,12 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -109,9 +109,12 @@ func (d *Datastore) observeEtcd(ctx context.Context, cfg config.Config, client *
 	d.Fsync = metrics.quantile("etcd_disk_wal_fsync_duration_seconds", 0.99)
 	d.Commit = metrics.quantile("etcd_disk_backend_commit_duration_seconds", 0.99)
 	d.RoundTrip = metrics.quantile("etcd_network_peer_round_trip_time_seconds", 0.5)
-	hasLeader, known := metrics["etcd_server_has_leader"]
-	d.NoLeader = known && hasLeader == 0
-	d.LeaderChanges = int(metrics["etcd_server_leader_changes_seen_total"])
+	for _, m := range metrics["etcd_server_has_leader"].GetMetric() {
+		d.NoLeader = m.GetGauge().GetValue() == 0
+	}
+	for _, m := range metrics["etcd_server_leader_changes_seen_total"].GetMetric() {
+		d.LeaderChanges = int(m.GetCounter().GetValue())
+	}
 	return membersErr
 }
 
@@ -125,8 +128,8 @@ func (d *Datastore) setMembers(members []voters.Member) {
 	d.Alarms = slices.Compact(d.Alarms)
 }
 
-// samples contains values in the Prometheus text format, by name with labels.
-type samples map[string]float64
+// samples contains metrics by their names.
+type samples map[string]*dto.MetricFamily
 
 // readMetrics reads the metrics that etcd serves on a unix socket.
 func readMetrics(ctx context.Context, socket string) (samples, error) {
@@ -135,22 +138,12 @@ func readMetrics(ctx context.Context, socket string) (samples, error) {
 		return nil, fmt.Errorf("read etcd metrics: %w", err)
 	}
 	defer resp.Body.Close()
-	return parseMetrics(resp.Body), nil
+	return parseMetrics(resp.Body)
 }
 
-func parseMetrics(r io.Reader) samples {
-	found := samples{}
-	for lines := bufio.NewScanner(r); lines.Scan(); {
-		line := lines.Text()
-		at := strings.LastIndexByte(line, ' ')
-		if strings.HasPrefix(line, "#") || at < 0 {
-			continue
-		}
-		if v, err := strconv.ParseFloat(line[at+1:], 64); err == nil {
-			found[line[:at]] = v
-		}
-	}
-	return found
+func parseMetrics(r io.Reader) (samples, error) {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	return parser.TextToMetricFamilies(r)
 }
 
 // quantile returns the upper bound of the bucket that contains the quantile of a histogram in
@@ -158,23 +151,13 @@ func parseMetrics(r io.Reader) samples {
 // the quantile exceeds it.
 func (m samples) quantile(name string, q float64) time.Duration {
 	buckets, total := map[float64]float64{}, 0.0
-	for key, count := range m {
-		labels, ok := strings.CutPrefix(key, name+"_bucket{")
-		if !ok {
-			continue
-		}
-		_, rest, _ := strings.Cut(labels, `le="`)
-		text, _, _ := strings.Cut(rest, `"`)
-		bound, err := strconv.ParseFloat(text, 64)
-		if err != nil {
-			continue
-		}
-		if math.IsInf(bound, 1) {
-			total += count
-		} else {
-			buckets[bound] += count
+	for _, series := range m[name].GetMetric() {
+		total += float64(series.GetHistogram().GetSampleCount())
+		for _, b := range series.GetHistogram().GetBucket() {
+			buckets[b.GetUpperBound()] += float64(b.GetCumulativeCount())
 		}
 	}
+	delete(buckets, math.Inf(1))
 	if total == 0 {
 		return 0
 	}

@@ -69,7 +69,7 @@ func TestFailedChecks(t *testing.T) {
 
 func TestQuantile(t *testing.T) {
 	t.Parallel()
-	m := parseMetrics(strings.NewReader(`# HELP x y
+	m, err := parseMetrics(strings.NewReader(`# HELP x y
 # TYPE x histogram
 x_bucket{le="0.001"} 50
 x_bucket{le="0.002"} 98
@@ -77,14 +77,21 @@ x_bucket{le="0.004"} 100
 x_bucket{le="+Inf"} 100
 x_sum 0.12
 x_count 100
-rtt_bucket{To="a",le="0.1"} 5
-rtt_bucket{To="b",le="0.1"} 1
-rtt_bucket{To="a",le="+Inf"} 5
-rtt_bucket{To="b",le="+Inf"} 5
+# TYPE rtt histogram
+rtt_bucket{To="a",le="0.1"} 5e+06
+rtt_bucket{To="a",le="+Inf"} 5e+06
+rtt_count{To="a"} 5e+06
+rtt_bucket{To="b",le="0.1"} 1e+06
+rtt_bucket{To="b",le="+Inf"} 5e+06
+rtt_count{To="b"} 5e+06
+# TYPE empty histogram
 empty_bucket{le="1"} 0
 empty_bucket{le="+Inf"} 0
-changes 7
+empty_count 0
 `))
+	if err != nil {
+		t.Fatal(err)
+	}
 	for name, c := range map[string]struct {
 		q    float64
 		want time.Duration
@@ -97,9 +104,6 @@ changes 7
 	}
 	if got := m.quantile("x", 0.5); got != time.Millisecond {
 		t.Errorf("the median is %s", got)
-	}
-	if m["changes"] != 7 {
-		t.Errorf("got %v", m["changes"])
 	}
 }
 
