@@ -76,7 +76,7 @@ func TestSlowSitesAndMissingBackupsShowAmongMany(t *testing.T) {
 func TestFormats(t *testing.T) {
 	for want, got := range map[string]string{
 		"99.99%": Percent.Format(99.9999), "100%": Percent.Format(100), "1 ms": Milliseconds.Format(0.2), "2.5 s": Milliseconds.Format(2500),
-		"0s": Seconds.Format(-1), "1h58m": Seconds.Format(7085), "2d": Seconds.Format(172900), "-1.0 KiB": change([]float64{2048, 1024}),
+		"0s": Seconds.Format(-1), "118m": Seconds.Format(7085), "2d": Seconds.Format(172900), "-1.0 KiB": change([]float64{2048, 1024}),
 	} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -116,7 +116,7 @@ func TestZoomKeepsTheGap(t *testing.T) {
 func TestHeadlineNamesTheLongestOutage(t *testing.T) {
 	v := periodtest.Healthy(period.Query{}, 2)
 	v.Sites[1].Total.DownSeconds = 60
-	if got := Of(v).Headline.Text; !strings.HasSuffix(got, "blog.example.com was down for 1m.") {
+	if got := Of(v).Headline.Text; !strings.HasSuffix(got, "blog.example.com was down for 60s.") {
 		t.Errorf("got %q", got)
 	}
 	v.Services[0].Total.DownSeconds = 540

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
+	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -41,7 +42,7 @@ func (u Unit) Format(value float64) string {
 		}
 		return fmt.Sprintf("%.0f ms", math.Ceil(value))
 	case Seconds:
-		return duration(int(math.Round(max(value, 0))))
+		return duration.HumanDuration(time.Duration(math.Round(max(value, 0))) * time.Second)
 	case Bytes:
 		return printable.Size(int64(value))
 	case Cores:
@@ -51,22 +52,6 @@ func (u Unit) Format(value float64) string {
 		return fmt.Sprintf("%.3f cores", value)
 	}
 	return humanize.Comma(int64(math.Round(value)))
-}
-
-// duration returns a time in its two largest units, such as 1h58m.
-func duration(seconds int) string {
-	counts := []int{seconds / 86400, seconds / 3600 % 24, seconds / 60 % 60, seconds % 60}
-	const symbols = "dhms"
-	for i, count := range counts[:3] {
-		switch {
-		case count == 0:
-		case counts[i+1] == 0:
-			return fmt.Sprintf("%d%c", count, symbols[i])
-		default:
-			return fmt.Sprintf("%d%c%d%c", count, symbols[i], counts[i+1], symbols[i+1])
-		}
-	}
-	return fmt.Sprintf("%ds", seconds)
 }
 
 // ifRecorded formats a value that sums up a series.
