@@ -2,16 +2,15 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
 	"os"
-	"os/exec"
 	"strings"
 
 	"github.com/urfave/cli/v2"
+	"k8s.io/kubectl/pkg/cmd/util/editor"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
@@ -44,7 +43,7 @@ func editConfig(c *cli.Context) error {
 	text, problem := before, ""
 	for {
 		opened := append(commented(problem), text...)
-		edited, err := edit(c, tmp.Name(), opened)
+		edited, err := edit(tmp.Name(), opened)
 		if err != nil {
 			return err
 		}
@@ -69,16 +68,12 @@ func editConfig(c *cli.Context) error {
 }
 
 // edit writes a text to path, runs the user's editor on it, and returns the new text.
-func edit(c *cli.Context, path string, text []byte) ([]byte, error) {
+func edit(path string, text []byte) ([]byte, error) {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		return nil, fmt.Errorf("write temporary file: %w", err)
 	}
-	editor := cmp.Or(os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi")
-	// The variable can contain arguments, which a shell splits.
-	cmd := exec.CommandContext(c.Context, "sh", "-c", editor+` "$1"`, "sh", path)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	if err := cmd.Run(); err != nil {
-		return nil, hint.Wrap(fmt.Errorf("run editor %s: %w", editor, err), "your changes are in "+path)
+	if err := editor.NewDefaultEditor([]string{"VISUAL", "EDITOR"}).Launch(path); err != nil {
+		return nil, hint.Wrap(err, "your changes are in "+path)
 	}
 	edited, err := os.ReadFile(path)
 	if err != nil {
