@@ -154,7 +154,7 @@ func volumeCredentials(ctx context.Context, v volumeCall) error {
 	v.printf("# The backup of %s is the restic snapshot %s.", c.Set, a.ID)
 	for _, variable := range [][2]string{{"RESTIC_REPOSITORY", a.Repository}, {"RESTIC_PASSWORD", a.Password}, {"AWS_DEFAULT_REGION", a.Region}} {
 		if variable[1] != "" {
-			fmt.Fprintf(v.cli.App.Writer, "export %s='%s'\n", variable[0], strings.ReplaceAll(variable[1], "'", `'\''`))
+			fmt.Fprintf(v.cli.App.Writer, "export %s=%s\n", variable[0], printable.ShellWord(variable[1]))
 		}
 	}
 	return nil

@@ -1,9 +1,10 @@
 package verdict
 
 import (
-	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -101,12 +102,7 @@ func (v Verdict) noun() string {
 }
 
 // Count returns a number with a noun in the singular or the plural.
-func Count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+func Count(n int, noun string) string { return english.Plural(n, noun, "") }
 
 // Roots returns the value of Survey.Roots.
 func (l List) Roots() map[ProblemID]string {

@@ -3,9 +3,10 @@ package firewall
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 const (
@@ -65,7 +66,7 @@ func (b Block) command() string {
 	case "nft":
 		family := either(c.From.Addr().Is4() || c.To.Addr().Is4(), "ip", "ip6")
 		match := c.format(family+" saddr", family+" daddr", "udp dport %d")
-		return fmt.Sprintf("nft insert rule %s %s %s%s accept", t.family, quote(t.name), quote(b.base.name), match)
+		return fmt.Sprintf("nft insert rule %s %s %s%s accept", t.family, printable.ShellWord(t.name), printable.ShellWord(b.base.name), match)
 	}
 	match := c.format("-s", "-d", "-p udp --dport %d")
 	return fmt.Sprintf("%s%s -I %s%s -j ACCEPT", t.program, either(t.name == "filter", "", " -t "+t.name), b.base.name, match)
@@ -75,10 +76,4 @@ func (b Block) command() string {
 func (c Class) format(from, to, port string) string {
 	network := func(word string, p netip.Prefix) string { return either(p.IsValid(), " "+word+" "+p.String(), "") }
 	return network(from, c.From) + network(to, c.To) + either(c.UDPPort != 0, " "+fmt.Sprintf(port, c.UDPPort), "")
-}
-
-var plainName = regexp.MustCompile(`^[\w./-]+$`)
-
-func quote(name string) string {
-	return either(plainName.MatchString(name), name, "'"+strings.ReplaceAll(name, "'", `'\''`)+"'")
 }
