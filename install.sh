@@ -546,7 +546,11 @@ show_changes() {
 # installs the other new files afterwards.
 upgrade_running() {
 	case " $staged " in *" $bin/kelp "*) ;; *) return 0 ;; esac
-	if [ "${INSTALL_KELP_SKIP_START:-}" = true ] || ! runs "${former:-$service}"; then return 0; fi
+	runs "${former:-$service}" || return 0
+	if [ "${INSTALL_KELP_SKIP_START:-}" = true ]; then # the next restart has no rehearsal
+		"$kelp" upgrade check-data >&2 || die "kelp $version cannot replace the kelp that is running"
+		return 0
+	fi
 	[ "$("$bin/kelp" --version 2>/dev/null | sed -n '1s/.* //p')" != "$version" ] || return 0
 	"$bin/kelp" upgrade --help >/dev/null 2>&1 || return 0 # a version without this command
 	wait

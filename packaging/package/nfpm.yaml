@@ -54,6 +54,7 @@ contents:
     expand: true
     file_info: {mode: 0o644}
 scripts:
+  preinstall: packaging/package/preinstall.sh
   postinstall: packaging/package/postinstall.sh
   preremove: packaging/package/preremove.sh
   postremove: packaging/package/postremove.sh

@@ -66,10 +66,13 @@ Examples:
 			Name: machine.Rehearse, Hidden: true, Usage: "Test whether this version can start; called by kelp upgrade",
 			Action: rehearse,
 		}, {
-			Name: "check-data", Hidden: true, Usage: "Test whether this version may start on the data directory; called by packages",
+			Name: "check-data", Hidden: true, Usage: "Test whether this version may start on the data directory; called by packages and install.sh",
 			Action: func(c *cli.Context) error {
 				cfg, _, _ := config.Load(loadOptions(c)) // only the data directory is needed
-				return preflight.CheckData(cfg)
+				if err := preflight.CheckData(cfg); err != nil {
+					return err
+				}
+				return machine.CheckRunningFormat(c.Context, cfg.Paths())
 			},
 		}},
 		Action: runUpgrade,
@@ -237,6 +240,9 @@ func rehearse(c *cli.Context) error {
 	}
 	cfg, err := configOf(c.Context, r.Role, r.Args, os.Environ())
 	if err != nil {
+		return err
+	}
+	if err := r.CheckFormats(c.Context, cfg); err != nil {
 		return err
 	}
 	if r.Role == "agent" {

@@ -2,6 +2,8 @@ package restartreport
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -25,7 +27,7 @@ type Report struct {
 	Installation
 }
 
-// Installation describes the binary of a node. Format 5 does not report it.
+// Installation describes the binary of a node.
 type Installation struct {
 	// Line has its format and minor releases. Only within one line can an upgrade be taken back.
 	Line     string `json:"line,omitempty"`
@@ -56,4 +58,16 @@ func Of(n *corev1.Node) (r Report, found bool) {
 		return Report{}, false
 	}
 	return r, true
+}
+
+// FormatOf returns the format that a node has last reported, also while it changes its version. It returns 0
+// if there is no report, or one from before format 6.
+func FormatOf(n *corev1.Node) int {
+	var r Report
+	if json.Unmarshal([]byte(n.Annotations[Annotation]), &r) != nil {
+		return 0
+	}
+	_, number, _ := strings.Cut(r.Line, ", format ")
+	format, _ := strconv.Atoi(number)
+	return format
 }

@@ -8,11 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -34,18 +31,12 @@ func (u *Upgrade) otherNodes(ctx context.Context) ([]Node, error) {
 
 // nodeVersions returns the other nodes of a server's cluster.
 func nodeVersions(ctx context.Context, cfg config.Config) ([]Node, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	client, err := kubeclient.New(pki.KubeconfigOf(cfg.Paths(), pki.Kelp))
+	nodes, err := listNodes(ctx, cfg, pki.Kelp)
 	if err != nil {
 		return nil, err
 	}
-	list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return nil, fmt.Errorf("list nodes to check their versions: %w; run kelp doctor to find the cause", err)
-	}
 	var found []Node
-	for _, n := range list.Items {
+	for _, n := range nodes {
 		if _, server := n.Labels[labels.ControlPlane]; n.Name != cfg.Node.Name {
 			found = append(found, Node{Name: n.Name, Server: server, Kubernetes: n.Status.NodeInfo.KubeletVersion})
 		}

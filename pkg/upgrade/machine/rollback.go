@@ -9,7 +9,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/upgrade/installation"
 )
@@ -35,7 +38,27 @@ func (u *Upgrade) Rollback(ctx context.Context, timeout time.Duration) error {
 	if _, err := os.Stat(previous); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("no previous version to roll back to: %s does not exist", previous)
 	}
+	if err := u.checkPreviousFormat(); err != nil {
+		return err
+	}
 	return u.Run(ctx, Request{Source: previous, Timeout: timeout, ranBefore: true})
+}
+
+// checkPreviousFormat returns an error that names the way back if the last upgrade has changed the format. The
+// snapshot that the previous binary has saved shows its format. Without it, that binary refuses in its rehearsal.
+func (u *Upgrade) checkPreviousFormat() error {
+	last, _, err := u.store().LastOutcome()
+	if err != nil || !last.Succeeded || last.To != u.Running.Version || last.Snapshot == "" {
+		return nil
+	}
+	saved, _ := store.Dir(u.Config.SnapshotDir()).List() // a missing disk must not prevent a rollback
+	for _, e := range saved {
+		if e.Name == last.Snapshot && e.Format > 0 && e.Format < datadir.Current {
+			return hint.New(fmt.Sprintf("kelp %s has format %d, and cannot open the data of format %d", last.From, e.Format, datadir.Current),
+				"the only way back is to restore the snapshot "+e.Name+" with that version; see docs/recover.md, \"Return to an older minor release or format\"")
+		}
+	}
+	return nil
 }
 
 // WayBack returns the request that undoes what an Upgrade has done to this machine. It accepts only the
