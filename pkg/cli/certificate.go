@@ -113,22 +113,11 @@ var certificateListing = listing[pki.Status]{
 	name: func(s pki.Status) string { return s.Name },
 }
 
-// deprecatedCertificates maps certificates of earlier releases to the one that their components use now.
-var deprecatedCertificates = map[string]string{"network": pki.Kubelet, "proxy": pki.Kubelet}
-
-func currentCertificates(names []string) []string {
-	var current []string
-	for _, name := range names {
-		current = append(current, cmp.Or(deprecatedCertificates[name], name))
-	}
-	return current
-}
-
 func rotateCertificates(c *cli.Context, cfg config.Config) error {
 	if role.Of(cfg) == role.Agent {
 		return hint.New("this machine is an agent, which gets its certificates from the servers", "run kelp certificate rotate on a server")
 	}
-	backup, issued, err := pki.New(cfg).Rotate(c.Context, currentCertificates(c.Args().Slice())...)
+	backup, issued, err := pki.New(cfg).Rotate(c.Context, c.Args().Slice()...)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"go/ast"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -84,10 +83,8 @@ func (p promises) flags(line string, flags []cli.Flag, omit []string) {
 // certificates adds the names that kelp certificate rotate accepts.
 func (p promises) certificates() {
 	for _, e := range pki.Table(config.Default()) {
-		for _, name := range append(slices.Collect(maps.Keys(deprecatedCertificates)), e.Name) {
-			if e.Usage != pki.CA && currentCertificates([]string{name})[0] == e.Name {
-				p.add("command kelp certificate rotate %s", name)
-			}
+		if e.Usage != pki.CA {
+			p.add("command kelp certificate rotate %s", e.Name)
 		}
 	}
 }

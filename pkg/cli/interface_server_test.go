@@ -18,7 +18,6 @@ import (
 
 	"github.com/kelp-project/kelp/manifests"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
-	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/node/images"
 	"github.com/kelp-project/kelp/pkg/node/images/imageref"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -32,7 +31,7 @@ func (p promises) components(code codebase) {
 	for _, constant := range declared.constants {
 		name := declared.value(constant)
 		snap.Components = append(snap.Components, supervisor.Status{Name: name, State: supervisor.Ready})
-		given = slices.Concat(given, []string{name}, names.Former(name))
+		given = append(given, name)
 	}
 	endpoints := metrics.Endpoints(func() supervisor.Snapshot { return snap }, metrics.Sources{})
 	served := func(path string) bool {

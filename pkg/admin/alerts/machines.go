@@ -12,16 +12,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
 // Path is where servers ask a machine for its report.
 const Path = evidence.ReportPath
-
-// problemsPath is where the commands of earlier releases ask the local socket for the problems of other
-// machines.
-const problemsPath = "/machines/problems"
 
 // askTimeout is longer than that of commands, because a late leader causes a second sender.
 const askTimeout = 5 * time.Second
@@ -73,19 +68,4 @@ func (s *Sender) askAll(ctx context.Context) evidence.Machines {
 	servers := s.askServers(ctx, evidence.MachinesTimeout)
 	asking.Wait()
 	return servers.With(agents)
-}
-
-// problemsOfOthers returns the answer for problemsPath.
-func (s *Sender) problemsOfOthers(ctx context.Context) map[string][]health.Problem {
-	ctx, cancel := context.WithTimeout(ctx, evidence.MachinesTimeout)
-	defer cancel()
-	found := map[string][]health.Problem{}
-	for _, m := range s.askAll(ctx).List {
-		for _, p := range m.Report.Problems {
-			p.Cause = printable.Redact(p.Cause)
-			found[m.Name] = append(found[m.Name], p)
-		}
-	}
-	delete(found, s.Config.Node.Name)
-	return found
 }

@@ -48,7 +48,6 @@ func (s *Sender) WithTrial(others http.Handler, refresh func(context.Context) er
 		respond(w, s.try(r.Context()))
 	})
 	mux.HandleFunc("GET "+evidence.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.askAll(r.Context())) })
-	mux.HandleFunc("GET "+problemsPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.problemsOfOthers(r.Context())) })
 	return mux
 }
 

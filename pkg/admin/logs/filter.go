@@ -28,7 +28,7 @@ func (f *filter) matches(line string) bool {
 	if name := componentOf(line); name != "" {
 		f.current, f.seen[name] = name, true
 	}
-	return names.Means(f.component, f.current)
+	return f.current == f.component
 }
 
 // podLogs has the commands for the parts of kelp that run as pods.

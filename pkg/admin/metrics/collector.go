@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config/reload"
@@ -68,9 +67,7 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	if c.Certificates != nil {
 		for _, st := range c.Certificates() {
 			if !st.NotAfter.IsZero() {
-				left := time.Until(st.NotAfter).Seconds()
-				s.put(certificateExpiry, left, st.Name, st.Signer)
-				s.put(certificateLeft, left, st.Name, st.Signer)
+				s.put(certificateExpiry, time.Until(st.NotAfter).Seconds(), st.Name, st.Signer)
 			}
 		}
 	}
@@ -102,25 +99,6 @@ func (c collector) components(s sink) {
 	for _, p := range snap.Problems {
 		s.put(problem, 1, string(p.Code), p.Object, p.Component, string(p.Severity))
 	}
-	for name, losses := range lossesByFormerName(snap.Components) {
-		s.put(componentLapses, losses, name)
-	}
-}
-
-// lossesByFormerName returns the readiness losses of components by their deprecated names, or by the
-// current one if they have none.
-func lossesByFormerName(components []supervisor.Status) map[string]float64 {
-	losses := map[string]float64{}
-	for _, st := range components {
-		former := names.Former(st.Name)
-		if len(former) == 0 {
-			former = []string{st.Name}
-		}
-		for _, name := range former {
-			losses[name] += float64(st.ReadinessLosses)
-		}
-	}
-	return losses
 }
 
 func (c collector) configuration(s sink) {

@@ -8,7 +8,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/component-base/metrics/legacyregistry"
 
-	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -44,12 +43,11 @@ func handler(s Sources, pages *Pages) http.Handler {
 	components := Components()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := r.URL.Query().Get("component")
-		i := slices.IndexFunc(components, func(c string) bool { return names.Means(name, c) })
 		switch {
 		case name == "":
 			pages.Serve(w, r, name, write(own))
-		case i >= 0:
-			pages.Serve(w, r, components[i], write(upstream(components[i])))
+		case slices.Contains(components, name):
+			pages.Serve(w, r, name, write(upstream(name)))
 		default:
 			http.Error(w, "unknown component; must be one of "+strings.Join(components, ", "), http.StatusNotFound)
 		}

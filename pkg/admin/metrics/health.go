@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -42,8 +41,7 @@ func Health(snapshot func() supervisor.Snapshot) http.Handler {
 		var report bytes.Buffer
 		failed, found := 0, false
 		for _, c := range snapshot().Components {
-			means := func(given string) bool { return names.Means(given, c.Name) }
-			if single && !means(name) || !single && slices.ContainsFunc(query["exclude"], means) {
+			if single && c.Name != name || !single && slices.Contains(query["exclude"], c.Name) {
 				continue
 			}
 			found = true

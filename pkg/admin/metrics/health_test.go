@@ -30,8 +30,6 @@ func TestHealth(t *testing.T) {
 		"/livez/dns":            {503, "[-]dns failed\nlivez check failed\n"},
 		"/livez?exclude=dns":    {200, "ok"},
 		"/livez":                {503, "livez check failed"},
-		"/readyz/deploy":        {503, "[-]manifests waiting"}, // deprecated names
-		"/readyz/space":         {404, `unknown component "space"`},
 		"/readyz/missing":       {404, `unknown component "missing"`},
 		"/status":               {404, "404"},
 		"/readyz/":              {404, "unknown component"},

@@ -87,9 +87,3 @@ var (
 	balancerConns     = gauge("kelp_balancer_connections", "Number of open connections from the load balancer on this machine to the server.", "balancer", "server")
 	tunnelConnections = gauge("kelp_tunnel_connections", "Number of open tunnels: to agents on a server, to servers on an agent.")
 )
-
-// Deprecated metrics stay for the dashboards and alerts of earlier releases.
-var (
-	certificateLeft = gauge("kelp_certificate_left_seconds", "Deprecated: use kelp_certificate_expiry_seconds.", "certificate", "authority")
-	componentLapses = counter("kelp_component_lapses_total", "Deprecated: use kelp_component_readiness_losses_total. The label has the deprecated names of components.", "component")
-)

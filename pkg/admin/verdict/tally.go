@@ -7,7 +7,6 @@ import (
 // Applications summarizes what users run in the cluster.
 type Applications struct {
 	Sites     Tally `json:"sites"`
-	Services  Tally `json:"services,omitzero"`
 	Workloads Tally `json:"workloads"`
 	Claims    Tally `json:"claims"`
 	// Problems counts the problems and warnings of the doctor about them, by cause.
@@ -65,7 +64,6 @@ func (l List) Applications() *Applications {
 	}
 	return &Applications{
 		Sites:     l.Tally(Site),
-		Services:  l.Tally(Service),
 		Workloads: l.Tally(Workload),
 		Claims:    l.Tally(Claim),
 		Problems:  len(l[i].Findings),
