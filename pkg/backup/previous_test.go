@@ -94,7 +94,7 @@ func TestSnapshotOfFormat1NeedsTheTokenOfItsCluster(t *testing.T) {
 func TestNewerSnapshotCannotPassAsFormat1(t *testing.T) {
 	t.Parallel()
 	server, genuine := oldServer(t, 2)
-	forged := writeAndOpen(t, snapshotfile.Options{Metadata: genuine.Metadata, Seal: snapshotfile.Seal{Keys: genuine.Sealed}, Number1: true})
+	forged := writeAndOpen(t, snapshotfile.Options{Metadata: genuine.Metadata, Seal: snapshotfile.Seal{Keys: genuine.Sealed}, Format1: true})
 	for _, cfg := range []config.Config{server, machine(t)} {
 		if _, err := KeyringOf(withToken(cfg, server)).Authenticate(forged, nil); forged.Format != 1 || err == nil || !strings.Contains(err.Error(), "not authentic") {
 			t.Errorf("format %d: %v", forged.Format, err)

@@ -70,13 +70,15 @@ func (p *previous) adapt(paths config.Paths, opts *snapshotfile.Options) error {
 	if p == nil {
 		return nil
 	}
-	opts.Metadata.Kelp, opts.Metadata.Kubernetes, opts.Number1 = p.Version, p.Kubernetes, p.format <= 2
-	if !opts.Number1 {
+	opts.Metadata.Kelp, opts.Metadata.Kubernetes = p.Version, p.Kubernetes
+	if p.format > 2 { // format 2 reads no file with today's layout
 		opts.Number = p.format
 	}
 	if p.format != 1 {
 		return nil
 	}
+	// A restore keeps the key that opens a cluster state of format 1 only for a file of that format.
+	opts.Format1 = true
 	t, _, err := token.FromConfig(config.Config{TokenFile: paths.TokenFile})
 	if err != nil {
 		return err
@@ -88,7 +90,6 @@ func (p *previous) adapt(paths config.Paths, opts *snapshotfile.Options) error {
 	for _, name := range format1.LaterKeys {
 		delete(keys, name)
 	}
-	opts.Seal.MAC = nil
 	opts.Seal.Keys, err = keys.Seal(t.Secret, nil)
 	return err
 }

@@ -86,9 +86,12 @@ func TestSnapshotForThePreviousVersionHasItsFormat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := writeAndOpen(t, opts)
-		if _, err := backup.KeyringOf(withToken(machine(t), server)).Authenticate(s, nil); err != nil || s.Format != format || s.Kelp != wrote.Version {
-			t.Errorf("format %d of kelp %s, want %d of %s: %v", s.Format, s.Kelp, format, wrote.Version, err)
+		s, want := writeAndOpen(t, opts), format
+		if format == 2 {
+			want = snapshotfile.Format
+		}
+		if _, err := backup.KeyringOf(withToken(machine(t), server)).Authenticate(s, nil); err != nil || s.Format != want || s.Kelp != wrote.Version {
+			t.Errorf("format %d of kelp %s, want %d of %s: %v", s.Format, s.Kelp, want, wrote.Version, err)
 		}
 	}
 }

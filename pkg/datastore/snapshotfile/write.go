@@ -24,9 +24,8 @@ type Options struct {
 	Compress bool // with zstd
 	// Files passes the files of the snapshot to add, and returns what is missing. It may be nil.
 	Files func(add func(File) error) (missing []string, err error)
-	// Number1 writes format 2 with the number 1, for the releases that read no other one. Without a
-	// MAC, it writes format 1. Neither is encrypted or has files.
-	Number1 bool
+	// Format1 writes format 1, which is not encrypted, and has neither a MAC nor files.
+	Format1 bool
 	// Number replaces Format, for an earlier release with the same layout, which reads no newer number.
 	// It is 0, or at least 3.
 	Number int
@@ -35,11 +34,9 @@ type Options struct {
 // Write writes a snapshot of the current content of a datastore.
 func Write(ctx context.Context, to io.Writer, from records.Source, opts Options) (s Summary, err error) {
 	w := &writer{sum: newDigest(Format)}
-	if opts.Number1 {
+	if opts.Format1 {
 		opts.Metadata.Format = 1
-		if opts.Seal.MAC == nil {
-			w.sum, opts.Seal.MAC = newDigest(1), func(string) ([]byte, error) { return nil, nil }
-		}
+		w.sum, opts.Seal.MAC = newDigest(1), func(string) ([]byte, error) { return nil, nil }
 		err = compress(to, opts.Compress, func(to io.Writer) error {
 			if err := w.writeHead(to, opts.Metadata, opts.Seal.Keys); err != nil {
 				return err

@@ -3,7 +3,6 @@ package membership
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/netip"
 	"path/filepath"
@@ -64,7 +63,7 @@ func Without(servers []Server, name string, addresses []netip.Addr) []Server {
 // Read returns what the machine stores. It reports whether there is a file, which marks the join as
 // complete.
 func Read(paths config.Paths) (c Cluster, known bool, err error) {
-	if known, err = atomicfile.ReadJSON(file(paths), &c); err != nil {
+	if known, err = atomicfile.ReadJSON(paths.ClusterFile, &c); err != nil {
 		return Cluster{}, false, fmt.Errorf("%w; remove the file to join again", err)
 	}
 	return c, known, nil
@@ -74,7 +73,7 @@ func Read(paths config.Paths) (c Cluster, known bool, err error) {
 var writing sync.Mutex
 
 // Update applies change to what the machine stores, and writes the result if it differs. If change
-// fails, Update returns its error and writes nothing. No other function writes the file.
+// fails, Update returns its error and writes nothing. Only a migration writes the file otherwise.
 func Update(paths config.Paths, change func(*Cluster) error) error {
 	writing.Lock()
 	defer writing.Unlock()
@@ -96,7 +95,7 @@ func Update(paths config.Paths, change func(*Cluster) error) error {
 	if err := atomicfile.MkdirAll(filepath.Dir(paths.ClusterFile), 0o700); err != nil {
 		return fmt.Errorf("write cluster settings and servers: %w", err)
 	}
-	return atomicfile.Write(file(paths), after, 0o600)
+	return atomicfile.Write(paths.ClusterFile, after, 0o600)
 }
 
 func encode(c Cluster) ([]byte, error) {
@@ -111,5 +110,5 @@ func encode(c Cluster) ([]byte, error) {
 func Remove(paths config.Paths) error {
 	writing.Lock()
 	defer writing.Unlock()
-	return errors.Join(atomicfile.Remove(paths.ClusterFile), atomicfile.Remove(StagedFile(paths)))
+	return atomicfile.Remove(paths.ClusterFile)
 }

@@ -1,7 +1,6 @@
 package bootguard
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +18,6 @@ import (
 
 // envVariable contains the ID of the upgrade in the environment of the new program.
 const envVariable = "KELP_PENDING_UPGRADE"
-
-// envVariable1 is its name if the old program is the first release.
-const envVariable1 = "KELP_ON_TRIAL"
 
 // Result is the result of Boot.
 type Result struct {
@@ -62,9 +58,9 @@ func Boot(dir, version string, irreversible func(Record) string) Result {
 }
 
 func boot(s Store, version string, m system) Result {
-	id := cmp.Or(os.Getenv(envVariable), os.Getenv(envVariable1))
+	id := os.Getenv(envVariable)
 	isNew := id != ""
-	_, _ = os.Unsetenv(envVariable), os.Unsetenv(envVariable1) // child processes must not inherit them
+	_ = os.Unsetenv(envVariable) // child processes must not inherit it
 	r, pending, err := s.Pending()
 	if errors.Is(err, fs.ErrPermission) {
 		return Result{} // not root, which is reported later

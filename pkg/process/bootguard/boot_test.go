@@ -354,11 +354,3 @@ func TestNewProgramStaysIfTheOldOneCannotRun(t *testing.T) {
 	}
 	b.checkEnded(true, "", "new", "old")
 }
-
-func TestStartByTheFirstReleaseIsCountedOnce(t *testing.T) {
-	b := newMachine(t)
-	t.Setenv(envVariable1, b.record.ID)
-	if e, path := b.boot("v2"); e.Guard == nil || path != "" || os.Getenv(envVariable1) != "" {
-		t.Errorf("got %+v, executed %q", e, path)
-	}
-}

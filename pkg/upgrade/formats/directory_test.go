@@ -76,7 +76,8 @@ func TestPreviousVersionFindsItsFilesUntilTheConfirmation(t *testing.T) {
 		must(t, MigrateDirectory(t.Context(), cfg))
 		after := files(t, cfg.DataDir)
 		for path, sum := range before {
-			if renamed := strings.Replace(path, "gateway.yaml", "user-gateway.yaml", 1); after[path] != sum && after[renamed] != sum {
+			isListOfServers1 := format == 1 && (path == "agent/cluster.json" || path == "agent/servers.json") // no rollback leads to format 1
+			if renamed := strings.Replace(path, "gateway.yaml", "user-gateway.yaml", 1); after[path] != sum && after[renamed] != sum && !isListOfServers1 {
 				t.Errorf("%s was changed or deleted", path)
 			}
 		}

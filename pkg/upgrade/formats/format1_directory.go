@@ -14,7 +14,6 @@ import (
 	"github.com/kelp-project/kelp/manifests"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
-	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/pki/format1"
@@ -43,7 +42,8 @@ func migrateDirectory1(ctx context.Context, cfg config.Config) error {
 			return err
 		}
 	}
-	return removeBridge1(ctx, p)
+	// Until kelp replaces this file, pods would start on a bridge, where network policies do not apply.
+	return atomicfile.Remove(filepath.Join(p.CNIConf, "10-kelp.conflist"))
 }
 
 // finishRotation1 installs the CAs of a rotation that was interrupted. Format 2 has the same file,
@@ -120,9 +120,6 @@ func renameReserved(ctx context.Context, dir string) error {
 }
 
 func cleanDirectory1(p config.Paths) error {
-	if err := membership.Commit(p); err != nil {
-		return err
-	}
 	agent := filepath.Dir(p.ClusterFile)
 	obsolete := append(serverFiles1(p), filepath.Join(agent, "node-secret"), filepath.Join(p.TLS, "server-ca-signing.crt"))
 	for _, name := range []string{"proxy", "network"} {

@@ -3,7 +3,6 @@ package formats
 import (
 	"errors"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,12 +21,12 @@ func serverFiles1(p config.Paths) []string {
 	return []string{filepath.Join(filepath.Dir(p.ClusterFile), "servers.json"), filepath.Join(server, "etcd-servers.json"), filepath.Join(server, "peers.json")}
 }
 
-// migrateServers1 stages the file of package membership. In format 1 only machines that joined have
+// migrateServers1 writes the file of package membership. In format 1 only machines that joined have
 // one, and its presence makes a server reach etcd through the load balancer.
 func migrateServers1(cfg config.Config) error {
 	p := cfg.Paths()
-	if !changedSince(membership.StagedFile(p), append(serverFiles1(p), p.ClusterFile)) {
-		return nil
+	if isServer(p) && !lacksKeysOfFormat2(p) {
+		return nil // the keys are written afterwards, and the running server may have updated the file since
 	}
 	var cluster membership.Cluster
 	var apis, members struct{ Servers []membership.Server }
@@ -47,7 +46,10 @@ func migrateServers1(cfg config.Config) error {
 			return nil // the join was not complete
 		}
 		cluster.Servers = unique(slices.Concat(apis.Servers, cluster.Servers))
-		return membership.Stage(p, cluster)
+		if err := atomicfile.WriteJSON(p.ClusterFile, cluster); err != nil {
+			return err
+		}
+		return atomicfile.Remove(files[0]) // the next start must not add its servers again
 	}
 	for _, s := range members.Servers {
 		peers = append(peers, s.Name)
@@ -57,27 +59,17 @@ func migrateServers1(cfg config.Config) error {
 	}
 	etcd := datastore.Kind(cfg) == config.DatastoreEtcd
 	cluster.Epoch, cluster.Servers = epoch.ID, slices.DeleteFunc(unique(cluster.Servers), func(s membership.Server) bool {
-		return !etcd && !joined || !s.Address.IsValid() || s.Address.IsLoopback() || slices.Contains(cfg.Node.IPs, s.Address)
+		return !etcd && !cluster.Joined() || !s.Address.IsValid() || s.Address.IsLoopback() || slices.Contains(cfg.Node.IPs, s.Address)
 	})
 	for i := range cluster.Servers {
 		cluster.Servers[i].Etcd = true // the load balancer finds out which ones are voters
 	}
-	if joined && etcd && cluster.Joined() {
+	if etcd && cluster.Joined() {
 		if err := datastore.MarkJoined(p); err != nil {
 			return err
 		}
 	}
-	return membership.Stage(p, cluster)
-}
-
-// changedSince reports whether a file is missing or older than one of its sources. The previous
-// version changes them if it runs again after a rollback.
-func changedSince(file string, sources []string) bool {
-	derived, err := os.Stat(file)
-	return err != nil || slices.ContainsFunc(sources, func(path string) bool {
-		source, err := os.Stat(path)
-		return err == nil && source.ModTime().After(derived.ModTime())
-	})
+	return atomicfile.WriteJSON(p.ClusterFile, cluster)
 }
 
 // unique returns the first server with each name.
