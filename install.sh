@@ -336,9 +336,6 @@ get_program() {
 	mkdir "$work/files"
 	"$kelp" packaging "$work/files" 2>"$work/error" || die "$program does not run on this machine: $(cat "$work/error")"
 	read -r version <"$work/files/version"
-	if [ -n "${former:-}" ] && ! "$kelp" node reinstall --help 2>/dev/null | grep -q 'change of the role'; then
-		die "$former is installed, and kelp $version cannot change the role of a machine: install a newer version"
-	fi
 	case ${asked:-} in
 	v[0-9]*.*.*) [ "$version" = "$asked" ] || [ "${version%%+*}" = "$asked" ] || die "$program is version $version, not $asked" ;;
 	esac
@@ -552,7 +549,6 @@ upgrade_running() {
 		return 0
 	fi
 	[ "$("$bin/kelp" --version 2>/dev/null | sed -n '1s/.* //p')" != "$version" ] || return 0
-	"$bin/kelp" upgrade --help >/dev/null 2>&1 || return 0 # a version without this command
 	wait
 	"$bin/kelp" upgrade --sha256="$want" --timeout="${INSTALL_KELP_TIMEOUT:-300}s" "$(next "$bin/kelp")" >&2 || die "failed to upgrade kelp"
 	rm -f "$(next "$bin/kelp")"

@@ -92,7 +92,7 @@ func run(ctx context.Context, cfg config.Config, role Role, guard *bootguard.Gua
 	if err := formats.MigrateDirectory(ctx, cfg); err != nil {
 		return false, err
 	}
-	restore := prepareChildren(ctx, cfg.Paths(), role.Name)
+	restore := prepareChildren(ctx, cfg.Paths())
 	defer restore()
 	if err := role.Prepare(ctx); ctx.Err() != nil { // stopped while waiting for a server or a datastore
 		return false, process.Cause(ctx)

@@ -11,14 +11,7 @@ import (
 
 // prepareChildren sets what shims, containers and other programs inherit, until restore is called. It
 // must follow the migration of the data directory, which tells a new one by its lack of content.
-func prepareChildren(ctx context.Context, paths config.Paths, role string) (restore func()) {
-	service := "kelp"
-	if role == "agent" {
-		service = "kelp-agent"
-	}
-	if err := process.LimitCoreDumps(ctx, service); err != nil {
-		log.G(ctx).WithError(err).Warn("failed to limit core dumps of containers")
-	}
+func prepareChildren(ctx context.Context, paths config.Paths) (restore func()) {
 	restore, err := process.UseOwnTemp(paths)
 	if err != nil {
 		log.G(ctx).WithError(err).Warn("failed to prepare directories for temporary files, using those of the host")

@@ -105,7 +105,7 @@ func (i Installation) outdatedFiles(r *record) (due []replacement, _ error) {
 		installed, _ := readRegular(path)
 		a := adaptation{bin: bin, steps: strings.Contains(installed, restartSteps)}
 		packaged := a.undo(installed)
-		isKnown := slices.Contains(slices.Concat(r.Known, released), sumOf(p.name, packaged))
+		isKnown := slices.Contains(r.Known, sumOf(p.name, packaged))
 		isOfThisProgram := a.apply(packaged) == installed
 		if isKnown && isOfThisProgram && packaged != string(own) {
 			due = append(due, replacement{Path: path, Before: installed, After: a.apply(string(own))})

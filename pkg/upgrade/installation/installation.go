@@ -115,8 +115,8 @@ func (i Installation) Confirm(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(due) > 0 {
-		r.remember(due, i.previousVersion(r))
+	if r.Version != i.version { // a repetition keeps what the first attempt has recorded
+		r.remember(due, r.Version)
 	}
 	r.Left = i.left(r)
 	r.Version = i.version
@@ -127,17 +127,6 @@ func (i Installation) Confirm(ctx context.Context) error {
 		return err
 	}
 	return i.addNeedrestartRule()
-}
-
-// previousVersion also knows a version of format 5, which has written no record.
-func (i Installation) previousVersion(r record) string {
-	if last := i.store.State().Last; last != nil && last.Succeeded && last.To == i.version {
-		return last.From
-	}
-	if r.Version == i.version {
-		return ""
-	}
-	return r.Version
 }
 
 // Adopt installs the files of the version that is about to replace a running program.

@@ -18,8 +18,7 @@ const (
 )
 
 // addNeedrestartRule creates the rule if it is missing. The rule suits each version, so it is not recorded as
-// a replacement, and stays after a rollback. A version of format 6 would undo such a record with an empty
-// file, which is how the user turns the rule off.
+// a replacement, and stays after a rollback.
 func (i Installation) addNeedrestartRule() error {
 	if !i.lacksNeedrestartRule() {
 		return nil
