@@ -70,7 +70,7 @@ type Snapshot struct {
 	Started    time.Time `json:"started"`              // time when the supervisor was created
 	ReadyAfter float64   `json:"readyAfter,omitempty"` // seconds until all components were ready for the first time
 	Components []Status  `json:"components"`
-	// Problems are those of all components. The list is nil only in the response of an older release.
+	// Problems are those of all components. The list is never nil.
 	Problems []health.Problem `json:"problems"`
 }
 

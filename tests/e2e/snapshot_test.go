@@ -87,7 +87,6 @@ func TestSnapshots(t *testing.T) {
 		s.MustShell(t, "systemctl unset-environment KELP_RESTORE")
 		// The command has an alias for users of k3s.
 		s.MustShell(t, hosts.KelpPath+" etcd-snapshot prune && "+hosts.KelpPath+" etcd-snapshot ls | grep -F "+filepath.Base(file))
-		s.CheckError(t, "choose another name", "etcd-snapshot", "save", "--name=kelp")
 	})
 	t.Run("restore on a new server", func(t *testing.T) { checkRestoreOnNewServer(t, s, file) })
 }

@@ -53,10 +53,6 @@ func Pinned(reason string) Request { return Request{Name: reason, Reason: reason
 // Live saves a snapshot of the running datastore. It gets its final name after it was written to
 // the disk and verified.
 func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
-	if r.Reason != store.Scheduled && r.Name == from.Snapshots.Name {
-		// Earlier versions apply the retention in the object store by names only.
-		return store.Entry{}, fmt.Errorf("name %q is reserved for scheduled snapshots: choose another name", r.Name)
-	}
 	if err := disk.AcceptsWrites(ctx, string(from.Dir)); err != nil {
 		return store.Entry{}, err
 	}

@@ -14,9 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/backup"
-	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
@@ -60,16 +58,6 @@ func TestSnapshotsOfAFormerServerOpenWithTheToken(t *testing.T) {
 		if !s.Pinned || !slices.Contains(keys, "/registry/secrets/default/precious") {
 			t.Errorf("%s is not pinned, or lacks the Secret among %d keys", file, len(keys))
 		}
-	}
-}
-
-// retention in the object store identifies scheduled snapshots by name.
-func TestNameOfScheduledSnapshotsIsReserved(t *testing.T) {
-	t.Parallel()
-	cfg := config.Default()
-	cfg.DataDir = t.TempDir()
-	if _, err := Live(t.Context(), SourceOf(cfg), Request{Name: cfg.Snapshots.Name, Reason: store.OnDemand}); err == nil || !strings.Contains(err.Error(), "choose another name") {
-		t.Errorf("got %v", err)
 	}
 }
 

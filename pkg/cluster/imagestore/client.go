@@ -14,9 +14,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// errOldServer reports a server that does not know the paths of this package.
-var errOldServer = errors.New("its version of kelp cannot store images")
-
 // target is a server of the cluster.
 type target struct {
 	name string
@@ -69,11 +66,8 @@ func (c client) do(ctx context.Context, to target, method, path string, body any
 		to.url = own.Host
 	}
 	response, err := peer.New(to.url, identity, 0).Open(ctx, method, path, body)
-	switch {
-	case errors.Is(err, peer.ErrUnreachable):
+	if errors.Is(err, peer.ErrUnreachable) {
 		return nil, fmt.Errorf("no response: %w", err)
-	case errors.Is(err, peer.ErrUnsupported), errors.Is(err, peer.ErrNotFound):
-		return nil, errOldServer
 	}
 	return response, err
 }

@@ -103,13 +103,8 @@ func (a Admin) read(ctx context.Context, dir string, archive io.Reader, opts Imp
 
 // checkServers returns why an import cannot succeed, before the user waits for it.
 func checkServers(servers []answer) error {
-	for i, s := range servers {
-		switch {
-		case errors.Is(s.err, errOldServer): // its nodes would get the image from a registry
-			return fmt.Errorf("server %s: %w: finish the upgrade first", s.name, s.err)
-		case i == 0 && s.err != nil:
-			return fmt.Errorf("server %s: %w; kelp status shows whether it runs and has a quorum", s.name, s.err)
-		}
+	if own := servers[0]; own.err != nil {
+		return fmt.Errorf("server %s: %w; kelp status shows whether it runs and has a quorum", own.name, own.err)
 	}
 	return checkMajority(servers)
 }

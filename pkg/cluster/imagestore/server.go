@@ -23,7 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// The paths on the API port. None responds with 404, which is how older servers are recognized.
+// The paths on the API port.
 const (
 	catalogPath = "/v1-kelp/images/catalog"
 	blobsPath   = "/v1-kelp/images/blobs/"

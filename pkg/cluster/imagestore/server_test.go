@@ -65,7 +65,6 @@ func TestFailedImportsLeaveNothing(t *testing.T) {
 		{"not enough disk space", good, func() { s[0].full.Store(true) }},
 		{"2 of 3 servers must store the image: server s1: not enough disk space", good, func() { s[1].full.Store(true); s[2].full.Store(true) }},
 		{"server s1: stopped; server s2: stopped", good, func() { s[1].status.Store(503); s[2].status.Store(503) }},
-		{"finish the upgrade", good, func() { s[2].status.Store(http.StatusNotFound) }},
 	} {
 		c.prepare()
 		if _, err := s[0].tryImport(t, c.archive); err == nil || !strings.Contains(err.Error(), c.want) {

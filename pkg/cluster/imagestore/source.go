@@ -66,7 +66,7 @@ func (s *Source) Find(ctx context.Context, ref string) *imported.Match {
 	defer cancel()
 	for {
 		c, err := s.update(ctx)
-		if err == nil || errors.Is(err, errOldServer) || time.Now().After(retryUntil) || ctx.Err() != nil {
+		if err == nil || time.Now().After(retryUntil) || ctx.Err() != nil {
 			return match(c, ref, err != nil)
 		}
 		poll.Pause(ctx, time.Second/2)
@@ -108,9 +108,7 @@ func (s *Source) update(ctx context.Context) (Catalog, error) {
 	if err != nil {
 		if time.Since(s.lastFailure) > outageGap {
 			s.firstFailure = started
-			if !errors.Is(err, errOldServer) {
-				log.G(ctx).WithError(err).Warn("failed to list imported images; using the last list")
-			}
+			log.G(ctx).WithError(err).Warn("failed to list imported images; using the last list")
 		}
 		s.lastFailure = time.Now()
 		return s.catalog, err

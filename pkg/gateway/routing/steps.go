@@ -139,8 +139,7 @@ type ErrorPage struct {
 	Statuses []StatusRange `json:"statuses"`
 	// Origin is the scheme and the host of the service.
 	Origin string `json:"origin"`
-	// Backend has the endpoints that get the request. Without it, and in pods of format 3, DNS resolves
-	// Origin.
+	// Backend has the endpoints that get the request.
 	Backend *Backend `json:"backend,omitempty"`
 	// URI can contain {status}, {originalStatus} and {url}, as in Traefik.
 	URI string `json:"uri"`

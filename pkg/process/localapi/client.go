@@ -11,9 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
-	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
 // Errors of Ask and Call.
@@ -31,14 +29,6 @@ const statusTimeout = 5 * time.Second
 func Ask(ctx context.Context, socket string) (Status, error) {
 	var st Status
 	err := Call(ctx, socket, http.MethodGet, "/status", statusTimeout, nil, &st)
-	if st.Problems == nil { // an older release
-		st.Problems = []health.Problem{}
-		for _, c := range st.Components {
-			if c.HasFailed() || c.State == supervisor.Degraded {
-				st.Problems = append(st.Problems, c.InferProblem())
-			}
-		}
-	}
 	return st, err
 }
 

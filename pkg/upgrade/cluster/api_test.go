@@ -102,10 +102,9 @@ func TestProgramsRequireNodeCertificate(t *testing.T) {
 	node := "node-1"
 	mux := http.NewServeMux()
 	mux.Handle(ProgramHandler(cfg, func(*http.Request) string { return node }))
-	encoding := packed
 	get := func(path string) (int, string) {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, path, nil)
-		r.Header.Set("Accept-Encoding", encoding)
+		r.Header.Set("Accept-Encoding", packed)
 		mux.ServeHTTP(w, r)
 		return w.Code, w.Body.String()
 	}
@@ -116,10 +115,6 @@ func TestProgramsRequireNodeCertificate(t *testing.T) {
 	}
 	if text, err := io.ReadAll(program); code != http.StatusOK || err != nil || string(text) != "program" {
 		t.Errorf("with a certificate: %d, %q, %v", code, text, err)
-	}
-	encoding = "gzip" // older versions of kelp
-	if code, text := get(programsPath + good); code != http.StatusOK || text != "program" {
-		t.Errorf("to an older node: %d, %q", code, text)
 	}
 	for _, path := range []string{strings.Repeat("0b", 32), "trial.json", "..%2ftrial.json"} {
 		if code, _ := get(programsPath + path); code != http.StatusNotFound {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -33,10 +32,10 @@ func programPath(cfg config.Config, sum string) string {
 	return filepath.Join(cfg.Paths().Programs, sum)
 }
 
-// packed is the encoding of compressed programs. Nodes with an older version of kelp do not accept it.
+// packed is the encoding of compressed programs.
 const packed = "zstd"
 
-// packedTransport requests compressed programs. An older server sends them as they are.
+// packedTransport requests compressed programs.
 type packedTransport struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -46,7 +45,7 @@ func (t packedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(r)
 }
 
-// ProgramHandler serves programs to the nodes of the cluster, compressed if they accept it. The function certified
+// ProgramHandler serves compressed programs to the nodes of the cluster. The function certified
 // returns the name of the node whose certificate a request has, or an empty string.
 func ProgramHandler(cfg config.Config, certified func(*http.Request) string) (pattern string, handler http.Handler) {
 	return "GET " + programsPath + "{sum}", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -65,10 +64,6 @@ func ProgramHandler(cfg config.Config, certified func(*http.Request) string) (pa
 			return
 		}
 		defer program.Close()
-		if !strings.Contains(r.Header.Get("Accept-Encoding"), packed) {
-			http.ServeContent(w, r, "", time.Time{}, program)
-			return
-		}
 		w.Header().Set("Content-Encoding", packed)
 		if err := compress(w, program); err != nil {
 			log.G(r.Context()).WithError(err).WithField("node", node).Warn("failed to send program")

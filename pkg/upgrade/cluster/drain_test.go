@@ -50,7 +50,6 @@ func getNode(t *testing.T, c clients, name string) *corev1.Node {
 	return n
 }
 
-// A leader of format 2 records a cordon only in the status.
 func TestUpgradedNodeIsUncordoned(t *testing.T) {
 	t.Parallel()
 	u := apis.Upgrade{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "1"}, Status: apis.UpgradeStatus{Phase: apis.Running, Nodes: []apis.UpgradeNode{

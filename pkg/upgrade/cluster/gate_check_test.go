@@ -238,18 +238,3 @@ func TestGateKeepsAnOutageForTheHistory(t *testing.T) {
 		t.Errorf("the outages are %+v", outages)
 	}
 }
-
-// An older leader records no revisions and no ports.
-func TestNewLeaderFinishesTheRecordOfAnOlderRelease(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, gatedUpgrade)
-	for !w.runs("s2", "v2") {
-		w.step()
-	}
-	w.Status.Gate.Applications = []apis.Application{
-		{ID: "Ingress/shop/web", URL: "https://shop/", Status: 200},
-		{ID: "StatefulSet/shop/db", Pods: 1},
-	}
-	w.disturb = func(_ *world, l *Look) { l.Applications[broker].Fault = "connection refused" }
-	w.expect(allNodes, "Done")
-}

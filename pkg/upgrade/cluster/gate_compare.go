@@ -101,10 +101,9 @@ func (s Seen) hidesExposure(earlier []apis.GateFault) bool {
 	return i >= 0 && earlier[i].Exposed
 }
 
-// wasChangedSince reports whether the owner has changed a route or a workload. A record of an older release
-// contains no revisions.
+// wasChangedSince reports whether the owner has changed a route or a workload.
 func (s Seen) wasChangedSince(was apis.Application) bool {
-	return was.Revision != "" && s.Revision != was.Revision
+	return s.Revision != was.Revision
 }
 
 // timeToStart returns how long a failing workload may take before its time to recover begins.

@@ -30,14 +30,14 @@ func runningNodes(s apis.UpgradeStatus) string {
 	return strings.Join(names, " ")
 }
 
-// isNotified reports whether a node must read an Upgrade. Older servers do not set the annotation.
+// isNotified reports whether a node must read an Upgrade. A new one has no annotation yet, and concerns all.
 func isNotified(o *metav1.PartialObjectMetadata, node string) bool {
 	names, set := o.Annotations[runningAnnotation]
 	return !set || slices.Contains(strings.Fields(names), node)
 }
 
-// checkInterval is how often a node reads an active Upgrade without a notification: an older server
-// that became the leader, as in a downgrade, sends none. All nodes together read 20 times a second.
+// checkInterval is how often a node reads an active Upgrade without a notification. All nodes together read
+// 20 times a second.
 func checkInterval(nodes int) time.Duration {
 	return min(max(time.Duration(nodes)*time.Second/20, 30*time.Second), idleInterval)
 }

@@ -37,7 +37,7 @@ func TestNodesIgnoreUpgradesOfOthers(t *testing.T) {
 		t.Errorf("a3 was notified by change %d, want 4", read)
 	}
 	if !isNotified(&metav1.PartialObjectMetadata{}, "a3") {
-		t.Error("an Upgrade of an older server is ignored")
+		t.Error("a new Upgrade is ignored")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

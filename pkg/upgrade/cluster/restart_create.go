@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,10 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/internal/restartreport"
-	nodelabels "github.com/kelp-project/kelp/pkg/node/labels"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/version"
 )
 
 // CreateRestart creates an Upgrade with a spec that has an action, and deletes the finished ones that
@@ -70,9 +66,7 @@ func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, server
 		}
 	}
 	created, err := create(ctx, c, noun(spec)+"-", spec)
-	if apierrors.IsInvalid(err) { // the leader applies the definition of its own version
-		return created, fmt.Errorf("%w; upgrade all servers first", err)
-	} else if err != nil {
+	if err != nil {
 		return created, err
 	}
 	for _, text := range notes {
@@ -85,14 +79,8 @@ func createRestart(ctx context.Context, c clients, spec apis.UpgradeSpec, server
 func checkNodes(spec apis.UpgradeSpec, nodes []corev1.Node, servers []string) (notes []string, err error) {
 	selected := func(name string) bool { return len(spec.Nodes) == 0 || slices.Contains(spec.Nodes, name) }
 	exists := map[string]bool{}
-	var outdated []string
 	for i := range nodes {
-		n := &nodes[i]
-		exists[n.Name] = true
-		_, server := n.Labels[nodelabels.ControlPlane] // each one can become the leader
-		if _, reports := restartreport.Of(n); !reports && n.Status.NodeInfo.KubeletVersion != version.Version && (server || selected(n.Name)) {
-			outdated = append(outdated, n.Name)
-		}
+		exists[nodes[i].Name] = true
 	}
 	const withoutNode = "server %s has no Node: %s it yourself"
 	for _, name := range spec.Nodes {
@@ -105,8 +93,6 @@ func checkNodes(spec apis.UpgradeSpec, nodes []corev1.Node, servers []string) (n
 	switch {
 	case len(nodes) == 0:
 		return nil, errors.New("the cluster has no Nodes")
-	case len(outdated) > 0:
-		return nil, fmt.Errorf("the version of kelp on %s does not support kelp node %s: run kelp upgrade --cluster first", strings.Join(outdated, ", "), noun(spec))
 	case len(nodes) == 1 && spec.Drain:
 		notes = append(notes, "no pods are evicted, because there is no other node")
 	}

@@ -170,9 +170,7 @@ func (v View) nextRestart(s apis.UpgradeStatus) (next int, waiting string) {
 
 // epochOf returns the ID of the epoch in which an Upgrade was created, if the current one is given.
 func epochOf(u apis.Upgrade, current fencing.Epoch) string {
-	// A leader of format 5 records neither the epoch of an upgrade nor a gate.
-	mayLackEpoch := u.Spec.Action == "" && u.Status.Epoch == "" && u.Status.Gate == nil
-	isRecorded := u.Status.Phase != "" && !mayLackEpoch
+	isRecorded := u.Status.Phase != ""
 	if isRecorded || u.CreationTimestamp.Time.Before(current.At) {
 		return u.Status.Epoch
 	}

@@ -60,7 +60,6 @@ func TestNodeActsOnceAndOnlyOnItsTurn(t *testing.T) {
 		"no space to restart":   {apis.UpgradeSpec{Action: apis.Restart}, "", "", fakeHost{full: errors.New("full")}, "", "{1 process full}"},
 		"being drained":         {apis.UpgradeSpec{Action: apis.Reboot}, apis.Draining, "boot", fakeHost{}, "", "{1 boot }"},
 		"after the reboot":      {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "earlier", fakeHost{}, "", "{1 boot }"},
-		"leader of format 2":    {apis.UpgradeSpec{Action: apis.Reboot}, apis.Running, "", fakeHost{}, "", "{1 boot }"},
 		"for another node":      {apis.UpgradeSpec{Action: apis.Reboot, Nodes: []string{"b"}}, apis.Restarting, "boot", fakeHost{}, "", "{  }"},
 		"upgrade":               {apis.UpgradeSpec{Version: "v2"}, apis.Restarting, "", fakeHost{}, "", "{  }"},
 		"unable":                {apis.UpgradeSpec{Action: apis.Reboot}, apis.Restarting, "boot", fakeHost{unable: errors.New("disabled")}, "", "{1 boot disabled}"},
@@ -102,16 +101,13 @@ func TestReportIsWrittenOnlyWhenItChanges(t *testing.T) {
 
 func TestCheckNodes(t *testing.T) {
 	t.Parallel()
-	server, agent, old := *nodeWith("s1", version.Version, true), *nodeWith("a1", "v3", false), *nodeWith("a2", "v1", false)
-	agent.Annotations = map[string]string{restartreport.Annotation: `{"version":"v3"}`}
+	server, agent := *nodeWith("s1", version.Version, true), *nodeWith("a1", "v3", false)
 	for name, c := range map[string]struct {
 		names string
 		nodes []corev1.Node
 		want  string
 	}{
-		"one agent":               {"a1", []corev1.Node{server, agent, old}, "[] <nil>"},
-		"an old agent":            {"", []corev1.Node{server, agent, old}, "kelp on a2 does not support"},
-		"an old server":           {"a1", []corev1.Node{*nodeWith("s1", "v1", true), agent}, "kelp on s1 does not support"},
+		"one agent":               {"a1", []corev1.Node{server, agent}, "[] <nil>"},
 		"an unknown name":         {"a1 a9", []corev1.Node{server, agent}, `node "a9" does not exist`},
 		"named, without a Node":   {"s2", []corev1.Node{server, agent}, "[] server s2 has no Node: reboot it yourself"},
 		"all, one without a Node": {"", []corev1.Node{server, agent}, "[server s2 has no Node: reboot it yourself, afterwards a reboot of this machine"},

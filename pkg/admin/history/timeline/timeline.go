@@ -18,8 +18,7 @@ const (
 	maxMarks = 2000
 	// goneMark precedes the key of a fact in the mark that has the event for its end.
 	goneMark = "gone "
-	// lossMark is goneMark for a loss. A leader of format 6 observes no such facts. It ignores this prefix, and
-	// would otherwise record them all as ended.
+	// lossMark is goneMark for a loss.
 	lossMark = "loss "
 	// The limits of a name and a text in bytes.
 	maxName = 340

@@ -3,7 +3,6 @@ package timeline
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -58,17 +57,6 @@ func TestDeletionIsAnEventAlsoAfterARestart(t *testing.T) {
 	}
 	if !slices.Equal(got, []string{" gone true", "Ingress/shop/web no longer serves shop.test true", "Ingress/shop/web serves shop.test again true"}) {
 		t.Errorf("events: %q", got)
-	}
-}
-
-// A leader of format 6 records an event for each mark with the prefix "gone " whose fact it does not observe.
-func TestFormat6TakesNoClaimForDeleted(t *testing.T) {
-	line, _ := Resume(nil, true, time.Now())
-	line.Observe([]Fact{{Value: "exists", Loss: "was deleted"}}, true, time.Now())
-	for key := range line.Marks() {
-		if strings.HasPrefix(key, "gone ") {
-			t.Errorf("the marks have the key %q", key)
-		}
 	}
 }
 

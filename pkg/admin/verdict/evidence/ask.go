@@ -102,7 +102,6 @@ func (m Machine) after(err error) Machine {
 	if err != nil {
 		m.Report = Report{}
 		m.Err = RequestCause(err.Error())
-		m.Old = errors.Is(err, peer.ErrUnsupported)
 	}
 	return m
 }
@@ -148,9 +147,6 @@ func askAgent(ctx context.Context, tunnels Tunnels, name string) (r Report, err 
 		return r, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode == http.StatusNotFound {
-		return r, peer.ErrUnsupported
-	}
 	if response.StatusCode != http.StatusOK {
 		return r, fmt.Errorf("it responds with the status %d", response.StatusCode)
 	}

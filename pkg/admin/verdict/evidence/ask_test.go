@@ -41,13 +41,13 @@ func TestEachAgentGivesAReportOrAReason(t *testing.T) {
 		return askAgents(t.Context(), []registry.Machine{{Name: name}}, webTunnels{server}, timeout)[0]
 	}
 
-	if m := ask("silent", time.Millisecond); m.Err != "no answer came in time" || m.Old || m.Joining {
+	if m := ask("silent", time.Millisecond); m.Err != "no answer came in time" || m.Joining {
 		t.Errorf("a silent agent: %+v", m)
 	}
 	if m := ask("empty", time.Minute); m.Err == "" {
 		t.Errorf("an empty answer counts as a report: %+v", m)
 	}
-	if m := ask("old", time.Minute); m.Err == "" || !m.Old {
+	if m := ask("missing", time.Minute); m.Err == "" {
 		t.Errorf("an agent without the path: %+v", m)
 	}
 	if r := ask("noisy", time.Minute).Report; r.Leads || len(r.Problems) != maxProblems || r.Problems[0].Severity != health.Error {

@@ -31,8 +31,6 @@ type Machine struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 	// Joining is set for a machine that gave no report, and has had no time to start.
 	Joining bool `json:"joining,omitempty"`
-	// Old is set for a machine whose release gives no reports.
-	Old bool `json:"old,omitempty"`
 }
 
 // Machines are the members of the cluster. Err says why the list may lack some.

@@ -26,7 +26,7 @@ const (
 	maxCause    = 4096 // bytes
 )
 
-// Report is what a machine says about itself. Earlier releases send only Problems and Leads.
+// Report is what a machine says about itself.
 type Report struct {
 	Problems []health.Problem `json:"problems"`
 	Leads    bool             `json:"leads,omitempty"`

@@ -124,10 +124,6 @@ func (m *machine) silence() []finding.Finding {
 	}
 	f := finding.NewUnknown(finding.SubjectNodes, "the problems of "+m.Name+" were not checked")
 	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
-	if m.Old { // that can last for a whole upgrade, and needs no alert
-		f.Cause = "its release does not report them"
-		return []finding.Finding{f}
-	}
 	f.Cause = "it gave no report: " + m.Err
 	f.Code = verdict.CheckFailed
 	f.Object = m.Name

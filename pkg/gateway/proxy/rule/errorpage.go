@@ -3,6 +3,7 @@ package rule
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"net/url"
@@ -32,8 +33,8 @@ func (c *Compiler) errorPage(page *routing.ErrorPage) (step, error) {
 // pageTransport returns the connections to the endpoints of the Service. Its name is not safe: DNS can
 // still have an answer from a time when it was an external name for a Service of another namespace.
 func (c *Compiler) pageTransport(page *routing.ErrorPage) (http.RoundTripper, error) {
-	if page.Backend == nil { // a server of format 3 has written the document
-		return c.AuthTransport(nil)
+	if page.Backend == nil {
+		return nil, errors.New("its error page has no backend")
 	}
 	return backend.NewUpstream(c.Services, c.Clients, &routing.Rule{}, page.Backend, nil)
 }

@@ -162,14 +162,8 @@ func TestPodsOfAnEarlierReleaseAreRecorded(t *testing.T) {
 	for _, a := range running {
 		n.must(n.reserve([]netip.Addr{a}))
 	}
-	if err := checkNotRebooted(n.Reserved); err != nil {
-		t.Errorf("the old configuration is refused while its pods run: %v", err)
-	}
 	n.must(n.Record(n.cidrs, nil, n.now))
 	n.reboot()
-	if checkNotRebooted(n.Reserved) == nil {
-		t.Error("the old configuration is accepted after a reboot")
-	}
 	assigned := n.add(10)
 	checkDisjoint(t, running, assigned)
 	if assigned[0].String() != "10.42.3.8" {

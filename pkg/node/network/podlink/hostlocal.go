@@ -39,12 +39,6 @@ func reserve(ctx context.Context, conf config, args *skel.CmdArgs) (result types
 	}
 	history := History{File: conf.History, Reserved: filepath.Join(ipam.IPAM.Dir, conf.Name)}
 	if history.File == "" {
-		if history.Reserved == ownReservations {
-			err = checkNotRebooted(history.Reserved)
-		}
-		if err != nil {
-			return nil, err
-		}
 		return invoke.DelegateAdd(ctx, conf.IPAM.Type, text, nil)
 	}
 	var cidrs []netip.Prefix
@@ -56,16 +50,6 @@ func reserve(ctx context.Context, conf config, args *skel.CmdArgs) (result types
 		return err
 	})
 	return result, err
-}
-
-// checkNotRebooted is for the configuration of an earlier release, which kelp replaces within seconds.
-// After a reboot, host-local would begin with the addresses that pods had before.
-func checkNotRebooted(reserved string) error {
-	seen, err := readReservations(reserved)
-	if err == nil && seen.noneSinceBoot() {
-		return errors.New("kelp has not updated the CNI configuration of the previous release yet")
-	}
-	return err
 }
 
 // reservations is the state of host-local.
