@@ -29,7 +29,7 @@ const (
 
 // States of a node during a restart or a reboot.
 const (
-	// Restarting takes the place of Running, on which a node of format 2 would start an upgrade.
+	// Restarting takes the place of Running in a restart or a reboot.
 	Restarting = "Restarting"
 	// Skipped is the state of a node that needs no restart or reboot, with spec.ifRequired.
 	Skipped = "Skipped"

@@ -139,7 +139,7 @@ type GateCheck struct {
 // Visit selects requests and connections. Each Visit also repeats the requests of the failing applications.
 type Visit string
 
-// The visits. The check of an older leader has none, which selects everything.
+// The visits. A check without one selects everything.
 const (
 	VisitAll    Visit = ""
 	VisitSites  Visit = "Sites" // the HTTP requests

@@ -46,7 +46,7 @@ type port struct {
 // portsOf returns the gateway's Service, and the TCP ports of the other LoadBalancer Services that have pods.
 func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
 	counts := map[string]bool{}
-	for _, v := range verdicts { // only whether it has a verdict, because an older release does not judge Services
+	for _, v := range verdicts { // only whether it has a verdict
 		counts[v.ID()] = !v.Silenced
 	}
 	unsteady := unsteadyPods(e, verdicts)

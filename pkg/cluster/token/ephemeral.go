@@ -3,8 +3,7 @@ package token
 import "regexp"
 
 // ephemeralPrefix starts the ID of a token for machines that come and go. The property is in the ID
-// because older servers drop unknown fields when they rewrite a record, and because a machine can
-// then tell from its own token.
+// so that a machine can tell from its own token.
 const ephemeralPrefix = "ephemeral-"
 
 var ephemeralID = regexp.MustCompile(`^` + ephemeralPrefix + `[a-z2-7]{10}$`)

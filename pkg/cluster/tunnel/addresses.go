@@ -10,7 +10,7 @@ import (
 // addressesHeader has the addresses of the agent that opens a tunnel.
 const addressesHeader = "Kelp-Node-Address"
 
-// AddressesOf returns the addresses of the agent that requests a tunnel. Older versions send none.
+// AddressesOf returns the addresses of the agent that requests a tunnel.
 func AddressesOf(r *http.Request) []netip.Addr {
 	var addresses []netip.Addr
 	for _, text := range r.Header.Values(addressesHeader) {

@@ -26,8 +26,7 @@ const (
 	AllClients = "all"
 )
 
-// migratedController is the controller of the IngressClasses that Migration.Apply creates. It is not
-// that of the gateway: after a rollback, kelp of format 2 would serve their sites to all clients.
+// migratedController is the controller of the IngressClasses that Migration.Apply creates.
 const migratedController = "kelp.io/migrated"
 
 // Migration makes kelp serve a class with a name of the user's own, such as internal.

@@ -70,8 +70,7 @@ func (c *compiler) middlewares() []routing.Step {
 	return steps
 }
 
-// rateLimits returns the limits for each client. They are optional: pods of format 2 have served the
-// same Ingress without them.
+// rateLimits returns the limits for each client. They are optional, because they keep no client out.
 func (c *compiler) rateLimits() (steps []routing.Step) {
 	exempt, err := routing.ParseCIDRs(append(c.list("limit-allowlist"), c.list("limit-whitelist")...))
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Guarded returns the route as it is stored. Gateway pods of format 2 run during an upgrade and after a
-// rollback, and ignore fields that they do not know. So a rule that needs such a field is stored inside
-// a rule with the status 503.
+// Guarded returns the route as it is stored. When a cluster of format 2 starts with this version, its
+// gateway pods run until they are replaced, and ignore fields that they do not know, such as a login. So a
+// rule that needs such a field is stored inside a rule with the status 503.
 func (r Route) Guarded() Route {
 	r.Rules = slices.Clone(r.Rules)
 	for i, rule := range r.Rules {

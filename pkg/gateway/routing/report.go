@@ -16,7 +16,7 @@ type Report struct {
 	// Failing is set if some or all requests are rejected, or not served.
 	Failing  bool     `json:"failing"`
 	Problems []string `json:"problems,omitempty"`
-	// Unresolved are the references behind some of the problems. Releases before format 7 omit them.
+	// Unresolved are the references behind some of the problems.
 	Unresolved []Reference `json:"unresolved,omitempty"`
 }
 

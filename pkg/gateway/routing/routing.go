@@ -168,7 +168,7 @@ type Rule struct {
 	// Priority orders the rules of a host that have one, the highest first.
 	Priority int64 `json:"priority,omitempty"`
 	// TraefikPriority makes the rule compete with those of routes with AcrossHosts, also for wider
-	// hostnames. Unlike Priority, it does not order it among other rules. Pods of format 3 ignore it.
+	// hostnames. Unlike Priority, it does not order it among other rules.
 	TraefikPriority int64 `json:"traefikPriority,omitempty"`
 	// Steps run after the checks above, and before the filters.
 	Steps []Step `json:"steps,omitempty"`

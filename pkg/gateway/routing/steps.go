@@ -13,7 +13,7 @@ type Template string
 type Step struct {
 	// When limits the step to some requests.
 	When *Condition `json:"when,omitempty"`
-	// Optional allows pods of format 2 to serve the rule without the step. See Route.Guarded.
+	// Optional marks a step that does not limit access. A pod that does not know it serves the rule without it.
 	Optional bool `json:"optional,omitempty"`
 
 	Respond           *Response          `json:"respond,omitempty"`

@@ -72,7 +72,7 @@ func (g Generation) Encode() string {
 	return string(text)
 }
 
-// Decode returns the generation in the value of Header. Older versions send none.
+// Decode returns the generation in the value of Header.
 func Decode(header string) (g Generation, found bool) {
 	err := json.Unmarshal([]byte(header), &g)
 	return g, err == nil

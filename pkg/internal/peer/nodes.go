@@ -38,7 +38,7 @@ func (n *Nodes) Do(ctx context.Context, method, path string) (string, error) {
 	return n.Send(ctx, method, path, nil)
 }
 
-// Send is Do with a body. A server of format 3 does not forward that.
+// Send is Do with a body.
 func (n *Nodes) Send(ctx context.Context, method, path string, body []byte) (answer string, err error) {
 	err = n.try(ctx, func(server Client) error {
 		text, err := server.Read(ctx, method, path, raw(body))

@@ -16,7 +16,7 @@ type Address struct {
 	IP netip.Addr `json:"ip"`
 	// Services are the Services that have the address, as namespace/name. The API's has none.
 	Services []string `json:"services,omitempty"`
-	// Owner is the Service that had the address first. Servers of format 3 do not write it.
+	// Owner is the Service that had the address first.
 	Owner string `json:"owner,omitempty"`
 	// Ports are the only ports that are reachable at the address.
 	Ports []Port `json:"ports"`
@@ -97,10 +97,10 @@ type Report struct {
 	Ranges []netip.Prefix `json:"ranges"`
 	// MACs are those of all its interfaces. Linux responds to ARP on each of them.
 	MACs []string `json:"macs"`
-	// Held are the addresses that it has. Machines of format 3 do not report them.
+	// Held are the addresses that it has.
 	Held []netip.Addr `json:"held,omitempty"`
 	// Yielded are those that it leaves to a holder which it does not hear. Beat counts up during such a
-	// dispute. Machines of format 4 report neither.
+	// dispute.
 	Yielded []netip.Addr `json:"yielded,omitempty"`
 	Beat    int          `json:"beat,omitempty"`
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // rejectedPause is how long the kubelet reports no external addresses after a server rejected them.
-// Another server may not have them in its registry yet, or may be an older version.
+// Another server may not have them in its registry yet.
 const rejectedPause = time.Minute
 
 // externalIPs adds external addresses to what the kubelet writes into its Node, and hides them from

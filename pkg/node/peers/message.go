@@ -7,7 +7,7 @@ import (
 	"net/netip"
 )
 
-// magic begins the data of each echo request. Nodes of format 4 send only a token.
+// magic begins the data of each echo request.
 const magic = "kelp\x01"
 
 // maxRumor is how many avoided nodes a request names. A node that avoids more has no opinion.

@@ -22,7 +22,7 @@ type Record struct {
 	RequestedBy string        `json:"for,omitempty"`      // the UID of the Upgrade object, if any
 	Starts      int           `json:"starts"`             // of the new version so far
 	LastError   string        `json:"lastError,omitempty"`
-	// FromSHA256 is the checksum of the old program. Format 5 does not record it.
+	// FromSHA256 is the checksum of the old program.
 	FromSHA256 string `json:"fromSHA256,omitempty"`
 	// Etcd is the version of etcd in the old program.
 	Etcd string `json:"etcd,omitempty"`

@@ -87,7 +87,7 @@ const standbySilence = 3 * time.Minute
 // CheckStandbys reports the standby copies whose lag nobody watches, because the leader's loop hangs or fails.
 func CheckStandbys(e evidence.Evidence) (list []finding.Finding) {
 	for _, s := range e.Volumes.List {
-		judged := e.Volumes.StandbysJudged[s.Claim] // a leader of format 5 stores none
+		judged := e.Volumes.StandbysJudged[s.Claim]
 		if s.Standby == nil || judged.IsZero() || e.Now.Sub(judged) <= standbySilence {
 			continue
 		}

@@ -19,7 +19,7 @@ type Compiler struct {
 	// Certificate returns a certificate for backends by the name of its Secret, or nil.
 	Certificate func(name string) *tls.Certificate
 	Mirrors     *Mirrors
-	// AuthTransport returns the connections to a service for authentication or error pages.
+	// AuthTransport returns the connections to a service for authentication.
 	AuthTransport func(*routing.BackendTLS) (http.RoundTripper, error)
 
 	limits map[string]*limit // of the current route
